@@ -8,9 +8,14 @@ namespace LogBroker.Registry;
 /// <summary>Confluent's REST API on one node. Thread-safe.</summary>
 /// <param name="schemas">The node's schemas.</param>
 /// <param name="admit">Authenticates a request, or returns the reason to reject it.</param>
+/// <param name="served">Receives each request's route, its duration, and its <c>error_code</c> or null.</param>
 /// <param name="log">Receives unexpected failures.</param>
-public sealed partial class RestApplication(ISchemas schemas, Func<HttpContext, ValueTask<Result<IRegistryCaller>>> admit, ILogger log)
+public sealed partial class RestApplication(
+    ISchemas schemas, Func<HttpContext, ValueTask<Result<IRegistryCaller>>> admit, Action<string, TimeSpan, int?> served, ILogger log)
 {
+    /// <summary>The route of a request that was not admitted, or that matches none.</summary>
+    private const string NoRoute = "unknown";
+
     /// <summary>Holds the largest schema, even if JSON escapes most of it.</summary>
     private const int BodyBytesMax = 4 * 1024 * 1024;
 
@@ -28,22 +33,33 @@ public sealed partial class RestApplication(ISchemas schemas, Func<HttpContext, 
         context.Response.ContentType = RestErrors.MediaType;
         context.Response.Headers.CacheControl = "no-store";
         context.Response.Headers.XContentTypeOptions = "nosniff";
+        long startedAt = TimeProvider.System.GetTimestamp();
+        string routeName = NoRoute;
+        int? errorCode = null;
         try
         {
-            object response = await CallAsync(context, RegistryException.ValueOf(await admit(context)));
+            IRegistryCaller caller = RegistryException.ValueOf(await admit(context));
+            var (route, values) = Routes.Find(context.Request.Method, context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget);
+            routeName = route.Name;
+            object response = await CallAsync(context, caller, route.Serve, values);
             await (response is BareText bare
                 ? context.Response.WriteAsync(bare.Text, context.RequestAborted)
                 : JsonSerializer.SerializeAsync(context.Response.Body, response, RestCall.Json, context.RequestAborted));
         }
         catch (Exception e) when (!context.Response.HasStarted && !context.RequestAborted.IsCancellationRequested)
         {
-            await RestErrors.WriteAsync(context.Response, ErrorOf(e, context.Request));
+            BrokerError error = ErrorOf(e, context.Request);
+            errorCode = RestErrors.CodeOf(error);
+            await RestErrors.WriteAsync(context.Response, error);
+        }
+        finally
+        {
+            served(routeName, TimeProvider.System.GetElapsedTime(startedAt), errorCode);
         }
     }
 
-    private async Task<object> CallAsync(HttpContext context, IRegistryCaller caller)
+    private async Task<object> CallAsync(HttpContext context, IRegistryCaller caller, Func<RestCall, Task<object>> serve, string[] values)
     {
-        var (serve, values) = Routes.Find(context.Request.Method, context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget);
         CancellationToken aborted = context.RequestAborted;
         var call = new RestCall(context, values, new(schemas, _parser, caller, aborted), new(schemas, _parser, caller, aborted), _parser);
         if (!context.Features.GetRequiredFeature<IHttpRequestBodyDetectionFeature>().CanHaveBody

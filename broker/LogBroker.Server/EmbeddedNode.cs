@@ -63,7 +63,7 @@ internal sealed class EmbeddedNode : IAsyncDisposable
         _health = new NodeHealth(_grpcHealth);
         _authenticator = new Authenticator(options.Security, TimeProvider.System, loggers);
         _kafka = new KafkaListeners(options, _authenticator, _metrics, loggers);
-        _registry = new RegistryListener(options, _authenticator, loggers);
+        _registry = new RegistryListener(options, _authenticator, _metrics.Registry, loggers);
         _ports = new GrpcPorts(options, _authenticator);
     }
 

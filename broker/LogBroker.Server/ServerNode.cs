@@ -78,7 +78,7 @@ internal static class ServerNode
 
         var fatal = new ServerFatalFailure(options.Config.Duration(ConfigTable.FailureBackoff), signals.Requested, log);
         await using var kafka = new KafkaListeners(options, auth, metrics, loggers);
-        await using var registry = new RegistryListener(options, auth, loggers);
+        await using var registry = new RegistryListener(options, auth, metrics.Registry, loggers);
         var ports = new GrpcPorts(options, auth);
         var settings = SettingsOf(options, cluster, () => Volatile.Read(ref advertised).Length > 0, HostSystem.Disk);
         var opened = await OpenAsync(options, WithAddresses(settings, ports, kafka), peers, loggers, fatal, progress, signals.Requested);

@@ -71,12 +71,7 @@ internal static class JsonInput
         {
             case JsonValueKind.Object:
                 writer.WriteStartObject();
-                foreach ((string name, JsonElement member) in Properties(value).OrderBy(p => p.Key, StringComparer.Ordinal))
-                {
-                    writer.WritePropertyName(name);
-                    WriteSorted(member, writer);
-                }
-
+                WriteSorted(Properties(value), writer);
                 writer.WriteEndObject();
                 break;
             case JsonValueKind.Array:
@@ -95,6 +90,16 @@ internal static class JsonInput
             default:
                 value.WriteTo(writer);
                 break;
+        }
+    }
+
+    /// <summary>Writes properties into an open object, in order of name.</summary>
+    public static void WriteSorted(IEnumerable<KeyValuePair<string, JsonElement>> properties, Utf8JsonWriter writer)
+    {
+        foreach ((string name, JsonElement value) in properties.OrderBy(p => p.Key, StringComparer.Ordinal))
+        {
+            writer.WritePropertyName(name);
+            WriteSorted(value, writer);
         }
     }
 

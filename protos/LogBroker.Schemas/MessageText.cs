@@ -10,12 +10,11 @@ internal static class MessageText
     private const int PathCharsMax = 200;
     private const int ValueCharsMax = 60;
 
-    /// <summary>Appends a field's name to a path. A long path keeps its end.</summary>
-    public static string Child(string path, string name)
-    {
-        string joined = path.Length == 0 ? Short(name) : $"{path}.{Short(name)}";
-        return joined.Length <= PathCharsMax ? joined : "…" + joined[^PathCharsMax..];
-    }
+    /// <summary>Appends a field's name to a path.</summary>
+    public static string Child(string path, string name) => Tail(path.Length == 0 ? Short(name) : $"{path}.{Short(name)}");
+
+    /// <summary>A long path keeps its end.</summary>
+    public static string Tail(string path) => path.Length <= PathCharsMax ? path : "…" + path[^PathCharsMax..];
 
     public static string Short(string text) => text.Length <= ValueCharsMax * 2 ? text : text[..(ValueCharsMax * 2)] + "…";
 

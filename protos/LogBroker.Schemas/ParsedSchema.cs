@@ -46,10 +46,22 @@ public abstract class ParsedSchema
 
     /// <summary>
     /// Returns 64 hex digits that are the same for equal schemas (G7, G8, G10). They cover the type but not the references, which the
-    /// caller compares by name, subject and version.
+    /// caller compares by name, subject and version. Registries store them, so they must never change for a text.
     /// </summary>
     /// <param name="normalize">Also ignores the order of a JSON Schema's keys.</param>
     public string EqualityKey(bool normalize) => Convert.ToHexStringLower(SHA256.HashData([(byte)Type, .. CanonicalForm(normalize)]));
+
+    /// <summary>
+    /// Returns 64 hex digits that are also the same for the forms in which libraries and compilers print this schema (G20). They are never
+    /// stored, so they may change between releases.
+    /// </summary>
+    public string LookupKey() => Convert.ToHexStringLower(SHA256.HashData([(byte)Type, .. LookupForm()]));
+
+    /// <summary>
+    /// Returns a reason to refuse this schema as a new version, or null (G21). Parsing lets these faults pass, because stored and imported
+    /// schemas may have them.
+    /// </summary>
+    public virtual string? FindFault() => null;
 
     /// <summary>
     /// Returns the reasons why this schema cannot read what <paramref name="writer"/> wrote; none if it can (G12 to G14).
@@ -123,6 +135,8 @@ public abstract class ParsedSchema
     }
 
     private protected abstract byte[] CanonicalForm(bool normalize);
+
+    private protected virtual byte[] LookupForm() => CanonicalForm(normalize: false);
 
     private protected abstract void FindConflicts(ParsedSchema writer, Conflicts conflicts);
 

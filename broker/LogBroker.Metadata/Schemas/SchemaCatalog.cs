@@ -15,6 +15,9 @@ public sealed record SchemaCatalog
     /// <summary>The catalog of a cluster that has never used the registry.</summary>
     public static SchemaCatalog Empty { get; } = new();
 
+    /// <summary>The number of schemas that exist.</summary>
+    public int Count { get; private init; }
+
     /// <summary>The size of the schemas, versions and settings that exist.</summary>
     public long Bytes { get; private init; }
 
@@ -187,6 +190,7 @@ public sealed record SchemaCatalog
         return this with
         {
             HighestId = Math.Max(HighestId, id),
+            Count = Count + 1,
             Bytes = Bytes + entry.Bytes,
             ById = ById.SetItem(id, entry),
             ByGuid = ByGuid.SetItem(guid, ByGuid.GetValueOrDefault(guid, []).RemoveAll(other => !ById[other].Exists).Add(id)),
@@ -204,6 +208,7 @@ public sealed record SchemaCatalog
         SchemaEntry entry = ById[id] with { Versions = ById[id].Versions.Remove((version.Subject, version.Version)) };
         return entry.Exists ? this with { ById = ById.SetItem(id, entry) } : this with
         {
+            Count = Count - 1,
             Bytes = Bytes - entry.Bytes,
             ById = ById.SetItem(id, entry.WithoutText()),
             ByNormalizedKey = ByNormalizedKey.SetItem(entry.NormalizedKey, ByNormalizedKey[entry.NormalizedKey].Remove(id)),

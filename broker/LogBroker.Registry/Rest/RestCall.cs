@@ -37,6 +37,13 @@ internal sealed record RestCall(HttpContext Http, string[] Values, RegistryReade
 
     public bool IncludesDeleted => Flag("deleted");
 
+    /// <summary>The parameter <c>subjectPrefix</c>, without the mark for all contexts or the default one: there is no other.</summary>
+    public string SubjectPrefix => Text("subjectPrefix") switch
+    {
+        [':', '*' or '.', ':', .. var rest] => rest,
+        var prefix => prefix,
+    };
+
     public string Text(string parameter) => Http.Request.Query[parameter].FirstOrDefault() ?? "";
 
     public bool Flag(string parameter) => Text(parameter).Equals("true", StringComparison.OrdinalIgnoreCase);

@@ -21,7 +21,7 @@ internal static class RestErrors
         return JsonSerializer.SerializeAsync(response.Body, new { error_code = code, message = error.Message }, RestCall.Json);
     }
 
-    private static int CodeOf(BrokerError error) => error.Metadata.TryGetValue(SchemaErrors.RestCodeKey, out string? code)
+    public static int CodeOf(BrokerError error) => error.Metadata.TryGetValue(SchemaErrors.RestCodeKey, out string? code)
         ? int.Parse(code, CultureInfo.InvariantCulture)
         : error.Code switch
         {

@@ -41,7 +41,7 @@ internal static class Routes
     /// Finds the route of a request, and the segments that it leaves open. The target is split before it is decoded, because subjects may
     /// contain %2F. An unknown path must be a 404: serializers probe for newer routes, and fail at any other error.
     /// </summary>
-    public static (Func<RestCall, Task<object>> Serve, string[] Values) Find(string method, string rawTarget)
+    public static (Route Route, string[] Values) Find(string method, string rawTarget)
     {
         string path = !rawTarget.StartsWith('/') && Uri.TryCreate(rawTarget, UriKind.Absolute, out Uri? url)
             ? url.AbsolutePath
@@ -55,11 +55,14 @@ internal static class Routes
         Route found = Array.Find(matches, route => route.Method == (method == "HEAD" ? "GET" : method)) ?? throw (matches.Length == 0
             ? RegistryException.Invalid(404, $"this registry has no route {ShownValue.Of(path)}")
             : RegistryException.Invalid(405, $"{ShownValue.Of(path)} takes only {string.Join(", ", matches.Select(r => r.Method))}"));
-        return (found.Serve, [.. segments.Where((_, at) => found.Segments[at] == Any).Select(Uri.UnescapeDataString)]);
+        return (found, [.. segments.Where((_, at) => found.Segments[at] == Any).Select(Uri.UnescapeDataString)]);
     }
 
-    private sealed record Route(string Method, string Path, Func<RestCall, Task<object>> Serve)
+    internal sealed record Route(string Method, string Path, Func<RestCall, Task<object>> Serve)
     {
+        /// <summary>Its label in the metrics, such as <c>GET /schemas/ids/*</c>.</summary>
+        public string Name { get; } = $"{Method} /{Path}";
+
         public string[] Segments { get; } = Path.Split('/');
 
         public bool Matches(string[] segments) =>

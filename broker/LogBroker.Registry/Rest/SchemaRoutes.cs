@@ -7,7 +7,7 @@ internal static class SchemaRoutes
     {
         bool includeDeleted = call.IncludesDeleted;
         int count = call.Flag("latestOnly") ? 1 : int.MaxValue;
-        var (catalog, subjects) = await call.Reader.ListSubjects(call.Text("subjectPrefix"), includeDeleted);
+        var (catalog, subjects) = await call.Reader.ListSubjects(call.SubjectPrefix, includeDeleted);
         return call.Page(subjects.SelectMany(subject => subject.Visible(includeDeleted).TakeLast(count)))
             .Select(version => SchemaResponse.Of(catalog.SchemaOf(version).Schema, version));
     }

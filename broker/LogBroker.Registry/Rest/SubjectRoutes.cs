@@ -6,7 +6,7 @@ internal static class SubjectRoutes
     public static async Task<object> List(RestCall call)
     {
         bool deletedOnly = call.Flag("deletedOnly");
-        var (_, subjects) = await call.Reader.ListSubjects(call.Text("subjectPrefix"), call.IncludesDeleted || deletedOnly);
+        var (_, subjects) = await call.Reader.ListSubjects(call.SubjectPrefix, call.IncludesDeleted || deletedOnly);
         return call.Page(subjects.Where(subject => !deletedOnly || !subject.Visible(false).Any())).Select(subject => subject.Name);
     }
 

@@ -42,8 +42,8 @@ public sealed class RegistryReader(ISchemas schemas, SchemaParser parser, IRegis
         return Find(async catalog =>
         {
             ThrowIf(catalog.Subject(subject).Find(SchemaVersion.Latest, includeDeleted).Error);
-            var (_, body) = await parser.Parse(catalog, schema, allowsDeletedReferences: true, cancellation);
-            return catalog.FindVersion(subject, body, normalize, includeDeleted) ?? throw new RegistryException(
+            var sent = await parser.Parse(catalog, SchemaParser.WithLineFeeds(schema), allowsDeletedReferences: true, cancellation);
+            return await parser.FindVersion(catalog, subject, sent, normalize, includeDeleted, cancellation) ?? throw new RegistryException(
                 new BrokerError(ErrorCode.UnknownSchema, $"schema not found in {SchemaErrors.Describe(subject)}; register it first"));
         });
     }
@@ -61,10 +61,19 @@ public sealed class RegistryReader(ISchemas schemas, SchemaParser parser, IRegis
             ( > 0, []) => throw new RegistryException(SchemaErrors.UnknownVersion(current, version.Value)),
             _ => [ValueOf(current.Find(version.Value, includeDeleted: false))],
         };
-        var (parsed, body) = await parser.Parse(catalog, schema, allowsDeletedReferences: false, cancellation);
-        return version is null && level is null && catalog.FindVersion(subject, body, normalize: false, includeDeleted: false) is not null
-            ? []
-            : await parser.Check(catalog, parsed, level ?? catalog.SettingsOf(subject).Compatibility, earlier, cancellation);
+        var sent = await parser.Parse(catalog, SchemaParser.WithLineFeeds(schema), allowsDeletedReferences: false, cancellation);
+        bool isStored = await parser.FindVersion(catalog, subject, sent, normalize: false, includeDeleted: false, cancellation) is not null;
+        if (isStored && version is null && level is null)
+        {
+            return [];
+        }
+
+        if (!isStored && await parser.FindFault(sent.Parsed, cancellation) is { } fault)
+        {
+            return [fault];
+        }
+
+        return await parser.Check(catalog, sent.Parsed, level ?? catalog.SettingsOf(subject).Compatibility, earlier, cancellation);
     }
 
     /// <summary>Returns a subject's settings or, for null, the registry's.</summary>

@@ -18,16 +18,22 @@ public sealed class RegistryWriter(ISchemas schemas, SchemaParser parser, IRegis
     public Task<(SchemaVersion Version, bool IsNew)> Register(string subject, SchemaDefinition schema, bool normalize)
     {
         caller.Require(AccessOperation.Write, subject, schema);
+        SchemaDefinition sent = SchemaParser.WithLineFeeds(schema);
         return UntilChecked(async catalog =>
         {
-            var (parsed, body) = await parser.Parse(catalog, schema, allowsDeletedReferences: false, cancellation);
-            if (catalog.FindVersion(subject, body, normalize, includeDeleted: false) is { } existing)
+            var (parsed, body) = await parser.Parse(catalog, sent, allowsDeletedReferences: false, cancellation);
+            if (await parser.FindVersion(catalog, subject, (parsed, body), normalize, includeDeleted: false, cancellation) is { } existing)
             {
                 return (null, existing);
             }
 
             (SchemaCompatibility level, SchemaMode mode, _, _) = catalog.SettingsOf(subject);
             ThrowIf(mode == SchemaMode.ReadWrite ? null : SchemaErrors.WrongMode(subject, mode, SchemaMode.ReadWrite));
+            if (await parser.FindFault(parsed, cancellation) is { } fault)
+            {
+                throw new RegistryException(new BrokerError(ErrorCode.InvalidSchema, fault));
+            }
+
             SubjectInfo current = catalog.Subject(subject);
             if (await parser.Check(catalog, parsed, level, [.. current.Visible(false)], cancellation) is { Count: > 0 } problems)
             {

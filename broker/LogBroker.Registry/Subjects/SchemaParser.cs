@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text;
 using Google.Protobuf;
@@ -14,10 +15,20 @@ public sealed class SchemaParser
 {
     private const int CachedCharsMax = 2 * RegistryLimits.DependencyCharsMax;
     private const int CachedSchemasMax = 10_000;
+    private const int CachedKeysMax = 100_000;
 
     private readonly SemaphoreSlim _threads = new(Math.Max(2, Environment.ProcessorCount / 2));
     private readonly Dictionary<int, ParsedSchema> _cache = [];
+    private readonly ConcurrentDictionary<int, string> _lookupKeys = [];
     private long _cachedChars;
+
+    /// <summary>
+    /// Gives a <c>.proto</c> file line feeds in place of bare carriage returns, which would not end a comment. Stored and imported texts
+    /// stay as they are, because they must keep their meaning.
+    /// </summary>
+    internal static SchemaDefinition WithLineFeeds(SchemaDefinition schema) => schema.Format == SchemaFormat.Protobuf
+        ? schema with { Text = schema.Text.Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n') }
+        : schema;
 
     /// <summary>Parses a request's schema, and returns it with the form in which it would be stored.</summary>
     internal Task<(ParsedSchema Parsed, SchemaBody Body)> Parse(
@@ -38,6 +49,35 @@ public sealed class SchemaParser
             return (parsed, BodyOf(schema.Format, parsed, references));
         });
     }
+
+    /// <summary>
+    /// Returns the version of a subject that has this schema, or null. The stored keys come first; if none matches, the subject's versions
+    /// are parsed, to find one of which the schema is another form (G20).
+    /// </summary>
+    internal async Task<SchemaVersion?> FindVersion(
+        SchemaCatalog catalog, string subject, (ParsedSchema Parsed, SchemaBody Body) schema, bool normalize, bool includeDeleted,
+        CancellationToken cancellation)
+    {
+        SchemaVersion? equal = catalog.FindVersion(subject, schema.Body, normalize, includeDeleted);
+        if (equal is not null || schema.Parsed.Type == SchemaType.Json)
+        {
+            return equal;
+        }
+
+        SchemaVersion[] candidates =
+        [
+            .. catalog.Subject(subject).Visible(includeDeleted).Where(version => MayBeFormOf(schema.Body, catalog.SchemaOf(version)))
+                .OrderBy(version => version.IsDeleted).ThenByDescending(version => version.Version),
+        ];
+        return candidates.Length == 0 ? null : await Run(cancellation, () =>
+        {
+            string key = schema.Parsed.LookupKey();
+            return Array.Find(candidates, version => LookupKeyOf(catalog, catalog.SchemaOf(version), cancellation) == key);
+        });
+    }
+
+    /// <summary>Returns a reason to refuse a schema as a new version of any subject, or null (G21).</summary>
+    internal Task<string?> FindFault(ParsedSchema schema, CancellationToken cancellation) => Run(cancellation, schema.FindFault);
 
     /// <summary>Returns the reasons why a level refuses a schema after these versions, which are ordered oldest first.</summary>
     internal Task<IReadOnlyList<string>> Check(
@@ -62,6 +102,14 @@ public sealed class SchemaParser
             : schema.Schema.Definition.Text;
 
     private static RegistryException Invalid(string message) => new(new BrokerError(ErrorCode.InvalidSchema, message));
+
+    /// <summary>The references must be the same, unless an Avro schema has none: it may have their types written out.</summary>
+    private static bool MayBeFormOf(SchemaBody schema, SchemaEntry stored)
+    {
+        (SchemaFormat format, _, IReadOnlyList<SubjectReference> references) = stored.Schema.Definition;
+        HashSet<SubjectReference> given = [.. schema.References.Select(r => new SubjectReference(r.Name, r.Subject, r.Version))];
+        return (int)format == schema.Format && (given.SetEquals(references) || (format == SchemaFormat.Avro && given.Count == 0));
+    }
 
     private static void CheckSize(string text, int bytesMax)
     {
@@ -136,6 +184,22 @@ public sealed class SchemaParser
         {
             _threads.Release();
         }
+    }
+
+    private string LookupKeyOf(SchemaCatalog catalog, SchemaEntry entry, CancellationToken cancellation)
+    {
+        if (_lookupKeys.TryGetValue(entry.Schema.Id, out string? known))
+        {
+            return known;
+        }
+
+        cancellation.ThrowIfCancellationRequested();
+        if (_lookupKeys.Count >= CachedKeysMax)
+        {
+            _lookupKeys.Clear();
+        }
+
+        return _lookupKeys[entry.Schema.Id] = ParseStored(catalog, entry).LookupKey();
     }
 
     private ParsedSchema ParseStored(SchemaCatalog catalog, SchemaEntry entry) =>

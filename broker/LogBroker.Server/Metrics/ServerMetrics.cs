@@ -32,6 +32,7 @@ internal sealed class ServerMetrics : IServerCallObserver, IDisposable
         _time = time;
         _startedAt = time.GetTimestamp();
         Kafka = new KafkaMetrics(_meter);
+        Registry = new RegistryMetrics(_meter);
         _requestSeconds = _meter.CreateHistogram(
             "logbroker_request_duration_seconds", "s", "Calls from arrival to status; streams count as one call.",
             tags: null, SecondsBuckets.LatencyToHours);
@@ -48,6 +49,8 @@ internal sealed class ServerMetrics : IServerCallObserver, IDisposable
 
     public KafkaMetrics Kafka { get; }
 
+    public RegistryMetrics Registry { get; }
+
     /// <summary>Time since the process started.</summary>
     public TimeSpan Uptime => _time.GetElapsedTime(_startedAt);
 
@@ -59,6 +62,8 @@ internal sealed class ServerMetrics : IServerCallObserver, IDisposable
         Gauge("logbroker_partitions", "Partitions of this node.", () => broker.Status.Partitions);
         Gauge("logbroker_log_bytes", "Bytes of all logs.", () => broker.Status.LogBytes);
         Gauge("logbroker_disk_full", "1 while writes are rejected for lack of disk space.", () => broker.Status.DiskFull ? 1 : 0);
+        Gauge("logbroker_registry_schemas", "Schemas that have a version, also a soft-deleted one.", () => broker.Schemas.Catalog.Count);
+        Gauge("logbroker_registry_bytes", "The size of the schema registry, of at most 64 MiB.", () => broker.Schemas.Catalog.Bytes);
     }
 
     /// <inheritdoc/>

@@ -15,8 +15,8 @@ internal sealed class RegistryAdmission(BrokerOptions options)
 
     /// <summary>Loads the REST API. Not inlined, because compiling the caller would then load the registry's assembly.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
-    public static RequestDelegate Start(BrokerOptions options, ISchemas schemas, ILogger log) =>
-        new RestApplication(schemas, new RegistryAdmission(options).AdmitAsync, log).ServeAsync;
+    public static RequestDelegate Start(BrokerOptions options, ISchemas schemas, RegistryMetrics metrics, ILogger log) =>
+        new RestApplication(schemas, new RegistryAdmission(options).AdmitAsync, metrics.Served, log).ServeAsync;
 
     private async ValueTask<Result<IRegistryCaller>> AdmitAsync(HttpContext context)
     {

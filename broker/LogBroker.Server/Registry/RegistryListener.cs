@@ -14,7 +14,8 @@ namespace LogBroker.Server;
 /// The port of the schema registry's REST API, if Listen:Registry is set. It names no type of the registry's assembly, which is loaded with
 /// the first request. Open and close it from one thread at a time.
 /// </summary>
-internal sealed class RegistryListener(BrokerOptions options, Authenticator auth, ILoggerFactory loggers) : IAsyncDisposable
+internal sealed class RegistryListener(BrokerOptions options, Authenticator auth, RegistryMetrics metrics, ILoggerFactory loggers)
+    : IAsyncDisposable
 {
     private KestrelServer? _kestrel;
 
@@ -56,7 +57,8 @@ internal sealed class RegistryListener(BrokerOptions options, Authenticator auth
         _kestrel = new KestrelServer(Options.Create(kestrel), transport, loggers);
         try
         {
-            await _kestrel.StartAsync(new Application(new(() => RegistryAdmission.Start(options, schemas, log))), CancellationToken.None);
+            var application = new Application(new(() => RegistryAdmission.Start(options, schemas, metrics, log)));
+            await _kestrel.StartAsync(application, CancellationToken.None);
         }
         catch (IOException e)
         {

@@ -5,6 +5,7 @@ internal sealed class AvroCompatibility(Conflicts conflicts)
 {
     private readonly Queue<(AvroType Reader, AvroType Writer, string Path)> _pending = [];
     private readonly HashSet<(AvroType, AvroType)> _seen = [];
+    private readonly AvroDefaults _defaults = new();
 
     public void Check(AvroType reader, AvroType writer)
     {
@@ -128,6 +129,11 @@ internal sealed class AvroCompatibility(Conflicts conflicts)
                     fieldPath,
                     $"{conflicts.Reader} has this field of type {field.Type} without a default, but {conflicts.Writer} does not write it; "
                     + "a field needs a \"default\" to be added or removed, and \"aliases\" to be renamed");
+            }
+            else if (!_defaults.HasDefault(field))
+            {
+                conflicts.Add(
+                    fieldPath, $"{conflicts.Writer} does not write this field, and in {conflicts.Reader} {AvroDefaults.Describe(field)}");
             }
         }
     }

@@ -48,6 +48,7 @@ internal sealed class AvroParser(Func<string, AvroType?> findReferenced, Utf8Jso
         if (isComplex || !type.IsNamed || Defined.Count > definedBefore)
         {
             AvroLogicalTypes.Apply(type, keys);
+            type.Properties = [.. type.Properties, .. keys];
         }
 
         WriteRest(keys);
@@ -215,14 +216,15 @@ internal sealed class AvroParser(Func<string, AvroType?> findReferenced, Utf8Jso
             canonical.WritePropertyName("type");
             AvroType type = Parse(Take(keys, "type", fieldPath), SpaceOf(record), fieldPath);
             JsonElement? fallback = keys.TryGetValue("default", out JsonElement value) ? value : null;
-            var field = new AvroField(name, type, fallback, TakeAliases(keys, "", fieldPath), [.. JsonOutput.Quote(name), (byte)':']);
+            string[] aliases = TakeAliases(keys, "", fieldPath);
+            // The order says only how records sort, and some libraries drop it when they print a schema.
+            keys.Remove("order");
+            var field = new AvroField(name, type, fallback, aliases, [.. JsonOutput.Quote(name), (byte)':']) { Properties = [.. keys] };
             if (!fields.TryAdd(name, field))
             {
                 throw Invalid(fieldPath, "two fields have this name; rename one");
             }
 
-            // The order says only how records sort, and some libraries drop it when they print a schema.
-            keys.Remove("order");
             WriteRest(keys);
         }
 
@@ -267,12 +269,7 @@ internal sealed class AvroParser(Func<string, AvroType?> findReferenced, Utf8Jso
     /// <summary>Writes defaults, documentation and other properties, and closes the object.</summary>
     private void WriteRest(Dictionary<string, JsonElement> keys)
     {
-        foreach ((string key, JsonElement value) in keys.OrderBy(k => k.Key, StringComparer.Ordinal))
-        {
-            canonical.WritePropertyName(key);
-            JsonInput.WriteSorted(value, canonical);
-        }
-
+        JsonInput.WriteSorted(keys, canonical);
         canonical.WriteEndObject();
     }
 }

@@ -36,7 +36,20 @@ internal sealed class AvroSchema : ParsedSchema
     public override IReadOnlyDictionary<string, string>? BranchesOf(in SchemaFrame frame, ReadOnlySpan<byte> json) =>
         _mayBeAmbiguous && AvroBranches.Find(_root, frame.Payload, json) is { Count: > 0 } found ? found : null;
 
+    public override string? FindFault()
+    {
+        var defaults = new AvroDefaults();
+        IEnumerable<string> faults =
+            from record in _defined.Values
+            from field in record.Fields
+            where field.Default is not null && !defaults.HasDefault(field)
+            select $"{MessageText.Child(record.Name, field.Name)}: {AvroDefaults.Describe(field)}";
+        return faults.FirstOrDefault();
+    }
+
     private protected override byte[] CanonicalForm(bool normalize) => _canonical;
+
+    private protected override byte[] LookupForm() => JsonInput.Write(json => new AvroLookupForm(json).Write(_root));
 
     private protected override void FindConflicts(ParsedSchema writer, Conflicts conflicts) =>
         new AvroCompatibility(conflicts).Check(_root, ((AvroSchema)writer)._root);

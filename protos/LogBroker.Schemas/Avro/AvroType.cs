@@ -32,7 +32,11 @@ internal enum AvroLogicalType
 }
 
 /// <summary>A field of an Avro record. <c>JsonKey</c> is its name in quotes with the colon.</summary>
-internal sealed record AvroField(string Name, AvroType Type, JsonElement? Default, string[] Aliases, byte[] JsonKey);
+internal sealed record AvroField(string Name, AvroType Type, JsonElement? Default, string[] Aliases, byte[] JsonKey)
+{
+    /// <summary>Its default, its documentation and its other keys, as they were written.</summary>
+    public required KeyValuePair<string, JsonElement>[] Properties { get; init; }
+}
 
 /// <summary>A type in an Avro schema. Records may form cycles. Only <see cref="AvroParser"/> changes it.</summary>
 internal sealed class AvroType(AvroKind kind)
@@ -48,6 +52,9 @@ internal sealed class AvroType(AvroKind kind)
 
     /// <summary>Full names.</summary>
     public string[] Aliases { get; set; } = [];
+
+    /// <summary>The keys that are not part of its structure, such as documentation and the logical type, as they were written.</summary>
+    public KeyValuePair<string, JsonElement>[] Properties { get; set; } = [];
 
     public AvroField[] Fields { get; set; } = [];
 

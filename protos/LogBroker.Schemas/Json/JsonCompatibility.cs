@@ -15,13 +15,23 @@ internal sealed class JsonCompatibility(Conflicts conflicts, Deadline deadline)
         [JsonKinds.Object, JsonKinds.Array, JsonKinds.String, JsonKinds.Fraction, JsonKinds.Integer, JsonKinds.Boolean, JsonKinds.Null];
 
     private readonly JsonValidator _validator = new(steps: 2_000_000, deadline);
+    private readonly JsonSameness _sameness = new(conflicts);
     private readonly Dictionary<JsonRules, int> _ids = [];
 
     /// <summary>Comparisons that passed, or that are under way and assumed to pass, so that recursive schemas end.</summary>
     private readonly HashSet<string> _passed = [];
     private readonly Stack<string> _passedInOrder = [];
+
+    /// <summary>Those of <see cref="_passed"/> that another comparison has relied on.</summary>
+    private readonly HashSet<string> _reliedOn = [];
+
+    /// <summary>The conflicts of comparisons that failed, and where. Assumptions only let more pass, so a failure is final.</summary>
+    private readonly Dictionary<string, (string Path, List<(string Path, string Problem)> Found)> _failed = [];
     private readonly List<(string Path, string Problem)> _found = [];
     private int _depth;
+
+    /// <summary>The number of enclosing comparisons that may fail without making the schemas incompatible.</summary>
+    private int _attempts;
 
     public string Reader => conflicts.Reader;
 
@@ -55,34 +65,92 @@ internal sealed class JsonCompatibility(Conflicts conflicts, Deadline deadline)
     public bool TrySpend(int steps) => conflicts.TrySpend(steps);
 
     /// <summary>Returns whether a comparison passes, and reports nothing.</summary>
-    public bool Passes(IEnumerable<JsonRules> writers, JsonRules reader) => Try(() => Compare(writers, reader, "")) is [];
+    public bool Passes(IEnumerable<JsonRules> writers, JsonRules reader) => Try(() => Compare(writers, reader, "value")) is [];
 
     /// <summary>Compares the values that satisfy all of <paramref name="writers"/> with the reader.</summary>
     public void Compare(IEnumerable<JsonRules> writers, JsonRules reader, string path)
     {
-        JsonRules[] all = [.. writers.Where(w => w != JsonRules.Anything)];
+        reader = _sameness.TargetOf(reader);
+        JsonRules[] all = [.. writers.Select(_sameness.TargetOf).Where(w => w != JsonRules.Anything)];
         string key = string.Join(',', all.Append(reader).Select(r => _ids.TryAdd(r, _ids.Count) ? _ids.Count - 1 : _ids[r]));
-        if (conflicts.TrySpend(all.Length + 1) && reader != JsonRules.Anything && _passed.Add(key))
+        if (!conflicts.TrySpend(all.Length + 1) || reader == JsonRules.Anything)
         {
-            _passedInOrder.Push(key);
-            Expand([], all, 0, reader, path);
+            return;
+        }
+
+        if (!_failed.ContainsKey(key) && Decide(key, all, reader, path))
+        {
+            return;
+        }
+
+        (string first, List<(string Path, string Problem)> found) = _failed[key];
+        foreach ((string at, string problem) in found)
+        {
+            Add(at.StartsWith(first, StringComparison.Ordinal) ? MessageText.Tail(path + at[first.Length..]) : at, problem);
         }
     }
 
-    /// <summary>Runs a comparison and takes its conflicts out. If there are any, what it assumed is forgotten too.</summary>
-    private List<(string Path, string Problem)> Try(Action compare)
+    /// <summary>
+    /// Returns whether a comparison passes. If it fails after others have assumed that it passes, they are forgotten, unless its failure
+    /// settles the whole check.
+    /// </summary>
+    private bool Decide(string key, JsonRules[] writers, JsonRules reader, string path)
     {
-        (int found, int passed) = (_found.Count, _passedInOrder.Count);
-        compare();
-        List<(string, string)> own = _found[found..];
-        _found.RemoveRange(found, own.Count);
-        while (own.Count > 0 && _passedInOrder.Count > passed)
+        if (!_passed.Add(key))
+        {
+            _reliedOn.Add(key);
+            return true;
+        }
+
+        int before = _passedInOrder.Count;
+        _passedInOrder.Push(key);
+        List<(string Path, string Problem)> found = Collect(() => Expand([], writers, 0, reader, path));
+        if (found.Count == 0)
+        {
+            return true;
+        }
+
+        _failed[key] = (path, [.. found.Distinct().Take(SchemaLimits.MessagesMax)]);
+        while (_attempts > 0 && _reliedOn.Contains(key) && _passedInOrder.Count > before)
         {
             _passed.Remove(_passedInOrder.Pop());
         }
 
+        return false;
+    }
+
+    /// <summary>Runs a comparison that may fail, and takes its conflicts out.</summary>
+    private List<(string Path, string Problem)> Try(Action compare)
+    {
+        _attempts++;
+        List<(string Path, string Problem)> own = Collect(compare);
+        _attempts--;
         return own;
     }
+
+    private List<(string Path, string Problem)> Collect(Action compare)
+    {
+        int before = _found.Count;
+        compare();
+        List<(string, string)> own = _found[before..];
+        _found.RemoveRange(before, own.Count);
+        return own;
+    }
+
+    /// <summary>Returns the position of the branch that the writer's case has taken in its last choice, or -1.</summary>
+    private int ChosenPlace(List<JsonRules> writers)
+    {
+        JsonRules[] branches = writers.SelectMany(w => w.Choices).LastOrDefault().Branches ?? [];
+        HashSet<JsonRules> chosen = [.. writers];
+        return conflicts.TrySpend(branches.Length / 8) ? Array.FindIndex(branches, chosen.Contains) : -1;
+    }
+
+    private bool HasSame(List<JsonRules> writers, JsonRules reader) => writers.Exists(writer => _sameness.AreSame(writer, reader));
+
+    /// <summary>True if each branch of one of the writer's choices is the same as the reader's branch in its place.</summary>
+    private bool HasSameChoice(List<JsonRules> writers, JsonRules[] branches) => writers.SelectMany(w => w.Choices).Any(choice =>
+        choice.Branches.Length <= branches.Length && conflicts.TrySpend(choice.Branches.Length)
+        && choice.Branches.Zip(branches).All(pair => _sameness.AreSame(pair.First, pair.Second)));
 
     private bool TryEnter(int steps)
     {
@@ -106,16 +174,21 @@ internal sealed class JsonCompatibility(Conflicts conflicts, Deadline deadline)
         }
 
         JsonKinds kinds = writers.Aggregate(JsonKinds.All, (all, w) => all & w.Kinds);
-        if (!TryEnter(writers.Count + 1))
+        if (HasSame(writers, reader) || !TryEnter(writers.Count + 1))
         {
             return;
         }
 
-        if (kinds != JsonKinds.None && writers.SelectMany(w => w.Choices).ElementAtOrDefault(choicesMade).Branches is { } branches)
+        JsonRules[][] choices = [.. writers.SelectMany(w => w.Choices).Skip(choicesMade).Take(2).Select(choice => choice.Branches)];
+        if (kinds != JsonKinds.None && choices.Length > 0)
         {
-            foreach (JsonRules branch in branches.TakeWhile(_ => conflicts.TrySpend()))
+            // The cases of several choices multiply, and a reader that has kept those choices needs none of them.
+            if (choices.Length == 1 || Try(() => AcceptEach(writers, kinds, reader, path)).Count > 0)
             {
-                Expand(writers, [branch], choicesMade + 1, reader, path);
+                foreach (JsonRules branch in choices[0].TakeWhile(_ => conflicts.TrySpend()))
+                {
+                    Expand(writers, [branch], choicesMade + 1, reader, path);
+                }
             }
         }
         else if (writers.Find(w => w.Values is not null)?.Values is { } values)
@@ -130,18 +203,23 @@ internal sealed class JsonCompatibility(Conflicts conflicts, Deadline deadline)
         }
         else
         {
-            foreach (JsonKinds kind in Kinds.Where(k => kinds.HasFlag(k)))
-            {
-                Accept(writers, kind, kinds, reader, path);
-            }
+            AcceptEach(writers, kinds, reader, path);
         }
 
         _depth--;
     }
 
+    private void AcceptEach(List<JsonRules> writers, JsonKinds kinds, JsonRules reader, string path)
+    {
+        foreach (JsonKinds kind in Kinds.Where(k => kinds.HasFlag(k)))
+        {
+            Accept(writers, kind, kinds, reader, path);
+        }
+    }
+
     private void Accept(List<JsonRules> writers, JsonKinds kind, JsonKinds written, JsonRules reader, string path)
     {
-        if (!TryEnter(writers.Count + 1))
+        if (HasSame(writers, reader) || !TryEnter(writers.Count + 1))
         {
             return;
         }
@@ -173,8 +251,15 @@ internal sealed class JsonCompatibility(Conflicts conflicts, Deadline deadline)
     /// </summary>
     private void AcceptInOne(List<JsonRules> writers, JsonKinds kind, JsonKinds written, JsonRules[] branches, string path)
     {
+        if (HasSameChoice(writers, branches) || branches.Any(branch => conflicts.TrySpend() && HasSame(writers, branch)))
+        {
+            return;
+        }
+
+        // The branch in the place of the writer's is most likely its next version, so it is tried and reported first.
+        JsonRules? counterpart = branches.ElementAtOrDefault(ChosenPlace(writers));
         List<(string Path, string Problem)>? closest = null;
-        foreach (JsonRules branch in branches.Where(b => conflicts.TrySpend() && b.Kinds.HasFlag(kind)))
+        foreach (JsonRules branch in branches.OrderBy(b => b != counterpart).Where(b => conflicts.TrySpend() && b.Kinds.HasFlag(kind)))
         {
             List<(string Path, string Problem)> own = Try(() => Accept(writers, kind, written, branch, path));
             if (own.Count == 0)

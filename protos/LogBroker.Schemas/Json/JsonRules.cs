@@ -46,7 +46,22 @@ internal sealed class JsonPattern(string text, Deadline? deadline)
     public bool IsMatch(string input)
     {
         deadline?.Check();
-        if (_regex is null && (Text.Length > CharsMax || Text.AsSpan().Count("-[") > SubtractionsMax))
+        try
+        {
+            return (_regex ??= Compile()).IsMatch(input);
+        }
+        catch (RegexMatchTimeoutException)
+        {
+            throw new SchemaMismatchException(
+                $"the pattern {MessageText.Short(Text)} takes more than a second to match; change the schema");
+        }
+    }
+
+    /// <exception cref="SchemaMismatchException">The expression is not valid in .NET, or exceeds a limit.</exception>
+    public Regex Compile()
+    {
+        string? translated = Text.Length <= CharsMax ? JsonPatternSyntax.ToDotNet(Text) : null;
+        if (translated is null || translated.AsSpan().Count("-[") > SubtractionsMax)
         {
             throw new SchemaMismatchException(
                 $"the pattern {MessageText.Short(Text)} exceeds the limit of {CharsMax} characters, or of {SubtractionsMax} times \"-[\"");
@@ -54,12 +69,14 @@ internal sealed class JsonPattern(string text, Deadline? deadline)
 
         try
         {
-            return (_regex ??= new Regex(Text, RegexOptions.None, TimeSpan.FromSeconds(1))).IsMatch(input);
+            return new Regex(translated, RegexOptions.None, TimeSpan.FromSeconds(1));
         }
-        catch (Exception e) when (e is ArgumentException or RegexMatchTimeoutException)
+        catch (RegexParseException e)
         {
-            string problem = e is ArgumentException ? "is not a valid regular expression" : "takes more than a second to match";
-            throw new SchemaMismatchException($"the pattern {MessageText.Short(Text)} {problem}; change the schema");
+            string problem = e.Error is RegexParseError.UnrecognizedUnicodeProperty or RegexParseError.InvalidUnicodePropertyEscape
+                ? @"has a Unicode property that is not supported; use a general category such as \p{L}, or a range of characters"
+                : $"is not a valid regular expression in .NET ({e.Error}); change the schema";
+            throw new SchemaMismatchException($"the pattern {MessageText.Short(Text)} {problem}");
         }
     }
 }

@@ -24,13 +24,23 @@ internal sealed class JsonRulesParser(Deadline? deadline)
     private Dictionary<string, JsonElement> _keys = [];
     private Place _place = null!;
 
-    public static JsonRules Parse(JsonSchemaFile file, Deadline? deadline = null)
+    public static JsonRules Parse(JsonSchemaFile file, Deadline? deadline = null) => new JsonRulesParser(deadline).ParseRoot(file);
+
+    /// <summary>Returns the patterns of values and of property names that a schema uses, each once.</summary>
+    public static IEnumerable<JsonPattern> PatternsOf(JsonSchemaFile file)
     {
-        var parser = new JsonRulesParser(deadline);
-        JsonRules root = parser.RulesOf(file.Root, new Place(file, file.Root, "#"));
-        while (parser._pending.TryDequeue(out (JsonRules Rules, Place Place) next))
+        var parser = new JsonRulesParser(deadline: null);
+        parser.ParseRoot(file);
+        return parser._known.Values.SelectMany(rules => rules.Object.Patterns.Select(p => p.Pattern).Append(rules.Pattern))
+            .OfType<JsonPattern>().DistinctBy(pattern => pattern.Text);
+    }
+
+    private JsonRules ParseRoot(JsonSchemaFile file)
+    {
+        JsonRules root = RulesOf(file.Root, new Place(file, file.Root, "#"));
+        while (_pending.TryDequeue(out (JsonRules Rules, Place Place) next))
         {
-            parser.Fill(next.Rules, next.Place);
+            Fill(next.Rules, next.Place);
         }
 
         return root;

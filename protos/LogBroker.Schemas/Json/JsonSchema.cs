@@ -28,6 +28,23 @@ internal sealed class JsonSchema : ParsedSchema
 
     public override string Text { get; }
 
+    public override string? FindFault()
+    {
+        try
+        {
+            foreach (JsonPattern pattern in JsonRulesParser.PatternsOf(_file))
+            {
+                pattern.Compile();
+            }
+
+            return null;
+        }
+        catch (SchemaMismatchException e)
+        {
+            return e.Message;
+        }
+    }
+
     private protected override byte[] CanonicalForm(bool normalize) =>
         normalize ? JsonInput.Write(writer => JsonInput.WriteSorted(_file.Root, writer)) : Encoding.UTF8.GetBytes(Text);
 

@@ -96,6 +96,9 @@ internal sealed class ProtoField(FieldDescriptorProto descriptor)
     /// <summary>The position of its oneof, or -1. The oneof that proto3's <c>optional</c> implies does not count.</summary>
     public int Oneof { get; } = descriptor.HasOneofIndex && !descriptor.Proto3Optional ? descriptor.OneofIndex : -1;
 
+    /// <summary>True for an option that compilers leave out of the descriptors in generated code.</summary>
+    public bool IsSourceOnly { get; } = descriptor.Options?.Retention == FieldOptions.Types.OptionRetention.RetentionSource;
+
     public required FieldType Type { get; init; }
 
     public required bool IsRequired { get; init; }

@@ -8,9 +8,11 @@ namespace LogBroker.Schemas;
 /// <summary>
 /// Prints the options of a declaration as <c>name = value</c>. Custom options that no visible file declares are left out.
 /// </summary>
-internal sealed class ProtoOptionPrinter(ProtoTypes types, bool isCanonical)
+internal sealed class ProtoOptionPrinter(ProtoTypes types, ProtoStyle style)
 {
     private const int UninterpretedNumber = 999;
+
+    private readonly ProtoOptionValues? _values = style == ProtoStyle.Lookup ? new(types) : null;
 
     /// <summary>Returns a string literal that has only printable ASCII.</summary>
     public static string Quote(ReadOnlySpan<byte> bytes)
@@ -49,17 +51,23 @@ internal sealed class ProtoOptionPrinter(ProtoTypes types, bool isCanonical)
         Print(type, options.ToByteArray(), "", printed);
         var custom = (IEnumerable<UninterpretedOption>)options.Descriptor.FindFieldByNumber(UninterpretedNumber).Accessor.GetValue(options);
         IEnumerable<(string Name, string Value)> written = custom.Select(o => (NameOf(o), ValueOf(o)));
-        printed.AddRange(
-            (isCanonical ? written.OrderBy(o => o.Name, StringComparer.Ordinal) : written).Select(o => $"{o.Name} = {o.Value}"));
+        IEnumerable<(string Name, string Value)> values = style switch
+        {
+            ProtoStyle.Lookup => _values!.Reduce(type, custom),
+            ProtoStyle.Equality => written.OrderBy(o => o.Name, StringComparer.Ordinal),
+            _ => written,
+        };
+        printed.AddRange(values.Select(o => $"{o.Name} = {o.Value}"));
         return printed;
     }
 
-    private static string ValueOf(UninterpretedOption option) => option.HasAggregateValue ? $"\"{option.AggregateValue}\"" : "{}";
+    private static string ValueOf(UninterpretedOption option) =>
+        option.HasAggregateValue ? $"\"{option.AggregateValue}\"" : ProtoOptionValues.Empty;
 
     /// <summary>A file may name an extension with or without its package, so equality looks at the last part only.</summary>
     private string NameOf(UninterpretedOption option) => string.Join('.', option.Name.Select(part => !part.IsExtension
         ? part.NamePart_
-        : $"({(isCanonical ? part.NamePart_[(part.NamePart_.LastIndexOf('.') + 1)..] : part.NamePart_)})"));
+        : $"({(style == ProtoStyle.Text ? part.NamePart_ : part.NamePart_[(part.NamePart_.LastIndexOf('.') + 1)..])})"));
 
     private void Print(ProtoMessage type, byte[] bytes, string prefix, List<string> printed)
     {

@@ -38,7 +38,39 @@ internal static class ProtoParser
 
     public static FileDescriptorProto FromText(string text)
     {
-        using var source = new ProtoSource(text);
+        using var source = new ProtoSource(text, cutsMessages: true);
+        if (!source.HasParts)
+        {
+            return Parse(source);
+        }
+
+        FileDescriptorProto? joined = TryParseParts(source);
+        if (joined is not null)
+        {
+            return joined;
+        }
+
+        // The parser judges a doubtful file in one piece, and names the line.
+        using var whole = new ProtoSource(text, cutsMessages: false);
+        return Parse(whole);
+    }
+
+    /// <summary>Returns null if a part is invalid, or if two parts conflict.</summary>
+    internal static FileDescriptorProto? TryParseParts(ProtoSource source)
+    {
+        try
+        {
+            FileDescriptorProto file = Parse(source);
+            return ProtoParts.TryJoin(file.MessageType) ? file : null;
+        }
+        catch (InvalidSchemaException)
+        {
+            return null;
+        }
+    }
+
+    internal static FileDescriptorProto Parse(ProtoSource source)
+    {
         var set = new Parsed.FileDescriptorSet();
         FileDescriptorProto file;
         try

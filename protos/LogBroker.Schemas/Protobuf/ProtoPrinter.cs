@@ -5,18 +5,33 @@ using FieldType = Google.Protobuf.Reflection.FieldDescriptorProto.Types.Type;
 
 namespace LogBroker.Schemas;
 
+/// <summary>What a descriptor is printed for.</summary>
+internal enum ProtoStyle
+{
+    /// <summary>The text that is stored and returned.</summary>
+    Text,
+
+    /// <summary>The stored key (G8): imports, fields and options are sorted. This form must never change.</summary>
+    Equality,
+
+    /// <summary>Look-ups (G20): also, the values of options and defaults have one spelling.</summary>
+    Lookup,
+}
+
 /// <summary>
 /// Prints a descriptor as a <c>.proto</c> file with full type names (G8). Messages keep their positions, because records name them by
-/// position. The canonical form, which equality compares, also sorts imports, fields and options.
+/// position.
 /// </summary>
-internal sealed class ProtoPrinter(ProtoTypes types, bool isCanonical)
+internal sealed class ProtoPrinter(ProtoTypes types, ProtoStyle style)
 {
     private const int FieldNumberMax = 536_870_911;
 
     private readonly StringBuilder _text = new();
-    private readonly ProtoOptionPrinter _options = new(types, isCanonical);
+    private readonly ProtoOptionPrinter _options = new(types, style);
     private readonly FileDescriptorProto _file = types.File;
     private int _depth;
+
+    private bool IsSorted => style != ProtoStyle.Text;
 
     private bool IsProto2 => _file.Syntax is not ("proto3" or "editions");
 
@@ -33,7 +48,7 @@ internal sealed class ProtoPrinter(ProtoTypes types, bool isCanonical)
         HashSet<int> exported = [.. _file.PublicDependency];
         IEnumerable<string> imports =
             _file.Dependency.Select((path, i) => $"import {(exported.Contains(i) ? "public " : "")}{ProtoOptionPrinter.Quote(path)};");
-        foreach (string import in isCanonical ? imports.Order(StringComparer.Ordinal) : imports)
+        foreach (string import in IsSorted ? imports.Order(StringComparer.Ordinal) : imports)
         {
             Line(import);
         }
@@ -116,12 +131,19 @@ internal sealed class ProtoPrinter(ProtoTypes types, bool isCanonical)
         DescriptorProto descriptor = message.Descriptor;
         Options(descriptor.Options);
         HashSet<ProtoMessage> inlined = Inlined(descriptor.Field.Concat(descriptor.Extension), message.Nested);
+        if (style == ProtoStyle.Text)
+        {
+            // Confluent's Java deserializer counts only the messages that the text declares, so an entry before one of them is declared.
+            int lastDeclared = Array.FindLastIndex(message.Nested, m => !m.IsMapEntry);
+            inlined.RemoveWhere(m => m.IsMapEntry && m.Indexes[^1] < lastDeclared);
+        }
+
         Queue<ProtoMessage> nested = new(message.Nested.Where(m => !inlined.Contains(m)));
-        IEnumerable<FieldDescriptorProto> fields = isCanonical ? descriptor.Field.OrderBy(f => f.Number) : descriptor.Field;
+        IEnumerable<FieldDescriptorProto> fields = IsSorted ? descriptor.Field.OrderBy(f => f.Number) : descriptor.Field;
         foreach (IGrouping<int, FieldDescriptorProto> group in fields.GroupBy(
             f => f.HasOneofIndex && !f.Proto3Optional ? f.OneofIndex : -f.Number))
         {
-            int position = TypeOfField(group.First()) is { } type && inlined.Contains(type) && !isCanonical ? type.Indexes[^1] : 0;
+            int position = TypeOfField(group.First()) is { } type && inlined.Contains(type) && !IsSorted ? type.Indexes[^1] : 0;
             while (nested.TryPeek(out ProtoMessage? earlier) && earlier.Indexes[^1] < position)
             {
                 Message(nested.Dequeue());
@@ -187,6 +209,7 @@ internal sealed class ProtoPrinter(ProtoTypes types, bool isCanonical)
             {
                 FieldType.String => ProtoOptionPrinter.Quote(field.DefaultValue),
                 FieldType.Bytes => $"\"{field.DefaultValue}\"",
+                _ when style == ProtoStyle.Lookup => ProtoLiterals.Normalize(field.DefaultValue, field.Type),
                 _ => field.DefaultValue.Replace("e+", "e", StringComparison.Ordinal),
             });
         }
@@ -213,7 +236,7 @@ internal sealed class ProtoPrinter(ProtoTypes types, bool isCanonical)
     private void Reserved(IEnumerable<string> ranges, IEnumerable<string> names)
     {
         IEnumerable<string> all = ranges.Concat(names.Select(n => _file.Syntax == "editions" ? n : ProtoOptionPrinter.Quote(n)));
-        foreach (string reserved in isCanonical ? all.Order(StringComparer.Ordinal) : all)
+        foreach (string reserved in IsSorted ? all.Order(StringComparer.Ordinal) : all)
         {
             Line($"reserved {reserved};");
         }

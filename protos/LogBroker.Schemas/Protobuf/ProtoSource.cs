@@ -10,11 +10,12 @@ namespace LogBroker.Schemas;
 /// </summary>
 internal sealed partial class ProtoSource : TextReader
 {
+    public const int NameCharsMax = 512;
+
     /// <summary>The parser compares each name with all earlier ones of its message or file.</summary>
     private const int DeclarationsMax = 5000;
 
     private const int PairsMax = 50_000_000;
-    private const int NameCharsMax = 512;
 
     /// <summary>The parser copies an option's name into each value within it. A part of a name counts eight characters more.</summary>
     private const int OptionCharsMax = 32_000_000;
@@ -22,13 +23,23 @@ internal sealed partial class ProtoSource : TextReader
     private readonly List<(string Text, int Line)> _statements = [];
     private readonly Stack<Block> _blocks = [];
     private readonly List<string> _tokens = [];
+    private readonly bool _cutsMessages;
     private int _line = 1;
     private int _next;
     private long _pairs;
     private long _nameChars;
     private long _optionChars;
 
-    public ProtoSource(string text) => Scan(text);
+    /// <param name="text">The file.</param>
+    /// <param name="cutsMessages">True to hand the parser large messages in <see cref="ProtoParts"/>.</param>
+    public ProtoSource(string text, bool cutsMessages)
+    {
+        _cutsMessages = cutsMessages;
+        Scan(text);
+    }
+
+    /// <summary>True if a message was cut into parts.</summary>
+    public bool HasParts { get; private set; }
 
     /// <summary>The imported paths, in order.</summary>
     public List<(string Path, bool IsPublic)> Imports { get; } = [];
@@ -106,10 +117,26 @@ internal sealed partial class ProtoSource : TextReader
 
         _nameChars = token is ";" or "," or "{" or "}" or "[" ? 0
             : _nameChars + (token[0] is '"' or '\'' ? 0 : token.Length + (8 * (1 + token.Count('.'))));
-        _tokens.Add(token);
+        // The parser takes the plus of 1e+30 for a symbol.
+        _tokens.Add(token[0] is (>= '0' and <= '9') or '-' or '.' ? token.Replace("e+", "e", StringComparison.OrdinalIgnoreCase) : token);
         if (token is ";" or "{" or "}")
         {
             EndStatement();
+        }
+
+        if (token is ";" && _cutsMessages)
+        {
+            CutIfLarge(_blocks.Peek());
+        }
+    }
+
+    private void CutIfLarge(Block block)
+    {
+        if (block.IsMessage && block.Scope.Declarations - block.Scope.DeclarationsAtCut >= ProtoParts.DeclarationsPerPart)
+        {
+            block.Scope.DeclarationsAtCut = block.Scope.Declarations;
+            _statements.Add((ProtoParts.Cut(_statements.Count), _line));
+            HasParts = true;
         }
     }
 
@@ -139,6 +166,7 @@ internal sealed partial class ProtoSource : TextReader
         bool isOption = bracket == '[' || outer.IsOption || _tokens is [.., "="];
         _blocks.Push(new Block(bracket == '{' ? '}' : ']', _tokens is ["oneof" or "extend", _] ? outer.Scope : new Scope())
         {
+            IsMessage = !isOption && _tokens is ["message", _],
             IsEnum = _tokens is ["enum", _],
             IsOption = isOption,
             OptionNameChars = isOption && (outer.IsOption || _tokens is [.., "="]) ? outer.OptionNameChars + _nameChars : 0,
@@ -161,6 +189,8 @@ internal sealed partial class ProtoSource : TextReader
     /// <summary>An open bracket. The declarations of a oneof or an extend belong to the scope around it.</summary>
     private readonly record struct Block(char Closer, Scope Scope)
     {
+        public bool IsMessage { get; init; }
+
         public bool IsEnum { get; init; }
 
         public bool IsOption { get; init; }
@@ -171,5 +201,7 @@ internal sealed partial class ProtoSource : TextReader
     private sealed class Scope
     {
         public int Declarations { get; set; }
+
+        public int DeclarationsAtCut { get; set; }
     }
 }

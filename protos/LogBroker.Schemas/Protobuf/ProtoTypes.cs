@@ -42,6 +42,10 @@ internal sealed class ProtoTypes
     /// <summary>The file's messages at all levels.</summary>
     public IEnumerable<ProtoMessage> AllMessages => _byName.Values.OfType<ProtoMessage>();
 
+    /// <summary>The extensions of this file and of its imports, with their full names.</summary>
+    public IEnumerable<KeyValuePair<(string Extendee, int Number), (string Name, ProtoField Field)>> VisibleExtensions =>
+        _visible.SelectMany(file => file._extensions);
+
     public static string Join(string scope, string name) => scope.Length == 0 ? name : $"{scope}.{name}";
 
     /// <summary>Finds a message or enum of this file or of its imports.</summary>

@@ -18,11 +18,11 @@ internal sealed class ProtobufSchema : ParsedSchema
         : base(references)
     {
         Text = ProtoParser.FromBase64(text) is { } descriptor
-            ? new ProtoPrinter(Link(descriptor), isCanonical: false).Print()
+            ? new ProtoPrinter(Link(descriptor), ProtoStyle.Text).Print()
             : text.Replace("\r\n", "\n", StringComparison.Ordinal);
         SchemaBounds.Check(SchemaType.Protobuf, Text, []);
         _types = Link(ProtoParser.FromText(Text));
-        _canonical = SHA256.HashData(Encoding.UTF8.GetBytes(new ProtoPrinter(_types, isCanonical: true).Print()));
+        _canonical = SHA256.HashData(Encoding.UTF8.GetBytes(new ProtoPrinter(_types, ProtoStyle.Equality).Print()));
         // Clients name the file themselves; this is the name that Confluent's registry returns.
         _types.File.Name = "default";
     }
@@ -42,6 +42,8 @@ internal sealed class ProtobufSchema : ParsedSchema
     }
 
     private protected override byte[] CanonicalForm(bool normalize) => _canonical;
+
+    private protected override byte[] LookupForm() => Encoding.UTF8.GetBytes(new ProtoPrinter(_types, ProtoStyle.Lookup).Print());
 
     private protected override void FindConflicts(ParsedSchema writer, Conflicts conflicts) =>
         new ProtoCompatibility(conflicts).Check(_types, ((ProtobufSchema)writer)._types);

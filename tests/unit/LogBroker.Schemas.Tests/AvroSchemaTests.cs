@@ -22,6 +22,62 @@ public sealed class AvroSchemaTests
         Assert.Equal(areEqual, Record(left).EqualityKey(false) == Record(right).EqualityKey(false));
 
     [Theory]
+    [InlineData("{'type':'long','logicalType':'timestamp-millis','doc':'x'}", "{'type':'long','logicalType':'timestamp-millis'}", true)]
+    [InlineData("{'type':'array','items':'int','name':'all','namespace':'n','aliases':['b']}", "{'type':'array','items':'int'}", true)]
+    [InlineData("{'type':'string','size':5}", "'string'", true)]
+    [InlineData("'string','doc':null", "'string'", true)]
+    [InlineData("['null',{'type':'R','doc':'x'}]", "['null','R']", true)]
+    [InlineData("{'type':'enum','name':'E','symbols':['A'],'default':null,'doc':null}", "{'type':'enum','name':'E','symbols':['A']}", true)]
+    [InlineData("'double','default':'1e300'", "'double','default':1.0E300", true)]
+    [InlineData("'int','aliases':['b','b']", "'int','aliases':['b']", true)]
+    [InlineData("'string','doc':'x'", "'string'", false)]
+    [InlineData("'string','default':'1'", "'string','default':'1.0'", false)]
+    [InlineData("['null','int'],'default':null", "['null','int']", false)]
+    [InlineData("['null','int']", "['int','null']", false)]
+    [InlineData("{'type':'fixed','name':'F','size':1,'doc':'x'}", "{'type':'fixed','name':'F','size':1}", false)]
+    [InlineData("{'type':'string','connect.name':'x'}", "'string'", false)]
+    public void G20_what_Javas_library_drops_makes_no_difference_to_a_look_up(string left, string right, bool areEqual) => Assert.Equal(
+        areEqual, Record($"{{'name':'a','type':{left}}}").LookupKey() == Record($"{{'name':'a','type':{right}}}").LookupKey());
+
+    [Fact]
+    public void G20_a_look_up_sees_through_references_at_any_distance()
+    {
+        const string Money = "{'type':'fixed','name':'m.Money','size':1}";
+        static string Line(string money) => $"{{'type':'record','name':'m.Line','fields':[{{'name':'p','type':{money}}}]}}";
+        ParsedSchema line = AvroOf(Line("'Money'"), new SchemaReference("m.Money", AvroOf(Money)));
+        string key = AvroOf("['m.Line','m.Money']", new SchemaReference("m.Line", line)).LookupKey();
+        Assert.Equal(key, AvroOf($"[{Line(Money)},'m.Money']").LookupKey());
+        Assert.NotEqual(key, AvroOf($"[{Line(Money.Replace('1', '2'))},'m.Money']").LookupKey());
+    }
+
+    [Theory]
+    [InlineData("'string'", "null", false)]
+    [InlineData("'int'", "'0'", false)]
+    [InlineData("'int'", "2147483648", false)]
+    [InlineData("'long'", "2147483648", true)]
+    [InlineData("'boolean'", "'true'", false)]
+    [InlineData("'double'", "'NaN'", true)]
+    [InlineData("'double'", "''", false)]
+    [InlineData("['null','string']", "''", true)]
+    [InlineData("['null','int']", "'null'", false)]
+    [InlineData("{'type':'bytes','logicalType':'decimal','precision':4}", "0", false)]
+    [InlineData("{'type':'enum','name':'E','symbols':['A']}", "'B'", false)]
+    [InlineData("{'type':'array','items':'int'}", "[1,null]", false)]
+    [InlineData("{'type':'map','values':'int'}", "{'k':1}", true)]
+    [InlineData("{'type':'record','name':'S','fields':[{'name':'b','type':'int'}]}", "{}", false)]
+    [InlineData("{'type':'record','name':'S','fields':[{'name':'b','type':'int','default':1}]}", "{}", true)]
+    [InlineData("'R'", "{}", false)]
+    public void G21_a_default_of_the_wrong_type_is_a_fault_and_no_default(string type, string value, bool fits)
+    {
+        ParsedSchema schema = Record($"{{'name':'a','type':{type},'default':{value}}}");
+        string problem = $"the default {value} is not of type";
+        Assert.Equal(fits, schema.FindFault() is null);
+        Assert.StartsWith(fits ? "" : Quoted($"R.a: {problem}"), schema.FindFault() ?? "");
+        AssertReads(Record(""), schema, fits ? null : problem);
+        AssertReads(schema, schema, null);
+    }
+
+    [Theory]
     [InlineData("{'name':'a','type':'strin'}", "R.a: the type 'strin' is not defined")]
     [InlineData("{'name':'a','type':{'type':'Other'}}", "R.a: the type 'Other' is not defined")]
     [InlineData("{'name':'a'}", "R.a: 'type' is missing")]

@@ -106,7 +106,9 @@ public sealed partial class FuzzTests
 
         var stored = ParsedSchema.Parse(type, schema.Text);
         Assert.Equal(schema.EqualityKey(false), stored.EqualityKey(false));
-        Assert.All(schema.CheckReads(stored), message => Assert.Matches("exceeds the limit|cannot be compared", message));
+        Assert.Equal(schema.LookupKey(), stored.LookupKey());
+        Assert.Equal(schema.FindFault(), stored.FindFault());
+        Assert.Empty(schema.CheckReads(stored));
         _ = CompatibilityLevel.Full.Check(schema, [(1, original)]);
         _ = schema.Show(TryEncode(schema, record) ?? original.Bytes(record));
         return true;

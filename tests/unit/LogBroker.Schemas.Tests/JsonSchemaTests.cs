@@ -52,6 +52,59 @@ public sealed class JsonSchemaTests
     public void G14_a_reader_accepts_every_value_of_the_writer(string written, string read, string? expected) =>
         AssertReads(JsonOf(written), JsonOf(read), expected);
 
+    /// <summary>The check used to run out of steps for such a tree, even if nothing had changed.</summary>
+    [Theory]
+    [InlineData("'description':'new',", "'maxItems':9", null)]
+    [InlineData("", "'maxItems':10", null)]
+    [InlineData("", "'maxItems':8", "demands maxItems 8, but the writer has maxItems 9")]
+    public void G14_a_recursive_schema_can_get_a_new_version(string annotation, string bound, string? expected)
+    {
+        static ParsedSchema Tree(string annotation, string bound)
+        {
+            IEnumerable<string> kinds = Enumerable.Range(0, 12).Select(i => $"{{{Closed},'required':['kind'],'properties':{{"
+                + $"'children':{{'items':{{'$ref':'#'}},{(i == 7 ? bound : "'maxItems':20")}}},'kind':{{'const':{i}}}}}}}");
+            return JsonOf($"{{{annotation}'oneOf':[{string.Join(',', kinds)}]}}");
+        }
+
+        AssertReads(Tree("", "'maxItems':9"), Tree(annotation, bound), expected);
+    }
+
+    [Fact]
+    public void G14_choices_that_both_versions_have_are_not_multiplied()
+    {
+        string choices = string.Join(',', Enumerable.Range(0, 40).Select(i => $"{{'anyOf':[{{'required':['a{i}']}},{{'maxLength':1}}]}}"));
+        AssertReads(JsonOf($"{{'maxItems':1,'allOf':[{choices}]}}"), JsonOf($"{{'maxItems':2,'allOf':[{choices}]}}"), null);
+    }
+
+    [Fact]
+    public void G14_what_passed_only_by_assuming_a_failed_branch_is_checked_again()
+    {
+        static ParsedSchema Using(string type, string first) => JsonOf(
+            $"{{'properties':{{'first':{first},'second':{{'$ref':'#/d/b'}}}},'d':{{'b':{{'items':{{'$ref':'#/d/a'}}}},"
+            + $"'a':{{'properties':{{'b':{{'$ref':'#/d/b'}},'c':{{'type':'{type}'}}}}}}}}}}");
+        AssertReads(Using("number", "{'$ref':'#/d/a'}"), Using("integer", "{'anyOf':[{'$ref':'#/d/a'},{}]}"), "value.second[]");
+    }
+
+    [Theory]
+    [InlineData(@"^\\p{Letter}+$", "Köln", "K1")]
+    [InlineData(@"^[\\p{gc=Uppercase_Letter}\\p{IsDigit}\\_]+$", "Ü_1", "ü")]
+    [InlineData(@"^\\P{ASCII}\\p{Alnum}$", "üa", "ua")]
+    [InlineData(@"^\\u{1F600}+\\u{41}[^]$", "😀😀A\\n", "A")]
+    [InlineData(@"^\\\\p{Letter}$", @"\\p{Letter}", "a")]
+    public void Patterns_of_ECMA_262_and_Java_work(string pattern, string matching, string other)
+    {
+        ParsedSchema schema = JsonOf($"{{'pattern':'{pattern}'}}");
+        Assert.Null(schema.FindFault());
+        Assert.NotEmpty(schema.Bytes($"'{matching}'"));
+        Assert.Contains("expected the pattern", schema.Refusal($"'{other}'"));
+    }
+
+    [Theory]
+    [InlineData(@"{'items':{'pattern':'\\p{Script=Greek}'}}", "has a Unicode property that is not supported")]
+    [InlineData("{'patternProperties':{'(':{}}}", "the pattern ( is not a valid regular expression")]
+    public void G21_a_pattern_that_cannot_be_matched_is_a_fault(string text, string expected) =>
+        Assert.Contains(expected, JsonOf(text).FindFault());
+
     [Fact]
     public void G11_references_are_followed_by_name_id_and_pointer()
     {

@@ -67,14 +67,16 @@ public sealed class LimitTests
         ParsedSchema proto = ProtoOf(Times(2000, i => $"message M{i} {{ M{(i + 1) % 2000} next = 1; }}"));
         Assert.Empty(proto.CheckReads(ProtoOf(proto.Text)));
         ParsedSchema json = JsonOf("{'$ref':'#/d/0','d':[" + Times(20_000, i => $"{{'items':{{'$ref':'#/d/{i + 1}'}}}},") + "{}]}");
-        AssertReads(json, JsonOf(json.Text), "exceeds the limit");
+        Assert.Empty(json.CheckReads(JsonOf(json.Text)));
+        AssertReads(json, JsonOf(json.Text.Replace("{}]", "false]")), "exceeds the limit");
+        Assert.Equal(avro.LookupKey(), AvroOf(avro.Text).LookupKey());
     }
 
     [Fact]
     public void Choices_that_multiply_end_at_the_limit_of_steps()
     {
         ParsedSchema choices = JsonOf("{'allOf':[" + Times(60, _ => "{'anyOf':[{},{}]},") + "{}]}");
-        AssertReads(choices, JsonOf("{}"), "exceeds the limit of 2000000 steps");
+        AssertReads(choices, JsonOf("{'type':'string'}"), "exceeds the limit of 2000000 steps");
         Assert.Contains("refers to itself without an end", JsonOf("{'$ref':'#'}").Refusal("1"));
         ParsedSchema unions = AvroOf("""
             {'type':'record','name':'A','fields':[{'name':'a','type':['A',

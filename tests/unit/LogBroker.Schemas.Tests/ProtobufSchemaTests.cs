@@ -1,5 +1,6 @@
 using Google.Protobuf.Reflection;
 using LogBroker.Schemas.Tests.Legacy;
+using LogBroker.Schemas.Tests.Options;
 using LogBroker.Schemas.Tests.Shop;
 using static LogBroker.Schemas.Tests.Samples;
 
@@ -40,6 +41,64 @@ public sealed class ProtobufSchemaTests
     [InlineData("message M { int32 a = 1 [(x).doc = 'a']; }", "message M { int32 a = 1 [(x).doc = 'b']; }", false)]
     public void G8_layout_makes_no_difference_but_meaning_does(string left, string right, bool areEqual) =>
         Assert.Equal(areEqual, ProtoOf(left).EqualityKey(false) == ProtoOf(right).EqualityKey(false));
+
+    /// <summary>confluentinc/schema-registry#4438 and #1798.</summary>
+    [Fact]
+    public void G20_a_file_is_found_by_its_descriptor_however_it_spells_its_options()
+    {
+        ParsedSchema text = ProtoOf(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "options.proto")));
+        var descriptor = ParsedSchema.Parse(SchemaType.Protobuf, OptionsReflection.Descriptor.SerializedData.ToBase64());
+        Assert.True(text.LookupKey() == descriptor.LookupKey(), descriptor.Text);
+    }
+
+    [Theory]
+    [InlineData("(number) = 1.0", "(number) = 1", true)]
+    [InlineData("default = 1.50", "default = 15e-1", true)]
+    [InlineData("(number) = 1.0", "(number) = 1.5", false)]
+    [InlineData("(number) = 0", "deprecated = false", false)]
+    [InlineData("(text) = '1.0'", "(text) = '1'", false)]
+    [InlineData("(unknown) = '1.0'", "(unknown) = '1'", false)]
+    [InlineData("(inner) = { a: 0 }", "(inner) = {}", false)]
+    public void G20_the_type_of_an_option_decides_which_values_are_equal(string left, string right, bool areEqual)
+    {
+        static string KeyWith(string option) => ProtoOf($$"""
+            syntax = 'proto2'; import 'google/protobuf/descriptor.proto'; message M { optional double a = 1 [{{option}}]; }
+            extend google.protobuf.FieldOptions { optional double number = 5001; optional string text = 5002; optional M inner = 5003; }
+            """).LookupKey();
+        Assert.Equal(areEqual, KeyWith(left) == KeyWith(right));
+    }
+
+    [Fact]
+    public void G8_a_printed_descriptor_declares_the_map_entries_that_come_before_a_nested_message()
+    {
+        ParsedSchema file = ProtoOf("message E { map<string, int32> m = 1; message Paid {} map<string, int32> n = 2; }");
+        string printed = ParsedSchema.Parse(SchemaType.Protobuf, file.Serialized).Text;
+        Assert.Matches(@"(?s)message MEntry \{\s+option map_entry = true;.*message Paid.*map<string, int32> n = 2", printed);
+    }
+
+    [Fact]
+    public void A_large_message_is_parsed_in_parts_and_is_the_same_as_in_one_piece()
+    {
+        string members = string.Concat(Enumerable.Range(1, 90).Select(i =>
+            $"optional int32 a{i} = {i}; oneof o{i} {{ M b{i} = {100 + i}; }} map<int32, N{i}> c{i} = {200 + i}; message N{i} {{}}\n"));
+        string text = $"syntax = 'proto3'; message M {{ {members} option deprecated = true; message In {{ {members} }} }} message Z {{}}";
+        using var parts = new ProtoSource(text, cutsMessages: true);
+        using var whole = new ProtoSource(text, cutsMessages: false);
+        Assert.Equal(ProtoParser.Parse(whole), ProtoParser.TryParseParts(parts));
+        Assert.True(parts.HasParts);
+    }
+
+    [Theory]
+    [InlineData("int32 f1 = 900;", "line 301, at 'f1': name 'f1' is already in use")]
+    [InlineData("int32 z = 1;", "line 301, at '1': field 1 is already in use")]
+    [InlineData("int32 z = 500;", "line 301, at '500': field 500 is reserved")]
+    [InlineData("int32 z;", "line 301")]
+    public void A_conflict_between_the_parts_of_a_large_message_is_refused_with_its_line(string last, string expected)
+    {
+        string fields = string.Concat(Enumerable.Range(1, 300).Select(i => $"int32 f{i} = {i};\n"));
+        var refusal = Assert.Throws<InvalidSchemaException>(() => ProtoOf($"message M {{ reserved 400 to 600; {fields} {last} }}"));
+        Assert.Contains(expected, refusal.Message);
+    }
 
     [Fact]
     public void Text_keeps_its_comments_and_loses_its_mark_and_carriage_returns() => Assert.Equal(

@@ -36,6 +36,33 @@ public sealed partial class RegistryProcessTests
         Assert.Equal(0, await on.StopAsync());
     }
 
+    [Fact]
+    public async Task The_metrics_count_requests_errors_and_schemas()
+    {
+        await using ServerProcess server = await ServerProcess.StartAsync(arguments: Flags);
+        await using var client = new LogBrokerClient(server.GrpcAddress);
+        await client.Schemas.RegisterAsync("a", new SchemaDefinition(SchemaFormat.Avro, "\"long\""));
+        await client.Schemas.RegisterAsync("b", new SchemaDefinition(SchemaFormat.Avro, "\"long\""));
+        await client.Schemas.RegisterAsync("c", new SchemaDefinition(SchemaFormat.Avro, "\"int\""));
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        http.BaseAddress = new Uri($"http://{server.Ready.Fields["registry"]}");
+        (await http.DeleteAsync("/subjects/c")).Dispose();
+        (await http.DeleteAsync("/subjects/c?permanent=true")).Dispose();
+        foreach (string path in (string[])["/schemas/ids/1", "/schemas/ids/2", "/no/such/route"])
+        {
+            (await http.GetAsync(path)).Dispose();
+        }
+
+        const string Errors = "logbroker_registry_errors_total";
+        const string ById = "route=\"GET /schemas/ids/*\"";
+        MetricsPage page = await MetricsPage.UntilAsync(server, page => page.Samples.Count(sample => sample.Name == Errors) == 2);
+        Assert.Equal(2, page.Value("logbroker_registry_request_duration_seconds_count", ById));
+        Assert.Equal(1, page.Value(Errors, $"{ById},code=\"40403\""));
+        Assert.Equal(1, page.Value(Errors, "route=\"unknown\",code=\"404\""));
+        Assert.Equal(1, page.Value("logbroker_registry_schemas"));
+        Assert.InRange(page.Value("logbroker_registry_bytes"), 1, 10_000);
+    }
+
     /// <summary>Each comment in the guide's shell blocks is a part of what the command before it prints.</summary>
     [Fact]
     public async Task The_commands_of_the_guide_print_what_it_shows()

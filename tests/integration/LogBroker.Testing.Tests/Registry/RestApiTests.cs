@@ -29,6 +29,9 @@ public sealed class RestApiTests : OneRegistry
         Assert.Equal(["a-value", "dir/b%2F ü"], (await Rest.SendAsync("GET /schemas/ids/2/subjects")).AsArray().GetValues<string>());
         Assert.Equal("[{'subject':'a-value','version':1}]", await Rest.TextAsync("GET /schemas/ids/1/versions"));
         Assert.Equal("['a-value']", await Rest.TextAsync("GET /subjects?subjectPrefix=a"));
+        Assert.Equal("['a-value']", await Rest.TextAsync("GET /subjects?subjectPrefix=:*:a"));
+        Assert.Equal("['a-value']", await Rest.TextAsync("GET /subjects?subjectPrefix=:.:a"));
+        Assert.Equal(3, (await Rest.SendAsync("GET /schemas?subjectPrefix=:*:")).AsArray().Count);
         Assert.Equal("[2]", await Rest.TextAsync("GET /subjects/a-value/versions?offset=1&limit=5"));
         Assert.Equal([2, 2], (await Rest.SendAsync("GET /schemas?latestOnly=true")).AsArray().Select(version => (int)version!["id"]!));
         Assert.Equal("['AVRO','PROTOBUF','JSON']", await Rest.TextAsync("GET /schemas/types"));
