@@ -88,7 +88,10 @@ public sealed class SchemaSearchTests(SearchedBroker broker) : IClassFixture<Sea
         int id = (await Client.Schemas.RegisterAsync(topic + "-value", list)).Version.Id;
 
         // 448 items of no bytes each are 228 KB of JSON.
-        await Client.WriteAsync(topic, [.. Enumerable.Repeat(new ProducerRecord((byte[])[0, 0, 0, 0, (byte)id, 0x80, 7, 0]), 400)]);
+        var value = new ArrayBufferWriter<byte>();
+        SchemaFrame.WriteId(new SchemaId(id), value);
+        value.Write<byte>([0x80, 7, 0]);
+        await Client.WriteAsync(topic, [.. Enumerable.Repeat(new ProducerRecord(value.WrittenMemory), 400)]);
         var query = new SearchQuery { Query = "nnn*" };
         IEnumerable<long> all = Enumerable.Range(0, 400).Select(offset => (long)offset);
         Assert.Equal(all, await Client.SearchAsync(topic, query).Select(r => r.Offset).ToListAsync());
