@@ -89,6 +89,9 @@ internal static class ServerNode
 
         await using var broker = opened.Value;
         metrics.Observe(broker);
+        collector.KeepOnly(
+            hasTopic: topic => topic == TopicName.ClusterMetadata || broker.Topics.Find(topic) is not null,
+            hasQueue: queue => broker.Queues.Find(queue) is not null);
         fatal.OnStartupComplete();
         using var sampler = new NodeSampler(broker, auth.Traffic, options.Config.Duration(ConsoleKeys.SampleInterval), log);
         var facts = new LocalNodeInfo(options.Config, () => Volatile.Read(ref advertised), () => metrics.Uptime);

@@ -16,7 +16,7 @@ internal sealed class MetricsPages(MetricsCollector collector)
         var text = new StringBuilder();
         collector.WriteTo(text, withPartitions, series =>
             (series.Topic is null || caller.MayDescribeTopic(series.Topic))
-                && (series.Group is null || caller.MayDescribeGroup(series.Group)));
+                && ((series.Group ?? series.Queue) is not { } group || caller.MayDescribeGroup(group))); // to ACLs, a queue is a group
         return new HttpPage(200, PrometheusText.ContentType, text.ToString());
     }
 }

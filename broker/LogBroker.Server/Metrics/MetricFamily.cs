@@ -21,14 +21,18 @@ internal enum MetricType
 
 /// <summary>
 /// All series of one instrument. Recording is thread-safe and does not allocate once a combination of tag values was seen;
-/// combinations beyond <see cref="SeriesMax"/> are counted together under the label <c>overflow="true"</c>.
+/// combinations beyond <see cref="SeriesMax"/> are counted together under the label <c>overflow="true"</c>. Obsolete series are removed
+/// at each scrape, and whenever the series have doubled, because a node may never be scraped.
 /// </summary>
-internal sealed class MetricFamily(Instrument instrument, MetricType type, bool isObservable)
+internal sealed class MetricFamily(Instrument instrument, MetricType type, bool isObservable, Func<MetricSeries, bool> isObsolete)
 {
     /// <summary>Combinations of tag values that one instrument may have.</summary>
     public const int SeriesMax = 50_000;
 
+    private const int CleanUpMin = 100;
+
     private readonly ConcurrentDictionary<TagValues, MetricSeries> _series = [];
+    private volatile int _cleansUpAt = CleanUpMin;
 
     public string Name { get; } = instrument.Name.Replace('.', '_');
 
@@ -63,12 +67,16 @@ internal sealed class MetricFamily(Instrument instrument, MetricType type, bool 
         }
     }
 
-    /// <summary>Clears the series of an observable instrument, so that those it no longer reports disappear.</summary>
+    /// <summary>Removes the obsolete series. An observable instrument loses all, and then reports those that it still has.</summary>
     public void BeginScrape()
     {
         if (isObservable)
         {
             _series.Clear();
+        }
+        else
+        {
+            RemoveObsolete();
         }
     }
 
@@ -97,6 +105,11 @@ internal sealed class MetricFamily(Instrument instrument, MetricType type, bool 
 
     private MetricSeries Add(TagValues key, ReadOnlySpan<KeyValuePair<string, object?>> tags)
     {
+        if (!isObservable && _series.Count >= _cleansUpAt)
+        {
+            RemoveObsolete();
+        }
+
         if (_series.Count >= SeriesMax)
         {
             return _series.GetOrAdd(TagValues.Overflow, new MetricSeries("overflow=\"true\"", Bounds()));
@@ -105,9 +118,20 @@ internal sealed class MetricFamily(Instrument instrument, MetricType type, bool 
         var series = new MetricSeries(PrometheusText.Labels(tags), Bounds())
         {
             Topic = Find(tags, "topic"),
-            Group = Find(tags, "group") ?? Find(tags, "queue"),
+            Group = Find(tags, "group"),
+            Queue = Find(tags, "queue"),
         };
         return _series.GetOrAdd(key, series);
+    }
+
+    private void RemoveObsolete()
+    {
+        foreach (var series in _series.Where(series => isObsolete(series.Value)))
+        {
+            _series.TryRemove(series);
+        }
+
+        _cleansUpAt = Math.Max(CleanUpMin, 2 * _series.Count);
     }
 
     private static string? Find(ReadOnlySpan<KeyValuePair<string, object?>> tags, string name) =>
@@ -137,8 +161,11 @@ internal sealed class MetricSeries(string labels, double[] bounds)
     /// <summary>The topic that it is about, or null.</summary>
     public string? Topic { get; init; }
 
-    /// <summary>The group or queue that it is about, or null. To ACLs, a queue is the group of its name.</summary>
+    /// <summary>The group that it is about, or null.</summary>
     public string? Group { get; init; }
+
+    /// <summary>The queue that it is about, or null.</summary>
+    public string? Queue { get; init; }
 
     /// <summary>The number, or the sum of a histogram.</summary>
     public double Value => Volatile.Read(ref _value);

@@ -23,6 +23,7 @@ internal sealed class MetricsCollector : IDisposable
     private readonly MeterListener _listener = new();
     private readonly ConcurrentDictionary<MetricFamily, byte> _families = [];
     private readonly Lock _scraping = new();
+    private volatile Func<MetricSeries, bool> _isObsolete = _ => false;
 
     /// <summary>Begins to listen; instruments made earlier are included.</summary>
     public MetricsCollector()
@@ -35,7 +36,7 @@ internal sealed class MetricsCollector : IDisposable
                 return;
             }
 
-            var family = new MetricFamily(instrument, TypeOf(instrument), instrument.IsObservable);
+            var family = new MetricFamily(instrument, TypeOf(instrument), instrument.IsObservable, series => _isObsolete(series));
             if (instrument.Meter.Name == StorageMetrics.MeterName)
             {
                 family.StartAtZero();
@@ -56,6 +57,10 @@ internal sealed class MetricsCollector : IDisposable
         _listener.SetMeasurementEventCallback<double>(static (_, value, tags, state) => ((MetricFamily)state!).Record(value, tags));
         _listener.Start();
     }
+
+    /// <summary>From now on, removes the series of topics and queues that no longer exist.</summary>
+    public void KeepOnly(Func<string, bool> hasTopic, Func<string, bool> hasQueue) =>
+        _isObsolete = series => (series.Topic is { } topic && !hasTopic(topic)) || (series.Queue is { } queue && !hasQueue(queue));
 
     /// <summary>
     /// Writes all families by name; per-partition ones only on request. An instrument that throws, for example because its component is

@@ -23,7 +23,7 @@ public sealed partial class MetricsPageTests
         ## Broker
 
         Scrape `/metrics` on the HTTP port. The metrics `logbroker_topic_partition_*` are only on `/metrics/detail`. Each metric has
-        the same name in Prometheus and as an instrument.
+        the same name in Prometheus and as an instrument. The series of a deleted topic or queue disappear from these pages.
 
         | name | kind | unit | labels | description |
         |---|---|---|---|---|

@@ -22,4 +22,30 @@ public sealed class MetricsCollectorTests
         Assert.Contains("logbroker_test_open 42", lines);
         Assert.Contains(lines, line => line.StartsWith("# not read: ", StringComparison.Ordinal) && line.Contains("partition 7"));
     }
+
+    [Theory]
+    [InlineData("topic")]
+    [InlineData("queue")]
+    public void Deleted_topics_and_queues_take_no_room_from_later_ones(string label)
+    {
+        using var collector = new MetricsCollector();
+        using var meter = new Meter("LogBroker.MetricsCollectorTests");
+        Counter<long> counter = meter.CreateCounter<long>($"logbroker_test_{label}_total");
+        string current = "";
+        bool Exists(string name) => name == "kept" || name == current;
+        collector.KeepOnly(hasTopic: name => label == "topic" && Exists(name), hasQueue: name => label == "queue" && Exists(name));
+
+        counter.Add(7, new KeyValuePair<string, object?>(label, "kept"));
+        for (int i = 0; i <= MetricFamily.SeriesMax; i++)
+        {
+            current = $"job-{i}";
+            counter.Add(1, new KeyValuePair<string, object?>(label, current));
+        }
+
+        var text = new StringBuilder();
+        collector.WriteTo(text, withPartitions: false);
+        Assert.Equal(
+            [$"{counter.Name}{{{label}=\"{current}\"}} 1", $"{counter.Name}{{{label}=\"kept\"}} 7"],
+            text.ToString().Split('\n').Where(line => line.StartsWith(counter.Name, StringComparison.Ordinal)));
+    }
 }
