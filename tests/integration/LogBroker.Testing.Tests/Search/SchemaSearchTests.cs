@@ -69,7 +69,7 @@ public sealed class SchemaSearchTests(SearchedBroker broker) : IClassFixture<Sea
         int id = (await Client.Schemas.RegisterAsync("due-value", new SchemaDefinition(SchemaFormat.Avro, Text))).Version.Id;
 
         // Avro writes 1 as 2, and 63 as 126.
-        await Client.WriteAsync(topic, [new((byte[])[0, 0, 0, 0, (byte)id, 2]), new((byte[])[0, 0, 0, 0, (byte)id, 126])]);
+        await Client.WriteAsync(topic, [Framed(id, [2]), Framed(id, [126])]);
         Assert.Equal([(0, 1)], (await Client.FindAsync(topic, "value.due > 1970-01-01T00:00:00.001Z")).Matches);
         Assert.Equal([(0, 0)], (await Client.FindAsync(topic, "value.due = 1970-01-01T01:00:00.001+01:00")).Matches);
         Assert.Contains("if it holds a time", (await Client.FindAsync(topic, "value.due > 1")).Progress.NoMatchNote);
@@ -88,10 +88,7 @@ public sealed class SchemaSearchTests(SearchedBroker broker) : IClassFixture<Sea
         int id = (await Client.Schemas.RegisterAsync(topic + "-value", list)).Version.Id;
 
         // 448 items of no bytes each are 228 KB of JSON.
-        var value = new ArrayBufferWriter<byte>();
-        SchemaFrame.WriteId(new SchemaId(id), value);
-        value.Write<byte>([0x80, 7, 0]);
-        await Client.WriteAsync(topic, [.. Enumerable.Repeat(new ProducerRecord(value.WrittenMemory), 400)]);
+        await Client.WriteAsync(topic, [.. Enumerable.Repeat(Framed(id, [0x80, 7, 0]), 400)]);
         var query = new SearchQuery { Query = "nnn*" };
         IEnumerable<long> all = Enumerable.Range(0, 400).Select(offset => (long)offset);
         Assert.Equal(all, await Client.SearchAsync(topic, query).Select(r => r.Offset).ToListAsync());
@@ -140,6 +137,14 @@ public sealed class SchemaSearchTests(SearchedBroker broker) : IClassFixture<Sea
 
     private static SchemaDefinition Definition(SchemaFormat format, string name) =>
         new(format, (format == SchemaFormat.Avro ? Avro : Protobuf).Replace("NAME", name));
+
+    private static ProducerRecord Framed(int id, ReadOnlySpan<byte> payload)
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        SchemaFrame.WriteId(new SchemaId(id), bytes);
+        bytes.Write(payload);
+        return new ProducerRecord(bytes.WrittenMemory);
+    }
 
     private static ProducerRecord[] Orders(SchemaDefinition schema, int id)
     {
