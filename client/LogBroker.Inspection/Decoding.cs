@@ -9,8 +9,8 @@ namespace LogBroker.Inspection;
 /// <param name="Failure">The reason, including the id; null after a success.</param>
 internal sealed record Decoding(SchemaId Id, ReadOnlyMemory<byte> Stored, byte[]? Json, string? Failure)
 {
-    /// <summary>Finds what the JSON does not say, which only an export needs; null after a failure.</summary>
-    public Func<TypeNames>? FindTypes { get; init; }
+    /// <summary>Calls <see cref="LoadedSchema.TypesOf"/>, which only an export needs; null after a failure.</summary>
+    public Func<TypeNames?>? FindTypes { get; init; }
 
     /// <summary>The JSON, or else the stored bytes.</summary>
     public ReadOnlyMemory<byte> Shown => Json ?? Stored;

@@ -46,9 +46,18 @@ internal sealed class LoadedSchema
     public string? Decode(in SchemaFrame frame, IBufferWriter<byte> json) =>
         _parsed.TryDecode(frame, json, out string? reason) ? null : reason;
 
-    /// <summary>Returns what the JSON of a decoded frame does not say.</summary>
-    public TypeNames TypesOf(in SchemaFrame frame, ReadOnlySpan<byte> json) =>
-        new(_parsed.MessageOf(frame), _parsed.BranchesOf(frame, json));
+    /// <summary>Returns what the JSON of a decoded frame does not say; null if that takes too many steps.</summary>
+    public TypeNames? TypesOf(in SchemaFrame frame, ReadOnlySpan<byte> json)
+    {
+        try
+        {
+            return new TypeNames(_parsed.MessageOf(frame), _parsed.BranchesOf(frame, json));
+        }
+        catch (SchemaMismatchException)
+        {
+            return null;
+        }
+    }
 
     /// <summary>Returns null if records can be written as this Protobuf message, or else the reason.</summary>
     public string? CheckMessageName(string? messageName) => Try(() => _parsed.CheckMessageName(messageName));

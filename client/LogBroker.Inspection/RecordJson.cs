@@ -18,6 +18,9 @@ internal static class RecordJson
     public static readonly JsonWriterOptions Options =
         new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true };
 
+    private static readonly PartNames KeyNames = new("key");
+    private static readonly PartNames ValueNames = new("value");
+
     /// <summary>Writes the object.</summary>
     public static void Write(Utf8JsonWriter json, in ShownRecord record)
     {
@@ -26,18 +29,8 @@ internal static class RecordJson
         json.WriteNumber("partition"u8, record.Partition);
         json.WriteNumber("offset"u8, record.Offset);
         json.WriteNumber("timestampMs"u8, record.TimestampMs);
-        if (!TryWriteDecoded(json, "key"u8, "keySchemaId"u8, "keyError"u8, record.KeyDecoding))
-        {
-            WriteBytes(json, "key"u8, "keyBase64"u8, record.Key);
-        }
-
-        WriteTypes(json, "keyMessage"u8, "keyBranches"u8, record.KeyDecoding);
-        if (!TryWriteDecoded(json, "value"u8, "valueSchemaId"u8, "valueError"u8, record.ValueDecoding))
-        {
-            WriteBytes(json, "value"u8, "valueBase64"u8, record.Value);
-        }
-
-        WriteTypes(json, "valueMessage"u8, "valueBranches"u8, record.ValueDecoding);
+        WritePart(json, KeyNames, record.Key, record.KeyDecoding);
+        WritePart(json, ValueNames, record.Value, record.ValueDecoding);
         if (record.Headers.Count > 0)
         {
             json.WriteStartArray("headers"u8);
@@ -45,7 +38,7 @@ internal static class RecordJson
             {
                 json.WriteStartObject();
                 json.WriteString("key"u8, header.Key);
-                WriteBytes(json, "value"u8, "valueBase64"u8, header.Value);
+                WriteBytes(json, ValueNames, header.Value);
                 json.WriteEndObject();
             }
 
@@ -75,34 +68,36 @@ internal static class RecordJson
     /// <summary>True for well-formed UTF-8.</summary>
     public static bool IsText(ReadOnlySpan<byte> bytes) => Utf8.IsValid(bytes);
 
-    private static bool TryWriteDecoded(
-        Utf8JsonWriter json, ReadOnlySpan<byte> name, ReadOnlySpan<byte> idName, ReadOnlySpan<byte> errorName, Decoding? decoding)
+    private static void WritePart(Utf8JsonWriter json, PartNames names, ReadOnlyMemory<byte>? bytes, Decoding? decoding)
     {
-        if (decoding?.Json is { } decoded)
+        if (decoding is null)
         {
-            json.WriteNumber(idName, decoding.Id.Number);
-            json.WritePropertyName(name);
-            json.WriteRawValue(decoded, skipInputValidation: true);
+            WriteBytes(json, names, bytes);
         }
-        else if (decoding is not null)
+        else if (decoding.FindTypes?.Invoke() is { } types)
         {
-            json.WriteString(errorName, decoding.Failure);
+            json.WriteNumber(names.SchemaId, decoding.Id.Number);
+            json.WritePropertyName(names.Text);
+            json.WriteRawValue(decoding.Json!, skipInputValidation: true);
+            WriteTypes(json, names, types);
         }
-
-        return decoding?.Json is not null;
+        else
+        {
+            json.WriteString(names.Error, decoding.Failure ?? "naming the branches of its unions takes too many steps");
+            WriteBytes(json, names, decoding.Stored);
+        }
     }
 
-    private static void WriteTypes(Utf8JsonWriter json, ReadOnlySpan<byte> messageName, ReadOnlySpan<byte> branchesName, Decoding? decoding)
+    private static void WriteTypes(Utf8JsonWriter json, PartNames names, TypeNames types)
     {
-        TypeNames types = decoding?.FindTypes?.Invoke() ?? default;
         if (types.Message is not null)
         {
-            json.WriteString(messageName, types.Message);
+            json.WriteString(names.Message, types.Message);
         }
 
         if (types.Branches is not null)
         {
-            json.WriteStartObject(branchesName);
+            json.WriteStartObject(names.Branches);
             foreach ((string path, string branch) in types.Branches)
             {
                 json.WriteString(path, branch);
@@ -112,19 +107,35 @@ internal static class RecordJson
         }
     }
 
-    private static void WriteBytes(Utf8JsonWriter json, ReadOnlySpan<byte> name, ReadOnlySpan<byte> base64Name, ReadOnlyMemory<byte>? bytes)
+    private static void WriteBytes(Utf8JsonWriter json, PartNames names, ReadOnlyMemory<byte>? bytes)
     {
         if (bytes is { } value && !IsText(value.Span))
         {
-            json.WriteBase64String(base64Name, value.Span);
+            json.WriteBase64String(names.Base64, value.Span);
         }
         else if (bytes is { } text)
         {
-            json.WriteString(name, text.Span);
+            json.WriteString(names.Text, text.Span);
         }
         else
         {
-            json.WriteNull(name);
+            json.WriteNull(names.Text);
         }
+    }
+
+    /// <summary>The names of the fields of a key or value.</summary>
+    private sealed class PartNames(string part)
+    {
+        public JsonEncodedText Text { get; } = JsonEncodedText.Encode(part);
+
+        public JsonEncodedText Base64 { get; } = JsonEncodedText.Encode(part + "Base64");
+
+        public JsonEncodedText SchemaId { get; } = JsonEncodedText.Encode(part + "SchemaId");
+
+        public JsonEncodedText Error { get; } = JsonEncodedText.Encode(part + "Error");
+
+        public JsonEncodedText Message { get; } = JsonEncodedText.Encode(part + "Message");
+
+        public JsonEncodedText Branches { get; } = JsonEncodedText.Encode(part + "Branches");
     }
 }

@@ -107,6 +107,7 @@ public abstract class ParsedSchema
     /// <summary>The branches of Avro's unions that a record's JSON would not choose, by JSON Pointer; null if there is none.</summary>
     /// <param name="frame">A frame that was decoded.</param>
     /// <param name="json">What it was decoded to.</param>
+    /// <exception cref="SchemaMismatchException">It takes too many steps (G18).</exception>
     public virtual IReadOnlyDictionary<string, string>? BranchesOf(in SchemaFrame frame, ReadOnlySpan<byte> json) => null;
 
     /// <summary>Checks the message name that will be passed to <c>Encode</c>.</summary>

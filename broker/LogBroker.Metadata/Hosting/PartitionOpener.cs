@@ -43,7 +43,7 @@ internal sealed class PartitionOpener(
         ReplicaIdentity identity = _identities.Of(partition);
         LogOpening opening = OpenLog(topic.Config, id, path, name, damage, ref identity);
         scannedBytes = opening.Report.ScannedBytes;
-        if (!identity.HasVotingRights && !env.Self.IsStandalone && MayStartInsideBatch(opening.Log))
+        if (!identity.HasVotingRights && partition.Nodes.Any(node => node != env.Self.Id) && MayStartInsideBatch(opening.Log))
         {
             opening.Log!.Dispose();
             opening = PartitionLog.OpenEmptied(env.Logs, id, path, topic.Config, OptionsOf(id));

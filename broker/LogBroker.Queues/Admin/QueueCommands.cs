@@ -76,7 +76,8 @@ internal sealed class QueueCommands(
 
         return stored is null && state.Queues.Count >= node.Settings.QueuesMax
             ? QueueErrors.About(
-                ErrorCode.LimitExceeded, record.Queue.Name, $"would exceed the limit of {node.Settings.QueuesMax} queues; delete one first")
+                ErrorCode.LimitExceeded, record.Queue.Name,
+                $"would exceed the limit of {node.Settings.QueuesMax} queues and groups with settings; delete one, or a group's settings")
             : node.Cluster.Metadata.CheckSize(record);
     }
 

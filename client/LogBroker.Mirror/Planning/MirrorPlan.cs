@@ -69,15 +69,16 @@ internal sealed record MirrorPlan(
     {
         const string SourceKey = "transaction.max.timeout.ms";
         const string TargetKey = "Transactions:MaxTimeout";
-        string? source = await clusters.Source.GetBrokerSettingAsync(SourceKey, ct);
-        string? target;
+        string? source = null;
+        string? target = null;
         try
         {
+            source = await clusters.Source.GetBrokerSettingAsync(SourceKey, ct);
             target = (await clusters.Target.Cluster.ListConfigAsync(ct)).FirstOrDefault(entry => entry.Key == TargetKey)?.Value;
         }
-        catch (LogBrokerException e) when (e.Reason == ErrorCode.NotAuthorized)
+        catch (Exception e) when (e is SourceException or LogBrokerException { Reason: ErrorCode.NotAuthorized })
         {
-            target = null;
+            // The comparison is only advice, so the plan goes on with a general warning.
         }
 
         if (!long.TryParse(source, CultureInfo.InvariantCulture, out long sourceMs)

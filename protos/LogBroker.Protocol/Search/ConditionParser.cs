@@ -244,7 +244,7 @@ internal class ConditionParser(string text, bool isQuery = false) : SearchScanne
             throw SyntaxError(start, "expected something to compare with; put text with a parenthesis in quotes");
         }
 
-        if (isQuery && !isQuoted && ForeignSyntax.AdviceForOperand(operand) is { } advice)
+        if (isQuery && !isQuoted && condition.Operator == SearchOperator.Equal && ForeignSyntax.AdviceForOperand(operand) is { } advice)
         {
             throw SyntaxError(start, advice);
         }

@@ -218,7 +218,8 @@ internal sealed class QueryParser(string text) : ConditionParser(text, isQuery: 
         SkipSpace();
         bool isOperator = name switch
         {
-            "EXISTS" or "MISSING" or "CONTAINS" or "BETWEEN" or "NOT BETWEEN" or "!BETWEEN" => true,
+            "EXISTS" or "MISSING" or "CONTAINS" => true,
+            "BETWEEN" or "NOT BETWEEN" or "!BETWEEN" or "LIKE" => !isPlainWord || !(Next is '\0' or ')' || char.IsLetter(Next)),
             "IN" or "NOT IN" or "!IN" => !isPlainWord || Next is '(' or '[',
             "IS" => !isPlainWord || ReadOperator() is "NULL" or "NOT NULL",
             "HAS" or "INCLUDES" or "MATCHES" or "EQUALS" => !isPlainWord,

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 using System.Text.Json;
 
@@ -7,7 +8,8 @@ namespace LogBroker.Schemas;
 /// Finds the unions of a decoded record whose JSON alone would be encoded as another branch (G17). Each is known by its JSON Pointer.
 /// </summary>
 /// <param name="taken">The index of each union's branch, in the order of the payload.</param>
-internal sealed class AvroBranches(Queue<int> taken)
+/// <param name="encoder">Chooses the branches, and limits the work for the whole record.</param>
+internal sealed class AvroBranches(Queue<int> taken, AvroEncoder encoder)
 {
     private readonly Dictionary<string, string> _found = [];
 
@@ -36,10 +38,13 @@ internal sealed class AvroBranches(Queue<int> taken)
     }
 
     /// <summary>Returns the full names of those branches by path. The JSON is what the payload was decoded to.</summary>
+    /// <exception cref="SchemaMismatchException">It takes too many steps.</exception>
     public static Dictionary<string, string> Find(AvroType root, ReadOnlySpan<byte> payload, ReadOnlySpan<byte> json)
     {
-        var branches = new AvroBranches(AvroDecoder.BranchesOf(root, payload));
-        branches.Visit(root, JsonElement.Parse(json, new JsonDocumentOptions { MaxDepth = SchemaLimits.RecordDepthMax }), "");
+        var value = JsonElement.Parse(json, new JsonDocumentOptions { MaxDepth = SchemaLimits.RecordDepthMax });
+        var encoder = new AvroEncoder(new ArrayBufferWriter<byte>(), AvroEncoder.StepsFor(value));
+        var branches = new AvroBranches(AvroDecoder.BranchesOf(root, payload), encoder);
+        branches.Visit(root, value, "");
         return branches._found;
     }
 
@@ -52,11 +57,12 @@ internal sealed class AvroBranches(Queue<int> taken)
 
     private void Visit(AvroType type, JsonElement value, string path)
     {
+        encoder.Spend(path.Length);
         switch (type.Kind)
         {
             case AvroKind.Union:
                 int index = taken.Dequeue();
-                if (HasChoice(type) && AvroEncoder.BranchFor(type, value) != index)
+                if (HasChoice(type) && encoder.BranchFor(type, value) != index)
                 {
                     _found[path] = type.Branches[index].FullName;
                 }

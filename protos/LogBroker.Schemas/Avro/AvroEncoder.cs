@@ -31,23 +31,25 @@ internal sealed class AvroEncoder(ArrayBufferWriter<byte> output, long steps, IR
         }
     }
 
-    /// <summary>The index of the branch that a value takes unless one is named; null if none is found.</summary>
-    public static long? BranchFor(AvroType union, JsonElement value)
+    public static long StepsFor(JsonElement value) => 1_000_000 + (50L * JsonMarshal.GetRawUtf8Value(value).Length);
+
+    /// <summary>The index of the branch that a value takes unless one is named; null if none fits. It replaces the output.</summary>
+    public long? BranchFor(AvroType union, JsonElement value)
     {
-        var payload = new ArrayBufferWriter<byte>();
+        output.ResetWrittenCount();
         int at = 0;
-        try
-        {
-            bool fits = new AvroEncoder(payload, StepsFor(value)).Value(union, value, 0) is null;
-            return fits && WireBytes.TryReadZigZag(payload.WrittenSpan, ref at, out long index) ? index : null;
-        }
-        catch (SchemaMismatchException)
-        {
-            return null;
-        }
+        return Value(union, value, 0) is null && WireBytes.TryReadZigZag(output.WrittenSpan, ref at, out long index) ? index : null;
     }
 
-    private static long StepsFor(JsonElement value) => 1_000_000 + (50L * JsonMarshal.GetRawUtf8Value(value).Length);
+    /// <exception cref="SchemaMismatchException">The steps are used up.</exception>
+    public void Spend(int count)
+    {
+        _stepsLeft -= count;
+        if (_stepsLeft < 0)
+        {
+            throw new SchemaMismatchException("the value's unions and defaults take too many steps; name a branch as {\"TYPE\": value}");
+        }
+    }
 
     private static Mismatch Expected(AvroType type, JsonElement value) => Mismatch.Expected(
         AvroLogicalTypes.Describe(type) ?? type.Kind switch
@@ -76,11 +78,7 @@ internal sealed class AvroEncoder(ArrayBufferWriter<byte> output, long steps, IR
 
     private Mismatch? Value(AvroType type, JsonElement value, int depth)
     {
-        if (--_stepsLeft < 0)
-        {
-            throw new SchemaMismatchException("the value's unions and defaults take too many steps; name a branch as {\"TYPE\": value}");
-        }
-
+        Spend(1);
         if (type.Kind is AvroKind.Record or AvroKind.Array or AvroKind.Map && ++depth > SchemaLimits.RecordDepthMax)
         {
             return Mismatch.TooDeep;
@@ -197,6 +195,7 @@ internal sealed class AvroEncoder(ArrayBufferWriter<byte> output, long steps, IR
 
     private Mismatch? ValueAt(string? path, AvroType type, JsonElement value, int depth)
     {
+        Spend((path?.Length ?? 0) / 16);
         string? parent = _path;
         _path = path;
         Mismatch? mismatch = Value(type, value, depth);

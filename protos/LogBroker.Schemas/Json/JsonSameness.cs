@@ -1,3 +1,5 @@
+using System.Text.Json;
+
 namespace LogBroker.Schemas;
 
 /// <summary>
@@ -109,7 +111,7 @@ internal sealed class JsonSameness(Conflicts conflicts)
         Write(Sorted(rules.Values ?? []).Select(value => value.Key));
         Write(rules.Bounds.Select(bound => $"{bound} {bound.IsExclusive}"));
         Write(rules.Choices.Select(choice => $"{choice.Branches.Length} {choice.IsExclusive}"));
-        Write(rules.Opaque.Select(keyword => $"{keyword} {JsonValues.Key(rules.Source.GetProperty(keyword))}"));
+        Write(rules.Opaque.Select(keyword => $"{keyword} {JsonValues.Key(MeaningOf(keyword, rules.Source))}"));
         Write(Sorted(rules.Object.Properties).Select(property => property.Key));
         Write(rules.Object.Patterns.Select(pattern => pattern.Pattern.Text));
         Write(Sorted(rules.Object.DependentSchemas).Select(dependency => dependency.Key));
@@ -121,6 +123,10 @@ internal sealed class JsonSameness(Conflicts conflicts)
 
         json.WriteEndArray();
     }));
+
+    /// <summary>A dynamic reference is not followed, so the definitions beside it count too.</summary>
+    private static JsonElement MeaningOf(string keyword, JsonElement schema) =>
+        keyword is "$dynamicRef" or "$recursiveRef" ? schema : schema.GetProperty(keyword);
 
     private (int Shape, JsonRules[] Parts) OutlineOf(JsonRules rules)
     {

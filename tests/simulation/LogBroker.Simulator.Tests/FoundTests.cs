@@ -1,5 +1,4 @@
 using LogBroker.Protocol;
-using LogBroker.Replication;
 using LogBroker.Storage;
 using LogBroker.TestKit;
 

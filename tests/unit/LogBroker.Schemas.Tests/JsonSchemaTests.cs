@@ -47,6 +47,7 @@ public sealed class JsonSchemaTests
     [InlineData("{'items':{'type':'number'}}", "{'items':{'type':'string'}}", "value[]:")]
     [InlineData("{'allOf':[{'required':['a']},{'required':['b']}]}", "{'required':['a','b']}", null)]
     [InlineData("{'if':{'required':['a']},'then':{'maxProperties':2}}", "{'if':{'required':['a']},'then':{'maxProperties':1}}", "'if'")]
+    [InlineData("{'$dynamicRef':'#a','$defs':{'a':true}}", "{'$dynamicRef':'#a','$defs':{'a':false}}", "does not understand this keyword")]
     [InlineData("{'$dynamicRef':'#a'}", "{'$dynamicRef':'#b'}", "does not understand this keyword")]
     [InlineData(JsonOrder, JsonOrder, null)]
     public void G14_a_reader_accepts_every_value_of_the_writer(string written, string read, string? expected) =>

@@ -70,6 +70,15 @@ public sealed class RoundTripTests
         Assert.StartsWith(expected, refusal.Message);
     }
 
+    [Fact]
+    public void G18_the_paths_of_a_record_are_limited_together()
+    {
+        ParsedSchema schema = Samples.AvroOf("{'type':'map','values':{'type':'array','items':['int','long']}}");
+        string items = string.Join(',', Enumerable.Repeat("{'long':1}", 10_000));
+        byte[] payload = schema.Bytes($"{{'{new string('k', 10_000)}':[{items}]}}");
+        Assert.Contains("too many steps", Assert.Throws<SchemaMismatchException>(() => AssertRoundTrip(schema, payload)).Message);
+    }
+
     private static (string? Message, IReadOnlyDictionary<string, string>? Branches) AssertRoundTrip(ParsedSchema schema, byte[] payload)
     {
         Assert.True(SchemaFrame.TryRead([0, 0, 0, 0, 1, .. payload], [], out SchemaFrame frame));

@@ -24,6 +24,8 @@ public sealed class QuerySyntaxTests
     [InlineData("logged in key in use value is wrong key not found", "and(logged, in, key, in, use, value, is, wrong, key, not(found))")]
     [InlineData("value.a in-flight a|b value matches value.a:[ERROR]", "and(value.a, in-flight, a|b, value, matches, Value/1:[ERROR])")]
     [InlineData("key = 'a|b*' value.a:\"1..2\"", "and(Key Equal a|b*, Value/1:1..2)")]
+    [InlineData("key between nodes value like this", "and(key, between, nodes, value, like, this)")]
+    [InlineData("value.a contains a|b", "Value Contains a|b")]
     [InlineData("value.a between 1 and 2 and b", "and(Value Between 1, b)")]
     [InlineData(" \t", "")]
     public void Queries_are_parsed(string text, string expected) => Assert.Equal(expected, Show(SearchExpression.Parse(text)));
