@@ -115,6 +115,7 @@ public sealed class DisasterFeatureTests : IAsyncDisposable
                 ["Archive:Url"] = _store.FullName,
                 ["Archive:UploadInterval"] = "100ms",
                 ["Storage:RetentionCheckInterval"] = "50ms",
+                ["Storage:CleanerInterval"] = "100ms",
                 ["Groups:OffsetsPartitions"] = "1",
                 ["Transactions:Partitions"] = "1",
             },

@@ -12,7 +12,9 @@ internal static class GapChecks
         Assert.Equal("b c d", await site.RunAsync("consume t --from -3 -f %v"));
         Assert.Equal("d", await site.RunAsync("consume t --from -1 -f %v"));
         Assert.Equal("d", await site.RunAsync("consume t --from +3 -f %v"));
-        Assert.Equal(4, (await site.Client.Topics.GetAsync("t")).Partitions[0].Records);
+
+        // Any node describes a topic, and a follower learns of the last commit a moment after the leader.
+        await Wait.UntilAsync(async () => (await site.Client.Topics.GetAsync("t")).Partitions[0].Records == 4);
         Assert.Equal(3, (await site.Client.Groups.DescribeAsync("billing")).Partitions[0].Lag);
         Assert.Contains("4 records", (await site.TryAsync("topic delete t --dry-run")).MustSucceed().Error);
 
