@@ -9,7 +9,7 @@ namespace LogBroker.Schemas;
 internal sealed class AvroSchema : ParsedSchema
 {
     private readonly byte[] _canonical;
-    private readonly bool _mayBeAmbiguous;
+    private readonly Lazy<bool> _mayBeAmbiguous; // only an export needs it
     private Dictionary<string, AvroType> _defined = null!;
     private AvroType _root = null!;
 
@@ -26,7 +26,7 @@ internal sealed class AvroSchema : ParsedSchema
             _defined = parser.Defined;
         }));
         Text = JsonInput.StoredText(json);
-        _mayBeAmbiguous = AvroBranches.MayBeAmbiguous(_root);
+        _mayBeAmbiguous = new(() => AvroBranches.MayBeAmbiguous(_root));
     }
 
     public override SchemaType Type => SchemaType.Avro;
@@ -34,7 +34,7 @@ internal sealed class AvroSchema : ParsedSchema
     public override string Text { get; }
 
     public override IReadOnlyDictionary<string, string>? BranchesOf(in SchemaFrame frame, ReadOnlySpan<byte> json) =>
-        _mayBeAmbiguous && AvroBranches.Find(_root, frame.Payload, json) is { Count: > 0 } found ? found : null;
+        _mayBeAmbiguous.Value && AvroBranches.Find(_root, frame.Payload, json) is { Count: > 0 } found ? found : null;
 
     public override string? FindFault()
     {

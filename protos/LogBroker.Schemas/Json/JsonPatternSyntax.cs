@@ -44,7 +44,11 @@ internal static partial class JsonPatternSyntax
 
     private static string? Property(string name, bool isNegated, bool isInClass)
     {
-        name = name.Split('=') is ["General_Category" or "gc", var value] ? value : name;
+        if (name.Split('=') is ["General_Category" or "gc", var value])
+        {
+            name = value;
+        }
+
         string bare = name.StartsWith("Is", StringComparison.Ordinal) ? name[2..] : name;
         if ((Categories.ContainsValue(bare) ? bare : Categories.GetValueOrDefault(bare)) is { } category)
         {
