@@ -19,7 +19,7 @@ internal sealed record ArchiveCatalog
     /// <summary>The offsets of a restored topic that is still to be created, or null.</summary>
     public TopicRestored? Pending { get; init; }
 
-    /// <summary>The objects that may be deleted (A15), oldest first.</summary>
+    /// <summary>The objects that are still to be deleted (A15), oldest first.</summary>
     public ImmutableList<ArchiveRemoval> Removals { get; init; } = [];
 
     public static Guid IdOf(ByteString bytes) => bytes.Length == 16 ? new Guid(bytes.Span, bigEndian: true) : Guid.Empty;
@@ -44,14 +44,28 @@ internal sealed record ArchiveCatalog
     public bool HasTakenOver(ByteString cluster) => Restore?.TakenOver.Contains(cluster) == true;
 
     /// <summary>Adds the objects that a topic no longer has after a change, or after its deletion.</summary>
-    public ArchiveCatalog After(TopicInfo before, TopicInfo? after, long timeMs)
+    public ArchiveCatalog After(TopicInfo before, TopicInfo? after, long offset, long timeMs)
     {
         TopicArchive archive = before.Archive;
-        bool removesAny = after is null
-            ? archive.MayHaveObjects
-            : archive.Generation != TopicArchive.NoGeneration && archive.Generation != after.Archive.Generation;
-        long? generation = after is null ? null : archive.Generation;
-        return removesAny ? this with { Removals = Removals.Add(new ArchiveRemoval(before.Id, generation, archive, timeMs)) } : this;
+        var removal = new ArchiveRemoval(before.Id, Generation: null, archive, timeMs, offset);
+        if (after is null)
+        {
+            return archive.MayHaveObjects ? this with { Removals = Removals.Add(removal) } : this;
+        }
+
+        if (archive.Generation != TopicArchive.NoGeneration && archive.Generation != after.Archive.Generation)
+        {
+            return this with { Removals = Removals.Add(removal with { Generation = archive.Generation }) };
+        }
+
+        return this;
+    }
+
+    /// <summary>Forgets the removal that the record at an offset made, if there is one.</summary>
+    public ArchiveCatalog WithoutRemoval(long offset)
+    {
+        int index = Removals.FindIndex(removal => removal.Offset == offset);
+        return index < 0 ? this : this with { Removals = Removals.RemoveAt(index) };
     }
 
     /// <summary>Applies a record, and passes the topics that it changes to <paramref name="put"/>.</summary>
@@ -102,7 +116,14 @@ internal sealed record ArchiveCatalog
 
 /// <summary>Objects that a committed record has given up.</summary>
 /// <param name="Topic">Their topic.</param>
-/// <param name="Generation">The generation that was switched off; null if the topic was deleted.</param>
+/// <param name="Generation">
+/// The generation that was switched off, or <see cref="Backups"/> if the topic is no longer compacted; null if the topic was deleted.
+/// </param>
 /// <param name="Archive">The topic's archive before that record.</param>
 /// <param name="TimeMs">The record's time.</param>
-internal sealed record ArchiveRemoval(TopicId Topic, long? Generation, TopicArchive Archive, long TimeMs);
+/// <param name="Offset">The record's offset, which identifies the removal.</param>
+internal sealed record ArchiveRemoval(TopicId Topic, long? Generation, TopicArchive Archive, long TimeMs, long Offset)
+{
+    /// <summary>Stands for the topic's backups, which belong to no generation.</summary>
+    public const long Backups = TopicArchive.NoGeneration;
+}

@@ -14,6 +14,7 @@ namespace LogBroker.Metadata;
 ///   2 config changed       16 bytes topic id | all config overrides from now on
 ///   3 partitions added     16 bytes topic id | i32 total partitions
 ///   4 topic deleted        16 bytes topic id
+///     removal finished     i64 -1 | i64 offset; older versions take it for the deletion of a topic that does not exist, and ignore it
 ///   5 producer id block    i64 first id | i32 count
 ///   6 node registered      i32 node | 16 bytes directory id | client address | peer address | rack | about (see NodeRecord)
 ///   7 partitions placed    16 bytes topic id | i32 first partition | i16 count, then per partition i16 voters, and per voter, the
@@ -39,6 +40,9 @@ namespace LogBroker.Metadata;
 public abstract record MetadataRecord
 {
     private const byte Version = 1;
+
+    /// <summary>The first half of no topic's id: a random id has its version there.</summary>
+    private const long NoTopic = -1;
 
     private enum Kind : byte
     {
@@ -83,6 +87,9 @@ public abstract record MetadataRecord
 
     /// <summary>Deletes a topic permanently. Only this record allows the topic's files to be removed.</summary>
     public sealed record TopicDeleted(TopicId Id) : MetadataRecord;
+
+    /// <summary>Forgets the objects that the record at an offset gave up, because the archive no longer has them.</summary>
+    public sealed record RemovalFinished(long Offset) : MetadataRecord;
 
     /// <summary>Reserves a block of producer ids, which is never allocated again.</summary>
     public sealed record ProducerIdBlock(ProducerId First, int Count) : MetadataRecord;
@@ -168,6 +175,11 @@ public abstract record MetadataRecord
             case TopicDeleted deleted:
                 bytes.WriteByte((byte)Kind.TopicDeleted);
                 WriteId(bytes, deleted.Id);
+                break;
+            case RemovalFinished finished:
+                bytes.WriteByte((byte)Kind.TopicDeleted);
+                WriteInt64(bytes, NoTopic);
+                WriteInt64(bytes, finished.Offset);
                 break;
             case ProducerIdBlock taken:
                 bytes.WriteByte((byte)Kind.ProducerIdBlock);
@@ -302,7 +314,7 @@ public abstract record MetadataRecord
                 reader.Id(), reader.String(), reader.Int32(), reader.Int16(), reader.Config(), reader.String()),
             Kind.ConfigChanged => new ConfigChanged(reader.Id(), reader.Config()),
             Kind.PartitionsAdded => new PartitionsAdded(reader.Id(), reader.Int32()),
-            Kind.TopicDeleted => new TopicDeleted(reader.Id()),
+            Kind.TopicDeleted => ReadDeletion(ref reader),
             Kind.ProducerIdBlock => new ProducerIdBlock(new ProducerId(reader.Int64()), reader.Int32()),
             Kind.NodeRegistered => new NodeRegistered(reader.Node()),
             Kind.PartitionsPlaced => new PartitionsPlaced(reader.Id(), reader.Int32(), reader.Placements()),
@@ -322,6 +334,13 @@ public abstract record MetadataRecord
         return record is null ? new BrokerError(ErrorCode.UnsupportedVersion, $"metadata record of unknown kind {(byte)kind}")
             : reader.IsExact ? record
             : new BrokerError(ErrorCode.CorruptBatch, $"metadata record of kind {(byte)kind} has a wrong length");
+    }
+
+    private static MetadataRecord ReadDeletion(ref Reader reader)
+    {
+        Reader ahead = reader;
+        TopicId id = reader.Id();
+        return ahead.Int64() == NoTopic ? new RemovalFinished(ahead.Int64()) : new TopicDeleted(id);
     }
 
     private static Result<MetadataRecord> ReadFeature(ref Reader reader, IReadOnlyList<ClusterFeature> features)

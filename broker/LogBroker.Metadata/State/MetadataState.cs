@@ -135,6 +135,9 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
             case MetadataRecord.ArchiveChanged archive:
                 ApplyToArchive(archive.Change);
                 break;
+            case MetadataRecord.RemovalFinished finished:
+                Archive = Archive.WithoutRemoval(finished.Offset);
+                break;
             default:
                 ApplyToTopics(record, offset, timeMs);
                 break;
@@ -183,7 +186,7 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
                 long mirrorChangedAtMs = config.MirrorSource == topic.Config.MirrorSource ? topic.MirrorChangedAtMs : timeMs;
                 Put(ArchiveCatalog.Configured(
                     topic with { Overrides = changed.Overrides, Config = config, MirrorChangedAtMs = mirrorChangedAtMs }, offset));
-                Archive = Archive.After(topic, _topics[topic.Id], timeMs);
+                Archive = Archive.After(topic, _topics[topic.Id], offset, timeMs);
                 break;
             case MetadataRecord.RecompressionEnabled enabled when _topics.TryGetValue(enabled.Id, out TopicInfo? topic):
                 Put(topic with { IsRecompressionEnabled = true });
@@ -201,7 +204,7 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
                 _deleted[deleted.Id] = topic.Name;
                 _names.Remove(topic.Name);
                 Queues = Queues.Without(deleted.Id, offset);
-                Archive = Archive.After(topic, null, timeMs);
+                Archive = Archive.After(topic, null, offset, timeMs);
                 _catalog = null;
                 break;
         }

@@ -15,6 +15,7 @@ public sealed class MetadataRecordTests
         new MetadataRecord.PartitionsAdded(Id, 7),
         new MetadataRecord.TopicDeleted(Id),
         new MetadataRecord.ProducerIdBlock(new ProducerId(0x0102030405060708), 1000),
+        new MetadataRecord.RemovalFinished(0x0102030405060708),
     ];
 
     private static readonly string[] Golden =
@@ -24,6 +25,7 @@ public sealed class MetadataRecordTests
         "010300112233445566778899AABBCCDDEEFF00000007",
         "010400112233445566778899AABBCCDDEEFF",
         "01050102030405060708000003E8",
+        "0104FFFFFFFFFFFFFFFF0102030405060708",
     ];
 
     [Fact]
