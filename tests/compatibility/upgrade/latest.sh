@@ -45,10 +45,9 @@ has_journal() { grep -q '"formatVersion": *5' "$cluster/node-$1/meta.json"; }
 check_journal() {
   local status=0 deadline=$((SECONDS + 120))
   "$logbroker" topic create wide --partitions 24
-  : > wide.sent
-  until has_journal 1 && has_journal 2 && has_journal 3; do
+  until [ -s wide.written ] && has_journal 1 && has_journal 2 && has_journal 3; do
     [ "$SECONDS" -lt "$deadline" ] || fail "not all nodes have a journal"
-    seq -f "%.0f:$SECONDS" 1000 | tee -a wide.sent | "$logbroker" produce wide -K : --rate 1k/s -q
+    seq -f "%.0f:$SECONDS" 1000 | tee -a wide.written | "$logbroker" produce wide -K : --rate 1k/s -q
   done
   "$logbroker" dev kill 1 --dir "$cluster" > dev.out 2>&1 || fail "node 1 was not killed: $(cat dev.out)"
   timeout 60 "$RELEASED_SERVER" --data-dir "$cluster/node-1" --grpc 127.0.0.1:0 --http 127.0.0.1:0 > refusal.out 2>&1 || status=$?
@@ -85,7 +84,7 @@ replace_nodes "$logbrokerd" 3
 check "upgraded nodes"
 check_journal
 replace_nodes "$RELEASED_SERVER" 3 2 1
-[ "$("$RELEASED_CLI" consume wide -q | wc -l)" -eq "$(wc -l < wide.sent)" ] || fail "the downgraded nodes lack records of the journals"
+[ "$("$RELEASED_CLI" consume wide -q | wc -l)" -eq "$(wc -l < wide.written)" ] || fail "the downgraded nodes lack records of the journals"
 check "downgraded nodes"
 stop_clients
 
