@@ -1,4 +1,5 @@
 using LogBroker.Protocol;
+using LogBroker.Raft;
 using LogBroker.Storage;
 
 namespace LogBroker.Cluster;
@@ -11,14 +12,14 @@ internal sealed class ReplicaTicks(
     LocalNode self, LogEnvironment logs, PeerRouter peers, IBrokerThreads threads, ChangeLock changes, ClusterView cluster,
     TopicHosting hosting, DiskRenewal renewal)
 {
-    private const int RefreshTicks = 64;
-    private const int ProgressTicks = 20;
+    /// <summary>Ticks in which a sweep visits all replicas, a share at each tick, including idle ones that get no ticks.</summary>
+    private const int SweepTicks = 20;
 
-    /// <summary>Ticks between two sweeps over all replicas, including idle ones that get no ticks.</summary>
-    private const int SweepTicks = 8;
+    /// <summary>Sweeps between two repairs of silently lost messages.</summary>
+    private const int RepairSweeps = 3;
 
     private readonly AwakeReplicas _awake = new();
-    private PartitionReplica[]? _all;
+    private PartitionReplica[] _all = [];
     private IReadOnlyList<NodeId>? _reachable;
     private long _ticks;
     private Task _unmapping = Task.CompletedTask;
@@ -33,13 +34,15 @@ internal sealed class ReplicaTicks(
         bool peersChanged = !ReferenceEquals(reachable, _reachable);
         if (peersChanged || !ReferenceEquals(all, _all))
         {
-            (_all, _reachable) = (all, reachable);
-            _awake.Wake(all);
+            bool hasOnlyGrown = _all.Length > 0 && all.ElementAtOrDefault(_all.Length - 1) == _all[^1];
+            _awake.Wake(hasOnlyGrown && !peersChanged ? all.Skip(_all.Length) : all);
+            _all = all;
+            _reachable = reachable;
         }
 
         bool maySend = peers.MayParticipate;
         _awake.Visit(replica => Tick(replica, maySend, peersChanged));
-        if (maySend && !self.IsStandalone && _ticks % SweepTicks == 0)
+        if (maySend && !self.IsStandalone)
         {
             Sweep(all);
         }
@@ -86,7 +89,13 @@ internal sealed class ReplicaTicks(
     private bool Tick(PartitionReplica replica, bool maySend, bool peersChanged)
     {
         ReplicaView view = replica.View;
-        bool isTickDue = maySend && (self.IsStandalone ? !view.Serves : NeedsTick(replica, view) || (peersChanged && replica.IsMoving));
+        if (maySend && view.Leader == NodeId.None && IsElectionHeld(replica))
+        {
+            return false;
+        }
+
+        bool isAffected = peersChanged && (replica.IsMoving || view.Leader == self.Id);
+        bool isTickDue = maySend && (self.IsStandalone ? !view.Serves : isAffected || NeedsTick(replica, view));
         bool hasPending = replica.HasPending;
         if (isTickDue)
         {
@@ -97,34 +106,51 @@ internal sealed class ReplicaTicks(
             replica.Schedule(); // lets pending requests time out
         }
 
-        bool isProgressDue = !self.IsStandalone && view.Leader == self.Id && replica.IsProgressDue;
-        if (maySend && !self.IsStandalone && !HealIfDamaged(replica) && isProgressDue && (_ticks + replica.Number) % ProgressTicks == 0)
+        if (maySend && !self.IsStandalone)
         {
-            replica.UpdateProgress();
+            HealIfDamaged(replica);
         }
 
-        return isTickDue || hasPending || isProgressDue || !maySend;
+        return isTickDue || hasPending || !maySend;
     }
 
     private bool NeedsTick(PartitionReplica replica, ReplicaView view) => replica.NeedsTick
         || !IsLeaderReachable(view)
-        || (view.Leader == self.Id && peers.CountReachable(replica.Voters) < replica.Voters.Count);
+        || (view.Leader == self.Id && peers.CountReachable(replica.Voters) < Quorum.Majority(replica.Voters.Count));
+
+    private bool IsElectionHeld(PartitionReplica replica) =>
+        replica.ElectionsHeldUntilMs > 0 && !self.IsStandalone && peers.IsReachable(replica.Voters[0]);
 
     private bool IsLeaderReachable(ReplicaView view) => view.Leader != NodeId.None && peers.IsReachable(view.Leader);
 
-    /// <summary>
-    /// Handles events that wake no replica: damage found by a reader, and silently lost messages. All fetches to one leader are resent in
-    /// the same tick, so that they share frames.
-    /// </summary>
+    /// <summary>Handles what wakes no replica: damage that a reader found, lagging followers, held elections and lost messages.</summary>
     private void Sweep(PartitionReplica[] all)
     {
-        foreach (PartitionReplica replica in all)
+        long nowMs = self.MonotonicMs;
+        bool isRepairDue = _ticks / SweepTicks % RepairSweeps == 0;
+        for (long i = _ticks % SweepTicks; i < all.Length; i += SweepTicks)
         {
-            NodeId leader = replica.View.Leader;
-            bool follows = leader != NodeId.None && leader != self.Id;
-            if (!HealIfDamaged(replica) && follows && (_ticks + ((long)leader.Value * SweepTicks)) % RefreshTicks == 0)
+            PartitionReplica replica = all[i];
+            if (HealIfDamaged(replica))
             {
-                replica.Refresh();
+                continue;
+            }
+
+            if (replica.ElectionsHeldUntilMs is > 0 and var heldUntilMs && heldUntilMs <= nowMs)
+            {
+                replica.ElectionsHeldUntilMs = 0;
+                replica.Schedule();
+            }
+
+            if (replica.IsProgressDue && replica.View.Leader == self.Id)
+            {
+                replica.UpdateProgress();
+            }
+
+            if (isRepairDue)
+            {
+                replica.Lag.OnIdle();
+                replica.RepairLosses();
             }
         }
     }

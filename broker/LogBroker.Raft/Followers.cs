@@ -160,12 +160,12 @@ internal sealed class Followers
         }
     }
 
-    /// <summary>True while a voter has not fetched, the lag of a learner is being counted, or a high watermark is deferred.</summary>
+    /// <summary>True while the lag of a learner is being counted, or a high watermark is deferred.</summary>
     public bool NeedsTick(LogPosition appended, Offset highWatermark)
     {
         foreach (Progress peer in _peers)
         {
-            if ((peer.IsVoter ? !peer.HasFetched : peer.Lag.NeedsTick(appended)) || peer.IsWatermarkDeferred(highWatermark))
+            if ((!peer.IsVoter && peer.Lag.NeedsTick(appended)) || peer.IsWatermarkDeferred(highWatermark))
             {
                 return true;
             }

@@ -13,6 +13,7 @@ public sealed class Progress(NodeId voter)
     private List<DirectoryId>? _formerDirectories;
     private bool _mayDefer;
     private bool _hasWaitedForWatermark;
+    private bool _hasFetchedRecently;
 
     /// <summary>The node.</summary>
     public NodeId Node => voter;
@@ -76,6 +77,12 @@ public sealed class Progress(NodeId voter)
     /// <summary>The durable position of its last matching fetch.</summary>
     internal LogPosition Durable { get; private set; }
 
+    /// <summary>The high watermark of its last matching fetch.</summary>
+    internal Offset HighWatermark { get; private set; }
+
+    /// <summary>True once it was told, in this epoch, that it may stop repeating its fetch (R55).</summary>
+    internal bool MayBeQuiet { get; set; }
+
     /// <summary>The leadership check that all others must have echoed before the peer regains voting rights (R24 a).</summary>
     internal long ReadmissionCheck { get; private set; }
 
@@ -131,12 +138,21 @@ public sealed class Progress(NodeId voter)
     internal void OnFetch(FetchRequest fetch)
     {
         HasFetched = true;
+        _hasFetchedRecently = true;
         HasVotingRights |= fetch.HasVotingRights;
         EchoedCheck = Math.Max(EchoedCheck, fetch.SeenLeadershipCheck);
         ReassignmentId = Math.Max(ReassignmentId, fetch.ReassignmentId);
         IsReadmissionSent = false;
         Unvalidated = fetch;
         _mayDefer = fetch.AcceptsDeferredWatermark;
+    }
+
+    /// <summary>True if it has fetched since the last call.</summary>
+    internal bool TakeRecentFetch()
+    {
+        bool hasFetched = _hasFetchedRecently;
+        _hasFetchedRecently = false;
+        return hasFetched;
     }
 
     /// <summary>True if a new high watermark needs its own response: immediately, or after a tick if it may be deferred (R13).</summary>
@@ -166,6 +182,7 @@ public sealed class Progress(NodeId voter)
         IsParked = true;
         Position = fetch.Appended;
         Durable = fetch.Durable;
+        HighWatermark = fetch.HighWatermark;
     }
 
     /// <summary>Forgets the parked fetch and what is in flight.</summary>

@@ -168,7 +168,7 @@ public sealed partial class RaftCore
         _isFetchPaused = isPaused;
     }
 
-    /// <summary>Resends the fetch after a reconnect or a long idle time. A leader that resigned resends its resignation (R18).</summary>
+    /// <summary>Resends the fetch after a reconnect. A leader that resigned resends its resignation (R18).</summary>
     public void Refresh()
     {
         Refetch();
@@ -212,6 +212,7 @@ public sealed partial class RaftCore
                 _resetNext = _reset;
                 return false;
             default:
+                ReceiveConfirmation(result);
                 _isAppending = true;
                 return true;
         }
@@ -364,6 +365,7 @@ public sealed partial class RaftCore
         {
             ReassignmentId = _reassignmentId,
             AcceptsDeferredWatermark = AcceptsDeferredWatermark,
+            Repetition = NumberNextFetch(),
         });
     }
 }

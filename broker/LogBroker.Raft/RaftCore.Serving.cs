@@ -153,6 +153,7 @@ public sealed partial class RaftCore
         {
             peer.Park(fetch);
             UpdatePeerProgress(peer, fetch);
+            ConfirmIfNothingIsMissing(peer, fetch);
             return;
         }
 

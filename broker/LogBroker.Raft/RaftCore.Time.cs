@@ -12,14 +12,20 @@ public sealed partial class RaftCore
     private Epoch _endedEpoch = new(-1); // the last epoch whose leader resigned
     private NodeId _goneLeader; // the current epoch's leader, if it is gone; other replicas may still name it as leader
 
-    /// <summary>False when a tick would change nothing while the leader and all voters are reachable, so it may be skipped.</summary>
+    /// <summary>
+    /// False when ticks may be skipped while the leader and a majority are reachable. A leader announces its epoch on ticks only until its
+    /// marker is committed; <see cref="RepairLosses"/> does so for a voter that is away.
+    /// </summary>
     public bool NeedsTick
     {
         get
         {
             if (IsLeader)
             {
-                return VoterConfig.IsJoint || _leader.NeedsTick || _followers.NeedsTick(AppendedPosition, HighWatermark);
+                return VoterConfig.IsJoint
+                    || !IsMarkerCommitted
+                    || _leader.NeedsTick
+                    || _followers.NeedsTick(AppendedPosition, HighWatermark);
             }
 
             bool isIdle = Leader != NodeId.None && _isLeaderReachable && !_timer.IsRunning && !_isPreVoting;

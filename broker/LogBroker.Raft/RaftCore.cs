@@ -6,7 +6,7 @@ namespace LogBroker.Raft;
 /// The consensus of one replica of one partition, as a pure state machine: events go in, effects come out of <see cref="TakeReady"/>. It
 /// reads no clock, does no I/O and never sees records. Its caller, the "driver", does the I/O. The core owns the hard state, the epoch
 /// markers (Raft's no-op entries), the log positions and the role. Rules are cited by their numbers in docs/internals/replication.md. There
-/// is a partial file for each role, and for time, messages, serving and leaving.
+/// is a partial file for each role, and for time, messages, serving, quiet partitions and leaving.
 /// <para>
 /// Failure policy: an event that contradicts the state is a bug of the driver and breaks an invariant. There are no expected failures here,
 /// because a failed write or flush ends the process before it is reported (R10). Messages are untrusted: a stale one is fenced or

@@ -29,7 +29,7 @@ public sealed record VoteRequest(Epoch Epoch, LogPosition Appended, bool IsPreVo
 public sealed record VoteResult(
     Epoch Epoch, Epoch RequestedEpoch, bool IsGranted, bool IsPreVote, NodeId Leader, DirectoryId CandidateDirectory) : RaftMessage(Epoch);
 
-/// <summary>The sender leads this epoch; repeated until the receiver fetches in it.</summary>
+/// <summary>The sender leads this epoch; repeated until the receiver fetches in it. Also makes a quiet follower fetch (R55).</summary>
 public sealed record BeginEpoch(Epoch Epoch) : RaftMessage(Epoch);
 
 /// <summary>Reports the position of a follower or learner, and requests the log entries after it.</summary>
@@ -56,6 +56,9 @@ public sealed record FetchRequest(
 
     /// <summary>True when a new high watermark may wait for the next log entries, or the next tick (R13).</summary>
     public bool AcceptsDeferredWatermark { get; init; }
+
+    /// <summary>The number of a repeated fetch, which asks the leader to confirm that nothing is missing (R55); 0 for any other.</summary>
+    public long Repetition { get; init; }
 }
 
 /// <summary>The kind of a <see cref="FetchResult"/>.</summary>
@@ -99,6 +102,9 @@ public sealed record FetchResult(
 {
     /// <summary>With <see cref="FetchOutcome.Reset"/>: the voter sets of the epoch of <see cref="Target"/>, if it has any (R31).</summary>
     public VoterLists? TargetVoters { get; init; }
+
+    /// <summary>The <see cref="FetchRequest.Repetition"/> that showed the follower to lack nothing (R55), or 0.</summary>
+    public long ConfirmedRepetition { get; init; }
 }
 
 /// <summary>The sender gives up its leadership; the first of <paramref name="Successors"/> campaigns at once (R18).</summary>

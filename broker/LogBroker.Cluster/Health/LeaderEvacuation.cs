@@ -40,7 +40,7 @@ internal sealed class LeaderEvacuation(LocalNode self, PeerRouter peers, Cluster
             if (corrected != replica.CorrectedView)
             {
                 replica.CorrectedView = corrected;
-                peers.OnLeaderStateChanged();
+                peers.OnLeaderStateChanged(replica.Id);
                 replica.Reads.Waiters.WakeAll();
             }
         }

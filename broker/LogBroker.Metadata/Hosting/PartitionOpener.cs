@@ -13,6 +13,9 @@ namespace LogBroker.Metadata;
 internal sealed class PartitionOpener(
     ReplicaEnvironment env, IBrokerThreads threads, DataDirectory directory, List<IReplicaPlugin> plugins)
 {
+    /// <summary>A preferred leader gets a second for each so many partitions that it must open before it campaigns (R56).</summary>
+    private const int OpensPerSecondMin = 500;
+
     private readonly ReplicaIdentities _identities = new(env.Self, env.Logs, directory);
     private int _opened;
 
@@ -28,11 +31,11 @@ internal sealed class PartitionOpener(
             return HostedPartition.Remote(id, env.Peers, env.ClientAddressOf);
         }
 
-        string path;
+        string path = directory.PathOf(topic.Name, topic.Id, index);
         try
         {
             _identities.CreateForTargets([partition]);
-            path = CreateDirectory(topic, index);
+            CreateDirectories([partition]);
         }
         catch (DiskException e) when (e is DiskFullException or DiskBusyException)
         {
@@ -70,7 +73,10 @@ internal sealed class PartitionOpener(
         log.MayUseHeadroom = topic.IsInternal; // so that a topic can be deleted even on a full disk
         int number = Interlocked.Increment(ref _opened) - 1;
         IReadOnlyList<NodeId> voters = topic.Placements[index].Nodes;
-        var replica = new PartitionReplica(env, threads.SchedulerOf(number), number, topic, index, log, identity, voters);
+        var replica = new PartitionReplica(env, threads.SchedulerOf(number), number, topic, index, log, identity, voters)
+        {
+            ElectionsHeldUntilMs = long.MaxValue, // until StartElections
+        };
         plugins.ForEach(plugin => plugin.Attach(replica));
         env.Peers.Add(replica);
         return new HostedPartition(index, replica, null, "");
@@ -83,6 +89,7 @@ internal sealed class PartitionOpener(
         try
         {
             _identities.CreateForTargets(wanted); // one sync for all
+            CreateDirectories(wanted);
         }
         catch (DiskException e) when (e is DiskFullException or DiskBusyException)
         {
@@ -134,6 +141,7 @@ internal sealed class PartitionOpener(
     /// </summary>
     public async Task StartElections(PartitionReplica[] replicas)
     {
+        int holdSeconds = replicas.Length / OpensPerSecondMin;
         foreach (PartitionReplica replica in replicas)
         {
             if (env.Self.IsStandalone)
@@ -142,6 +150,8 @@ internal sealed class PartitionOpener(
             }
             else
             {
+                bool isHeld = holdSeconds > 0 && replica.Voters[0] != env.Self.Id && replica.Log.Epochs.Last == Epoch.None;
+                replica.ElectionsHeldUntilMs = isHeld ? env.Self.MonotonicMs + (holdSeconds * 1000L) : 0;
                 replica.CampaignIfNeverLed();
             }
         }
@@ -267,17 +277,18 @@ internal sealed class PartitionOpener(
         }
     }
 
-    private string CreateDirectory(TopicInfo topic, int index)
+    private void CreateDirectories(List<PartitionInfo> partitions)
     {
-        lock (directory)
+        foreach (IGrouping<TopicId, PartitionInfo> ofTopic in partitions.Where(IsHostedHere).GroupBy(p => p.Topic.Id))
         {
+            string topic = ofTopic.First().Topic.Name;
             try
             {
-                return directory.CreatePartition(topic.Name, topic.Id, index);
+                directory.CreatePartitions(topic, ofTopic.Key, ofTopic.Select(p => p.Index));
             }
             catch (DiskFailedException e)
             {
-                env.Logs.Fatal.Fail($"creation of the directory of partition {topic.Name}/{index}", e);
+                env.Logs.Fatal.Fail($"creation of the directories of topic {topic}", e);
                 throw;
             }
         }

@@ -14,7 +14,11 @@ internal sealed class Leaderships(LocalNode self, PeerRouter peers, ClusterView 
 
     private const int BalanceTicks = 20;
     private const int PreferredReachableMsMin = 5_000;
-    private const int MovesPerPass = 32;
+    private const int MovesPerPassMin = 32;
+
+    /// <summary>A node with many replicas moves more leaderships at once: one for each so many.</summary>
+    private const int ReplicasPerMove = 50;
+
     private const int TransferWaitMs = 1_500;
     private const int SuccessorWaitMs = 500;
 
@@ -152,10 +156,12 @@ internal sealed class Leaderships(LocalNode self, PeerRouter peers, ClusterView 
         }
 
         bool isDraining = cluster.IsDraining(self.Id);
+        PartitionReplica[] all = peers.All();
+        int movesMax = Math.Max(MovesPerPassMin, all.Length / ReplicasPerMove);
         int moves = 0;
-        foreach (PartitionReplica replica in peers.All())
+        foreach (PartitionReplica replica in all)
         {
-            if (!replica.View.Serves || moves >= MovesPerPass)
+            if (!replica.View.Serves || moves >= movesMax)
             {
                 continue;
             }

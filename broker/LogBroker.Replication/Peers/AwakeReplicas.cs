@@ -13,7 +13,7 @@ internal sealed class AwakeReplicas
     private readonly HashSet<PartitionReplica> _awake = [];
 
     /// <summary>Includes the replicas in the next visit, because external state has changed.</summary>
-    public void Wake(PartitionReplica[] replicas) => _awake.UnionWith(replicas);
+    public void Wake(IEnumerable<PartitionReplica> replicas) => _awake.UnionWith(replicas);
 
     /// <summary>Visits each replica that is awake and not stopped. A replica goes to sleep unless the callback returns true.</summary>
     public void Visit(Func<PartitionReplica, bool> staysAwake)

@@ -13,6 +13,9 @@ internal sealed class NodeLiveness
 {
     private const int SentHistorySize = 64;
 
+    /// <summary>A list of led partitions is requested again only after a tick for each so many, which bounds its cost.</summary>
+    private const int ListedPartitionsPerTick = 250;
+
     private readonly ClusterSettings _settings;
     private readonly NodeId _self;
     private readonly Lock _lock = new();
@@ -20,6 +23,7 @@ internal sealed class NodeLiveness
     private long _tick;
     private long _nowMs;
     private long _heartbeatRounds;
+    private long _version;
     private bool _isLeaving;
     private volatile NodeCondition _condition;
 
@@ -34,6 +38,9 @@ internal sealed class NodeLiveness
 
     /// <summary>The reachable peers; a new object whenever the set changes.</summary>
     public IReadOnlyList<NodeId> ReachablePeers => _reachable;
+
+    /// <summary>Rises whenever the reachable peers, or the partitions that a peer leads, may have changed.</summary>
+    public long Version => Volatile.Read(ref _version);
 
     /// <summary>The condition of this node, which its heartbeats report.</summary>
     public NodeCondition Condition { get => _condition; set => _condition = value; }
@@ -129,6 +136,7 @@ internal sealed class NodeLiveness
                 peer.Led = [];
                 peer.LedDigest = 0;
                 peer.LaggingDigest = 0;
+                _version++;
             }
 
             peer.IsGone = false;
@@ -152,7 +160,8 @@ internal sealed class NodeLiveness
             bool isLedListCurrent = heartbeat.LedDigest == peer.LedDigest
                 && heartbeat.LedCount == peer.Led.Count
                 && heartbeat.LaggingDigest == peer.LaggingDigest;
-            bool isListDue = !isLedListCurrent && peer.ListRequestedTick < _tick;
+            peer.Reports += isLedListCurrent ? 1 : 0;
+            bool isListDue = !isLedListCurrent && peer.ListRequestedTick + (heartbeat.LedCount / ListedPartitionsPerTick) < _tick;
             if (isListDue)
             {
                 peer.ListRequestedTick = _tick;
@@ -188,7 +197,18 @@ internal sealed class NodeLiveness
             peer.Led = partitions.ToDictionary(p => p.Partition);
             peer.LedDigest = LedDigest.Of(partitions);
             peer.LaggingDigest = LedDigest.OfLagging(partitions);
+            peer.Reports++;
+            _version++;
             return true;
+        }
+    }
+
+    /// <summary>How often a node has sent the list of the partitions that it leads, or confirmed it with a heartbeat.</summary>
+    public long ReportsOf(NodeId node)
+    {
+        lock (_lock)
+        {
+            return _peers.GetValueOrDefault(node.Value)?.Reports ?? 0;
         }
     }
 
@@ -362,6 +382,7 @@ internal sealed class NodeLiveness
         if (!isSame || count != _reachable.Length)
         {
             _reachable = [.. _peers.Values.Where(IsReachable).Select(p => p.Node)];
+            _version++;
         }
     }
 
@@ -401,6 +422,8 @@ internal sealed class NodeLiveness
         public long? ReachableSinceTick { get; set; }
 
         public long ListRequestedTick { get; set; }
+
+        public long Reports { get; set; }
 
         public Dictionary<PartitionId, LedPartition> Led { get; set; } = [];
 
@@ -442,17 +465,24 @@ internal static class LedDigest
         ulong sum = 0;
         for (int i = 0; i < partitions.Count; i++)
         {
-            IReadOnlyList<NodeId> lagging = partitions[i].Lagging;
-            for (int j = 0; j < lagging.Count; j++)
-            {
-                sum += Mix(Of(partitions[i]) ^ (uint)lagging[j].Value);
-            }
+            sum += OfLagging(partitions[i]);
         }
 
         return sum;
     }
 
-    private static ulong Of(in LedPartition led)
+    public static ulong OfLagging(in LedPartition led)
+    {
+        ulong sum = 0;
+        for (int i = 0; i < led.Lagging.Count; i++)
+        {
+            sum += Mix(Of(led) ^ (uint)led.Lagging[i].Value);
+        }
+
+        return sum;
+    }
+
+    public static ulong Of(in LedPartition led)
     {
         Span<byte> id = stackalloc byte[16];
         led.Partition.Topic.Value.TryWriteBytes(id);

@@ -23,15 +23,17 @@ internal sealed class PeerRouter : IPeerReceiver
     private readonly ConcurrentDictionary<PartitionId, PartitionReplica> _replicas = new();
     private readonly ConcurrentDictionary<PartitionId, (PeerIdentity From, PartitionMessage Message)> _earlyMessages = new();
     private readonly Dictionary<NodeId, List<ReplicaScheduler>> _waitingToSend = [];
-    private readonly Dictionary<PartitionId, (LedBy Leader, int Checks)> _suspects = [];
+    private readonly Dictionary<PartitionId, Suspicion> _suspects = [];
+    private readonly List<PartitionReplica> _added = []; // in order; may still hold removed ones
+    private readonly OwnLeaderships _leaderships;
     private INodeMessages? _node;
     private PartitionReplica[]? _all;
     private long _leaderStateVersion = 1;
-    private long _ledVersion;
-    private LedPartitions _led = new([]);
-    private ulong _ledDigest;
-    private ulong _laggingDigest;
     private long _tick;
+    private (long LeaderState, long Liveness)? _settledVersions; // at which every replica's leader was known, and none was suspect
+
+    /// <summary>A leader that its node did not list at so many checks, the last with this <see cref="NodeLiveness.ReportsOf"/>.</summary>
+    private readonly record struct Suspicion(LedBy Leader, int Checks, long Reports);
 
     public PeerRouter(ClusterSettings? settings, NodeId self, BootId boot, IPeerTransport transport, KnownNodes? nodes, NodeDisks? disks)
     {
@@ -42,6 +44,7 @@ internal sealed class PeerRouter : IPeerReceiver
         Self = self;
         Boot = boot;
         Liveness = settings is null ? null : new NodeLiveness(settings, self);
+        _leaderships = new OwnLeaderships(self, _replicas);
     }
 
     public NodeId Self { get; }
@@ -97,10 +100,11 @@ internal sealed class PeerRouter : IPeerReceiver
         lock (_replicas)
         {
             _replicas[replica.Id] = replica;
+            _added.Add(replica);
             _all = null;
         }
 
-        OnLeaderStateChanged();
+        OnLeaderStateChanged(replica.Id);
         if (_earlyMessages.TryRemove(replica.Id, out (PeerIdentity From, PartitionMessage Message) early))
         {
             replica.Inbox.Deliver(early.From, early.Message);
@@ -117,11 +121,18 @@ internal sealed class PeerRouter : IPeerReceiver
             _all = null;
         }
 
-        OnLeaderStateChanged();
+        OnLeaderStateChanged(replica.Id);
     }
 
     /// <summary>Call when a replica gains or loses leadership, or when its partition's in-sync replicas change.</summary>
-    public void OnLeaderStateChanged() => Interlocked.Increment(ref _leaderStateVersion);
+    public void OnLeaderStateChanged(PartitionId partition)
+    {
+        if (Liveness is not null)
+        {
+            Interlocked.Increment(ref _leaderStateVersion);
+            _leaderships.OnChanged(partition);
+        }
+    }
 
     public void Send(NodeId to, PeerMessage message)
     {
@@ -205,8 +216,7 @@ internal sealed class PeerRouter : IPeerReceiver
                 Received(from, heartbeat);
                 break;
             case LedPartitionsQuery:
-                RefreshLedPartitions();
-                _transport.Send(from.Node, Volatile.Read(ref _led));
+                _transport.Send(from.Node, _leaderships.List());
                 break;
             case LedPartitions led:
                 Received(from, led);
@@ -259,7 +269,7 @@ internal sealed class PeerRouter : IPeerReceiver
         }
     }
 
-    /// <summary>All replicas of this node, in the order in which they were opened.</summary>
+    /// <summary>All replicas of this node, in the order in which they were added.</summary>
     public PartitionReplica[] All()
     {
         if (Volatile.Read(ref _all) is { } known)
@@ -270,7 +280,12 @@ internal sealed class PeerRouter : IPeerReceiver
         // Rebuild under the writers' lock, so that a list without the newest replica is never cached.
         lock (_replicas)
         {
-            return _all ??= [.. _replicas.Values.OrderBy(r => r.Number)];
+            if (_added.Count != _replicas.Count)
+            {
+                _added.RemoveAll(replica => _replicas.GetValueOrDefault(replica.Id) != replica);
+            }
+
+            return _all ??= [.. _added];
         }
     }
 
@@ -288,15 +303,10 @@ internal sealed class PeerRouter : IPeerReceiver
 
     private void Send(List<(NodeId To, Heartbeat Heartbeat)> due)
     {
-        RefreshLedPartitions();
+        (int count, ulong digest, ulong laggingDigest) = _leaderships.Summary();
         foreach ((NodeId to, Heartbeat heartbeat) in due)
         {
-            Heartbeat filled = heartbeat with
-            {
-                LedDigest = _ledDigest,
-                LedCount = _led.Partitions.Count,
-                LaggingDigest = _laggingDigest,
-            };
+            Heartbeat filled = heartbeat with { LedDigest = digest, LedCount = count, LaggingDigest = laggingDigest };
             _transport.Send(to, Disks?.AddDiskFields(to, filled) ?? filled);
         }
     }
@@ -397,6 +407,13 @@ internal sealed class PeerRouter : IPeerReceiver
     /// <summary>Treats a reachable leader as gone if it has not reported its leadership of the known epoch for a while (R28).</summary>
     private void CheckLeaders(NodeLiveness liveness)
     {
+        (long LeaderState, long Liveness) versions = (Volatile.Read(ref _leaderStateVersion), liveness.Version);
+        if (versions == _settledVersions)
+        {
+            return;
+        }
+
+        bool isSettled = true;
         foreach (PartitionReplica replica in All())
         {
             ReplicaView view = replica.View;
@@ -405,6 +422,7 @@ internal sealed class PeerRouter : IPeerReceiver
                 && view.Leader != Self
                 && liveness.IsReachable(view.Leader)
                 && !liveness.IsLedBy(replica.Id, view.Leader, view.Epoch);
+            isSettled &= !isSuspect && view.Leader != NodeId.None;
             if (!isSuspect)
             {
                 if (_suspects.Count > 0)
@@ -416,37 +434,23 @@ internal sealed class PeerRouter : IPeerReceiver
             }
 
             var leader = new LedBy(view.Leader, view.Epoch);
-            bool isKnown = _suspects.TryGetValue(replica.Id, out (LedBy Leader, int Checks) before) && before.Leader == leader;
-            int checks = isKnown ? before.Checks + 1 : 1;
-            _suspects[replica.Id] = (leader, checks);
+            long reports = liveness.ReportsOf(view.Leader);
+            Suspicion before = _suspects.GetValueOrDefault(replica.Id);
+            if (before.Leader == leader && before.Reports == reports)
+            {
+                continue; // its list is known to be out of date, and the next one has not arrived
+            }
+
+            int checks = before.Leader == leader ? before.Checks + 1 : 1;
+            _suspects[replica.Id] = new Suspicion(leader, checks, reports);
             if (checks > SuspectChecks)
             {
                 _ = _suspects.Remove(replica.Id);
                 replica.Inbox.LeaderGone(view.Leader);
             }
         }
-    }
 
-    private void RefreshLedPartitions()
-    {
-        long version = Volatile.Read(ref _leaderStateVersion);
-        if (version == Volatile.Read(ref _ledVersion))
-        {
-            return;
-        }
-
-        var led = new LedPartitions(
-        [
-            .. All().Where(r => r.AdvertisedView is { } v && v.Leader == Self && v.Epoch > Epoch.None)
-                .Select(r => new LedPartition(r.Id, r.View.Epoch) { Lagging = r.Lagging }),
-        ]);
-        lock (_suspects)
-        {
-            _ledDigest = LedDigest.Of(led.Partitions);
-            _laggingDigest = LedDigest.OfLagging(led.Partitions);
-            Volatile.Write(ref _led, led);
-            Volatile.Write(ref _ledVersion, version);
-        }
+        _settledVersions = isSettled ? versions : null;
     }
 }
 

@@ -54,10 +54,10 @@ internal sealed class FollowerLag(ReplicaContext replica)
         }
     }
 
-    /// <summary>Records idle time: a reachable leader with no new records sends no response.</summary>
+    /// <summary>Records idle time: a reachable leader with no new records sends no response. Any thread.</summary>
     public void OnIdle()
     {
-        if (_isAtEnd && replica.HasLeader)
+        if (Volatile.Read(ref _isAtEnd) && replica.HasLeader)
         {
             Volatile.Write(ref _lastAtEndMs, replica.Self.MonotonicMs);
         }

@@ -29,6 +29,7 @@ internal sealed class PartitionReplica
     private readonly ReplicaMove _move;
     private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool _needsTick = true;
+    private volatile bool _isQuiet;
     private int _isHealing;
 
     public PartitionReplica(
@@ -183,6 +184,9 @@ internal sealed class PartitionReplica
     /// <summary>True if the next tick may change something, regardless of which peers are reachable. Any thread.</summary>
     public bool NeedsTick => _needsTick;
 
+    /// <summary>Until this monotonic time, it leaves elections to the preferred leader if that is reachable (R56). Any thread.</summary>
+    public long ElectionsHeldUntilMs { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>Replication progress as of the last update; empty unless this replica leads. Any thread.</summary>
     public IReadOnlyList<ReplicaProgress> Progress => _leadership.Progress.Replicas;
 
@@ -212,12 +216,14 @@ internal sealed class PartitionReplica
     /// <summary>If there has never been a leader, lets the preferred one campaign before the election timeout. Any thread.</summary>
     public void CampaignIfNeverLed() => Scheduler.Post(Core.CampaignSoon);
 
-    /// <summary>Resends the current fetch, to recover from silently lost messages. Any thread.</summary>
-    public void Refresh() => Scheduler.Post(() =>
+    /// <summary>Recovers from silently lost messages; a quiet replica is not even polled (R55). Any thread.</summary>
+    public void RepairLosses()
     {
-        Lag.OnIdle();
-        Core.Refresh();
-    });
+        if (!_isQuiet)
+        {
+            Scheduler.Post(Core.RepairLosses);
+        }
+    }
 
     /// <summary>Returns true once leadership is confirmed, false if this replica is no longer the leader. Any thread.</summary>
     public Task<bool> ConfirmLeadership() => _checks.Request();
@@ -370,6 +376,7 @@ internal sealed class PartitionReplica
             Outbox.ServeFollowers();
             _leadership.Progress.OnPollEnded();
             _needsTick = Core.NeedsTick || _leadership.NeedsTick || _move.NeedsTick;
+            _isQuiet = Core.IsQuiet;
         }
 
         Reads.Waiters.OnChanged(); // before the acknowledgements, so that a fetch that follows one sees its records

@@ -76,7 +76,7 @@ internal sealed class ProgressWatch(ReplicaContext replica)
         if (!_lagging.SequenceEqual(lagging))
         {
             _lagging = lagging;
-            replica.Env.Peers.OnLeaderStateChanged(); // sent to the other nodes with the next heartbeat
+            replica.Env.Peers.OnLeaderStateChanged(replica.Id); // sent to the other nodes with the next heartbeat
         }
 
         _updatedEpoch = core.Epoch;

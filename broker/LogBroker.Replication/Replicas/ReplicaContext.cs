@@ -135,7 +135,7 @@ internal sealed class ReplicaContext(
         }
 
         Volatile.Write(ref _view, view);
-        env.Peers.OnLeaderStateChanged();
+        env.Peers.OnLeaderStateChanged(Id);
         Hooks.Each(static hook => hook.OnLeaderChanged());
     }
 

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using LogBroker.Protocol;
 using LogBroker.Raft;
 using LogBroker.Storage;
@@ -14,20 +13,18 @@ internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener
     /// <summary>Maximum queued messages. Further ones are dropped; senders retry those that matter.</summary>
     private const int MessagesMax = 10_000;
 
-    private readonly ConcurrentQueue<InboundMessage> _messages = new();
-    private readonly ConcurrentQueue<HardState> _written = new();
+    private readonly LockedQueue<InboundMessage> _messages = new();
+    private readonly LockedQueue<HardState> _written = new();
     private readonly Lock _flushedLock = new();
     private FlushMark? _flushed;
-    private int _messageCount;
     private int _tickIsDue;
     private bool _isLeaderReachable;
 
     /// <summary>Queues a peer message, and takes ownership of its buffer.</summary>
     public void Deliver(PeerIdentity from, PartitionMessage message)
     {
-        if (Interlocked.Increment(ref _messageCount) > MessagesMax)
+        if (_messages.Count >= MessagesMax)
         {
-            Interlocked.Decrement(ref _messageCount);
             message.Received?.Return();
             return;
         }
@@ -87,16 +84,7 @@ internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener
         });
     }
 
-    public bool TryTakeMessage(out InboundMessage inbound)
-    {
-        if (!_messages.TryDequeue(out inbound))
-        {
-            return false;
-        }
-
-        Interlocked.Decrement(ref _messageCount);
-        return true;
-    }
+    public bool TryTakeMessage(out InboundMessage inbound) => _messages.TryDequeue(out inbound);
 
     public bool TryTakeWritten(out HardState state) => _written.TryDequeue(out state);
 

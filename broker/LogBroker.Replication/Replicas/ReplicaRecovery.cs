@@ -78,7 +78,7 @@ internal static class ReplicaRecovery
             ElectionTicksMax = cluster.ElectionTicksMax,
             RecoveryEpoch = RecoveryMark.Load(env.Logs.State, RecoveryMark.KeyOf(id)).Epoch,
             EpochBumpTicks = 60_000 / cluster.TickMs,
-            Seed = LedDigest.Of([new LedPartition(id, new Epoch(env.Self.Id.Value))]) ^ cluster.Seed, // a hash of partition and node
+            Seed = LedDigest.Of(new LedPartition(id, new Epoch(env.Self.Id.Value))) ^ cluster.Seed, // a hash of partition and node
         };
     }
 

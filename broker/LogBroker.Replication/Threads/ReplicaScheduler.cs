@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-
 namespace LogBroker.Replication;
 
 /// <summary>
@@ -12,7 +10,7 @@ namespace LogBroker.Replication;
 /// <param name="work">Does all pending work, <see cref="RunPosted"/> included.</param>
 internal sealed class ReplicaScheduler(IPartitionScheduler scheduler, Action work)
 {
-    private readonly ConcurrentQueue<Action> _posted = new();
+    private readonly LockedQueue<Action> _posted = new();
     private Action? _afterPoll;
     private int _isScheduled;
     private int _pollRequests;
@@ -43,10 +41,10 @@ internal sealed class ReplicaScheduler(IPartitionScheduler scheduler, Action wor
         ScheduleSubmitted();
     }
 
-    /// <summary>Runs the posted actions. Call only from a poll.</summary>
+    /// <summary>Runs the actions posted so far; later ones wait, or a stream of them would starve appends. Call only from a poll.</summary>
     public void RunPosted()
     {
-        while (_posted.TryDequeue(out Action? action))
+        for (int left = _posted.Count; left > 0 && _posted.TryDequeue(out Action? action); left--)
         {
             action();
         }

@@ -117,7 +117,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
                 break;
             case PeerFrameKind.FetchAnswer:
                 WriteResponseHead(frame, output);
-                WriteResponseVoters(frame, output);
+                WriteResponseEnd(frame, output);
                 break;
             case PeerFrameKind.Heartbeat:
                 var heartbeat = HeartbeatOf(frame);
@@ -183,12 +183,12 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
         int bytes = PeerFetchAnswerCodec.TailBytes(frame.EntryBytes);
         PeerFetchAnswerCodec.WriteTail(isIntact, output.GetSpan(bytes)[..bytes]);
         output.Advance(bytes);
-        WriteResponseVoters(frame, output);
+        WriteResponseEnd(frame, output);
     }
 
-    private static void WriteResponseVoters(PeerFrame frame, IBufferWriter<byte> output)
+    private static void WriteResponseEnd(PeerFrame frame, IBufferWriter<byte> output)
     {
-        if (frame.Message is PartitionMessage { Message: FetchResult { TargetVoters: not null } })
+        if (frame.Message is PartitionMessage { Message: FetchResult { TargetVoters: not null } or FetchResult { ConfirmedRepetition: > 0 } })
         {
             var response = ResponseOf(frame);
             int bytes = PeerFetchAnswerCodec.ListsBytes(response);
@@ -223,6 +223,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
         {
             MadeFor = fetch.ReassignmentId,
             IsPatient = fetch.AcceptsDeferredWatermark,
+            Repetition = fetch.Repetition,
         };
     }
 
@@ -237,6 +238,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
         {
             AppendedMs = message.AppendedMs,
             TargetLists = BytesOf(result.TargetVoters),
+            ConfirmedRepetition = result.ConfirmedRepetition,
         };
     }
 
@@ -288,6 +290,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
         {
             ReassignmentId = PeerChecks.ReassignmentId(fetch.MadeFor),
             AcceptsDeferredWatermark = fetch.IsPatient,
+            Repetition = PeerChecks.NonNegative(fetch.Repetition, "repetition"),
         });
     }
 
@@ -322,6 +325,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             PeerChecks.Node(response.Leader.Value))
         {
             TargetVoters = voters,
+            ConfirmedRepetition = response.ConfirmedRepetition,
         });
         if (items.IsEmpty)
         {

@@ -292,7 +292,14 @@ public sealed partial class DataDirectory : IDisposable
 
     /// <summary>Creates the directory of a partition unless it is there; durable when it returns.</summary>
     /// <exception cref="DiskException">A file operation failed; a full disk leaves nothing that matters.</exception>
-    public string CreatePartition(string topic, TopicId id, int partition) => _topics.Create(topic, id, partition);
+    public string CreatePartition(string topic, TopicId id, int partition)
+    {
+        _topics.Create(topic, id, [partition]);
+        return _topics.PathOf(topic, id, partition);
+    }
+
+    /// <summary>As <see cref="CreatePartition"/>, with the same syncs for all of them.</summary>
+    public void CreatePartitions(string topic, TopicId id, IEnumerable<int> partitions) => _topics.Create(topic, id, partitions);
 
     /// <summary>
     /// Removes a topic whose deletion is committed: its state, then its name, then its files. All its logs must be closed. Durable when it

@@ -22,22 +22,31 @@ internal sealed class TopicDirectories(IDisk disk, string root)
     public string PathOf(string topic, TopicId id, int partition) =>
         string.Create(CultureInfo.InvariantCulture, $"{PathOf(topic, id)}/{partition}");
 
-    public string Create(string topic, TopicId id, int partition)
+    /// <summary>Creates those that are missing. They share two syncs, which also cover those created before a failure.</summary>
+    public void Create(string topic, TopicId id, IEnumerable<int> partitions)
     {
-        string path = PathOf(topic, id, partition);
         lock (_gate)
         {
-            if (!disk.DirectoryExists(path))
+            string[] missing = [.. partitions.Select(partition => PathOf(topic, id, partition)).Where(path => !disk.DirectoryExists(path))];
+            if (missing.Length == 0)
             {
-                string topicPath = PathOf(topic, id);
-                disk.CreateDirectory(topicPath);
-                disk.CreateDirectory(path);
-                disk.SyncDirectory(topicPath);
-                disk.SyncDirectory(root);
+                return;
             }
-        }
 
-        return path;
+            string topicPath = PathOf(topic, id);
+            disk.CreateDirectory(topicPath);
+            try
+            {
+                Array.ForEach(missing, disk.CreateDirectory);
+            }
+            catch (DiskException e) when (e is DiskFullException or DiskBusyException)
+            {
+                SyncNames(topicPath);
+                throw;
+            }
+
+            SyncNames(topicPath);
+        }
     }
 
     public void Delete(string topic, TopicId id)
@@ -129,6 +138,12 @@ internal sealed class TopicDirectories(IDisk disk, string root)
     private static bool IsDeleted(DiskEntry entry) => entry.IsDirectory && entry.Name.EndsWith(DeletedSuffix, StringComparison.Ordinal);
 
     private string PathOf(string topic, TopicId id) => root + "/" + NameOf(topic, id);
+
+    private void SyncNames(string topicPath)
+    {
+        disk.SyncDirectory(topicPath);
+        disk.SyncDirectory(root);
+    }
 
     /// <summary>Removes the directory of a topic that has no partition on this node any more.</summary>
     private void DeleteIfEmpty(string topicPath)

@@ -27,10 +27,14 @@ internal sealed class BatchScanner(IDiskFile file, long from) : IDisposable
 
     private const int ReadBytes = 256 * 1024;
 
+    /// <summary>Reads grow from here: an active segment is mostly a hole, and the system fills a page for each one that is read.</summary>
+    private const int FirstReadBytes = 4 * 1024;
+
     private readonly long _fileBytes = file.Length;
     private byte[] _buffer = ArrayPool<byte>.Shared.Rent(ReadBytes);
     private long _bufferStart = from;
     private int _bufferBytes;
+    private int _readBytes = FirstReadBytes;
     private int _batchBytes;
     private MappedRange _mapped;
     private ReadOnlyMemory<byte> _current;
@@ -166,7 +170,8 @@ internal sealed class BatchScanner(IDiskFile file, long from) : IDisposable
         }
 
         _bufferStart = Position;
-        int wanted = (int)Math.Min(target.Length - kept, Math.Max(0, _fileBytes - Position - kept));
+        int wanted = (int)Math.Clamp(_fileBytes - Position - kept, 0, Math.Clamp(_readBytes, count, target.Length) - kept);
+        _readBytes = Math.Min(4 * _readBytes, target.Length);
         _bufferBytes = kept + file.Read(Position + kept, target.AsSpan(kept, wanted));
         return Math.Min(count, _bufferBytes);
     }

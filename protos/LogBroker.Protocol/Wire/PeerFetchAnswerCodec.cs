@@ -25,6 +25,9 @@ public readonly record struct PeerFetchAnswer(
     /// For a log reset, the target epoch's voter sets as <see cref="VoterLists.WriteTo"/> writes them; may be empty.
     /// </summary>
     public ReadOnlyMemory<byte> TargetLists { get; init; }
+
+    /// <summary>The <see cref="PeerFetch.Repetition"/> that showed the follower to lack nothing, or 0.</summary>
+    public long ConfirmedRepetition { get; init; }
 }
 
 /// <summary>
@@ -53,6 +56,7 @@ public static class PeerFetchAnswerCodec
     private const int ItemsField = 17;
     private const int ItemsIntactField = 18;
     private const int TargetListsField = 19;
+    private const int ConfirmedRepetitionField = 20;
     private const uint BytesWire = WireFormat.LengthDelimited;
 
     /// <summary>Bytes of a true flag with a tag of two bytes.</summary>
@@ -64,9 +68,10 @@ public static class PeerFetchAnswerCodec
     /// <summary>Bytes that <see cref="WriteTail"/> writes after the entries; 0 without entries.</summary>
     public static int TailBytes(int itemsBytes) => itemsBytes == 0 ? 0 : FlagBytes;
 
-    /// <summary>Bytes that <see cref="WriteLists"/> writes at the end of the frame; 0 without voter sets.</summary>
+    /// <summary>Bytes that <see cref="WriteLists"/> writes at the end of the frame; 0 without voter sets or confirmation.</summary>
     public static int ListsBytes(in PeerFetchAnswer answer) =>
-        answer.TargetLists.IsEmpty ? 0 : WireFormat.MessageSize(answer.TargetLists.Length) + 1;
+        (answer.TargetLists.IsEmpty ? 0 : WireFormat.MessageSize(answer.TargetLists.Length) + 1)
+        + (answer.ConfirmedRepetition == 0 ? 0 : WireFormat.FieldSize(answer.ConfirmedRepetition) + 1);
 
     /// <summary>Bytes that <see cref="WriteHead"/> writes before the entries.</summary>
     public static int HeadBytes(in PeerFetchAnswer answer, int itemsBytes) =>
@@ -119,15 +124,17 @@ public static class PeerFetchAnswerCodec
         destination[2] = isIntact ? (byte)1 : (byte)0;
     }
 
-    /// <summary>Writes the end of a frame that has voter sets, into exactly <see cref="ListsBytes"/> bytes.</summary>
+    /// <summary>Writes the end of a frame, its voter sets and its confirmation, into exactly <see cref="ListsBytes"/> bytes.</summary>
     public static void WriteLists(in PeerFetchAnswer answer, Span<byte> destination)
     {
+        var writer = new WireWriter(destination);
         if (!answer.TargetLists.IsEmpty)
         {
-            var writer = new WireWriter(destination);
             writer.Length(TargetListsField, answer.TargetLists.Length);
             answer.TargetLists.Span.CopyTo(writer.Reserve(answer.TargetLists.Length));
         }
+
+        writer.Field(ConfirmedRepetitionField, answer.ConfirmedRepetition);
     }
 
     /// <summary>Parses a frame's body; false when it is malformed. The entries are a slice of the input and share its lifetime.</summary>
@@ -189,6 +196,7 @@ public static class PeerFetchAnswerCodec
         private int _leader;
         private bool _readmit;
         private long _appendedMs;
+        private long _confirmedRepetition;
         private ReadOnlySequence<byte> _targetLists;
 
         public readonly PeerFetchAnswer ToAnswer() => new(
@@ -206,6 +214,7 @@ public static class PeerFetchAnswerCodec
             _readmit)
         {
             AppendedMs = _appendedMs,
+            ConfirmedRepetition = _confirmedRepetition,
             TargetLists = _targetLists.IsEmpty ? default(ReadOnlyMemory<byte>) : _targetLists.ToArray(),
         };
 
@@ -229,6 +238,7 @@ public static class PeerFetchAnswerCodec
             ReadmitField << 3 => reader.TryReadBool(out _readmit),
             ItemsIntactField << 3 => reader.TryReadBool(out IsIntact),
             (TargetListsField << 3) | BytesWire => reader.TryReadBytes(out _targetLists),
+            ConfirmedRepetitionField << 3 => reader.TryReadInt64(out _confirmedRepetition),
             _ => reader.TrySkip(tag),
         };
     }

@@ -21,6 +21,9 @@ public readonly record struct PeerFetch(
 
     /// <summary>True when a high watermark update may be deferred to the next entries or timer tick.</summary>
     public bool IsPatient { get; init; }
+
+    /// <summary>The number of a repeated fetch; 0 for any other.</summary>
+    public long Repetition { get; init; }
 }
 
 /// <summary>
@@ -43,6 +46,7 @@ public static class PeerFetchCodec
     private const int LogStartField = 13;
     private const int MadeForField = 14;
     private const int PatientField = 15;
+    private const int RepetitionField = 16;
     private const uint IdWire = WireFormat.LengthDelimited;
 
     /// <summary>Bytes of the whole frame.</summary>
@@ -68,6 +72,7 @@ public static class PeerFetchCodec
         writer.Field(LogStartField, fetch.LogStart.Value);
         writer.Field(MadeForField, unchecked(fetch.MadeFor + 1));
         writer.Field(PatientField, fetch.IsPatient ? 1 : 0);
+        writer.Field(RepetitionField, fetch.Repetition);
         Invariant.Require(writer.Written == destination.Length);
     }
 
@@ -101,7 +106,8 @@ public static class PeerFetchCodec
         + WireFormat.FieldSize(fetch.WantsItems ? 1 : 0)
         + WireFormat.FieldSize(fetch.LogStart.Value)
         + WireFormat.FieldSize(unchecked(fetch.MadeFor + 1))
-        + WireFormat.FieldSize(fetch.IsPatient ? 1 : 0);
+        + WireFormat.FieldSize(fetch.IsPatient ? 1 : 0)
+        + (fetch.Repetition == 0 ? 0 : WireFormat.FieldSize(fetch.Repetition) + 1);
 
     private struct Fields
     {
@@ -120,6 +126,7 @@ public static class PeerFetchCodec
         private long _logStart;
         private long _reassignmentIdPlusOne;
         private bool _mayDeferHighWatermark;
+        private long _repetition;
 
         public readonly PeerFetch ToFetch() => new(
             new PartitionId(new TopicId(_topic), _partition),
@@ -135,6 +142,7 @@ public static class PeerFetchCodec
         {
             MadeFor = unchecked(_reassignmentIdPlusOne - 1),
             IsPatient = _mayDeferHighWatermark,
+            Repetition = _repetition,
         };
 
         public bool TryRead(uint tag, ref WireReader reader) => tag switch
@@ -154,6 +162,7 @@ public static class PeerFetchCodec
             LogStartField << 3 => reader.TryReadInt64(out _logStart),
             MadeForField << 3 => reader.TryReadInt64(out _reassignmentIdPlusOne),
             PatientField << 3 => reader.TryReadBool(out _mayDeferHighWatermark),
+            RepetitionField << 3 => reader.TryReadInt64(out _repetition),
             _ => reader.TrySkip(tag),
         };
     }

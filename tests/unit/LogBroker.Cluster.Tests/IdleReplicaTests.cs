@@ -28,6 +28,24 @@ public sealed class IdleReplicaTests
     }
 
     [Fact]
+    public void A_stream_of_posted_actions_leaves_a_poll_time_for_its_other_work()
+    {
+        int runs = 0;
+        var scheduler = new ReplicaScheduler(new NoLoop(), () => { });
+        scheduler.Post(PostAgain);
+        scheduler.RunPosted();
+        Assert.Equal(1, runs);
+
+        void PostAgain()
+        {
+            if (++runs < 100)
+            {
+                scheduler.Post(PostAgain);
+            }
+        }
+    }
+
+    [Fact]
     public async Task An_idle_leader_says_that_a_follower_is_gone_and_that_it_is_back()
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();

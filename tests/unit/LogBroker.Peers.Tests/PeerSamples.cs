@@ -44,6 +44,7 @@ internal static class PeerSamples
         Fetch with { Message = (FetchRequest)Fetch.Message with { ReassignmentId = 0 } },
         Fetch with { Message = (FetchRequest)Fetch.Message with { ReassignmentId = 812 } },
         Fetch with { Message = (FetchRequest)Fetch.Message with { AcceptsDeferredWatermark = true } },
+        Fetch with { Message = (FetchRequest)Fetch.Message with { Repetition = 300 } },
         Vote,
         Of(new BeginEpoch(Seven)),
         Of(new EndEpoch(Seven, [new NodeId(3), new NodeId(1)]) { HighWatermark = new Offset(41) }),
@@ -90,6 +91,7 @@ internal static class PeerSamples
         {
             TargetVoters = new VoterLists(Ids(1, 2, 3), Ids(4, 5, 6), 812),
         }),
+        Of((FetchResult)Answer(null).Message with { ConfirmedRepetition = 300 }),
         Of(new FetchResult(Seven, FetchOutcome.NotLeader, default, Directory, default, 0, Offset.Zero, Offset.Zero, false, NodeId.None)),
     ];
 

@@ -39,12 +39,14 @@ public sealed class PeerCodecTests
         from start in Samples.Longs
         from madeFor in Samples.Longs
         from patient in Flags
+        from repetition in Samples.Longs
         select new PeerFetch(
             partition, new DirectoryId(directory), new Epoch(epoch), appended, durable, new Offset(watermark), round, readmitted, wants,
             new Offset(start))
         {
             MadeFor = madeFor,
             IsPatient = patient,
+            Repetition = repetition,
         };
 
     private static readonly Gen<PeerFetchAnswer> Answers =
@@ -62,12 +64,14 @@ public sealed class PeerCodecTests
         from readmit in Flags
         from appended in Samples.Longs
         from lists in Samples.Bytes
+        from confirmed in Samples.Longs
         select new PeerFetchAnswer(
             partition, new DirectoryId(directory), new Epoch(epoch), (Wire.FetchAnswer.Types.Outcome)outcome, echoed,
             new DirectoryId(requester), target, round, new Offset(watermark), new Offset(start), new NodeId(leader), readmit)
         {
             AppendedMs = appended,
             TargetLists = lists,
+            ConfirmedRepetition = confirmed,
         };
 
     private static readonly Gen<PeerHeartbeat> Heartbeats =
@@ -261,6 +265,7 @@ public sealed class PeerCodecTests
         LogStart = f.LogStart.Value,
         MadeFor = unchecked(f.MadeFor + 1),
         Patient = f.IsPatient,
+        Repetition = f.Repetition,
     };
 
     private static Wire.FetchAnswer Generated(PeerFetchAnswer a, byte[] items, bool isIntact)
@@ -285,6 +290,7 @@ public sealed class PeerCodecTests
             Readmit = a.Readmit,
             Items = ByteString.CopyFrom(items),
             TargetLists = ByteString.CopyFrom(a.TargetLists.Span),
+            ConfirmedRepetition = a.ConfirmedRepetition,
         };
         if (items.Length > 0)
         {

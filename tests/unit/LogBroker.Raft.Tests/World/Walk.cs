@@ -116,7 +116,7 @@ internal sealed class Walk
                 TickTruly(replica);
                 if (tick % 20 == 10)
                 {
-                    replica.Core.Refresh();
+                    replica.Core.RepairLosses();
                 }
 
                 _world.Settle(replica);
@@ -223,6 +223,9 @@ internal sealed class Walk
                 break;
             case 9:
                 core.PeerLost(other.Id);
+                break;
+            case 10 when dice % 2 == 0:
+                core.RepairLosses();
                 break;
             case 10:
                 core.Refresh();
