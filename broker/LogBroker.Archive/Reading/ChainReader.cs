@@ -118,7 +118,7 @@ internal sealed class ChainReader(ArchiveNode node)
         return new MemorySlice(batch, next, hasRecords: false, owner: null);
     }
 
-    private static LogSlice WithoutAborted(LogSlice slice, ObjectLayout layout) => layout.Aborted.All.IsEmpty
+    private static LogSlice WithoutAborted(LogSlice slice, ObjectLayout layout) => layout.Aborted.IsEmpty
         ? slice
         : (StableLog.WithoutTransactions with { Aborted = layout.Aborted }).WithoutAborted(slice);
 

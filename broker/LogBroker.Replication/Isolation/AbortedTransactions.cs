@@ -15,46 +15,42 @@ internal readonly record struct AbortedTransaction(ProducerId Producer, Offset F
 }
 
 /// <summary>
-/// The aborted transactions of a partition, in the order of their markers. A value never changes, so any thread may read it. Copies share
-/// one array, so call <see cref="Add"/> only on the newest.
+/// The aborted transactions of a partition, in the order of their markers. All but the newest are packed into blocks. A value never
+/// changes, so any thread may read it. Copies share their arrays, so call <see cref="Add"/> only on the newest.
 /// </summary>
 internal readonly struct AbortedTransactions
 {
-    private readonly AbortedTransaction[]? _items;
-    private readonly int _count;
+    private readonly ArraySegment<AbortedBlock> _blocks;
+    private readonly ArraySegment<AbortedTransaction> _unpacked;
 
-    private AbortedTransactions(AbortedTransaction[] items, int count) => (_items, _count) = (items, count);
+    /// <summary>Takes blocks, and the transactions that follow them.</summary>
+    public AbortedTransactions(ArraySegment<AbortedBlock> blocks, ArraySegment<AbortedTransaction> unpacked = default)
+    {
+        _blocks = blocks;
+        _unpacked = unpacked;
+    }
 
-    public ReadOnlySpan<AbortedTransaction> All => _items.AsSpan(0, _count);
+    public ReadOnlySpan<AbortedBlock> Blocks => _blocks;
+
+    /// <summary>The transactions after the blocks, which are too few for another one.</summary>
+    public ReadOnlySpan<AbortedTransaction> Unpacked => _unpacked;
+
+    public bool IsEmpty => _blocks.Count == 0 && _unpacked.Count == 0;
 
     public AbortedTransactions Add(AbortedTransaction transaction)
     {
-        AbortedTransaction[]? items = _items;
-        if (items is null || items.Length == _count)
-        {
-            Array.Resize(ref items, Math.Max(4, 2 * _count));
-        }
-
-        items[_count] = transaction;
-        return new AbortedTransactions(items, _count + 1);
+        ArraySegment<AbortedTransaction> unpacked = Append(_unpacked, transaction);
+        return unpacked.Count < AbortedBlock.TransactionsMax
+            ? new AbortedTransactions(_blocks, unpacked)
+            : new AbortedTransactions(Append(_blocks, AbortedBlock.Pack(unpacked)));
     }
 
     /// <summary>The transactions whose marker is at or after an offset.</summary>
-    public ReadOnlySpan<AbortedTransaction> From(Offset offset)
-    {
-        ReadOnlySpan<AbortedTransaction> all = All;
-        (int low, int high) = (0, all.Length);
-        while (low < high)
-        {
-            int middle = (low + high) >>> 1;
-            (low, high) = all[middle].MarkerAt < offset ? (middle + 1, high) : (low, middle);
-        }
+    public Enumerator From(Offset offset) => new(Blocks[BlocksBefore(offset)..], Unpacked[UnpackedBefore(offset)..], offset);
 
-        return all[low..];
-    }
-
+    /// <summary>Drops the transactions whose marker is before an offset, except those that share a block with a later one.</summary>
     public AbortedTransactions WithoutThoseBefore(Offset offset) =>
-        From(offset) is var kept && kept.Length < _count ? new AbortedTransactions(kept.ToArray(), kept.Length) : this;
+        new(Skip(_blocks, BlocksBefore(offset)), Skip(_unpacked, UnpackedBefore(offset)));
 
     /// <summary>The transactions that overlap a range of offsets, in the order of their markers; null if there are none.</summary>
     public List<AbortedTransaction>? Overlapping(Offset from, Offset next)
@@ -79,7 +75,12 @@ internal readonly struct AbortedTransactions
     /// <summary>True if a batch belongs to an aborted transaction; needs only the header.</summary>
     public bool Include(RecordBatch batch)
     {
-        foreach (AbortedTransaction transaction in batch.IsTransactional ? From(batch.BaseOffset) : [])
+        if (!batch.IsTransactional)
+        {
+            return false;
+        }
+
+        foreach (AbortedTransaction transaction in From(batch.BaseOffset))
         {
             if (transaction.Producer == batch.ProducerId || transaction.StableAfter > batch.BaseOffset)
             {
@@ -88,5 +89,83 @@ internal readonly struct AbortedTransactions
         }
 
         return false;
+    }
+
+    private static ArraySegment<T> Append<T>(ArraySegment<T> items, T item)
+    {
+        T[]? array = items.Array;
+        if (array is null || array.Length == items.Count)
+        {
+            Array.Resize(ref array, Math.Max(4, 2 * items.Count));
+        }
+
+        array[items.Count] = item;
+        return new ArraySegment<T>(array, 0, items.Count + 1);
+    }
+
+    private static ArraySegment<T> Skip<T>(ArraySegment<T> items, int count) => count == 0 ? items : items[count..].ToArray();
+
+    private static int CountBefore<T>(ReadOnlySpan<T> items, Offset offset, Func<T, Offset> markerOf)
+    {
+        int low = 0;
+        int high = items.Length;
+        while (low < high)
+        {
+            int middle = (low + high) >>> 1;
+            if (markerOf(items[middle]) < offset)
+            {
+                low = middle + 1;
+            }
+            else
+            {
+                high = middle;
+            }
+        }
+
+        return low;
+    }
+
+    private int BlocksBefore(Offset offset) => CountBefore(Blocks, offset, static block => block.LastMarkerAt);
+
+    private int UnpackedBefore(Offset offset) => CountBefore(Unpacked, offset, static transaction => transaction.MarkerAt);
+
+    /// <summary>Unpacks transactions one at a time, without allocating.</summary>
+    internal ref struct Enumerator(ReadOnlySpan<AbortedBlock> blocks, ReadOnlySpan<AbortedTransaction> unpacked, Offset from)
+    {
+        private ReadOnlySpan<AbortedBlock> _blocks = blocks;
+        private ReadOnlySpan<AbortedTransaction> _unpacked = unpacked;
+        private int _at = AbortedBlock.FirstEntryAt;
+
+        public AbortedTransaction Current { get; private set; }
+
+        public readonly Enumerator GetEnumerator() => this;
+
+        public bool MoveNext()
+        {
+            while (_blocks is [var block, ..])
+            {
+                AbortedTransaction previous = _at == AbortedBlock.FirstEntryAt ? default : Current;
+                Current = block.Unpack(ref _at, previous);
+                if (_at == block.Bytes.Length)
+                {
+                    _blocks = _blocks[1..];
+                    _at = AbortedBlock.FirstEntryAt;
+                }
+
+                if (Current.MarkerAt >= from)
+                {
+                    return true;
+                }
+            }
+
+            if (_unpacked.IsEmpty)
+            {
+                return false;
+            }
+
+            Current = _unpacked[0];
+            _unpacked = _unpacked[1..];
+            return true;
+        }
     }
 }

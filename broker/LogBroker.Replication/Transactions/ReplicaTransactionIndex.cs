@@ -12,6 +12,7 @@ internal sealed class ReplicaTransactionIndex
 {
     private readonly ReplicaContext _replica;
     private readonly Func<bool> _formatHasTransactions;
+    private readonly StoredTransactionIndex _store;
     private Offset _readUntil; // no transactional batch is at or after it
     private Offset _storedUpTo;
 
@@ -22,7 +23,8 @@ internal sealed class ReplicaTransactionIndex
         bool mayHaveTransactions = hasFormat();
         LogBounds bounds = replica.Log.Bounds;
         (_replica, _formatHasTransactions, _readUntil) = (replica, hasFormat, mayHaveTransactions ? bounds.End : Offset.Zero);
-        TransactionIndex? stored = mayHaveTransactions ? StoredTransactionIndex.Load(replica.Env.Logs.State, replica.Id) : null;
+        _store = new StoredTransactionIndex(replica.Env.Logs.State, replica.Id);
+        TransactionIndex? stored = mayHaveTransactions ? _store.Load() : null;
         Index = stored ?? new TransactionIndex(mayHaveTransactions ? bounds.LogStart : bounds.HighWatermark);
         _storedUpTo = stored?.Covered ?? Offset.None;
         if (stored is not null && (stored.Covered > bounds.End || stored.Covered < bounds.LogStart))
@@ -70,8 +72,8 @@ internal sealed class ReplicaTransactionIndex
     {
         if (_formatHasTransactions())
         {
-            var batch = new StateBatch().Delete(StateKey.Of(_replica.Id, StateKind.OpenTransactions));
-            StoredTransactionIndex.DeleteAborted(batch, _replica.Id, Index.Aborted.All);
+            var batch = new StateBatch();
+            _store.Delete(batch);
             _replica.WriteState(batch, sync: true);
         }
 
@@ -90,20 +92,13 @@ internal sealed class ReplicaTransactionIndex
             return false;
         }
 
-        var batch = new StateBatch();
-        Offset upTo = Offset.Min(Index.Covered, bounds.Flushed);
-        if (upTo > _storedUpTo)
+        Index.Aborted = Index.Aborted.WithoutThoseBefore(Offset.Max(bounds.LogStart, _replica.Log.CleanedUpto));
+        Offset upTo = Offset.Max(_storedUpTo, Offset.Min(Index.Covered, bounds.Flushed));
+        if (upTo > _storedUpTo || !_store.Has(Index.Aborted))
         {
-            StoredTransactionIndex.PutOpen(batch, _replica.Id, upTo, Index.Open);
-            StoredTransactionIndex.PutAborted(batch, _replica.Id, Index.Aborted.From(_storedUpTo));
+            var batch = new StateBatch();
+            _store.Put(batch, Index, upTo);
             _storedUpTo = upTo;
-        }
-
-        AbortedTransactions kept = Index.Aborted.WithoutThoseBefore(Offset.Max(bounds.LogStart, _replica.Log.CleanedUpto));
-        StoredTransactionIndex.DeleteAborted(batch, _replica.Id, Index.Aborted.All[..^kept.All.Length]);
-        Index.Aborted = kept;
-        if (batch.Count > 0)
-        {
             _replica.WriteState(batch, sync: false);
         }
 

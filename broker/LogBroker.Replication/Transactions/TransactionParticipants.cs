@@ -92,7 +92,7 @@ internal sealed class TransactionParticipants(
             LogBounds bounds = replica.Log.Bounds;
             if (Offset.Min(bounds.HighWatermark, bounds.Flushed) is var covered && covered > bounds.LogStart)
             {
-                StoredTransactionIndex.PutOpen(batch, replica.Id, covered, []);
+                StoredTransactionIndex.PutEmpty(batch, replica.Id, covered);
             }
         }
 

@@ -123,6 +123,9 @@ public enum StateKind : byte
     /// <summary>An aborted transaction, by the offset of its marker. Written by the index, in one batch with the open ones.</summary>
     AbortedTransaction = (byte)'A',
 
+    /// <summary>A block of packed aborted transactions; the key continues with the offset of its last marker.</summary>
+    AbortedBlock = (byte)'B',
+
     /// <summary>A log start, and the largest timestamp of the archived records before it; a hint. Written by the archive.</summary>
     ArchivedTimestamp = (byte)'m',
 }
