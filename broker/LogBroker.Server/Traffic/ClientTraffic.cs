@@ -13,7 +13,7 @@ namespace LogBroker.Server;
 /// The traffic of one user and client id on one connection, by topic. Listeners report each batch that they acknowledge or send.
 /// Thread-safe; only the first batch of a topic allocates.
 /// </summary>
-internal sealed class ClientTraffic(TimeProvider time, string protocol, EndPoint? address, string user, string clientId)
+internal sealed class ClientTraffic(NodeTraffic node, string protocol, EndPoint? address, string user, string clientId)
 {
     /// <summary>A topic without traffic for this long is forgotten.</summary>
     public const int IdleMsMax = 300_000;
@@ -21,11 +21,11 @@ internal sealed class ClientTraffic(TimeProvider time, string protocol, EndPoint
     private const int ShownCharsMax = 256;
     private const int RecordBytesMin = 7;
 
-    private readonly long _startedMs = NowMs(time);
+    private readonly long _startedMs = NowMs(node.Time);
     private readonly ConcurrentDictionary<string, TopicTraffic> _topics = new(concurrencyLevel: 1, capacity: 1, StringComparer.Ordinal);
     private volatile bool _isClosed;
 
-    public TimeProvider Time => time;
+    public TimeProvider Time => node.Time;
 
     public string User => user;
 
@@ -71,13 +71,13 @@ internal sealed class ClientTraffic(TimeProvider time, string protocol, EndPoint
 
     /// <summary>Counts an acknowledged batch, with the timestamp at which it was submitted.</summary>
     public void OnProduced(string topic, long records, long bytes, long submittedAt) =>
-        Of(topic).OnProduced(records, bytes, time.GetElapsedTime(submittedAt));
+        Of(topic)?.OnProduced(records, bytes, Time.GetElapsedTime(submittedAt));
 
     public void OnFetched(string topic, Offset from, in FetchedItem item)
     {
         if (item.Slice.Length > 0)
         {
-            Of(topic).OnFetched(RecordsIn(item.Slice, from), item.Slice.Length);
+            Of(topic)?.OnFetched(RecordsIn(item.Slice, from), item.Slice.Length);
         }
     }
 
@@ -98,7 +98,7 @@ internal sealed class ClientTraffic(TimeProvider time, string protocol, EndPoint
         {
             if (delivery.Ranges.Length > 0)
             {
-                Of(delivery.Partition.Topic).OnFetched(delivery.Ranges.Sum(static r => r.Last - r.First + 1), delivery.Batches.Length);
+                Of(delivery.Partition.Topic)?.OnFetched(delivery.Ranges.Sum(static r => r.Last - r.First + 1), delivery.Batches.Length);
             }
         }
     }
@@ -121,10 +121,23 @@ internal sealed class ClientTraffic(TimeProvider time, string protocol, EndPoint
         }
     }
 
+    /// <summary>Hands the traffic that no sample has counted yet to another client.</summary>
+    public void MoveChangesTo(ClientTraffic other, long nowMs)
+    {
+        foreach ((string topic, TopicTraffic traffic) in _topics)
+        {
+            TrafficChange change = traffic.TakeChange(nowMs);
+            if (change != default)
+            {
+                other.Of(topic)?.Add(change);
+            }
+        }
+    }
+
     /// <summary>Describes the connection with the rates of some of its topics.</summary>
     public ConnectionInfo Describe(Func<string, bool> isShown)
     {
-        long nowMs = NowMs(time);
+        long nowMs = NowMs(Time);
         return new ConnectionInfo
         {
             Protocol = protocol,
@@ -159,5 +172,19 @@ internal sealed class ClientTraffic(TimeProvider time, string protocol, EndPoint
         }
     }
 
-    private TopicTraffic Of(string topic) => _topics.GetOrAdd(topic, static (_, clock) => new TopicTraffic(NowMs(clock)), time);
+    /// <summary>Returns a topic's counter. When the node has too many, it is one that all clients share, or in the end none.</summary>
+    private TopicTraffic? Of(string topic)
+    {
+        if (_topics.TryGetValue(topic, out TopicTraffic? known))
+        {
+            return known;
+        }
+
+        if (node.TryAddCounter(this))
+        {
+            return _topics.GetOrAdd(topic, new TopicTraffic(NowMs(Time)));
+        }
+
+        return this == node.Others ? null : node.Others.Of(topic);
+    }
 }

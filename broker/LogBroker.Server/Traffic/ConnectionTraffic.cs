@@ -26,7 +26,7 @@ internal sealed class ConnectionTraffic(NodeTraffic node, string protocol, EndPo
             (user, clientId) = _clients.Length < ClientsMax ? (user, clientId) : ("", "");
             if (Find(user, clientId) is not { } client)
             {
-                client = new ClientTraffic(node.Time, protocol, address, user, clientId);
+                client = new ClientTraffic(node, protocol, address, user, clientId);
                 _clients = [.. _clients, client];
                 if (!_isClosed)
                 {

@@ -1,8 +1,19 @@
+using LogBroker.Protocol;
+
 namespace LogBroker.Server;
 
-/// <summary>The clients of this node: those that are connected, and recently closed ones that had traffic. Thread-safe.</summary>
-internal sealed class NodeTraffic(TimeProvider time)
+/// <summary>
+/// The clients of this node: those that are connected, and recently closed ones that had traffic. It limits their counters, of which a
+/// client has one for each topic, also while nothing takes samples. Thread-safe.
+/// </summary>
+internal sealed class NodeTraffic
 {
+    /// <summary>Limits the sum of all clients' topics.</summary>
+    public const int CountersMax = 50_000;
+
+    /// <summary>Limits the topics of <see cref="Others"/>.</summary>
+    public const int SharedCountersMax = Limits.PartitionsPerNodeMax;
+
     /// <summary>Limits the sum of the closed clients' topics.</summary>
     private const int ClosedTopicsMax = 5_000;
 
@@ -11,10 +22,20 @@ internal sealed class NodeTraffic(TimeProvider time)
     private readonly Queue<(ClientTraffic Client, int Topics)> _closed = [];
     private int _closedTopics;
 
-    /// <summary>The last traffic of closed clients that were evicted before a sample had counted it.</summary>
-    private Dictionary<string, TrafficChange> _evicted = [];
+    /// <summary>May be too high or too low after a race, so each sample counts again.</summary>
+    private int _counters;
+    private int _sharedCounters;
 
-    public TimeProvider Time => time;
+    public NodeTraffic(TimeProvider time)
+    {
+        Time = time;
+        Others = new ClientTraffic(this, protocol: "", address: null, user: "", clientId: "");
+    }
+
+    public TimeProvider Time { get; }
+
+    /// <summary>Counts for the samples what no listed client counts: traffic beyond the limit, and the last of evicted clients.</summary>
+    public ClientTraffic Others { get; }
 
     public ClientTraffic[] Clients
     {
@@ -35,6 +56,10 @@ internal sealed class NodeTraffic(TimeProvider time)
         }
     }
 
+    /// <summary>Returns false if a client may not have a counter for one more topic.</summary>
+    public bool TryAddCounter(ClientTraffic client) =>
+        client == Others ? TryIncrement(ref _sharedCounters, SharedCountersMax) : TryIncrement(ref _counters, CountersMax);
+
     public void Close(ClientTraffic client)
     {
         client.IsClosed = true;
@@ -48,7 +73,7 @@ internal sealed class NodeTraffic(TimeProvider time)
 
             while (_closedTopics > ClosedTopicsMax)
             {
-                RemoveOldest().AddChanges(_evicted, ClientTraffic.NowMs(time));
+                RemoveOldest().MoveChangesTo(Others, ClientTraffic.NowMs(Time));
             }
         }
     }
@@ -56,29 +81,37 @@ internal sealed class NodeTraffic(TimeProvider time)
     /// <summary>Returns the traffic of each topic since the last call.</summary>
     public Dictionary<string, TrafficChange> TakeChanges()
     {
-        Dictionary<string, TrafficChange> sums;
         lock (_lock)
         {
-            (sums, _evicted) = (_evicted, []);
             while (_closed.TryPeek(out var oldest) && oldest.Client.TopicCount == 0)
             {
                 RemoveOldest();
             }
         }
 
-        long nowMs = ClientTraffic.NowMs(time);
+        Dictionary<string, TrafficChange> sums = [];
+        long nowMs = ClientTraffic.NowMs(Time);
+        int counters = 0;
         foreach (ClientTraffic client in Clients)
         {
             client.AddChanges(sums, nowMs);
+            counters += client.TopicCount;
         }
 
+        Others.AddChanges(sums, nowMs);
+        Volatile.Write(ref _counters, counters);
+        Volatile.Write(ref _sharedCounters, Others.TopicCount);
         return sums;
     }
+
+    private static bool TryIncrement(ref int count, int countMax) =>
+        Volatile.Read(ref count) < countMax && Interlocked.Increment(ref count) <= countMax;
 
     private ClientTraffic RemoveOldest()
     {
         (ClientTraffic client, int topics) = _closed.Dequeue();
         _closedTopics -= topics;
+        Interlocked.Add(ref _counters, -client.TopicCount);
         return client;
     }
 }

@@ -50,6 +50,15 @@ internal sealed class TopicTraffic(long startedMs)
         }
     }
 
+    /// <summary>Adds traffic for the next sample, but not to the rates.</summary>
+    public void Add(in TrafficChange change)
+    {
+        lock (_lock)
+        {
+            _change = _change.Plus(change);
+        }
+    }
+
     /// <summary>Returns the traffic since the last call, and advances the window of the rates.</summary>
     public TrafficChange TakeChange(long nowMs)
     {
