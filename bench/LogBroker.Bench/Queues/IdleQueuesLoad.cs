@@ -7,9 +7,11 @@ internal static class IdleQueuesLoad
 {
     private const string StateTopic = "__share_group_state";
 
-    /// <summary>Longer than a lock, so that no timer of the last job is left out.</summary>
-    private static readonly TimeSpan Measured = TimeSpan.FromSeconds(12);
-    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(3);
+    /// <summary>As long as the longest timer of an idle queue, so that none is left out.</summary>
+    private static readonly TimeSpan Measured = TimeSpan.FromSeconds(60);
+
+    /// <summary>Until the workers count as idle, and the runtime has compiled what they make the broker do.</summary>
+    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(40);
 
     public static async Task RunAsync(SdkQueueClient sdk, int queues, BrokerProbe broker, CancellationToken cancellation)
     {
@@ -26,7 +28,7 @@ internal static class IdleQueuesLoad
         await workers.UntilAsync(
             async () => await sdk.Client.Queues.DescribeAllAsync(cancellation).AllAsync(queue => queue.Total.Accepted == 1, cancellation),
             "each queue had finished its job");
-        await Task.Delay(Settling, cancellation);
+        await Task.Delay(WarmUp, cancellation);
 
         (long records, long bytes, double cpuSeconds) = (await StateRecordsAsync(), broker.BytesWritten, broker.CpuSeconds);
         await Task.Delay(Measured, cancellation);

@@ -45,11 +45,12 @@ internal sealed class PartitionMonitor(QueueNode node, QueuePartition partition)
         _counted.Head = head;
     }
 
-    public void Poll(long nowMs)
+    /// <summary>Publishes the status, unless it has done so in this second. Returns true if it has published.</summary>
+    public bool Poll(long nowMs)
     {
         if (nowMs / PublishIntervalMs == _publishedInterval)
         {
-            return;
+            return false;
         }
 
         (_publishedInterval, Published) = (nowMs / PublishIntervalMs, Describe());
@@ -60,6 +61,8 @@ internal sealed class PartitionMonitor(QueueNode node, QueuePartition partition)
             (_counted.Failures, _counted.Delivered) = (machine.Failures, partition.Fetches.Delivered);
             LogLosses(machine.Dropped - _logged.Dropped, machine.State.Head.Expired - _logged.Expired, nowMs);
         }
+
+        return true;
     }
 
     public QueuePartitionStatus Describe()

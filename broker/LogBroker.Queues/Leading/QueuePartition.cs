@@ -14,6 +14,9 @@ internal sealed class QueuePartition
 {
     /// <summary>Changes of the clock, of the log start and of the node's memory are noticed within this time.</summary>
     private const int PollIntervalMs = 1_000;
+
+    /// <summary>An idle partition has nothing that they could affect. It is polled only for what its monitor has yet to log.</summary>
+    private const int IdlePollIntervalMs = 60_000;
     private const int RequestTimeoutMs = 5_000;
     private const int RecordOverheadBytes = 40;
 
@@ -24,6 +27,7 @@ internal sealed class QueuePartition
     private long _deletableBefore; // as of the last commit
     private long _memoryBytes;
     private long _polledEnd;
+    private bool _isIdle;
     private bool _isClosed;
 
     public QueuePartition(QueueNode node, PartitionReplica replica, QueueInfo queue)
@@ -68,6 +72,9 @@ internal sealed class QueuePartition
     /// <summary>When the next poll has something to do, in monotonic time.</summary>
     public long WakeAtMs { get; private set; }
 
+    /// <summary>True if it must be polled when records are committed, and not only at <see cref="WakeAtMs"/>.</summary>
+    public bool WaitsForRecords => _isIdle || !Fetches.IsEmpty;
+
     /// <summary>
     /// Commits that the finished records before an offset may be deleted, and returns the offset that is committed so far (Q20). Otherwise
     /// a deposed leader could delete a record that its successor redrives.
@@ -106,7 +113,8 @@ internal sealed class QueuePartition
 
     public void Poll(long nowMs)
     {
-        if (nowMs < WakeAtMs && (Fetches.IsEmpty || RecordScan.EndOf(Replica, _config) == _polledEnd))
+        bool hasNewRecords = _isIdle ? !IsAtEnd(Machine!) : !Fetches.IsEmpty && RecordScan.EndOf(Replica, _config) != _polledEnd;
+        if (nowMs < WakeAtMs && !hasNewRecords)
         {
             return;
         }
@@ -132,8 +140,10 @@ internal sealed class QueuePartition
             Inspections.Clear();
         }
 
-        Monitor.Poll(nowMs);
-        long nextIntervalMs = ((nowMs / PollIntervalMs) + 1) * PollIntervalMs; // aligned, so that idle queues share one wake-up
+        bool isPublished = Monitor.Poll(nowMs);
+        _isIdle = isPublished && !isStuck && !Coordinator.IsBusy && Machine is { } loaded && HasNothingToDo(loaded);
+        long intervalMs = _isIdle ? IdlePollIntervalMs : PollIntervalMs;
+        long nextIntervalMs = ((nowMs / intervalMs) + 1) * intervalMs; // aligned, so that queues share one wake-up
         WakeAtMs = Math.Min(Math.Min(workAtMs, nextIntervalMs), Math.Min(Coordinator.RetryAtMs, _operations.DeadlineMs));
     }
 
@@ -146,6 +156,13 @@ internal sealed class QueuePartition
         Inspections.ForEach(inspect => inspect(error));
         _node.OnMemoryChanged(_memoryBytes, 0);
     }
+
+    private bool IsAtEnd(QueueMachine machine) => machine.State.Head.Cursor >= Replica.Log.Bounds.HighWatermark.Value;
+
+    private bool HasNothingToDo(QueueMachine machine) => IsAtEnd(machine)
+        && machine.State is { Entries.Count: 0, Parked.Count: 0, NeedsWrite: false }
+        && !Scanner!.IsActive
+        && _truncateAt is null;
 
     private void Post(Action action) => Replica.Post(() =>
     {
@@ -250,7 +267,7 @@ internal sealed class QueuePartition
             return long.MaxValue; // the commit wakes it
         }
 
-        long dueAtMs = nowMs + Math.Min(state.Order.NextDueMs - machine.NowMs, PollIntervalMs);
+        long dueAtMs = nowMs + Math.Min(state.Order.NextDueMs - machine.NowMs, IdlePollIntervalMs);
         return wasLimited || Scanner.NeedsPoll ? nowMs : Math.Min(dueAtMs, Math.Min(state.Locks.NextCheckMs, DeadLetters.WakeAtMs));
     }
 

@@ -70,7 +70,7 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
     /// <inheritdoc/>
     public void OnCommitted()
     {
-        if (Array.Exists(_partitions, static partition => !partition.Fetches.IsEmpty))
+        if (Array.Exists(_partitions, static partition => partition.WaitsForRecords))
         {
             replica.Schedule();
         }

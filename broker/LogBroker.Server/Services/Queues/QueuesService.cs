@@ -22,7 +22,7 @@ internal sealed class QueuesService(IBroker broker, TimeProvider time)
             "Work",
             Rpc.Marshaller.Protobuf(Wire.WorkRequest.Parser),
             new WorkOutMarshaller(),
-            (requests, responses, context) => WorkStream.RunAsync(broker.Queues, time, requests, responses, context));
+            (requests, responses, context) => WorkStream.RunAsync(broker, time, requests, responses, context));
         var work = new UnaryWork(broker);
         table.Unary<Wire.ReceiveRequest, Wire.ReceiveResponse>(nameof(work.Receive), work.Receive);
         table.Unary<Wire.SettleRequest, Wire.SettleResponse>(nameof(work.Settle), work.Settle);

@@ -15,7 +15,6 @@ internal sealed class WorkFetches(
 {
     private const int FetchesMax = 4;
     private const int CreditRecordsMax = 100_000;
-    private const int WaitMsMax = 5_000;
 
     private readonly List<(QueueFetch Fetch, Task<EndedFetch> Ended)> _fetches = [];
     private CancellationTokenSource _interrupt = new();
@@ -32,6 +31,8 @@ internal sealed class WorkFetches(
     /// deliveries.
     /// </summary>
     private bool _hasSpareCredit;
+
+    public bool IsEmpty => _fetches.Count == 0;
 
     /// <summary>True if the credit is gone, but a fetch may still deliver. Such a fetch was interrupted, so it ends soon.</summary>
     public bool HasLastDeliveries => _credit.Records <= 0 && _fetches.Count > 0;
@@ -120,7 +121,7 @@ internal sealed class WorkFetches(
         int fetchesMax = _hasSpareCredit || bytesMax < Limits.FetchBytesDefault ? 1 : FetchesMax;
         return records <= 0 || bytes <= 0 || _partitions.Length == 0 || _fetches.Count >= fetchesMax || IsThrottled()
             ? null
-            : new QueueFetch(_partitions, (int)records, (int)Math.Min(bytes, bytesMax), Math.Min(waitMs, WaitMsMax));
+            : new QueueFetch(_partitions, (int)records, (int)Math.Min(bytes, bytesMax), waitMs);
     }
 
     /// <summary>Quotas delay fetches but not settlements, because a delayed renewal would cost the worker its locks.</summary>

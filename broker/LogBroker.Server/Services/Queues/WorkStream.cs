@@ -1,4 +1,6 @@
 using Grpc.Core;
+using LogBroker.Cluster;
+using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Queues;
@@ -16,11 +18,13 @@ namespace LogBroker.Server;
 internal sealed class WorkStream
 {
     private const int SettlementsInFlightMax = 16;
+    private const int SharedWaitMsMax = 5_000;
 
     private readonly AsyncSignal _signal = new();
     private readonly Queue<(PartitionSettlements[] Sent, Task<Result<SettleOutcome[]>[]> Results)> _settling = new();
     private readonly Action _wake;
-    private readonly Func<int> _lockMs;
+    private readonly IBroker _broker;
+    private readonly string _queue;
     private readonly AuthorizedCall _call;
     private readonly IQueueWorker _worker;
     private readonly TimeProvider _time;
@@ -29,20 +33,24 @@ internal sealed class WorkStream
     private (long ClockMs, long ReadAt) _lastRequest;
     private bool _isHeartbeatDue;
 
+    /// <summary>The metadata at the last heartbeat.</summary>
+    private (TopicCatalog? Topics, QueueInfo? Queue) _reported;
+
     /// <summary>When the first delivery after the client's last request was acquired.</summary>
     private long? _unansweredSince;
 
-    private WorkStream(IQueues queues, IQueueWorker worker, WorkOpen open, AuthorizedCall call, TimeProvider time)
+    private WorkStream(IBroker broker, IQueueWorker worker, WorkOpen open, AuthorizedCall call, TimeProvider time)
     {
         (_worker, _call, _time) = (worker, call, time);
         _wake = () => _signal.Set(inline: Thread.CurrentThread.IsThreadPoolThread);
-        _lockMs = () => QueueConfig.Of(queues.Find(open.Queue)).LockMs;
+        _broker = broker;
+        _queue = open.Queue;
         _partitions = [.. open.Partitions.Select(static p => new TopicPartition(p.Topic, p.Partition))];
         _fetches = new WorkFetches(worker, [.. _partitions], call.Throttle, call.Traffic, time, _wake);
     }
 
     public static async Task RunAsync(
-        IQueues queues, TimeProvider time, IAsyncStreamReader<WorkRequest> requests, IServerStreamWriter<WorkOut> responses,
+        IBroker broker, TimeProvider time, IAsyncStreamReader<WorkRequest> requests, IServerStreamWriter<WorkOut> responses,
         ServerCallContext context)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, context.Stopping);
@@ -55,9 +63,9 @@ internal sealed class WorkStream
         Result<IQueueWorker> worker = requests.Current.Open is not { } open
             ? ErrorMap.Invalid("open", "(none)", "must be in the first request of the stream")
             : call.Check(open) ?? ErrorMap.OutOfRange("the number of partitions", open.Partitions.Count, 1, Limits.PartitionsPerNodeMax)
-                ?? WorkRequests.Open(queues, call, open.Queue, open.WorkerId, WorkerProtocol.Stream, open.Sequence);
+                ?? WorkRequests.Open(broker.Queues, call, open.Queue, open.WorkerId, WorkerProtocol.Stream, open.Sequence);
         context.AllowIdleRequests();
-        BrokerError? error = worker.Error ?? await new WorkStream(queues, worker.Value, requests.Current.Open, call, time)
+        BrokerError? error = worker.Error ?? await new WorkStream(broker, worker.Value, requests.Current.Open, call, time)
             .ServeAsync(requests, new BufferedResponses<WorkOut>(responses, context), ended);
         error = context.Stopping.IsCancellationRequested ? new BrokerError(ErrorCode.ShuttingDown, "the node is stopping") : error;
         if (error is not null)
@@ -144,12 +152,27 @@ internal sealed class WorkStream
 
     /// <summary>
     /// Returns 0 for a client that has not reacted to a delivery for half a lock duration. Its last fetch thus ends before its locks do, so
-    /// a frozen worker with much credit costs a record one attempt, not all.
+    /// a frozen worker with much credit costs a record one attempt, not all. The only fetch of a client that has reacted may wait long.
     /// </summary>
     private int FetchWaitMs()
     {
-        int lockMs = _lockMs();
-        return _unansweredSince is { } since && _time.GetElapsedTime(since).TotalMilliseconds > lockMs / 2 ? 0 : lockMs / 4;
+        if (_unansweredSince is null && _fetches.IsEmpty)
+        {
+            return Limits.FetchWaitMsMax;
+        }
+
+        int lockMs = QueueConfig.Of(_broker.Queues.Find(_queue)).LockMs;
+        bool isFrozen = _unansweredSince is { } since && _time.GetElapsedTime(since).TotalMilliseconds > lockMs / 2;
+        return isFrozen ? 0 : Math.Min(lockMs / 4, SharedWaitMsMax);
+    }
+
+    private WorkOut HeartbeatResponse()
+    {
+        TopicCatalog topics = _broker.Topics;
+        QueueInfo? queue = _broker.Queues.Find(_queue);
+        bool isUnchanged = ReferenceEquals(topics, _reported.Topics) && ReferenceEquals(queue, _reported.Queue);
+        _reported = (topics, queue);
+        return new WorkOut(new WorkResponse { MetadataUnchanged = isUnchanged });
     }
 
     /// <summary>Writes all that is committed, with one flush.</summary>
@@ -159,7 +182,7 @@ internal sealed class WorkStream
         if (_isHeartbeatDue)
         {
             _isHeartbeatDue = false;
-            await responses.WriteAsync(new WorkOut(new WorkResponse()), WriteHint.Buffer);
+            await responses.WriteAsync(HeartbeatResponse(), WriteHint.Buffer);
         }
 
         hasWritten |= await WriteSettledAsync(responses, mayDeliver);

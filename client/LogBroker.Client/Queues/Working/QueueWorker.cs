@@ -8,6 +8,9 @@ internal sealed class QueueWorker(LogBrokerClient client, QueueSubscription subs
 {
     /// <summary>How often added topics and partitions are looked for.</summary>
     private static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(5);
+
+    /// <summary>The same, while the servers report that nothing has changed.</summary>
+    private static readonly TimeSpan IdleRefreshInterval = TimeSpan.FromMinutes(30);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(250);
 
     /// <summary>How long a stop waits for the broker to confirm the last settlements.</summary>
@@ -105,7 +108,8 @@ internal sealed class QueueWorker(LogBrokerClient client, QueueSubscription subs
             {
                 await Task.Delay(RetryInterval, _clock, ended).ConfigureAwait(false);
             }
-            while (!routes.NeedsMetadata && _clock.GetElapsedTime(refreshedAt) < RefreshInterval);
+            while (!routes.NeedsMetadata
+                && _clock.GetElapsedTime(refreshedAt) < (routes.IsMetadataCurrent ? IdleRefreshInterval : RefreshInterval));
         }
     }
 }

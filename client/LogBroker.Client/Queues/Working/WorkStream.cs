@@ -10,8 +10,6 @@ namespace LogBroker.Client;
 /// </summary>
 internal sealed class WorkStream(BrokerCalls calls, WorkerState state, WorkerRoutes routes, string server, WorkerPartition[] partitions)
 {
-    public static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(1);
-
     /// <summary>Further settlements wait for a response, and then share one request.</summary>
     private const int RequestsInFlightMax = 4;
 
@@ -19,9 +17,7 @@ internal sealed class WorkStream(BrokerCalls calls, WorkerState state, WorkerRou
     private readonly CancellationTokenSource _closed = new();
     private readonly AsyncSignal _wake = new();
     private int _requestsInFlight;
-    private TimeSpan _sentAt;
     private bool _isHeartbeatDue;
-    private long _respondedAtTicks = state.Now.Ticks;
 
     public string Server => server;
 
@@ -33,12 +29,19 @@ internal sealed class WorkStream(BrokerCalls calls, WorkerState state, WorkerRou
     /// <summary>The partitions that may have settlements to send.</summary>
     public HashSet<WorkerPartition> WithUnsent { get; } = [];
 
-    /// <summary>The time of the last response, or of the start.</summary>
-    public TimeSpan RespondedAt => new(Volatile.Read(ref _respondedAtTicks));
+    public WorkHeartbeats Heartbeats { get; } = new(state.Now);
 
     private bool IsDue => _requestsInFlight < RequestsInFlightMax && (WithUnsent.Count > 0 || Credit.Unsent != default || _isHeartbeatDue);
 
-    public void OnTick(TimeSpan now) => _isHeartbeatDue = now - _sentAt >= HeartbeatInterval;
+    public void OnTick(TimeSpan now)
+    {
+        if (Array.Exists(partitions, static partition => partition.Deliveries.Count > 0))
+        {
+            Heartbeats.OnBusy(now);
+        }
+
+        _isHeartbeatDue = Heartbeats.IsDue(now);
+    }
 
     public void WakeIfDue()
     {
@@ -108,14 +111,16 @@ internal sealed class WorkStream(BrokerCalls calls, WorkerState state, WorkerRou
                 return null;
             }
 
-            (_sentAt, _isHeartbeatDue) = (state.Now, false);
-            var request = new WorkRequest { ClockMs = (long)_sentAt.TotalMilliseconds };
+            TimeSpan now = state.Now;
+            Heartbeats.OnSent(now);
+            _isHeartbeatDue = false;
+            var request = new WorkRequest { ClockMs = (long)now.TotalMilliseconds };
             (request.CreditRecords, request.CreditBytes) = Credit.Unsent;
             Credit.Unsent = default;
             long textChars = 0;
             foreach (WorkerPartition partition in WithUnsent)
             {
-                if (partition.TakeUnsent(_sentAt, ref textChars) is { } settlements)
+                if (partition.TakeUnsent(now, ref textChars) is { } settlements)
                 {
                     request.Settle.Add(settlements);
                 }
@@ -135,7 +140,6 @@ internal sealed class WorkStream(BrokerCalls calls, WorkerState state, WorkerRou
         {
             while (await handler.RunDuring(responses.MoveNext()))
             {
-                Volatile.Write(ref _respondedAtTicks, state.Now.Ticks);
                 using (handler.Collect())
                 {
                     OnResponse(responses.Current);
@@ -150,6 +154,18 @@ internal sealed class WorkStream(BrokerCalls calls, WorkerState state, WorkerRou
 
     private void OnResponse(WorkMessage message)
     {
+        lock (state.Lock)
+        {
+            if (message.Response is { Settled.Count: 0, Delivery: null })
+            {
+                Heartbeats.OnHeartbeatResponse(state.Now, message.Response.MetadataUnchanged);
+            }
+            else
+            {
+                Heartbeats.OnWorkResponse(state.Now);
+            }
+        }
+
         if (message.Response.Settled.Count > 0)
         {
             OnSettled(message.Response.Settled);

@@ -12,6 +12,9 @@ internal sealed class WorkerRoutes(BrokerCalls calls, MetadataCache metadata, st
 {
     /// <summary>A route that fails after this long starts with the shortest backoff again.</summary>
     private static readonly TimeSpan StableAfter = TimeSpan.FromSeconds(5);
+
+    /// <summary>When a response is this late, the worker looks for a new leader.</summary>
+    private static readonly TimeSpan SuspectAfter = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan WarningInterval = TimeSpan.FromSeconds(10);
     private static readonly RetryPolicy Backoff = new(TimeSpan.FromMilliseconds(20), TimeSpan.FromSeconds(1), Random.Shared.NextDouble);
 
@@ -23,6 +26,9 @@ internal sealed class WorkerRoutes(BrokerCalls calls, MetadataCache metadata, st
 
     /// <summary>True while a partition has no stream, or a server does not respond.</summary>
     public bool NeedsMetadata { get; private set; } = true;
+
+    /// <summary>True while all servers report that the queue and its topics have not changed.</summary>
+    public bool IsMetadataCurrent { get; private set; }
 
     /// <summary>True for an error that the worker waits out.</summary>
     public static bool IsTransient(LogBrokerException e) => e.IsRetriable
@@ -60,7 +66,7 @@ internal sealed class WorkerRoutes(BrokerCalls calls, MetadataCache metadata, st
             foreach (WorkStream stream in state.Streams.ToArray())
             {
                 stream.OnTick(now);
-                if (now - stream.RespondedAt > calls.Options.RequestTimeout + WorkStream.HeartbeatInterval)
+                if (stream.Heartbeats.Overdue(now) > calls.Options.RequestTimeout)
                 {
                     OnStreamFailed(stream, new ServerUnreachableException($"{stream.Server} does not respond"));
                 }
@@ -144,7 +150,8 @@ internal sealed class WorkerRoutes(BrokerCalls calls, MetadataCache metadata, st
     private void Update()
     {
         TimeSpan now = state.Now;
-        NeedsMetadata = _routes.Count == 0 || state.Streams.Exists(s => now - s.RespondedAt > 2 * WorkStream.HeartbeatInterval);
+        NeedsMetadata = _routes.Count == 0 || state.Streams.Exists(s => s.Heartbeats.Overdue(now) > SuspectAfter);
+        IsMetadataCurrent = state.Streams.TrueForAll(static s => s.Heartbeats.IsMetadataCurrent);
         List<WorkerPartition> moving = [];
         foreach ((WorkerPartition partition, Route route) in _routes)
         {

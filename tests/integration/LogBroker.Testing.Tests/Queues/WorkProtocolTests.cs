@@ -44,6 +44,27 @@ public sealed class WorkProtocolTests(HandlerBroker broker)
         Assert.Equal(new WorkResponse(), await worker.ReadAsync());
     }
 
+    [Fact]
+    public async Task A_heartbeat_reports_whether_the_queue_and_the_topics_are_unchanged()
+    {
+        string queue = await broker.QueueAsync("a");
+        using RawWorker worker = Worker(queue);
+        await worker.OpenAsync(credit: 1);
+        Assert.NotNull((await worker.ReadAsync()).Delivery);
+        Assert.False(await IsUnchangedAsync());
+        await Wait.UntilAsync(IsUnchangedAsync); // other tests change the broker too
+
+        await broker.Client.Topics.AddPartitionsAsync(queue, 2);
+        Assert.False(await IsUnchangedAsync());
+        await Wait.UntilAsync(IsUnchangedAsync);
+
+        async Task<bool> IsUnchangedAsync()
+        {
+            await worker.SendAsync("{}");
+            return (await worker.ReadAsync()).MetadataUnchanged;
+        }
+    }
+
     /// <summary>A worker that stops closes its stream after that response, so a later delivery would stay locked (Q10).</summary>
     [Fact]
     public async Task No_delivery_follows_the_response_to_a_worker_that_takes_back_its_credit_and_gives_back_all()
