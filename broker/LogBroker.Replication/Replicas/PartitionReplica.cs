@@ -325,7 +325,7 @@ internal sealed class PartitionReplica
 
             Scheduler.Close();
             _drained.TrySetResult();
-            done.SetResult();
+            _replica.Env.Threads.HardStates.AfterWritten(this, done.SetResult); // a later write would outlive the deletion of its state
         });
         return done.Task;
     }

@@ -74,6 +74,25 @@ internal sealed class HardStateQueue : IWorker, IDisposable
     /// <summary>Calls back once everything written to the state store before this call is durable.</summary>
     public void RequestSync(Action written) => Add(null, [], written);
 
+    /// <summary>Calls back once no hard state of a replica waits to be written: usually at once.</summary>
+    public void AfterWritten(PartitionReplica replica, Action written)
+    {
+        bool isWaiting;
+        lock (_gate)
+        {
+            isWaiting = _queued.Exists(queued => queued.Replica == replica) || _writing.Exists(queued => queued.Replica == replica);
+        }
+
+        if (isWaiting)
+        {
+            RequestSync(written);
+        }
+        else
+        {
+            written();
+        }
+    }
+
     private void Add(byte[]? key, byte[] value, Action written)
     {
         lock (_gate)

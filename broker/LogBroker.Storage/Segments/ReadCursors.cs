@@ -16,16 +16,17 @@ internal sealed class ReadCursors
     public long? Find(Segment segment, Offset offset)
     {
         Cursor? cursor = Volatile.Read(ref _slots[SlotOf(offset)]);
-        return cursor is not null && cursor.Segment == segment && cursor.Offset == offset ? cursor.Position : null;
+        return cursor is not null && cursor.Segment == segment.Id && cursor.Offset == offset ? cursor.Position : null;
     }
 
     public void Remember(Segment segment, Offset offset, long position) =>
-        Volatile.Write(ref _slots[SlotOf(offset)], new Cursor(segment, offset, position));
+        Volatile.Write(ref _slots[SlotOf(offset)], new Cursor(segment.Id, offset, position));
 
     /// <summary>Call after a truncation.</summary>
     public void Clear() => Array.Clear(_slots);
 
     private static int SlotOf(Offset offset) => (int)((ulong)(offset.Value * -7046029254386353131L) >> 59);
 
-    private sealed record Cursor(Segment Segment, Offset Offset, long Position);
+    /// <summary>Has only the id of its segment, so that a deleted one and its index do not stay in memory.</summary>
+    private sealed record Cursor(long Segment, Offset Offset, long Position);
 }

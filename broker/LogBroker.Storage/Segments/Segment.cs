@@ -12,6 +12,8 @@ internal sealed class Segment
 {
     private const int ReadAheadBytes = 8 * 1024 * 1024;
 
+    private static long _lastId;
+
     private readonly Lock _gate = new();
     private readonly SegmentFile _file;
     private readonly string _directory;
@@ -47,6 +49,9 @@ internal sealed class Segment
         _next = baseOffset.Value;
         Index = new SegmentIndex(directory, baseOffset);
     }
+
+    /// <summary>Unique in the process.</summary>
+    public long Id { get; } = Interlocked.Increment(ref _lastId);
 
     public LogEnvironment Env { get; }
 
