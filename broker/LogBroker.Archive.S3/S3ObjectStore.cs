@@ -22,6 +22,9 @@ public sealed class S3ObjectStore : IObjectStore
     private Task<S3Connection>? _connection;
     private bool _isDisposed;
 
+    /// <summary>True for a server that does not sort its listings, as directory buckets do not. Each is then sorted in memory.</summary>
+    private volatile bool _listsOutOfOrder;
+
     /// <summary>Does no I/O: the region and the credentials are looked up at the first call.</summary>
     public S3ObjectStore(S3Settings settings)
         : this(settings, credentials: null, TimeProvider.System)
@@ -106,11 +109,17 @@ public sealed class S3ObjectStore : IObjectStore
         }, cancellation);
 
     /// <inheritdoc/>
-    public Task<IReadOnlyList<StoredObject>> List(string prefix, CancellationToken cancellation) =>
-        Call(S3Operation.List, prefix, (s3, deadline) => deadline.Run<IReadOnlyList<StoredObject>>(async () =>
+    public Task List(string prefix, KeyRange range, Func<StoredObject, bool> take, CancellationToken cancellation) =>
+        Call(S3Operation.List, prefix, (s3, deadline) => deadline.Run(async () =>
         {
-            var found = new List<StoredObject>();
-            var request = new ListObjectsV2Request { BucketName = _settings.Bucket, Prefix = _root + prefix };
+            var request = new ListObjectsV2Request
+            {
+                BucketName = _settings.Bucket,
+                Prefix = _root + prefix,
+                StartAfter = range.After is null || _listsOutOfOrder ? null : _root + range.After,
+            };
+            List<StoredObject> found = [];
+            string? lastKey = null;
             await foreach (ListObjectsV2Response page in s3.Client.Paginators.ListObjectsV2(request).Responses
                 .WithCancellation(deadline.Token))
             {
@@ -123,10 +132,25 @@ public sealed class S3ObjectStore : IObjectStore
                 // A key that ends with '/' is a folder that a bucket browser made.
                 found.AddRange((page.S3Objects ?? []).Where(o => !o.Key.EndsWith('/'))
                     .Select(o => new StoredObject(o.Key[_root.Length..], o.Size ?? 0)));
+                if (_listsOutOfOrder || !IsInOrder(lastKey, found))
+                {
+                    _listsOutOfOrder = true;
+                    continue;
+                }
+
+                if (!TakeAll(found, range, take))
+                {
+                    return true;
+                }
+
+                lastKey = found.Count > 0 ? found[^1].Key : lastKey;
+                found.Clear();
             }
 
             found.Sort(static (a, b) => string.CompareOrdinal(a.Key, b.Key));
-            return found;
+            return IsInOrder(lastKey, found)
+                ? TakeAll(found, range, take)
+                : throw new InvalidDataException("the listing is out of order; the next one is sorted in memory");
         }), cancellation);
 
     /// <inheritdoc/>
@@ -153,6 +177,23 @@ public sealed class S3ObjectStore : IObjectStore
                 connection.Result.Client.Dispose();
             }
         }
+    }
+
+    private static bool IsInOrder(string? lastKey, List<StoredObject> next) =>
+        next.Index().All(item => string.CompareOrdinal(item.Index == 0 ? lastKey : next[item.Index - 1].Key, item.Item.Key) <= 0);
+
+    /// <summary>Returns false if no later object is wanted.</summary>
+    private static bool TakeAll(List<StoredObject> found, KeyRange range, Func<StoredObject, bool> take)
+    {
+        foreach (StoredObject stored in found)
+        {
+            if (range.EndsBefore(stored.Key) || (range.Has(stored.Key) && !take(stored)))
+            {
+                return false;
+            }
+        }
+
+        return true;
     }
 
     private static async Task<int> ReadBody(GetObjectResponse response, long position, Memory<byte> destination, StallDeadline deadline)

@@ -23,7 +23,9 @@ internal sealed class BrokerArchive : IArchive, IReplicaPlugin, IDisposable
     {
         _queues = queues;
         (_node, _controller, _topics, _reader) = (node, controller, topics, new ChainReader(node));
-        (_records, _purger, _check) = (new ArchivedRecords(node, controller), new ArchivePurger(node), new StoreCheck(node));
+        _records = new ArchivedRecords(node, controller);
+        _purger = new ArchivePurger(node, controller, _led);
+        _check = new StoreCheck(node);
         ArchiveGauges.Observe(node.Env.Metrics.Meter, _led, _reader);
     }
 
@@ -116,7 +118,7 @@ internal sealed class BrokerArchive : IArchive, IReplicaPlugin, IDisposable
             _ => 0,
         });
         return await Use<VerifyArchiveResponse>(
-            async () => await new ChainVerifier(_node, readsRecords, cancellation).Verify(work.ListAgain, needed));
+            async () => await new ChainVerifier(_node, _reader, readsRecords, cancellation).Verify(work.ListAgain, needed));
     }
 
     /// <inheritdoc/>

@@ -35,6 +35,9 @@ public sealed record ArchiveSettings
     /// <summary>The most that one request downloads, unless one block is larger.</summary>
     internal int DownloadBytesMax { get; init; } = 4 * 1024 * 1024;
 
+    /// <summary>How many objects of an archived partition a node holds in memory.</summary>
+    internal ObjectPaging Paging { get; init; } = ObjectPaging.Default;
+
     /// <summary>Milliseconds after which a leader lists its objects again, to find late uploads of earlier leaders.</summary>
     internal long ListIntervalMs { get; init; } = 3600_000;
 }

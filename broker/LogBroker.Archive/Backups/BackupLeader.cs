@@ -156,6 +156,12 @@ internal sealed class BackupLeader : LeaderWork
             return false;
         }
 
+        // The topic was not compacted for a while, and the controller may be deleting the backups of the time before (A25).
+        if (_state is not { Id: > 0 } && Node.Catalog.Removals.Exists(removal => removal.IsOfBackupsOf(Replica.Topic.Id)))
+        {
+            return false;
+        }
+
         // New objects would overlap parts that a recovery has loaded, with other checksums.
         ObjectChain complete = backup.Complete!;
         if (backup.Chain.End > complete.End && backup.Chain.LastOwn is { } last && History.WasLoadedByRecovery(BatchId.Of(last.Name)))

@@ -31,11 +31,30 @@ internal static class UnknownObjects
 
     public static async Task<StoredObject[]> Find(ArchiveNode node)
     {
+        Func<string, bool> wasKnown = KnownKeys(node);
+        List<StoredObject> suspects = [];
+        await node.Store.List(node.Store.Keys.Root, KeyRange.All, stored =>
+        {
+            if (!wasKnown(stored.Key))
+            {
+                suspects.Add(stored);
+            }
+
+            return true;
+        });
+
+        // A topic may have been created during the listing.
+        Func<string, bool> isKnown = KnownKeys(node);
+        return [.. suspects.Where(stored => !isKnown(stored.Key))];
+    }
+
+    /// <summary>Returns a test for the keys that the metadata accounts for now.</summary>
+    private static Func<string, bool> KnownKeys(ArchiveNode node)
+    {
         ArchiveKeys keys = node.Store.Keys;
-        IReadOnlyList<StoredObject> listing = await node.Store.List(keys.Root);
         TopicCatalog topics = node.Cluster.Hosted.Catalog;
         ILookup<TopicId, ArchiveRemoval> removed = node.Catalog.Removals.ToLookup(removal => removal.Topic);
-        return [.. listing.Where(stored => !IsKnown(stored.Key))];
+        return IsKnown;
 
         bool IsKnown(string key)
         {

@@ -43,6 +43,9 @@ internal abstract class LeaderWork(ArchiveNode node, PartitionReplica replica) :
     /// <summary>Lists the objects, and returns those that the log contradicts; null if they fit (A7). Any thread.</summary>
     public virtual Task<OtherHistory?> FindOtherHistory() => Task.FromResult<OtherHistory?>(null);
 
+    /// <summary>True if <see cref="DeleteSome"/> would get through this many objects now.</summary>
+    protected bool MayDeleteMoreThan(int objects) => MayDelete && objects - _skipped < DeletionsPerStep;
+
     /// <summary>Throws unless no other leader had been elected when it was called.</summary>
     protected async Task ConfirmLeadership()
     {

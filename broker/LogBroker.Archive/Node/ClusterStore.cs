@@ -30,6 +30,8 @@ internal sealed class ClusterStore(
 
     public StoreNotes Notes => notes;
 
+    public ObjectPaging Paging => settings.Paging;
+
     /// <summary>Why the last check of the store failed; null if it passed, or there was none.</summary>
     public string? Problem { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
@@ -96,13 +98,13 @@ internal sealed class ClusterStore(
     }
 
     /// <summary>An empty listing is trusted only from a store that still has the cluster's object.</summary>
-    public Task<IReadOnlyList<StoredObject>> List(string prefix) => _calls.Run(async () =>
+    public Task List(string prefix, KeyRange range, Func<StoredObject, bool> take) => _calls.Run(async () =>
     {
         await Connect();
         await CheckMounted();
-        IReadOnlyList<StoredObject> listing = await Count("list", Store.List(prefix, _stop.Token));
+        await Count("list", Store.List(prefix, range, take, _stop.Token));
         await CheckMounted();
-        return listing;
+        return true;
     });
 
     public Task Delete(string key) => _calls.Run(async () =>

@@ -23,6 +23,9 @@ internal readonly record struct ArchiveKeys(ClusterId Cluster)
     /// <summary>The key of the object that marks an offset as the start.</summary>
     public static string Start(string prefix, Offset start) => prefix + StartName + Digits(start.Value);
 
+    /// <summary>Sorts after the objects that begin before an offset, and before all others and the start markers.</summary>
+    public static string Before(string prefix, Offset first) => prefix + Digits(first.Value);
+
     /// <summary>The offset that a name marks as the start, or null for another name.</summary>
     public static Offset? StartOf(ReadOnlySpan<char> name) =>
         name.StartsWith(StartName) && NumberOf(name[StartName.Length..]) is { } offset ? new Offset(offset) : null;
@@ -36,12 +39,18 @@ internal readonly record struct ArchiveKeys(ClusterId Cluster)
 
     public string Generation(TopicId topic, long generation) => $"{Topic(topic)}log-{generation}/";
 
-    public string Removed(ArchiveRemoval removal) =>
-        removal.Generation is { } generation ? Generation(removal.Topic, generation) : Topic(removal.Topic);
+    public string Removed(ArchiveRemoval removal) => removal.Generation switch
+    {
+        null => Topic(removal.Topic),
+        ArchiveRemoval.Backups => Backups(removal.Topic),
+        long generation => Generation(removal.Topic, generation),
+    };
 
     public string Partition(PartitionId partition, long generation) => $"{Generation(partition.Topic, generation)}{partition.Index}/";
 
-    public string Backups(PartitionId partition) => $"{Topic(partition.Topic)}backup/{partition.Index}/";
+    public string Backups(TopicId topic) => $"{Topic(topic)}backup/";
+
+    public string Backups(PartitionId partition) => $"{Backups(partition.Topic)}{partition.Index}/";
 
     public string Backup(PartitionId partition, long backup) => $"{Backups(partition)}{Digits(backup)}/";
 }

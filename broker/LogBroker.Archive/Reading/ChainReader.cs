@@ -15,6 +15,7 @@ internal sealed class ChainReader(ArchiveNode node)
     private const int BlocksMin = 4;
     private const int NoRoomRetryMs = 20;
 
+    private readonly PageCache _pages = new(node);
     private readonly LayoutCache _layouts = new(node);
     private readonly DownloadCache _downloads = new(node);
     private volatile Task _retry = Task.CompletedTask;
@@ -25,10 +26,17 @@ internal sealed class ChainReader(ArchiveNode node)
     public (LogSlice? Slice, Exception? Failure, Task? Pending) TryRead(
         ObjectChain chain, Offset from, Offset limit, int bytesMax, bool skipsAborted)
     {
-        if (chain.Find(from) is not { } range)
+        (ObjectChain? objects, Exception? pageFailure, Task? pagePending) = TryOpen(chain, from);
+        if (objects is null)
         {
-            int next = chain.IndexAfter(from);
-            return (null, ArchiveDamageException.Hole(from, next < chain.Ranges.Count ? chain.Ranges[next].From : limit), null);
+            return (null, pageFailure, pagePending);
+        }
+
+        if (objects.Find(from) is not { } range)
+        {
+            int next = objects.IndexAfter(from);
+            Offset holeEnd = next < objects.Ranges.Count ? objects.Ranges[next].From : chain.Find(from)?.Until ?? limit;
+            return (null, ArchiveDamageException.Hole(from, holeEnd), null);
         }
 
         if (range.Object.IsGap)
@@ -48,7 +56,7 @@ internal sealed class ChainReader(ArchiveNode node)
         Offset until = Offset.Min(limit, range.Until);
         if (_downloads.Get(layout, block, layout.EndOfRun(block, bytes, until), readAhead: 0) is not { } download)
         {
-            return (null, null, _retry.IsCompleted ? _retry = node.Delay(NoRoomRetryMs) : _retry);
+            return (null, null, Retry());
         }
 
         if (!download.Done.IsCompleted || download.Failure is not null || block >= download.EndBlock)
@@ -91,6 +99,31 @@ internal sealed class ChainReader(ArchiveNode node)
         }
     }
 
+    /// <summary>Returns the objects of a page's range, or throws.</summary>
+    public async Task<ObjectChain> Open(ArchiveRange page)
+    {
+        PageCache.Entry? entry;
+        while ((entry = _pages.Get(page.Object)) is null)
+        {
+            await Retry();
+        }
+
+        await entry.Done.Task;
+        if (entry.Failure is not null)
+        {
+            ExceptionDispatchInfo.Throw(entry.Failure);
+        }
+
+        return entry.Objects!.From(page.From);
+    }
+
+    /// <summary>Returns the range that has an offset, which is never that of a page; or null. Throws the store's failures.</summary>
+    public async Task<ArchiveRange?> Find(ObjectChain chain, Offset offset)
+    {
+        ArchiveRange? range = chain.Find(offset);
+        return range is { Object.IsPage: true } page ? (await Open(page)).Find(offset) : range;
+    }
+
     /// <summary>Returns an object's trailer, or throws.</summary>
     public async Task<ObjectLayout> LayoutOf(ArchiveObject stored)
     {
@@ -106,6 +139,7 @@ internal sealed class ChainReader(ArchiveNode node)
 
     public void DropIdle()
     {
+        _pages.DropIdle();
         _layouts.DropIdle();
         _downloads.DropIdle();
     }
@@ -122,6 +156,27 @@ internal sealed class ChainReader(ArchiveNode node)
         ? slice
         : (StableLog.WithoutTransactions with { Aborted = layout.Aborted }).WithoutAborted(slice);
 
+    private Task Retry() => _retry.IsCompleted ? _retry = node.Delay(NoRoomRetryMs) : _retry;
+
+    /// <summary>Returns the objects of the page that has an offset, or else the chain. Exactly one part of the result is set.</summary>
+    private (ObjectChain? Objects, Exception? Failure, Task? Pending) TryOpen(ObjectChain chain, Offset offset)
+    {
+        if (chain.Find(offset) is not { Object: { IsPage: true } page })
+        {
+            return (chain, null, null);
+        }
+
+        if (_pages.Get(page) is not { } entry)
+        {
+            return (null, null, Retry());
+        }
+
+        return entry.Done.Task.IsCompleted ? (entry.Objects, entry.Failure, null) : (null, null, entry.Done.Task);
+    }
+
+    /// <summary>Like <see cref="Find"/>, but null while the page is being listed.</summary>
+    private ArchiveRange? TryFind(ObjectChain chain, Offset offset) => TryOpen(chain, offset).Objects?.Find(offset);
+
     /// <summary>
     /// Starts the downloads after one that is being read. A single read starts one at most, and each download that a reader reaches
     /// doubles the number.
@@ -133,13 +188,18 @@ internal sealed class ChainReader(ArchiveNode node)
         Offset at = current.Until;
 
         // A reader that has to wait for a trailer begins with one download again, so trailers are fetched further ahead.
-        int firstRange = chain.IndexAfter(at);
-        for (int i = firstRange; i < Math.Min(firstRange + count, chain.Ranges.Count) && i <= firstRange + TrailersAhead; i++)
+        Offset ahead = at;
+        for (int i = 0; i < count && i <= TrailersAhead && ahead < limit && TryFind(chain, ahead) is { } range; i++)
         {
-            _ = chain.Ranges[i] is { Object.IsGap: false } ahead && ahead.From < limit ? _layouts.Get(ahead.Object) : null;
+            if (!range.Object.IsGap)
+            {
+                _layouts.Get(range.Object);
+            }
+
+            ahead = range.Until;
         }
 
-        for (int i = 0; i < count && at < limit && chain.Find(at) is { Object.IsGap: false } range; i++)
+        for (int i = 0; i < count && at < limit && TryFind(chain, at) is { Object.IsGap: false } range; i++)
         {
             if (_layouts.Get(range.Object) is not { Done.Task.IsCompleted: true, Layout: { } layout })
             {

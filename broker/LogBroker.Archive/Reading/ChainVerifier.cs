@@ -6,32 +6,46 @@ using LogBroker.Storage;
 namespace LogBroker.Archive;
 
 /// <summary>Checks the objects of a partition against their names and checksums, without the caches. Throws the store's failures.</summary>
-internal sealed class ChainVerifier(ArchiveNode node, bool readsRecords, CancellationToken cancellation)
+internal sealed class ChainVerifier(ArchiveNode node, ChainReader reader, bool readsRecords, CancellationToken cancellation)
 {
     private const int FaultsMax = 1_000;
+
+    /// <summary>More are kept than are reported, because some turn out to be deletions.</summary>
+    private const int SuspectsMax = 10 * FaultsMax;
     private const int ParallelObjects = 8;
 
     /// <param name="list">Lists the objects.</param>
     /// <param name="needed">The offset up to which they must reach, even if the last ones are gone.</param>
     public async Task<VerifyArchiveResponse> Verify(Func<Task<ObjectChain>> list, Offset needed)
     {
-        ObjectChain chain = await list();
-        ArchiveObject[] objects = [.. chain.Ranges.Select(range => range.Object).Where(stored => !stored.IsGap)];
-        List<ArchiveDamageException> faults = [];
-        foreach (ArchiveObject[] some in objects.Chunk(ParallelObjects))
+        int count = 0;
+        long bytes = 0;
+        List<ArchiveDamageException> suspects = [];
+        await foreach (ArchiveObject[] some in ObjectsOf(await list()))
         {
             cancellation.ThrowIfCancellationRequested();
-            faults.AddRange((await Waiting.All([.. some.Select(Check)])).OfType<ArchiveDamageException>());
+            count += some.Length;
+            bytes += some.Sum(stored => stored.Bytes);
+            ArchiveDamageException?[] found = await Waiting.All([.. some.Select(Check)]);
+            suspects.AddRange(found.OfType<ArchiveDamageException>().Take(SuspectsMax - suspects.Count));
         }
 
         // An object may have been replaced or deleted meanwhile; one that is really lost shows as a hole now.
         ObjectChain after = await list();
-        faults.RemoveAll(fault => after.Find(Offset.Max(fault.From, after.Start))?.Object.Key != fault.Key);
+        List<ArchiveDamageException> faults = [];
+        foreach (ArchiveDamageException fault in suspects)
+        {
+            if ((await reader.Find(after, Offset.Max(fault.From, after.Start)))?.Object.Key == fault.Key)
+            {
+                faults.Add(fault);
+            }
+        }
+
         faults.AddRange(after.Holes(Offset.Max(needed, after.End)).Select(hole => ArchiveDamageException.Hole(hole.From, hole.Until)));
         return new VerifyArchiveResponse
         {
-            Objects = objects.Length,
-            Bytes = objects.Sum(stored => stored.Bytes),
+            Objects = count,
+            Bytes = bytes,
             Faults =
             {
                 faults.OrderBy(fault => fault.From).Take(FaultsMax).Select(fault => new ArchiveFault
@@ -43,6 +57,26 @@ internal sealed class ChainVerifier(ArchiveNode node, bool readsRecords, Cancell
                 }),
             },
         };
+    }
+
+    /// <summary>Returns the objects that serve offsets, a few at a time.</summary>
+    private async IAsyncEnumerable<ArchiveObject[]> ObjectsOf(ObjectChain chain)
+    {
+        List<ArchiveObject> next = [];
+        foreach (ArchiveRange range in chain.Ranges.Where(range => !range.Object.IsGap))
+        {
+            foreach (ArchiveRange inner in range.Object.IsPage ? (await reader.Open(range)).Ranges : [range])
+            {
+                next.Add(inner.Object);
+                if (next.Count == ParallelObjects)
+                {
+                    yield return [.. next];
+                    next.Clear();
+                }
+            }
+        }
+
+        yield return [.. next];
     }
 
     /// <summary>Returns an object's first damage, or null.</summary>

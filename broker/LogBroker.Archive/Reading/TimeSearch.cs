@@ -83,8 +83,13 @@ internal sealed class TimeSearch(ChainReader reader, ObjectChain chain, Offset l
 
     private async Task<TimestampHit?> FindIn(ArchiveRange range, long timestampMs)
     {
-        ObjectLayout layout = await reader.LayoutOf(range.Object);
         Offset end = Offset.Min(limit, range.Until);
+        if (range.Object.IsPage)
+        {
+            return await new TimeSearch(reader, await reader.Open(range), end).Find(timestampMs);
+        }
+
+        ObjectLayout layout = await reader.LayoutOf(range.Object);
         for (int block = layout.BlockOf(range.From); block < layout.Blocks && layout.OffsetOf(block) < end; block++)
         {
             (Offset from, Offset until) = (Offset.Max(range.From, layout.OffsetOf(block)), Offset.Min(end, layout.OffsetOf(block + 1)));

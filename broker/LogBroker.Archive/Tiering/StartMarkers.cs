@@ -22,7 +22,7 @@ internal sealed class StartMarkers(ArchiveNode node, PartitionReplica replica)
     public async Task<HashSet<string>> FindForeign(ObjectChain chain)
     {
         HashSet<string> foreign = [];
-        foreach ((Offset start, string key) in chain.StartMarkers)
+        foreach ((Offset start, string key) in chain.Markers)
         {
             if (start > replica.Log.Bounds.LogStart && !await IsOwn(start, key))
             {
@@ -46,7 +46,7 @@ internal sealed class StartMarkers(ArchiveNode node, PartitionReplica replica)
             chain = await Store(chain, prefix, localStart);
         }
 
-        foreach (string key in foreign.Except(chain.StartMarkers.Select(marker => marker.Key)))
+        foreach (string key in foreign.Except(chain.Markers.Select(marker => marker.Key)))
         {
             await node.Store.Delete(key);
             ArchiveLog.StartIgnored(node.Self.Log, key, replica.Name.ToString(), chain.Start.Value);

@@ -27,6 +27,8 @@ internal sealed class TieredLeader : LeaderWork
     private volatile Listing? _listing;
     private TaskCompletionSource _nextListing = NewSignal();
     private volatile bool _mustList = true;
+    private volatile bool _mustListEnd;
+    private volatile Survey? _survey;
     private volatile bool _isConfirmedAsArchived;
     private volatile bool _mustMakeRoom;
     private long _retentionStart;
@@ -76,10 +78,18 @@ internal sealed class TieredLeader : LeaderWork
     private bool IsUploadDue => _uploader.AgeMs is var ageMs && !Config.IsUploadDisabled && _uploader.Limit > _uploader.From
         && (_mustMakeRoom || _uploader.Bytes >= UsualObjectBytes || ageMs >= Node.Settings.UploadIntervalMs);
 
+    /// <summary>
+    /// The first offset of the last object, if the archive is long and uploads change nothing before that object (A24); otherwise null.
+    /// </summary>
+    private Offset? SettledBefore => _listing is { Fits: true, WasRecorded: true } && Chain is { LastOwn: { } last } chain
+        && chain.Count > Node.Settings.Paging.PageObjects && chain.FirstMissing(LocalStart) >= chain.End
+            ? last.Name.First
+            : null;
+
     /// <summary>Returns a task that completes after the next listing or failure; null if the last listing is recent. Any thread.</summary>
     public Task? RequestListing()
     {
-        if (!_mustList && Chain is not null && _listing!.WasRecorded && Node.NowMs - _listing.AtMs < RelistMs)
+        if (!_mustList && !_mustListEnd && Chain is not null && _listing!.WasRecorded && Node.NowMs - _listing.AtMs < RelistMs)
         {
             return null;
         }
@@ -101,9 +111,7 @@ internal sealed class TieredLeader : LeaderWork
     }
 
     /// <summary>See <see cref="IArchivedLog.RetentionStart"/>.</summary>
-    public Offset RetentionStart() => _listing is { Fits: true } && Chain is { } chain
-        ? TieredRetention.StartOf(chain, Config, _uploader.From >= chain.End ? _uploader.Bytes : 0, Node.Self.DeletionClockMs)
-        : Offset.Zero;
+    public Offset RetentionStart() => _listing is { Fits: true } && Chain is { } chain ? RetentionStartOf(chain) : Offset.Zero;
 
     /// <summary>See <see cref="IArchivedLog.LocalStartFor"/>.</summary>
     public Offset LocalStartFor(Offset start)
@@ -129,7 +137,7 @@ internal sealed class TieredLeader : LeaderWork
         if (Chain is { } chain)
         {
             (status.IsListed, status.ArchivedEndOffset, status.ArchivedBytes) = (true, chain.End.Value, chain.Bytes);
-            (status.Objects, status.UnarchivedBytes) = (chain.Ranges.Count(range => !range.Object.IsGap), _uploader.Bytes);
+            (status.Objects, status.UnarchivedBytes) = (chain.Count, _uploader.Bytes);
             string? problem = !IsRecorded
                 ? Node.Features.Refusal(ClusterFeature.Archive)?.Message
                 : chain.Holes(LocalStart).Select(hole => ArchiveDamageException.Hole(hole.From, hole.Until).Message).FirstOrDefault();
@@ -151,8 +159,7 @@ internal sealed class TieredLeader : LeaderWork
             return null;
         }
 
-        ArchiveObject[] foreign = await Node.Work(() =>
-            chain.Objects.Where(stored => !stored.IsInherited && History.IsOwn(stored) == false).OrderBy(stored => stored.Until).ToArray());
+        ArchiveObject[] foreign = await FindForeignObjects(chain);
         if (foreign.MinBy(stored => stored.Name.First) is not { } first)
         {
             throw new ArchiveException("the log was changed while it was compared with the archive");
@@ -173,16 +180,14 @@ internal sealed class TieredLeader : LeaderWork
         SignalListing();
     }
 
-    protected override bool IsDue() => (IsUploadDue && !_uploader.IsWaiting) || MustList() || (_listing?.Chain is { } chain
-        && (WantedStart > chain.Start || (chain.Garbage.Count > 0 && MayDelete) || IsRecorded != _isConfirmedAsArchived
-            || _requests.Highest(Replica.Context.LastStableOffset) is not null));
+    protected override bool IsDue() => (IsUploadDue && !_uploader.IsWaiting) || _mustListEnd || (_survey?.Chain.IsCompleted ?? MustList())
+        || (_listing?.Chain is { } chain
+            && (WantedStart > chain.Start || (chain.Garbage.Count > 0 && MayDelete) || PageToOpen(chain) is not null
+                || IsRecorded != _isConfirmedAsArchived || _requests.Highest(Replica.Context.LastStableOffset) is not null));
 
     protected override async Task<bool> Step()
     {
-        if (MustList())
-        {
-            await List();
-        }
+        await ListIfDue();
 
         // Every later leader catches up with the metadata after this check, and so sees the record too.
         if (IsRecorded && !_isConfirmedAsArchived)
@@ -194,6 +199,7 @@ internal sealed class TieredLeader : LeaderWork
 
         // Deletions come first, because a full store refuses uploads.
         await AdvanceStart();
+        await OpenPages();
         HashSet<string> deleted = await DeleteSome(_listing!.Chain.Garbage);
         _listing = deleted.Count > 0 ? _listing with { Chain = _listing.Chain.Without(deleted) } : _listing;
         return await TryUpload() || deleted.Count > 0;
@@ -204,7 +210,7 @@ internal sealed class TieredLeader : LeaderWork
         _uploader.ReturnUnused();
         if (failure is not null)
         {
-            _mustList = true; // a failed request may have stored its object
+            _mustListEnd = true; // a failed request may have stored its object
             SignalListing();
         }
     }
@@ -215,12 +221,54 @@ internal sealed class TieredLeader : LeaderWork
 
     private bool MustList() => _mustList || Chain is null || Node.NowMs - _listing!.AtMs >= Node.Settings.ListIntervalMs;
 
-    private Task<ObjectChain> ListObjects() => TieredListing.List(Node.Store, Node.Store.Keys, Node.Catalog, Replica.Topic, Replica.Index);
+    private Task<ObjectChain> ListObjects(KeyRange own = default) =>
+        TieredListing.List(Node.Store, Node.Store.Keys, Node.Catalog, Replica.Topic, Replica.Index, own);
 
-    private async Task List()
+    /// <summary>Lists the objects that begin at or after an offset, and the start markers.</summary>
+    private async Task<ObjectChain> ListEnd(ObjectChain earlier, Offset from)
+    {
+        var range = new KeyRange(After: ArchiveKeys.Before(Prefix, from));
+        return earlier.ContinuedBy(from, await TieredListing.ListOne(Node.Store, Replica.Id, Prefix, range, StableLog.Unlimited));
+    }
+
+    /// <summary>Uploads wait only for the end of a long archive to be listed (A24).</summary>
+    private async Task ListIfDue()
+    {
+        if (SettledBefore is not { } settled)
+        {
+            _survey = null;
+            if (MustList() || _mustListEnd)
+            {
+                await List(() => ListObjects(), isWhole: true);
+            }
+
+            return;
+        }
+
+        if (_survey is { Chain.IsCompleted: true } survey)
+        {
+            _survey = null;
+            await List(async () => await ListEnd(await survey.Chain, survey.Before), isWhole: true);
+            return;
+        }
+
+        if (_mustListEnd)
+        {
+            await List(() => ListEnd(_listing!.Chain, settled), isWhole: false);
+        }
+
+        if (_survey is null && MustList())
+        {
+            _survey = new Survey(settled, ListObjects(new KeyRange(Last: ArchiveKeys.Before(Prefix, settled))));
+        }
+    }
+
+    /// <param name="list">Lists the objects.</param>
+    /// <param name="isWhole">False if it takes the earlier ones from the last listing.</param>
+    private async Task List(Func<Task<ObjectChain>> list, bool isWhole)
     {
         (bool wasRecorded, Guid storeId) = (IsRecorded, await Node.Store.Connect());
-        ObjectChain chain = await ListObjects();
+        ObjectChain chain = await list();
         await ConfirmLeadership();
         if (storeId != await Node.Store.Connect() || IsClosed)
         {
@@ -236,7 +284,13 @@ internal sealed class TieredLeader : LeaderWork
         }
 
         await _uploader.ContinueAt(chain.FirstMissing(LocalStart));
-        (_listing, _mustList) = (new Listing(chain, storeId, Node.NowMs, Fits: mismatch is null, wasRecorded), false);
+        _listing = new Listing(chain, storeId, isWhole ? Node.NowMs : _listing!.AtMs, Fits: mismatch is null, wasRecorded);
+        _mustListEnd = false;
+        if (isWhole)
+        {
+            _mustList = false;
+        }
+
         SignalListing();
         if (mismatch is not null)
         {
@@ -245,6 +299,43 @@ internal sealed class TieredLeader : LeaderWork
 
         History.OnFitted();
         Replica.Maintain();
+    }
+
+    /// <summary>Retention needs the first objects one by one, and so do deletions, once they have caught up.</summary>
+    private ArchiveObject? PageToOpen(ObjectChain chain)
+    {
+        if (chain.Ranges is [{ Object: { IsPage: true } first }, ..])
+        {
+            return first;
+        }
+
+        return MayDeleteMoreThan(chain.Garbage.Count) ? chain.GarbagePage : null;
+    }
+
+    private async Task OpenPages()
+    {
+        while (PageToOpen(_listing!.Chain) is { } page && !IsClosed)
+        {
+            ObjectChain opened = _listing.Chain.Opened(page, await Node.Store.List(page));
+            _listing = _listing with { Chain = opened.Folded(Node.Settings.Paging, RetentionStartOf(opened)) };
+            Replica.Maintain();
+        }
+    }
+
+    private Offset RetentionStartOf(ObjectChain chain) =>
+        TieredRetention.StartOf(chain, Config, _uploader.From >= chain.End ? _uploader.Bytes : 0, Node.Self.DeletionClockMs);
+
+    /// <summary>Returns this cluster's objects that the log contradicts, in order of their ends.</summary>
+    private async Task<ArchiveObject[]> FindForeignObjects(ObjectChain chain)
+    {
+        List<ArchiveObject> foreign = [];
+        foreach (ArchiveObject own in chain.Objects.Where(stored => !stored.IsInherited))
+        {
+            ArchiveObject[] objects = own.IsPage ? await Node.Store.List(own) : [own];
+            foreign.AddRange(await Node.Work(() => Array.FindAll(objects, stored => History.IsOwn(stored) == false)));
+        }
+
+        return [.. foreign.DistinctBy(stored => stored.Key).OrderBy(stored => stored.Until)];
     }
 
     /// <summary>The start is stored before anything is deleted or acknowledged, and only by a confirmed leader (A14).</summary>
@@ -285,7 +376,7 @@ internal sealed class TieredLeader : LeaderWork
             return false;
         }
 
-        _listing = _listing with { Chain = _listing.Chain.With(stored) };
+        _listing = _listing with { Chain = _listing.Chain.With(stored, Node.Settings.Paging) };
         await _uploader.ContinueAt(_listing.Chain.FirstMissing(LocalStart));
         _mustMakeRoom = false;
         Replica.Maintain();
@@ -323,4 +414,7 @@ internal sealed class TieredLeader : LeaderWork
     /// <param name="Fits">False if they were made from another log (A7). They are then only read.</param>
     /// <param name="WasRecorded">False if an earlier leader may have added objects since, and got the partition recorded.</param>
     private sealed record Listing(ObjectChain Chain, Guid StoreId, long AtMs, bool Fits, bool WasRecorded);
+
+    /// <summary>A listing of the objects that begin before an offset, which runs beside the uploads (A24).</summary>
+    private sealed record Survey(Offset Before, Task<ObjectChain> Chain);
 }

@@ -1,5 +1,6 @@
 using LogBroker.Protocol;
 using LogBroker.Protocol.Peer.V1;
+using LogBroker.Storage;
 
 namespace LogBroker.Archive;
 
@@ -11,10 +12,12 @@ internal static class TieredListing
     /// <param name="catalog">That cluster's metadata.</param>
     /// <param name="topic">The topic, as that cluster knows it.</param>
     /// <param name="index">The partition.</param>
-    public static async Task<ObjectChain> List(IObjectListing store, ArchiveKeys keys, ArchiveCatalog catalog, TopicInfo topic, int index)
+    /// <param name="own">The part of that cluster's own objects to list.</param>
+    public static async Task<ObjectChain> List(
+        IObjectListing store, ArchiveKeys keys, ArchiveCatalog catalog, TopicInfo topic, int index, KeyRange own = default)
     {
         var partition = new PartitionId(topic.Id, index);
-        ObjectChain chain = await ListOne(store, keys, partition, topic.Archive.Generation);
+        ObjectChain chain = await ListOne(store, partition, keys.Partition(partition, topic.Archive.Generation), own, StableLog.Unlimited);
         if (topic.Archive.Origins.Count == 0 || topic.Archive.RestoredPartition(index) is not { } restored)
         {
             return chain;
@@ -22,8 +25,9 @@ internal static class TieredListing
 
         foreach (TopicRestored.Types.Origin origin in topic.Archive.Origins.Where(origin => index < origin.Ends.Count))
         {
-            ObjectChain earlier = await ListOne(store, ArchiveKeys.Of(origin.ClusterId), partition, origin.Generation);
             var end = new Offset(origin.Ends[index]);
+            string prefix = ArchiveKeys.Of(origin.ClusterId).Partition(partition, origin.Generation);
+            ObjectChain earlier = await ListOne(store, partition, prefix, KeyRange.All, end);
 
             // Epochs must not fall from one batch to the next.
             Epoch epoch = earlier.Find(end - 1)?.Object.Name.LastEpoch is { } last && origin.Nexts[index] < restored.Next
@@ -36,9 +40,15 @@ internal static class TieredListing
         return chain.From(new Offset(restored.Start));
     }
 
-    private static async Task<ObjectChain> ListOne(IObjectListing store, ArchiveKeys keys, PartitionId partition, long generation)
+    /// <summary>Lists a part of one prefix. The objects count up to an offset.</summary>
+    public static async Task<ObjectChain> ListOne(IObjectListing store, PartitionId partition, string prefix, KeyRange range, Offset end)
     {
-        string prefix = keys.Partition(partition, generation);
-        return ObjectChain.Of(partition, prefix, await store.List(prefix));
+        var builder = new ChainBuilder(partition, prefix, store.Paging, end);
+        await store.List(prefix, range, stored =>
+        {
+            builder.Add(stored);
+            return true;
+        });
+        return builder.Build();
     }
 }

@@ -136,7 +136,7 @@ internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, Node
             return 0;
         }
 
-        // The records are taken to have arrived evenly since the end of the previous object.
+        // The records are taken to have arrived evenly since the end of the previous object or page.
         (ArchiveRange range, long endMs) = (ranges[at], ranges[at].Object.Name.AppendedMs);
         long startMs = at > 0 && !ranges[at - 1].Object.IsGap ? Math.Min(ranges[at - 1].Object.Name.AppendedMs, endMs) : endMs;
         return startMs + (long)((endMs - startMs) * ((double)Math.Max(0, offset - range.From) / (range.Until - range.From)));
@@ -145,7 +145,7 @@ internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, Node
     /// <inheritdoc/>
     public Task<Result<ArchivedIndexFile>> FindIndexFile(Offset offset) => Use(async chain =>
     {
-        ArchiveRange range = chain.Find(offset) ?? throw new ArchiveException($"no object has offset {offset}");
+        ArchiveRange range = await reader.Find(chain, offset) ?? throw new ArchiveException($"no object has offset {offset}");
         ObjectLayout? layout = range.Object.IsGap ? null : await reader.LayoutOf(range.Object);
         (Offset from, long position) = (range.From, layout?.PositionOf(layout.Blocks) ?? 0);
         foreach (ObjectTrailer.Types.IndexFile file in layout?.IndexFiles ?? [])

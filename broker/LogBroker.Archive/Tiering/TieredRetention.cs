@@ -6,7 +6,7 @@ namespace LogBroker.Archive;
 /// <summary>Applies a topic's retention keys to its objects and to its local log. Rules: docs/internals/archive.md.</summary>
 internal static class TieredRetention
 {
-    /// <summary>The start that retention.ms and retention.bytes call for. Whole objects go, oldest first. Pure.</summary>
+    /// <summary>The start that retention.ms and retention.bytes call for. Whole objects and pages go, oldest first. Pure.</summary>
     /// <param name="chain">The objects.</param>
     /// <param name="config">The topic's configuration.</param>
     /// <param name="unarchivedBytes">The size of the log after the objects.</param>

@@ -8,7 +8,9 @@ internal sealed class StorePreview(IObjectStore store, ClusterId cluster, Cancel
 {
     private readonly ArchiveKeys _keys = new(cluster);
 
-    public Task<IReadOnlyList<StoredObject>> List(string prefix) => store.List(prefix, cancellation);
+    public ObjectPaging Paging => ObjectPaging.Default;
+
+    public Task List(string prefix, KeyRange range, Func<StoredObject, bool> take) => store.List(prefix, range, take, cancellation);
 
     /// <summary>Returns the end of each partition that the store has records of.</summary>
     public async Task<Result<Dictionary<TopicPartition, LogPosition>>> FindEnds(MetadataState metadata)
@@ -16,7 +18,7 @@ internal sealed class StorePreview(IObjectStore store, ClusterId cluster, Cancel
         Dictionary<TopicPartition, LogPosition> ends = [];
         try
         {
-            if ((await List(_keys.StoreIds)).Count == 0)
+            if ((await store.List(_keys.StoreIds, cancellation)).Count == 0)
             {
                 return new BrokerError(
                     ErrorCode.InvalidArgument,

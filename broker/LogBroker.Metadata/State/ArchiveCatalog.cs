@@ -58,6 +58,13 @@ internal sealed record ArchiveCatalog
             return this with { Removals = Removals.Add(removal with { Generation = archive.Generation }) };
         }
 
+        if (before.Config.IsCompacted && !after.Config.IsCompacted)
+        {
+            // An earlier removal would delete the newer backups before their time.
+            var others = Removals.RemoveAll(earlier => earlier.IsOfBackupsOf(before.Id));
+            return this with { Removals = others.Add(removal with { Generation = ArchiveRemoval.Backups }) };
+        }
+
         return this;
     }
 
@@ -126,4 +133,6 @@ internal sealed record ArchiveRemoval(TopicId Topic, long? Generation, TopicArch
 {
     /// <summary>Stands for the topic's backups, which belong to no generation.</summary>
     public const long Backups = TopicArchive.NoGeneration;
+
+    public bool IsOfBackupsOf(TopicId topic) => Topic == topic && Generation == Backups;
 }

@@ -45,6 +45,15 @@ public interface IDisk
     /// <summary>The names in a directory, in ordinal order.</summary>
     IReadOnlyList<DiskEntry> List(string directory);
 
+    /// <summary>Passes on the names in a directory, in any order, for a directory that may be too large for <see cref="List"/>.</summary>
+    void Scan(string directory, Action<DiskEntry> add)
+    {
+        foreach (DiskEntry entry in List(directory))
+        {
+            add(entry);
+        }
+    }
+
     /// <summary>Creates a directory in an existing one; nothing happens when it exists.</summary>
     void CreateDirectory(string path);
 

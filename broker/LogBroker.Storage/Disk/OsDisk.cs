@@ -1,3 +1,4 @@
+using System.IO.Enumeration;
 using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
 
@@ -39,20 +40,29 @@ public sealed class OsDisk : IDisk
     public IReadOnlyList<DiskEntry> List(string directory)
     {
         var entries = new List<DiskEntry>();
+        Scan(directory, entries.Add);
+        entries.Sort((a, b) => string.CompareOrdinal(a.Name, b.Name));
+        return entries;
+    }
+
+    /// <inheritdoc/>
+    public void Scan(string directory, Action<DiskEntry> add)
+    {
         try
         {
-            foreach (FileSystemInfo entry in new DirectoryInfo(directory).EnumerateFileSystemInfos())
+            var entries = new FileSystemEnumerable<DiskEntry>(
+                directory,
+                static (ref entry) => new DiskEntry(entry.FileName.ToString(), entry.IsDirectory),
+                new EnumerationOptions { AttributesToSkip = 0, IgnoreInaccessible = false });
+            foreach (DiskEntry entry in entries)
             {
-                entries.Add(new DiskEntry(entry.Name, entry is DirectoryInfo));
+                add(entry);
             }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new DiskReadException("readdir", directory, 0, e.Message);
         }
-
-        entries.Sort((a, b) => string.CompareOrdinal(a.Name, b.Name));
-        return entries;
     }
 
     /// <inheritdoc/>

@@ -15,6 +15,9 @@ public sealed record DirectoryStoreSettings(string Path)
 
     /// <summary>How long a call may make no progress.</summary>
     public TimeSpan StallTimeout { get; init; } = TimeSpan.FromSeconds(60);
+
+    /// <summary>The names that a listing holds in memory. It reads a directory with more of them several times.</summary>
+    public int NamesMax { get; init; } = 32_768;
 }
 
 /// <summary>
@@ -64,14 +67,8 @@ public sealed class DirectoryObjectStore(IDisk disk, DirectoryStoreSettings sett
         }, cancellation);
 
     /// <inheritdoc/>
-    public Task<IReadOnlyList<StoredObject>> List(string prefix, CancellationToken cancellation) =>
-        Run<IReadOnlyList<StoredObject>>("list", prefix.TrimEnd('/'), (call, path) =>
-        {
-            var found = new List<StoredObject>();
-            Collect(call, path, found);
-            found.Sort(static (a, b) => string.CompareOrdinal(a.Key, b.Key));
-            return found;
-        }, cancellation);
+    public Task List(string prefix, KeyRange range, Func<StoredObject, bool> take, CancellationToken cancellation) =>
+        Run("list", prefix.TrimEnd('/'), (call, path) => Collect(call, path, range, take), cancellation);
 
     /// <inheritdoc/>
     public Task Delete(string key, CancellationToken cancellation) => Run("delete", key, (_, path) =>
@@ -220,48 +217,105 @@ public sealed class DirectoryObjectStore(IDisk disk, DirectoryStoreSettings sett
         }
     }
 
-    private void Collect(BlockingCall call, string directory, List<StoredObject> found)
+    /// <summary>Lists a directory and those below it. Returns false once <paramref name="take"/> has.</summary>
+    private bool Collect(BlockingCall call, string directory, KeyRange range, Func<StoredObject, bool> take)
     {
-        IReadOnlyList<DiskEntry>? entries = ListIfExists(directory);
-        int foundBefore = found.Count;
-        foreach (DiskEntry entry in entries ?? [])
+        string after = "";
+        while (ListIfExists(directory, _ => NextNames(call, directory, range, after)) is { } names)
         {
-            call.Step();
-            string path = directory + "/" + entry.Name;
-            if (IsOldTemporary(entry.Name))
+            foreach (string name in names)
             {
-                TryChange(() => disk.DeleteFile(path));
-            }
-            else if (entry.IsDirectory && !VolumeEntry.IsKnown(entry.Name))
-            {
-                Collect(call, path, found);
-            }
-            else if (!VolumeEntry.IsKnown(entry.Name) && OpenIfExists(path) is { } file)
-            {
-                using (file)
+                call.Step();
+                if (!CollectEntry(call, directory, name, range, take))
                 {
-                    found.Add(new StoredObject(path[(Url.Length + 1)..], file.Length));
+                    return false;
                 }
             }
+
+            if (names.Length < settings.NamesMax)
+            {
+                // A directory with a subdirectory or a temporary file may be empty by now.
+                if (after.Length == 0 && Array.TrueForAll(names, name => name.EndsWith('/') || IsOldTemporary(name)))
+                {
+                    RemoveIfEmpty(directory);
+                }
+
+                break;
+            }
+
+            after = names[^1];
         }
 
-        if (entries is not null && found.Count == foundBefore)
+        return true;
+    }
+
+    private bool CollectEntry(BlockingCall call, string directory, string name, KeyRange range, Func<StoredObject, bool> take)
+    {
+        string path = directory + "/" + name.TrimEnd('/');
+        if (IsOldTemporary(name))
         {
-            RemoveIfEmpty(directory);
+            TryChange(() => disk.DeleteFile(path));
+            return true;
         }
+
+        if (VolumeEntry.IsKnown(name.TrimEnd('/')))
+        {
+            return true;
+        }
+
+        if (name.EndsWith('/'))
+        {
+            return Collect(call, path, range, take);
+        }
+
+        using IDiskFile? file = OpenIfExists(path);
+        return file is null || take(new StoredObject(path[(Url.Length + 1)..], file.Length));
+    }
+
+    /// <summary>
+    /// Returns the lowest names after one that may have keys in a range, in order. A directory's name ends with '/', so that it sorts as
+    /// its keys do.
+    /// </summary>
+    private string[] NextNames(BlockingCall call, string directory, KeyRange range, string after)
+    {
+        string prefix = directory[(Url.Length + 1)..] + "/";
+        string? Within(string? bound) => bound?.StartsWith(prefix, StringComparison.Ordinal) == true ? bound[prefix.Length..] : null;
+        var names = new KeyRange(Within(range.After), Within(range.Last));
+        var lowest = new PriorityQueue<string, string>(Comparer<string>.Create(static (a, b) => string.CompareOrdinal(b, a)));
+        disk.Scan(directory, entry =>
+        {
+            call.Step();
+            string name = entry.IsDirectory ? entry.Name + "/" : entry.Name;
+            bool isInRange = names.Has(name) || (entry.IsDirectory && names.After?.StartsWith(name, StringComparison.Ordinal) == true);
+            if (!isInRange || string.CompareOrdinal(name, after) <= 0)
+            {
+                return;
+            }
+
+            if (lowest.Count < settings.NamesMax)
+            {
+                lowest.Enqueue(name, name);
+            }
+            else
+            {
+                lowest.EnqueueDequeue(name, name);
+            }
+        });
+        return [.. lowest.UnorderedItems.Select(item => item.Element).Order(StringComparer.Ordinal)];
     }
 
     /// <summary>
     /// Null only if the parent's listing lacks the directory. <see cref="IDisk.DirectoryExists"/> is also false after an I/O error, which
     /// must not look like an empty archive.
     /// </summary>
-    private IReadOnlyList<DiskEntry>? ListIfExists(string directory)
+    private T? ListIfExists<T>(string directory, Func<string, T> list)
+        where T : class
     {
         for (int attempt = 1; ; attempt++)
         {
             try
             {
-                return disk.List(directory);
+                return list(directory);
             }
             catch (DiskReadException)
             {
@@ -271,7 +325,8 @@ public sealed class DirectoryObjectStore(IDisk disk, DirectoryStoreSettings sett
                 }
 
                 string name = directory[ParentOf(directory).Length..].TrimStart('/', '\\');
-                if ((directory == Url ? disk.List(ParentOf(Url)) : ListIfExists(ParentOf(directory)))?.Any(e => e.Name == name) != true)
+                var siblings = directory == Url ? disk.List(ParentOf(Url)) : ListIfExists(ParentOf(directory), disk.List);
+                if (siblings?.Any(e => e.Name == name) != true)
                 {
                     return null;
                 }

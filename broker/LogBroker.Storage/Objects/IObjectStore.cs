@@ -25,11 +25,45 @@ public interface IObjectStore : IDisposable
     /// </summary>
     Task<int> Read(string key, long position, Memory<byte> destination, CancellationToken cancellation);
 
-    /// <summary>Returns all objects below a prefix that ends with '/', at any depth, in ordinal order of their keys.</summary>
-    Task<IReadOnlyList<StoredObject>> List(string prefix, CancellationToken cancellation);
+    /// <summary>
+    /// Passes the objects below a prefix that ends with '/', at any depth and within a range, to <paramref name="take"/> until that returns
+    /// false. They come one at a time, on any thread, in ordinal order of their keys. After a failure more may still come.
+    /// </summary>
+    Task List(string prefix, KeyRange range, Func<StoredObject, bool> take, CancellationToken cancellation);
 
     /// <summary>Deletes an object; succeeds if there is none.</summary>
     Task Delete(string key, CancellationToken cancellation);
+}
+
+/// <summary>Listings that are short enough to keep in memory.</summary>
+public static class ObjectStoreListings
+{
+    /// <summary>Returns all objects below a prefix that ends with '/', at any depth, in ordinal order of their keys.</summary>
+    public static async Task<IReadOnlyList<StoredObject>> List(this IObjectStore store, string prefix, CancellationToken cancellation)
+    {
+        List<StoredObject> found = [];
+        await store.List(prefix, KeyRange.All, stored =>
+        {
+            found.Add(stored);
+            return true;
+        }, cancellation);
+        return found;
+    }
+}
+
+/// <summary>A part of a listing. Each bound begins with the listing's prefix, and need not be an object's key.</summary>
+/// <param name="After">Only greater keys are listed; null for no bound.</param>
+/// <param name="Last">No greater key is listed; null for no bound.</param>
+public readonly record struct KeyRange(string? After = null, string? Last = null)
+{
+    /// <summary>The whole listing.</summary>
+    public static KeyRange All => default;
+
+    /// <summary>True if a key lies after the range.</summary>
+    public bool EndsBefore(string key) => Last is not null && string.CompareOrdinal(key, Last) > 0;
+
+    /// <summary>True if a key lies in the range.</summary>
+    public bool Has(string key) => string.CompareOrdinal(key, After) > 0 && !EndsBefore(key);
 }
 
 /// <summary>An object in a listing.</summary>

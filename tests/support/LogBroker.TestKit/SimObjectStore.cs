@@ -64,6 +64,8 @@ public sealed class SimObjectStore : IObjectStore
 
     public long BytesRead { get; private set; }
 
+    public long ObjectsListed { get; private set; }
+
     internal SimStoreFaults Faults { get; set; } = new();
 
     /// <summary>Like <see cref="Refuses"/>, to hold a request until <see cref="Release"/>.</summary>
@@ -96,9 +98,9 @@ public sealed class SimObjectStore : IObjectStore
         return bytes;
     }
 
-    public Task<IReadOnlyList<StoredObject>> List(string prefix, CancellationToken cancellation) => Request<IReadOnlyList<StoredObject>>(
+    public Task List(string prefix, KeyRange range, Func<StoredObject, bool> take, CancellationToken cancellation) => Request(
         "list", prefix,
-        () => [.. Visible.Where(o => o.Key.StartsWith(prefix, StringComparison.Ordinal)).Select(Listed)],
+        () => Visible.Where(o => o.Key.StartsWith(prefix, StringComparison.Ordinal) && range.Has(o.Key)).Select(Listed).All(take),
         cancellation);
 
     public Task Delete(string key, CancellationToken cancellation) => Request("delete", key, () => Visible.Remove(key), cancellation);
@@ -173,7 +175,11 @@ public sealed class SimObjectStore : IObjectStore
         }
     }
 
-    private static StoredObject Listed(KeyValuePair<string, byte[]> stored) => new(stored.Key, stored.Value.Length);
+    private StoredObject Listed(KeyValuePair<string, byte[]> stored)
+    {
+        ObjectsListed++;
+        return new StoredObject(stored.Key, stored.Value.Length);
+    }
 
     private double Delay() => _random.UpTo(Faults.DelayMsMax);
 

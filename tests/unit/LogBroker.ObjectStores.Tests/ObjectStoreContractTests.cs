@@ -71,6 +71,32 @@ public abstract class ObjectStoreContractTests : IDisposable
     }
 
     [Fact]
+    public async Task A_listing_keeps_to_its_range_and_stops_when_it_is_told_to()
+    {
+        string[] keys = ["c/a", "c/t-1/b", "c/t/0/a", "c/t/0/b", "c/t/0/c", "c/t/0/d", "c/t/1/a", "c/t0", "c/u"];
+        foreach (string key in keys)
+        {
+            await Store.Put(key, new byte[1], Cancellation);
+        }
+
+        Assert.Equal(keys[3..], await TakeAsync(new KeyRange(After: "c/t/0/a")));
+        Assert.Equal(keys[..5], await TakeAsync(new KeyRange(Last: "c/t/0/c")));
+        Assert.Equal(keys[2..7], await TakeAsync(new KeyRange("c/t/", "c/t/9")));
+        Assert.Equal(keys[1..4], await TakeAsync(new KeyRange(After: "c/b"), count: 3));
+
+        async Task<List<string>> TakeAsync(KeyRange range, int count = int.MaxValue)
+        {
+            List<string> taken = [];
+            await Store.List("c/", range, stored =>
+            {
+                taken.Add(stored.Key);
+                return taken.Count < count;
+            }, Cancellation);
+            return taken;
+        }
+    }
+
+    [Fact]
     public async Task A_put_replaces_and_a_delete_can_be_repeated()
     {
         await Store.Put("c/t/a", new byte[5], Cancellation);
@@ -150,7 +176,9 @@ public abstract class RealDirectoryContractTests(IDisk disk) : ObjectStoreContra
         GC.SuppressFinalize(this);
     }
 
-    protected override IObjectStore Open() => new DirectoryObjectStore(disk, new(_directory.FullName), TimeProvider.System);
+    /// <summary>Most listings have to read their directories several times.</summary>
+    protected override IObjectStore Open() =>
+        new DirectoryObjectStore(disk, new(_directory.FullName) { NamesMax = 3 }, TimeProvider.System);
 }
 
 public sealed class DirectoryContractTests() : RealDirectoryContractTests(new OsDisk());

@@ -182,6 +182,30 @@ public sealed class S3FaultTests
         released.SetResult();
     }
 
+    [Theory]
+    [InlineData("a b", "c d", 1)]
+    [InlineData("d b", "c a", 2)]
+    public async Task A_listing_stops_after_its_range_unless_the_server_does_not_sort(string first, string second, int requests)
+    {
+        using var mock = new MockS3(request =>
+        {
+            var keys = (request.Number == 0 ? first : second).Split(' ').Select(name => $"<Contents><Key>prefix/c/{name}</Key></Contents>");
+            string more = request.Number == 0 ? "<IsTruncated>true</IsTruncated><NextContinuationToken>1</NextContinuationToken>" : "";
+            return request.RespondAsync(200, $"<ListBucketResult><Name>bucket</Name>{more}{string.Concat(keys)}</ListBucketResult>");
+        });
+        using S3ObjectStore store = Open(mock);
+        List<string> taken = [];
+
+        await store.List("c/", new KeyRange(Last: "c/a"), stored =>
+        {
+            taken.Add(stored.Key);
+            return true;
+        }, Cancellation);
+
+        Assert.Equal(["c/a"], taken);
+        Assert.Equal(requests, mock.Requests.Count);
+    }
+
     [Fact]
     public async Task Slow_transfers_that_progress_outlast_the_deadline()
     {

@@ -34,6 +34,7 @@ internal sealed class ArchiveScript : IDisposable
             ObjectBytesMax = 12_000,
             BlockBytes = 2_500,
             DownloadBytesMax = 8_000,
+            Paging = new ObjectPaging(PageObjects: 3, KeptObjects: 1),
             ListIntervalMs = 10_000,
         };
         Script = Script.Start(nodes, seed, spares: nodes > 1 ? 1 : 0, isChecked: objects is null, prepare: cluster =>

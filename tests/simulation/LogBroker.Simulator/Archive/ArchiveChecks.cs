@@ -1,4 +1,5 @@
 using LogBroker.Protocol;
+using LogBroker.Storage;
 using LogBroker.TestKit;
 
 namespace LogBroker.Simulator;
@@ -130,7 +131,7 @@ internal sealed class ArchiveChecks
     private void CheckBackup(SimPartition partition, string prefix, bool mayMissTombstones)
     {
         var store = new SimObjectStore { Objects = _store.Objects };
-        Storage.StoredObject[] listing = [.. store.List(prefix, default).Result];
+        StoredObject[] listing = [.. store.List(prefix, default).Result];
         if (Backup.Of(partition.Id, 1, prefix, listing).Complete is not { } chain)
         {
             return;

@@ -85,6 +85,7 @@ internal sealed record ArchiveMix
         CacheBytesMax = random.Pick([64_000, 1 << 20]),
         BlockBytes = random.Pick([500, 4_000]),
         DownloadBytesMax = random.Pick([4_000, 16_000]),
+        Paging = new ObjectPaging(PageObjects: 3, KeptObjects: 1),
         ListIntervalMs = 5_000,
     };
 }
