@@ -76,12 +76,14 @@ public sealed class Broker : IBroker, IAsyncDisposable
             self, settings.Transactions, cluster, _features, transactions.Host, transactionsTopic, offsetsTopic, router);
         var groups = new BrokerGroups(self, settings.Groups, threads, cluster, coordinators, offsetsTopic, _features);
         var barrier = new MetadataBarrier(self, peers, cluster);
+        cluster.CatchUpWith(barrier.Pass);
         var registry = new RegistryCommands(self, peers, threads, cluster, controller, _features, watches);
         var schemas = new BrokerSchemas(cluster, _features, barrier, watches, registry);
         var archive = new BrokerArchive(
             new(env, settings.Archive, cluster, _features, directory, barrier.Pass, indexes.BuildForArchive), controller, _topics,
             new QueueSupport(settings.Queues, TopicOf(queues.StateTopic)));
         Plugins.AddRange(barrier, new BrokerMirrors(self, cluster, barrier, groups), schemas, archive);
+        Plugins.Add(new MetadataSnapshots(self, logs, peers, threads, _changes, cluster, controller, hosting, _features, watches));
         (Groups, Queues) = (groups, new BrokerQueues(queues, threads, watches, controller, _features, _topics, TopicOf(queues.StateTopic)));
         _writer = new PartitionWriter(env.Refusals, _changes, cluster, _features, barrier, new MirrorImports(cluster, env.Budget, barrier));
         _reader = new PartitionReader(self, peers, threads, _changes, cluster);

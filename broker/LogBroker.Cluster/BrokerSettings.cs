@@ -67,6 +67,7 @@ public sealed record BrokerSettings : NodeSettings
             ("PartitionLoops", PartitionLoops, 0, 1024),
             ("PartitionsDefault", PartitionsDefault, 1, Limits.PartitionsPerTopicMax),
             ("MetadataSegmentBytes", MetadataSegmentBytes, Limits.SegmentBytesMin, int.MaxValue),
+            ("MetadataSnapshotBytes", MetadataSnapshotBytes, 1, long.MaxValue),
             ("ProduceQueueBytesMax", ProduceQueueBytesMax, Limits.BatchBytesMax, long.MaxValue),
             ("ProduceQueueBatchesMax", ProduceQueueBatchesMax, 1, int.MaxValue),
             ("ProduceBytesMax", ProduceBytesMax, Limits.BatchBytesMax, long.MaxValue),

@@ -305,6 +305,7 @@ internal static class ServerNode
         CleanerIntervalMs = (int)options.Config.Number(ConfigTable.CleanerInterval),
         CleanerMapBytes = options.Config.Number(ConfigTable.CleanerMemory),
         CleanerBytesPerSecond = options.Config.Number(ConfigTable.CleanerRate),
+        MetadataSnapshotBytes = options.Config.Number(ConfigTable.MetadataSnapshotBytes),
         Cluster = cluster,
     };
 

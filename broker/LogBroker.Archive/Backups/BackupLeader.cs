@@ -41,6 +41,9 @@ internal sealed class BackupLeader : LeaderWork
 
     private long IntervalMs => Math.Min(Node.Settings.UploadIntervalMs, Replica.Context.IsMetadata ? MetadataIntervalMs : long.MaxValue);
 
+    /// <summary>A backup of the metadata keeps the start that it began with: it may lack the snapshot at a later one (A18).</summary>
+    private bool FollowsLogStart => !Replica.Context.IsMetadata;
+
     private bool IsUploadDue => _uploader.AgeMs is var ageMs && _uploader.Limit > _uploader.From
         && (ageMs >= IntervalMs || _state?.Target is not null);
 
@@ -75,7 +78,7 @@ internal sealed class BackupLeader : LeaderWork
     }
 
     protected override bool IsDue() => (IsUploadDue && !_uploader.IsWaiting) || MustList() || (_garbage.Count > 0 && MayDelete)
-        || (_state is { Id: > 0 } state && Log.Bounds.LogStart > state.Chain.Start);
+        || (_state is { Id: > 0 } state && Log.Bounds.LogStart > state.Chain.Start && FollowsLogStart);
 
     protected override async Task<bool> Step()
     {
@@ -84,7 +87,7 @@ internal sealed class BackupLeader : LeaderWork
             await List();
         }
 
-        await AdvanceStart();
+        await AdvanceStart(FollowsLogStart);
         HashSet<string> deleted = await DeleteSome(_garbage);
         _garbage.ExceptWith(deleted);
         return (IsUploadDue && await TryUpload()) || deleted.Count > 0;
@@ -177,10 +180,10 @@ internal sealed class BackupLeader : LeaderWork
         && Node.Self.WallClockMs - chain.LastOwn?.Name.AppendedMs > Replica.Topic.Config.DeleteRetentionMs;
 
     /// <summary>Records that were deleted from the log must not come back with a restore.</summary>
-    private async Task AdvanceStart()
+    private async Task AdvanceStart(bool inBackup)
     {
         Offset start = Log.Bounds.LogStart;
-        if (_state is { Id: > 0 } state && start > state.Chain.Start)
+        if (inBackup && _state is { Id: > 0 } state && start > state.Chain.Start)
         {
             string key = ArchiveKeys.Start(PrefixOf(state), start);
             await Node.Store.Put(key, ReadOnlyMemory<byte>.Empty);
@@ -203,7 +206,12 @@ internal sealed class BackupLeader : LeaderWork
                 Target = _uploader.Limit,
                 TombstonesDropped = Log.TombstonesDroppedUpTo,
             };
-            await AdvanceStart();
+            await AdvanceStart(inBackup: true);
+            if (Replica.Context.IsMetadata)
+            {
+                _state = _state with { Target = Log.Bounds.HighWatermark }; // past the snapshot at that start
+            }
+
             await _uploader.ContinueAt(_state.Chain.End);
             return true;
         }
@@ -220,9 +228,11 @@ internal sealed class BackupLeader : LeaderWork
         return true;
     }
 
-    private bool MustBeginAgain(State state) => state.Id == 0 || MayLackTombstones(state) || (state.Target is null
-        && (state.Chain.Bytes + _uploader.Bytes > (2 * Log.SizeBytes) + Node.Settings.DownloadBytesMax
-            || state.Chain.Ranges.Count > ObjectsMin + (state.Chain.Bytes / Node.Settings.DownloadBytesMax)));
+    private bool MustBeginAgain(State state) => state.Id == 0 || MayLackTombstones(state)
+        || (!FollowsLogStart && Log.Bounds.LogStart > state.Chain.End)
+        || (state.Target is null
+            && (state.Chain.Bytes + _uploader.Bytes > (2 * Log.SizeBytes) + Node.Settings.DownloadBytesMax
+                || state.Chain.Ranges.Count > ObjectsMin + (state.Chain.Bytes / Node.Settings.DownloadBytesMax)));
 
     /// <summary>True if compaction has removed a tombstone that the backup lacks, of a key that the backup may have.</summary>
     private bool MayLackTombstones(State state) =>

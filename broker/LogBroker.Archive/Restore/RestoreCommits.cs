@@ -19,7 +19,7 @@ internal sealed class RestoreCommits(
     private static readonly ClusterFeature[] KeptFeatures =
     [
         ClusterFeature.Codecs, ClusterFeature.TopicSettings, ClusterFeature.Mirror, ClusterFeature.MirrorOrigins, ClusterFeature.Access,
-        ClusterFeature.Schemas, ClusterFeature.Queues, ClusterFeature.ConsumerGroupSettings,
+        ClusterFeature.Schemas, ClusterFeature.Queues, ClusterFeature.ConsumerGroupSettings, ClusterFeature.Snapshots,
     ];
 
     private MetadataState State => node.Cluster.Metadata.State;

@@ -12,6 +12,9 @@ internal sealed class SourceCluster(
 {
     private const int ParallelPartitions = 16;
 
+    private readonly MetadataReplay _replay =
+        new(new MetadataState(defaults, MetadataPartition.TopicWith(node.Self.Settings.MetadataSegmentBytes, [])), ClusterFeatureName.All);
+
     public ArchiveKeys Keys => keys;
 
     public TopicConfig TopicDefaults => defaults;
@@ -21,14 +24,14 @@ internal sealed class SourceCluster(
 
     public ByteString Id { get; } = ArchiveCatalog.BytesOf(keys.Cluster.Value);
 
-    /// <summary>Its topics, schemas, users and ACLs; not its nodes.</summary>
-    public MetadataState State { get; } = new(defaults, MetadataPartition.TopicWith(node.Self.Settings.MetadataSegmentBytes, []));
+    /// <summary>Its topics, schemas, users and ACLs.</summary>
+    public MetadataState State => _replay.State;
 
-    /// <summary>All changes of its schema registry, oldest first.</summary>
-    public List<RegistryChange> RegistryChanges { get; } = [];
+    /// <summary>The changes that rebuild its schema registry, in order.</summary>
+    public List<RegistryChange> RegistryChanges { get; private set; } = [];
 
     /// <summary>The offset after the last metadata record in the backup.</summary>
-    public Offset MetadataEnd { get; private set; }
+    public Offset MetadataEnd => _replay.Applied;
 
     /// <summary>The time of that record.</summary>
     public long ChangedMs { get; private set; }
@@ -68,16 +71,19 @@ internal sealed class SourceCluster(
 
     private BrokerError? ApplyMetadata(LogRecord logged)
     {
-        Result<MetadataRecord> read = MetadataRecord.Read(logged.Value.GetValueOrDefault().Span);
-        if (read.IsOk && read.Value is not (MetadataRecord.NodeRegistered or MetadataRecord.NodeAdmitted or MetadataRecord.NodeLeaving
-            or MetadataRecord.NodeRemoved))
+        MetadataState before = State;
+        BrokerError? error = _replay.Apply(logged, out MetadataRecord? applied);
+        if (State != before)
         {
-            State.Apply(read.Value, logged.Offset.Value, logged.TimestampMs);
-            RegistryChanges.AddRange(read.Value is MetadataRecord.RegistryChanged registry ? [registry.Change] : []);
+            RegistryChanges = State.Schemas.ToChanges(); // a snapshot was loaded
+        }
+        else if (applied is MetadataRecord.RegistryChanged registry)
+        {
+            RegistryChanges.Add(registry.Change);
         }
 
-        (MetadataEnd, ChangedMs) = (logged.Offset + 1, logged.TimestampMs);
-        return read.Error;
+        ChangedMs = logged.TimestampMs;
+        return error;
     }
 
     /// <summary>A cluster that was lost before it had a backup of any offsets has those of the one that it was restored from.</summary>

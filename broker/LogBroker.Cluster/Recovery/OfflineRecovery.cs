@@ -161,26 +161,21 @@ public sealed class OfflineRecovery(IDisk disk, string path)
     private Dictionary<TopicPartition, string> ListFiles() =>
         DataDirectory.ListPartitions(disk, path).ToDictionary(p => new TopicPartition(p.TopicDirectory, p.Index), p => p.Path);
 
-    /// <summary>Applies the metadata log up to its first gap or damage.</summary>
+    /// <summary>Applies the metadata log up to a gap or damage that no snapshot follows.</summary>
     private Result<MetadataState> Replay(MetaFile meta, Dictionary<TopicPartition, string> files)
     {
         var metadata = new MetadataState(new TopicConfig(), MetadataPartition.TopicWith(Limits.SegmentBytesDefault, meta.FormedWith));
         string? directory = files.GetValueOrDefault(DirectoryOf(metadata.Partitions.First()));
-        Offset next = Offset.Zero;
+        var replay = new MetadataReplay(metadata, ClusterFeatureName.All);
         IEnumerable<string> segments = directory is null ? [] : LogTail.SegmentsOf(disk, directory);
         foreach (DumpedBatch dumped in segments.SelectMany(segment => LogVerifier.Dump(disk, segment)))
         {
-            if (!dumped.Batch.IsControl && dumped.Batch.BaseOffset == next)
+            if (!dumped.Batch.IsControl && replay.Apply(dumped.Bytes, dumped.Batch.BaseOffset) is { } error)
             {
-                if (MetadataReplay.Apply(metadata, dumped.Bytes, next, ClusterFeatureName.All) is { } error)
-                {
-                    return error;
-                }
-
-                next = dumped.Batch.NextOffset;
+                return error;
             }
         }
 
-        return metadata;
+        return replay.State;
     }
 }

@@ -58,15 +58,15 @@ internal sealed class StoreSurvey(RecoveryStore store, SurvivingLogs surviving)
 
     private async Task<MetadataState> Replay(ObjectChain backup)
     {
-        MetadataState metadata = surviving.NewMetadata();
+        MetadataReplay replay = surviving.NewReplay();
         for (Offset at = backup.Start; at < backup.End;)
         {
             using LogSlice slice = await store.Read(backup, at);
             using SliceMemory batches = slice.Open();
-            SurvivingLogs.ThrowIfError(MetadataReplay.Apply(metadata, batches.Bytes, at, ClusterFeatureName.All));
+            SurvivingLogs.ThrowIfError(replay.Apply(batches.Bytes, at));
             at = slice.NextOffset;
         }
 
-        return metadata;
+        return replay.State;
     }
 }

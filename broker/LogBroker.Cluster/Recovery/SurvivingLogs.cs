@@ -16,6 +16,7 @@ internal sealed class SurvivingLogs
     private readonly DataDirectory _directory;
     private readonly PartitionOpener _opener;
     private readonly Dictionary<PartitionId, string> _paths = [];
+    private readonly MetadataReplay _replay;
 
     /// <summary>Reads the node's metadata log up to an offset, committed or not, and finds the partition of each directory.</summary>
     /// <param name="self">The node.</param>
@@ -29,13 +30,8 @@ internal sealed class SurvivingLogs
         IEnumerable<PartitionId> decided)
     {
         (_self, _logs, _directory, _opener) = (self, logs, directory, opener);
-        Metadata = NewMetadata();
-        WithLog(MetadataPartition.PartitionId, (log, _) =>
-        {
-            log.RaiseHighWatermark(log.Bounds.End); // only to make the whole log readable; not stored
-            Offset from = log.Bounds.LogStart;
-            ThrowIfError(MetadataReplay.Apply(Metadata, log, ref from, Offset.Min(metadataLimit, log.Bounds.End), ClusterFeatureName.All));
-        });
+        _replay = NewReplay();
+        ReadMetadata(metadataLimit);
 
         // The state store may know replicas whose record this metadata log has lost; another survivor may have that record.
         ILookup<(string, int), PartitionId> stored = _logs.State.Scan(StateKey.OfPartitions())
@@ -52,7 +48,7 @@ internal sealed class SurvivingLogs
         }
     }
 
-    public MetadataState Metadata { get; }
+    public MetadataState Metadata => _replay.State;
 
     /// <summary>All partition directories, each with its partition's id if that is known.</summary>
     public List<(PartitionDirectory Directory, PartitionId? Id)> Directories { get; } = [];
@@ -78,9 +74,12 @@ internal sealed class SurvivingLogs
         }
     }
 
-    /// <summary>The state before the first metadata record.</summary>
-    public MetadataState NewMetadata() =>
-        new(_self.Settings.TopicDefaults, MetadataPartition.TopicWith(_self.Settings.MetadataSegmentBytes, _directory.Meta.FormedWith));
+    /// <summary>Begins with the state before the first metadata record.</summary>
+    public MetadataReplay NewReplay()
+    {
+        TopicInfo topic = MetadataPartition.TopicWith(_self.Settings.MetadataSegmentBytes, _directory.Meta.FormedWith);
+        return new MetadataReplay(new MetadataState(_self.Settings.TopicDefaults, topic), ClusterFeatureName.All);
+    }
 
     public RecoveryReport Report(RecoveryRequest request, Epoch epochMin)
     {
@@ -144,6 +143,27 @@ internal sealed class SurvivingLogs
         ? damage.ToString()
         : $"{damage}. This may be the last copy, so it was not changed. Stop the node, repair {path} or move it out of the data "
             + "directory (docs/operations/recovery.md), and start the node again";
+
+    /// <summary>
+    /// A log that was reset and has not copied its whole snapshot yet holds no metadata. It is emptied, so that it is not chosen for its
+    /// position (R52 in docs/internals/replication.md).
+    /// </summary>
+    private void ReadMetadata(Offset limit)
+    {
+        string? withoutSnapshot = null;
+        WithLog(MetadataPartition.PartitionId, (log, _) =>
+        {
+            log.RaiseHighWatermark(log.Bounds.End); // only to make the whole log readable; not stored
+            ThrowIfError(_replay.Apply(log, Offset.Min(limit, log.Bounds.End)));
+            withoutSnapshot = _replay.Applied < log.Bounds.LogStart ? log.Directory : null;
+        });
+        if (withoutSnapshot is not null)
+        {
+            var options = new LogOpenOptions(_self.WallClockMs, null);
+            PartitionLog.OpenEmptied(_logs, MetadataPartition.PartitionId, withoutSnapshot, Metadata.MetadataTopic.Config, options)
+                .Log?.Dispose();
+        }
+    }
 
     private PartitionLog Open(PartitionId id, out ReplicaIdentity identity)
     {

@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using System.Collections.Immutable;
 using LogBroker.Protocol;
 
 namespace LogBroker.Metadata;
@@ -22,7 +23,8 @@ internal sealed class ClusterView
     private FrozenSet<NodeId> _draining = FrozenSet<NodeId>.Empty;
     private FrozenSet<ClusterFeature> _featuresInUse = FrozenSet<ClusterFeature>.Empty;
     private FrozenDictionary<NodeId, string> _clientAddresses = FrozenDictionary<NodeId, string>.Empty;
-    private FrozenSet<TopicId> _deletedTopics = FrozenSet<TopicId>.Empty;
+    private volatile ImmutableDictionary<TopicId, DeletedTopic> _deletedTopics = [];
+    private ForgottenTopics? _forgottenTopics;
 
     /// <summary>The metadata log; null until the node belongs to a cluster.</summary>
     public MetadataLog? MetadataIfBootstrapped => _metadata;
@@ -128,8 +130,13 @@ internal sealed class ClusterView
     /// <summary>True if a node is draining, and so should lead no partition.</summary>
     public bool IsDraining(NodeId node) => Volatile.Read(ref _draining).Contains(node);
 
-    /// <summary>True if the topic's deletion is committed; false for an unknown topic.</summary>
-    public bool IsDeleted(TopicId topic) => Volatile.Read(ref _deletedTopics).Contains(topic);
+    /// <summary>True if the deletion of a topic that once existed is committed. For a forgotten topic only a later call is true.</summary>
+    public bool IsDeleted(TopicId topic) => _deletedTopics.ContainsKey(topic)
+        || (topic != default && FeaturesInUse.Contains(ClusterFeature.Snapshots) && _forgottenTopics!.Contains(topic));
+
+    /// <summary>Sets how <see cref="IsDeleted"/> waits until this node has the committed metadata. Called before the node starts.</summary>
+    public void CatchUpWith(Action<Action<BrokerError?>> catchUp) => _forgottenTopics =
+        new ForgottenTopics(catchUp, topic => Volatile.Read(ref _toHost) is not { } topics || topics.Find(topic) is not null);
 
     /// <summary>Finds a partition with a local replica, or returns an error (<see cref="NotReady"/> without metadata).</summary>
     public BrokerError? Find(TopicPartition name, out HostedPartition partition) => Find(Hosted, name, out partition);
@@ -168,11 +175,12 @@ internal sealed class ClusterView
             Volatile.Write(ref _featuresInUse, state.FeaturesInUse.ToFrozenSet());
         }
 
-        if (state.Deleted.Count != _deletedTopics.Count)
+        if (state.Deleted.Count < _deletedTopics.Count)
         {
-            Volatile.Write(ref _deletedTopics, state.Deleted.Keys.ToFrozenSet());
+            _forgottenTopics!.Clear();
         }
 
+        _deletedTopics = state.Deleted;
         Volatile.Write(ref _clientAddresses, state.Nodes.ToFrozenDictionary(n => n.Node, n => n.ClientAddress));
         Volatile.Write(ref _nodes, [.. state.Nodes]); // last, so a cache keyed by this array sees all other updates
     }

@@ -212,6 +212,7 @@ internal sealed class ClusterFeatures(LocalNode self, PeerRouter peers, ClusterV
         ClusterFeature.Archive => "archived topics",
         ClusterFeature.Gaps => "recorded gaps",
         ClusterFeature.ConsumerGroupSettings => "settings of consumer groups",
+        ClusterFeature.Snapshots => "snapshots of the metadata",
         _ => $"requests that use {ClusterFeatureName.Of(feature)}",
     };
 

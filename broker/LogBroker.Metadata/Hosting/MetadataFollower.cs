@@ -44,6 +44,14 @@ internal sealed class MetadataFollower(
             return error;
         }
 
+        if (self.IsStandalone && metadata.Applied < replica.Log.Bounds.HighWatermark)
+        {
+            return new BrokerError(
+                ErrorCode.CorruptBatch,
+                $"{replica.Log.Directory} lacks the records from offset {metadata.Applied} on, and has no whole snapshot after them: "
+                    + "put its missing files back, or restore the data directory from a backup");
+        }
+
         cluster.Metadata = metadata;
         cluster.Hosted = new HostedTopics([new HostedTopic(topic, [partition])]);
         hosting.RemoveLeftovers();
@@ -82,6 +90,7 @@ internal sealed class MetadataFollower(
     private Task Apply() => changes.Run(async () =>
     {
         Volatile.Write(ref _applyDue, 0);
+        MetadataState before = cluster.Metadata.State;
         if (cluster.Metadata.CatchUp() is { } error)
         {
             ControlLog.MetadataUnreadable(self.Log, error.Message);
@@ -89,6 +98,11 @@ internal sealed class MetadataFollower(
         }
 
         await hosting.Reconcile();
+        if (cluster.Metadata.State != before)
+        {
+            hosting.RemoveLeftovers(); // a node that started without its metadata has not hosted the topics that the snapshot calls deleted
+        }
+
         cluster.Metadata.Replica.StoreHighWatermark();
     });
 }

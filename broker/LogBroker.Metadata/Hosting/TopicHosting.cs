@@ -113,13 +113,13 @@ internal sealed class TopicHosting(
         !ReferenceEquals(before.Assignments, after.Assignments)
         && !ReferenceEquals(before.Assignments.GetValueOrDefault(index), after.Assignments.GetValueOrDefault(index));
 
-    /// <summary>Removes files of deleted topics left by a crash. A directory unknown to the metadata is logged and kept.</summary>
+    /// <summary>Removes files of deleted topics that are not hosted. A directory unknown to the metadata is logged and kept.</summary>
     public void RemoveLeftovers()
     {
         MetadataState state = cluster.Metadata.State;
         var known = state.Catalog.Topics.Select(t => DataDirectory.NameOf(t.Name, t.Id)).ToHashSet(StringComparer.Ordinal);
         known.Add(DataDirectory.NameOf(MetadataPartition.TopicName, MetadataPartition.TopicId));
-        var deleted = state.Deleted.ToDictionary(t => DataDirectory.NameOf(t.Value, t.Key), t => t.Key, StringComparer.Ordinal);
+        var deleted = state.Deleted.ToDictionary(t => DataDirectory.NameOf(t.Value.Name, t.Key), t => t.Key, StringComparer.Ordinal);
         foreach (string name in directory.ListPartitions().Select(p => p.TopicDirectory).Distinct(StringComparer.Ordinal))
         {
             if (known.Contains(name))
@@ -129,8 +129,8 @@ internal sealed class TopicHosting(
 
             if (deleted.TryGetValue(name, out TopicId id))
             {
-                DeleteFiles(state.Deleted[id], id);
-                ControlLog.LeftoverRemoved(self.Log, state.Deleted[id], id.ToString());
+                DeleteFiles(state.Deleted[id].Name, id);
+                ControlLog.LeftoverRemoved(self.Log, state.Deleted[id].Name, id.ToString());
             }
             else if (self.IsStandalone)
             {

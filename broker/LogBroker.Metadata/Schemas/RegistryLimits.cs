@@ -24,7 +24,7 @@ public static class RegistryLimits
     /// <summary>The limit of <see cref="SchemaCatalog.Bytes"/>, because every node holds the catalog in memory.</summary>
     public const long BytesMax = 64L * 1024 * 1024;
 
-    /// <summary>The limit of <see cref="SchemaCatalog.LoggedBytes"/>, because every node reads the log at startup.</summary>
+    /// <summary>The size of the changes since the last snapshot of the metadata, because every node reads them at startup.</summary>
     public const long LoggedBytesMax = 1024L * 1024 * 1024;
 
     /// <summary>The number of ids that a recovery from a lost majority skips: more than the registry can hold.</summary>

@@ -7,7 +7,7 @@ namespace LogBroker.Metadata;
 
 /// <summary>All subjects and schemas as of one metadata record. It holds texts and hashes, and never parses a schema. Immutable.</summary>
 /// <remarks>Rule numbers refer to docs/internals/registry.md.</remarks>
-public sealed record SchemaCatalog
+public sealed partial record SchemaCatalog
 {
     /// <summary>What a subject or a version counts towards <see cref="Bytes"/>, beside the subject's name.</summary>
     private const int OverheadBytes = 128;
@@ -21,7 +21,7 @@ public sealed record SchemaCatalog
     /// <summary>The size of the schemas, versions and settings that exist.</summary>
     public long Bytes { get; private init; }
 
-    /// <summary>The size of all changes in the metadata log, which is never compacted.</summary>
+    /// <summary>The size of all changes that were ever made.</summary>
     public long LoggedBytes { get; private init; }
 
     /// <summary>The subjects that have versions or settings, in order of name.</summary>
@@ -32,6 +32,12 @@ public sealed record SchemaCatalog
 
     /// <summary>The highest id that was given or skipped.</summary>
     public int HighestGivenId => int.CreateSaturating(HighestId);
+
+    /// <summary>The part of <see cref="LoggedBytes"/> that a snapshot has replaced.</summary>
+    internal long ForgottenBytes { get; private init; }
+
+    /// <summary>The ids of which nothing else is known any more. One that <see cref="OwnerOf(int)"/> finds may be among them.</summary>
+    internal RetiredIds Retired { get; private init; } = RetiredIds.None;
 
     private long HighestId { get; init; }
 
@@ -122,8 +128,9 @@ public sealed record SchemaCatalog
     internal SchemaEntry? OwnerOf(Guid schemaGuid) => ByGuid.TryGetValue(schemaGuid, out var ids) ? ById[ids[0]] : null;
 
     /// <summary>An id that was never given: the one after the highest, unless an import has taken the last number.</summary>
-    internal int NextId() =>
-        HighestId < int.MaxValue ? (int)HighestId + 1 : Enumerable.Range(1, int.MaxValue).First(id => !ById.ContainsKey(id));
+    internal int NextId() => HighestId < int.MaxValue
+        ? (int)HighestId + 1
+        : Enumerable.Range(1, int.MaxValue).First(id => !ById.ContainsKey(id) && !Retired.Contains(id));
 
     /// <summary>Skips ids that a lost end of the metadata log may have given (G1).</summary>
     internal SchemaCatalog AfterRecovery(int highestKnown = 0) =>
@@ -141,13 +148,21 @@ public sealed record SchemaCatalog
         {
             { Stored: { } stored } => next.Store(subject, stored),
             { Deleted: { } deleted } => next.Delete(subject, [.. deleted.Versions], deleted.Permanent),
-            _ => next.Put(subject with
-            {
-                Compatibility = change.Settings.Compatibility == 0 ? null : (SchemaCompatibility)change.Settings.Compatibility,
-                Mode = change.Settings.Mode == 0 ? null : (SchemaMode)change.Settings.Mode,
-            }),
+            { Retired: { } retired } => next with { Retired = Retired.With(retired) },
+            _ => next.Put(WithSettings(subject, change.Settings)),
         };
     }
+
+    private static SubjectInfo WithSettings(SubjectInfo subject, RegistryChange.Types.Settings settings) => subject with
+    {
+        Compatibility = settings.Compatibility == 0 ? null : (SchemaCompatibility)settings.Compatibility,
+        Mode = settings.Mode == 0 ? null : (SchemaMode)settings.Mode,
+    };
+
+    /// <summary>Sets the ids that a key of an index has left. A key without ids is removed.</summary>
+    private static ImmutableDictionary<TKey, TIds> WithRest<TKey, TIds>(ImmutableDictionary<TKey, TIds> index, TKey key, TIds rest)
+        where TKey : notnull
+        where TIds : IReadOnlyCollection<int> => rest.Count == 0 ? index.Remove(key) : index.SetItem(key, rest);
 
     private static bool IsEmpty(SubjectInfo subject) => subject is { Versions: [], Compatibility: null, Mode: null };
 
@@ -210,10 +225,10 @@ public sealed record SchemaCatalog
         {
             Count = Count - 1,
             Bytes = Bytes - entry.Bytes,
-            ById = ById.SetItem(id, entry.WithoutText()),
-            ByNormalizedKey = ByNormalizedKey.SetItem(entry.NormalizedKey, ByNormalizedKey[entry.NormalizedKey].Remove(id)),
-            ByReference = entry.Schema.Definition.References.Select(r => (r.Subject, r.Version))
-                .Aggregate(ByReference, (index, to) => index.SetItem(to, index[to].Remove(id))),
+            ById = ById.SetItem(id, entry.DeletedAt(Revision)),
+            ByNormalizedKey = WithRest(ByNormalizedKey, entry.NormalizedKey, ByNormalizedKey[entry.NormalizedKey].Remove(id)),
+            ByReference = entry.Schema.Definition.References.Select(r => (r.Subject, r.Version)).Distinct()
+                .Aggregate(ByReference, (index, to) => WithRest(index, to, index[to].Remove(id))),
         };
     }
 }

@@ -19,6 +19,9 @@ public sealed record SchemaEntry(StoredSchema Schema, ByteString Key, ByteString
     /// <summary>False once all its versions were deleted permanently.</summary>
     public bool Exists => !Versions.IsEmpty;
 
+    /// <summary>The catalog's revision after its permanent deletion; 0 while it exists.</summary>
+    internal long DeletedRevision { get; init; }
+
     /// <summary>True if this is the same schema as <paramref name="other"/>.</summary>
     public bool Matches(SchemaBody other, bool normalize) => normalize ? NormalizedKey == other.NormalizedKey : Key == other.Key;
 
@@ -31,6 +34,23 @@ public sealed record SchemaEntry(StoredSchema Schema, ByteString Key, ByteString
         return new SchemaEntry(schema, body.Key, body.NormalizedKey, [.. body.References.Select(r => r.Id)], body.CalculateSize());
     }
 
-    internal SchemaEntry WithoutText() =>
-        new(Schema with { Definition = new(Schema.Definition.Format, "") }, Key, NormalizedKey, ReferenceIds: [], Bytes: 0);
+    internal SchemaBody ToBody() => new()
+    {
+        Format = (int)Schema.Definition.Format,
+        Text = Schema.Definition.Text,
+        References =
+        {
+            Schema.Definition.References.Zip(
+                ReferenceIds, (r, id) => new SchemaBody.Types.Reference { Name = r.Name, Subject = r.Subject, Version = r.Version, Id = id }),
+        },
+        Guid = Schema.Guid.ToBytes(),
+        Key = Key,
+        NormalizedKey = NormalizedKey,
+    };
+
+    internal SchemaEntry DeletedAt(long revision) =>
+        new(Schema with { Definition = new(Schema.Definition.Format, "") }, Key, NormalizedKey, ReferenceIds: [], Bytes: 0)
+        {
+            DeletedRevision = revision,
+        };
 }

@@ -52,6 +52,11 @@ internal static class SchemaRules
             return Conflict($"id {command.Id} {(owner.Exists ? "has" : "had")} another schema");
         }
 
+        if (catalog.OwnerOf(command.Id) is null && catalog.Retired.Contains(command.Id))
+        {
+            return Conflict($"id {command.Id} had a schema that was deleted permanently, and cannot be given again");
+        }
+
         Guid guid = SchemaEntry.GuidOf(command.Schema);
         if (command.KeepsGuid && catalog.OwnerOf(guid) is { } other && other.Key != command.Schema.Key)
         {
@@ -153,12 +158,13 @@ internal static class SchemaRules
     private static BrokerError? CheckSize(SchemaCatalog catalog, RegistryChange change)
     {
         SchemaCatalog next = catalog.With(change, offset: 0);
+        long loggedBytes = next.LoggedBytes - next.ForgottenBytes;
         return next.Bytes <= catalog.Bytes ? null
             : next.Bytes > RegistryLimits.BytesMax ? TooLarge(
                 $"the registry would hold {next.Bytes} bytes, at most {RegistryLimits.BytesMax}; delete unused subjects permanently")
-            : next.LoggedBytes > RegistryLimits.LoggedBytesMax ? TooLarge(
-                $"the registry would have written {next.LoggedBytes} bytes of metadata, at most {RegistryLimits.LoggedBytesMax} in the "
-                    + "life of a cluster; import its schemas into a new cluster")
+            : loggedBytes > RegistryLimits.LoggedBytesMax ? TooLarge(
+                $"the registry would have written {loggedBytes} bytes of metadata, at most {RegistryLimits.LoggedBytesMax} without a "
+                    + "snapshot of the metadata; upgrade all nodes, or lower Storage:MetadataSnapshotBytes")
             : null;
     }
 

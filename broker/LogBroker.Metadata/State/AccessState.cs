@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
+using Google.Protobuf;
 using LogBroker.Protocol;
+using Stored = LogBroker.Protocol.Peer.V1.StoredMetadata.Types;
 
 namespace LogBroker.Metadata;
 
@@ -67,6 +69,38 @@ public sealed record AccessState
         .GroupBy(quota => quota.Key.Entity)
         .OrderBy(ofEntity => ofEntity.Key.ToString(), StringComparer.Ordinal)
         .Select(ofEntity => (ofEntity.Key, ofEntity.ToDictionary(quota => quota.Key.Key, quota => quota.Value)));
+
+    internal static Result<AccessState> FromSnapshot(Stored.Access stored)
+    {
+        Result<MetadataRecord> changes = AccessChangeCodec.Read(stored.Changes.Span);
+        Result<MetadataRecord> together = AccessChangeCodec.Read(stored.SetTogether.Span);
+        if ((changes.Error ?? together.Error) is { } error)
+        {
+            return error;
+        }
+
+        IEnumerable<AccessChange.OfUser> users = ((MetadataRecord.AccessChanged)together.Value).Changes.OfType<AccessChange.OfUser>();
+        return Empty.With(((MetadataRecord.AccessChanged)changes.Value).Changes) with
+        {
+            SetTogether = [.. users.Select(change => (change.User, change.Mechanism))],
+        };
+    }
+
+    internal Stored.Access ToSnapshot() => new()
+    {
+        Changes = Encode(
+        [
+            new AccessChange.OfDecoyKey(DecoyKey),
+            .. Rules.All.Select(rule => new AccessChange.OfRule(rule, IsAdded: true)),
+            .. Credentials.Select(entry => new AccessChange.OfUser(entry.Key.User, entry.Key.Mechanism, entry.Value)),
+            .. Quotas.Select(entry => new AccessChange.OfQuota(entry.Key.Entity, entry.Key.Key, entry.Value)),
+        ]),
+        SetTogether = Encode(SetTogether.Select(key => new AccessChange.OfUser(key.User, key.Mechanism, Credential: null))),
+    };
+
+    /// <summary>Sorts the changes, because the order of hashed strings differs between processes.</summary>
+    private static ByteString Encode(IEnumerable<AccessChange> changes) =>
+        ByteString.CopyFrom(AccessChangeCodec.Write([.. changes.OrderBy(change => change.ToString(), StringComparer.Ordinal)]));
 
     private AccessState With(AccessChange change) => change switch
     {

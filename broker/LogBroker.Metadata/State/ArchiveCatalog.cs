@@ -33,12 +33,16 @@ internal sealed record ArchiveCatalog
         if (topic.Config.IsArchived != (archive.Generation != TopicArchive.NoGeneration))
         {
             long generation = topic.Config.IsArchived ? offset : TopicArchive.NoGeneration;
-            archive = archive with { Generation = generation, Partitions = [], Origins = [], MayHaveObjects = true };
+            return topic with { Archive = archive with { Generation = generation, Partitions = [], Origins = [], MayHaveObjects = true } };
         }
 
-        archive = topic.Config.IsCompacted && !archive.MayHaveObjects ? archive with { MayHaveObjects = true } : archive;
-        return ReferenceEquals(archive, topic.Archive) ? topic : topic with { Archive = archive };
+        return MarkedIfCompacted(topic);
     }
+
+    /// <summary>A compacted topic may have backups. It may be compacted by the node's defaults alone.</summary>
+    public static TopicInfo MarkedIfCompacted(TopicInfo topic) => topic.Config.IsCompacted && !topic.Archive.MayHaveObjects
+        ? topic with { Archive = topic.Archive with { MayHaveObjects = true } }
+        : topic;
 
     /// <summary>True if this cluster may delete another's objects (A19).</summary>
     public bool HasTakenOver(ByteString cluster) => Restore?.TakenOver.Contains(cluster) == true;

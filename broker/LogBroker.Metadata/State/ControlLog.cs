@@ -55,6 +55,10 @@ internal static partial class ControlLog
         "The feature {Feature} is now in use: nodes of older versions that do not support it can no longer join")]
     public static partial void FeatureUsed(ILogger log, string feature);
 
+    [LoggerMessage(3042, LogLevel.Information,
+        "Snapshot of the metadata written at offset {Offset}: {Bytes} bytes, with {DeletedTopics} deleted topics")]
+    public static partial void SnapshotWritten(ILogger log, long offset, int bytes, int deletedTopics);
+
     [LoggerMessage(3024, LogLevel.Error, "A metadata record cannot be applied: {Reason}")]
     public static partial void MetadataUnreadable(ILogger log, string reason);
 

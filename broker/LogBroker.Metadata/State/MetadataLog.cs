@@ -1,6 +1,5 @@
 using System.Buffers;
 using LogBroker.Protocol;
-using LogBroker.Storage;
 
 namespace LogBroker.Metadata;
 
@@ -15,28 +14,32 @@ internal sealed class MetadataLog(PartitionReplica replica, IBrokerThreads threa
     /// <summary>Timeout for a majority to commit a change. A single-node cluster waits only for its disk.</summary>
     private const int CommitMsMax = 10_000;
 
-    private Offset _applied;
-
     /// <summary>The replica of the log on this node.</summary>
     public PartitionReplica Replica => replica;
 
     /// <summary>Records before this offset are applied.</summary>
-    public Offset Applied => _applied;
+    public Offset Applied => Replay.Applied;
 
-    /// <summary>The state built from the records applied so far.</summary>
-    public MetadataState State { get; private init; } = new(settings.TopicDefaults, replica.Topic);
+    /// <summary>The state built from the records applied so far. Loading a snapshot replaces the object.</summary>
+    public MetadataState State => Replay.State;
+
+    /// <summary>The newest whole snapshot among the applied records, or null. Any thread.</summary>
+    public SnapshotRange? Snapshot => Replay.Snapshot;
+
+    /// <summary>The size of the applied records after <see cref="Snapshot"/>. Any thread.</summary>
+    public long BytesAfterSnapshot => Replay.BytesAfterSnapshot;
+
+    /// <summary>The largest batch that a change may have.</summary>
+    public int BatchBytesMax => Math.Min(Limits.BatchBytesDefault, replica.Topic.Config.AppendBytesMax);
+
+    private MetadataReplay Replay { get; init; } =
+        new(new MetadataState(settings.TopicDefaults, replica.Topic), settings.Cluster?.SupportedFeatures ?? ClusterFeatureName.All);
 
     /// <summary>The same state, continuing from another replica of the log.</summary>
-    public MetadataLog With(PartitionReplica other) => new(other, threads, settings) { State = State, _applied = _applied };
+    public MetadataLog With(PartitionReplica other) => new(other, threads, settings) { Replay = Replay };
 
     /// <summary>Applies all committed records. Returns an error if one cannot be applied.</summary>
-    public BrokerError? CatchUp()
-    {
-        LogBounds bounds = replica.Log.Bounds;
-        _applied = Offset.Max(_applied, bounds.LogStart);
-        return MetadataReplay.Apply(
-            State, replica.Log, ref _applied, bounds.HighWatermark, settings.Cluster?.SupportedFeatures ?? ClusterFeatureName.All);
-    }
+    public BrokerError? CatchUp() => Replay.Apply(replica.Log, replica.Log.Bounds.HighWatermark);
 
     /// <summary>Appends records as one batch, waits until they are committed, and applies them.</summary>
     public async Task<BrokerError?> Change(IReadOnlyList<MetadataRecord> records, long nowMs)
@@ -67,10 +70,9 @@ internal sealed class MetadataLog(PartitionReplica replica, IBrokerThreads threa
     {
         bool hasAll = records.All(record => builder.TryAppend(nowMs, OptionalBytes.Null, record.Write()));
         batch = hasAll ? builder.Finish() : default;
-        int bytesMax = Math.Min(Limits.BatchBytesDefault, replica.Topic.Config.AppendBytesMax);
-        return hasAll && batch.Length <= bytesMax
+        return hasAll && batch.Length <= BatchBytesMax
             ? null
             : new BrokerError(
-                ErrorCode.LimitExceeded, $"the metadata change is larger than {bytesMax} bytes; nothing was changed: split it");
+                ErrorCode.LimitExceeded, $"the metadata change is larger than {BatchBytesMax} bytes; nothing was changed: split it");
     }
 }

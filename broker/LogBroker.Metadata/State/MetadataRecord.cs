@@ -34,6 +34,8 @@ namespace LogBroker.Metadata;
 ///  20 registry changed     a RegistryChange of registry.proto; needs the feature "schemas"
 ///  21 archive changed      an ArchiveChange of archive_state.proto; needs the feature "archive"
 ///  22 gaps added           16 bytes topic id | i16 count, then i32 partition | i64 from | i64 until; needs the feature "gaps"
+///  23 snapshot part        i64 offset of the first part | i32 index | i32 count | bytes; this kind and 24 need the feature "snapshots"
+///  24 deletions forgotten  i64 offset
 /// </code>
 /// A reader that finds another version or kind stops: the log was written by a newer version. Immutable.
 /// </summary>
@@ -68,6 +70,8 @@ public abstract record MetadataRecord
         RegistryChanged = 20,
         ArchiveChanged = 21,
         GapsAdded = 22,
+        SnapshotPart = 23,
+        DeletionsForgotten = 24,
     }
 
     /// <summary>Creates a topic.</summary>
@@ -145,6 +149,12 @@ public abstract record MetadataRecord
 
     /// <summary>Records the offsets that a forced promotion has skipped in some partitions of a topic.</summary>
     public sealed record GapsAdded(TopicId Id, IReadOnlyList<(int Partition, OffsetGap Gap)> Gaps) : MetadataRecord;
+
+    /// <summary>A part of the snapshot of the state before <paramref name="Start"/>. It changes nothing.</summary>
+    public sealed record SnapshotPart(Offset Start, int Index, int Count, ByteString Bytes) : MetadataRecord;
+
+    /// <summary>Forgets the topics and schemas that were deleted before an offset.</summary>
+    public sealed record DeletionsForgotten(long Before) : MetadataRecord;
 
     /// <summary>Serializes the record.</summary>
     public byte[] Write()
@@ -267,6 +277,17 @@ public abstract record MetadataRecord
             case ArchiveChanged archive:
                 bytes.Write([(byte)Kind.ArchiveChanged, .. archive.Change.ToByteArray()]);
                 break;
+            case SnapshotPart part:
+                bytes.WriteByte((byte)Kind.SnapshotPart);
+                WriteInt64(bytes, part.Start.Value);
+                WriteInt32(bytes, part.Index);
+                WriteInt32(bytes, part.Count);
+                bytes.Write(part.Bytes.Span);
+                break;
+            case DeletionsForgotten forgotten:
+                bytes.WriteByte((byte)Kind.DeletionsForgotten);
+                WriteInt64(bytes, forgotten.Before);
+                break;
             case GapsAdded added:
                 bytes.WriteByte((byte)Kind.GapsAdded);
                 WriteId(bytes, added.Id);
@@ -306,6 +327,14 @@ public abstract record MetadataRecord
         };
     }
 
+    /// <summary>Finds a feature that is in use among those that this node supports.</summary>
+    internal static Result<ClusterFeature> FeatureOf(string name, IReadOnlyList<ClusterFeature> features) =>
+        ClusterFeatureName.Find(name) is { } feature && features.Contains(feature)
+            ? feature
+            : new BrokerError(
+                ErrorCode.UnsupportedVersion,
+                $"the cluster uses the feature {name}, which this version does not read: start the version that the other nodes run");
+
     private static Result<MetadataRecord> ReadFields(Kind kind, ref Reader reader)
     {
         MetadataRecord? record = kind switch
@@ -329,6 +358,8 @@ public abstract record MetadataRecord
             Kind.PartitionRecovered => new PartitionRecovered(
                 new(reader.Id(), reader.Int32()), reader.Nodes(), reader.Int64(), new(new(reader.Int32()), new(reader.Int64()))),
             Kind.GapsAdded => new GapsAdded(reader.Id(), reader.Gaps()),
+            Kind.SnapshotPart => new SnapshotPart(new Offset(reader.Int64()), reader.Int32(), reader.Int32(), reader.Rest()),
+            Kind.DeletionsForgotten => new DeletionsForgotten(reader.Int64()),
             _ => null,
         };
         return record is null ? new BrokerError(ErrorCode.UnsupportedVersion, $"metadata record of unknown kind {(byte)kind}")
@@ -351,11 +382,8 @@ public abstract record MetadataRecord
             return new BrokerError(ErrorCode.CorruptBatch, $"metadata record of kind {(byte)Kind.FeatureUsed} has a wrong length");
         }
 
-        return ClusterFeatureName.Find(name) is { } feature && features.Contains(feature)
-            ? new FeatureUsed(feature)
-            : new BrokerError(
-                ErrorCode.UnsupportedVersion,
-                $"the cluster uses the feature {name}, which this version does not read: start the version that the other nodes run");
+        Result<ClusterFeature> feature = FeatureOf(name, features);
+        return feature.IsOk ? new FeatureUsed(feature.Value) : feature.Error;
     }
 
     private static void WriteId(MemoryStream to, TopicId id) => WriteGuid(to, id.Value);
@@ -495,6 +523,8 @@ public abstract record MetadataRecord
 
             return gaps;
         }
+
+        public ByteString Rest() => ByteString.CopyFrom(Take(_rest.Length));
 
         public long Int64() => BinaryPrimitives.ReadInt64BigEndian(Take(8));
 

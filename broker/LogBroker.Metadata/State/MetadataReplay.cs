@@ -1,31 +1,151 @@
+using Google.Protobuf;
 using LogBroker.Protocol;
 using LogBroker.Storage;
 
 namespace LogBroker.Metadata;
 
-/// <summary>Applies metadata records to a <see cref="MetadataState"/>. Returns an error if one is unreadable.</summary>
-internal static class MetadataReplay
+/// <summary>
+/// Builds the state from the records of a metadata log or of its backup. Where records are missing, as after a trim, it keeps the state
+/// that it has until it has read a whole snapshot (R52 in docs/internals/replication.md). One caller at a time; <see cref="State"/>,
+/// <see cref="Snapshot"/> and <see cref="BytesAfterSnapshot"/> may be read on any thread.
+/// </summary>
+/// <param name="state">The state before the first record.</param>
+/// <param name="features">The features that this node supports.</param>
+internal sealed class MetadataReplay(MetadataState state, IReadOnlyList<ClusterFeature> features)
 {
-    /// <summary>Applies a log's records up to a limit, advancing <paramref name="from"/>.</summary>
-    public static BrokerError? Apply(
-        MetadataState state, PartitionLog log, ref Offset from, Offset limit, IReadOnlyList<ClusterFeature> features) =>
-        LogReplayer.Run(log, ref from, limit, (batches, first, _) => Apply(state, batches, first, features));
+    /// <summary>What a record in a batch of its own takes in the log, beside its value.</summary>
+    private const int RecordOverheadBytes = 70;
+
+    /// <summary>The parts of <see cref="_reading"/>, if the state must be loaded from them.</summary>
+    private readonly List<ByteString> _parts = [];
+
+    /// <summary>As much of a snapshot as was read.</summary>
+    private SnapshotRange? _reading;
+
+    /// <summary>The state at <see cref="Applied"/>. Loading a snapshot replaces the object.</summary>
+    public MetadataState State { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } = state;
+
+    /// <summary>Records before this offset are applied.</summary>
+    public Offset Applied { get; private set; }
+
+    /// <summary>The newest whole snapshot before <see cref="Applied"/>, or null.</summary>
+    public SnapshotRange? Snapshot { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
+    /// <summary>The size of the applied records after <see cref="Snapshot"/>.</summary>
+    public long BytesAfterSnapshot { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
+    /// <summary>Applies a log's records up to a limit. Returns an error if one is unreadable.</summary>
+    public BrokerError? Apply(PartitionLog log, Offset limit)
+    {
+        Offset from = _parts.Count > 0 ? _reading!.End : Applied;
+        return LogReplayer.Run(log, ref from, limit, (batches, first, _) => Apply(batches, first));
+    }
 
     /// <summary>Applies the records in these batches, starting at an offset.</summary>
-    public static BrokerError? Apply(MetadataState state, ReadOnlyMemory<byte> batches, Offset from, IReadOnlyList<ClusterFeature> features)
-    {
-        return LogReplayer.EachRecord(batches, from, record => record.Value is { } value ? ApplyOne(record, value.Span) : null);
+    public BrokerError? Apply(ReadOnlyMemory<byte> batches, Offset from) =>
+        LogReplayer.EachRecord(batches, Offset.Max(from, Applied), logged => Apply(logged, out _));
 
-        BrokerError? ApplyOne(in LogRecord record, ReadOnlySpan<byte> value)
+    /// <summary>Takes the next record that the log has.</summary>
+    /// <param name="logged">The record.</param>
+    /// <param name="applied">Its content; null unless it directly follows the applied records.</param>
+    public BrokerError? Apply(in LogRecord logged, out MetadataRecord? applied)
+    {
+        applied = null;
+        ReadOnlySpan<byte> value = logged.Value.GetValueOrDefault().Span;
+        Result<MetadataRecord> read = MetadataRecord.Read(value, features);
+        if (!read.IsOk)
         {
-            Result<MetadataRecord> read = MetadataRecord.Read(value, features);
-            if (!read.IsOk)
+            return ErrorAt(logged.Offset, read.Error);
+        }
+
+        bool isNext = logged.Offset == Applied;
+        if (isNext)
+        {
+            applied = read.Value;
+            State.Apply(applied, logged.Offset.Value, logged.TimestampMs);
+            Applied = logged.Offset + 1;
+            BytesAfterSnapshot += value.Length + RecordOverheadBytes;
+        }
+
+        if (read.Value is MetadataRecord.SnapshotPart part && TryAdd(part, logged.Offset))
+        {
+            if (!isNext)
             {
-                return read.Error with { Message = $"{MetadataPartition.TopicName} offset {record.Offset}: {read.Error.Message}" };
+                _parts.Add(part.Bytes);
             }
 
-            state.Apply(read.Value, record.Offset.Value, record.TimestampMs);
-            return null;
+            return part.Index + 1 == part.Count ? Complete() : null;
         }
+
+        _reading = null;
+        _parts.Clear();
+        return null;
+    }
+
+    private static BrokerError ErrorAt(Offset offset, BrokerError error) =>
+        error with { Message = $"{MetadataPartition.TopicName} offset {offset}: {error.Message}" };
+
+    /// <summary>False for a part of a snapshot that lacks an earlier part, or that other records have interrupted (R51).</summary>
+    private bool TryAdd(MetadataRecord.SnapshotPart part, Offset offset)
+    {
+        if (part.Start + part.Index != offset)
+        {
+            return false;
+        }
+
+        if (part.Index == 0)
+        {
+            _reading = new SnapshotRange(offset, offset, Bytes: 0);
+            _parts.Clear();
+        }
+
+        if (_reading is not { } reading || reading.Start != part.Start || reading.End != offset)
+        {
+            return false;
+        }
+
+        _reading = reading with { End = offset + 1, Bytes = reading.Bytes + part.Bytes.Length };
+        return true;
+    }
+
+    private BrokerError? Complete()
+    {
+        SnapshotRange snapshot = _reading!;
+        _reading = null;
+        if (_parts.Count > 0)
+        {
+            Result<MetadataState> loaded = State.LoadSnapshot(JoinParts(snapshot.Bytes), features);
+            _parts.Clear();
+            if (!loaded.IsOk)
+            {
+                return ErrorAt(snapshot.Start, loaded.Error);
+            }
+
+            State = loaded.Value;
+            Applied = snapshot.End;
+        }
+
+        BytesAfterSnapshot = 0;
+        Snapshot = snapshot;
+        return null;
+    }
+
+    private byte[] JoinParts(int bytes)
+    {
+        var joined = new byte[bytes];
+        int position = 0;
+        foreach (ByteString part in _parts)
+        {
+            part.CopyTo(joined, position);
+            position += part.Length;
+        }
+
+        return joined;
     }
 }
+
+/// <summary>Where a snapshot is in the metadata log.</summary>
+/// <param name="Start">The offset of its first part. It has the state of the records before that.</param>
+/// <param name="End">The offset after its last part.</param>
+/// <param name="Bytes">Its size.</param>
+internal sealed record SnapshotRange(Offset Start, Offset End, int Bytes);

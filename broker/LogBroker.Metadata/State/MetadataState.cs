@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using LogBroker.Protocol;
 using LogBroker.Storage;
 
@@ -6,14 +7,14 @@ namespace LogBroker.Metadata;
 /// <summary>
 /// The state built from <c>__cluster_metadata</c>. Applying is deterministic: the same records give the same state on every
 /// node. A record that refers to a topic that does not exist changes nothing. Not thread-safe: only the metadata log changes it.
+/// Whatever records set must also be in a snapshot; <c>MetadataSnapshotTests</c> compares all fields.
 /// </summary>
 /// <param name="topicDefaults">The configuration of topics where they do not override it.</param>
 /// <param name="metadataTopic">The topic of the metadata log itself, placed on the nodes that bootstrapped the cluster.</param>
-public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataTopic)
+public sealed partial class MetadataState(TopicConfig topicDefaults, TopicInfo metadataTopic)
 {
     private readonly Dictionary<TopicId, TopicInfo> _topics = [];
     private readonly HashSet<string> _names = new(StringComparer.Ordinal);
-    private readonly Dictionary<TopicId, string> _deleted = [];
 
     private readonly SortedDictionary<int, NodeRecord> _nodes = [];
     private readonly HashSet<NodeId> _draining = [];
@@ -35,9 +36,6 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
 
     /// <summary>The definitions of queues.</summary>
     internal QueueCatalog Queues { get; private set; } = QueueCatalog.Empty;
-
-    /// <summary>Increases with each record that changes the metadata served to nodes and clients.</summary>
-    public long Version { get; private set; }
 
     /// <summary>The members that registered, in order of id.</summary>
     public IReadOnlyCollection<NodeRecord> Nodes => _nodes.Values;
@@ -69,8 +67,8 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
     /// <summary>The topics that exist.</summary>
     public TopicCatalog Catalog => _catalog ??= new TopicCatalog(_topics.Values);
 
-    /// <summary>Names of the topics that were deleted, by id: only files of these may be removed.</summary>
-    public IReadOnlyDictionary<TopicId, string> Deleted => _deleted;
+    /// <summary>The deleted topics, until all nodes have removed their files.</summary>
+    public ImmutableDictionary<TopicId, DeletedTopic> Deleted { get; private set; } = [];
 
     /// <summary>The first producer id that has not been reserved.</summary>
     public ProducerId NextProducerId { get; private set; } = new(1);
@@ -81,7 +79,6 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
     /// <param name="timeMs">Its timestamp.</param>
     public void Apply(MetadataRecord record, long offset, long timeMs)
     {
-        Version++;
         switch (record)
         {
             case MetadataRecord.ProducerIdBlock taken:
@@ -115,6 +112,10 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
             case MetadataRecord.PartitionRecovered recovered when Find(recovered.Partition) is { } partition:
                 Put(partition.WithRecovery(
                     new ReplicaAssignment(recovered.Nodes, recovered.ReassignmentId), new RecoveredEnd(recovered.At, timeMs)));
+                break;
+            case MetadataRecord.DeletionsForgotten forgotten:
+                Deleted = Deleted.RemoveRange(Deleted.Where(topic => topic.Value.Offset < forgotten.Before).Select(topic => topic.Key));
+                _schemas = _schemas?.ForgetDeleted(forgotten.Before);
                 break;
             case MetadataRecord.MovesThrottled throttled:
                 MoveBytesPerSecond = throttled.BytesPerSecond;
@@ -201,7 +202,7 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
                 Put(topic with { Placements = [.. topic.Placements.Take(placed.First), .. placed.Placements] });
                 break;
             case MetadataRecord.TopicDeleted deleted when _topics.Remove(deleted.Id, out TopicInfo? topic):
-                _deleted[deleted.Id] = topic.Name;
+                Deleted = Deleted.SetItem(deleted.Id, new DeletedTopic(topic.Name, offset));
                 _names.Remove(topic.Name);
                 Queues = Queues.Without(deleted.Id, offset);
                 Archive = Archive.After(topic, null, offset, timeMs);
@@ -251,3 +252,8 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
         return config.IsArchived ? config with { Durability = TopicDurability.Fsync, Cleanup = cleanup } : config;
     }
 }
+
+/// <summary>A topic that was deleted.</summary>
+/// <param name="Name">Its name.</param>
+/// <param name="Offset">The offset of the record that deleted it.</param>
+public readonly record struct DeletedTopic(string Name, long Offset);

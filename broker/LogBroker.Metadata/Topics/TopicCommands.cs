@@ -369,7 +369,7 @@ internal sealed class TopicCommands(
     private TopicId NewTopicId(string name)
     {
         var used = cluster.Hosted.Catalog.Topics.Select(t => DataDirectory.NameOf(t.Name, t.Id))
-            .Concat(cluster.Metadata.State.Deleted.Select(t => DataDirectory.NameOf(t.Value, t.Key)))
+            .Concat(cluster.Metadata.State.Deleted.Select(t => DataDirectory.NameOf(t.Value.Name, t.Key)))
             .Concat(directory.ListPartitions().Select(p => p.TopicDirectory))
             .ToHashSet(StringComparer.Ordinal);
         TopicId id;

@@ -70,6 +70,9 @@ public enum ClusterFeature
 
     /// <summary>A consumer group's own timeouts. An older node would ignore them, and refuse to change the group's settings.</summary>
     ConsumerGroupSettings,
+
+    /// <summary>A metadata log that begins with a snapshot: metadata records of kinds 23 and 24, and their peer message (R51).</summary>
+    Snapshots,
 }
 
 /// <summary>The feature names used in the metadata log and on the wire. They never change.</summary>
@@ -78,7 +81,7 @@ public static class ClusterFeatureName
     private static readonly string[] Names =
     [
         "codecs", "classic-groups", "access", "membership", "topic-settings", "recovery", "peer-secret-tls", "transactions", "queues",
-        "mirror", "schemas", "archive", "mirror-origins", "gaps", "any-first-sequence", "consumer-group-settings",
+        "mirror", "schemas", "archive", "mirror-origins", "gaps", "any-first-sequence", "consumer-group-settings", "snapshots",
     ];
 
     /// <summary>The features that this version supports.</summary>

@@ -21,6 +21,9 @@ public abstract record NodeSettings
     /// <summary>Size of a segment of the metadata log in bytes.</summary>
     public int MetadataSegmentBytes { get; init; } = 16 * 1024 * 1024;
 
+    /// <summary>Bytes of changes after which the controller writes a snapshot of the metadata, and trims the log before it.</summary>
+    public long MetadataSnapshotBytes { get; init; } = 32L * 1024 * 1024;
+
     /// <summary>Bytes of batches that may wait in the queue of one partition; the excess gets <see cref="ErrorCode.Busy"/>.</summary>
     public long ProduceQueueBytesMax { get; init; } = 64L * 1024 * 1024;
 

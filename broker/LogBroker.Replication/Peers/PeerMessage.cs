@@ -106,6 +106,9 @@ public sealed record QueueMessage(Protocol.Peer.V1.QueueFrame Frame) : PluginMes
 /// <summary>Requests the metadata log's high watermark, or responds. Sent only to nodes with <see cref="ClusterFeature.Mirror"/>.</summary>
 public sealed record MetadataEndMessage(Protocol.Peer.V1.MetadataEndFrame Frame) : PluginMessage;
 
+/// <summary>Asks how far the metadata is applied, or responds. Sent once <see cref="ClusterFeature.Snapshots"/> is in use.</summary>
+public sealed record MetadataAppliedMessage(Protocol.Peer.V1.MetadataAppliedFrame Frame) : PluginMessage;
+
 /// <summary>A change of the schema registry, or the response. Sent only to nodes with <see cref="ClusterFeature.Schemas"/>.</summary>
 public sealed record RegistryMessage(Protocol.Peer.V1.RegistryFrame Frame) : PluginMessage;
 

@@ -118,6 +118,11 @@ internal static class ConfigTable
         + "default shrinks in a container with less than 2GiB.")
     { Min = 1024, Max = 1L << 34 };
 
+    public static readonly ConfigKey MetadataSnapshotBytes = new("Storage:MetadataSnapshotBytes", ConfigType.Bytes, "32MiB",
+        "The size of changes to the cluster's metadata after which the controller replaces them by a snapshot. After the first snapshot, "
+        + "versions without this setting can no longer run.")
+    { Min = 1024 };
+
     public static readonly ConfigKey CleanerRate = new("Storage:CleanerBytesPerSecond", ConfigType.Bytes, "0",
         "The maximum bytes per second that compaction reads and writes. 0: no limit.")
     { Min = 0 };
@@ -312,7 +317,7 @@ internal static class ConfigTable
         ConsoleKeys.Enabled, ConsoleKeys.AllowedHosts, ConsoleKeys.SampleInterval,
         DataDirectory, Disk, Reads, MaxMappings, StalledReadTimeout,
         SegmentBytes, SegmentAge, IndexIntervalBytes, JournalSize, DiskHeadroom, DiskLowWatermark, FailureBackoff,
-        RetentionCheckInterval, ClockJumpHold, CleanerInterval, CleanerMemory, CleanerRate, PartitionLoops,
+        RetentionCheckInterval, ClockJumpHold, CleanerInterval, CleanerMemory, CleanerRate, MetadataSnapshotBytes, PartitionLoops,
         .. ArchiveKeys.All,
         TopicPartitions, TopicRetentionTime, TopicRetentionBytes, TopicCleanupPolicy, TopicDeleteRetention, TopicMinDirtyRatio,
         TopicMinCompactionLag, TopicMaxCompactionLag, TopicTableTtl, TopicMaxBatchBytes, TopicTimestampType, TopicDurability,

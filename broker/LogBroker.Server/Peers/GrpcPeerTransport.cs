@@ -123,6 +123,7 @@ internal sealed class GrpcPeerTransport : IPeerTransport
             MetadataEndMessage => ClusterFeature.Mirror,
             RegistryMessage => ClusterFeature.Schemas,
             ArchiveMessage => ClusterFeature.Archive,
+            MetadataAppliedMessage => ClusterFeature.Snapshots,
             _ => null,
         };
         if (_connections?.NodeOf(to)?.LinkOf(frame.IsResponse ? LinkSide.Accepted : LinkSide.Dialed) is { } link

@@ -95,6 +95,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             PeerFrameKind.TransactionsTopic => Translate(kind, Parse(Wire.TransactionsTopicFrame.Parser, member)),
             PeerFrameKind.Compaction => Translate(kind, Parse(Wire.CompactionFrame.Parser, member)),
             PeerFrameKind.Queue => Translate(kind, Parse(Wire.QueueFrame.Parser, member)),
+            PeerFrameKind.MetadataApplied => Translate(kind, Parse(Wire.MetadataAppliedFrame.Parser, member)),
             PeerFrameKind.MetadataEnd => Translate(kind, Parse(Wire.MetadataEndFrame.Parser, member)),
             PeerFrameKind.Registry => Translate(kind, Parse(Wire.RegistryFrame.Parser, member)),
             PeerFrameKind.Archive => Translate(kind, Parse(Wire.PartitionsArchived.Parser, member)),

@@ -106,6 +106,9 @@ public enum PeerFrameKind
 
     /// <summary>A request to record that partitions are archived.</summary>
     Archive = 33,
+
+    /// <summary>Asks a node how far it has applied the metadata log, or responds to that.</summary>
+    MetadataApplied = 34,
 }
 
 /// <summary>
@@ -147,7 +150,7 @@ public static class PeerFrameCodec
         }
 
         uint field = tag >> 3;
-        if (field is 0 or > (uint)PeerFrameKind.Archive)
+        if (field is 0 or > (uint)PeerFrameKind.MetadataApplied)
         {
             return false;
         }

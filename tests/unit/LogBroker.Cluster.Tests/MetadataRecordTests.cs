@@ -90,7 +90,7 @@ public sealed class MetadataRecordTests
         Assert.Equal(new ProducerId(0x0102030405060708 + 1000), state.NextProducerId);
         state.Apply(All[3], 0, 0);
         Assert.Empty(state.Catalog.Topics);
-        Assert.Equal("orders", state.Deleted[Id]);
+        Assert.Equal("orders", state.Deleted[Id].Name);
         state.Apply(All[2], 0, 0);
         state.Apply(All[3], 0, 0);
         Assert.Empty(state.Catalog.Topics);

@@ -1,0 +1,170 @@
+using System.Collections.Concurrent;
+using Google.Protobuf;
+using LogBroker.Protocol;
+using LogBroker.Protocol.Peer.V1;
+using LogBroker.Storage;
+
+namespace LogBroker.Metadata;
+
+/// <summary>
+/// Keeps the metadata log short. The controller appends a snapshot when the log has grown, and a little later moves the log start to it.
+/// Each step follows from the log alone, so any controller continues after a crash. Rules R51 to R54 in docs/internals/replication.md.
+/// Ticks run on the tick thread, and at most one round runs at a time.
+/// </summary>
+internal sealed class MetadataSnapshots(
+    LocalNode self, LogEnvironment logs, PeerRouter peers, IBrokerThreads threads, ChangeLock changes, ClusterView cluster,
+    Controller controller, TopicHosting hosting, ClusterFeatures features, TickWatches watches) : IReplicaPlugin
+{
+    /// <summary>The pause between rounds. Live followers copy a snapshot meanwhile, so that the trim does not reset them.</summary>
+    private const int PauseMs = 1_000;
+    private const int ResponseWaitMs = 1_000;
+
+    /// <summary>More than a batch and its record add to the bytes of a part.</summary>
+    private const int PartOverheadBytes = 256;
+
+    /// <summary>What each node has reported in this round.</summary>
+    private readonly ConcurrentDictionary<NodeId, long> _applied = new();
+
+    private long _nextRoundMs;
+
+    /// <inheritdoc/>
+    public void Attach(PartitionReplica replica)
+    {
+    }
+
+    /// <inheritdoc/>
+    public void Tick()
+    {
+        if (cluster.IsController && self.MonotonicMs >= Volatile.Read(ref _nextRoundMs) && (StartToTrimTo() is not null || IsSnapshotDue()))
+        {
+            Volatile.Write(ref _nextRoundMs, long.MaxValue);
+            threads.Start(RunRound);
+        }
+    }
+
+    /// <inheritdoc/>
+    public void OnMessage(NodeId from, PluginMessage message)
+    {
+        if (message is not MetadataAppliedMessage { Frame: var frame })
+        {
+            return;
+        }
+
+        if (frame.HasApplied)
+        {
+            _applied[from] = frame.Applied;
+        }
+        else
+        {
+            threads.Start(() => Respond(from));
+        }
+    }
+
+    /// <summary>The start of the newest snapshot, if all of it is on this node's disk and the log begins earlier.</summary>
+    private Offset? StartToTrimTo()
+    {
+        MetadataLog metadata = cluster.Metadata;
+        LogBounds bounds = metadata.Replica.Log.Bounds;
+        return metadata.Snapshot is { } snapshot && snapshot.Start > bounds.LogStart && snapshot.End <= bounds.Flushed ? snapshot.Start : null;
+    }
+
+    /// <summary>A large state waits for as many bytes of changes, so snapshots are at most about half of what is written.</summary>
+    private bool IsSnapshotDue()
+    {
+        MetadataLog metadata = cluster.Metadata;
+        return metadata.BytesAfterSnapshot >= Math.Max(self.Settings.MetadataSnapshotBytes, metadata.Snapshot?.Bytes ?? 0)
+            && !logs.Space.IsFull
+            && features.Supports(ClusterFeature.Snapshots);
+    }
+
+    private async Task RunRound()
+    {
+        try
+        {
+            if (StartToTrimTo() is { } start)
+            {
+                await threads.Until(cluster.Metadata.Replica.LogStart.DeleteRecords(start, validateOnly: false));
+            }
+
+            if (IsSnapshotDue() && await features.Commit(ClusterFeature.Snapshots, CancellationToken.None) is null)
+            {
+                await AskNodes();
+                _ = await controller.RunReconciled<bool>(CancellationToken.None, async () => await Write() is { } error ? error : true);
+            }
+        }
+        finally
+        {
+            Volatile.Write(ref _nextRoundMs, self.MonotonicMs + PauseMs);
+        }
+    }
+
+    private async Task AskNodes()
+    {
+        _applied.Clear();
+        NodeId[] others = [.. cluster.Members.Select(member => member.Node).Where(node => node != self.Id)];
+        foreach (NodeId node in others)
+        {
+            peers.Send(node, new MetadataAppliedMessage(new MetadataAppliedFrame()));
+        }
+
+        await watches.Until(() => others.All(node => _applied.ContainsKey(node) || !peers.IsReachable(node)), ResponseWaitMs);
+    }
+
+    private Task Respond(NodeId to) => changes.Run(async () =>
+    {
+        if (cluster.MetadataIfBootstrapped is { } metadata && metadata.CatchUp() is null)
+        {
+            await hosting.Reconcile();
+            hosting.RemoveLeftovers();
+            peers.Send(to, new MetadataAppliedMessage(new MetadataAppliedFrame { Applied = metadata.Applied.Value }));
+        }
+    });
+
+    /// <summary>Runs under the controller's lock, so that the parts follow each other and the state that they have.</summary>
+    private async Task<BrokerError?> Write()
+    {
+        MetadataLog metadata = cluster.Metadata;
+        hosting.RemoveLeftovers();
+        if (await controller.Commit(new MetadataRecord.DeletionsForgotten(ForgettableBefore(metadata))) is { } refused)
+        {
+            return refused;
+        }
+
+        Offset start = metadata.Applied;
+        byte[] snapshot = metadata.State.WriteSnapshot();
+        int partBytes = metadata.BatchBytesMax - PartOverheadBytes;
+        int count = (snapshot.Length + partBytes - 1) / partBytes;
+        for (int index = 0; index < count && metadata.Applied == start + index && !changes.IsStopRequested; index++)
+        {
+            int from = index * partBytes;
+            ByteString bytes = UnsafeByteOperations.UnsafeWrap(snapshot.AsMemory(from, Math.Min(partBytes, snapshot.Length - from)));
+            if (await controller.Commit(new MetadataRecord.SnapshotPart(start, index, count, bytes)) is { } error)
+            {
+                return error;
+            }
+        }
+
+        if (metadata.Snapshot?.Start == start)
+        {
+            ControlLog.SnapshotWritten(self.Log, start.Value, snapshot.Length, metadata.State.Deleted.Count);
+        }
+
+        await hosting.Reconcile();
+        return null;
+    }
+
+    /// <summary>The offset before which deletions are older than the last snapshot, and every member has applied them (R53).</summary>
+    private long ForgettableBefore(MetadataLog metadata)
+    {
+        if (metadata.State.Archive.Restore is { IsFinished: false })
+        {
+            return 0; // a repeated restore must not bring back a topic that was deleted meanwhile
+        }
+
+        return metadata.State.Members.Members
+            .Where(member => member.Node != self.Id)
+            .Select(member => _applied.GetValueOrDefault(member.Node))
+            .Append(metadata.Snapshot?.Start.Value ?? 0)
+            .Min();
+    }
+}
