@@ -132,7 +132,7 @@ internal sealed class MetadataSnapshots(
 
         Offset start = metadata.Applied;
         byte[] snapshot = metadata.State.WriteSnapshot();
-        int partBytes = metadata.BatchBytesMax - PartOverheadBytes;
+        int partBytes = Math.Min(self.Settings.MetadataSnapshotPartBytes, metadata.BatchBytesMax - PartOverheadBytes);
         int count = (snapshot.Length + partBytes - 1) / partBytes;
         for (int index = 0; index < count && metadata.Applied == start + index && !changes.IsStopRequested; index++)
         {

@@ -154,6 +154,7 @@ public sealed partial class MetadataState
                 TopicId = removal.Topic.Value.ToBytes(),
                 Objects = TopicSnapshotCodec.Write(removal.Archive),
                 TimeMs = removal.TimeMs,
+                Offset = removal.Offset,
             };
             if (removal.Generation is { } generation)
             {
@@ -177,7 +178,8 @@ public sealed partial class MetadataState
                 new TopicId(removal.TopicId.ToId()),
                 removal.HasGeneration ? removal.Generation : null,
                 TopicSnapshotCodec.Read(removal.Objects),
-                removal.TimeMs)),
+                removal.TimeMs,
+                removal.Offset)),
         ],
     };
 }

@@ -71,6 +71,7 @@ internal sealed partial class Simulation
             (Factor.Backups, uploaded.Any(partition => partition.Compaction is not null)),
             (Factor.Memory, _swarm.IsInMemory && _clients.Acknowledged > 0),
             (Factor.Journal, _cluster.Nodes.Any(node => node.HadJournal)),
+            (Factor.Snapshots, _cluster.Checks.Metadata.Snapshots.Count > 0),
             (Factor.Crashes, HadFault("crash", "crash of all")),
             (Factor.Cuts, HadFault("partition", "one-way partition", "partial partition", "swizzle")),
             (Factor.Wipes, HadFault("wipe")),

@@ -71,6 +71,11 @@ internal sealed partial class Simulation
         _cluster.Settings = _cluster.Settings with { CleanerMapBytes = swarm.CleanerMapBytes, OpenFilesMax = swarm.OpenFilesMax };
         _cluster.Settings = _cluster.Settings with { MappingsMax = swarm.MappingsMax, Queues = swarm.Queues?.Settings ?? new() };
         _cluster.Settings = _cluster.Settings with { Journal = swarm.Journal };
+        if (swarm.SnapshotPartBytes is { } partBytes)
+        {
+            _cluster.Settings = _cluster.Settings with { MetadataSnapshotBytes = 1, MetadataSnapshotPartBytes = partBytes };
+        }
+
         _faults = new Faults(_cluster, swarm, _cluster.Random.Fork());
         _clients = new Clients(_cluster, swarm, _cluster.Random.Fork());
         _changes = new TopicChanges(_clients);

@@ -207,6 +207,9 @@ internal sealed record Swarm
     /// <summary>The nodes' journals; null if they sync each log.</summary>
     public JournalSettings? Journal { get; init; }
 
+    /// <summary>If set, the controller writes snapshots of the metadata as often as it may, in parts of this size.</summary>
+    public int? SnapshotPartBytes { get; init; }
+
     /// <summary>Segments that a node maps at once; with 0 it copies.</summary>
     public int MappingsMax { get; init; } = MappingCache.CountMaxDefault;
 

@@ -20,6 +20,8 @@ internal sealed class SimChecks(SimCluster cluster)
 
     public IEnumerable<SimPartition> Partitions => _partitions.Values;
 
+    public SimMetadataChecks Metadata { get; } = new();
+
     /// <summary>Replicas that were deleted while their topics still existed.</summary>
     public int ReplicasDeleted { get; private set; }
 
@@ -68,6 +70,11 @@ internal sealed class SimChecks(SimCluster cluster)
             {
                 RequireCommittedIsDurable(replica.Partition);
             }
+        }
+
+        if (isWhole && broker.Cluster.MetadataIfBootstrapped is { } metadata)
+        {
+            Metadata.Observe(node.Id, metadata);
         }
 
         if (isWhole && _closed[node.Id.Value] is { Count: > 0 } closed)

@@ -34,6 +34,8 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
 
     public Offset HighWatermark => _highWatermark;
 
+    public Offset DurableEnd => _durable.Offset;
+
     public Offset LogStart => _bounds?.LogStart ?? Offset.Zero;
 
     /// <summary>True while it leads and does not know yet what earlier leaders committed.</summary>

@@ -23,9 +23,10 @@ internal sealed class ArchiveScript : IDisposable
     /// <param name="objects">Those of another cluster's store. The invariants of replication are then not checked.</param>
     /// <param name="seed">Another seed gives another cluster id.</param>
     /// <param name="with">Changes the settings.</param>
+    /// <param name="prepare">Changes the cluster before its nodes start.</param>
     public ArchiveScript(
         int nodes = 3, SortedDictionary<string, byte[]>? objects = null, ulong seed = 1,
-        Func<ArchiveSettings, ArchiveSettings>? with = null)
+        Func<ArchiveSettings, ArchiveSettings>? with = null, Action<SimCluster>? prepare = null)
     {
         var settings = new ArchiveSettings
         {
@@ -46,6 +47,7 @@ internal sealed class ArchiveScript : IDisposable
             };
             settings = settings with { Url = Store.Url, OpenStore = () => Store };
             cluster.Settings = cluster.Settings with { Archive = with?.Invoke(settings) ?? settings, RetentionCheckMs = 500 };
+            prepare?.Invoke(cluster);
         });
     }
 

@@ -14,6 +14,7 @@ internal sealed class DefaultMix
     private readonly ulong _seed;
     private readonly SimRandom _random;
     private readonly SimRandom _journalRandom; // separate, so that a seed without the journal has the same faults as with it
+    private readonly SimRandom _snapshotRandom; // likewise
     private readonly HashSet<Factor> _factors;
 
     private DefaultMix(ulong seed, Narrowing narrowing)
@@ -21,7 +22,8 @@ internal sealed class DefaultMix
         _seed = seed;
         _random = new SimRandom(seed ^ 0xDEFA_0000_DEFA_0000);
         _journalRandom = new SimRandom(seed ^ 0x10A1_0000_10A1_0000);
-        _factors = [.. Factors.All.Where(factor => (factor == Factor.Journal ? _journalRandom : _random).Chance(ChanceOf(factor)))];
+        _snapshotRandom = new SimRandom(seed ^ 0x5AA9_0000_5AA9_0000);
+        _factors = [.. Factors.All.Where(factor => RandomOf(factor).Chance(ChanceOf(factor)))];
         _factors.UnionWith(narrowing.With);
         _factors.ExceptWith(narrowing.Without);
         foreach ((Factor one, Factor other, _) in Factors.Refused.Where(pair => Has(pair.One) && Has(pair.Other)))
@@ -59,7 +61,7 @@ internal sealed class DefaultMix
     private static double ChanceOf(Factor factor) => factor switch
     {
         Factor.Crashes or Factor.Cuts or Factor.Journal => 0.7,
-        Factor.Archive or Factor.Trims or Factor.StoreOutages => 0.5,
+        Factor.Archive or Factor.Trims or Factor.StoreOutages or Factor.Snapshots => 0.5,
         Factor.Memory or Factor.Recovery or Factor.OldCopiesOfAll or Factor.Upgrades or Factor.OfflinePartition => 0.2,
         Factor.SickNode => 0.12,
         _ => 0.33,
@@ -81,6 +83,13 @@ internal sealed class DefaultMix
             RecoveryCheckpointDelay = TimeSpan.FromMilliseconds(hasFlips ? 0 : random.Pick([20, 1_000])),
         };
     }
+
+    private SimRandom RandomOf(Factor factor) => factor switch
+    {
+        Factor.Journal => _journalRandom,
+        Factor.Snapshots => _snapshotRandom,
+        _ => _random,
+    };
 
     private bool Has(Factor factor) => _factors.Contains(factor);
 
@@ -141,6 +150,11 @@ internal sealed class DefaultMix
             swarm = swarm with { Journal = DrawJournal(_journalRandom, hasFlips: swarm.Flips > 0) };
         }
 
+        if (Has(Factor.Snapshots))
+        {
+            swarm = swarm with { SnapshotPartBytes = _snapshotRandom.Pick([100, 400, 100_000]) };
+        }
+
         if (Has(Factor.Groups))
         {
             swarm = Swarm.WithGroups(swarm, _random);
@@ -197,6 +211,9 @@ internal sealed class DefaultMix
         [
             (Factor.Trims, TopicChange.Trim), (Factor.Trims, TopicChange.Trim), (Factor.AddedPartitions, TopicChange.AddPartition),
             (Factor.RecreatedTopics, TopicChange.CreateAndDelete),
+
+            // These make the metadata log grow.
+            (Factor.Snapshots, TopicChange.CreateAndDelete), (Factor.Snapshots, TopicChange.CreateAndDelete),
         ];
         TopicChange[] changes = [.. kinds.Where(kind => Has(kind.Factor)).Select(kind => kind.Change)];
         bool needsHealing = Has(Factor.OfflinePartition) || Has(Factor.SickNode);

@@ -15,6 +15,7 @@ internal enum Factor
     Backups,
     Memory,
     Journal,
+    Snapshots,
     Crashes,
     Cuts,
     Wipes,

@@ -70,13 +70,14 @@ internal sealed class MajorityLoss : IProduceCallback
     };
 
     /// <summary>
-    /// Chooses among the members whose directories an operator could recover from: not empty, and without flipped bits. Those that are down
-    /// come first, because they lack the most. Returns null if there is none.
+    /// Chooses among the members whose directories an operator could recover from: with metadata, and without flipped bits. Those that are
+    /// down come first, because they lack the most. Returns null if there is none.
     /// </summary>
     public static NodeId[]? ChooseSurvivors(SimCluster cluster)
     {
         bool IsIntact(SimNode node) => node is { IsInService: true, IsDamaged: false }
-            && cluster.Checks.Find(node.Id, MetadataPartition.PartitionId) is { IsExcused: false };
+            && cluster.Checks.Find(node.Id, MetadataPartition.PartitionId) is { IsExcused: false } metadata
+            && cluster.Checks.Metadata.HasMetadata(metadata);
         NodeId[] Candidates() =>
             [.. cluster.Registered.Where(n => IsIntact(cluster.Node(n)) && cluster.Newest!.Cluster.MemberList.IsStaying(n))];
         if (!cluster.RunUntil(() => Candidates().Length > 0, SimScheduler.Ms(PatienceMs)))
