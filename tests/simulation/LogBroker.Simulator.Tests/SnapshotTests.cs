@@ -118,7 +118,7 @@ public sealed class SnapshotTests
             SnapshotRange whole = metadata.Snapshot!;
             while (metadata.BytesAfterSnapshot < whole.Bytes)
             {
-                Churn(s);
+                Assert.True(s.Alter($"retention.bytes={1_000_000 + metadata.Applied.Value}").IsOk);
             }
 
             Offset before = metadata.Applied;
@@ -257,7 +257,7 @@ public sealed class SnapshotTests
             with: archive => archive with { StoresBackups = storesBackups, ObjectBytesMax = 600, BlockBytes = 300 },
             prepare: cluster =>
             {
-                cluster.Settings = cluster.Settings with { MetadataSnapshotBytes = snapshotBytes, MetadataSnapshotPartBytes = 80 };
+                cluster.Settings = cluster.Settings with { MetadataSnapshotBytes = snapshotBytes, MetadataSnapshotPartBytes = 40 };
                 cluster.FetchBytesMax = 1;
             });
         s.Script.Create(T.Topic);

@@ -42,8 +42,9 @@ internal sealed class RandomMetadata(ulong seed)
             20 => new MovesThrottled(earlier),
             21 => new RecompressionEnabled(topic.Id),
             22 => new PartitionRecovered(partition, Nodes(), earlier, new LogPosition(new Epoch(7), new Offset(earlier))),
-            23 => new QueueChanged(new QueueInfo(
-                Name(), _random.Chance(0.8), Config(), [new QueueTopic(topic.Id, -1, [new QueueStart(-1, earlier)])])),
+            23 => new QueueChanged(_random.Chance(0.7)
+                ? new QueueInfo(Name(), Exists: true, Config(), [new QueueTopic(topic.Id, -1, [new QueueStart(-1, earlier)])])
+                : new QueueInfo(Name(), Exists: false, Config(), [])),
             24 or 25 => new ArchiveChanged(Archive(topic)),
             26 => new GapsAdded(topic.Id, [(partition.Index, new OffsetGap(earlier, earlier + 5))]),
             27 => new DeletionsForgotten(earlier),

@@ -96,9 +96,10 @@ internal sealed class ArchiveChecks
 
         if (ArchiveKeys.StartOf(key.AsSpan(key.LastIndexOf('/') + 1)) is { } start)
         {
-            Require(
-                start <= _topics.TrimmedUpto(partition.Name) || TopicChanges.IsExpiring(partition.Name), "ReadersSeeAll",
-                $"{partition.Name}: {start} is stored as the start, and nothing calls for that");
+            bool isCalledFor = partition.Id == MetadataPartition.PartitionId
+                ? _cluster.Checks.Metadata.Snapshots.Any(snapshot => snapshot.Start >= start)
+                : start <= _topics.TrimmedUpto(partition.Name) || TopicChanges.IsExpiring(partition.Name);
+            Require(isCalledFor, "ReadersSeeAll", $"{partition.Name}: {start} is stored as the start, and nothing calls for that");
             return;
         }
 

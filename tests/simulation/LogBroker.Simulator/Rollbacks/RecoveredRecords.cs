@@ -76,7 +76,8 @@ internal sealed class RecoveredRecords
         }
 
         bool hasRetention = replica.Topic.Config is { RetentionBytes: >= 0 } or { IsArchived: true }
-            || TopicChanges.IsExpiring(replica.Name);
+            || TopicChanges.IsExpiring(replica.Name)
+            || (replica.Context.IsMetadata && replica.Self.Settings.MetadataSnapshotBytes == Swarm.SnapshotBytes);
         if (!hasRetention && bounds.LogStart > _deletedUpTo.GetValueOrDefault(replica.Id))
         {
             throw new SimViolation("LastCopyIsServed", $"{replica.Name} begins at {bounds.LogStart}, and nobody deleted so much");
