@@ -14,7 +14,7 @@ internal sealed class ForgottenTopics(Action<Action<BrokerError?>> catchUp, Func
     /// <summary>False while the check is under way.</summary>
     private readonly ConcurrentDictionary<TopicId, bool> _isGone = new();
 
-    /// <summary>True if a topic that once existed is known to be gone. The first call starts the check, so the caller must repeat it.</summary>
+    /// <summary>True if a topic that once existed is known to be gone. The first call only starts the check.</summary>
     public bool Contains(TopicId topic)
     {
         if (exists(topic))

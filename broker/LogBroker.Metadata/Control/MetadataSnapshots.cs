@@ -65,7 +65,9 @@ internal sealed class MetadataSnapshots(
     {
         MetadataLog metadata = cluster.Metadata;
         LogBounds bounds = metadata.Replica.Log.Bounds;
-        return metadata.Snapshot is { } snapshot && snapshot.Start > bounds.LogStart && snapshot.End <= bounds.Flushed ? snapshot.Start : null;
+        return metadata.Snapshot is { } snapshot && snapshot.Start > bounds.LogStart && snapshot.End <= bounds.Flushed
+            ? snapshot.Start
+            : null;
     }
 
     /// <summary>A large state waits for as many bytes of changes, so snapshots are at most about half of what is written.</summary>

@@ -38,5 +38,6 @@ internal sealed class RetiredIds
     public RetiredIds With(RegistryChange.Types.IdsRetired stored) =>
         new(_ranges.Concat(stored.Bounds.Chunk(2).Select(bounds => (bounds[0], bounds[^1]))));
 
-    public RegistryChange.Types.IdsRetired ToWire() => new() { Bounds = { _ranges.SelectMany(range => new[] { range.First, range.Last }) } };
+    public RegistryChange.Types.IdsRetired ToWire() =>
+        new() { Bounds = { _ranges.SelectMany(range => new[] { range.First, range.Last }) } };
 }

@@ -16,7 +16,11 @@ public sealed partial record SchemaCatalog
         SchemaCatalog catalog = Empty;
         foreach (Stored.Schema schema in stored.Schemas)
         {
-            SchemaEntry entry = SchemaEntry.Of(schema.Id, schema.Body) with { Bytes = schema.Bytes, DeletedRevision = schema.DeletedRevision };
+            SchemaEntry entry = SchemaEntry.Of(schema.Id, schema.Body) with
+            {
+                Bytes = schema.Bytes,
+                DeletedRevision = schema.DeletedRevision,
+            };
             catalog = entry.DeletedRevision > 0 ? catalog with { ById = catalog.ById.Add(schema.Id, entry) } : catalog.Add(entry);
         }
 

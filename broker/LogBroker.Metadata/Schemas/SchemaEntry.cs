@@ -41,7 +41,8 @@ public sealed record SchemaEntry(StoredSchema Schema, ByteString Key, ByteString
         References =
         {
             Schema.Definition.References.Zip(
-                ReferenceIds, (r, id) => new SchemaBody.Types.Reference { Name = r.Name, Subject = r.Subject, Version = r.Version, Id = id }),
+                ReferenceIds,
+                (r, id) => new SchemaBody.Types.Reference { Name = r.Name, Subject = r.Subject, Version = r.Version, Id = id }),
         },
         Guid = Schema.Guid.ToBytes(),
         Key = Key,

@@ -32,6 +32,7 @@ namespace LogBroker.Raft.Injected.Tests;
 /// may not use the disk's headroom.
 /// Of the journal, 600 plus the number of the rule in docs/internals/storage.md: 601 a commit is acknowledged before the journal's sync;
 /// 602 a truncation leaves the entries of its segment; 603 the journal is freed before its segments are synced.
+/// Of snapshots of the metadata: 801 a node that was reset applies the records after the gap to the state that it has.
 /// Of quiet partitions: 701 a leader does not remind a quiet follower that has lost a message.
 /// </summary>
 public static class InjectedBugs

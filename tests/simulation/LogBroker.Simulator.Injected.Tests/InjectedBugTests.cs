@@ -97,7 +97,7 @@ public sealed class InjectedBugTests
     [InlineData(503, 37, "StoredStaysReadable")]
     [InlineData(504, 21, "EndsByTimeout")]
     [InlineData(505, 1, "FullDiskGetsRoom")]
-    [InlineData(510, 1, "SnapshotIsReplay")]
+    [InlineData(801, 1, "SnapshotIsReplay")]
     public void ADefaultSeedFindsIt(int script, int first, string invariant)
     {
         IEnumerable<int> seeds = Enumerable.Range(1, 1_000).Where(seed => MayFind(script, DefaultMix.Of((ulong)seed)));
@@ -111,7 +111,7 @@ public sealed class InjectedBugTests
         502 => swarm is { ArchivesTopics: true, LosesMajority: true },
         503 => swarm is { Archive: not null, LosesMajority: true } && (swarm.Compacts || swarm.TableReaders > 0),
         504 => swarm is { Transactions: not null, HasOfflinePartition: true },
-        510 => swarm is { SnapshotPartBytes: not null, Nodes: > 1 },
+        801 => swarm is { SnapshotPartBytes: not null, Nodes: > 1 },
         _ => swarm is { Queues: not null, FillsDisksWithBacklog: true },
     };
 

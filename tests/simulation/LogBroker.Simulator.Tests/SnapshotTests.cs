@@ -55,7 +55,7 @@ public sealed class SnapshotTests
         Assert.Contains("the feature snapshots", old.Refusal!.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>If it crashes after its reset, it starts without metadata, and finds the files by the snapshot's deletions.</summary>
+    /// <summary>KAFKA-14616, automq#1357. A node that crashes after its reset starts without metadata, and hosts nothing.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -169,8 +169,8 @@ public sealed class SnapshotTests
         using ArchiveScript lost = Start(nodes: 1);
         Register(lost, "kept");
         int deletedId = Register(lost, "deleted");
-        lost.Script.Ask<RegistryOutcome>(b => new(b.Schemas.Change(new() { Subject = "deleted", Delete = new() }, default)));
-        lost.Script.Ask<RegistryOutcome>(b => new(b.Schemas.Change(new() { Subject = "deleted", Delete = new() { Permanent = true } }, default)));
+        Change(lost, new() { Subject = "deleted", Delete = new() });
+        Change(lost, new() { Subject = "deleted", Delete = new() { Permanent = true } });
         lost.UntilUploaded();
 
         // The log start passes the backup's end, so a new backup must begin at the snapshot.
@@ -232,6 +232,19 @@ public sealed class SnapshotTests
         s.Until(() => s.Cluster.InService.All(node => node.Broker is { NotReady: null }));
         Assert.Equal(Range(0, 3), s.Offsets(T));
         Assert.Equal(usesStore, s.Cluster.Newest!.Topics.Find(Other.Topic) is not null);
+    }
+
+    /// <summary>The state store has the log start, and the votes of the snapshot's partitions.</summary>
+    [Fact]
+    public void ASingleNodeThatLostItsStateStoreServesItsTopics()
+    {
+        using ArchiveScript s = Start(nodes: 1, isChecked: false);
+        Trim(s, times: 2);
+        s.Script.Node(1).Kill(LossMode.KeepAll);
+        s.Script.Node(1).Wipe(disk: false, store: true);
+        s.Script.Node(1).Start();
+        s.Write(T, 1);
+        Assert.Equal(Range(0, 4), s.Offsets(T));
     }
 
     [Fact]
@@ -319,6 +332,9 @@ public sealed class SnapshotTests
         var key = Google.Protobuf.ByteString.CopyFromUtf8(subject.PadRight(16));
         var schema = new SchemaBody { Format = (int)SchemaFormat.Avro, Text = subject, Guid = key, Key = key, NormalizedKey = key };
         var register = new RegistryCommand.Types.Register { Schema = schema, CheckedCompatibility = (int)SchemaCompatibility.Backward };
-        return s.Script.Ask<RegistryOutcome>(b => new(b.Schemas.Change(new() { Subject = subject, Register = register }, default))).Id;
+        return Change(s, new() { Subject = subject, Register = register }).Id;
     }
+
+    private static RegistryOutcome Change(ArchiveScript s, RegistryCommand command) =>
+        s.Script.Ask<RegistryOutcome>(b => new(b.Schemas.Change(command, default)));
 }

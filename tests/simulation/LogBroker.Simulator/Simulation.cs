@@ -73,7 +73,11 @@ internal sealed partial class Simulation
         _cluster.Settings = _cluster.Settings with { Journal = swarm.Journal };
         if (swarm.SnapshotPartBytes is { } partBytes)
         {
-            _cluster.Settings = _cluster.Settings with { MetadataSnapshotBytes = Swarm.SnapshotBytes, MetadataSnapshotPartBytes = partBytes };
+            _cluster.Settings = _cluster.Settings with
+            {
+                MetadataSnapshotBytes = Swarm.SnapshotBytes,
+                MetadataSnapshotPartBytes = partBytes,
+            };
         }
 
         _faults = new Faults(_cluster, swarm, _cluster.Random.Fork());

@@ -37,7 +37,8 @@ internal sealed class SimMetadataChecks
         if (!_states.TryAdd(metadata.Applied, (node, state)) && !_states[metadata.Applied].State.AsSpan().SequenceEqual(state))
         {
             throw new SimViolation(
-                "SnapshotIsReplay", $"node {node} has other metadata at offset {metadata.Applied} than node {_states[metadata.Applied].Node}");
+                "SnapshotIsReplay",
+                $"node {node} has other metadata at offset {metadata.Applied} than node {_states[metadata.Applied].Node}");
         }
     }
 

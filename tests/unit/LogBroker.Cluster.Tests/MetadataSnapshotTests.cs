@@ -194,7 +194,8 @@ public sealed class MetadataSnapshotTests
         return state;
     }
 
-    private static MetadataState Reloaded(MetadataState state) => NewState().LoadSnapshot(state.WriteSnapshot(), ClusterFeatureName.All).Value;
+    private static MetadataState Reloaded(MetadataState state) =>
+        NewState().LoadSnapshot(state.WriteSnapshot(), ClusterFeatureName.All).Value;
 
     /// <summary>A snapshot in three parts.</summary>
     private static MetadataRecord[] PartsOf(MetadataState state, long start)
@@ -212,7 +213,7 @@ public sealed class MetadataSnapshotTests
         Assert.Null(replay.Apply(batch, new Offset(first)));
     }
 
-    /// <summary>One line for each value that an object reaches, with its path. The order within sets and dictionaries does not count.</summary>
+    /// <summary>One line for each value that an object reaches, with its path. Sets and dictionaries are sorted.</summary>
     private static List<string> Describe(object? value, string path = "")
     {
         _ = (value as MetadataState)?.Catalog; // a cache

@@ -75,7 +75,8 @@ internal sealed class RandomMetadata(ulong seed)
         SchemaBody schema = Schema(_random.Next(30));
         if (catalog.Subject(Name()).Versions is [var target, ..] && _random.Chance(0.2))
         {
-            schema.References.Add(new SchemaBody.Types.Reference { Name = "r", Subject = target.Subject, Version = target.Version, Id = target.Id });
+            schema.References.Add(
+                new SchemaBody.Types.Reference { Name = "r", Subject = target.Subject, Version = target.Version, Id = target.Id });
         }
 
         switch (_random.Next(8))

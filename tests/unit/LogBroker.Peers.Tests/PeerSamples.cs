@@ -72,6 +72,8 @@ internal static class PeerSamples
         new NodeRegistration(new NodeRecord(new NodeId(2), Directory, "host:7070", "host:7071", "räck", "1.2")),
         new MemberListUpdate(Roster),
         new VotersReport([new ReportedVoters(Partition, new SettledVoters(Seven, new ReplicaAssignment(Ids(4, 2, 9), 812)))]),
+        new MetadataAppliedMessage(new()),
+        new MetadataAppliedMessage(new() { Applied = 812 }),
         new LoadsQuery(3, OnlyMoving: true),
         new LoadsReport(3, [new PartitionLoad(Partition, 9, true, null), new PartitionLoad(Partition, 0, false, Copying)], IsLast: true),
     ];
