@@ -35,6 +35,22 @@ public sealed class RemovalTests
     }
 
     [Fact]
+    public void A15_ALongArchiveIsDeletedInSeveralListings()
+    {
+        using ArchiveScript s = new ArchiveScript(nodes: 1, with: settings => settings with { ListIntervalMs = 3600_000 });
+        string key = s.WithArchivedRecords(1).ArchivedKeys()[0];
+        for (int i = 0; i < 9_000; i++)
+        {
+            s.Store.Objects[$"{key}.{i}.log"] = [];
+        }
+
+        int listings = s.Store.Requests["list"];
+        Delete(s);
+        s.Until(() => s.ArchivedKeys().Length == 0);
+        Assert.Equal(3, s.Store.Requests["list"] - listings);
+    }
+
+    [Fact]
     public void A15_ARemovalIsKeptWhileObjectsRemainOrANodeIsAway()
     {
         using ArchiveScript s = Start(nodes: 3).WithArchivedRecords(5);
