@@ -55,7 +55,7 @@ internal sealed class RestoreCommits(
     public async Task<BrokerError?> AddSchemas()
     {
         BrokerError? error = null;
-        while (error is null && node.Catalog.Restore!.RegistryChanges < source.RegistryChanges.Count)
+        while (error is null && node.Catalog.Restore!.RegistryChanges != source.RegistryChanges.Count)
         {
             error = await Change(CopyRegistryChanges);
         }
@@ -140,13 +140,15 @@ internal sealed class RestoreCommits(
             records.Add(new MetadataRecord.RegistryChanged(change));
         }
 
-        // A change is valid only for the registry that it was made in.
+        // A change is valid only for the registry that it was made in. The source has other changes once its backup begins at a
+        // later snapshot.
         long expectedBytes = source.RegistryChanges.Take(progress.RegistryChanges).Sum(SchemaCatalog.LoggedBytesOf);
         progress.RegistryChanges += records.Count;
-        return expectedBytes == State.Schemas.LoggedBytes
+        return records.Count > 0 && expectedBytes == State.Schemas.LoggedBytes
             ? controller.Commit([.. records, RecordOf(progress)])
             : Task.FromResult<BrokerError?>(new BrokerError(
-                ErrorCode.InvalidArgument, "a schema was changed during the restore; restore into nodes with empty data directories"));
+                ErrorCode.InvalidArgument,
+                "a schema was changed during the restore, here or in the source; restore into nodes with empty data directories"));
     }
 
     private async Task<BrokerError?> Change(Func<Task<BrokerError?>> change) =>

@@ -114,10 +114,14 @@ internal sealed class MetadataSnapshots(
 
     private Task Respond(NodeId to) => changes.Run(async () =>
     {
-        if (cluster.MetadataIfBootstrapped is { } metadata && metadata.CatchUp() is null)
+        if (cluster.MetadataIfBootstrapped is not { } metadata || metadata.CatchUp() is not null)
         {
-            await hosting.Reconcile();
-            hosting.RemoveLeftovers();
+            return;
+        }
+
+        await hosting.Reconcile();
+        if (hosting.TryRemoveLeftovers())
+        {
             peers.Send(to, new MetadataAppliedMessage(new MetadataAppliedFrame { Applied = metadata.Applied.Value }));
         }
     });
@@ -126,8 +130,8 @@ internal sealed class MetadataSnapshots(
     private async Task<BrokerError?> Write()
     {
         MetadataLog metadata = cluster.Metadata;
-        hosting.RemoveLeftovers();
-        if (await controller.Commit(new MetadataRecord.DeletionsForgotten(ForgettableBefore(metadata))) is { } refused)
+        long forgettableBefore = hosting.TryRemoveLeftovers() ? ForgettableBefore(metadata) : 0;
+        if (await controller.Commit(new MetadataRecord.DeletionsForgotten(forgettableBefore)) is { } refused)
         {
             return refused;
         }

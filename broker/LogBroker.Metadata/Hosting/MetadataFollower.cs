@@ -100,7 +100,8 @@ internal sealed class MetadataFollower(
         await hosting.Reconcile();
         if (cluster.Metadata.State != before)
         {
-            hosting.RemoveLeftovers(); // a node that started without its metadata has not hosted the topics that the snapshot calls deleted
+            // A node that started without its metadata has not hosted the topics that the snapshot calls deleted.
+            _ = hosting.TryRemoveLeftovers();
         }
 
         cluster.Metadata.Replica.StoreHighWatermark();

@@ -140,6 +140,20 @@ internal sealed class TopicHosting(
         }
     }
 
+    /// <summary>As <see cref="RemoveLeftovers"/>, on a running node. Returns false if the directories cannot be listed now.</summary>
+    public bool TryRemoveLeftovers()
+    {
+        try
+        {
+            RemoveLeftovers();
+            return true;
+        }
+        catch (DiskException e) when (e is DiskBusyException or DiskReadException)
+        {
+            return false;
+        }
+    }
+
     /// <summary>Closes a topic whose deletion is committed, and removes its files.</summary>
     private async Task Unhost(HostedTopic topic)
     {

@@ -97,7 +97,7 @@ public sealed class InjectedBugTests
     [InlineData(503, 37, "StoredStaysReadable")]
     [InlineData(504, 21, "EndsByTimeout")]
     [InlineData(505, 1, "FullDiskGetsRoom")]
-    [InlineData(801, 1, "SnapshotIsReplay")]
+    [InlineData(801, 8, "SnapshotIsReplay")]
     public void ADefaultSeedFindsIt(int script, int first, string invariant)
     {
         IEnumerable<int> seeds = Enumerable.Range(1, 1_000).Where(seed => MayFind(script, DefaultMix.Of((ulong)seed)));

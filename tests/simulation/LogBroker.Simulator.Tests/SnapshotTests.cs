@@ -248,6 +248,39 @@ public sealed class SnapshotTests
     }
 
     [Fact]
+    public void R52_ASingleNodeWithoutAWholeSnapshotDoesNotStart()
+    {
+        using ArchiveScript s = Start(nodes: 1, isChecked: false);
+        Trim(s, times: 1);
+        SimNode node = s.Script.Node(1);
+        MetadataLog metadata = Controller(s);
+        Assert.True(s.Await(s.Begin(node, _ => metadata.Replica.LogStart.DeleteRecords(metadata.Snapshot!.Start + 1, false))).IsOk);
+        node.Kill(LossMode.KeepAll);
+        node.MayDie = true;
+        node.Start();
+        s.Until(() => node.Refusal is not null);
+        Assert.Contains("no whole snapshot", node.Refusal!.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void ASingleNodeWithATrimmedLogGrowsIntoACluster()
+    {
+        var moves = new MoveScript(nodes: 1, spares: 2, prepare: cluster =>
+        {
+            cluster.IsStandalone = true;
+            cluster.Settings = cluster.Settings with { MetadataSnapshotBytes = 1 };
+        });
+        moves.Until(() => MetadataOf(moves.Node(1)).Replica.Log.Bounds.LogStart > Offset.Zero, "the log is trimmed");
+        moves.Node(1).Stop();
+        moves.UntilStep(() => moves.Node(1).State == SimNodeState.Down);
+        moves.Cluster.IsStandalone = false;
+        moves.Node(1).Start();
+        moves.Add(2, 3);
+        moves.Reassign(1, 2, 3);
+        moves.End("{1,2,3}");
+    }
+
+    [Fact]
     public void ThePreviewOfARecoveryReadsTheSnapshot()
     {
         using ArchiveScript s = Start(nodes: 3);
