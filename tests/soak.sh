@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # Random searches for as many hours as one likes: soak.sh HOURS [NAME]. Each round takes new seeds: simulated clusters with all features,
 # real brokers under faults and under changes of their nodes, a consumer group in a storm of rebalances, and one whose members are of the SDK
-# and of Confluent.Kafka. The heavy tests of the bench run too. With NAME only that search runs: `soak.sh 0.05 membership` is one run of five
-# minutes, for a search that has begun is not cut short. Failures are kept in artifacts/soak and do not end it; it exits 1 for them.
+# and of Confluent.Kafka. The heavy tests of the bench run too, and an hour of everything at once. With NAME only that search runs:
+# `soak.sh 0.05 membership` is one run of five minutes, for a search that has begun is not cut short. Reports and failures are kept in
+# artifacts/soak. A failure does not end it; it exits 1 for them.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 hours=${1:-}
@@ -11,8 +12,8 @@ if ! [[ $hours =~ ^[0-9]+(\.[0-9]+)?$ ]]; then
   echo "usage: tests/soak.sh HOURS [NAME]; HOURS is a number such as 8 or 0.5, and it is '$hours'" >&2
   exit 2
 fi
-if ! [[ $only =~ ^(|simulator|chaos|membership|storm|mixed|bench)$ ]]; then
-  echo "NAME is simulator, chaos, membership, storm, mixed or bench; it is '$only'" >&2
+if ! [[ $only =~ ^(|simulator|chaos|membership|storm|mixed|bench|everything)$ ]]; then
+  echo "NAME is simulator, chaos, membership, storm, mixed, bench or everything; it is '$only'" >&2
   exit 2
 fi
 kept=artifacts/soak
@@ -46,6 +47,7 @@ while [ "$SECONDS" -lt "$end" ]; do
   search "storm" env NO_BUILD=1 bash tests/integration/chaos/run.sh --storm --nodes 3 --seconds 300 --seed "$seed" --report "$kept/storm.md"
   search "mixed group" env NO_BUILD=1 bash tests/integration/chaos/run.sh --storm --clients mixed --seconds 300 --seed "$seed" --report "$kept/mixed.md"
   search "bench" env LOGBROKER_TEST_EFFORT=2 dotnet test tests/unit/LogBroker.Bench.Tests -c Release --no-build
+  search "everything" env NO_BUILD=1 bash tests/integration/chaos/run.sh --soak --seed "$seed" --report "$kept/everything.md"
   seed=$((seed + seeds_per_round))
 done
 echo "$failures failed"

@@ -19,6 +19,8 @@ internal sealed class QueueRun(ChaosCluster cluster, LogBrokerClient client, Job
     private int _produced;
     private int _nodeKills;
 
+    public int JobsPerSecond { get; init; } = 250;
+
     public static async Task<(string Report, bool IsValid)> RunAsync(int seed, TimeSpan time, string? directory, CancellationToken stop)
     {
         await using var stage = await ChaosEnvironment.StartAsync(
@@ -41,10 +43,10 @@ internal sealed class QueueRun(ChaosCluster cluster, LogBrokerClient client, Job
         }
 
         await producing.WaitAsync(stop);
-        return await run.ReportAsync(await run.DrainAsync(stop));
+        return await run.ReportAsync(await run.DrainAsync(stop), run._nodeKills);
     }
 
-    private async Task CreateQueueAsync(CancellationToken stop)
+    public async Task CreateQueueAsync(CancellationToken stop)
     {
         await client.Topics.EnsureAsync(Name, topic => (topic.Partitions, topic.ReplicationFactor) = (Partitions, 3), stop);
         var settings = new Dictionary<string, string>
@@ -56,7 +58,7 @@ internal sealed class QueueRun(ChaosCluster cluster, LogBrokerClient client, Job
         await client.Queues.CreateAsync(Name, [Name], settings, cancellationToken: stop);
     }
 
-    private async Task ProduceAsync(CancellationToken end)
+    public async Task ProduceAsync(CancellationToken end)
     {
         var random = new Random(seed);
         await using Producer producer = client.CreateProducer(new ProducerOptions { DeliveryTimeout = 2 * Patience });
@@ -73,7 +75,7 @@ internal sealed class QueueRun(ChaosCluster cluster, LogBrokerClient client, Job
             byte[]? key = kind == JobKind.Slow || random.Next(10) == 0 ? null : Encoding.UTF8.GetBytes($"key-{random.Next(100)}");
             DateTimeOffset? due = key is null ? DateTimeOffset.UtcNow.AddMilliseconds(random.Next(2_000)) : null;
             await producer.EnqueueAsync(Name, new(key, Encoding.UTF8.GetBytes($"{kind}")) { DeliverAt = due }, CancellationToken.None);
-            await Wait.ForAsync(TimeSpan.FromMilliseconds(++_produced % 5 == 0 ? 20 : 0), CancellationToken.None);
+            await Wait.ForAsync(TimeSpan.FromSeconds(++_produced % 5 == 0 ? 5.0 / JobsPerSecond : 0), CancellationToken.None);
         }
 
         await producer.FlushAsync(CancellationToken.None);
@@ -119,7 +121,7 @@ internal sealed class QueueRun(ChaosCluster cluster, LogBrokerClient client, Job
         }
     }
 
-    private async Task<QueueRecordCounts> DrainAsync(CancellationToken stop)
+    public async Task<QueueRecordCounts> DrainAsync(CancellationToken stop)
     {
         QueueDescription? queue = null;
         async Task<bool> IsDrainedAsync()
@@ -134,7 +136,7 @@ internal sealed class QueueRun(ChaosCluster cluster, LogBrokerClient client, Job
         return queue!.Total;
     }
 
-    private async Task<(string Report, bool IsValid)> ReportAsync(QueueRecordCounts counts)
+    public async Task<(string Report, bool IsValid)> ReportAsync(QueueRecordCounts counts, int nodeKills)
     {
         List<Job> jobs = await client.ReadAsync<string?, string>(Name, Position.Start, Position.End)
             .Select(r => new Job(new JobId(r.Partition, r.Offset), r.Key, Enum.Parse<JobKind>(r.Value))).ToListAsync();
@@ -157,7 +159,7 @@ internal sealed class QueueRun(ChaosCluster cluster, LogBrokerClient client, Job
             | jobs | {jobs.Count}, of which {jobs.Count(j => j.Kind is JobKind.Poison or JobKind.Invalid)} can never succeed |
             | accepted | {counts.Accepted} |
             | dead letters | {letters.Count} |
-            | kills | {_nodeKills} nodes, {workers.Kills} workers |
+            | kills | {nodeKills} nodes, {workers.Kills} workers |
             | SDK | {Work(isJava: false)} |
             | Java | {(JobWorkers.HasJava ? Work(isJava: true) : "skipped: KAFKA_HOME is not set")} |
             | violations | {faults.Count} |

@@ -31,7 +31,8 @@ internal sealed class ChaosEnvironment : IAsyncDisposable
         NodeDisks disks = settings.HasImages ? await ImageDisks.MakeAsync(directory) : new PlainDisks(directory);
         var slowDisk = settings.HasSlowDisk ? await SlowDisk.BuildAsync(directory) : null;
         NodeNetwork network = settings.Network ?? (settings.HasProxies ? new ProxyNetwork() : new DirectNetwork());
-        var cluster = await ChaosCluster.StartAsync(directory, network, disks, slowDisk is null ? null : slowDisk.EnvironmentOf);
+        var cluster = await ChaosCluster.StartAsync(
+            directory, network, disks, node => slowDisk?.EnvironmentOf(node) ?? settings.EnvironmentIn(directory));
         return new ChaosEnvironment(settings, directory, cluster, slowDisk);
     }
 

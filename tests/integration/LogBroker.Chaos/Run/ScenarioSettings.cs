@@ -15,6 +15,9 @@ internal sealed record ScenarioSettings
     /// <summary>True allows delaying the nodes' fsyncs; needs a C compiler.</summary>
     public bool HasSlowDisk { get; init; }
 
+    /// <summary>The variables of the nodes' environment, given the run's directory. Not together with a slow disk.</summary>
+    public Func<string, Dictionary<string, string>> EnvironmentIn { get; init; } = _ => [];
+
     public int Partitions { get; init; } = 3;
 
     /// <summary>Small, so that faults coincide with segment rolls.</summary>
