@@ -20,7 +20,7 @@ internal sealed class PartitionOpener(
     private int _opened;
 
     /// <summary>Recovers one partition. A full disk postpones it; damage quarantines it.</summary>
-    public HostedPartition Open(TopicInfo topic, int index, out long scannedBytes, LogDamage? damage = null)
+    public HostedPartition Open(TopicInfo topic, int index, out long scannedBytes, LogDamage? damage = null, bool isDirectoryNew = false)
     {
         scannedBytes = 0;
         var name = new TopicPartition(topic.Name, index);
@@ -44,7 +44,7 @@ internal sealed class PartitionOpener(
         }
 
         ReplicaIdentity identity = _identities.Of(partition);
-        LogOpening opening = OpenLog(topic.Config, id, path, name, damage, ref identity);
+        LogOpening opening = OpenLog(topic.Config, id, path, name, damage, ref identity, isDirectoryNew);
         scannedBytes = opening.Report.ScannedBytes;
         if (!identity.HasVotingRights && partition.Nodes.Any(node => node != env.Self.Id) && MayStartInsideBatch(opening.Log))
         {
@@ -86,10 +86,11 @@ internal sealed class PartitionOpener(
     public async Task<Dictionary<PartitionId, HostedPartition>> OpenAll(
         List<PartitionInfo> wanted, IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
     {
+        HashSet<PartitionId> created = [];
         try
         {
             _identities.CreateForTargets(wanted); // one sync for all
-            CreateDirectories(wanted);
+            created = CreateDirectories(wanted);
         }
         catch (DiskException e) when (e is DiskFullException or DiskBusyException)
         {
@@ -104,7 +105,7 @@ internal sealed class PartitionOpener(
             new RecoveryProgress(Volatile.Read(ref count), wanted.Count, Interlocked.Read(ref bytes)) { PartsRead = scans.LogsScanned });
         void OpenOne(int i)
         {
-            opened[i] = Open(wanted[i].Topic, wanted[i].Index, out long scanned);
+            opened[i] = Open(wanted[i].Topic, wanted[i].Index, out long scanned, isDirectoryNew: created.Contains(wanted[i].Id));
             Interlocked.Add(ref bytes, scanned);
             scans.End(wanted[i].Id);
             Interlocked.Increment(ref count);
@@ -191,7 +192,8 @@ internal sealed class PartitionOpener(
     /// id, keeps the intact prefix and fetches the rest (R21). A single-node cluster leaves the damage to the operator.
     /// </summary>
     public LogOpening OpenLog(
-        TopicConfig config, PartitionId id, string path, TopicPartition name, LogDamage? known, ref ReplicaIdentity identity)
+        TopicConfig config, PartitionId id, string path, TopicPartition name, LogDamage? known, ref ReplicaIdentity identity,
+        bool isDirectoryNew = false)
     {
         if (known is { IsTailAbandoned: true })
         {
@@ -199,7 +201,7 @@ internal sealed class PartitionOpener(
             env.Logs.StoreState(new StateBatch().Delete(StateKey.Of(id, StateKind.HighWatermark)), "high watermark of lost records");
         }
 
-        LogOpenOptions options = OptionsOf(id);
+        LogOpenOptions options = OptionsOf(id) with { IsDirectoryNew = isDirectoryNew };
         LogOpening? firstAttempt = known is null ? PartitionLog.Open(env.Logs, id, path, config, options) : null;
         if (firstAttempt is { Damage: null } opening)
         {
@@ -277,14 +279,17 @@ internal sealed class PartitionOpener(
         }
     }
 
-    private void CreateDirectories(List<PartitionInfo> partitions)
+    /// <summary>Returns the partitions that had none.</summary>
+    private HashSet<PartitionId> CreateDirectories(List<PartitionInfo> partitions)
     {
+        var created = new HashSet<PartitionId>();
         foreach (IGrouping<TopicId, PartitionInfo> ofTopic in partitions.Where(IsHostedHere).GroupBy(p => p.Topic.Id))
         {
             string topic = ofTopic.First().Topic.Name;
             try
             {
-                directory.CreatePartitions(topic, ofTopic.Key, ofTopic.Select(p => p.Index));
+                int[] indexes = directory.CreatePartitions(topic, ofTopic.Key, ofTopic.Select(p => p.Index));
+                created.UnionWith(indexes.Select(index => new PartitionId(ofTopic.Key, index)));
             }
             catch (DiskFailedException e)
             {
@@ -292,5 +297,7 @@ internal sealed class PartitionOpener(
                 throw;
             }
         }
+
+        return created;
     }
 }

@@ -298,8 +298,8 @@ public sealed partial class DataDirectory : IDisposable
         return _topics.PathOf(topic, id, partition);
     }
 
-    /// <summary>As <see cref="CreatePartition"/>, with the same syncs for all of them.</summary>
-    public void CreatePartitions(string topic, TopicId id, IEnumerable<int> partitions) => _topics.Create(topic, id, partitions);
+    /// <summary>As <see cref="CreatePartition"/>, with the same syncs for all of them. Returns those that were not there.</summary>
+    public int[] CreatePartitions(string topic, TopicId id, IEnumerable<int> partitions) => _topics.Create(topic, id, partitions);
 
     /// <summary>
     /// Removes a topic whose deletion is committed: its state, then its name, then its files. All its logs must be closed. Durable when it

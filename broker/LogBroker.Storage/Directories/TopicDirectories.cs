@@ -22,22 +22,25 @@ internal sealed class TopicDirectories(IDisk disk, string root)
     public string PathOf(string topic, TopicId id, int partition) =>
         string.Create(CultureInfo.InvariantCulture, $"{PathOf(topic, id)}/{partition}");
 
-    /// <summary>Creates those that are missing. They share two syncs, which also cover those created before a failure.</summary>
-    public void Create(string topic, TopicId id, IEnumerable<int> partitions)
+    /// <summary>Creates those that are missing, and returns them. They share two syncs, also if not all of them fit.</summary>
+    public int[] Create(string topic, TopicId id, IEnumerable<int> partitions)
     {
         lock (_gate)
         {
-            string[] missing = [.. partitions.Select(partition => PathOf(topic, id, partition)).Where(path => !disk.DirectoryExists(path))];
+            int[] missing = [.. partitions.Where(partition => !disk.DirectoryExists(PathOf(topic, id, partition)))];
             if (missing.Length == 0)
             {
-                return;
+                return missing;
             }
 
             string topicPath = PathOf(topic, id);
             disk.CreateDirectory(topicPath);
             try
             {
-                Array.ForEach(missing, disk.CreateDirectory);
+                foreach (int partition in missing)
+                {
+                    disk.CreateDirectory(PathOf(topic, id, partition));
+                }
             }
             catch (DiskException e) when (e is DiskFullException or DiskBusyException)
             {
@@ -46,6 +49,7 @@ internal sealed class TopicDirectories(IDisk disk, string root)
             }
 
             SyncNames(topicPath);
+            return missing;
         }
     }
 

@@ -5,7 +5,11 @@ namespace LogBroker.Storage;
 /// <summary>The inputs of recovery besides the files.</summary>
 /// <param name="NowMs">The broker's clock; used for segments whose append times are unknown.</param>
 /// <param name="EpochMax">The stored epoch of the partition: no marker may be above it. Null when it is not known.</param>
-public sealed record LogOpenOptions(long NowMs, Epoch? EpochMax = null);
+public sealed record LogOpenOptions(long NowMs, Epoch? EpochMax = null)
+{
+    /// <summary>True if this process has just created the directory, so that no change in it can wait for a sync.</summary>
+    public bool IsDirectoryNew { get; init; }
+}
 
 /// <summary>An opened log, or the damage that quarantines its partition. With damage, nothing was changed on disk.</summary>
 /// <param name="Log">The log, or null.</param>

@@ -20,6 +20,7 @@ internal sealed class LogRecovery
     private readonly TailTruncation _truncation;
     private readonly LogScan _scan;
     private readonly RecoveredTail _tail;
+    private readonly bool _isDirectoryNew;
     private bool _stateWasLost;
 
     public LogRecovery(LogEnvironment env, PartitionId id, string directory, TopicConfig config, LogOpenOptions options)
@@ -29,6 +30,7 @@ internal sealed class LogRecovery
         _truncation = new TailTruncation(_log);
         _scan = new LogScan(_log, _truncation, options);
         _tail = new RecoveredTail(_log);
+        _isDirectoryNew = options.IsDirectoryNew;
     }
 
     public LogOpening Run()
@@ -108,7 +110,7 @@ internal sealed class LogRecovery
         _scan.ScanFrom(baseOffsets, first);
         RemoveAllIfBelowStart();
         _tail.Rewrite();
-        _tail.Open(_trusted.HasTail);
+        _tail.Open(wasTrusted: _trusted.HasTail || _isDirectoryNew);
         LowerCleanedUpto();
         RaiseSupersededUpto();
         return Assemble();
