@@ -189,7 +189,8 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
 
     private static void WriteResponseEnd(PeerFrame frame, IBufferWriter<byte> output)
     {
-        if (frame.Message is PartitionMessage { Message: FetchResult { TargetVoters: not null } or FetchResult { ConfirmedRepetition: > 0 } })
+        var result = (FetchResult)((PartitionMessage)frame.Message!).Message;
+        if (result.TargetVoters is not null || result.ConfirmedRepetition != 0)
         {
             var response = ResponseOf(frame);
             int bytes = PeerFetchAnswerCodec.ListsBytes(response);

@@ -120,7 +120,8 @@ public sealed class QuietPartitionTests
     {
         DirectoryId directory = Replica(script, 3).Context.Identity.Directory;
         SimNetwork network = script.Cluster.Network;
-        network.Withholds = message => message is PartitionMessage { Message: FetchResult result } && result.RequesterDirectory == directory;
+        network.Withholds = message => message is PartitionMessage { Message: FetchResult result }
+            && result.RequesterDirectory == directory;
         action();
         script.Run(200);
         Assert.NotEmpty(network.Withheld);
