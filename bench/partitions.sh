@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Many idle partitions on three nodes: partitions.sh [PARTITIONS] [SERVER]. PARTITIONS, by default 10,000, are spread over two topics. SERVER
-# is another logbrokerd to measure, or `kafka` for the one in KAFKA_HOME, with its default durability; that needs kcat.
+# Many idle partitions on three nodes: partitions.sh [PARTITIONS] [SERVER]. PARTITIONS, by default 10,000, are spread over two topics.
+# SERVER is another logbrokerd to measure, or `kafka` for the one in KAFKA_HOME, with its default durability; that needs kcat.
 # Prints a line for each figure, with its name and value. Needs a Release build.
 set -euo pipefail
 partitions=${1:-10000}
@@ -28,7 +28,9 @@ logbroker_pid() { pgrep -f "logbrokerd .*$cluster/node-$1"; }
 logbroker_restart() { "$logbroker" dev restart 3 --dir "$cluster" > restart.err 2>&1; }
 
 kafka_start() { start_kafka 3 log.flush.interval.messages=9223372036854775807; }
-kafka_create() { "$KAFKA_HOME/bin/kafka-topics.sh" --bootstrap-server "$kafka" --create --topic "$1" --partitions "$per_topic" > create.err; }
+kafka_create() {
+  "$KAFKA_HOME/bin/kafka-topics.sh" --bootstrap-server "$kafka" --create --topic "$1" --partitions "$per_topic" > create.err
+}
 kafka_write() {
   "$KAFKA_HOME/bin/kafka-producer-perf-test.sh" --bootstrap-server "$kafka" --topic "$1" --num-records "$per_topic" --record-size 1 \
     --throughput -1 --command-property partitioner.class=org.apache.kafka.clients.producer.RoundRobinPartitioner batch.size=128 \
@@ -107,7 +109,8 @@ measure_busy() {
   [ "$system" = logbroker ] || return 0
   echo '{"Name":"BUSY","Workload":"BUSY","Class":"A","Kind":"Singles","RecordsInFlight":1,"Linger":"00:00:00","Nodes":3}' > scenario.json
   "$logbroker" topic create "busy-$1" --partitions 1 -q
-  "$bench/bin/Release/net10.0/LogBroker.Bench" load --servers "$LOGBROKER_SERVERS" --topic "busy-$1" --scenario-file scenario.json --phase run \
+  "$bench/bin/Release/net10.0/LogBroker.Bench" load --servers "$LOGBROKER_SERVERS" --topic "busy-$1" \
+    --scenario-file scenario.json --phase run \
     | sed -E 's/.*"Produced":\{"Records":([0-9]+),[^}]*"Seconds":([0-9.]+).*/\1 \2/' \
     | awk -v name="$1" '{ printf "a busy partition %s, records/s\t%.0f\n", name, $1 / $2 }'
 }

@@ -89,7 +89,11 @@ internal sealed class ReplicaTicks(
     private bool Tick(PartitionReplica replica, bool maySend, bool peersChanged)
     {
         ReplicaView view = replica.View;
-        if (maySend && view.Leader == NodeId.None && IsElectionHeld(replica))
+        if (view.Leader != NodeId.None)
+        {
+            replica.ElectionsHeldUntilMs = 0; // if this leader goes, the next one is elected at once
+        }
+        else if (maySend && IsElectionHeld(replica))
         {
             return false;
         }

@@ -13,7 +13,6 @@ public sealed class Progress(NodeId voter)
     private List<DirectoryId>? _formerDirectories;
     private bool _mayDefer;
     private bool _hasWaitedForWatermark;
-    private bool _hasFetchedRecently;
 
     /// <summary>The node.</summary>
     public NodeId Node => voter;
@@ -83,6 +82,9 @@ public sealed class Progress(NodeId voter)
     /// <summary>True once it was told, in this epoch, that it may stop repeating its fetch (R55).</summary>
     internal bool MayBeQuiet { get; set; }
 
+    /// <summary>True if it has fetched since the leader last looked for lost messages (R55).</summary>
+    internal bool HasFetchedRecently { get; set; }
+
     /// <summary>The leadership check that all others must have echoed before the peer regains voting rights (R24 a).</summary>
     internal long ReadmissionCheck { get; private set; }
 
@@ -138,21 +140,13 @@ public sealed class Progress(NodeId voter)
     internal void OnFetch(FetchRequest fetch)
     {
         HasFetched = true;
-        _hasFetchedRecently = true;
+        HasFetchedRecently = true;
         HasVotingRights |= fetch.HasVotingRights;
         EchoedCheck = Math.Max(EchoedCheck, fetch.SeenLeadershipCheck);
         ReassignmentId = Math.Max(ReassignmentId, fetch.ReassignmentId);
         IsReadmissionSent = false;
         Unvalidated = fetch;
         _mayDefer = fetch.AcceptsDeferredWatermark;
-    }
-
-    /// <summary>True if it has fetched since the last call.</summary>
-    internal bool TakeRecentFetch()
-    {
-        bool hasFetched = _hasFetchedRecently;
-        _hasFetchedRecently = false;
-        return hasFetched;
     }
 
     /// <summary>True if a new high watermark needs its own response: immediately, or after a tick if it may be deferred (R13).</summary>

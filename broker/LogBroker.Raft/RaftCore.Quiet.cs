@@ -56,10 +56,12 @@ public sealed partial class RaftCore
 
         foreach (Progress peer in Peers)
         {
-            if (!peer.TakeRecentFetch() && MayNeedReminder(peer) && MayServe)
+            if (!peer.HasFetchedRecently && MayNeedReminder(peer) && MayServe)
             {
                 Send(peer.Node, new BeginEpoch(Epoch));
             }
+
+            peer.HasFetchedRecently = false;
         }
     }
 
@@ -83,6 +85,7 @@ public sealed partial class RaftCore
         }
 
         peer.MayBeQuiet = true;
+        peer.HasFetchedRecently = false; // the next repair may be hours away
         FetchResult result = Result(FetchOutcome.Items, peer.Position, peer.Directory, default, readmit: false);
         Send(peer.Node, result with { ConfirmedRepetition = fetch.Repetition });
     }

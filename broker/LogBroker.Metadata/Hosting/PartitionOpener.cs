@@ -34,8 +34,11 @@ internal sealed class PartitionOpener(
         string path = directory.PathOf(topic.Name, topic.Id, index);
         try
         {
-            _identities.CreateForTargets([partition]);
-            CreateDirectories([partition]);
+            if (!isDirectoryNew)
+            {
+                _identities.CreateForTargets([partition]);
+                CreateDirectories([partition]);
+            }
         }
         catch (DiskException e) when (e is DiskFullException or DiskBusyException)
         {

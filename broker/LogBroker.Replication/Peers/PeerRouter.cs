@@ -451,6 +451,10 @@ internal sealed class PeerRouter : IPeerReceiver
         }
 
         _settledVersions = isSettled ? versions : null;
+        if (isSettled)
+        {
+            _suspects.Clear(); // those of removed replicas
+        }
     }
 }
 

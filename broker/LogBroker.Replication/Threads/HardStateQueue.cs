@@ -155,8 +155,12 @@ internal sealed class HardStateQueue : IWorker, IDisposable
 
         Volatile.Write(ref _written, _written + _writing.Count);
         Volatile.Write(ref _commits, _commits + 1);
-        _writing.Clear();
-        _writingValues.Clear();
+        lock (_gate)
+        {
+            _writing.Clear();
+            _writingValues.Clear();
+        }
+
         return count;
     }
 

@@ -15,6 +15,7 @@ internal sealed class TopicDirectories(IDisk disk, string root)
     private static readonly SearchValues<char> IdDigits = SearchValues.Create("0123456789abcdef");
 
     private readonly Lock _gate = new(); // held while a topic directory is created, or removed because it is empty
+    private readonly HashSet<TopicId> _unsynced = [];
 
     public static string NameOf(string topic, TopicId id) =>
         string.Concat(topic.AsSpan(0, Math.Min(topic.Length, Limits.TopicNameInDirectoryCharsMax)), "~", id.Short);
@@ -22,33 +23,27 @@ internal sealed class TopicDirectories(IDisk disk, string root)
     public string PathOf(string topic, TopicId id, int partition) =>
         string.Create(CultureInfo.InvariantCulture, $"{PathOf(topic, id)}/{partition}");
 
-    /// <summary>Creates those that are missing, and returns them. They share two syncs, also if not all of them fit.</summary>
+    /// <summary>Creates those that are missing, and returns them. They share two syncs; after a failure the next call syncs.</summary>
     public int[] Create(string topic, TopicId id, IEnumerable<int> partitions)
     {
         lock (_gate)
         {
             int[] missing = [.. partitions.Where(partition => !disk.DirectoryExists(PathOf(topic, id, partition)))];
-            if (missing.Length == 0)
+            if (missing.Length == 0 && !_unsynced.Contains(id))
             {
                 return missing;
             }
 
-            string topicPath = PathOf(topic, id);
-            disk.CreateDirectory(topicPath);
-            try
+            _unsynced.Add(id);
+            disk.CreateDirectory(PathOf(topic, id));
+            foreach (int partition in missing)
             {
-                foreach (int partition in missing)
-                {
-                    disk.CreateDirectory(PathOf(topic, id, partition));
-                }
-            }
-            catch (DiskException e) when (e is DiskFullException or DiskBusyException)
-            {
-                SyncNames(topicPath);
-                throw;
+                disk.CreateDirectory(PathOf(topic, id, partition));
             }
 
-            SyncNames(topicPath);
+            disk.SyncDirectory(PathOf(topic, id));
+            disk.SyncDirectory(root);
+            _unsynced.Remove(id);
             return missing;
         }
     }
@@ -142,12 +137,6 @@ internal sealed class TopicDirectories(IDisk disk, string root)
     private static bool IsDeleted(DiskEntry entry) => entry.IsDirectory && entry.Name.EndsWith(DeletedSuffix, StringComparison.Ordinal);
 
     private string PathOf(string topic, TopicId id) => root + "/" + NameOf(topic, id);
-
-    private void SyncNames(string topicPath)
-    {
-        disk.SyncDirectory(topicPath);
-        disk.SyncDirectory(root);
-    }
 
     /// <summary>Removes the directory of a topic that has no partition on this node any more.</summary>
     private void DeleteIfEmpty(string topicPath)

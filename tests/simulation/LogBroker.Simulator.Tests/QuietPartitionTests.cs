@@ -25,7 +25,8 @@ public sealed class QuietPartitionTests
         Offset end = Offset.None;
         LoseAtNode3(script, () => end = script.Send(Topic, script.Batch(1)).BaseOffset + 1);
         Assert.NotEqual(end, Replica(script, 3).Log.Bounds.End);
-        script.RunUntil(() => Replica(script, 3).Log.Bounds.HighWatermark == end);
+        script.Run(3_200);
+        Assert.Equal(end, Replica(script, 3).Log.Bounds.HighWatermark);
         AssertBecomesQuiet(script);
     }
 
@@ -90,6 +91,8 @@ public sealed class QuietPartitionTests
         PartitionReplica[] replicas = [.. script.Cluster.Node(slow).Broker!.Hosted.Replicas.Where(r => r.Topic.Name == "wide")];
         script.RunUntil(() => replicas.All(r => r.HasLeader));
         Assert.Equal(1_000, replicas.Count(r => r.View.Leader == r.Voters[0]));
+        script.Run(100);
+        Assert.All(replicas, replica => Assert.Equal(0, replica.ElectionsHeldUntilMs));
     }
 
     private static Script Start()

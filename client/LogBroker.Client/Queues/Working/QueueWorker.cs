@@ -10,7 +10,7 @@ internal sealed class QueueWorker(LogBrokerClient client, QueueSubscription subs
     private static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>The same, while the servers report that nothing has changed.</summary>
-    private static readonly TimeSpan IdleRefreshInterval = TimeSpan.FromMinutes(30);
+    private static readonly TimeSpan IdleRefreshInterval = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(250);
 
     /// <summary>How long a stop waits for the broker to confirm the last settlements.</summary>
@@ -91,11 +91,13 @@ internal sealed class QueueWorker(LogBrokerClient client, QueueSubscription subs
     {
         for (bool useOtherServer = false; ; useOtherServer = routes.NeedsMetadata)
         {
+            bool isFound = false;
             try
             {
                 if (await subscription.FindPartitionsAsync(useOtherServer, ended).ConfigureAwait(false) is { } partitions)
                 {
                     routes.SetPartitions(partitions);
+                    isFound = true;
                 }
             }
             catch (LogBrokerException e) when (WorkerRoutes.IsTransient(e))
@@ -109,7 +111,7 @@ internal sealed class QueueWorker(LogBrokerClient client, QueueSubscription subs
                 await Task.Delay(RetryInterval, _clock, ended).ConfigureAwait(false);
             }
             while (!routes.NeedsMetadata
-                && _clock.GetElapsedTime(refreshedAt) < (routes.IsMetadataCurrent ? IdleRefreshInterval : RefreshInterval));
+                && _clock.GetElapsedTime(refreshedAt) < (isFound && routes.IsMetadataCurrent ? IdleRefreshInterval : RefreshInterval));
         }
     }
 }

@@ -11,7 +11,7 @@ internal sealed class WorkHeartbeats(TimeSpan startedAt)
     /// <summary>Shorter than the silence after which the connection sends a ping of its own.</summary>
     private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(9);
 
-    /// <summary>A stream is idle after this time without records, and so long a change of metadata is looked for on lagging nodes.</summary>
+    /// <summary>A stream is idle after this time without records. So long, too, lagging nodes are asked for changed metadata.</summary>
     private static readonly TimeSpan QuietAfter = TimeSpan.FromSeconds(15);
 
     private TimeSpan _sentAt = startedAt;

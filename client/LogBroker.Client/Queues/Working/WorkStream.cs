@@ -35,7 +35,7 @@ internal sealed class WorkStream(BrokerCalls calls, WorkerState state, WorkerRou
 
     public void OnTick(TimeSpan now)
     {
-        if (Array.Exists(partitions, static partition => partition.Deliveries.Count > 0))
+        if (Partitions.Any(static partition => partition.Deliveries.Count > 0))
         {
             Heartbeats.OnBusy(now);
         }

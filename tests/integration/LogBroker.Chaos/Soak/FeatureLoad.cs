@@ -68,7 +68,11 @@ internal sealed class FeatureLoad(ChaosCluster cluster, LogBrokerClient client)
     private static async Task OpenPageAsync(HttpClient http, int number)
     {
         string path = number % 30 == 0 ? "/metrics" : $"/console/api/{ConsolePages[number % ConsolePages.Length]}";
-        await http.GetByteArrayAsync(new Uri(path, UriKind.Relative));
+        using HttpResponseMessage response = await http.GetAsync(new Uri(path, UriKind.Relative));
+        if (!response.IsSuccessStatusCode)
+        {
+            throw new HttpRequestException($"{path}: {await response.Content.ReadAsStringAsync()}");
+        }
     }
 
     private async Task RepeatAsync(string name, int pauseMs, Func<int, Task> step, CancellationToken end)
