@@ -4,7 +4,12 @@ using System.Text;
 namespace LogBroker.Metadata;
 
 /// <summary>The credential that a server stores for a password (RFC 5802, section 3). Immutable.</summary>
-public sealed record ScramCredential(byte[] Salt, int Iterations, byte[] StoredKey, byte[] ServerKey);
+public sealed record ScramCredential(byte[] Salt, int Iterations, byte[] StoredKey, byte[] ServerKey)
+{
+    /// <summary>Compares by content, because a node that loads a snapshot of the metadata makes new objects.</summary>
+    public bool IsSameAs(ScramCredential? other) => ReferenceEquals(this, other)
+        || (other is not null && Salt.AsSpan().SequenceEqual(other.Salt) && StoredKey.AsSpan().SequenceEqual(other.StoredKey));
+}
 
 /// <summary>SCRAM with one hash function. Passwords are hashed as their UTF-8 bytes, as in Kafka. Immutable.</summary>
 /// <param name="Number">Kafka's id of the mechanism. It is written to the metadata log.</param>

@@ -27,7 +27,7 @@ internal sealed class Caller(ClientConnection connection, Identity identity)
     public string? InvalidReason =>
         identity.ExpiresAt is { } end && _auth.Time.GetUtcNow() >= end ? "the token has expired"
         : identity.Password is var (mechanism, credential)
-            && !ReferenceEquals(_auth.State.Credentials.GetValueOrDefault((identity.User, mechanism)), credential)
+            && !credential.IsSameAs(_auth.State.Credentials.GetValueOrDefault((identity.User, mechanism)))
             ? "the user was deleted, or has another password"
         : null;
 
