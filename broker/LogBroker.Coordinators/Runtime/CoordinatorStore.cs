@@ -26,7 +26,7 @@ internal sealed class CoordinatorStore(PartitionReplica replica)
     private const int CheckpointBytes = 16;
     private const int TimeBytes = 8;
 
-    private readonly StateBatch _batch = new();
+    private StateBatch _batch = new();
     private Offset? _upTo;
     private long _asOfMs;
 
@@ -188,6 +188,7 @@ internal sealed class CoordinatorStore(PartitionReplica replica)
         BinaryPrimitives.WriteInt64BigEndian(checkpoint.AsSpan(8), _asOfMs);
         _batch.Put(StateKey.Of(replica.Id, StateKind.CoordinatorCheckpoint), checkpoint);
         replica.Context.WriteState(_batch, sync: false);
+        _batch = new StateBatch(); // that of a catch-up is large, and the next write may be days away
         _upTo = upTo;
     }
 

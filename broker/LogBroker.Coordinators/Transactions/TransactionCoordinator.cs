@@ -11,7 +11,8 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
 {
     /// <summary>How long the response to a commit or abort waits for the partitions to append their markers (T4).</summary>
     private const int MarkerAppendWaitMsMax = 20;
-    private const int ExpiryCheckMs = 10 * 60 * 1000;
+    private const int ExpiryCheckMsMin = 1_000;
+    private const int ExpiryCheckMsMax = 10 * 60 * 1000;
 
     private readonly LocalNode _self;
     private readonly TransactionSettings _settings;
@@ -158,7 +159,7 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
 
         if (nowMs >= _expireAtMs)
         {
-            _expireAtMs = nowMs + ExpiryCheckMs;
+            _expireAtMs = nowMs + Math.Clamp(_settings.IdExpiryMs, ExpiryCheckMsMin, ExpiryCheckMsMax);
             long beforeMs = _self.DeletionClockMs - _settings.IdExpiryMs;
             _store.All.Where(e => e is { WakeAtMs: long.MaxValue, Pending.Count: 0 } && e.State.UpdatedMs <= beforeMs).ToList()
                 .ForEach(_store.Remove);

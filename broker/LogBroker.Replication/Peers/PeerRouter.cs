@@ -13,6 +13,9 @@ internal sealed class PeerRouter : IPeerReceiver
 {
     private const int EarlyMessagesMax = 4096;
 
+    /// <summary>Ticks after which an early message is dropped, because its partition was deleted or is not coming here.</summary>
+    private const int EarlyMessageTicks = 400;
+
     /// <summary>Ticks between checks for leaders that no longer report their leadership.</summary>
     private const int SuspectTicks = 8;
 
@@ -21,7 +24,7 @@ internal sealed class PeerRouter : IPeerReceiver
     private readonly ClusterSettings? _settings;
     private readonly IPeerTransport _transport;
     private readonly ConcurrentDictionary<PartitionId, PartitionReplica> _replicas = new();
-    private readonly ConcurrentDictionary<PartitionId, (PeerIdentity From, PartitionMessage Message)> _earlyMessages = new();
+    private readonly ConcurrentDictionary<PartitionId, (PeerIdentity From, PartitionMessage Message, long Tick)> _earlyMessages = [];
     private readonly Dictionary<NodeId, List<ReplicaScheduler>> _waitingToSend = [];
     private readonly Dictionary<PartitionId, Suspicion> _suspects = [];
     private readonly List<PartitionReplica> _added = []; // in order; may still hold removed ones
@@ -105,7 +108,7 @@ internal sealed class PeerRouter : IPeerReceiver
         }
 
         OnLeaderStateChanged(replica.Id);
-        if (_earlyMessages.TryRemove(replica.Id, out (PeerIdentity From, PartitionMessage Message) early))
+        if (_earlyMessages.TryRemove(replica.Id, out var early))
         {
             replica.Inbox.Deliver(early.From, early.Message);
         }
@@ -199,6 +202,14 @@ internal sealed class PeerRouter : IPeerReceiver
         if (Liveness is not null && ++_tick % SuspectTicks == 0)
         {
             CheckLeaders(Liveness);
+        }
+
+        if (_tick % (EarlyMessageTicks / 4) == 0)
+        {
+            foreach (var stale in _earlyMessages.Where(early => _tick - early.Value.Tick >= EarlyMessageTicks))
+            {
+                _earlyMessages.TryRemove(stale);
+            }
         }
     }
 
@@ -329,7 +340,7 @@ internal sealed class PeerRouter : IPeerReceiver
         message.Received?.Return();
         if (message.Message is VoteRequest or BeginEpoch && _earlyMessages.Count < EarlyMessagesMax)
         {
-            _earlyMessages[message.Partition] = (from, message);
+            _earlyMessages[message.Partition] = (from, message, Volatile.Read(ref _tick));
             if (_replicas.TryGetValue(message.Partition, out replica) && _earlyMessages.TryRemove(message.Partition, out var early))
             {
                 replica.Inbox.Deliver(early.From, early.Message);
