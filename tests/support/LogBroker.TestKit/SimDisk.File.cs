@@ -30,7 +30,9 @@ public sealed partial class SimDisk
                 disk.Machine.RequireUp();
                 Invariant.Require(!_closed);
                 disk.ThrowFault("pread", path);
-                return file.Read(at, destination);
+                int bytes = file.Read(at, destination);
+                disk.WasRead?.Invoke(path, bytes);
+                return bytes;
             }
         }
 

@@ -56,6 +56,7 @@ public sealed partial class SimDisk
                     }
                 }
 
+                disk.WasRead?.Invoke(path, bytes);
                 return file.Slice(at, bytes);
             }
         }

@@ -55,6 +55,9 @@ public sealed partial class SimDisk : IDisk, ISimulatedDevice
         }
     }
 
+    /// <summary>Called with the path and the bytes of each read, from a file or from its mapping.</summary>
+    public Action<string, int>? WasRead { get; set; }
+
     /// <summary>Number of syncs of files so far.</summary>
     public int Syncs { get; private set; }
 

@@ -20,12 +20,16 @@ public sealed class SimStateStore : IStateStore, ISimulatedDevice
     /// <summary>Called before each write. A returned exception is thrown.</summary>
     public Func<DiskException?>? Fault { get; set; }
 
+    /// <summary>Entries that were looked up or scanned so far.</summary>
+    public long EntriesRead { get; private set; }
+
     public byte[]? Get(ReadOnlySpan<byte> key)
     {
         byte[] wanted = key.ToArray();
         lock (_gate)
         {
             _machine.RequireUp();
+            EntriesRead++;
             return _seen.TryGetValue(wanted, out byte[]? value) ? [.. value] : null;
         }
     }
@@ -76,11 +80,13 @@ public sealed class SimStateStore : IStateStore, ISimulatedDevice
         lock (_gate)
         {
             _machine.RequireUp();
-            return
+            KeyValuePair<byte[], byte[]>[] found =
             [
                 .. _seen.Where(e => e.Key.AsSpan().StartsWith(wanted))
                     .Select(e => new KeyValuePair<byte[], byte[]>([.. e.Key], [.. e.Value])),
             ];
+            EntriesRead += found.Length;
+            return found;
         }
     }
 

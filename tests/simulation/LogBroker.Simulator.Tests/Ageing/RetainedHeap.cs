@@ -32,7 +32,7 @@ internal sealed class RetainedHeap
     public static Usage Of(string name, object root)
     {
         var heap = new RetainedHeap();
-        var usage = new Usage(name);
+        var usage = new Usage(name, noise: 2_048);
         heap._pending.Enqueue((root, new Holder("", null)));
         heap._seen.Add(root);
         while (heap._pending.TryDequeue(out var next))

@@ -1,22 +1,24 @@
 namespace LogBroker.Simulator.Tests;
 
 /// <summary>One measure of a node, such as its heap, by the parts that it consists of.</summary>
-internal sealed class Usage(string name)
+/// <param name="name">The same in every round.</param>
+/// <param name="noise">How much a part may vary in addition to a tenth, for example because a list has doubled its capacity.</param>
+internal sealed class Usage(string name, long noise)
 {
     private readonly Dictionary<string, long> _parts = [];
 
     public string Name => name;
 
+    public long Noise => noise;
+
     public long Total => _parts.Values.Sum();
+
+    public IEnumerable<string> Parts => _parts.Keys;
 
     /// <summary>For a part of the heap, the fields that lead to its most distant object.</summary>
     public Dictionary<string, object> Paths { get; } = [];
 
-    public void Add(string part, long amount) => _parts[part] = _parts.GetValueOrDefault(part) + amount;
+    public long this[string part] => _parts.GetValueOrDefault(part);
 
-    /// <summary>The parts that are larger than in an earlier measurement, those that grew most first.</summary>
-    public IEnumerable<(string Part, long Before, long After)> GrownSince(Usage earlier) => _parts
-        .Select(part => (Part: part.Key, Before: earlier._parts.GetValueOrDefault(part.Key), After: part.Value))
-        .Where(part => part.After > part.Before)
-        .OrderByDescending(part => part.After - part.Before);
+    public void Add(string part, long amount) => _parts[part] = this[part] + amount;
 }
