@@ -82,7 +82,8 @@ internal sealed class RetainedHeap
         bool namesFields = layout.IsOwn && !owner.GetType().IsValueType;
         foreach (FieldInfo field in layout.References)
         {
-            Follow(field.GetValue(owner), field.FieldType, namesFields ? new Holder($"{owner.GetType().Name}.{field.Name}", holder) : holder);
+            Holder next = namesFields ? new Holder($"{owner.GetType().Name}.{field.Name}", holder) : holder;
+            Follow(field.GetValue(owner), field.FieldType, next);
         }
     }
 
