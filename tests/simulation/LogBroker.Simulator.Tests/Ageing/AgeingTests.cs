@@ -14,8 +14,8 @@ public sealed class AgeingTests(ITestOutputHelper output)
     private const int TenantsAtOnce = 4;
     private const double GrowthMax = 1.1;
 
-    /// <summary>These fill up slowly to a limit for each partition: 64 append times and 32 read cursors.</summary>
-    private static readonly string[] Bounded = ["AppendTimes", "AppendTimes._marks", "Cursor"];
+    /// <summary>These have limits: a partition's 64 append times and 32 read cursors, and the cleaner's buffer for one batch.</summary>
+    private static readonly string[] Bounded = ["AppendTimes", "AppendTimes._marks", "Cursor", "RecordMemory._array"];
 
     /// <summary>These do grow: an election leaves a marker until the log start passes it, which in a compacted log is never.</summary>
     private static readonly string[] EpochMarkers = ["EpochMarkers", "EpochTable._markers", "LogEpochs._markers"];
