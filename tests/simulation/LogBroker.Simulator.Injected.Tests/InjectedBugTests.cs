@@ -97,6 +97,7 @@ public sealed class InjectedBugTests
     [InlineData(503, 37, "StoredStaysReadable")]
     [InlineData(504, 21, "EndsByTimeout")]
     [InlineData(505, 1, "FullDiskGetsRoom")]
+    [InlineData(701, 1, "Converges")]
     [InlineData(801, 8, "SnapshotIsReplay")]
     public void ADefaultSeedFindsIt(int script, int first, string invariant)
     {
@@ -111,6 +112,7 @@ public sealed class InjectedBugTests
         502 => swarm is { ArchivesTopics: true, LosesMajority: true },
         503 => swarm is { Archive: not null, LosesMajority: true } && (swarm.Compacts || swarm.TableReaders > 0),
         504 => swarm is { Transactions: not null, HasOfflinePartition: true },
+        701 => swarm is { Nodes: > 1, Network.Loss: > 0 },
         801 => swarm is { SnapshotPartBytes: not null, Nodes: > 1 },
         _ => swarm is { Queues: not null, FillsDisksWithBacklog: true },
     };

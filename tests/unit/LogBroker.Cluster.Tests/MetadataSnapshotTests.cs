@@ -5,7 +5,6 @@ using Google.Protobuf;
 using LogBroker.Protocol;
 using LogBroker.Protocol.Peer.V1;
 using LogBroker.Storage;
-using LogBroker.TestKit;
 using static LogBroker.Metadata.MetadataRecord;
 
 namespace LogBroker.Cluster.Tests;

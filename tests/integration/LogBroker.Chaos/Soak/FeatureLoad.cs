@@ -38,11 +38,11 @@ internal sealed class FeatureLoad(ChaosCluster cluster, LogBrokerClient client)
         };
         Task[] loads =
         [
-            RepeatAsync("transactions", 500, number => TransactAsync(producer, number), end),
-            RepeatAsync("searches", 2_000, _ => SearchAsync(), end),
-            RepeatAsync("writes and reads of a table", 100, number => PutAndGetAsync(table, number), end),
-            RepeatAsync("clients, topics, groups and queues that came and went", 5_000, ComeAndGoAsync, end),
-            RepeatAsync("pages of the console", 500, number => OpenPageAsync(http, number), end),
+            RepeatAsync("transactions", 1_000, number => TransactAsync(producer, number), end),
+            RepeatAsync("searches", 5_000, _ => SearchAsync(), end),
+            RepeatAsync("writes and reads of a table", 500, number => PutAndGetAsync(table, number), end),
+            RepeatAsync("clients, topics, groups and queues that came and went", 10_000, ComeAndGoAsync, end),
+            RepeatAsync("pages of the console", 1_000, number => OpenPageAsync(http, number), end),
         ];
         await await Task.WhenAny(loads);
         await Task.WhenAll(loads);
@@ -144,7 +144,8 @@ internal sealed class FeatureLoad(ChaosCluster cluster, LogBrokerClient client)
         await CreateTopicAsync(topic);
         try
         {
-            await visitor.Queues.CreateAsync($"{topic}-queue", [topic]);
+            var settings = new Dictionary<string, string> { [QueueSetting.DeadLetterTopic] = "short.dead" };
+            await visitor.Queues.CreateAsync($"{topic}-queue", [topic], settings);
             await using Producer producer = visitor.CreateProducer();
             await producer.ProduceAsync(topic, new ProducerRecord(new byte[10]));
             await using Consumer consumer = visitor.CreateConsumer(topic, topic);

@@ -15,7 +15,7 @@ internal sealed class NodeUsage(int pid, LogBrokerClient client)
     private const string Topic = "latency";
 
     private static readonly string[] Resources = ["memory, MB", "descriptors", "mappings", "threads"];
-    private static readonly TimeSpan SampleInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan SampleInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly List<Period> _periods = [];
 

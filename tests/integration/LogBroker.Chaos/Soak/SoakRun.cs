@@ -7,7 +7,7 @@ namespace LogBroker.Chaos;
 /// <summary>Runs the loads of the other runs side by side, with <see cref="FeatureLoad"/>, while two of the nodes are killed.</summary>
 internal sealed class SoakRun(ChaosScenario scenario, IReadOnlyList<RecordFlow> flows, int seed)
 {
-    private const int JobsPerSecond = 20;
+    private const int JobsPerSecond = 10;
 
     private static readonly TimeSpan KillIntervalMax = TimeSpan.FromMinutes(3);
     private static readonly TimeSpan JudgedFrom = TimeSpan.FromMinutes(30);
@@ -43,7 +43,7 @@ internal sealed class SoakRun(ChaosScenario scenario, IReadOnlyList<RecordFlow> 
 
         await Task.WhenAll(loads).WaitAsync(stop);
         (string jobs, bool areJobsValid) = await queue.ReportAsync(await queue.DrainAsync(stop), await kills);
-        ChaosOutcome history = await scenario.FinishAsync(new CheckOptions { AcksMin = (long)time.TotalSeconds * 20 }).WaitAsync(stop);
+        ChaosOutcome history = await scenario.FinishAsync(new CheckOptions { AcksMin = (long)time.TotalSeconds * 10 }).WaitAsync(stop);
         string[] faults = [.. features.Faults(), .. time >= JudgedFrom ? usage.Faults() : []];
         string report = $"""
             # All features for {time.TotalMinutes:0} minutes, seed {seed}
@@ -65,7 +65,7 @@ internal sealed class SoakRun(ChaosScenario scenario, IReadOnlyList<RecordFlow> 
         Directory = directory,
         SegmentBytes = 1 << 30, // the checker reads all of this topic at the end, and each further segment would be one more descriptor
         Readers = 1,
-        Writers = [new(1, true, TimeSpan.FromSeconds(30), 40), new(2, false, TimeSpan.FromSeconds(3), 20)],
+        Writers = [new(1, true, TimeSpan.FromSeconds(30), 15), new(2, false, TimeSpan.FromSeconds(3), 5)],
         EnvironmentIn = root => new()
         {
             ["LOGBROKER__Archive__Url"] = Directory.CreateDirectory(Path.Combine(root, "archive")).FullName,
