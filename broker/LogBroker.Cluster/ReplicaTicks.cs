@@ -12,9 +12,6 @@ internal sealed class ReplicaTicks(
     LocalNode self, LogEnvironment logs, PeerRouter peers, IBrokerThreads threads, ChangeLock changes, ClusterView cluster,
     TopicHosting hosting, DiskRenewal renewal)
 {
-    /// <summary>Ticks in which a sweep visits all replicas, a share at each tick, including idle ones that get no ticks.</summary>
-    private const int SweepTicks = 20;
-
     /// <summary>Sweeps between two repairs of silently lost messages.</summary>
     private const int RepairSweeps = 3;
 
@@ -131,8 +128,9 @@ internal sealed class ReplicaTicks(
     private void Sweep(PartitionReplica[] all)
     {
         long nowMs = self.MonotonicMs;
-        bool isRepairDue = _ticks / SweepTicks % RepairSweeps == 0;
-        for (long i = _ticks % SweepTicks; i < all.Length; i += SweepTicks)
+        int sweepTicks = self.Settings.Cluster!.SweepTicks;
+        bool isRepairDue = _ticks / sweepTicks % RepairSweeps == 0;
+        for (long i = _ticks % sweepTicks; i < all.Length; i += sweepTicks)
         {
             PartitionReplica replica = all[i];
             if (HealIfDamaged(replica))

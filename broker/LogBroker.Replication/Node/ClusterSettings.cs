@@ -67,6 +67,9 @@ public sealed record ClusterSettings
     /// <summary>Maximum election timeout, in ticks.</summary>
     public int ElectionTicksMax { get; init; } = 24;
 
+    /// <summary>Ticks in which all replicas are visited, a share at each tick, including idle ones that get no ticks.</summary>
+    public int SweepTicks { get; init; } = 20;
+
     /// <summary>Seed of the election timeouts; 0 lets the node choose one.</summary>
     public ulong Seed { get; init; }
 

@@ -1,3 +1,5 @@
+using LogBroker.TestKit;
+
 namespace LogBroker.Simulator.Injected.Tests;
 
 /// <summary>
@@ -112,7 +114,7 @@ public sealed class InjectedBugTests
         502 => swarm is { ArchivesTopics: true, LosesMajority: true },
         503 => swarm is { Archive: not null, LosesMajority: true } && (swarm.Compacts || swarm.TableReaders > 0),
         504 => swarm is { Transactions: not null, HasOfflinePartition: true },
-        701 => swarm is { Nodes: > 1, Network.Loss: > 0 },
+        701 => swarm is { Nodes: > 1, Network.Loss: > 0, SweepTicks: < SimCluster.SweepTicksUsual },
         801 => swarm is { SnapshotPartBytes: not null, Nodes: > 1 },
         _ => swarm is { Queues: not null, FillsDisksWithBacklog: true },
     };

@@ -339,7 +339,7 @@ public sealed class FoundTests
             "groups" => Swarm.OfGroups(seed),
             "tables" => Swarm.OfTables(seed),
             "memory" => Swarm.OfMemory(seed),
-            "default" => DefaultMix.Of(seed, new Narrowing { Without = new HashSet<Factor> { Factor.Snapshots } }), // as they were found
+            "default" => DefaultMix.Of(seed, new Narrowing { Without = new HashSet<Factor> { Factor.Snapshots, Factor.Quiet } }), // as found
             _ => Swarm.OfLog(seed),
         };
         Assert.Null(Simulation.Run(seed, swarm).Violation);

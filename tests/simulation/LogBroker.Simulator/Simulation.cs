@@ -68,6 +68,7 @@ internal sealed partial class Simulation
         _cluster = new SimCluster(seed, swarm.Nodes, trace, keptLines, swarm.Membership?.Spares ?? 0);
         _cluster.Network.Faults = swarm.Network;
         _cluster.FetchBytesMax = swarm.FetchBytesMax;
+        _cluster.SweepTicks = swarm.SweepTicks;
         _cluster.Settings = _cluster.Settings with { CleanerMapBytes = swarm.CleanerMapBytes, OpenFilesMax = swarm.OpenFilesMax };
         _cluster.Settings = _cluster.Settings with { MappingsMax = swarm.MappingsMax, Queues = swarm.Queues?.Settings ?? new() };
         _cluster.Settings = _cluster.Settings with { Journal = swarm.Journal };

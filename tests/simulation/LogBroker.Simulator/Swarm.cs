@@ -201,6 +201,9 @@ internal sealed record Swarm
     /// <summary>The size limit of a fetch response to a follower. If small, catching up takes many fetches and waits for disk.</summary>
     public int FetchBytesMax { get; init; } = SimCluster.FetchBytesUsual;
 
+    /// <summary>With short sweeps, partitions become quiet between two writes.</summary>
+    public int SweepTicks { get; init; } = SimCluster.SweepTicksUsual;
+
     /// <summary>Segment files that a node has open at once.</summary>
     public int OpenFilesMax { get; init; } = LogEnvironment.OpenFilesMaxDefault;
 

@@ -14,6 +14,8 @@ internal sealed class SimCluster
     /// <summary>As in a real cluster.</summary>
     public const int FetchBytesUsual = 1024 * 1024;
 
+    public const int SweepTicksUsual = 20;
+
     public const string MetadataTopic = MetadataPartition.TopicName;
 
     private readonly SimRandom _ids;
@@ -91,6 +93,9 @@ internal sealed class SimCluster
 
     /// <summary>The <see cref="ClusterSettings.FetchBytesMax"/> that nodes are started with.</summary>
     public int FetchBytesMax { get; set; } = FetchBytesUsual;
+
+    /// <summary>The <see cref="ClusterSettings.SweepTicks"/> that nodes are started with.</summary>
+    public int SweepTicks { get; set; } = SweepTicksUsual;
 
     /// <summary>How often compaction replaced segments, over all replicas.</summary>
     public int CompactionsSeen { get; set; }
@@ -221,6 +226,7 @@ internal sealed class SimCluster
         ClientAddress = () => $"node-{node.Id}:7070",
         AutoBalance = BalancesItself,
         FetchBytesMax = FetchBytesMax,
+        SweepTicks = SweepTicks,
         Seed = Seed,
         SupportedFeatures = node.Reads,
     };

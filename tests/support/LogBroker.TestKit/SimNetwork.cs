@@ -42,6 +42,9 @@ internal sealed class SimNetwork
 
     public long MessagesDelivered { get; private set; }
 
+    /// <summary>True once a leader has told a follower that it may be quiet.</summary>
+    public bool HasConfirmed { get; private set; }
+
     internal SimCluster Cluster => _cluster;
 
     internal SimRandom Random => _random;
@@ -163,6 +166,7 @@ internal sealed class SimNetwork
 
         NodeId from = port.Self.Node;
         MessagesSent++;
+        HasConfirmed |= message is PartitionMessage { Message: FetchResult { ConfirmedRepetition: > 0 } };
         Sending?.Invoke(port.Self, to, message);
         bool isAnswer = message is PartitionMessage { Message: FetchResult or VoteResult };
         SimLink link = isAnswer ? _links[to.Value, from.Value] : _links[from.Value, to.Value];

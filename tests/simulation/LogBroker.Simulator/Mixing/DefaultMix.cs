@@ -15,6 +15,7 @@ internal sealed class DefaultMix
     private readonly SimRandom _random;
     private readonly SimRandom _journalRandom; // separate, so that a seed without the journal has the same faults as with it
     private readonly SimRandom _snapshotRandom; // likewise
+    private readonly SimRandom _quietRandom; // likewise
     private readonly HashSet<Factor> _factors;
 
     private DefaultMix(ulong seed, Narrowing narrowing)
@@ -23,6 +24,7 @@ internal sealed class DefaultMix
         _random = new SimRandom(seed ^ 0xDEFA_0000_DEFA_0000);
         _journalRandom = new SimRandom(seed ^ 0x10A1_0000_10A1_0000);
         _snapshotRandom = new SimRandom(seed ^ 0x5AA9_0000_5AA9_0000);
+        _quietRandom = new SimRandom(seed ^ 0x901E_0000_901E_0000);
         _factors = [.. Factors.All.Where(factor => RandomOf(factor).Chance(ChanceOf(factor)))];
         _factors.UnionWith(narrowing.With);
         _factors.ExceptWith(narrowing.Without);
@@ -61,7 +63,7 @@ internal sealed class DefaultMix
     private static double ChanceOf(Factor factor) => factor switch
     {
         Factor.Crashes or Factor.Cuts or Factor.Journal => 0.7,
-        Factor.Archive or Factor.Trims or Factor.StoreOutages or Factor.Snapshots => 0.5,
+        Factor.Archive or Factor.Trims or Factor.StoreOutages or Factor.Snapshots or Factor.Quiet => 0.5,
         Factor.Memory or Factor.Recovery or Factor.OldCopiesOfAll or Factor.Upgrades or Factor.OfflinePartition => 0.2,
         Factor.SickNode => 0.12,
         _ => 0.33,
@@ -88,6 +90,7 @@ internal sealed class DefaultMix
     {
         Factor.Journal => _journalRandom,
         Factor.Snapshots => _snapshotRandom,
+        Factor.Quiet => _quietRandom,
         _ => _random,
     };
 
@@ -153,6 +156,11 @@ internal sealed class DefaultMix
         if (Has(Factor.Snapshots))
         {
             swarm = swarm with { SnapshotPartBytes = _snapshotRandom.Pick([100, 400, 100_000]) };
+        }
+
+        if (Has(Factor.Quiet))
+        {
+            swarm = swarm with { SweepTicks = _quietRandom.Pick([1, 3]) };
         }
 
         if (Has(Factor.Groups))

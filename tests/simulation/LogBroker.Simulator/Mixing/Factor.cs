@@ -16,6 +16,7 @@ internal enum Factor
     Memory,
     Journal,
     Snapshots,
+    Quiet,
     Crashes,
     Cuts,
     Wipes,
