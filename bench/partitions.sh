@@ -90,10 +90,10 @@ restart() {
 
 cpu_ticks() { awk '{ print $14 + $15 }' "/proc/$1/stat"; }
 
-# The means of the three nodes, after they have had twice as long to settle.
+# The means of the three nodes, after they have had as long to settle.
 measure_idle() {
   local pid ticks=0 kilobytes=0 pids=("$("${system}_pid" 1)" "$("${system}_pid" 2)" "$("${system}_pid" 3)")
-  sleep $((2 * idle_seconds))
+  sleep "$idle_seconds"
   for pid in "${pids[@]}"; do ticks=$((ticks - $(cpu_ticks "$pid"))); done
   sleep "$idle_seconds"
   for pid in "${pids[@]}"; do
