@@ -339,7 +339,8 @@ public sealed class FoundTests
             "groups" => Swarm.OfGroups(seed),
             "tables" => Swarm.OfTables(seed),
             "memory" => Swarm.OfMemory(seed),
-            "default" => DefaultMix.Of(seed, new Narrowing { Without = new HashSet<Factor> { Factor.Snapshots, Factor.Quiet } }), // as found
+            "default" => DefaultMix.Of( // as they were found
+                seed, new Narrowing { Without = new HashSet<Factor> { Factor.Snapshots, Factor.Quiet } }),
             _ => Swarm.OfLog(seed),
         };
         Assert.Null(Simulation.Run(seed, swarm).Violation);
