@@ -3,7 +3,6 @@ using System.Text;
 using Google.Protobuf;
 using LogBroker.Protocol;
 using LogBroker.Protocol.Peer.V1;
-using LogBroker.TestKit;
 
 namespace LogBroker.Simulator.Tests;
 

@@ -1,4 +1,3 @@
-using LogBroker.Cluster;
 using LogBroker.Protocol;
 using static LogBroker.Simulator.Tests.ArchiveScript;
 
