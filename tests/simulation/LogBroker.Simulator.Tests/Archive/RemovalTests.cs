@@ -1,4 +1,3 @@
-using LogBroker.Protocol;
 using LogBroker.TestKit;
 using static LogBroker.Simulator.Tests.ArchiveScript;
 
