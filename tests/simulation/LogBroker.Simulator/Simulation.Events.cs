@@ -72,7 +72,7 @@ internal sealed partial class Simulation
             (Factor.Memory, _swarm.IsInMemory && _clients.Acknowledged > 0),
             (Factor.Journal, _cluster.Nodes.Any(node => node.HadJournal)),
             (Factor.Snapshots, _cluster.Checks.Metadata.Snapshots.Count > 0),
-            (Factor.Quiet, _cluster.Network.HasConfirmed),
+            (Factor.Quiet, _swarm.SweepTicks < SimCluster.SweepTicksUsual && _cluster.Network.HasConfirmed),
             (Factor.Crashes, HadFault("crash", "crash of all")),
             (Factor.Cuts, HadFault("partition", "one-way partition", "partial partition", "swizzle")),
             (Factor.Wipes, HadFault("wipe")),
