@@ -101,7 +101,10 @@ sort -n consumed | cmp - expected || fail "$(wc -l < consumed) records of $count
 pass "$count records, none lost, none twice"
 
 # Used for the first time while a node is away, which then comes back with the released version.
-"$logbroker" dev kill 3 --dir "$cluster" > dev.out 2>&1 || fail "node 3 was not killed: $(cat dev.out)"
+# It is stopped, not killed: a crash may leave a journal, for which that version refuses the directory before it meets a peer.
+away=$(pgrep -f "logbrokerd .*$cluster/node-3")
+kill -TERM "$away"
+timeout 60 bash -c "while [ -e /proc/$away/exe ]; do sleep 0.1; done" || fail "node 3 did not stop"
 waited=0
 until squeeze on; do
   waited=$((waited + 1))
