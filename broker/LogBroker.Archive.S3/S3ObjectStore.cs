@@ -143,7 +143,11 @@ public sealed class S3ObjectStore : IObjectStore
                     return true;
                 }
 
-                lastKey = found.Count > 0 ? found[^1].Key : lastKey;
+                if (found.Count > 0)
+                {
+                    lastKey = found[^1].Key;
+                }
+
                 found.Clear();
             }
 

@@ -216,8 +216,11 @@ internal sealed record ObjectChain
     }
 
     /// <summary>The range that has an offset, which may be that of a page; or null.</summary>
-    public ArchiveRange? Find(Offset offset) =>
-        IndexAfter(offset) is var at && at < Ranges.Count && Ranges[at].From <= offset ? Ranges[at] : null;
+    public ArchiveRange? Find(Offset offset)
+    {
+        int at = IndexAfter(offset);
+        return at < Ranges.Count && Ranges[at].From <= offset ? Ranges[at] : null;
+    }
 
     /// <summary>The first offset from this one on that is neither deleted nor in an object.</summary>
     public Offset FirstMissing(Offset from)

@@ -50,8 +50,13 @@ internal sealed class OwnLeaderships(NodeId self, IReadOnlyDictionary<PartitionI
                 _laggingDigest -= LedDigest.OfLagging(before);
             }
 
-            if (replicas.TryGetValue(partition, out PartitionReplica? replica)
-                && replica.AdvertisedView is var view && view.Leader == self && view.Epoch > Epoch.None)
+            if (!replicas.TryGetValue(partition, out PartitionReplica? replica))
+            {
+                continue;
+            }
+
+            ReplicaView view = replica.AdvertisedView;
+            if (view.Leader == self && view.Epoch > Epoch.None)
             {
                 var led = new LedPartition(partition, view.Epoch) { Lagging = replica.Lagging };
                 _led.Add(partition, led);
