@@ -37,13 +37,10 @@ public sealed class S3ObjectStore : IObjectStore
         _root = settings.Prefix.Length == 0 ? "" : settings.Prefix + "/";
     }
 
-    /// <inheritdoc/>
     public string Url => _settings.Url;
 
-    /// <inheritdoc/>
     public bool CanBeUnmounted => false;
 
-    /// <inheritdoc/>
     public Task Put(string key, ReadOnlyMemory<byte> content, CancellationToken cancellation) =>
         Call(S3Operation.Put, key, async (s3, deadline) =>
         {
@@ -83,7 +80,6 @@ public sealed class S3ObjectStore : IObjectStore
             }
         }, cancellation);
 
-    /// <inheritdoc/>
     public Task<int> Read(string key, long position, Memory<byte> destination, CancellationToken cancellation) =>
         Call(S3Operation.Get, key, async (s3, deadline) =>
         {
@@ -108,7 +104,6 @@ public sealed class S3ObjectStore : IObjectStore
             }
         }, cancellation);
 
-    /// <inheritdoc/>
     public Task List(string prefix, KeyRange range, Func<StoredObject, bool> take, CancellationToken cancellation) =>
         Call(S3Operation.List, prefix, (s3, deadline) => deadline.Run(async () =>
         {
@@ -157,7 +152,6 @@ public sealed class S3ObjectStore : IObjectStore
                 : throw new InvalidDataException("the listing is out of order; the next one is sorted in memory");
         }), cancellation);
 
-    /// <inheritdoc/>
     public Task Delete(string key, CancellationToken cancellation) => Call(S3Operation.Delete, key, async (s3, deadline) =>
     {
         try
@@ -170,7 +164,6 @@ public sealed class S3ObjectStore : IObjectStore
         }
     }, cancellation);
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         lock (_gate)

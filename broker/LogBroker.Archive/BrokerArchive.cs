@@ -32,7 +32,6 @@ internal sealed class BrokerArchive : IArchive, IReplicaPlugin, IDisposable
     /// <summary>Opens the store for a recovery from a lost majority, which runs before any replica.</summary>
     public RecoveryStore OpenForRecovery(ChangeLock changes) => new(_node, _reader, changes);
 
-    /// <inheritdoc/>
     public void Attach(PartitionReplica replica)
     {
         if (!replica.Topic.IsInternal)
@@ -54,10 +53,8 @@ internal sealed class BrokerArchive : IArchive, IReplicaPlugin, IDisposable
         }
     }
 
-    /// <inheritdoc/>
     public void OnTopicsKnown() => _check.OnTopicsKnown();
 
-    /// <inheritdoc/>
     public void OnMessage(NodeId from, PluginMessage message)
     {
         if (message is ArchiveMessage request)
@@ -66,7 +63,6 @@ internal sealed class BrokerArchive : IArchive, IReplicaPlugin, IDisposable
         }
     }
 
-    /// <inheritdoc/>
     public void Tick()
     {
         if (_node.NowMs - _tickedMs < TickIntervalMs || _node.Cluster.NotReady is not null)
@@ -83,7 +79,6 @@ internal sealed class BrokerArchive : IArchive, IReplicaPlugin, IDisposable
         _reader.DropIdle();
     }
 
-    /// <inheritdoc/>
     public GetArchiveStatusResponse Status() => new()
     {
         NodeId = _node.Self.Id.Value,
@@ -94,7 +89,6 @@ internal sealed class BrokerArchive : IArchive, IReplicaPlugin, IDisposable
         Partitions = { _led.All.Select(work => work.Status()).OrderBy(p => p.Topic, StringComparer.Ordinal).ThenBy(p => p.Partition) },
     };
 
-    /// <inheritdoc/>
     public async Task<Result<VerifyArchiveResponse>> Verify(TopicPartition partition, bool readsRecords, CancellationToken cancellation)
     {
         if ((_node.Cluster.Find(partition, out HostedPartition hosted)
@@ -121,11 +115,9 @@ internal sealed class BrokerArchive : IArchive, IReplicaPlugin, IDisposable
             async () => await new ChainVerifier(_node, _reader, readsRecords, cancellation).Verify(work.ListAgain, needed));
     }
 
-    /// <inheritdoc/>
     public Task<Result<ListUnknownObjectsResponse>> ListUnknownObjects(CancellationToken cancellation) =>
         Use<ListUnknownObjectsResponse>(async () => _node.Cluster.MayMissTopics is { } error ? error : await UnknownObjects.List(_node));
 
-    /// <inheritdoc/>
     public async Task<Result<SetAsideHistoryResponse>> SetAsideHistory(SetAsideHistoryRequest request, CancellationToken cancellation)
     {
         if (!Guid.TryParseExact(request.KeptClusterId, "N", out Guid id) || id == _node.Store.Keys.Cluster.Value)
@@ -148,7 +140,6 @@ internal sealed class BrokerArchive : IArchive, IReplicaPlugin, IDisposable
             : await Use(() => move.Move(work));
     }
 
-    /// <inheritdoc/>
     public Task<Result<RestoreClusterResponse>> Restore(RestoreClusterRequest request, CancellationToken cancellation) =>
         Use(new ClusterRestore(_node, _reader, _controller, _topics, _queues, request, cancellation).Run);
 

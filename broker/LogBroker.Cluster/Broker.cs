@@ -131,58 +131,40 @@ public sealed class Broker : IBroker, IAsyncDisposable
     /// <summary>This broker's meter, not shared with other brokers in the process.</summary>
     internal Meter Meter => _env.Metrics.Meter;
 
-    /// <inheritdoc/>
     public IGroups Groups { get; }
 
-    /// <inheritdoc/>
     public ITransactions Transactions { get; }
 
-    /// <inheritdoc/>
     public IQueues Queues { get; }
 
-    /// <inheritdoc/>
     public IMirrors Mirrors => Plugins.OfType<BrokerMirrors>().Single();
 
-    /// <inheritdoc/>
     public ISearchIndexes SearchIndexes => Plugins.OfType<SearchIndexes>().Single();
 
-    /// <inheritdoc/>
     public IArchive Archive => Plugins.OfType<BrokerArchive>().Single();
 
-    /// <inheritdoc/>
     public ISchemas Schemas => Plugins.OfType<BrokerSchemas>().Single();
 
-    /// <inheritdoc/>
     public IAccess Access { get; }
 
-    /// <inheritdoc/>
     public IMoves Moves { get; }
 
-    /// <inheritdoc/>
     public INodeCalls NodeCalls => _messages.Calls;
 
-    /// <inheritdoc/>
     public NodeId NodeId => _env.Self.Id;
 
-    /// <inheritdoc/>
     public ClusterId ClusterId => _directory.Meta.ClusterId;
 
-    /// <inheritdoc/>
     public bool IsFormed => _cluster.MetadataIfBootstrapped is not null;
 
-    /// <inheritdoc/>
     public BrokerError? NotReady => _cluster.NotReady;
 
-    /// <inheritdoc/>
     public BrokerHealth Health => _cluster.Health;
 
-    /// <inheritdoc/>
     public IReadOnlyList<BrokerNode> AllNodes => _describer.AllNodes;
 
-    /// <inheritdoc/>
     public TopicCatalog Topics => _cluster.Hosted.Catalog;
 
-    /// <inheritdoc/>
     public BrokerStatus Status => _describer.Status;
 
     /// <summary>Opens a broker on the operating system's disk, with the state store in the data directory; it owns both.</summary>
@@ -233,91 +215,67 @@ public sealed class Broker : IBroker, IAsyncDisposable
         return null;
     }
 
-    /// <inheritdoc/>
     public ValueTask Produce(in ProduceCommand command, BatchBuffer batch, IProduceCallback callback) =>
         _writer.Produce(command, batch, callback);
 
-    /// <inheritdoc/>
     public void RecordRefusal(TopicPartition partition, ReadOnlySpan<byte> header, IProduceCallback callback) =>
         _writer.RecordRefusal(partition, header, callback);
 
-    /// <inheritdoc/>
     public ValueTask<Result<ProducerIdentity>> InitProducer(ProducerIdentity? current, CancellationToken cancellation) =>
         _producerIds.Init(current, cancellation);
 
-    /// <inheritdoc/>
     public ValueTask<Result<FetchedSlices>> Fetch(FetchCommand command, CancellationToken cancellation) =>
         _reader.Fetch(command, cancellation);
 
-    /// <inheritdoc/>
     public ValueTask<Result<FoundOffset>> FindOffset(TopicPartition partition, LogQuery query, CancellationToken cancellation) =>
         _reader.FindOffset(partition, query);
 
-    /// <inheritdoc/>
     public Result<EpochEnd> FindEpochEnd(TopicPartition partition, Epoch epoch, Epoch leaderEpoch) =>
         _cluster.Find(partition, out HostedPartition hosted) is { } error ? error : hosted.Replica!.Reads.FindEpochEnd(epoch, leaderEpoch);
 
-    /// <inheritdoc/>
     public KnownPartition Find(TopicPartition partition) => _lookup.Find(partition);
 
-    /// <inheritdoc/>
     public ValueTask<bool> WaitForLeader(TopicPartition partition, int waitMs, CancellationToken cancellation) =>
         _lookup.WaitForLeader(partition, waitMs, cancellation);
 
-    /// <inheritdoc/>
     public ValueTask<Result<TableGetResult>> GetTable(TableGet request, CancellationToken cancellation) =>
         _tables.Get(request, cancellation);
 
-    /// <inheritdoc/>
     public ValueTask<Result<TablePage>> ScanTable(TableScan request, CancellationToken cancellation) => _tables.Scan(request, cancellation);
 
-    /// <inheritdoc/>
     public ValueTask<Result<TopicDescription>> CreateTopic(CreateTopicCommand command, CancellationToken cancellation) =>
         _topics.Create(command, cancellation);
 
-    /// <inheritdoc/>
     public ValueTask<Result<TopicDescription>> AlterTopic(AlterTopicCommand command, CancellationToken cancellation) =>
         _topics.Alter(command, cancellation);
 
-    /// <inheritdoc/>
     public ValueTask<Result<TopicDescription>> AddPartitions(AddPartitionsCommand command, CancellationToken cancellation) =>
         _topics.AddPartitions(command, cancellation);
 
-    /// <inheritdoc/>
     public ValueTask<Result<TopicId>> DeleteTopic(string topic, TopicId? id, bool validateOnly, CancellationToken cancellation) =>
         _topics.Delete(topic, id, validateOnly, cancellation);
 
-    /// <inheritdoc/>
     public ValueTask<Result<Offset>> DeleteRecords(
         TopicPartition partition, Offset before, bool validateOnly, CancellationToken cancellation) =>
         _topics.DeleteRecords(partition, before, validateOnly, cancellation);
 
-    /// <inheritdoc/>
     public Result<TopicDescription> DescribeTopic(string topic) => _topics.Describe(topic);
 
-    /// <inheritdoc/>
     public TopicLocations? Locate(string topic) => _describer.Locator.Locate(topic);
 
-    /// <inheritdoc/>
     public ClusterDescription DescribeCluster() => _describer.Describe();
 
-    /// <inheritdoc/>
     public IReadOnlyList<BrokerNode> Nodes => _describer.ReachableNodes;
 
-    /// <inheritdoc/>
     public int ReplicationFactorDefault => ReplicationFactors.Default(_cluster.NodeCount);
 
-    /// <inheritdoc/>
     public NodeId Controller => _cluster.Controller;
 
-    /// <inheritdoc/>
     public bool Supports(ClusterFeature feature) => _features.Supports(feature);
 
-    /// <inheritdoc/>
     public ValueTask<Result<NodeId>> TransferLeader(TopicPartition partition, NodeId to, CancellationToken cancellation) =>
         _leaderships.Transfer(partition, to, cancellation);
 
-    /// <inheritdoc/>
     public ValueTask<BrokerError?> SetDraining(NodeId node, bool isDraining, CancellationToken cancellation) =>
         _leaderships.SetDraining(node, isDraining, cancellation);
 
@@ -327,7 +285,6 @@ public sealed class Broker : IBroker, IAsyncDisposable
     /// <summary>Transfers all leaderships before the node stops. Does nothing in a single-node cluster.</summary>
     public Task TransferLeadershipsAsync(CancellationToken cancellation) => _leaderships.ResignAll(cancellation);
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync() => await StopAsync(CancellationToken.None);
 
     /// <summary>

@@ -45,7 +45,6 @@ public sealed record BrokerSettings : NodeSettings
     /// <summary>Tiered storage and backups.</summary>
     public ArchiveSettings Archive { get; init; } = new();
 
-    /// <inheritdoc/>
     public override bool HasArchive => Archive.OpenStore is not null;
 
     internal DataDirectoryOptions DirectoryOptions => new(NodeId, ClusterId)

@@ -32,7 +32,6 @@ internal sealed class StartProgress : IProgress<RecoveryProgress>, IDisposable
         _extender.Start();
     }
 
-    /// <inheritdoc/>
     public void Report(RecoveryProgress value)
     {
         // Reports of several threads may overtake each other.
@@ -48,7 +47,6 @@ internal sealed class StartProgress : IProgress<RecoveryProgress>, IDisposable
         SystemdNotify.Ready(status);
     }
 
-    /// <inheritdoc/>
     public void Dispose() => End();
 
     private void End()

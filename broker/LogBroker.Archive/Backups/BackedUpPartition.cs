@@ -11,7 +11,6 @@ internal sealed class BackedUpPartition(ArchiveNode node, ChainReader reader, No
 {
     private LeaderWork? _work;
 
-    /// <inheritdoc/>
     public Offset? Applied => (_work as BackupLeader)?.KeepsTombstonesFrom;
 
     /// <summary>True for the topics that a restore needs, and that cannot be archived.</summary>
@@ -19,16 +18,12 @@ internal sealed class BackedUpPartition(ArchiveNode node, ChainReader reader, No
         ? topic.Id == MetadataPartition.TopicId || topic.Name == OffsetsTopic.Name || topic.Name == Queues.QueueCoordinator.Kind.Topic
         : topic.Config.IsCompacted;
 
-    /// <inheritdoc/>
     public void OnLeaderChanged() => Reconcile();
 
-    /// <inheritdoc/>
     public void OnConfigured() => Reconcile();
 
-    /// <inheritdoc/>
     public void Maintain() => Reconcile();
 
-    /// <inheritdoc/>
     public BrokerError? Validate(in ProduceEntry entry, Offset next) =>
         entry.Import is { IsRestore: true } || next >= BackupLoader.LoadedEnd(replica)
             ? null
@@ -36,17 +31,14 @@ internal sealed class BackedUpPartition(ArchiveNode node, ChainReader reader, No
                 replica.Name, ErrorCode.Busy,
                 $"partition {replica.Name} is being restored, and takes no records yet; see: logbroker archive status");
 
-    /// <inheritdoc/>
     public void Begin()
     {
     }
 
-    /// <inheritdoc/>
     public void OnAccepted(in ProduceEntry entry, in PendingAck ack)
     {
     }
 
-    /// <inheritdoc/>
     public void Forget()
     {
     }

@@ -17,7 +17,6 @@ internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, Node
     private volatile TieredLeader? _leader;
     private volatile CatchUp? _catchUp;
 
-    /// <inheritdoc/>
     public Offset? KnownStart
     {
         get
@@ -30,13 +29,10 @@ internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, Node
         }
     }
 
-    /// <inheritdoc/>
     public Offset Start => replica.Log.Bounds.LogStart is var localStart && !IsRecorded ? localStart : KnownStart ?? Offset.Zero;
 
-    /// <inheritdoc/>
     public Offset? End => _leader?.Chain is { Ranges.Count: > 0 } chain ? chain.End : null;
 
-    /// <inheritdoc/>
     public long Bytes => _leader?.Chain?.Bytes ?? 0;
 
     private bool IsRecorded => replica.Topic.Archive.Partitions.Contains(replica.Index);
@@ -45,17 +41,14 @@ internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, Node
     private bool IsMetadataCurrent => !node.MayMissArchives
         || (_catchUp is { Done.Task.IsCompleted: true } done && replica.View is { Serves: true } view && view.ServesSince == done.Since);
 
-    /// <inheritdoc/>
     public void OnLeaderChanged() => Reconcile();
 
-    /// <inheritdoc/>
     public void OnConfigured()
     {
         _leader?.OnConfigured();
         Reconcile();
     }
 
-    /// <inheritdoc/>
     public void Maintain()
     {
         Reconcile();
@@ -65,10 +58,8 @@ internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, Node
         }
     }
 
-    /// <inheritdoc/>
     public long? LargestTimestampBefore(Offset localStart) => _timestamps.Before(localStart);
 
-    /// <inheritdoc/>
     public void OnLocalStartAdvancing(Offset to)
     {
         if (replica.Topic.Config.IsArchived)
@@ -77,7 +68,6 @@ internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, Node
         }
     }
 
-    /// <inheritdoc/>
     public async Task<Result<Offset>> FindStart()
     {
         Result<LogSlice> found = await ArchiveRead.Await(
@@ -85,7 +75,6 @@ internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, Node
         return found.IsOk ? found.Value.BaseOffset : found.Error;
     }
 
-    /// <inheritdoc/>
     public ArchiveRead Read(Offset from, Offset limit, int bytesMax, bool skipsAborted)
     {
         (Offset localStart, TieredLeader? leader) = (replica.Log.Bounds.LogStart, _leader);
@@ -114,14 +103,12 @@ internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, Node
             : new(Error: node.ErrorOf(replica.Name, isMissing && listed is not null ? leader.Failure ?? failure : failure));
     }
 
-    /// <inheritdoc/>
     public Task<Result<TimestampHit?>> FindTimestamp(long? timestampMs, Offset limit) => Use(chain =>
     {
         var search = new TimeSearch(reader, chain, limit);
         return timestampMs is { } ms ? search.Find(ms) : search.FindLargest();
     });
 
-    /// <inheritdoc/>
     public long AppendedMsOf(Offset offset)
     {
         ObjectChain chain = (IsRecorded ? _leader?.Chain : null) ?? ObjectChain.Empty;
@@ -142,7 +129,6 @@ internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, Node
         return startMs + (long)((endMs - startMs) * ((double)Math.Max(0, offset - range.From) / (range.Until - range.From)));
     }
 
-    /// <inheritdoc/>
     public Task<Result<ArchivedIndexFile>> FindIndexFile(Offset offset) => Use(async chain =>
     {
         ArchiveRange range = await reader.Find(chain, offset) ?? throw new ArchiveException($"no object has offset {offset}");
@@ -167,18 +153,15 @@ internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, Node
         }
     });
 
-    /// <inheritdoc/>
     public Task<Result<Offset>> DeleteRecords(Offset before, bool validateOnly) =>
         node.Self.Settings.HasArchive || node.MayMissArchives || replica.Topic.Config.IsArchived
             ? DeleteFromBoth(before, validateOnly)
             : replica.LogStart.DeleteRecords(before, validateOnly);
 
-    /// <inheritdoc/>
     public Offset RetentionStart(Offset ofLocalLog) => _leader is not { } leader
         ? (IsMetadataCurrent && !replica.Topic.Config.IsArchived ? ofLocalLog : Offset.Zero)
         : Offset.Max(leader.RetentionStart(), ofLocalLog > replica.Log.Bounds.LogStart ? ofLocalLog : Offset.Zero);
 
-    /// <inheritdoc/>
     public Offset LocalStartFor(Offset start) =>
         _leader?.LocalStartFor(start) ?? (IsMetadataCurrent && !replica.Topic.Config.IsArchived ? start : Offset.Zero);
 

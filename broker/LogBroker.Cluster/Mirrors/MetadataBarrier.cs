@@ -48,12 +48,10 @@ internal sealed class MetadataBarrier(LocalNode self, PeerRouter peers, ClusterV
         }
     }
 
-    /// <inheritdoc/>
     public void Attach(PartitionReplica replica)
     {
     }
 
-    /// <inheritdoc/>
     public void OnMessage(NodeId from, PluginMessage message)
     {
         if (message is not MetadataEndMessage { Frame: var frame })
@@ -72,7 +70,6 @@ internal sealed class MetadataBarrier(LocalNode self, PeerRouter peers, ClusterV
         }
     }
 
-    /// <inheritdoc/>
     public void OnTopicsKnown()
     {
         if (_query is { } query && Interlocked.Read(ref query.End) <= cluster.AppliedOffset.Value)

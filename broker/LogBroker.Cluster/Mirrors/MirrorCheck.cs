@@ -15,17 +15,14 @@ internal sealed class MirrorCheck(PartitionReplica replica, ClusterView cluster)
         : !replica.Topic.Config.IsMirror || new RecordBatch(entry.Buffer.Span).IsControl ? null
         : MirrorErrors.CheckWritable(cluster, replica.Topic.Name);
 
-    /// <inheritdoc/>
     public void Begin()
     {
     }
 
-    /// <inheritdoc/>
     public void OnAccepted(in ProduceEntry entry, in PendingAck ack)
     {
     }
 
-    /// <inheritdoc/>
     public void Forget()
     {
     }

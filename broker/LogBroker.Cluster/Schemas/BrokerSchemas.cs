@@ -15,10 +15,8 @@ internal sealed class BrokerSchemas(
     private static readonly BrokerError NoController = SchemaErrors.WithRestCode(
         50004, ErrorCode.Busy, "this node could not confirm with the controller that its schemas are current; try again");
 
-    /// <inheritdoc/>
     public SchemaCatalog Catalog => cluster.MetadataIfBootstrapped?.State.Schemas ?? SchemaCatalog.Empty;
 
-    /// <inheritdoc/>
     public async ValueTask<BrokerError?> CatchUp(CancellationToken cancellation)
     {
         if (!await watches.Until(() => cluster.NotReady is null, StartupMs).WaitAsync(cancellation))
@@ -35,24 +33,19 @@ internal sealed class BrokerSchemas(
         return await barrier.Pass().WaitAsync(cancellation) is null ? null : NoController;
     }
 
-    /// <inheritdoc/>
     public ValueTask<Result<ResolvedSchema>> Find(int id, CancellationToken cancellation) =>
         Find(id, static (catalog, key) => catalog.Find(key), cancellation);
 
-    /// <inheritdoc/>
     public ValueTask<Result<ResolvedSchema>> Find(Guid schemaGuid, CancellationToken cancellation) =>
         Find(schemaGuid, static (catalog, key) => catalog.Find(key), cancellation);
 
-    /// <inheritdoc/>
     public Task<Result<RegistryOutcome>> Change(RegistryCommand command, CancellationToken cancellation) =>
         commands.Send(command, cancellation);
 
-    /// <inheritdoc/>
     public void Attach(PartitionReplica replica)
     {
     }
 
-    /// <inheritdoc/>
     public void OnMessage(NodeId from, PluginMessage message)
     {
         if (message is RegistryMessage registry)

@@ -49,7 +49,6 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
     /// <summary>Group descriptions for operators and metrics. Thread-safe.</summary>
     public GroupDescriptions Descriptions { get; }
 
-    /// <inheritdoc/>
     public bool CanLoad => _groups.AreTopicsKnown && _settings.IsReachable();
 
     /// <summary>Handles a change of topics or partition counts. Thread-safe.</summary>
@@ -62,7 +61,6 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
         }
     });
 
-    /// <inheritdoc/>
     public BrokerError? Load(IEnumerable<LiveRecord> liveRecords)
     {
         var records = new Dictionary<CoordinatedGroup, List<GroupRecord>>();
@@ -117,7 +115,6 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
         return null;
     }
 
-    /// <inheritdoc/>
     public void OnServing()
     {
         Members.StartTimers();
@@ -126,10 +123,8 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
         Offsets.DeleteOffsets(isExpiry: false);
     }
 
-    /// <inheritdoc/>
     public void OnLoadFailed(BrokerError error) => GroupLog.GroupsUnreadable(_self.Log, Runtime.Replica.Name.ToString(), error.Message);
 
-    /// <inheritdoc/>
     public void Unload()
     {
         foreach (CoordinatedGroup group in _groups.All)
@@ -144,7 +139,6 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
         Descriptions.Publish();
     }
 
-    /// <inheritdoc/>
     public void OnCommitted(CoordinatedEntity entity)
     {
         if (entity is CoordinatedGroup group)
@@ -153,10 +147,8 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
         }
     }
 
-    /// <inheritdoc/>
     public void Receive(NodeId from, TransactionMessage message) => _transactions.Receive(from, message);
 
-    /// <inheritdoc/>
     public void CheckTimers(long nowMs)
     {
         Members.CheckTimers(nowMs);
@@ -164,7 +156,6 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
         _offsetWriter.CheckTimers(nowMs);
     }
 
-    /// <inheritdoc/>
     public void Maintain() => Descriptions.Publish();
 
     /// <summary>Loads a committed or pending offset, and skips an unreadable one. False for other records.</summary>

@@ -46,7 +46,6 @@ internal sealed class GroupCoordinators : IReplicaPlugin
         return GroupChecks.GroupIdLength(group) ?? Host.Find(group, out coordinator);
     }
 
-    /// <inheritdoc/>
     public void Attach(PartitionReplica replica) => Host.Attach(replica);
 
     /// <summary>Wakes the coordinators that waited for the topics.</summary>

@@ -16,7 +16,6 @@ internal sealed class GroupTransactions(
     private TransactionGate? _gate;
     private long _lastPosition;
 
-    /// <inheritdoc/>
     public long CommittedPosition { get; private set; }
 
     private TransactionGate Gate => _gate ??= new TransactionGate(self, runtime.Replica.Id, this, router);
@@ -107,7 +106,6 @@ internal sealed class GroupTransactions(
         gate?.Close();
     }
 
-    /// <inheritdoc/>
     public void AppendMarker(ProducerId producer, Marker marker, Action<long> appended)
     {
         _groupsOf.Remove(producer, out HashSet<string>? ids);

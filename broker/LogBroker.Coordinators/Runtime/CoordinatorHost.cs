@@ -24,7 +24,6 @@ internal sealed class CoordinatorHost<T>(
 
     private HostedPartition[] Partitions => cluster.Hosted.Find(kind.Topic)?.Partitions ?? [];
 
-    /// <inheritdoc/>
     public void Attach(PartitionReplica replica)
     {
         if (replica.Topic.Name == kind.Topic)
@@ -33,7 +32,6 @@ internal sealed class CoordinatorHost<T>(
         }
     }
 
-    /// <inheritdoc/>
     public void Tick()
     {
         long nowMs = self.MonotonicMs;

@@ -54,7 +54,6 @@ internal sealed class CoordinatorRuntime : IReplicaHook
 
     public PartitionReplica Replica => _replica;
 
-    /// <inheritdoc/>
     public bool ReadsCommittedRecords => true;
 
     public CoordinatorStage Stage { get; private set; }
@@ -98,10 +97,8 @@ internal sealed class CoordinatorRuntime : IReplicaHook
         ? Kind.Loading(id, _replica.Name)
         : Kind.NotCoordinator(id, _replica.Name, view, _replica.Context.Env.ClientAddressOf(view.Leader));
 
-    /// <inheritdoc/>
     public void OnLeaderChanged() => _replica.Schedule();
 
-    /// <inheritdoc/>
     public void OnPoll()
     {
         ReplicaView view = _replica.View;

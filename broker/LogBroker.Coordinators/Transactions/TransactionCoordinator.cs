@@ -91,7 +91,6 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
 
     public Result<TransactionDescription[]> List() => Runtime.Refusal("") is { } error ? error : _store.All.Select(Describe).ToArray();
 
-    /// <inheritdoc/>
     public void Receive(NodeId from, TransactionMessage message)
     {
         switch (Runtime.IsServing ? message : null)
@@ -111,7 +110,6 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
         }
     }
 
-    /// <inheritdoc/>
     public BrokerError? Load(IEnumerable<LiveRecord> liveRecords)
     {
         long connection = TransactionCaller.NextConnection();
@@ -129,20 +127,16 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
         return null;
     }
 
-    /// <inheritdoc/>
     public void OnServing() => Runtime.WakeAt(0);
 
-    /// <inheritdoc/>
     public void OnLoadFailed(BrokerError error) => TransactionLog.Unreadable(_self.Log, Runtime.Replica.Name.ToString(), error.Message);
 
-    /// <inheritdoc/>
     public void Unload()
     {
         _store.Clear();
         OpenStartTimesMs = [];
     }
 
-    /// <inheritdoc/>
     public void CheckTimers(long nowMs)
     {
         foreach (TransactionalId entity in _store.Active.ToArray())
@@ -168,7 +162,6 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
         Runtime.WakeAt(_expireAtMs);
     }
 
-    /// <inheritdoc/>
     public void Maintain() =>
         OpenStartTimesMs = [.. _store.Active.Where(static e => !e.State.OpenPartitions.IsEmpty).Select(static e => e.State.StartMs)];
 

@@ -32,7 +32,6 @@ internal sealed class TransactionCoordinators : IReplicaPlugin
 
     public CoordinatorHost<TransactionCoordinator> Host { get; }
 
-    /// <inheritdoc/>
     public void Attach(PartitionReplica replica) => Host.Attach(replica);
 
     /// <summary>
@@ -41,6 +40,5 @@ internal sealed class TransactionCoordinators : IReplicaPlugin
     /// </summary>
     public void OnTopicsKnown() => _ = _cluster.Hosted.Find(TransactionsTopic.Name) is not null && _participants.TryRaiseFormat();
 
-    /// <inheritdoc/>
     public void Tick() => Host.Tick();
 }

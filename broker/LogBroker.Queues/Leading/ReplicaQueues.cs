@@ -38,7 +38,6 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
         }
     });
 
-    /// <inheritdoc/>
     public void OnPoll()
     {
         Reconcile();
@@ -67,7 +66,6 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
         }
     }
 
-    /// <inheritdoc/>
     public void OnCommitted()
     {
         if (Array.Exists(_partitions, static partition => partition.WaitsForRecords))
@@ -76,10 +74,8 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
         }
     }
 
-    /// <inheritdoc/>
     public void OnStable() => OnCommitted();
 
-    /// <inheritdoc/>
     public void OnLeaderChanged()
     {
         if (_partitions.Length > 0 || node.Cluster.Queues.Count > 0)
@@ -88,7 +84,6 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
         }
     }
 
-    /// <inheritdoc/>
     public Offset LimitRetention(Offset wanted)
     {
         if (!replica.Topic.Config.RetentionWaitsForQueues)
@@ -103,7 +98,6 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
         return new Offset(deletesAny ? _partitions.Select(partition => partition.AllowDeletion(limit)).Append(limit).Min() : limit);
     }
 
-    /// <inheritdoc/>
     public void OnClosed() => Reconcile();
 
     private void OnTimer() => replica.Post(() => _timerAtMs = long.MaxValue);

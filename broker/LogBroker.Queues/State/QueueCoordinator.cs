@@ -52,7 +52,6 @@ internal sealed class QueueCoordinator(CoordinatorRuntime runtime, ClusterView c
         }
     });
 
-    /// <inheritdoc/>
     public BrokerError? Load(IEnumerable<LiveRecord> liveRecords)
     {
         try
@@ -79,14 +78,11 @@ internal sealed class QueueCoordinator(CoordinatorRuntime runtime, ClusterView c
         }
     }
 
-    /// <inheritdoc/>
     public void OnServing() => runtime.WakeAt(runtime.Replica.Self.MonotonicMs + SweepIntervalMs);
 
-    /// <inheritdoc/>
     public void OnLoadFailed(BrokerError error) =>
         QueueLog.Unreadable(runtime.Replica.Self.Log, runtime.Replica.Name.ToString(), error.Message);
 
-    /// <inheritdoc/>
     public void Unload() => _states.Clear();
 
     /// <summary>Deletes obsolete state. The head goes first, so no leader can continue a state that has lost pages.</summary>

@@ -19,10 +19,8 @@ internal sealed class QueueWorker(LocalNode self, ClusterView cluster, WorkerIde
 
     public Holder Holder { get; } = Holder.Of(identity.Id, identity.Protocol);
 
-    /// <inheritdoc/>
     public bool IsClosed => _isClosed;
 
-    /// <inheritdoc/>
     public WorkerResponse Send(IReadOnlyList<PartitionSettlements> settlements, QueueFetch? fetch, CancellationToken stopWaiting)
     {
         var results = new SettleResults(settlements);
@@ -55,7 +53,6 @@ internal sealed class QueueWorker(LocalNode self, ClusterView cluster, WorkerIde
         }
     }
 
-    /// <inheritdoc/>
     public void Close()
     {
         End(releasesRecords: Holder.IsKafka);

@@ -29,7 +29,6 @@ internal sealed class CompactionWatermark(PartitionReplica replica, Func<bool> i
     private Offset _previousRoundMin = Offset.Zero;
     private Offset _watermark = Offset.Zero;
 
-    /// <inheritdoc/>
     public Offset? Applied => isSupported() && OtherReplicas.Any() ? _watermark : null;
 
     private IEnumerable<NodeId> OtherReplicas => replica.Voters
@@ -37,7 +36,6 @@ internal sealed class CompactionWatermark(PartitionReplica replica, Func<bool> i
         .Union(replica.Topic.TargetOf(replica.Index)?.Nodes ?? [])
         .Where(node => node != replica.Self.Id);
 
-    /// <inheritdoc/>
     public void Maintain()
     {
         if (replica.Topic.Config.IsCompacted && _watermark < replica.Log.CleanedUpto && isSupported())

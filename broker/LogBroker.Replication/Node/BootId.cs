@@ -4,6 +4,5 @@ namespace LogBroker.Replication;
 /// <remarks>Rule numbers refer to docs/internals/replication.md.</remarks>
 public readonly record struct BootId(Guid Value)
 {
-    /// <inheritdoc/>
     public override string ToString() => Value.ToString("N");
 }

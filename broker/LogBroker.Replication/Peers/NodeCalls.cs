@@ -16,7 +16,6 @@ internal sealed class NodeCalls(LocalNode self, PeerRouter peers, ChangeLock cha
     private Func<ReadOnlyMemory<byte>, CancellationToken, Task<ReadOnlyMemory<byte>>>? _handler;
     private int _inFlight;
 
-    /// <inheritdoc/>
     public async ValueTask<Result<ReadOnlyMemory<byte>>> Forward(NodeId node, ReadOnlyMemory<byte> request, CancellationToken cancellation)
     {
         if (request.Length > INodeCalls.RequestBytesMax)
@@ -52,7 +51,6 @@ internal sealed class NodeCalls(LocalNode self, PeerRouter peers, ChangeLock cha
         }
     }
 
-    /// <inheritdoc/>
     public void SetHandler(Func<ReadOnlyMemory<byte>, CancellationToken, Task<ReadOnlyMemory<byte>>> response) =>
         Volatile.Write(ref _handler, response);
 

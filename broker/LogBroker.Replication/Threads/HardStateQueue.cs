@@ -39,7 +39,6 @@ internal sealed class HardStateQueue : IWorker, IDisposable
     /// <summary>Hard states written so far.</summary>
     public long Written => Volatile.Read(ref _written);
 
-    /// <inheritdoc/>
     public bool HasWork
     {
         get
@@ -51,7 +50,6 @@ internal sealed class HardStateQueue : IWorker, IDisposable
         }
     }
 
-    /// <inheritdoc/>
     public long StepsDone => Volatile.Read(ref _commits);
 
     /// <summary>Queues a hard state for writing; the replica is notified through <see cref="ReplicaInbox.HardStateWritten"/>.</summary>

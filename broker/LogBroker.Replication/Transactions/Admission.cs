@@ -31,7 +31,6 @@ internal sealed class Admission(AdmissionRequest request, TransactionName name) 
         }
     }
 
-    /// <inheritdoc/>
     public void Complete(IProduceCallback callback, ulong correlationId, in ProduceOutcome outcome)
     {
         ProduceOutcome result = outcome;

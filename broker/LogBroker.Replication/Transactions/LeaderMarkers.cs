@@ -12,7 +12,6 @@ internal sealed class LeaderMarkers(PartitionReplica replica, Func<long> committ
     private readonly List<Pending> _unwritten = [];
     private readonly List<Pending> _uncommitted = [];
 
-    /// <inheritdoc/>
     public long CommittedPosition => committedPosition();
 
     public bool IsEmpty => _uncommitted.Count == 0;
@@ -20,7 +19,6 @@ internal sealed class LeaderMarkers(PartitionReplica replica, Func<long> committ
     /// <summary>Completes when all markers appended so far are committed, or on <see cref="Close"/>.</summary>
     public Task AllCommitted => _uncommitted is [.., var last] ? last.Committed.Task : Task.CompletedTask;
 
-    /// <inheritdoc/>
     public void AppendMarker(ProducerId producer, Marker marker, Action<long> appended) =>
         _unwritten.Add(new Pending(producer, marker, appended));
 
@@ -121,7 +119,6 @@ internal sealed class LeaderMarkers(PartitionReplica replica, Func<long> committ
 
         public TaskCompletionSource Committed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        /// <inheritdoc/>
         public void Completed(ulong correlationId, in ProduceOutcome outcome)
         {
         }

@@ -36,10 +36,8 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
 
     public static PartitionTransactions? Of(PartitionReplica replica) => replica.Hooks.Find<PartitionTransactions>();
 
-    /// <inheritdoc/>
     public void Receive(NodeId from, TransactionMessage message) => Gate?.Receive(from, message);
 
-    /// <inheritdoc/>
     public void OnPoll()
     {
         if (_index.Index.Covered < _replica.Log.Bounds.HighWatermark && !_replica.IsStopped)
@@ -58,7 +56,6 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         }
     }
 
-    /// <inheritdoc/>
     public void OnCommitted()
     {
         if (!_index.Advance())
@@ -78,7 +75,6 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         _gate?.OnCommitted();
     }
 
-    /// <inheritdoc/>
     public void AfterTruncate(Offset end)
     {
         if (end < _index.Index.Covered)
@@ -88,7 +84,6 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         }
     }
 
-    /// <inheritdoc/>
     public void OnLeaderChanged()
     {
         if (!_replica.View.Serves)
@@ -101,7 +96,6 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         }
     }
 
-    /// <inheritdoc/>
     public void Maintain()
     {
         if (_participants.FormatHasTransactions && _replica.Log.Damage is null)
@@ -111,16 +105,12 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         }
     }
 
-    /// <inheritdoc/>
     public void OnClosed() => Maintain();
 
-    /// <inheritdoc/>
     public void Begin() => Forget();
 
-    /// <inheritdoc/>
     public BrokerError? Validate(in ProduceEntry entry, Offset next) => null;
 
-    /// <inheritdoc/>
     public void OnAccepted(in ProduceEntry entry, in PendingAck ack)
     {
         if (entry.Transactional is not null)
@@ -136,7 +126,6 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         }
     }
 
-    /// <inheritdoc/>
     public void Forget()
     {
         _gateFrom = _replica.Log.Bounds.End;
@@ -153,7 +142,6 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         }
     }
 
-    /// <inheritdoc/>
     public bool TryHold(ref ProduceEntry entry)
     {
         var write = new TransactionalWrite(entry.Producer.Id, entry.Producer.Epoch, entry.Transactional!);
@@ -181,7 +169,6 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         return false;
     }
 
-    /// <inheritdoc/>
     public void TakeReady(List<ProduceEntry> into)
     {
         if (_markers?.TryTake(into) != true && _resumed.Count > 0)
@@ -191,7 +178,6 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         }
     }
 
-    /// <inheritdoc/>
     public bool TryBeginReplicating(ReadOnlySpan<byte> entries)
     {
         Offset until = Offset.None;
@@ -209,7 +195,6 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         return until == Offset.None || _participants.TryRaiseFormat();
     }
 
-    /// <inheritdoc/>
     public bool IsInTransaction(ProducerId producer) => _index.Index.IsOpen(producer) || _gate?.IsOpen(producer) == true;
 
     private TransactionGate? OpenGate()

@@ -23,7 +23,6 @@ internal sealed class TransactionParticipants(
     /// <summary>True once the data directory may hold transactions.</summary>
     public bool FormatHasTransactions => directory.Meta.FormatVersion >= MetaFile.TransactionsFormatVersion;
 
-    /// <inheritdoc/>
     public void Attach(PartitionReplica replica)
     {
         if (!replica.Topic.IsInternal)
@@ -35,7 +34,6 @@ internal sealed class TransactionParticipants(
         }
     }
 
-    /// <inheritdoc/>
     public void Tick()
     {
         long nowMs = self.MonotonicMs;

@@ -8,7 +8,6 @@ internal sealed record ConfigError(string Source, string Key, string? Value, str
     /// <summary>True for a host name that does not resolve; it may resolve once the network is up.</summary>
     public bool IsUnresolvedName { get; init; }
 
-    /// <inheritdoc/>
     public override string ToString()
     {
         string subject = Value is null ? Key : $"{Key} = {ShownValue.Of(Value)}";

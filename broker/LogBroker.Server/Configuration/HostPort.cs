@@ -81,7 +81,6 @@ internal readonly record struct HostPort(string Host, int Port)
         }
     }
 
-    /// <inheritdoc/>
     public override string ToString() =>
         (Host.Contains(':', StringComparison.Ordinal) ? $"[{Host}]" : Host) + ":" + Port.ToString(CultureInfo.InvariantCulture);
 }

@@ -93,7 +93,6 @@ internal sealed class ConsoleRouter(BrokerOptions options, Authenticator auth, I
         return serve(new DefaultHttpContext(request));
     }
 
-    /// <inheritdoc/>
     public ValueTask DisposeAsync()
     {
         lock (_lock)

@@ -80,7 +80,6 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
         BoundEndPoints = [.. _listens.Select(listen => listen.IPEndPoint!)];
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await ConsoleRouter.DisposeAsync();

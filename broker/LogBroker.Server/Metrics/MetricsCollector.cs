@@ -97,7 +97,6 @@ internal sealed class MetricsCollector : IDisposable
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose() => _listener.Dispose();
 
     private static MetricType TypeOf(Instrument instrument)

@@ -66,26 +66,20 @@ internal sealed class ServerMetrics : IServerCallObserver, IDisposable
         Gauge("logbroker_registry_bytes", "The size of the schema registry, of at most 64 MiB.", () => broker.Schemas.Catalog.Bytes);
     }
 
-    /// <inheritdoc/>
     public void CallStarted(IMethod method) => _inFlight.Add(1, new KeyValuePair<string, object?>("method", NameOf(method)));
 
-    /// <inheritdoc/>
     public void CallEnded(IMethod method, StatusCode status, TimeSpan duration)
     {
         _inFlight.Add(-1, new KeyValuePair<string, object?>("method", NameOf(method)));
         Record(method, status, duration);
     }
 
-    /// <inheritdoc/>
     public void CallRefused(IMethod? method, StatusCode status) => Record(method, status, TimeSpan.Zero);
 
-    /// <inheritdoc/>
     public void DirectConnectionsChanged(int change) => _direct.Add(change);
 
-    /// <inheritdoc/>
     public void DirectConnectionRejected() => _directRejected.Add(1);
 
-    /// <inheritdoc/>
     public void Dispose() => _meter.Dispose();
 
     private static string NameOf(IMethod? method) =>

@@ -55,7 +55,6 @@ internal sealed class GrpcPeerTransport : IPeerTransport
     /// <exception cref="IOException">The address cannot be bound.</exception>
     public Task ListenAsync(CancellationToken cancellationToken = default) => _port.ListenAsync(cancellationToken);
 
-    /// <inheritdoc/>
     public void Start(PeerIdentity self, ClusterId? cluster, IPeerReceiver receiver)
     {
         lock (_lock)
@@ -77,7 +76,6 @@ internal sealed class GrpcPeerTransport : IPeerTransport
         }
     }
 
-    /// <inheritdoc/>
     public void SetPeers(PeerList peers)
     {
         lock (_lock)
@@ -91,7 +89,6 @@ internal sealed class GrpcPeerTransport : IPeerTransport
         }
     }
 
-    /// <inheritdoc/>
     public void Probe(string address)
     {
         lock (_lock)
@@ -103,13 +100,10 @@ internal sealed class GrpcPeerTransport : IPeerTransport
         }
     }
 
-    /// <inheritdoc/>
     public void Joined(ClusterId cluster) => _connections?.Joined(cluster);
 
-    /// <inheritdoc/>
     public void Require(ClusterFeature feature) => _connections?.RequireFeature(feature);
 
-    /// <inheritdoc/>
     public void Send(NodeId to, PeerMessage message)
     {
         var frame = PeerFrame.Of(message);
@@ -137,10 +131,8 @@ internal sealed class GrpcPeerTransport : IPeerTransport
         }
     }
 
-    /// <inheritdoc/>
     public long QueuedBytes(NodeId to) => _connections?.NodeOf(to)?.LinkOf(LinkSide.Accepted)?.EntryBytes ?? 0;
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         Task[] running;

@@ -64,6 +64,5 @@ internal sealed class PeerSecret
     /// <summary>HMAC-SHA256 of some text by this secret.</summary>
     public byte[] Mac(ReadOnlySpan<byte> text) => HMACSHA256.HashData(_bytes, text);
 
-    /// <inheritdoc/>
     public override string ToString() => "(secret)";
 }

@@ -15,7 +15,6 @@ internal sealed class ServerFatalFailure(TimeSpan backoff, CancellationToken sto
     /// <summary>Marks startup as complete: later failures exit immediately.</summary>
     public void OnStartupComplete() => _isStarted = true;
 
-    /// <inheritdoc/>
     public void Fail(string what, Exception cause)
     {
         if (!_isStarted && backoff > TimeSpan.Zero)

@@ -28,7 +28,6 @@ internal sealed class StopSignals : IDisposable
     /// <summary>The first signal's name.</summary>
     public string Name { get; private set; } = "";
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         foreach (var registration in _registrations)

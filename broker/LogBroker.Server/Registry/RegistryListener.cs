@@ -35,7 +35,6 @@ internal sealed class RegistryListener(BrokerOptions options, Authenticator auth
         await (kestrel?.StopAsync(timeout.Token) ?? Task.CompletedTask);
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync() => await CloseAsync(TimeSpan.Zero);
 
     private async Task<string?> ListenAsync(ISchemas schemas)

@@ -104,7 +104,6 @@ internal sealed class Authenticator : IDisposable
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         Certificates?.Dispose();

@@ -96,7 +96,6 @@ internal sealed class ClientConnection(Authenticator auth, ListenerKind listener
         return IsSet(QuotaKeys.MaxConnections) || IsSet(QuotaKeys.ConnectionCreationRate);
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         Traffic.Dispose();

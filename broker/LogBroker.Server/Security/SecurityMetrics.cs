@@ -27,6 +27,5 @@ internal sealed class SecurityMetrics : IDisposable
 
     public void Throttled(string quota, TimeSpan wait) => _throttled.Add(wait.TotalSeconds, tag: new("quota", quota));
 
-    /// <inheritdoc/>
     public void Dispose() => _meter.Dispose();
 }

@@ -28,7 +28,6 @@ internal sealed class AuthorizedCall(Caller caller, string clientId) : IAuthoriz
     /// <summary>Counts the batches that the call writes and reads.</summary>
     public ClientTraffic Traffic { get; } = caller.Connection.Traffic.Of(caller.Identity.User, clientId);
 
-    /// <inheritdoc/>
     public bool MayConnectDirectly => !caller.Connection.HasConnectionQuota(caller.Identity.User, clientId);
 
     /// <summary>Returns the authorization of a running call.</summary>
@@ -79,7 +78,6 @@ internal sealed class AuthorizedCall(Caller caller, string clientId) : IAuthoriz
         return denied;
     }
 
-    /// <inheritdoc/>
     public string? Recheck() => caller.Revalidate() ?? CheckAgain()?.Message;
 
     /// <summary>Ends the call now if the next <see cref="Recheck"/> would. Streams call it before they send records.</summary>

@@ -52,7 +52,6 @@ internal sealed class JoinStream(
         }
     }
 
-    /// <inheritdoc/>
     public void Assigned(MemberMessage.Assigned assignment)
     {
         lock (_lock)
@@ -65,7 +64,6 @@ internal sealed class JoinStream(
         _responded.Writer.TryWrite(true);
     }
 
-    /// <inheritdoc/>
     public void Alive(int memberEpoch)
     {
         lock (_lock)
@@ -77,7 +75,6 @@ internal sealed class JoinStream(
         _responded.Writer.TryWrite(true);
     }
 
-    /// <inheritdoc/>
     public void Ended(BrokerError? error)
     {
         lock (_lock)

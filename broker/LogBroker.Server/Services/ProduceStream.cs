@@ -100,7 +100,6 @@ internal sealed class ProduceStream : IProduceCallback, IDisposable
         await Produce(command, message.Records);
     }
 
-    /// <inheritdoc/>
     public void Completed(ulong correlationId, in ProduceOutcome outcome)
     {
         int slot = (int)correlationId;
@@ -153,7 +152,6 @@ internal sealed class ProduceStream : IProduceCallback, IDisposable
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         _heartbeats.Dispose();

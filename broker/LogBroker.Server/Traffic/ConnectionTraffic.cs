@@ -38,7 +38,6 @@ internal sealed class ConnectionTraffic(NodeTraffic node, string protocol, EndPo
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         lock (_lock)

@@ -38,7 +38,6 @@ internal sealed class ReplicaIndex(PartitionReplica replica, Action<ReplicaIndex
 
     private IDisk Disk => replica.Context.Env.Logs.Disk;
 
-    /// <inheritdoc/>
     public void OnConfigured()
     {
         if (IsEnabled || !_files.IsEmpty)
@@ -47,7 +46,6 @@ internal sealed class ReplicaIndex(PartitionReplica replica, Action<ReplicaIndex
         }
     }
 
-    /// <inheritdoc/>
     public void OnCommitted()
     {
         if (_awaitsCommit)
@@ -57,10 +55,8 @@ internal sealed class ReplicaIndex(PartitionReplica replica, Action<ReplicaIndex
         }
     }
 
-    /// <inheritdoc/>
     public void BeforeTruncate(Offset end) => OnTruncating(end);
 
-    /// <inheritdoc/>
     public void AfterTruncate(Offset end) => OnTruncating(end);
 
     /// <summary>Requests work at the next rise of the high watermark.</summary>

@@ -47,7 +47,6 @@ internal sealed class Session : IAsyncDisposable
 
     public CancellationToken Ended => _ended.Token;
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await _ended.CancelAsync();

@@ -86,7 +86,6 @@ internal sealed class SessionStore : IAsyncDisposable
         request.Response.Cookies.Delete(CookieName(request), CookieOptions());
     }
 
-    /// <inheritdoc/>
     public ValueTask DisposeAsync()
     {
         EndAll(_ => true);

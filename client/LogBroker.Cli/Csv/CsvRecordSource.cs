@@ -31,10 +31,8 @@ internal sealed class CsvRecordSource(
     private bool _hasRows;
     private bool _hasWarnedOfTotals;
 
-    /// <inheritdoc/>
     public long BytesRead => text.BytesRead;
 
-    /// <inheritdoc/>
     public async ValueTask<ProducerRecord?> ReadAsync(CancellationToken ct)
     {
         text.Cancellation = ct;

@@ -73,7 +73,6 @@ internal sealed class CsvTextReader(Stream input, CsvDecoder decoder, int rowCha
     /// <summary>Pushes rows back, so that a new parser reads them first.</summary>
     public void PushBack(string rows) => (_pushedBack, _charsDelivered) = ((rows + "\n").AsMemory(), 0);
 
-    /// <inheritdoc/>
     /// <exception cref="InvalidDataException">The row is too long. The next read begins in the next line.</exception>
     public override async Task<int> ReadAsync(char[] buffer, int index, int count)
     {

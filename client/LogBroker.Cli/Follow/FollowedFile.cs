@@ -107,7 +107,6 @@ internal sealed class FollowedFile : InputStream
     /// <summary>Waits one poll interval.</summary>
     public static Task PauseAsync(CommandContext context, CancellationToken ct) => Task.Delay(PollInterval, context.Host.Time, ct);
 
-    /// <inheritdoc/>
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
         for (int polls = 0; !_hasEnded;)
@@ -147,7 +146,6 @@ internal sealed class FollowedFile : InputStream
         return 0;
     }
 
-    /// <inheritdoc/>
     protected override void Dispose(bool disposing)
     {
         _file.Dispose();

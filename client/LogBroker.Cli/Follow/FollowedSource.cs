@@ -19,7 +19,6 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
     private (FollowedFile? File, FileFingerprint Mark, long Records, CsvHeader? Header) _enqueued;
     private FollowState? _saved;
 
-    /// <inheritdoc/>
     public long BytesRead => _records?.BytesRead ?? 0;
 
     /// <summary>The settings of the run.</summary>
@@ -60,7 +59,6 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
         }
     }
 
-    /// <inheritdoc/>
     public async ValueTask<ProducerRecord?> ReadAsync(CancellationToken ct)
     {
         try
@@ -88,7 +86,6 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose() => _file?.Dispose();
 
     /// <summary>Returns null for a skipped record, and between two files.</summary>

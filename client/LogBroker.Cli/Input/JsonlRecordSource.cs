@@ -30,16 +30,12 @@ internal sealed class JsonlRecordSource(ChunkReader chunks, RecordTemplate templ
     /// <summary>True with <c>--schema</c>, which a value that <c>consume --decode</c> wrote needs.</summary>
     public bool EncodesValues { get; init; }
 
-    /// <inheritdoc/>
     public long BytesRead => chunks.BytesRead;
 
-    /// <inheritdoc/>
     public TypeNames KeyTypes { get; private set; }
 
-    /// <inheritdoc/>
     public TypeNames ValueTypes { get; private set; }
 
-    /// <inheritdoc/>
     public async ValueTask<ProducerRecord?> ReadAsync(CancellationToken ct)
     {
         while (await chunks.ReadAsync(ct).ConfigureAwait(false) is { } read)

@@ -14,14 +14,11 @@ internal sealed class StderrLogger(TextWriter stderr) : ILogger
             : notice is not null ? new SingleLoggerFactory(notice)
             : NullLoggerFactory.Instance;
 
-    /// <inheritdoc/>
     public IDisposable? BeginScope<TState>(TState state)
         where TState : notnull => null;
 
-    /// <inheritdoc/>
     public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Debug;
 
-    /// <inheritdoc/>
     public void Log<TState>(
         LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
     {

@@ -55,7 +55,6 @@ internal sealed partial class CsvRecordSink : RecordSink
         _paths = _unseen.ToDictionary(path => path, path => _fields.AddPath(path, "--columns"));
     }
 
-    /// <inheritdoc/>
     protected override void Append(in ShownRecord record)
     {
         ShownRecord shown = record;
@@ -73,7 +72,6 @@ internal sealed partial class CsvRecordSink : RecordSink
         _rows.Write(_columns.Select(c => c.Cell(shown)), Pending);
     }
 
-    /// <inheritdoc/>
     protected override void AppendEnd()
     {
         if (Count == 0)

@@ -50,7 +50,6 @@ internal sealed class TopSampler : IAsyncDisposable
         return new TopSample(_context.Host.Time.GetLocalNow(), health, lists[0], lists[1], lists[2]);
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await _survey.DisposeAsync();

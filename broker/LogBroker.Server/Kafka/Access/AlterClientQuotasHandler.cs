@@ -9,7 +9,6 @@ namespace LogBroker.Server;
 internal sealed class AlterClientQuotasHandler(IBroker broker)
     : ControllerHandler<AlterClientQuotasRequest, AlterClientQuotasResponse>(KafkaApi.AlterClientQuotas, 0, 1, broker)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<AlterClientQuotasResponse> ExecuteAsync(
         AlterClientQuotasRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation)
     {

@@ -10,7 +10,6 @@ internal sealed class AlterUserScramCredentialsHandler(IBroker broker)
     : ControllerHandler<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(
         KafkaApi.AlterUserScramCredentials, 0, 0, broker)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<AlterUserScramCredentialsResponse> ExecuteAsync(
         AlterUserScramCredentialsRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation)
     {

@@ -9,7 +9,6 @@ namespace LogBroker.Server;
 internal sealed class CreateAclsHandler(IBroker broker)
     : ControllerHandler<CreateAclsRequest, CreateAclsResponse>(KafkaApi.CreateAcls, 1, 3, broker)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<CreateAclsResponse> ExecuteAsync(
         CreateAclsRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation)
     {

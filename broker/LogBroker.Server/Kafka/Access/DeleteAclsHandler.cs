@@ -8,7 +8,6 @@ namespace LogBroker.Server;
 internal sealed class DeleteAclsHandler(IBroker broker)
     : ControllerHandler<DeleteAclsRequest, DeleteAclsResponse>(KafkaApi.DeleteAcls, 1, 3, broker)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<DeleteAclsResponse> ExecuteAsync(
         DeleteAclsRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation)
     {

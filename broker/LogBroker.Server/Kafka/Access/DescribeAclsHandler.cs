@@ -8,7 +8,6 @@ namespace LogBroker.Server;
 internal sealed class DescribeAclsHandler(IBroker broker)
     : KafkaHandler<DescribeAclsRequest, DescribeAclsResponse>(KafkaApi.DescribeAcls, 1, 3)
 {
-    /// <inheritdoc/>
     protected override ValueTask<DescribeAclsResponse?> RespondAsync(DescribeAclsRequest request, KafkaCall call)
     {
         AdminError error = KafkaAcls.CheckRequest(call.Caller, Permissions, null);

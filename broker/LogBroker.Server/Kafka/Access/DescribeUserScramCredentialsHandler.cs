@@ -8,7 +8,6 @@ namespace LogBroker.Server;
 internal sealed class DescribeUserScramCredentialsHandler(IBroker broker)
     : KafkaHandler<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>(KafkaApi.DescribeUserScramCredentials, 0, 0)
 {
-    /// <inheritdoc/>
     protected override ValueTask<DescribeUserScramCredentialsResponse?> RespondAsync(
         DescribeUserScramCredentialsRequest request, KafkaCall call)
     {

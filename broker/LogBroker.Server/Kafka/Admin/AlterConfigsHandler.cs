@@ -12,7 +12,6 @@ internal sealed class AlterConfigsHandler(IBroker broker, ConsumerGroupConfigs c
 {
     private readonly ConfigChanges _changes = new(broker, consumerGroups, KafkaApi.AlterConfigs);
 
-    /// <inheritdoc/>
     protected override async ValueTask<AlterConfigsResponse> ExecuteAsync(
         AlterConfigsRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation)
     {

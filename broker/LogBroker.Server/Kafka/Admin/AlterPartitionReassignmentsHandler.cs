@@ -13,7 +13,6 @@ internal sealed class AlterPartitionReassignmentsHandler(KafkaCluster cluster)
     : ControllerHandler<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(
         KafkaApi.AlterPartitionReassignments, 0, 1, cluster.Broker)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<AlterPartitionReassignmentsResponse> ExecuteAsync(
         AlterPartitionReassignmentsRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation)
     {

@@ -9,7 +9,6 @@ namespace LogBroker.Server;
 internal sealed class AlterReplicaLogDirsHandler(KafkaCluster cluster, string directory)
     : KafkaHandler<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse>(KafkaApi.AlterReplicaLogDirs, 1, 2)
 {
-    /// <inheritdoc/>
     protected override ValueTask<AlterReplicaLogDirsResponse?> RespondAsync(AlterReplicaLogDirsRequest request, KafkaCall call)
     {
         var results = new List<AlterReplicaLogDirsResponse.AlterReplicaLogDirTopicResult>();

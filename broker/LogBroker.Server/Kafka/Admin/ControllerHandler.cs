@@ -43,14 +43,12 @@ internal abstract class ControllerHandler<TRequest, TResponse>(KafkaApi api, sho
         return response.IsOk ? response.Value : await ExecuteAsync(request, caller, response.Error, version, cancellation);
     }
 
-    /// <inheritdoc/>
     public Task<IKafkaMessage> ExecuteAsync(in ReadOnlySequence<byte> body, Caller caller, short version, CancellationToken cancellation)
     {
         var reader = new KafkaReader(body);
         return ExecuteLocallyAsync(TRequest.Read(ref reader, version), caller, version, cancellation);
     }
 
-    /// <inheritdoc/>
     protected sealed override async ValueTask<TResponse?> RespondAsync(TRequest request, KafkaCall call) =>
         await RunAsync(request, call.Caller, call.Version, call.Aborted);
 

@@ -9,7 +9,6 @@ namespace LogBroker.Server;
 internal sealed class CreatePartitionsHandler(IBroker broker)
     : ControllerHandler<CreatePartitionsRequest, CreatePartitionsResponse>(KafkaApi.CreatePartitions, 0, 3, broker)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<CreatePartitionsResponse> ExecuteAsync(
         CreatePartitionsRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation)
     {

@@ -12,7 +12,6 @@ internal sealed class CreateTopicsHandler(IBroker broker, KafkaTopicConfigs conf
     /// <summary>In requests: the broker's default.</summary>
     public const int Default = -1;
 
-    /// <inheritdoc/>
     protected override async ValueTask<CreateTopicsResponse> ExecuteAsync(
         CreateTopicsRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation) => new()
         {

@@ -11,7 +11,6 @@ internal sealed class DeleteTopicsHandler(IBroker broker)
 {
     private const short IdsVersion = 6;
 
-    /// <inheritdoc/>
     protected override async ValueTask<DeleteTopicsResponse> ExecuteAsync(
         DeleteTopicsRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation)
     {

@@ -10,7 +10,6 @@ internal sealed class DescribeClusterHandler(KafkaCluster cluster)
     private const sbyte BrokerEndpoint = 1;
     private const sbyte ControllerEndpoint = 2;
 
-    /// <inheritdoc/>
     protected override ValueTask<DescribeClusterResponse?> RespondAsync(DescribeClusterRequest request, KafkaCall call) =>
         ValueTask.FromResult<DescribeClusterResponse?>(request.EndpointType == BrokerEndpoint
             ? Describe(request, call)

@@ -10,7 +10,6 @@ internal sealed class DescribeConfigsHandler(
     KafkaCluster cluster, KafkaTopicConfigs topics, KafkaNodeConfigs node, ConsumerGroupConfigs consumerGroups)
     : KafkaHandler<DescribeConfigsRequest, DescribeConfigsResponse>(KafkaApi.DescribeConfigs, 1, 4)
 {
-    /// <inheritdoc/>
     protected override ValueTask<DescribeConfigsResponse?> RespondAsync(DescribeConfigsRequest request, KafkaCall call) =>
         ValueTask.FromResult<DescribeConfigsResponse?>(new DescribeConfigsResponse
         {

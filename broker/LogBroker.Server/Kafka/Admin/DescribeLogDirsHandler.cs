@@ -8,7 +8,6 @@ namespace LogBroker.Server;
 internal sealed class DescribeLogDirsHandler(KafkaCluster cluster, string directory)
     : KafkaHandler<DescribeLogDirsRequest, DescribeLogDirsResponse>(KafkaApi.DescribeLogDirs, 1, 5)
 {
-    /// <inheritdoc/>
     protected override ValueTask<DescribeLogDirsResponse?> RespondAsync(DescribeLogDirsRequest request, KafkaCall call)
     {
         if (Permissions.CheckCluster(call.Caller) is not null)

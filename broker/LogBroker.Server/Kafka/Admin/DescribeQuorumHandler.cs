@@ -11,7 +11,6 @@ internal sealed class DescribeQuorumHandler(KafkaCluster cluster, TimeProvider t
 {
     private const string Listener = "PLAINTEXT";
 
-    /// <inheritdoc/>
     protected override ValueTask<DescribeQuorumResponse> ExecuteAsync(
         DescribeQuorumRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation) =>
         ValueTask.FromResult((Permissions.CheckCluster(caller) ?? forwardError) is not { } error

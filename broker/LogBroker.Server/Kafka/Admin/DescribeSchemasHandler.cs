@@ -18,7 +18,6 @@ internal sealed class DescribeSchemasHandler(IBroker broker)
     /// <summary>A page ends after the subject that reaches this size.</summary>
     private const int PageBytesTarget = 1024 * 1024;
 
-    /// <inheritdoc/>
     protected override async ValueTask<Response?> RespondAsync(Request request, KafkaCall call)
     {
         if (await broker.Schemas.CatchUp(call.Aborted) is not null)

@@ -10,7 +10,6 @@ internal sealed class DescribeTopicPartitionsHandler(KafkaCluster cluster)
 {
     private const int PartitionsMax = 2_000;
 
-    /// <inheritdoc/>
     protected override ValueTask<DescribeTopicPartitionsResponse?> RespondAsync(DescribeTopicPartitionsRequest request, KafkaCall call)
     {
         KafkaNode[] nodes = cluster.Nodes;

@@ -15,14 +15,12 @@ internal sealed class ElectLeadersHandler(KafkaCluster cluster)
     private const sbyte Preferred = 0;
     private const sbyte Unclean = 1;
 
-    /// <inheritdoc/>
     public Task<IKafkaMessage> ExecuteAsync(in ReadOnlySequence<byte> body, Caller caller, short version, CancellationToken cancellation)
     {
         var reader = new KafkaReader(body);
         return ExecuteLocallyAsync(ElectLeadersRequest.Read(ref reader, version), caller, cancellation);
     }
 
-    /// <inheritdoc/>
     protected override async ValueTask<ElectLeadersResponse?> RespondAsync(ElectLeadersRequest request, KafkaCall call)
     {
         if (Permissions.CheckCluster(call.Caller) is { } denied)

@@ -21,7 +21,6 @@ internal sealed class IncrementalAlterConfigsHandler(IBroker broker, ConsumerGro
         Subtract = 3,
     }
 
-    /// <inheritdoc/>
     protected override async ValueTask<IncrementalAlterConfigsResponse> ExecuteAsync(
         IncrementalAlterConfigsRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation)
     {

@@ -9,7 +9,6 @@ internal sealed class ListConfigResourcesHandler(KafkaCluster cluster)
 {
     private static readonly sbyte[] AllTypes = [.. Enum.GetValues<KafkaResource>().Select(r => (sbyte)r)];
 
-    /// <inheritdoc/>
     protected override ValueTask<ListConfigResourcesResponse?> RespondAsync(ListConfigResourcesRequest request, KafkaCall call)
     {
         if (Permissions.CheckCluster(call.Caller) is not null)

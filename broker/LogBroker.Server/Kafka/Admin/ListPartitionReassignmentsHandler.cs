@@ -11,7 +11,6 @@ internal sealed class ListPartitionReassignmentsHandler(KafkaCluster cluster)
     : ControllerHandler<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(
         KafkaApi.ListPartitionReassignments, 0, 0, cluster.Broker)
 {
-    /// <inheritdoc/>
     protected override ValueTask<ListPartitionReassignmentsResponse> ExecuteAsync(
         ListPartitionReassignmentsRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation)
     {

@@ -11,7 +11,6 @@ internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? c
 {
     private const short NullableNameVersion = 12;
 
-    /// <inheritdoc/>
     protected override ValueTask<MetadataResponse?> RespondAsync(MetadataRequest request, KafkaCall call)
     {
         bool isCurrent = cluster.Broker.Health.Outdated is null;

@@ -100,7 +100,6 @@ internal sealed class KafkaClientConnection : IDisposable
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         Abort(); // ends the share sessions that this connection opened

@@ -119,7 +119,6 @@ internal sealed class KafkaFrames : IDisposable
         _transport.Shutdown(SocketShutdown.Both);
     }
 
-    /// <inheritdoc/>
     public void Dispose() => PinnedBufferPool.Shared.Return(_head);
 
     private async ValueTask<SharedBuffer?> ReadAsync(SharedBuffer frame)

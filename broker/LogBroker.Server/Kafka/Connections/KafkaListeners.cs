@@ -99,7 +99,6 @@ internal sealed class KafkaListeners(
         }));
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync() => await CloseAsync(TimeSpan.Zero);
 
     private async Task<KafkaServer> StartAsync(

@@ -44,24 +44,20 @@ internal sealed class KafkaOutput : IKafkaRecordsOutput
         ? _inserts[_readInserts].Length - _readSlice
         : 0;
 
-    /// <inheritdoc/>
     public void Advance(int count) => _length += count;
 
-    /// <inheritdoc/>
     public Memory<byte> GetMemory(int sizeHint = 0)
     {
         Reserve(sizeHint);
         return _bytes.AsMemory(_length);
     }
 
-    /// <inheritdoc/>
     public Span<byte> GetSpan(int sizeHint = 0)
     {
         Reserve(sizeHint);
         return _bytes.AsSpan(_length);
     }
 
-    /// <inheritdoc/>
     public void Insert(object source, int length)
     {
         if (length > 0)
@@ -71,7 +67,6 @@ internal sealed class KafkaOutput : IKafkaRecordsOutput
         }
     }
 
-    /// <inheritdoc/>
     public void NoteError(short code) => _errors.Add(code);
 
     /// <summary>

@@ -65,7 +65,6 @@ internal sealed class KafkaServer : IAsyncDisposable
         await _kestrel.StopAsync(deadline.Token);
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await StopAsync(TimeSpan.Zero);

@@ -8,7 +8,6 @@ namespace LogBroker.Server;
 internal sealed class DeleteRecordsHandler(IBroker broker)
     : KafkaHandler<DeleteRecordsRequest, DeleteRecordsResponse>(KafkaApi.DeleteRecords, 0, DeleteRecordsRequest.VersionMax)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<DeleteRecordsResponse?> RespondAsync(DeleteRecordsRequest request, KafkaCall call)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(call.Aborted);

@@ -15,7 +15,6 @@ internal sealed class FetchHandler(KafkaCluster cluster, FetchSessions sessions)
     private readonly IBroker _broker = cluster.Broker;
     private readonly RackReplicaSelector _replicaSelector = new(cluster);
 
-    /// <inheritdoc/>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     protected override async ValueTask<FetchResponse?> RespondAsync(FetchRequest request, KafkaCall call)
     {

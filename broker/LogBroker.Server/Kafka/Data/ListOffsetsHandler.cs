@@ -19,7 +19,6 @@ internal sealed class ListOffsetsHandler(IBroker broker)
 
     private const short FirstVersionWithOffsetNotAvailable = 5;
 
-    /// <inheritdoc/>
     protected override async ValueTask<ListOffsetsResponse?> RespondAsync(ListOffsetsRequest request, KafkaCall call)
     {
         var topics = new ListOffsetsResponse.ListOffsetsTopicResponse[request.Topics.Length];

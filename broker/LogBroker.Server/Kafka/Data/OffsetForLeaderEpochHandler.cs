@@ -10,7 +10,6 @@ internal sealed class OffsetForLeaderEpochHandler(IBroker broker)
     : KafkaHandler<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse>(
         KafkaApi.OffsetForLeaderEpoch, OffsetForLeaderEpochRequest.VersionMin, OffsetForLeaderEpochRequest.VersionMax)
 {
-    /// <inheritdoc/>
     protected override ValueTask<OffsetForLeaderEpochResponse?> RespondAsync(OffsetForLeaderEpochRequest request, KafkaCall call) =>
         ValueTask.FromResult<OffsetForLeaderEpochResponse?>(new OffsetForLeaderEpochResponse
         {

@@ -24,7 +24,6 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
 
     private readonly IBroker _broker = cluster.Broker;
 
-    /// <inheritdoc/>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     protected override async ValueTask<ProduceResponse?> RespondAsync(ProduceRequest request, KafkaCall call)
     {

@@ -13,7 +13,6 @@ internal sealed class ConsumerGroupDescribeHandler(IBroker broker)
     private const sbyte ClassicMember = 0;
     private const sbyte ConsumerMember = 1;
 
-    /// <inheritdoc/>
     protected override async ValueTask<ConsumerGroupDescribeResponse?> RespondAsync(ConsumerGroupDescribeRequest request, KafkaCall call)
     {
         var groups = new ConsumerGroupDescribeResponse.DescribedGroup[request.GroupIds.Length];

@@ -14,7 +14,6 @@ internal sealed class ConsumerGroupHeartbeatHandler(IBroker broker)
     private const int LeaveEpoch = -1;
     private const int StaticLeaveEpoch = -2;
 
-    /// <inheritdoc/>
     protected override async ValueTask<ConsumerGroupHeartbeatResponse?> RespondAsync(
         ConsumerGroupHeartbeatRequest request, KafkaCall call)
     {

@@ -8,7 +8,6 @@ internal sealed class DeleteGroupsHandler(IBroker broker, ShareGroupCoordinator 
     : KafkaHandler<DeleteGroupsRequest, DeleteGroupsResponse>(
         KafkaApi.DeleteGroups, DeleteGroupsRequest.VersionMin, DeleteGroupsRequest.VersionMax)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<DeleteGroupsResponse?> RespondAsync(DeleteGroupsRequest request, KafkaCall call)
     {
         var results = new DeleteGroupsResponse.DeletableGroupResult[request.GroupsNames.Length];

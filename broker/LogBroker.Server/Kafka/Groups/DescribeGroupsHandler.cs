@@ -13,7 +13,6 @@ internal sealed class DescribeGroupsHandler(IBroker broker) : KafkaHandler<Descr
 {
     private const short VersionWithGroupIdNotFound = 6;
 
-    /// <inheritdoc/>
     protected override async ValueTask<DescribeGroupsResponse?> RespondAsync(DescribeGroupsRequest request, KafkaCall call)
     {
         var groups = new DescribeGroupsResponse.DescribedGroup[request.Groups.Length];

@@ -12,7 +12,6 @@ internal sealed class FindCoordinatorHandler(KafkaCluster cluster) : KafkaHandle
     private const sbyte Group = 0;
     private const sbyte Transaction = 1;
 
-    /// <inheritdoc/>
     protected override async ValueTask<FindCoordinatorResponse?> RespondAsync(FindCoordinatorRequest request, KafkaCall call)
     {
         if (call.Version >= VersionWithManyKeys)

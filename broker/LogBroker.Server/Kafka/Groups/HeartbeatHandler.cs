@@ -8,7 +8,6 @@ namespace LogBroker.Server;
 internal sealed class HeartbeatHandler(IBroker broker) : KafkaHandler<HeartbeatRequest, HeartbeatResponse>(
     KafkaApi.Heartbeat, HeartbeatRequest.VersionMin, HeartbeatRequest.VersionMax)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<HeartbeatResponse?> RespondAsync(HeartbeatRequest request, KafkaCall call)
     {
         if (Permissions.CheckGroup(call.Caller, request.GroupId) is not null)

@@ -12,7 +12,6 @@ internal sealed class JoinGroupHandler(IBroker broker) : KafkaHandler<JoinGroupR
     private const short VersionRequiringMemberId = 4;
     private const short VersionWithSkipAssignment = 9;
 
-    /// <inheritdoc/>
     protected override async ValueTask<JoinGroupResponse?> RespondAsync(JoinGroupRequest request, KafkaCall call)
     {
         if (Permissions.CheckGroup(call.Caller, request.GroupId) is not null)

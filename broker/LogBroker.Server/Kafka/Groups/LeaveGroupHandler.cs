@@ -10,7 +10,6 @@ internal sealed class LeaveGroupHandler(IBroker broker) : KafkaHandler<LeaveGrou
 {
     private const short VersionWithMembers = 3;
 
-    /// <inheritdoc/>
     protected override async ValueTask<LeaveGroupResponse?> RespondAsync(LeaveGroupRequest request, KafkaCall call)
     {
         if (Permissions.CheckGroup(call.Caller, request.GroupId) is not null)

@@ -7,7 +7,6 @@ namespace LogBroker.Server;
 internal sealed class ListGroupsHandler(IBroker broker, ShareGroupCoordinator shareGroups)
     : KafkaHandler<ListGroupsRequest, ListGroupsResponse>(KafkaApi.ListGroups, ListGroupsRequest.VersionMin, ListGroupsRequest.VersionMax)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<ListGroupsResponse?> RespondAsync(ListGroupsRequest request, KafkaCall call)
     {
         var consuming = (await broker.Groups.List(call.Aborted)).Select(g => new ListGroupsResponse.ListedGroup

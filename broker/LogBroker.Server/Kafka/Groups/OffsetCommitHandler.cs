@@ -13,7 +13,6 @@ internal sealed class OffsetCommitHandler(IBroker broker) : KafkaHandler<OffsetC
     private const short VersionWithEpochs = 9;
     private const short VersionWithIds = 10;
 
-    /// <inheritdoc/>
     protected override async ValueTask<OffsetCommitResponse?> RespondAsync(OffsetCommitRequest request, KafkaCall call)
     {
         string?[] names = NamesOf(request, call.Version);

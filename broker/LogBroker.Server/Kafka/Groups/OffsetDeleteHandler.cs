@@ -9,7 +9,6 @@ namespace LogBroker.Server;
 internal sealed class OffsetDeleteHandler(IBroker broker) : KafkaHandler<OffsetDeleteRequest, OffsetDeleteResponse>(
     KafkaApi.OffsetDelete, OffsetDeleteRequest.VersionMin, OffsetDeleteRequest.VersionMax)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<OffsetDeleteResponse?> RespondAsync(OffsetDeleteRequest request, KafkaCall call)
     {
         if (Permissions.CheckGroup(call.Caller, request.GroupId) is not null)

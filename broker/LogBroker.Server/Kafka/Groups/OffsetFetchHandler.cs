@@ -19,7 +19,6 @@ internal sealed class OffsetFetchHandler(IBroker broker) : KafkaHandler<OffsetFe
     /// <summary>The requested partitions of one topic; the name is null for an id that no topic has.</summary>
     private readonly record struct RequestedTopic(string? Name, Guid Id, int[] Partitions, KafkaError Error = KafkaError.None);
 
-    /// <inheritdoc/>
     protected override async ValueTask<OffsetFetchResponse?> RespondAsync(OffsetFetchRequest request, KafkaCall call)
     {
         if (call.Version < VersionWithGroups)

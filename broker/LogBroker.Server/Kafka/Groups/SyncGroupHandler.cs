@@ -10,7 +10,6 @@ internal sealed class SyncGroupHandler(IBroker broker) : KafkaHandler<SyncGroupR
 {
     private const short VersionWithProtocol = 5;
 
-    /// <inheritdoc/>
     protected override async ValueTask<SyncGroupResponse?> RespondAsync(SyncGroupRequest request, KafkaCall call)
     {
         if (Permissions.CheckGroup(call.Caller, request.GroupId) is not null)

@@ -6,7 +6,6 @@ namespace LogBroker.Server;
 internal sealed class SaslAuthenticateHandler()
     : KafkaHandler<SaslAuthenticateRequest, SaslAuthenticateResponse>(KafkaApi.SaslAuthenticate, 0, 2)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<SaslAuthenticateResponse?> RespondAsync(SaslAuthenticateRequest request, KafkaCall call) =>
         await call.Client.Auth.StepAsync(request.AuthBytes, call.Aborted);
 }

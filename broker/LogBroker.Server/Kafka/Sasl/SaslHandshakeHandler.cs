@@ -7,7 +7,6 @@ namespace LogBroker.Server;
 /// </summary>
 internal sealed class SaslHandshakeHandler() : KafkaHandler<SaslHandshakeRequest, SaslHandshakeResponse>(KafkaApi.SaslHandshake, 0, 1)
 {
-    /// <inheritdoc/>
     protected override ValueTask<SaslHandshakeResponse?> RespondAsync(SaslHandshakeRequest request, KafkaCall call) =>
         new(call.Client.Auth.BeginHandshake(request.Mechanism, tokensHaveNoHeader: call.Version == 0));
 }

@@ -14,7 +14,6 @@ internal sealed class ScramExchange(ScramMechanism scram, Passwords passwords, I
     /// <summary>The server's part of the nonce.</summary>
     public string Nonce { get; init; } = RandomNumberGenerator.GetHexString(32);
 
-    /// <inheritdoc/>
     public override Task<(string Answer, AuthResult? Proof)> StepAsync(string message, CancellationToken cancellation) =>
         _firstRound is { } first ? FinishAsync(first, message, cancellation) : Task.FromResult(Begin(message));
 

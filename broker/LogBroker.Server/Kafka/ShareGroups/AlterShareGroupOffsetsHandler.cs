@@ -14,7 +14,6 @@ namespace LogBroker.Server;
 internal sealed class AlterShareGroupOffsetsHandler(KafkaCluster cluster, ShareGroupCoordinator coordinator)
     : KafkaHandler<Request, Response>(KafkaApi.AlterShareGroupOffsets, Request.VersionMin, Request.VersionMax)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<Response?> RespondAsync(Request request, KafkaCall call)
     {
         if (Permissions.CheckGroup(call.Caller, request.GroupId) is { } denied)

@@ -10,7 +10,6 @@ namespace LogBroker.Server;
 internal sealed class DeleteShareGroupOffsetsHandler(KafkaCluster cluster, ShareGroupCoordinator coordinator)
     : KafkaHandler<Request, Response>(KafkaApi.DeleteShareGroupOffsets, Request.VersionMin, Request.VersionMax)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<Response?> RespondAsync(Request request, KafkaCall call)
     {
         BrokerError? error = Permissions.CheckGroup(call.Caller, request.GroupId);

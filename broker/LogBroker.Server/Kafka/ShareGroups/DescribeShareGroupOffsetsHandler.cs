@@ -14,7 +14,6 @@ internal sealed class DescribeShareGroupOffsetsHandler(KafkaCluster cluster)
     private static readonly TimeSpan LoadTimeMax = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan LoadPollInterval = TimeSpan.FromMilliseconds(50);
 
-    /// <inheritdoc/>
     protected override async ValueTask<Response?> RespondAsync(Request request, KafkaCall call)
     {
         Request.RequestedGroup[] groups = [.. request.Groups.DistinctBy(group => group.GroupId)];

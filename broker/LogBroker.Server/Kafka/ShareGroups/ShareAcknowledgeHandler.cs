@@ -8,7 +8,6 @@ internal sealed class ShareAcknowledgeHandler(KafkaCluster cluster, ShareSession
     : KafkaHandler<ShareAcknowledgeRequest, ShareAcknowledgeResponse>(
         KafkaApi.ShareAcknowledge, ShareAcknowledgeRequest.VersionMin, ShareAcknowledgeRequest.VersionMax)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<ShareAcknowledgeResponse?> RespondAsync(ShareAcknowledgeRequest request, KafkaCall call)
     {
         var key = new ShareSessionKey(request.GroupId ?? "", request.MemberId ?? "");

@@ -13,7 +13,6 @@ internal sealed class ShareFetchHandler(KafkaCluster cluster, ShareSessions sess
     private const int PauseMsMax = 500;
     private const int MetadataPollMs = 10;
 
-    /// <inheritdoc/>
     protected override async ValueTask<ShareFetchResponse?> RespondAsync(ShareFetchRequest request, KafkaCall call)
     {
         if (FindSession(request, call, out AdminError error) is not { } session)

@@ -8,7 +8,6 @@ internal sealed class ShareGroupDescribeHandler(ShareGroupCoordinator coordinato
     : KafkaHandler<ShareGroupDescribeRequest, ShareGroupDescribeResponse>(
         KafkaApi.ShareGroupDescribe, ShareGroupDescribeRequest.VersionMin, ShareGroupDescribeRequest.VersionMax)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<ShareGroupDescribeResponse?> RespondAsync(ShareGroupDescribeRequest request, KafkaCall call)
     {
         var groups = new List<ShareGroupDescribeResponse.DescribedGroup>();

@@ -20,7 +20,6 @@ internal sealed class ShareGroupHeartbeatHandler(IBroker broker, ShareGroupCoord
     private const int LeaveEpoch = -1;
     private const int TopicsMax = 10_000;
 
-    /// <inheritdoc/>
     protected override async ValueTask<ShareGroupHeartbeatResponse?> RespondAsync(ShareGroupHeartbeatRequest request, KafkaCall call)
     {
         BrokerError? error = Permissions.CheckGroup(call.Caller, request.GroupId)

@@ -8,7 +8,6 @@ namespace LogBroker.Server;
 internal sealed class AddOffsetsToTxnHandler(IBroker broker) : KafkaHandler<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse>(
     KafkaApi.AddOffsetsToTxn, AddOffsetsToTxnRequest.VersionMin, AddOffsetsToTxnRequest.VersionMax)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<AddOffsetsToTxnResponse?> RespondAsync(AddOffsetsToTxnRequest request, KafkaCall call)
     {
         BrokerError? error = Permissions.CheckTransactionalId(call.Caller, request.TransactionalId)

@@ -9,7 +9,6 @@ namespace LogBroker.Server;
 internal sealed class AddPartitionsToTxnHandler(IBroker broker) : KafkaHandler<AddPartitionsToTxnRequest, AddPartitionsToTxnResponse>(
     KafkaApi.AddPartitionsToTxn, AddPartitionsToTxnRequest.VersionMin, AddPartitionsToTxnRequest.VersionMax)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<AddPartitionsToTxnResponse?> RespondAsync(AddPartitionsToTxnRequest request, KafkaCall call)
     {
         BrokerError? error = Permissions.CheckTransactionalId(call.Caller, request.TransactionalId) ?? broker.NotReady;

@@ -9,7 +9,6 @@ namespace LogBroker.Server;
 internal sealed class DescribeProducersHandler(IBroker broker) : KafkaHandler<DescribeProducersRequest, DescribeProducersResponse>(
     KafkaApi.DescribeProducers, DescribeProducersRequest.VersionMin, DescribeProducersRequest.VersionMax)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<DescribeProducersResponse?> RespondAsync(DescribeProducersRequest request, KafkaCall call)
     {
         var topics = new List<DescribeProducersResponse.TopicResponse>();

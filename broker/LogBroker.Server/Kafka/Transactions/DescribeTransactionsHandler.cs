@@ -9,7 +9,6 @@ namespace LogBroker.Server;
 internal sealed class DescribeTransactionsHandler(IBroker broker) : KafkaHandler<DescribeTransactionsRequest, DescribeTransactionsResponse>(
     KafkaApi.DescribeTransactions, DescribeTransactionsRequest.VersionMin, DescribeTransactionsRequest.VersionMax)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<DescribeTransactionsResponse?> RespondAsync(DescribeTransactionsRequest request, KafkaCall call)
     {
         var states = new List<DescribeTransactionsResponse.DescribedTransaction>();

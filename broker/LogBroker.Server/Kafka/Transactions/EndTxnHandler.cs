@@ -12,7 +12,6 @@ internal sealed class EndTxnHandler(IBroker broker) : KafkaHandler<EndTxnRequest
 {
     private const short FirstVersionWithEpoch = 5;
 
-    /// <inheritdoc/>
     protected override async ValueTask<EndTxnResponse?> RespondAsync(EndTxnRequest request, KafkaCall call)
     {
         bool bumpsEpoch = call.Version >= FirstVersionWithEpoch;

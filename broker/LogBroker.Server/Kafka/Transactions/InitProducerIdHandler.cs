@@ -22,7 +22,6 @@ internal sealed class InitProducerIdHandler(IBroker broker)
     private const short FirstVersionWithFenced = 4;
     private const long RandomIdMin = 1L << 62;
 
-    /// <inheritdoc/>
     protected override async ValueTask<InitProducerIdResponse?> RespondAsync(InitProducerIdRequest request, KafkaCall call)
     {
         BrokerError? error = request.TransactionalId is { } id

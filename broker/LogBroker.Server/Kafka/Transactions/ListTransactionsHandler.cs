@@ -10,7 +10,6 @@ namespace LogBroker.Server;
 internal sealed class ListTransactionsHandler(IBroker broker) : KafkaHandler<ListTransactionsRequest, ListTransactionsResponse>(
     KafkaApi.ListTransactions, ListTransactionsRequest.VersionMin, ListTransactionsRequest.VersionMax)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<ListTransactionsResponse?> RespondAsync(ListTransactionsRequest request, KafkaCall call)
     {
         Regex? pattern = null;

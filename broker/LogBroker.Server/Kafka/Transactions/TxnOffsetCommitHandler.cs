@@ -13,7 +13,6 @@ internal sealed class TxnOffsetCommitHandler(IBroker broker) : KafkaHandler<TxnO
     private const short FirstVersionWithAbortable = 4;
     private const short FirstVersionAddingPartitions = 5;
 
-    /// <inheritdoc/>
     protected override async ValueTask<TxnOffsetCommitResponse?> RespondAsync(TxnOffsetCommitRequest request, KafkaCall call)
     {
         BrokerError? denied = Permissions.CheckTransactionalId(call.Caller, request.TransactionalId)

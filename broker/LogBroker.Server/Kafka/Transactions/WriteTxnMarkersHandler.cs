@@ -12,7 +12,6 @@ namespace LogBroker.Server;
 internal sealed class WriteTxnMarkersHandler(IBroker broker) : KafkaHandler<WriteTxnMarkersRequest, WriteTxnMarkersResponse>(
     KafkaApi.WriteTxnMarkers, WriteTxnMarkersRequest.VersionMin, WriteTxnMarkersRequest.VersionMax)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<WriteTxnMarkersResponse?> RespondAsync(WriteTxnMarkersRequest request, KafkaCall call)
     {
         BrokerError? denied = Permissions.CheckCluster(call.Caller);

@@ -23,7 +23,6 @@ internal sealed class DecodingMatcher : IRecordMatcher, IDisposable
     /// <summary>Gets the schema ids that records name, with their fingerprints; an empty one for an unknown id.</summary>
     public Action<SchemaId, Guid>? OnLookup { get; init; }
 
-    /// <inheritdoc/>
     public long DecodedBytes { get; private set; }
 
     /// <summary>True once a key or value was decoded.</summary>

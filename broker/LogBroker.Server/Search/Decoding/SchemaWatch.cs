@@ -11,7 +11,6 @@ internal sealed class SchemaWatch(IRecordMatcher matcher, SchemaDecoders schemas
     /// <summary>Null before the first batch.</summary>
     public bool? HasSchemas { get; private set; }
 
-    /// <inheritdoc/>
     public long DecodedBytes => matcher.DecodedBytes;
 
     public bool MayMatch(ReadOnlySpan<byte> records)

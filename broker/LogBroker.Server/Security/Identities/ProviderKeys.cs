@@ -45,7 +45,6 @@ internal sealed class ProviderKeys : IDisposable
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose() => _timer.Dispose();
 
     private async Task CoolDownAsync(Task after)

@@ -69,7 +69,6 @@ internal sealed class Tokens(TokenOptions options, TimeProvider time, ILogger lo
             : AuthResult.Failed($"the token has no claim {ShownValue.Of(options.UserClaim)} with the user's name");
     }
 
-    /// <inheritdoc/>
     public void Dispose() => _keys.Dispose();
 
     private JsonWebToken? Read(string text)

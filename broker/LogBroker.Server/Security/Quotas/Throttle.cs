@@ -46,7 +46,6 @@ internal readonly struct Throttle(Authenticator auth, string user, string client
     {
         private readonly long _beganAt = quota is null ? 0 : auth.Time.GetTimestamp();
 
-        /// <inheritdoc/>
         public void Dispose()
         {
             if (quota is not null)

@@ -51,7 +51,6 @@ internal sealed class RevocationFile : IDisposable
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose() => _timer.Dispose();
 
     private void CloseIfRevoked(ConnectionContext connection, ListenerKind listener, TlsPeer peer)

@@ -52,7 +52,6 @@ internal sealed class TlsCertificates : IDisposable
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose() => _timer.Dispose();
 
     private void Reload()
