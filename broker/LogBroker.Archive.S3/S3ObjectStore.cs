@@ -33,7 +33,9 @@ public sealed class S3ObjectStore : IObjectStore
 
     internal S3ObjectStore(S3Settings settings, AWSCredentials? credentials, TimeProvider time)
     {
-        (_settings, _credentials, _time) = (settings, credentials, time);
+        _settings = settings;
+        _credentials = credentials;
+        _time = time;
         _root = settings.Prefix.Length == 0 ? "" : settings.Prefix + "/";
     }
 

@@ -22,7 +22,10 @@ internal sealed class BrokerArchive : IArchive, IReplicaPlugin, IDisposable
     public BrokerArchive(ArchiveNode node, Controller controller, TopicCommands topics, QueueSupport queues)
     {
         _queues = queues;
-        (_node, _controller, _topics, _reader) = (node, controller, topics, new ChainReader(node));
+        _node = node;
+        _controller = controller;
+        _topics = topics;
+        _reader = new ChainReader(node);
         _records = new ArchivedRecords(node, controller);
         _purger = new ArchivePurger(node, controller, _led);
         _check = new StoreCheck(node);
@@ -72,7 +75,11 @@ internal sealed class BrokerArchive : IArchive, IReplicaPlugin, IDisposable
 
         _tickedMs = _node.NowMs;
         LeaderWork[] led = _led.All;
-        Array.ForEach(led, static work => work.Tick());
+        foreach (var work in led)
+        {
+            work.Tick();
+        }
+
         _records.Request(led);
         _check.Tick();
         _purger.Tick();

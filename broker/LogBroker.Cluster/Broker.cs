@@ -38,7 +38,10 @@ public sealed class Broker : IBroker, IAsyncDisposable
         IStateStore? ownedState)
     {
         (LocalNode self, LogEnvironment logs, IBrokerThreads threads, PeerRouter peers, ClusterMetrics metrics) = env;
-        (_env, _cluster, _directory, _ownedState) = (env, cluster, directory, ownedState);
+        _env = env;
+        _cluster = cluster;
+        _directory = directory;
+        _ownedState = ownedState;
 
         // Plugins, which attach hooks to each replica.
         var router = new TransactionRouter(self, peers, cluster);
@@ -62,7 +65,8 @@ public sealed class Broker : IBroker, IAsyncDisposable
         var membership = new Membership(self, logs, peers, threads, directory, _changes, cluster, controller, _metadata);
         _features = new ClusterFeatures(self, peers, cluster, controller, watches);
         _topics = new TopicCommands(self, peers, threads, directory, _changes, cluster, controller, _features, watches);
-        (_producerIds, Access) = (new ProducerIdAllocator(cluster, controller), new AccessCommands(cluster, controller, _features));
+        _producerIds = new ProducerIdAllocator(cluster, controller);
+        Access = new AccessCommands(cluster, controller, _features);
         _leaderships = new Leaderships(self, peers, cluster, controller, watches);
         var loads = new LeaderLoads(self, peers, cluster, watches);
         var completed = new MoveCompletions(self, peers, threads, cluster, controller);
@@ -84,7 +88,8 @@ public sealed class Broker : IBroker, IAsyncDisposable
             new QueueSupport(settings.Queues, TopicOf(queues.StateTopic)));
         Plugins.AddRange(barrier, new BrokerMirrors(self, cluster, barrier, groups), schemas, archive);
         Plugins.Add(new MetadataSnapshots(self, logs, peers, threads, _changes, cluster, controller, hosting, _features, watches));
-        (Groups, Queues) = (groups, new BrokerQueues(queues, threads, watches, controller, _features, _topics, TopicOf(queues.StateTopic)));
+        Groups = groups;
+        Queues = new BrokerQueues(queues, threads, watches, controller, _features, _topics, TopicOf(queues.StateTopic));
         _writer = new PartitionWriter(env.Refusals, _changes, cluster, _features, barrier, new MirrorImports(cluster, env.Budget, barrier));
         _reader = new PartitionReader(self, peers, threads, _changes, cluster);
         _lookup = new PartitionLookup(peers, cluster, watches);
@@ -381,7 +386,11 @@ public sealed class Broker : IBroker, IAsyncDisposable
     {
         _env.Metrics.Dispose();
         _env.Logs.Metrics.Dispose();
-        Plugins.ForEach(plugin => (plugin as IDisposable)?.Dispose());
+        foreach (var plugin in Plugins)
+        {
+            (plugin as IDisposable)?.Dispose();
+        }
+
         _env.Logs.Journal?.Dispose();
         _ownedState?.Dispose();
         _directory.Dispose();

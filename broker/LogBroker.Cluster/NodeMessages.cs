@@ -46,7 +46,11 @@ internal sealed class NodeMessages(
                 transactions.Receive(from.Node, transaction);
                 break;
             case PluginMessage forPlugin:
-                plugins.ForEach(plugin => plugin.OnMessage(from.Node, forPlugin));
+                foreach (var plugin in plugins)
+                {
+                    plugin.OnMessage(from.Node, forPlugin);
+                }
+
                 break;
             case CompactionMessage compaction:
                 CompactionWatermark.Receive(cluster.Hosted.Find(compaction.Partition)?.Replica, from.Node, compaction);

@@ -41,7 +41,11 @@ internal sealed class NodeTicks(
             }
 
             replicas.Tick();
-            plugins.ForEach(static plugin => plugin.Tick());
+            foreach (var plugin in plugins)
+            {
+                plugin.Tick();
+            }
+
             replicas.Maintain();
         }
         finally

@@ -59,10 +59,16 @@ public static class Quorum
             int votes = 0;
             for (int j = 0; j < voters.Count; j++)
             {
-                votes += EchoOf(j) >= candidate ? 1 : 0;
+                if (EchoOf(j) >= candidate)
+                {
+                    votes++;
+                }
             }
 
-            confirmed = votes >= majority ? Math.Max(confirmed, candidate) : confirmed;
+            if (votes >= majority)
+            {
+                confirmed = Math.Max(confirmed, candidate);
+            }
         }
 
         return confirmed;

@@ -107,7 +107,8 @@ internal sealed class ResponsePipe(IHttpResponseBodyFeature body, ServerCall cal
     {
         _output.Write(DirectProtocol.SwitchMarker.Span);
         ValueTask<FlushResult> flush = _output.FlushAsync(cancellationToken);
-        (_direct, _output) = (direct, direct.Output);
+        _direct = direct;
+        _output = direct.Output;
         return await WaitAsync(flush);
     }
 

@@ -133,10 +133,17 @@ internal sealed class LogBrokerHealthCheck(LogBrokerClient client, LogBrokerHeal
             foreach (string group in options.Groups.Distinct(StringComparer.Ordinal))
             {
                 HealthStatus one = await CheckGroupAsync(group, data, messages, cancellationToken).ConfigureAwait(false);
-                worst = one < worst ? one : worst;
+                if (one < worst)
+                {
+                    worst = one;
+                }
             }
 
-            worst = worst == HealthStatus.Unhealthy ? context.Registration.FailureStatus : worst;
+            if (worst == HealthStatus.Unhealthy)
+            {
+                worst = context.Registration.FailureStatus;
+            }
+
             return new HealthCheckResult(worst, string.Join("; ", messages), data: data);
         }
         catch (LogBrokerException e)

@@ -20,7 +20,11 @@ internal static class ClusterMerge
                 .OrderBy(r => r.NodeId),
         ];
         HashSet<int> removed = Removed(ours);
-        ours = ours.All(r => removed.Contains(r.NodeId)) ? ours : [.. ours.Where(r => !removed.Contains(r.NodeId))];
+        if (!ours.All(r => removed.Contains(r.NodeId)))
+        {
+            ours = [.. ours.Where(r => !removed.Contains(r.NodeId))];
+        }
+
         NodeReport[] members = [.. ours.Where(r => r.Nodes.ClusterId == clusterId)];
         PartitionView[] partitions = Partitions(members);
         int controller = Controller(members, partitions);

@@ -268,7 +268,8 @@ public sealed class LogBrokerTestNode
         _disk?.Dispose();
         _state?.Disconnect();
         _state?.Dispose();
-        (_disk, _state) = (null, null);
+        _disk = null;
+        _state = null;
         _ended.TrySetResult();
     }
 

@@ -102,7 +102,10 @@ public sealed class LogBrokerTestServer : IAsyncDisposable
         ArgumentOutOfRangeException.ThrowIfLessThan(by, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(by, TimeSpan.FromDays(36_525));
         var ahead = new TimeSpan(Interlocked.Add(ref _queueClockAheadTicks, by.Ticks));
-        Array.ForEach(_nodes, node => node.SetQueueClockAhead(ahead));
+        foreach (var node in _nodes)
+        {
+            node.SetQueueClockAhead(ahead);
+        }
     }
 
     /// <summary>Waits until every running node takes part in the cluster and every partition has a leader.</summary>

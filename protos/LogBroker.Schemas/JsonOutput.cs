@@ -46,7 +46,11 @@ internal ref struct JsonOutput
     /// <summary>Hands the JSON to the destination unless decoding failed. Returns the reason for a failure.</summary>
     public string? Finish(string? failure)
     {
-        failure = IsFull ? SchemaLimits.TooLarge : failure;
+        if (IsFull)
+        {
+            failure = SchemaLimits.TooLarge;
+        }
+
         if (_pooled is null)
         {
             _destination.Advance(failure is null ? _length : 0);

@@ -50,11 +50,15 @@ internal sealed class BackupLeader : LeaderWork
     public override PartitionArchive Status()
     {
         PartitionArchive status = base.Status();
-        (status.Kind, status.UnarchivedAgeMs) = (PartitionArchive.Types.Kind.Backup, _uploader.AgeMs);
+        status.Kind = PartitionArchive.Types.Kind.Backup;
+        status.UnarchivedAgeMs = _uploader.AgeMs;
         if (_state is { Chain: var chain } state)
         {
-            (status.IsListed, status.ArchivedEndOffset, status.ArchivedBytes) = (true, state.CompleteEnd.Value, chain.Bytes);
-            (status.Objects, status.UnarchivedBytes) = (chain.Ranges.Count, _uploader.Bytes);
+            status.IsListed = true;
+            status.ArchivedEndOffset = state.CompleteEnd.Value;
+            status.ArchivedBytes = chain.Bytes;
+            status.Objects = chain.Ranges.Count;
+            status.UnarchivedBytes = _uploader.Bytes;
         }
 
         return status;
@@ -128,7 +132,9 @@ internal sealed class BackupLeader : LeaderWork
         ObjectChain chain = newest?.Complete ?? ObjectChain.Empty;
         _state = new State(mayContinue ? newest!.Id : 0, chain, chain.End);
         await _uploader.ContinueAt(_state.Id > 0 ? Offset.Max(chain.End, Log.Bounds.LogStart) : Log.Bounds.LogStart);
-        (_listedMs, _completeId, _mustList) = (Node.NowMs, newest?.Id ?? 0, false);
+        _listedMs = Node.NowMs;
+        _completeId = newest?.Id ?? 0;
+        _mustList = false;
     }
 
     /// <summary>Returns why a backup is of another history than the log, or null (A7).</summary>

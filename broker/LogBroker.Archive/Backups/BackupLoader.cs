@@ -34,7 +34,9 @@ internal sealed class BackupLoader(ArchiveNode node, ChainReader reader, Partiti
     public override PartitionArchive Status()
     {
         PartitionArchive status = base.Status();
-        (status.Kind, status.IsListed, status.ArchivedEndOffset) = (PartitionArchive.Types.Kind.Restoring, true, _restored.Next);
+        status.Kind = PartitionArchive.Types.Kind.Restoring;
+        status.IsListed = true;
+        status.ArchivedEndOffset = _restored.Next;
         return status;
     }
 
@@ -79,7 +81,13 @@ internal sealed class BackupLoader(ArchiveNode node, ChainReader reader, Partiti
         return true;
     }
 
-    protected override void OnPaused(Exception? failure) => _chain = failure is null ? _chain : null;
+    protected override void OnPaused(Exception? failure)
+    {
+        if (failure is not null)
+        {
+            _chain = null;
+        }
+    }
 
     private static void Require(BrokerError? error)
     {

@@ -139,7 +139,8 @@ internal sealed class ClusterStore(
                 ArchiveLog.ArchiveConnected(self.Log, settings.Url);
             }
 
-            (_id, Problem) = (new StoreId(id), null);
+            _id = new StoreId(id);
+            Problem = null;
             result.SetResult(id);
         }
         catch (Exception e)
@@ -213,7 +214,10 @@ internal sealed class ClusterStore(
         {
             lock (_lock)
             {
-                _check = _check?.IsCompletedSuccessfully == true ? null : _check;
+                if (_check?.IsCompletedSuccessfully == true)
+                {
+                    _check = null;
+                }
             }
 
             throw NotThisStore(id);

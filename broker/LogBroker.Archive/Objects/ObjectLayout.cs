@@ -16,7 +16,10 @@ internal sealed class ObjectLayout
 
     private ObjectLayout(ArchiveObject stored, ObjectTrailer trailer, int trailerBytes)
     {
-        (Object, _trailer, _ends, TrailerBytes) = (stored, trailer, [.. trailer.BlockEnds], trailerBytes);
+        Object = stored;
+        _trailer = trailer;
+        _ends = [.. trailer.BlockEnds];
+        TrailerBytes = trailerBytes;
         _positions = new long[_ends.Length + 1];
         for (int i = 0; i < _ends.Length; i++)
         {

@@ -81,17 +81,22 @@ internal sealed class Download(ObjectLayout layout, int firstBlock, int endBlock
     /// </summary>
     public LogSlice Slice(Offset from, Offset limit, int bytesMax)
     {
-        (int start, int length) = (PositionOf(layout.BlockOf(from)), PositionOf(EndBlock));
+        int start = PositionOf(layout.BlockOf(from));
+        int length = PositionOf(EndBlock);
         while (new RecordBatch(_bytes.AsSpan(start)) is var skipped && skipped.NextOffset <= from)
         {
             start += skipped.TotalBytes;
         }
 
-        (int end, Offset next, bool hasRecords) = (start, from, false);
+        int end = start;
+        Offset next = from;
+        bool hasRecords = false;
         while (end < length && new RecordBatch(_bytes.AsSpan(end)) is var batch
             && (end == start || (batch.NextOffset <= limit && end + batch.TotalBytes - start <= bytesMax)))
         {
-            (end, next, hasRecords) = (end + batch.TotalBytes, batch.NextOffset, hasRecords || batch.RecordsCount > 0);
+            end += batch.TotalBytes;
+            next = batch.NextOffset;
+            hasRecords = hasRecords || batch.RecordsCount > 0;
         }
 
         return new MemorySlice(_bytes.AsMemory(start..end), next, hasRecords, this);

@@ -40,7 +40,11 @@ internal sealed class LayoutCache(ArchiveNode node)
         {
             if (_entries.TryGetValue(stored.Key, out Entry? known) && (known.Failure is null || node.NowMs - known.UsedMs < FailureHoldMs))
             {
-                known.UsedMs = known.Failure is null ? node.NowMs : known.UsedMs;
+                if (known.Failure is null)
+                {
+                    known.UsedMs = node.NowMs;
+                }
+
                 return known;
             }
 
@@ -67,7 +71,8 @@ internal sealed class LayoutCache(ArchiveNode node)
 
     private async Task Fill(Entry entry, ArchiveObject stored)
     {
-        (ObjectLayout? layout, Exception? failure) = (null, null);
+        ObjectLayout? layout = null;
+        Exception? failure = null;
         try
         {
             layout = await Download(node.Store, stored);
@@ -79,7 +84,9 @@ internal sealed class LayoutCache(ArchiveNode node)
 
         lock (_entries)
         {
-            (entry.Layout, entry.Failure, entry.UsedMs) = (layout, failure, node.NowMs);
+            entry.Layout = layout;
+            entry.Failure = failure;
+            entry.UsedMs = node.NowMs;
         }
 
         entry.Done.SetResult();

@@ -92,7 +92,8 @@ internal sealed class TimeSearch(ChainReader reader, ObjectChain chain, Offset l
         ObjectLayout layout = await reader.LayoutOf(range.Object);
         for (int block = layout.BlockOf(range.From); block < layout.Blocks && layout.OffsetOf(block) < end; block++)
         {
-            (Offset from, Offset until) = (Offset.Max(range.From, layout.OffsetOf(block)), Offset.Min(end, layout.OffsetOf(block + 1)));
+            Offset from = Offset.Max(range.From, layout.OffsetOf(block));
+            Offset until = Offset.Min(end, layout.OffsetOf(block + 1));
             if (layout.TimestampMsMaxOf(block) >= timestampMs)
             {
                 using LogSlice slice = await reader.Read(chain, from, until, int.MaxValue, skipsAborted: false);

@@ -36,7 +36,8 @@ internal sealed class RestoreCommits(
         }
 
         RestoreProgress progress = State.Archive.Restore?.Clone() ?? new() { SourceClusterId = source.Id };
-        (progress.StoreId, progress.SourceMetadataEnd) = (ArchiveCatalog.BytesOf(storeId), source.MetadataEnd.Value);
+        progress.StoreId = ArchiveCatalog.BytesOf(storeId);
+        progress.SourceMetadataEnd = source.MetadataEnd.Value;
         progress.HighestSchemaId = source.State.Schemas.NextId() - 1;
         var producers = new MetadataRecord.ProducerIdBlock(new ProducerId(source.State.NextProducerId.Value + ProducerIdGap), 0);
         return error ?? (progress.IsFinished ? null : await controller.CommitAndHost(producers, RecordOf(progress)));
@@ -66,7 +67,8 @@ internal sealed class RestoreCommits(
     /// <summary>Adds users, ACLs and quotas. A user that this cluster has already keeps its password, so the caller stays in.</summary>
     public async Task<BrokerError?> AddAccess()
     {
-        (AccessState own, AccessState old) = (State.Access, source.State.Access);
+        AccessState own = State.Access;
+        AccessState old = source.State.Access;
         IEnumerable<AccessChange[]> users = old.Credentials.Where(entry => !own.MechanismsOf(entry.Key.User).Any())
             .GroupBy(entry => entry.Key.User, entry => new AccessChange.OfUser(entry.Key.User, entry.Key.Mechanism, entry.Value))
             .Select(credentials => credentials.ToArray<AccessChange>());

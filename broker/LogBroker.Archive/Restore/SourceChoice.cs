@@ -24,7 +24,8 @@ internal sealed class SourceChoice(ArchiveNode node, ChainReader reader)
 
         if (!namesCluster && node.Catalog.Restore is { } earlier)
         {
-            (namesCluster, named) = (true, ArchiveCatalog.IdOf(earlier.SourceClusterId));
+            namesCluster = true;
+            named = ArchiveCatalog.IdOf(earlier.SourceClusterId);
         }
 
         List<SourceCluster> found = [];

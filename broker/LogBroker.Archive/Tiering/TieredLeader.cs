@@ -136,12 +136,18 @@ internal sealed class TieredLeader : LeaderWork
         status.UnarchivedAgeMs = Config.IsUploadDisabled ? 0 : _uploader.AgeMs;
         if (Chain is { } chain)
         {
-            (status.IsListed, status.ArchivedEndOffset, status.ArchivedBytes) = (true, chain.End.Value, chain.Bytes);
-            (status.Objects, status.UnarchivedBytes) = (chain.Count, _uploader.Bytes);
+            status.IsListed = true;
+            status.ArchivedEndOffset = chain.End.Value;
+            status.ArchivedBytes = chain.Bytes;
+            status.Objects = chain.Count;
+            status.UnarchivedBytes = _uploader.Bytes;
             string? problem = !IsRecorded
                 ? Node.Features.Refusal(ClusterFeature.Archive)?.Message
                 : chain.Holes(LocalStart).Select(hole => ArchiveDamageException.Hole(hole.From, hole.Until).Message).FirstOrDefault();
-            status.Problem = status.Problem.Length > 0 ? status.Problem : problem ?? "";
+            if (status.Problem.Length <= 0)
+            {
+                status.Problem = problem ?? "";
+            }
         }
 
         return status;
@@ -201,7 +207,11 @@ internal sealed class TieredLeader : LeaderWork
         await AdvanceStart();
         await OpenPages();
         HashSet<string> deleted = await DeleteSome(_listing!.Chain.Garbage);
-        _listing = deleted.Count > 0 ? _listing with { Chain = _listing.Chain.Without(deleted) } : _listing;
+        if (deleted.Count > 0)
+        {
+            _listing = _listing with { Chain = _listing.Chain.Without(deleted) };
+        }
+
         return await TryUpload() || deleted.Count > 0;
     }
 
@@ -267,7 +277,8 @@ internal sealed class TieredLeader : LeaderWork
     /// <param name="isWhole">False if it takes the earlier ones from the last listing.</param>
     private async Task List(Func<Task<ObjectChain>> list, bool isWhole)
     {
-        (bool wasRecorded, Guid storeId) = (IsRecorded, await Node.Store.Connect());
+        bool wasRecorded = IsRecorded;
+        Guid storeId = await Node.Store.Connect();
         ObjectChain chain = await list();
         await ConfirmLeadership();
         if (storeId != await Node.Store.Connect() || IsClosed)

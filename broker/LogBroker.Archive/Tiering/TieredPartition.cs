@@ -77,7 +77,8 @@ internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, Node
 
     public ArchiveRead Read(Offset from, Offset limit, int bytesMax, bool skipsAborted)
     {
-        (Offset localStart, TieredLeader? leader) = (replica.Log.Bounds.LogStart, _leader);
+        Offset localStart = replica.Log.Bounds.LogStart;
+        TieredLeader? leader = _leader;
         if (KnownStart is { } start && from < start)
         {
             return new(Error: PartitionErrors.OutOfRange(replica.Name, from.Value, start, replica.Log.Bounds.HighWatermark));
@@ -112,7 +113,8 @@ internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, Node
     public long AppendedMsOf(Offset offset)
     {
         ObjectChain chain = (IsRecorded ? _leader?.Chain : null) ?? ObjectChain.Empty;
-        (IReadOnlyList<ArchiveRange> ranges, int at) = (chain.Ranges, chain.IndexAfter(offset));
+        IReadOnlyList<ArchiveRange> ranges = chain.Ranges;
+        int at = chain.IndexAfter(offset);
         while (at < ranges.Count && ranges[at].Object.IsGap)
         {
             at++;
@@ -124,7 +126,8 @@ internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, Node
         }
 
         // The records are taken to have arrived evenly since the end of the previous object or page.
-        (ArchiveRange range, long endMs) = (ranges[at], ranges[at].Object.Name.AppendedMs);
+        ArchiveRange range = ranges[at];
+        long endMs = ranges[at].Object.Name.AppendedMs;
         long startMs = at > 0 && !ranges[at - 1].Object.IsGap ? Math.Min(ranges[at - 1].Object.Name.AppendedMs, endMs) : endMs;
         return startMs + (long)((endMs - startMs) * ((double)Math.Max(0, offset - range.From) / (range.Until - range.From)));
     }
@@ -133,7 +136,8 @@ internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, Node
     {
         ArchiveRange range = await reader.Find(chain, offset) ?? throw new ArchiveException($"no object has offset {offset}");
         ObjectLayout? layout = range.Object.IsGap ? null : await reader.LayoutOf(range.Object);
-        (Offset from, long position) = (range.From, layout?.PositionOf(layout.Blocks) ?? 0);
+        Offset from = range.From;
+        long position = layout?.PositionOf(layout.Blocks) ?? 0;
         foreach (ObjectTrailer.Types.IndexFile file in layout?.IndexFiles ?? [])
         {
             if (offset.Value < file.End)
@@ -141,7 +145,8 @@ internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, Node
                 return new ArchivedIndexFile(from, Offset.Min(new(file.End), range.Until), file.Bytes, file.DirectoryBytes, Download);
             }
 
-            (from, position) = (Offset.Max(from, new(file.End)), position + file.Bytes);
+            from = Offset.Max(from, new(file.End));
+            position += file.Bytes;
         }
 
         return new ArchivedIndexFile(from, range.Until, 0, 0, Download);
@@ -281,7 +286,11 @@ internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, Node
         }
 
         Result<Offset> result = await replica.LogStart.DeleteRecords(wanted, validateOnly: true);
-        result = result.IsOk ? await FindStart() : result;
+        if (result.IsOk)
+        {
+            result = await FindStart();
+        }
+
         if (!result.IsOk || validateOnly)
         {
             return result.IsOk ? Offset.Max(wanted, result.Value) : result;

@@ -31,12 +31,24 @@ internal sealed class ConditionTracker
     {
         bool wasUnhealthy = Condition == NodeCondition.Unhealthy;
         _nowMs += tickMs;
-        _episodes = _nowMs < _relapseUntilMs ? _episodes : 0;
+        if (_nowMs >= _relapseUntilMs)
+        {
+            _episodes = 0;
+        }
+
         IsStalled = stallMs >= (IsStalled ? StalledMs : StalledMs << Math.Max(0, _episodes - 1));
-        _slowUntilMs = stallMs >= SlowMs || isNearlyFull ? _nowMs + StalledMs : _slowUntilMs;
+        if (stallMs >= SlowMs || isNearlyFull)
+        {
+            _slowUntilMs = _nowMs + StalledMs;
+        }
+
         if (IsStalled || isFull)
         {
-            _episodes = wasUnhealthy ? _episodes : Math.Min(_episodes, RelapsesMax) + 1;
+            if (!wasUnhealthy)
+            {
+                _episodes = Math.Min(_episodes, RelapsesMax) + 1;
+            }
+
             long recoveryMs = RecoveryMs << (_episodes - 1);
             _unhealthyUntilMs = _nowMs + StalledMs;
             _recoveringUntilMs = _nowMs + recoveryMs;

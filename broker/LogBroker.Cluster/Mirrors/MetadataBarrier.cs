@@ -115,7 +115,11 @@ internal sealed class MetadataBarrier(LocalNode self, PeerRouter peers, ClusterV
         Query query;
         lock (_lock)
         {
-            _query = _query == after ? null : _query;
+            if (_query == after)
+            {
+                _query = null;
+            }
+
             if (_query is not null || _waiting.Count == 0)
             {
                 return;
@@ -147,7 +151,11 @@ internal sealed class MetadataBarrier(LocalNode self, PeerRouter peers, ClusterV
     {
         if (Interlocked.Exchange(ref query.Requests, null) is { } requests)
         {
-            requests.ForEach(passed => passed(error));
+            foreach (var passed in requests)
+            {
+                passed(error);
+            }
+
             StartQuery(after: query);
         }
     }

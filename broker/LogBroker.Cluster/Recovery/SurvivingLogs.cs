@@ -29,7 +29,10 @@ internal sealed class SurvivingLogs
         LocalNode self, LogEnvironment logs, DataDirectory directory, PartitionOpener opener, Offset metadataLimit,
         IEnumerable<PartitionId> decided)
     {
-        (_self, _logs, _directory, _opener) = (self, logs, directory, opener);
+        _self = self;
+        _logs = logs;
+        _directory = directory;
+        _opener = opener;
         _replay = NewReplay();
         ReadMetadata(metadataLimit);
 

@@ -118,7 +118,11 @@ public sealed partial class ClassicGroupMachine
         var member = new ClassicMember(e.NewId, earlier.InstanceId) { Assignment = earlier.Assignment, HasSynced = earlier.HasSynced };
         member.Update(e.Join);
         AddToIndexes(member);
-        _leaderId = wasLeader ? member.Id : _leaderId;
+        if (wasLeader)
+        {
+            _leaderId = member.Id;
+        }
+
         bool sameTopics = topicsBefore is null || (TopicsOf(member) is { } topics && topicsBefore.ToHashSet().SetEquals(topics));
         if (State != ClassicGroupState.Stable || ChooseProtocol() != _protocol || !sameTopics)
         {

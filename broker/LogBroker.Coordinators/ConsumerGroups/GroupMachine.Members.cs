@@ -110,7 +110,11 @@ public sealed partial class GroupMachine
     private BrokerError? ValidateHeld(GroupMember member, GroupPartitionSet held)
     {
         GroupPartitionSet notOwned = held.Except(member.Assigned);
-        notOwned = notOwned.Count == 0 ? notOwned : notOwned.Except(member.PendingRevocation);
+        if (notOwned.Count != 0)
+        {
+            notOwned = notOwned.Except(member.PendingRevocation);
+        }
+
         return notOwned.Count == 0
             ? null
             : Error(
@@ -219,7 +223,8 @@ public sealed partial class GroupMachine
         member.AssignmentNumber = 0;
         member.Sent = null;
         member.HeldAtOpen = held;
-        (member.HasRequest, member.MustRejoin) = (true, false);
+        member.HasRequest = true;
+        member.MustRejoin = false;
         member.LastSeenMs = _nowMs;
         Schedule(member);
         ReleasePartitions(member, member.PendingRevocation.Except(held));
@@ -275,7 +280,11 @@ public sealed partial class GroupMachine
     {
         if (!member.MustRejoin && MustRejoin(member))
         {
-            member.RevokingSinceMs = member.PendingRevocation.Count > 0 ? member.RevokingSinceMs : _nowMs;
+            if (member.PendingRevocation.Count <= 0)
+            {
+                member.RevokingSinceMs = _nowMs;
+            }
+
             member.MustRejoin = true;
             Schedule(member);
         }

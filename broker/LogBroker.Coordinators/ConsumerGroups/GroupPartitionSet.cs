@@ -103,8 +103,15 @@ public sealed class GroupPartitionSet : IReadOnlyList<PartitionId>, IEquatable<G
                 merged.Add(order <= 0 ? _sorted[here] : other._sorted[there]);
             }
 
-            here += order <= 0 ? 1 : 0;
-            there += order >= 0 ? 1 : 0;
+            if (order <= 0)
+            {
+                here++;
+            }
+
+            if (order >= 0)
+            {
+                there++;
+            }
         }
 
         return merged.Count == Count && !onlyThere ? this : Wrap([.. merged]);

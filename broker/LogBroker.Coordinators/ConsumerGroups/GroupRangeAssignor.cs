@@ -165,7 +165,10 @@ internal sealed class GroupRangeAssignor
                 bool isBetter = near != best.Near ? near > best.Near
                     : free != best.Free ? free > best.Free
                     : string.CompareOrdinal(rack, best.Rack) < 0;
-                best = free > 0 && isBetter ? (near, free, rack) : best;
+                if (free > 0 && isBetter)
+                {
+                    best = (near, free, rack);
+                }
             }
 
             if (best.Near > 0)

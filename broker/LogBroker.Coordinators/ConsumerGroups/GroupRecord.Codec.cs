@@ -163,7 +163,10 @@ public abstract partial record GroupRecord
                 long hash = 0;
                 for (int left = reader.UnsignedVarint(); left > 0 && !reader.IsMalformed; left--)
                 {
-                    hash = reader.Tag(TopicsHashTag, 8) ? reader.Int64() : hash;
+                    if (reader.Tag(TopicsHashTag, 8))
+                    {
+                        hash = reader.Int64();
+                    }
                 }
 
                 return new GroupEpochRecord(group, epoch, hash);

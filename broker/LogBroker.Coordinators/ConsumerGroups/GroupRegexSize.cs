@@ -17,14 +17,16 @@ internal static class GroupRegexSize
         }
 
         var enclosingTotals = new Stack<long>();
-        (long total, long last) = (0, 0);
+        long total = 0;
+        long last = 0;
         for (int at = 0; at < pattern.Length; at++)
         {
             switch (pattern[at])
             {
                 case '(':
                     enclosingTotals.Push(total);
-                    (total, last) = (0, 0);
+                    total = 0;
+                    last = 0;
                     break;
                 case ')' when enclosingTotals.Count > 0:
                     last = Math.Clamp(total, 1, int.MaxValue);
@@ -87,7 +89,10 @@ internal static class GroupRegexSize
         long product = 1;
         for (int at = 0; at < pattern.Length; at++)
         {
-            product = pattern[at] == '{' ? Math.Min(product * CountAt(pattern, at).Count, int.MaxValue) : product;
+            if (pattern[at] == '{')
+            {
+                product = Math.Min(product * CountAt(pattern, at).Count, int.MaxValue);
+            }
         }
 
         return product;
@@ -123,8 +128,17 @@ internal static class GroupRegexSize
     private static int EndOfClass(string pattern, int open)
     {
         int at = open + 1;
-        at += at < pattern.Length && pattern[at] == '^' ? 1 : 0;
-        at += at < pattern.Length && pattern[at] == ']' ? 1 : 0; // a leading ] is literal
+        if (at < pattern.Length && pattern[at] == '^')
+        {
+            at++;
+        }
+
+        // A leading ] is literal.
+        if (at < pattern.Length && pattern[at] == ']')
+        {
+            at++;
+        }
+
         while (at < pattern.Length && pattern[at] != ']')
         {
             if (pattern[at] == '[' && (pattern[at - 1] == '-' || pattern.AsSpan(at).StartsWith("[:")))

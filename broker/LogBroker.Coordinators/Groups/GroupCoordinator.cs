@@ -20,7 +20,11 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
         LocalNode self, GroupSettings settings, ClusterMetrics metrics, CoordinatorRuntime runtime, ServedGroups groups,
         TakeoverSummary takeovers, ITransactionRouter router)
     {
-        (_self, _settings, Runtime, _groups, _takeovers) = (self, settings, runtime, groups, takeovers);
+        _self = self;
+        _settings = settings;
+        Runtime = runtime;
+        _groups = groups;
+        _takeovers = takeovers;
         var kinds = new GroupProtocolConverter(self, runtime, groups);
         _classic = new ClassicMembers(self, runtime, groups, kinds);
         Members = new GroupMembers(self, settings, runtime, groups, _classic);
@@ -81,7 +85,8 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
                     return GroupErrors.UnreadableClassic(group.Id);
                 }
 
-                (group.ClassicRecord, group.EmptySinceMs) = (classic, live.TimestampMs);
+                group.ClassicRecord = classic;
+                group.EmptySinceMs = live.TimestampMs;
                 group.Classic = new ClassicGroupMachine(group.Id, _groups.Limits, classic);
                 continue;
             }
@@ -98,7 +103,10 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
             }
 
             ofGroup.Add(record.Value);
-            group.EmptySinceMs = record.Value is GroupRecord.GroupEpochRecord ? live.TimestampMs : group.EmptySinceMs;
+            if (record.Value is GroupRecord.GroupEpochRecord)
+            {
+                group.EmptySinceMs = live.TimestampMs;
+            }
         }
 
         foreach (CoordinatedGroup group in _groups.All)

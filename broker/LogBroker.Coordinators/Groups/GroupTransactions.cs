@@ -57,7 +57,11 @@ internal sealed class GroupTransactions(
         long position = _lastPosition + 1;
         if (offsets.TryWrite(group, [.. pending.Select(offset => offset.Record(group.Id))], Respond, () => OnCommitted(position)))
         {
-            Array.ForEach(pending, offset => Add(group, offset));
+            foreach (var offset in pending)
+            {
+                Add(group, offset);
+            }
+
             Gate.OnWritten(producer.Id, _lastPosition = position);
             runtime.WakeAt(Gate.WakeAtMs);
         }
@@ -101,7 +105,9 @@ internal sealed class GroupTransactions(
 
     public void Unload()
     {
-        (TransactionGate? gate, _gate, _markers) = (_gate, null, new CoordinatedEntity(""));
+        TransactionGate? gate = _gate;
+        _gate = null;
+        _markers = new CoordinatedEntity("");
         _groupsOf.Clear();
         gate?.Close();
     }

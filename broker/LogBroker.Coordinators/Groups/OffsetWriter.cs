@@ -67,13 +67,20 @@ internal sealed class OffsetWriter(LocalNode self, GroupSettings settings, Coord
             RetryFetches();
         }
 
-        _fetches.ForEach(fetch => runtime.WakeAt(fetch.DeadlineMs));
+        foreach (var fetch in _fetches)
+        {
+            runtime.WakeAt(fetch.DeadlineMs);
+        }
     }
 
     public void RetryFetches()
     {
-        (List<(long, Action Retry)> fetches, _fetches) = (_fetches, []);
-        fetches.ForEach(static fetch => fetch.Retry());
+        List<(long, Action Retry)> fetches = _fetches;
+        _fetches = [];
+        foreach (var fetch in fetches)
+        {
+            fetch.Retry();
+        }
     }
 
     private void Apply(CoordinatedGroup group, List<(TopicPartition Partition, CommittedEntry? Entry)> entries, int removed)

@@ -36,7 +36,11 @@ internal sealed class CoordinatorHost<T>(
     {
         long nowMs = self.MonotonicMs;
         bool refreshes = nowMs - _refreshedMs >= RefreshMs;
-        _refreshedMs = refreshes ? nowMs : _refreshedMs;
+        if (refreshes)
+        {
+            _refreshedMs = nowMs;
+        }
+
         foreach (HostedPartition partition in Partitions)
         {
             CoordinatorRuntime? runtime = RuntimeOf(partition);

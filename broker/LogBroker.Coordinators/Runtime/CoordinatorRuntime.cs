@@ -38,7 +38,8 @@ internal sealed class CoordinatorRuntime : IReplicaHook
     public CoordinatorRuntime(
         PartitionReplica replica, CoordinatorKind kind, long waitingBytesMax, Func<CoordinatorRuntime, ICoordinator> create)
     {
-        (_replica, Kind) = (replica, kind);
+        _replica = replica;
+        Kind = kind;
         Store = new CoordinatorStore(replica);
         Writer = new CoordinatorWriter(this, replica, waitingBytesMax);
         Coordinator = create(this);
@@ -107,11 +108,17 @@ internal sealed class CoordinatorRuntime : IReplicaHook
             Unload();
         }
 
-        _loadError = view.Serves ? _loadError : null; // retry loading in the next leadership
+        // Retry loading in the next leadership.
+        if (!view.Serves)
+        {
+            _loadError = null;
+        }
+
         // Wait for the in-flight batch first: until it completes, it is unknown what there is to load.
         if (Stage == CoordinatorStage.Unloaded && view.Serves && _loadError is null && !Writer.IsWriting && NowMs >= _loadNotBeforeMs)
         {
-            (Stage, Epoch) = (CoordinatorStage.Loading, view.ServesSince);
+            Stage = CoordinatorStage.Loading;
+            Epoch = view.ServesSince;
         }
 
         if (Stage == CoordinatorStage.Loading)
@@ -152,7 +159,8 @@ internal sealed class CoordinatorRuntime : IReplicaHook
     /// <summary>Unloads the coordinator, because another node leads the partition or this one will reload it.</summary>
     public void Unload()
     {
-        (Stage, WakeAtMs) = (CoordinatorStage.Unloaded, long.MaxValue);
+        Stage = CoordinatorStage.Unloaded;
+        WakeAtMs = long.MaxValue;
         Writer.FailQueued();
         Coordinator.Unload();
     }
@@ -203,7 +211,9 @@ internal sealed class CoordinatorRuntime : IReplicaHook
         }
         else
         {
-            (Stage, WakeAtMs, HasUnpublishedChanges) = (CoordinatorStage.Serving, long.MaxValue, true);
+            Stage = CoordinatorStage.Serving;
+            WakeAtMs = long.MaxValue;
+            HasUnpublishedChanges = true;
             Coordinator.OnServing();
         }
     }

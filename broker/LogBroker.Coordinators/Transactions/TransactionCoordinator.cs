@@ -26,7 +26,11 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
         LocalNode self, TransactionSettings settings, CoordinatorRuntime runtime, ClusterView cluster, ITransactionRouter router,
         TransactionMetrics metrics)
     {
-        (_self, _settings, Runtime, _cluster, _router) = (self, settings, runtime, cluster, router);
+        _self = self;
+        _settings = settings;
+        Runtime = runtime;
+        _cluster = cluster;
+        _router = router;
         _store = new TransactionStore(self, runtime, cluster, router, metrics);
         _requests = new TransactionRequests(self, settings, runtime, _store, metrics);
     }
@@ -42,7 +46,11 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
         (entity, state) =>
         {
             // The new epoch fences every late request, so any connection may be used again.
-            entity.Connection = entity.State is { OpenPartitions.IsEmpty: true, Name.Number: 0 } ? 0 : entity.Connection;
+            if (entity.State is { OpenPartitions.IsEmpty: true, Name.Number: 0 })
+            {
+                entity.Connection = 0;
+            }
+
             _requests.AfterMarkers(entity, error => response(error is null ? state.Identity : error));
         },
         error => response(error)));

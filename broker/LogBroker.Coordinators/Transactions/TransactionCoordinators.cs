@@ -14,7 +14,8 @@ internal sealed class TransactionCoordinators : IReplicaPlugin
         LocalNode self, TransactionSettings settings, Meter meter, IBrokerThreads threads, ClusterView cluster,
         TransactionParticipants participants)
     {
-        (_cluster, _participants) = (cluster, participants);
+        _cluster = cluster;
+        _participants = participants;
         var metrics = new TransactionMetrics(meter);
         Host = new CoordinatorHost<TransactionCoordinator>(
             self, threads, cluster, TransactionsTopic.Kind, WaitingBytesMax,

@@ -138,7 +138,11 @@ internal sealed class DraftPartition(LayoutPartition original, long weight, int 
         foreach (DraftNode node in Nodes)
         {
             node.Weight += sign * weight;
-            node.Leaders += node == Nodes[0] ? sign : 0;
+            if (node == Nodes[0])
+            {
+                node.Leaders += sign;
+            }
+
             if (MayMove)
             {
                 _ = sign > 0 ? node.Movable.Add(this) : node.Movable.Remove(this);

@@ -23,7 +23,8 @@ internal sealed class MovedReplicas(
     public HashSet<PartitionId> TakePostponed()
     {
         HashSet<PartitionId> postponed = _postponed;
-        (_postponed, _hasPostponed) = ([], false);
+        _postponed = [];
+        _hasPostponed = false;
         return postponed;
     }
 
@@ -71,7 +72,11 @@ internal sealed class MovedReplicas(
         _identities.RevokeVotes(toDelete);
         foreach (PartitionInfo partition in toDelete)
         {
-            plugins.ForEach(plugin => plugin.OnDeleted(partition.Id));
+            foreach (var plugin in plugins)
+            {
+                plugin.OnDeleted(partition.Id);
+            }
+
             if (TryOrPostpone(
                 partition, () => directory.DeletePartition(partition.Topic.Name, partition.Topic.Id, partition.Index, logs.State)))
             {

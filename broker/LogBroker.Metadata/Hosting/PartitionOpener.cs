@@ -80,7 +80,11 @@ internal sealed class PartitionOpener(
         {
             ElectionsHeldUntilMs = long.MaxValue, // until StartElections
         };
-        plugins.ForEach(plugin => plugin.Attach(replica));
+        foreach (var plugin in plugins)
+        {
+            plugin.Attach(replica);
+        }
+
         env.Peers.Add(replica);
         return new HostedPartition(index, replica, null, "");
     }

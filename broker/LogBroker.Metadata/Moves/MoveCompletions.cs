@@ -89,7 +89,8 @@ internal sealed class MoveCompletions(LocalNode self, PeerRouter peers, IBrokerT
         Dictionary<PartitionId, ReplicaAssignment> reported;
         lock (_lock)
         {
-            (reported, _reported) = (_reported, []);
+            reported = _reported;
+            _reported = [];
         }
 
         return Commit([.. reported.Select(t => RecordOf(cluster.Metadata.State, t.Key, t.Value)).OfType<MetadataRecord>()]);

@@ -114,7 +114,11 @@ internal static class SchemaRules
                 + $"has {subject.Versions.Length} up to {newest}; delete some permanently");
         }
 
-        stored.Version = stored.Version == 0 ? newest + 1 : stored.Version;
+        if (stored.Version == 0)
+        {
+            stored.Version = newest + 1;
+        }
+
         if (catalog.Find(stored.Id) is not null)
         {
             stored.Schema = null;
@@ -131,7 +135,8 @@ internal static class SchemaRules
 
     private static Result<SchemaPlan> Configure(SchemaCatalog catalog, SubjectInfo subject, RegistryCommand.Types.Configure command)
     {
-        (int oldLevel, int oldMode) = ((int)(subject.Compatibility ?? 0), (int)(subject.Mode ?? 0));
+        int oldLevel = (int)(subject.Compatibility ?? 0);
+        int oldMode = (int)(subject.Mode ?? 0);
         (int level, int mode) = (command.HasCompatibility ? command.Compatibility : oldLevel, command.HasMode ? command.Mode : oldMode);
         if ((level, mode) == (oldLevel, oldMode))
         {

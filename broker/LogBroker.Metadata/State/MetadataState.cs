@@ -125,7 +125,12 @@ public sealed partial class MetadataState(TopicConfig topicDefaults, TopicInfo m
                 break;
             case MetadataRecord.FeatureUsed used:
                 _featuresInUse.Add(used.Feature);
-                _schemas = used.Feature == ClusterFeature.Recovery ? Schemas.AfterRecovery() : _schemas; // each recovery rewrites it
+                // Each recovery rewrites it.
+                if (used.Feature == ClusterFeature.Recovery)
+                {
+                    _schemas = Schemas.AfterRecovery();
+                }
+
                 break;
             case MetadataRecord.RegistryChanged registry:
                 _schemas = Schemas.With(registry.Change, offset);

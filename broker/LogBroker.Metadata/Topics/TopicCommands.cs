@@ -109,7 +109,11 @@ internal sealed class TopicCommands(
             return tooFew;
         }
 
-        topic = topic.Id == default ? topic with { Id = NewTopicId(topic.Name) } : topic;
+        if (topic.Id == default)
+        {
+            topic = topic with { Id = NewTopicId(topic.Name) };
+        }
+
         var record = new MetadataRecord.TopicCreated(
             topic.Id, topic.Name, topic.PartitionCount, topic.ReplicationFactor, topic.Overrides, topic.RequestId);
         Result<MetadataRecord[]> placed = PlacementRecords(topic, 0, topic.PartitionCount, replicas);
@@ -189,7 +193,11 @@ internal sealed class TopicCommands(
 
             HostedTopic topic = found.Value;
             Result<TopicInfo> planned = TopicChecks.PlanConfig(topic.Info, command, self.Settings.TopicDefaults);
-            planned = planned.IsOk ? await _settings.Admit(planned.Value, command.Set, command.ValidateOnly) : planned;
+            if (planned.IsOk)
+            {
+                planned = await _settings.Admit(planned.Value, command.Set, command.ValidateOnly);
+            }
+
             if (!planned.IsOk)
             {
                 return planned.Error;

@@ -55,7 +55,8 @@ internal sealed class EntryRequests(QueueNode node, QueueWorkers workers)
         // The caller may have read a dead letter whose acknowledgement has not arrived here. "Not finished" would make it skip the record.
         if (response.Outcomes.Count == 0 && machine.State.Head.Plan?.Offsets.Intersect(offsets).Any() == true)
         {
-            (response.ErrorCode, response.ErrorMessage) = ((int)ErrorCode.Busy, "these records' dead letters are being written; try again");
+            response.ErrorCode = (int)ErrorCode.Busy;
+            response.ErrorMessage = "these records' dead letters are being written; try again";
             return true;
         }
 

@@ -32,7 +32,8 @@ internal sealed class PartitionMonitor(QueueNode node, QueuePartition partition)
 
     public void OnLoaded(QueueHead head)
     {
-        (_counted.Head, _logged.Expired) = (head, head.Expired);
+        _counted.Head = head;
+        _logged.Expired = head.Expired;
         OnCommitted(head); // creates the series, so that an alert sees their first increase
     }
 
@@ -58,7 +59,8 @@ internal sealed class PartitionMonitor(QueueNode node, QueuePartition partition)
         {
             node.Counters.Failures.Add(machine.Failures - _counted.Failures, _tag);
             node.Counters.Deliveries.Add(partition.Fetches.Delivered - _counted.Delivered, _tag);
-            (_counted.Failures, _counted.Delivered) = (machine.Failures, partition.Fetches.Delivered);
+            _counted.Failures = machine.Failures;
+            _counted.Delivered = partition.Fetches.Delivered;
             LogLosses(machine.Dropped - _logged.Dropped, machine.State.Head.Expired - _logged.Expired, nowMs);
         }
 

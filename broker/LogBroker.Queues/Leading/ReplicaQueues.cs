@@ -46,7 +46,8 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
             return;
         }
 
-        (long nowMs, long wakeAtMs) = (node.Self.MonotonicMs, long.MaxValue);
+        long nowMs = node.Self.MonotonicMs;
+        long wakeAtMs = long.MaxValue;
         foreach (QueuePartition partition in _partitions)
         {
             partition.Poll(nowMs);
@@ -132,7 +133,8 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
         if (catalog != _catalog || view.ServesSince != _servesSince || Array.Exists(_partitions, static p => p.Coordinator.IsFenced))
         {
             bool isSameLeadership = view.ServesSince == _servesSince;
-            (_catalog, _servesSince) = (catalog, view.ServesSince);
+            _catalog = catalog;
+            _servesSince = view.ServesSince;
             Replace([.. catalog.Reading(replica.Topic.Id)], isSameLeadership);
         }
     }
@@ -146,12 +148,17 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
         }
 
         _byName.Clear();
-        Array.ForEach(partitions, partition => _byName.Add(partition.Key.Queue, partition));
+        foreach (var partition in partitions)
+        {
+            _byName.Add(partition.Key.Queue, partition);
+        }
+
         _partitions = partitions;
         if (partitions.Length == 0)
         {
             _timer?.Dispose();
-            (_timer, _timerAtMs) = (null, long.MaxValue);
+            _timer = null;
+            _timerAtMs = long.MaxValue;
         }
     }
 

@@ -50,7 +50,8 @@ internal sealed class QueueMachine(QueueState state, QueueConfig config)
     /// <summary>Expires locks, and offers the entries that are due.</summary>
     public void AdvanceTime(long monotonicMs, long nowMs)
     {
-        (_monotonicMs, NowMs) = (monotonicMs, nowMs);
+        _monotonicMs = monotonicMs;
+        NowMs = nowMs;
         long[] expired = monotonicMs >= state.Locks.NextCheckMs && !state.IsWriteFull ? state.Locks.Expired(monotonicMs) : [];
         for (int i = 0; i < expired.Length && !state.IsWriteFull; i++)
         {
@@ -173,7 +174,10 @@ internal sealed class QueueMachine(QueueState state, QueueConfig config)
     {
         state.Remove(offset);
         state.Head.Dead++;
-        Dropped += isDropped ? 1 : 0;
+        if (isDropped)
+        {
+            Dropped++;
+        }
     }
 
     private static string Truncate(string text, int charsMax) => text.Length > charsMax ? text[..charsMax] : text;

@@ -21,7 +21,8 @@ internal sealed class SettleOperation(Holder holder, PartitionSettlements reques
     /// <summary>Returns an error if the request is malformed.</summary>
     public static BrokerError? Validate(PartitionSettlements request)
     {
-        (long last, long offsets) = (-1, 0);
+        long last = -1;
+        long offsets = 0;
         foreach (Settlement range in request.Ranges)
         {
             string? problem = range.First <= last || range.Last < range.First ? "ranges must ascend from offset 0, and must not overlap"
@@ -36,7 +37,8 @@ internal sealed class SettleOperation(Holder holder, PartitionSettlements reques
                     ErrorCode.InvalidArgument, $"cannot settle offsets {range.First} to {range.Last} of {request.Partition}: {problem}");
             }
 
-            (last, offsets) = (range.Last, offsets + range.Last - range.First + 1);
+            last = range.Last;
+            offsets = offsets + range.Last - range.First + 1;
         }
 
         return null;

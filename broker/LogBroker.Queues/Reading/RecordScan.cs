@@ -65,7 +65,11 @@ internal sealed class RecordScan(QueueConfig config, long from, int recordsMax) 
                     AddBatch(batches[..batch.TotalBytes], memory);
                 }
 
-                Next = HasDecompressedMuch ? Math.Min(Next, batch.NextOffset.Value) : Next;
+                if (HasDecompressedMuch)
+                {
+                    Next = Math.Min(Next, batch.NextOffset.Value);
+                }
+
                 batches = batches[batch.TotalBytes..];
             }
 
@@ -83,7 +87,8 @@ internal sealed class RecordScan(QueueConfig config, long from, int recordsMax) 
     private void AddBatch(ReadOnlyMemory<byte> bytes, RecordMemory memory)
     {
         var batch = new RecordBatch(bytes.Span);
-        (long first, long offset) = (batch.BaseOffset.Value, Math.Max(from, batch.BaseOffset.Value));
+        long first = batch.BaseOffset.Value;
+        long offset = Math.Max(from, batch.BaseOffset.Value);
         ulong sharedKey = config.Order == QueueOrder.Partition ? PartitionKey : 0;
         bool needsRecords = config.Order == QueueOrder.Key || config.Schedules || batch.RecordsCount <= batch.LastOffsetDelta;
         if (needsRecords && RecordReader.TryOpen(bytes, InflationBounds.BytesMax, memory, out RecordReader reader) is null)
@@ -95,7 +100,11 @@ internal sealed class RecordScan(QueueConfig config, long from, int recordsMax) 
                     LogRecord record = reader.Current;
                     ulong key = config.Order == QueueOrder.Key && record.Key is { } k ? HashOf(k.Span) : sharedKey;
                     offset = record.Offset.Value;
-                    _decompressedBytes += batch.Codec == CompressionCodec.None ? 0 : record.Value?.Length ?? 0;
+                    if (batch.Codec != CompressionCodec.None)
+                    {
+                        _decompressedBytes += record.Value?.Length ?? 0;
+                    }
+
                     Add(new ScannedRecord(offset, key, config.Schedules ? DueMsOf(record) : 0, offset++ > first));
                 }
             }
@@ -118,7 +127,10 @@ internal sealed class RecordScan(QueueConfig config, long from, int recordsMax) 
         if (record.Offset < Next)
         {
             _records[_count++] = record;
-            Next = _count == recordsMax ? record.Offset + 1 : Next;
+            if (_count == recordsMax)
+            {
+                Next = record.Offset + 1;
+            }
         }
     }
 }

@@ -150,7 +150,8 @@ internal sealed class QueueCoordinator(CoordinatorRuntime runtime, ClusterView c
             return;
         }
 
-        (_states[key], state.Head) = (state, write.Head);
+        _states[key] = state;
+        state.Head = write.Head;
         foreach ((QueueStateItem item, RecordToWrite record) in write.Items.Zip(records))
         {
             if (record.Value is null)

@@ -76,7 +76,11 @@ internal sealed class QueueWorker(LocalNode self, ClusterView cluster, WorkerIde
                 fetches = [.. _fetches];
             }
 
-            Array.ForEach(fetches, fetch => fetch.Complete());
+            foreach (var fetch in fetches)
+            {
+                fetch.Complete();
+            }
+
             foreach ((_, HostedPartition partition) in releasesRecords ? cluster.PartitionsOf(cluster.Queues.Find(identity.Queue)) : [])
             {
                 if (partition.Replica is { View.Serves: true } replica)

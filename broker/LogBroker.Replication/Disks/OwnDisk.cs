@@ -110,7 +110,9 @@ internal sealed class OwnDisk
         {
             lock (_lock)
             {
-                (_generation, _startGeneration, _knownCreationTime) = (generation, generation.Generation, _creationTime);
+                _generation = generation;
+                _startGeneration = generation.Generation;
+                _knownCreationTime = _creationTime;
                 _staleReporter = NodeId.None;
                 _isNew = true;
             }

@@ -185,7 +185,11 @@ internal sealed class LearnerCopies(ReplicaContext replica)
         {
             bool hasMoved = learner.Position != _position || learner.IsKeepingUp;
             _position = learner.Position;
-            ProgressAtMs = hasMoved || !isServed ? nowMs : ProgressAtMs;
+            if (hasMoved || !isServed)
+            {
+                ProgressAtMs = nowMs;
+            }
+
             IsStalled = !hasMoved && (IsStalled || nowMs - ProgressAtMs >= StalledMs);
         }
     }

@@ -75,7 +75,8 @@ internal sealed class MoveReport(ReplicaContext replica, LearnerCopies copies)
         bool isSameState = before?.Progress.State == state && _publishedFor.Change == target.ReassignmentId;
         var progress = new MoveProgress(state, ReasonOf(cause, node, target), 0, bytesLeft, rate, timeLeftMs);
         _published = new PublishedProgress(progress, isSameState ? before!.SinceMs : nowMs);
-        (_publishedFor, _publishedMs) = ((cause, node, target.ReassignmentId), nowMs);
+        _publishedFor = (cause, node, target.ReassignmentId);
+        _publishedMs = nowMs;
     }
 
     private string ReasonOf(MoveCause cause, NodeId node, ReplicaAssignment target) => cause switch

@@ -58,7 +58,8 @@ internal sealed class VoterChange
             return false;
         }
 
-        (_seenTopic, _seenLeaderState) = (topic, leaderState);
+        _seenTopic = topic;
+        _seenLeaderState = leaderState;
         ReplicaAssignment? target = core.HoldsLeadership && _replica.Lifecycle == ReplicaLifecycle.Running
             ? LatestTarget(topic, core.VoterConfig) : null;
         if (target is null)

@@ -160,7 +160,11 @@ internal sealed class NodeLiveness
             bool isLedListCurrent = heartbeat.LedDigest == peer.LedDigest
                 && heartbeat.LedCount == peer.Led.Count
                 && heartbeat.LaggingDigest == peer.LaggingDigest;
-            peer.Reports += isLedListCurrent ? 1 : 0;
+            if (isLedListCurrent)
+            {
+                peer.Reports++;
+            }
+
             bool isListDue = !isLedListCurrent && peer.ListRequestedTick + (heartbeat.LedCount / ListedPartitionsPerTick) < _tick;
             if (isListDue)
             {
@@ -286,7 +290,10 @@ internal sealed class NodeLiveness
         int reachable = 0;
         for (int i = 0; i < nodes.Count; i++)
         {
-            reachable += IsReachable(nodes[i]) ? 1 : 0;
+            if (IsReachable(nodes[i]))
+            {
+                reachable++;
+            }
         }
 
         return reachable;
@@ -310,10 +317,16 @@ internal sealed class NodeLiveness
                 int votersInContact = 0;
                 for (int j = 0; j < voters.Count; j++)
                 {
-                    votersInContact += EchoedSendMs(voters[j], nowMs) >= candidate ? 1 : 0;
+                    if (EchoedSendMs(voters[j], nowMs) >= candidate)
+                    {
+                        votersInContact++;
+                    }
                 }
 
-                latest = votersInContact >= Quorum.Majority(voters.Count) ? Math.Max(latest, candidate) : latest;
+                if (votersInContact >= Quorum.Majority(voters.Count))
+                {
+                    latest = Math.Max(latest, candidate);
+                }
             }
 
             long ageMs = nowMs - latest;

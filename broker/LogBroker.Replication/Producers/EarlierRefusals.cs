@@ -41,7 +41,11 @@ internal sealed class EarlierRefusals(LocalNode self)
             {
                 bool isSentAgain = !IsBefore(known.Newest, first);
                 first = isSentAgain || IsBefore(first, known.First) ? first : known.First;
-                last = IsBefore(known.Last, last) ? last : known.Last;
+                if (!IsBefore(known.Last, last))
+                {
+                    last = known.Last;
+                }
+
                 if (known.Earliest.Precedes(batch, nowMs))
                 {
                     earliest = known.Earliest;

@@ -90,7 +90,10 @@ internal sealed class OffsetLookup(ReplicaContext replica)
         {
             Result<TimestampHit?> local =
                 timestampMs is { } ms ? replica.Log.FindTimestamp(ms, end) : replica.Log.FindLargestTimestamp(end);
-            found = !local.IsOk || found.Value is not { } archived || local.Value?.TimestampMs > archived.TimestampMs ? local : found;
+            if (!local.IsOk || found.Value is not { } archived || local.Value?.TimestampMs > archived.TimestampMs)
+            {
+                found = local;
+            }
         }
 
         if (!found.IsOk)

@@ -274,7 +274,11 @@ internal sealed class PartitionReplica
     {
         Scheduler.Post(() =>
         {
-            _replica.Lifecycle = _replica.Lifecycle == ReplicaLifecycle.Running ? ReplicaLifecycle.Stopping : _replica.Lifecycle;
+            if (_replica.Lifecycle == ReplicaLifecycle.Running)
+            {
+                _replica.Lifecycle = ReplicaLifecycle.Stopping;
+            }
+
             if (IsStopped)
             {
                 _drained.TrySetResult();

@@ -28,7 +28,11 @@ internal sealed class PendingAcks(ReplicaContext replica)
             ReachedDurability? reached = ack.Error is null ? DurabilityReachedFor(ack) : null;
             if (ack.Error is null ? reached is null : !IsConfirmed(ack))
             {
-                nowMs = nowMs < 0 ? replica.Self.MonotonicMs : nowMs;
+                if (nowMs < 0)
+                {
+                    nowMs = replica.Self.MonotonicMs;
+                }
+
                 bool isStopped = replica.Lifecycle == ReplicaLifecycle.Stopped;
                 bool lacksReplicas = ack is { Error: null, Acks: RequiredAcks.Quorum } && !MinInSyncReplicas.AreAvailable(replica);
                 if (nowMs < ack.DeadlineMs && !isStopped && !lacksReplicas)

@@ -93,7 +93,8 @@ internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener
     {
         lock (_flushedLock)
         {
-            (FlushMark? mark, _flushed) = (_flushed, null);
+            FlushMark? mark = _flushed;
+            _flushed = null;
             return mark;
         }
     }

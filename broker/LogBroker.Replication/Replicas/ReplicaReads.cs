@@ -61,7 +61,11 @@ internal sealed class ReplicaReads(ReplicaContext replica)
         Result<LogSlice> read = command.SkipsEmptied ? replica.Log.ReadRecords(item.Offset, end, bytesMax)
             : item.Until is { } until && until < end ? ReadUntil(item.Offset, until, end, bytesMax)
             : replica.Log.Read(item.Offset, end, bytesMax);
-        read = read.IsOk && !command.ReadsUncommitted ? WithoutAborted(read.Value, stable) : read;
+        if (read.IsOk && !command.ReadsUncommitted)
+        {
+            read = WithoutAborted(read.Value, stable);
+        }
+
         return read.Error?.Code == ErrorCode.OffsetOutOfRange
             ? FetchArchived(item, bytesMax, command, fetched)
             : fetched with { Error = read.Error, Slice = read.IsOk ? read.Value : LogSlice.Empty(item.Offset), LogStart = replica.Start };

@@ -53,7 +53,8 @@ internal sealed class Admission(AdmissionRequest request, TransactionName name) 
 
     private void Release()
     {
-        (List<Action<BrokerError?>>? waiting, _waiting) = (_waiting, null);
+        List<Action<BrokerError?>>? waiting = _waiting;
+        _waiting = null;
         waiting?.ForEach(then => then(_error));
     }
 }

@@ -102,7 +102,13 @@ internal sealed class LeaderMarkers(PartitionReplica replica, Func<long> committ
         return null;
     }
 
-    public void Close() => _uncommitted.ForEach(static marker => marker.Committed.SetResult());
+    public void Close()
+    {
+        foreach (var marker in _uncommitted)
+        {
+            marker.Committed.SetResult();
+        }
+    }
 
     /// <summary>
     /// One queued marker. A rejected append needs no handling: whatever caused it also closes the gate, and the coordinator resends it.

@@ -20,7 +20,8 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
 
     public PartitionTransactions(PartitionReplica replica, TransactionParticipants participants)
     {
-        (_replica, _participants) = (replica, participants);
+        _replica = replica;
+        _participants = participants;
         _index = new ReplicaTransactionIndex(replica.Context, () => participants.FormatHasTransactions);
         Publish();
     }
@@ -134,7 +135,8 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         if (_gate is { } gate)
         {
             LeaderMarkers markers = _markers!;
-            (_gate, _markers) = (null, null);
+            _gate = null;
+            _markers = null;
             _participants.StopTicking(this);
             gate.Close();
             Publish();
@@ -183,7 +185,11 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         Offset until = Offset.None;
         while (RecordBatch.TryParse(entries, Limits.BatchBytesMax, out RecordBatch batch) == BatchFault.None)
         {
-            until = batch.IsTransactional ? batch.NextOffset : until;
+            if (batch.IsTransactional)
+            {
+                until = batch.NextOffset;
+            }
+
             entries = entries[batch.TotalBytes..];
         }
 

@@ -77,7 +77,8 @@ internal sealed class ReplicaTransactionIndex
             _replica.WriteState(batch, sync: true);
         }
 
-        (Index, _storedUpTo) = (new TransactionIndex(_replica.Log.Bounds.LogStart), Offset.None);
+        Index = new TransactionIndex(_replica.Log.Bounds.LogStart);
+        _storedUpTo = Offset.None;
     }
 
     /// <summary>

@@ -237,7 +237,8 @@ internal sealed record BrokerOptions
 
     private static IEnumerable<ConfigError> ValidateGroupTimeouts(EffectiveConfig config)
     {
-        (long min, long max) = (config.Number(ConfigTable.GroupsMinTimeout), config.Number(ConfigTable.GroupsMaxTimeout));
+        long min = config.Number(ConfigTable.GroupsMinTimeout);
+        long max = config.Number(ConfigTable.GroupsMaxTimeout);
         return ((ConfigKey[])[ConfigTable.GroupsMaxTimeout, ConfigTable.GroupsSessionTimeout, ConfigTable.GroupsRebalanceTimeout])
             .Where(key => config.Number(key) < min || config.Number(key) > max)
             .Select(key => config.Error(key, "is not between Groups:MinTimeout and Groups:MaxTimeout", "change one of them"));

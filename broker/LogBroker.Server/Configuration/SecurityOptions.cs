@@ -80,10 +80,16 @@ internal sealed record SecurityOptions
 
         // Reject keys that are set but have no effect: the operator would wrongly believe that the node is secured.
         ConfigKey[] ineffective = IsAuthEnabled(config) ? [] : [SecurityKeys.Methods, SecurityKeys.SuperUsers, SecurityKeys.TokenIssuer];
-        ineffective = files is null ? [.. ineffective, SecurityKeys.TlsKey, SecurityKeys.TlsAuthority, SecurityKeys.PeerTls] : ineffective;
-        ineffective = files is null
-            ? [.. ineffective, SecurityKeys.TlsPeerDirectory, SecurityKeys.TlsRevocations, SecurityKeys.PrincipalRules]
-            : ineffective;
+        if (files is null)
+        {
+            ineffective = [.. ineffective, SecurityKeys.TlsKey, SecurityKeys.TlsAuthority, SecurityKeys.PeerTls];
+        }
+
+        if (files is null)
+        {
+            ineffective = [.. ineffective, SecurityKeys.TlsPeerDirectory, SecurityKeys.TlsRevocations, SecurityKeys.PrincipalRules];
+        }
+
         errors.AddRange(ineffective
             .Where(key => config[key].Origin != ConfigOrigin.Default && config.Text(key) is not ("" or Identity.NoMethod))
             .Select(key => config.Error(key, $"has no effect without {(encrypts ? "authentication" : "TLS")}", HowToSecure(config))));

@@ -69,7 +69,8 @@ internal sealed class ConsoleHost(BrokerOptions options, Authenticator auth, Fun
     /// <summary>The trust anchor for the node's certificate: the CA file, or else the certificate itself.</summary>
     private string OwnAuthority()
     {
-        var (files, material) = (options.Security.Tls!.Value.Files, auth.Certificates!.Current);
+        var files = options.Security.Tls!.Value.Files;
+        var material = auth.Certificates!.Current;
         return material.Path.IsTrusted ? files.CaFile : files.Certificate;
     }
 

@@ -36,7 +36,8 @@ internal static class TransactionTranslation
             _ => new() { Kind = Kind.AbortRequest, Epoch = ((AbortRequest)message).Epoch },
         };
         frame.ProducerId = message.Producer.Value;
-        (frame.TopicId, frame.Partition) = (PeerTranslation.ToWire(message.Partition.Topic.Value), message.Partition.Index);
+        frame.TopicId = PeerTranslation.ToWire(message.Partition.Topic.Value);
+        frame.Partition = message.Partition.Index;
         return frame;
     }
 
@@ -95,7 +96,8 @@ internal static class TransactionTranslation
 
     private static Wire.TransactionFrame WithName(TransactionName name, Wire.TransactionFrame frame)
     {
-        (frame.Epoch, frame.Number) = (name.Epoch, name.Number);
+        frame.Epoch = name.Epoch;
+        frame.Number = name.Number;
         return frame;
     }
 

@@ -78,13 +78,21 @@ internal struct SampleRing
             return last - _changedSlot >= 2 && !double.IsNaN(Latest) ? 0 : double.NaN;
         }
 
-        (double count, double sumX, double sumY, double sumXx, double sumXy) = (0, 0, 0, 0, 0);
+        double count = 0;
+        double sumX = 0;
+        double sumY = 0;
+        double sumXx = 0;
+        double sumXy = 0;
         for (int x = 0; x > -SlotsPerCoarsePoint; x--)
         {
             double y = (double)_points[(last + x) % Points] - (float)Latest;
             if (!double.IsNaN(y))
             {
-                (count, sumX, sumY, sumXx, sumXy) = (count + 1, sumX + x, sumY + y, sumXx + (x * x), sumXy + (x * y));
+                count++;
+                sumX += x;
+                sumY += y;
+                sumXx += (x * x);
+                sumXy += (x * y);
             }
         }
 
@@ -106,7 +114,8 @@ internal struct SampleRing
 
     private readonly double Summarize(SampleSummary summary, long from, long to)
     {
-        (double result, int count) = (0, 0);
+        double result = 0;
+        int count = 0;
         for (long at = to; at >= from; at--)
         {
             float value = _points![at % Points];

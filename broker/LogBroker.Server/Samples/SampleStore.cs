@@ -38,7 +38,9 @@ internal sealed class SampleStore(long intervalMs)
         if (slot < _slot - LateSlotsMax)
         {
             _subjects.Clear();
-            (_arraysLeft, _slot, _wasCleared) = (ArraysMax, 0, true);
+            _arraysLeft = ArraysMax;
+            _slot = 0;
+            _wasCleared = true;
         }
 
         if (slot <= _slot)
@@ -116,7 +118,8 @@ internal sealed class SampleStore(long intervalMs)
             response.Topics.AddRange(Array.ConvertAll(subjects, s => s.Topic));
             foreach (SampleMeasure measure in request.Measures)
             {
-                (int ring, SampleSummary summary) = (RingOf(request.Kind, measure), SampleMeasures.SummaryOf(measure));
+                int ring = RingOf(request.Kind, measure);
+                SampleSummary summary = SampleMeasures.SummaryOf(measure);
                 bool isHidden = IsHidden(request.Kind, measure, isVisible);
                 response.Columns.Add(new LatestSampleColumn
                 {
@@ -168,7 +171,8 @@ internal sealed class SampleStore(long intervalMs)
     private SampleSeries Combine(
         IEnumerable<SampleSubject> subjects, GetSampleHistoryRequest request, SampleMeasure measure, long firstPoint)
     {
-        (int ring, bool isMax) = (RingOf(request.Kind, measure), SampleMeasures.SummaryOf(measure) == SampleSummary.Max);
+        int ring = RingOf(request.Kind, measure);
+        bool isMax = SampleMeasures.SummaryOf(measure) == SampleSummary.Max;
         float[]? points = null;
         foreach (SampleSubject subject in subjects)
         {

@@ -56,7 +56,11 @@ internal sealed class IndexCursor(IBroker broker, TopicPartition partition, Sear
     /// <summary>Adds the reasons for scanning these bytes to a response, unless they were sent before.</summary>
     public void Explain(IndexRunKind kind, int bytes, SearchResponse response)
     {
-        _unindexedBytes += kind == IndexRunKind.NotIndexed ? bytes : 0;
+        if (kind == IndexRunKind.NotIndexed)
+        {
+            _unindexedBytes += bytes;
+        }
+
         string? reason = kind switch
         {
             _ when plan.Words is null => null,

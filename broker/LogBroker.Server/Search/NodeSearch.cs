@@ -7,7 +7,9 @@ internal sealed class NodeSearch
 {
     public NodeSearch(IBroker broker, TimeProvider time)
     {
-        (Broker, Time, Schemas) = (broker, time, new SchemaDecoders(broker));
+        Broker = broker;
+        Time = time;
+        Schemas = new SchemaDecoders(broker);
         broker.SearchIndexes.Start(new RecordWords(Schemas));
     }
 

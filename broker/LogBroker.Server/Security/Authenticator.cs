@@ -18,7 +18,8 @@ internal sealed class Authenticator : IDisposable
 
     public Authenticator(SecurityOptions options, TimeProvider time, ILoggerFactory loggers)
     {
-        (Options, Time) = (options, time);
+        Options = options;
+        Time = time;
         _log = loggers.CreateLogger("LogBroker.Security");
         _revocations = options.Revocations is { } list ? new RevocationFile(list, time, _log) : null;
         Certificates = Watch(options.Tls);

@@ -33,13 +33,15 @@ internal sealed class ArchiveService(IBroker broker)
             from g in report.Groups
             from offsets in g.Offsets.Chunk(OffsetsPerPartMax)
             select new RestoreClusterResponse { Groups = { new RestoredGroup { Group = g.Group, Offsets = { offsets } } } });
-        (RestoreClusterResponse part, int bytes) = (new(), 0);
+        RestoreClusterResponse part = new();
+        int bytes = 0;
         foreach (RestoreClusterResponse item in items)
         {
             if (bytes >= PartBytes)
             {
                 yield return part;
-                (part, bytes) = (new(), 0);
+                part = new();
+                bytes = 0;
             }
 
             part.MergeFrom(item);

@@ -139,8 +139,11 @@ internal sealed class JoinStream(
             bool hasEnded;
             lock (_lock)
             {
-                (assignment, heartbeatEpoch, hasEnded) = (_assignment, _heartbeatEpoch, _hasEnded);
-                (_assignment, _heartbeatEpoch) = (null, null);
+                assignment = _assignment;
+                heartbeatEpoch = _heartbeatEpoch;
+                hasEnded = _hasEnded;
+                _assignment = null;
+                _heartbeatEpoch = null;
             }
 
             if (assignment is not null)

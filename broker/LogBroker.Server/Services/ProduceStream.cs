@@ -138,7 +138,8 @@ internal sealed class ProduceStream : IProduceCallback, IDisposable
             _isIdle = false;
             while (_responses.TryDequeue(out var response))
             {
-                (message.Ack, message.Other) = (response.Ack, response.ControlMessage);
+                message.Ack = response.Ack;
+                message.Other = response.ControlMessage;
                 await responses.WriteAsync(message, WriteHint.Buffer, cancellationToken);
 
                 // Free the slot only now, so that a client that does not read its acks gets backpressure instead of filling memory.

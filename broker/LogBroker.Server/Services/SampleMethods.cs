@@ -56,7 +56,8 @@ internal sealed class SampleMethods(IBroker broker, NodeSampler sampler)
     private Task<ListConnectionsResponse> ListConnections(ListConnectionsRequest request, ServerCallContext context)
     {
         sampler.Start();
-        (Caller caller, bool isOfTopic) = (context.Caller, request.Topic.Length > 0);
+        Caller caller = context.Caller;
+        bool isOfTopic = request.Topic.Length > 0;
         bool seesAll = caller.May(AccessOperation.Describe, AccessResource.Cluster, AccessRule.ClusterName);
         bool IsShown(string topic) =>
             (!isOfTopic || topic == request.Topic) && caller.MayDescribeTopic(topic) && broker.Topics.Find(topic) is not null;

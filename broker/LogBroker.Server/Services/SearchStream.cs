@@ -32,7 +32,10 @@ internal sealed class SearchStream : IDisposable
     {
         _waiting = new(request.Partitions.Select(
             part => new PartitionSearch(node.Broker, request, plan, part, context.Addresses) { SentAt = node.Time.GetTimestamp() }));
-        (_limiter, _time, _schemas, _plan) = (node.Limiter, node.Time, node.Schemas, plan);
+        _limiter = node.Limiter;
+        _time = node.Time;
+        _schemas = node.Schemas;
+        _plan = plan;
         _fields = new FieldWatch(plan.Matcher, plan.Fields);
         _responses = responses;
         _throttle = AuthorizedCall.Of(context).Throttle;

@@ -36,7 +36,10 @@ internal static class ProbeCommand
     public static async Task<(bool? IsOk, string Text)> RequestAsync(EffectiveConfig config, string page)
     {
         HostPort.TryParse(config.Text(ConfigTable.ListenHttp), out var at);
-        at = at.IsWildcard ? at with { Host = IPAddress.Loopback.ToString() } : at;
+        if (at.IsWildcard)
+        {
+            at = at with { Host = IPAddress.Loopback.ToString() };
+        }
 
         // The certificate is not checked: nothing secret is sent, and it need not name this address.
         using var handler = new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false };

@@ -23,7 +23,12 @@ internal sealed class ConnectionTraffic(NodeTraffic node, string protocol, EndPo
 
         lock (_lock)
         {
-            (user, clientId) = _clients.Length < ClientsMax ? (user, clientId) : ("", "");
+            if (_clients.Length >= ClientsMax)
+            {
+                user = "";
+                clientId = "";
+            }
+
             if (Find(user, clientId) is not { } client)
             {
                 client = new ClientTraffic(node, protocol, address, user, clientId);

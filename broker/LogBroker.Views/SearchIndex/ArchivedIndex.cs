@@ -12,7 +12,8 @@ internal static class ArchivedIndex
     /// <summary>Indexes whole batches. If the words of a record cannot be found, the rest stays without an index.</summary>
     public static List<BuiltIndexFile> Build(PartitionReplica replica, ReadOnlySpan<byte> batches, IRecordWords words)
     {
-        (var files, var builder) = (new List<BuiltIndexFile>(), new IndexBuilder());
+        var files = new List<BuiltIndexFile>();
+        var builder = new IndexBuilder();
         try
         {
             while (!batches.IsEmpty)
@@ -65,7 +66,8 @@ internal static class ArchivedIndex
     {
         int blockBytes = IndexSizes.Of(replica.Topic.Config).BlockBytes;
         var last = new RecordBatch(batches);
-        (Offset from, int bytesBefore) = (last.BaseOffset, batches.Length);
+        Offset from = last.BaseOffset;
+        int bytesBefore = batches.Length;
         builder.Clear();
         while (!batches.IsEmpty && !builder.IsFull)
         {

@@ -24,7 +24,8 @@ internal sealed class SessionStore : IAsyncDisposable
 
     public SessionStore(IConsoleHost host, TimeProvider time)
     {
-        (_host, _time) = (host, time);
+        _host = host;
+        _time = time;
         _sweeper = time.CreateTimer(_ => EndAll(entry => EndReason(entry) is not null), null, SweepPeriod, SweepPeriod);
     }
 
@@ -116,7 +117,10 @@ internal sealed class SessionStore : IAsyncDisposable
     {
         lock (_lock)
         {
-            _entries.Where(entry => which(entry.Value)).ToList().ForEach(entry => End(entry.Key));
+            foreach (var entry in _entries.Where(entry => which(entry.Value)).ToList())
+            {
+                End(entry.Key);
+            }
         }
     }
 

@@ -106,7 +106,8 @@ internal static class ArchiveCommands
     private static OutputRecord WithSizes(OutputRecord record, ArchivedPartition[] partitions, bool areAllInTable = true)
     {
         bool isKnown = partitions.All(p => p.IsListed);
-        (long archived, long unarchived) = (partitions.Sum(p => p.ArchivedBytes), partitions.Sum(p => p.UnarchivedBytes));
+        long archived = partitions.Sum(p => p.ArchivedBytes);
+        long unarchived = partitions.Sum(p => p.UnarchivedBytes);
         TimeSpan age = partitions.Max(p => p.UnarchivedAge);
         record.Add("objects", isKnown ? partitions.Sum(p => (long)p.Objects) : null, isKnown ? null : "?", areAllInTable);
         record.Add("archivedBytes", isKnown ? archived : null, isKnown ? HumanSize.Bytes(archived) : "?");

@@ -78,7 +78,9 @@ internal sealed class ArchiveVerifyCommand(CommandContext context, LogBrokerClie
             .OrderBy(f => f.Kind == FindingKind.Unknown).ThenBy(f => f.Partition?.Topic, StringComparer.Ordinal)
             .ThenBy(f => f.Partition?.Partition).Select(RecordOf));
         int Count(FindingKind kind) => _findings.Count(f => f.Kind == kind);
-        (int holes, int damaged, int failed) = (Count(FindingKind.Hole), Count(FindingKind.Damaged), Count(FindingKind.Unchecked));
+        int holes = Count(FindingKind.Hole);
+        int damaged = Count(FindingKind.Damaged);
+        int failed = Count(FindingKind.Unchecked);
         context.Info(
             $"checked {HumanSize.Counted(_checked.Objects, "object")} ({HumanSize.Bytes(_checked.Bytes)}) of "
             + $"{HumanSize.Counted(_checked.Partitions, "partition")}: "
@@ -129,7 +131,11 @@ internal sealed class ArchiveVerifyCommand(CommandContext context, LogBrokerClie
         {
             lock (_lock)
             {
-                _failuresInARow += e.Reason == ErrorCode.OffsetNotAvailable ? 1 : 0;
+                if (e.Reason == ErrorCode.OffsetNotAvailable)
+                {
+                    _failuresInARow++;
+                }
+
                 _findings.Add(new Finding(FindingKind.Unchecked, e.Message, Partition: partition));
             }
         }

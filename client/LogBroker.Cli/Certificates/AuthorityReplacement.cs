@@ -91,6 +91,9 @@ internal sealed class AuthorityReplacement(CertificateDirectory directory)
     private void WriteTrustFiles(IEnumerable<X509Certificate2> authorities)
     {
         string pem = PemOf(authorities);
-        Array.ForEach(TrustFiles(), file => Write(file, pem, isSecret: false));
+        foreach (var file in TrustFiles())
+        {
+            Write(file, pem, isSecret: false);
+        }
     }
 }

@@ -65,7 +65,8 @@ internal static class QueueChangeCommands
                 await using LogBrokerClient client = context.CreateClient();
                 QueueDescription queue = await client.Queues.DescribeAsync(args.NameIn(context), ct);
                 QueuePartitionDescription[] chosen = args.Choose(context, queue);
-                (bool isAll, bool applies) = (chosen.Length == queue.Partitions.Count, context.Arguments.GetValue(apply));
+                bool isAll = chosen.Length == queue.Partitions.Count;
+                bool applies = context.Arguments.GetValue(apply);
                 int[]? numbers = isAll ? null : [.. chosen.Select(p => p.Partition)];
                 IReadOnlyList<QueueStartOffset> starts =
                     await client.Queues.ResetAsync(queue.Name, position, isAll ? null : chosen[0].Topic, numbers, !applies, ct);
@@ -148,8 +149,16 @@ internal static class QueueChangeCommands
         QueueDefinition before = await client.Queues.GetAsync(name, ct);
         QueueDefinition planned = await client.Queues.UpdateAsync(name, update, validateOnly: true, ct);
         List<string> removed = [.. Lines(before).Except(Lines(planned))], added = [.. Lines(planned).Except(Lines(before))];
-        removed.ForEach(line => ChangeConfirmation.DiffLine(context, '-', line));
-        added.ForEach(line => ChangeConfirmation.DiffLine(context, '+', line));
+        foreach (var line in removed)
+        {
+            ChangeConfirmation.DiffLine(context, '-', line);
+        }
+
+        foreach (var line in added)
+        {
+            ChangeConfirmation.DiffLine(context, '+', line);
+        }
+
         await QueueRetention.WarnAsync(context, client, planned.Topics.Except(before.Topics), ct);
         bool differs = removed.Count + added.Count > 0;
         if (!differs || context.Arguments.GetValue(change.DryRun))

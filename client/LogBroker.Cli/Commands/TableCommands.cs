@@ -180,7 +180,11 @@ internal static class TableCommands
         LogBrokerClient client, string topic, TableEntry<ReadOnlyMemory<byte>, byte[]?> entry, DecodeOption? decoder, CancellationToken ct)
     {
         var shown = new ShownRecord(topic, entry.Partition, entry.Offset, 0) { Key = entry.Key, Value = entry.Value ?? [] };
-        shown = decoder is null ? shown : await decoder.DecodeAsync(client, shown, ct);
+        if (decoder is not null)
+        {
+            shown = await decoder.DecodeAsync(client, shown, ct);
+        }
+
         var record = new OutputRecord();
         record.AddDecoded("key", shown.Key, shown.KeyDecoding);
         record.AddDecoded("value", shown.Value, shown.ValueDecoding);

@@ -106,7 +106,8 @@ internal static class TopCommand
 
                 if (next.IsCompleted)
                 {
-                    (sample, drawnSize) = (await next, null);
+                    sample = await next;
+                    drawnSize = null;
                     next = NextAsync(context, sampler, interval, stop.Token);
                 }
 

@@ -225,7 +225,8 @@ internal sealed class FollowedFile : InputStream
         {
             _context.Info($"{_path} was truncated; its rest is read from {name}");
             _file.Dispose();
-            (_file, _isCopy) = (copy, true);
+            _file = copy;
+            _isCopy = true;
         }
         else
         {

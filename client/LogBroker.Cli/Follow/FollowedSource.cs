@@ -165,7 +165,8 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
         {
             context.Info($"{plan.Path} was rotated meanwhile; its rest is read from {name} first");
             file?.Dispose();
-            (file, isSame) = (rotated, true);
+            file = rotated;
+            isSame = true;
         }
 
         if (isSame)

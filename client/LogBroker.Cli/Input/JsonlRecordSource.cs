@@ -110,7 +110,8 @@ internal sealed class JsonlRecordSource(ChunkReader chunks, RecordTemplate templ
         ReadOnlyMemory<byte>? value = null;
         int? partition = template.Partition;
         long? timestampMs = null;
-        (bool isKeyDecoded, bool isValueDecoded) = (false, false);
+        bool isKeyDecoded = false;
+        bool isValueDecoded = false;
         KeyTypes = ValueTypes = default;
         List<RecordHeader>? headers = template.Headers is { } fixedHeaders ? [.. fixedHeaders] : null;
         while (json.Read() && json.TokenType == JsonTokenType.PropertyName)

@@ -18,7 +18,9 @@ public sealed class ArchiveAdmin
 
     internal ArchiveAdmin(BrokerCalls calls, MetadataCache metadata, ClusterCalls cluster)
     {
-        (_calls, _metadata, _archive) = (calls, metadata, new ArchiveCalls(calls, metadata, cluster));
+        _calls = calls;
+        _metadata = metadata;
+        _archive = new ArchiveCalls(calls, metadata, cluster);
     }
 
     /// <summary>Queries all nodes. Fails only if none responds.</summary>

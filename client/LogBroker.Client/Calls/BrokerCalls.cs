@@ -60,7 +60,11 @@ internal sealed class BrokerCalls : IDisposable
                     TimeSpan timeout = TimeoutOf(rules, attempt, callInfo.Elapsed);
                     TResponse response = await OnceAsync(server, method, request, timeout, cancellation).ConfigureAwait(false);
                     Servers.OnResponse(server);
-                    _controller = rules.NeedsController ? server : _controller;
+                    if (rules.NeedsController)
+                    {
+                        _controller = server;
+                    }
+
                     return (response, server);
                 }
                 catch (RpcException e)
@@ -239,7 +243,11 @@ internal sealed class BrokerCalls : IDisposable
         public void Add(LogBrokerException failure, string? hint)
         {
             _hasResponse |= failure is not ServerUnreachableException;
-            Failure = Failure is null or ServerUnreachableException ? failure : Failure;
+            if (Failure is null or ServerUnreachableException)
+            {
+                Failure = failure;
+            }
+
             if (hint is not null && _redirects < RedirectsMax && !_tried.Contains(hint))
             {
                 _redirects++;

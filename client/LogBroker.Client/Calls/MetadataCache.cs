@@ -110,7 +110,8 @@ internal sealed class MetadataCache(BrokerCalls calls, ClusterCalls cluster)
         int epoch = 0;
         if (LeaderHint.TryRead(error, out LeaderHint hint))
         {
-            (node, epoch) = (hint.NodeId, hint.Epoch);
+            node = hint.NodeId;
+            epoch = hint.Epoch;
             if (hint.Address is not null && epoch > 0 && (known.LeaderNodeId == 0 || epoch >= known.LeaderEpoch))
             {
                 calls.Servers.Learn(node, hint.Address);
@@ -197,7 +198,11 @@ internal sealed class MetadataCache(BrokerCalls calls, ClusterCalls cluster)
         lock (_lock)
         {
             _topics.TryGetValue(found.Name, out Entry? known);
-            known = known?.Topic.TopicId == found.TopicId ? known : null;
+            if (known?.Topic.TopicId != found.TopicId)
+            {
+                known = null;
+            }
+
             var partitions = new PartitionMetadata[Math.Max(found.Partitions.Count, known?.Partitions.Length ?? 0)];
             for (int p = 0; p < partitions.Length; p++)
             {

@@ -93,7 +93,11 @@ internal sealed class CoordinatorCalls(
         Method<TRequest, TResponse> method, Func<TRequest> request, TimeSpan limit, CancellationToken cancellation)
     {
         TimeProvider time = calls.Options.TimeProvider;
-        limit = limit < calls.Options.RequestTimeout ? limit : calls.Options.RequestTimeout;
+        if (limit >= calls.Options.RequestTimeout)
+        {
+            limit = calls.Options.RequestTimeout;
+        }
+
         long begin = time.GetTimestamp();
         for (int attempt = 1, redirects = 0; ; attempt++)
         {

@@ -59,12 +59,20 @@ internal sealed class OffsetCommitter(ConsumerCore core)
     public async Task CommitAsync(Func<List<PendingCommit>> getOffsets, TimeSpan limit, CancellationToken cancellation)
     {
         long begin = core.Calls.Options.TimeProvider.GetTimestamp();
-        limit = limit > LimitMin ? limit : LimitMin;
+        if (limit <= LimitMin)
+        {
+            limit = LimitMin;
+        }
+
         await AcquireLockAsync(limit, cancellation).ConfigureAwait(false);
         try
         {
             TimeSpan left = limit - core.Calls.Options.TimeProvider.GetElapsedTime(begin);
-            left = left > LimitMin ? left : LimitMin;
+            if (left <= LimitMin)
+            {
+                left = LimitMin;
+            }
+
             if (Transactions is not null)
             {
                 await Transactions.CommitAsync(core, getOffsets, left, cancellation).ConfigureAwait(false);

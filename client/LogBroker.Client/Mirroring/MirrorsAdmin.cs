@@ -22,7 +22,9 @@ public sealed class MirrorsAdmin
 
     internal MirrorsAdmin(BrokerCalls calls, MetadataCache metadata, ClusterCalls cluster)
     {
-        (_calls, _metadata, _cluster) = (calls, metadata, cluster);
+        _calls = calls;
+        _metadata = metadata;
+        _cluster = cluster;
     }
 
     /// <summary>Creates an importer of batches for any number of topics. One per program is enough.</summary>

@@ -43,7 +43,10 @@ internal sealed class BatchSequence
         }
 
         // A later gap needs no more repair than the first one, but a gap with an unknown outcome needs a new epoch.
-        _repair = repair > _repair ? repair : _repair;
+        if (repair > _repair)
+        {
+            _repair = repair;
+        }
     }
 
     /// <summary>

@@ -447,7 +447,11 @@ internal sealed class PartitionQueue
             return null;
         }
 
-        _scheduledSince = _scheduledSince == 0 ? now : _scheduledSince;
+        if (_scheduledSince == 0)
+        {
+            _scheduledSince = now;
+        }
+
         return now - Math.Max(_scheduledSince, _owner?.ThrottledUntil ?? 0) > _core.LeaderCheckTicks ? _owner : null;
     }
 

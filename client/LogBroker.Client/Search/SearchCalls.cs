@@ -80,7 +80,9 @@ internal sealed class SearchCalls
                     .Select(some => CallAsync([.. some], callInfo with { Endpoint = some.Key }, cancellation))).ConfigureAwait(false);
                 if (_hasProgressed)
                 {
-                    (begin, attempt, _hasProgressed) = (time.GetTimestamp(), 1, false);
+                    begin = time.GetTimestamp();
+                    attempt = 1;
+                    _hasProgressed = false;
                 }
 
                 if (!_unfinished.IsEmpty)
@@ -150,11 +152,13 @@ internal sealed class SearchCalls
         SearchPartition partition = _unfinished[response.Partition];
         if (_template.NewestFirst && response.NextOffset < partition.UntilOffset)
         {
-            (partition.UntilOffset, _hasProgressed) = (response.NextOffset, true);
+            partition.UntilOffset = response.NextOffset;
+            _hasProgressed = true;
         }
         else if (!_template.NewestFirst && response.NextOffset > partition.FromOffset)
         {
-            (partition.FromOffset, _hasProgressed) = (response.NextOffset, true);
+            partition.FromOffset = response.NextOffset;
+            _hasProgressed = true;
         }
 
         if (response.Done || response.Paused)

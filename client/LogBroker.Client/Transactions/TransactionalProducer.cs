@@ -28,7 +28,8 @@ public sealed class TransactionalProducer : IAsyncDisposable
     internal TransactionalProducer(LogBrokerClient client, TransactionOptions options)
     {
         options.Validate();
-        (_client, Options) = (client, options);
+        _client = client;
+        Options = options;
         _coordinator = TransactionCalls.CoordinatorOf(client.Calls, options.TransactionalId, onlyExisting: false);
     }
 

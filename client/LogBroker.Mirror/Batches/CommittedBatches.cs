@@ -17,7 +17,11 @@ internal readonly record struct CommittedBatches(
     {
         Span<byte> bytes = fetched.Batches.Span;
         HashSet<long>? abortedProducers = null;
-        (int kept, int abortedSeen, long next, long records, bool wasCompacted) = (0, 0, fetchOffset, 0, false);
+        int kept = 0;
+        int abortedSeen = 0;
+        long next = fetchOffset;
+        long records = 0;
+        bool wasCompacted = false;
         string? fault = null;
         for (int at = 0; at < bytes.Length;)
         {

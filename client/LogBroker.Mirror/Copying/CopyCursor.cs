@@ -83,7 +83,9 @@ internal sealed class CopyCursor(CopyPipeline pipeline, SourceLeader leader, str
             Progress.OnStored(end);
         }
 
-        (_fetchOffset, _sentStart, _sentEnd) = (batches.NextOffset, start, end);
+        _fetchOffset = batches.NextOffset;
+        _sentStart = start;
+        _sentEnd = end;
         if (batches.Fault is not null)
         {
             Fail(batches.Fault);

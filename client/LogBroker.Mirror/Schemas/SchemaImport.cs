@@ -134,7 +134,11 @@ internal sealed class SchemaImport(SchemasAdmin target, Action<string> notify)
         int number = present?.Version ?? (sameNumber is null ? wanted.Version : 0);
         SchemaRegistration stored = await target.ImportAsync(wanted with { Version = number }, version.Schema, version.Guid, ct);
         _existing[wanted.Subject] = [.. existing, stored.Version];
-        _imported += stored.IsNew ? 1 : 0;
+        if (stored.IsNew)
+        {
+            _imported++;
+        }
+
         return stored.Version;
     }
 

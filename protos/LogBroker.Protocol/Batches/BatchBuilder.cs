@@ -126,7 +126,11 @@ public sealed partial class BatchBuilder : IDisposable
     /// <summary>Updates length, count and timestamps after a record was written to the buffer.</summary>
     private void OnRecordWritten(long timestampMs, int bytes)
     {
-        _baseTimestampMs = RecordsCount == 0 ? timestampMs : _baseTimestampMs;
+        if (RecordsCount == 0)
+        {
+            _baseTimestampMs = timestampMs;
+        }
+
         _maxTimestampMs = RecordsCount == 0 ? timestampMs : Math.Max(_maxTimestampMs, timestampMs);
         _length += bytes;
         RecordsCount++;

@@ -30,7 +30,10 @@ public readonly record struct BatchImport
             return invalid;
         }
 
-        (Offset next, int bytes, long records, bool fits) = (from, 0, 0, true);
+        Offset next = from;
+        int bytes = 0;
+        long records = 0;
+        bool fits = true;
         for (int at = 0; at < batches.Length;)
         {
             if (RecordReader.TryCheck(batches[at..], out RecordBatch batch) is { } damage)
@@ -50,7 +53,9 @@ public readonly record struct BatchImport
             }
 
             bytes += GapBytes(next, batch.BaseOffset) + batch.TotalBytes;
-            (next, records, fits) = (batch.NextOffset, records + batch.RecordsCount, fits && bytes <= at);
+            next = batch.NextOffset;
+            records += batch.RecordsCount;
+            fits = fits && bytes <= at;
         }
 
         bytes += GapBytes(next, end);
@@ -133,7 +138,10 @@ public readonly record struct BatchImport
     private static BrokerError? WalkRecords(RecordBatch batch)
     {
         ReadOnlySpan<byte> records = batch.Records;
-        (int count, int deltaMax, int at, int delta) = (batch.RecordsCount, batch.LastOffsetDelta, 0, -1);
+        int count = batch.RecordsCount;
+        int deltaMax = batch.LastOffsetDelta;
+        int at = 0;
+        int delta = -1;
         for (int i = 0; i < count; i++)
         {
             if (RecordLayout.TryRead(records, at, int.MaxValue, out RecordLayout record, out int faultAt) is not RecordFault.None and var f)
@@ -147,7 +155,8 @@ public readonly record struct BatchImport
                     BatchHeader.Bytes + at, $"record {BatchErrors.Number(i)} has offset delta {BatchErrors.Number(record.OffsetDelta)}");
             }
 
-            (at, delta) = (record.End, record.OffsetDelta);
+            at = record.End;
+            delta = record.OffsetDelta;
         }
 
         return at == records.Length ? null : BatchErrors.Corrupt(BatchHeader.Bytes + at, "bytes are left over after the last record");

@@ -79,7 +79,11 @@ public static class RefusedRecords
 
             at = record.End;
             bool isRefused = HasFault(record, error.Code, batch, rules);
-            first = isRefused && first < 0 ? i : first;
+            if (isRefused && first < 0)
+            {
+                first = i;
+            }
+
             bool isLast = i == batch.RecordsCount - 1;
             if (first >= 0 && (!isRefused || isLast))
             {

@@ -41,7 +41,11 @@ internal sealed class QueryParser(string text) : ConditionParser(text, isQuery: 
         foreach (Rune rune in text.EnumerateRunes())
         {
             SearchCharKind kind = SearchWords.KindOf(rune);
-            words += kind == SearchCharKind.Word || (kind == SearchCharKind.Letter && before != kind) ? 1 : 0;
+            if (kind == SearchCharKind.Word || (kind == SearchCharKind.Letter && before != kind))
+            {
+                words++;
+            }
+
             before = kind;
         }
 
@@ -69,7 +73,11 @@ internal sealed class QueryParser(string text) : ConditionParser(text, isQuery: 
         List<SearchExpression> parts = [ReadPart()];
         while (SkipSpace() && Next != ')' && PeekWord() is var word && !IsOr(word))
         {
-            At += IsAnd(word) ? word.Length : 0;
+            if (IsAnd(word))
+            {
+                At += word.Length;
+            }
+
             parts.Add(ReadPart());
         }
 

@@ -50,7 +50,11 @@ public static class PemFiles
             var own = X509Certificate2.CreateFromPem(chain[0].ExportCertificatePem(), key);
 
             // TLS on Windows cannot use a key that is only in memory.
-            own = OperatingSystem.IsWindows() ? X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), null) : own;
+            if (OperatingSystem.IsWindows())
+            {
+                own = X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), null);
+            }
+
             return SslStreamCertificateContext.Create(own, [.. chain.Skip(1)], offline: true);
         }
         catch (Exception e) when (e is CryptographicException or ArgumentException or NotSupportedException)

@@ -163,7 +163,10 @@ internal sealed class AvroEncoder(ArrayBufferWriter<byte> output, long steps, IR
             }
 
             bool isOnly = branch.Kind != AvroKind.Null && union.Branches is [{ Kind: AvroKind.Null }, _] or [_, { Kind: AvroKind.Null }];
-            closest = isOnly || mismatch.Path.Length > (closest?.Path.Length ?? 0) ? mismatch : closest;
+            if (isOnly || mismatch.Path.Length > (closest?.Path.Length ?? 0))
+            {
+                closest = mismatch;
+            }
         }
 
         if (value.ValueKind == JsonValueKind.Object && value.GetPropertyCount() == 1)

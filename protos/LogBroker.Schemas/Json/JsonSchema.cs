@@ -57,7 +57,11 @@ internal sealed class JsonSchema : ParsedSchema
 
     private protected override string? Decode(ReadOnlySpan<byte> payload, ReadOnlySpan<byte> indexes, bool isInHeader, ref JsonOutput json)
     {
-        payload = payload.StartsWith(Encoding.UTF8.Preamble) ? payload[3..] : payload;
+        if (payload.StartsWith(Encoding.UTF8.Preamble))
+        {
+            payload = payload[3..];
+        }
+
         if (!IsJson(payload))
         {
             return "the payload is not JSON in UTF-8, or nests deeper than the limit of 64";

@@ -129,7 +129,10 @@ internal sealed class JsonValidator(long steps, Deadline? deadline = null)
                 return Mismatch.Expected("an item that is unique", item).At(index);
             }
 
-            contained += rules.Contains is { } contains && Check(contains, item) is null ? 1 : 0;
+            if (rules.Contains is { } contains && Check(contains, item) is null)
+            {
+                contained++;
+            }
         }
 
         return rules.Contains is not null && (contained < rules.ContainsMin || contained > rules.ContainsMax)

@@ -141,7 +141,8 @@ internal static class ProtoEncoder
             return Mismatch.Expected($"an object for {map}", value);
         }
 
-        (ProtoField key, ProtoField item) = (map.Message!.Fields[0], map.Message.Fields[1]);
+        ProtoField key = map.Message!.Fields[0];
+        ProtoField item = map.Message.Fields[1];
         var entry = new ArrayBufferWriter<byte>();
         foreach (JsonProperty property in value.EnumerateObject())
         {

@@ -16,7 +16,9 @@ internal static class ProtoWire
             return false;
         }
 
-        (int number, var wire, int start) = ((int)(tag >> 3), (WireType)(tag & 7), at);
+        int number = (int)(tag >> 3);
+        var wire = (WireType)(tag & 7);
+        int start = at;
         switch (wire)
         {
             case WireType.Sized:

@@ -107,12 +107,18 @@ internal sealed class AlterPartitionReassignmentsHandler(KafkaCluster cluster)
         {
             if (_cancelled.Count > 0 && (await moves.Cancel(_cancelled)).Error is { } notCancelled)
             {
-                _cancelled.ForEach(partition => Errors[partition] = ErrorOf(notCancelled));
+                foreach (var partition in _cancelled)
+                {
+                    Errors[partition] = ErrorOf(notCancelled);
+                }
             }
 
             if (_targets.Count > 0 && (await moves.Reassign(_targets, validateOnly: false)).Error is { } notMoved)
             {
-                _targets.ForEach(wanted => Errors[wanted.Partition] = ErrorOf(notMoved));
+                foreach (var wanted in _targets)
+                {
+                    Errors[wanted.Partition] = ErrorOf(notMoved);
+                }
             }
         }
 

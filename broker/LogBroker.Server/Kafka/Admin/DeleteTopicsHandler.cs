@@ -53,7 +53,10 @@ internal sealed class DeleteTopicsHandler(IBroker broker)
             Result<TopicId> deleted = await new AuditedChanges(Broker, caller, cancellation)
                 .DeleteTopic(name ?? byId!.Name, byId?.Id, validateOnly: false);
             error = AdminErrors.Of(deleted.Error);
-            id = deleted.IsOk ? deleted.Value.Value : id;
+            if (deleted.IsOk)
+            {
+                id = deleted.Value.Value;
+            }
         }
 
         return new() { Name = name ?? byId?.Name, TopicId = id, ErrorCode = error.Code, ErrorMessage = error.Message };

@@ -84,7 +84,10 @@ internal sealed class KafkaCluster(IBroker broker, string listener = Listener.De
         int reachable = 0;
         foreach (int replica in replicas)
         {
-            reachable += HasNode(nodes, replica) ? 1 : 0;
+            if (HasNode(nodes, replica))
+            {
+                reachable++;
+            }
         }
 
         return reachable == replicas.Length ? [] : [.. replicas.Where(r => !HasNode(nodes, r))];

@@ -108,8 +108,11 @@ internal sealed class KafkaOutput : IKafkaRecordsOutput
     {
         _inserts.Clear();
         _errors.Clear();
-        (_length, _inserted) = (0, 0);
-        (_readBytes, _readInserts, _readSlice) = (0, 0, 0);
+        _length = 0;
+        _inserted = 0;
+        _readBytes = 0;
+        _readInserts = 0;
+        _readSlice = 0;
         if (_bytes is { } bytes)
         {
             _bytes = null;
@@ -140,7 +143,8 @@ internal sealed class KafkaOutput : IKafkaRecordsOutput
         _readSlice += count;
         if (_readSlice == _inserts[_readInserts].Length)
         {
-            (_readInserts, _readSlice) = (_readInserts + 1, 0);
+            _readInserts++;
+            _readSlice = 0;
         }
     }
 

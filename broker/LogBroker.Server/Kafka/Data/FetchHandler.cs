@@ -41,7 +41,11 @@ internal sealed class FetchHandler(KafkaCluster cluster, FetchSessions sessions)
             int throttleMs = 0;
             FetchCommand command = CommandOf(request, session, call);
             int[]? readReplicas = _replicaSelector.Find(command.Items, request.RackId);
-            command = readReplicas is null ? command : command with { WaitMsMax = 0 };
+            if (readReplicas is not null)
+            {
+                command = command with { WaitMsMax = 0 };
+            }
+
             Result<FetchedSlices> found = await FetchAsync(command, call);
             if (found.Error is { Code: ErrorCode.Busy })
             {

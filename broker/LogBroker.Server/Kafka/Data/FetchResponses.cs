@@ -78,7 +78,11 @@ internal sealed class FetchResponses(KafkaCluster cluster, FetchSession session,
                 : EmptyBatchPlaceholder.Of(found.Slice),
         };
         data.PreferredReadReplica = PreferredReplicaOf(index);
-        data.Records = data.PreferredReadReplica < 0 ? data.Records : KafkaRecords.Empty;
+        if (data.PreferredReadReplica >= 0)
+        {
+            data.Records = KafkaRecords.Empty;
+        }
+
         int lastEpoch = session.LastFetchedEpochOf(index);
         if (lastEpoch >= 0 && DivergenceOf(requested, lastEpoch) is { } diverging)
         {

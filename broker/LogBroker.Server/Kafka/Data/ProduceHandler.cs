@@ -81,7 +81,8 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
 
     private void CountTraffic(ProduceRequest request, ProduceOutcomes outcomes, long submittedAt, KafkaCall call)
     {
-        (ClientTraffic traffic, int at) = (call.Traffic, 0);
+        ClientTraffic traffic = call.Traffic;
+        int at = 0;
         foreach (ProduceRequest.TopicProduceData topic in request.TopicData)
         {
             string? name = NameOf(topic.Name, topic.TopicId, call.Version);

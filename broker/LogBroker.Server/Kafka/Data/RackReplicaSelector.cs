@@ -31,7 +31,11 @@ internal sealed class RackReplicaSelector(KafkaCluster cluster)
         for (int i = 0; i < partitions.Count; i++)
         {
             TopicPartition partition = partitions[i].Partition;
-            locations = locations?.Topic.Name == partition.Topic ? locations : cluster.Locate(partition.Topic);
+            if (locations?.Topic.Name != partition.Topic)
+            {
+                locations = cluster.Locate(partition.Topic);
+            }
+
             if (locations is null || (uint)partition.Partition >= (uint)locations.Partitions.Count)
             {
                 continue;

@@ -76,7 +76,8 @@ internal sealed class KafkaAuthentication(ClientConnection connection, TlsPeer? 
 
         SaslExchange[] offered = [.. SaslExchange.OfferedTo(connection)];
         string[] names = Array.ConvertAll(offered, exchange => exchange.Mechanism);
-        (_exchange, _tokensHaveNoHeader) = (Array.Find(offered, exchange => exchange.Mechanism == mechanism), tokensHaveNoHeader);
+        _exchange = Array.Find(offered, exchange => exchange.Mechanism == mechanism);
+        _tokensHaveNoHeader = tokensHaveNoHeader;
         if (_exchange is null)
         {
             HasFailed = true;

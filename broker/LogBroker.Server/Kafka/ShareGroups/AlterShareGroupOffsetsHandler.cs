@@ -36,7 +36,8 @@ internal sealed class AlterShareGroupOffsetsHandler(KafkaCluster cluster, ShareG
             (response.ErrorCode, response.ErrorMessage) = isOfGroup ? new AdminError(code, error.Message) : AdminError.None;
             foreach (Response.PartitionResult partition in response.Responses.SelectMany(t => t.Partitions).Where(p => p.ErrorCode == 0))
             {
-                (partition.ErrorCode, partition.ErrorMessage) = (code, error.Message);
+                partition.ErrorCode = code;
+                partition.ErrorMessage = error.Message;
             }
         }
 

@@ -36,7 +36,10 @@ internal sealed class ShareFetchHandler(KafkaCluster cluster, ShareSessions sess
         foreach ((PartitionId id, ShareFetchRequest.AcknowledgementBatch[] batches) in PartitionsOf(request))
         {
             share.Include(id);
-            Array.ForEach(batches, batch => share.Acknowledge(id, batch.FirstOffset, batch.LastOffset, batch.AcknowledgeTypes));
+            foreach (var batch in batches)
+            {
+                share.Acknowledge(id, batch.FirstOffset, batch.LastOffset, batch.AcknowledgeTypes);
+            }
         }
 
         await share.RunAsync(FetchOf(request, session, share, call.Throttle));

@@ -39,7 +39,8 @@ internal sealed class ShareGroupHeartbeatHandler(IBroker broker, ShareGroupCoord
 
     private async ValueTask<Result<ShareGroupHeartbeatResponse>> HeartbeatAsync(ShareGroupHeartbeatRequest request, KafkaCall call)
     {
-        (string group, int epoch) = (request.GroupId, request.MemberEpoch);
+        string group = request.GroupId;
+        int epoch = request.MemberEpoch;
         ShareMember? known = coordinator.Members.Find(group, request.MemberId);
         if (known is not null && epoch != JoinEpoch && epoch != known.Epoch && epoch != known.PreviousEpoch)
         {

@@ -86,7 +86,8 @@ internal sealed class ShareSessions
 
             if (IsCurrent(session))
             {
-                (_partitions, session.Partitions) = (total, partitions);
+                _partitions = total;
+                session.Partitions = partitions;
             }
 
             return AdminError.None;

@@ -49,7 +49,10 @@ internal sealed class DecodingMatcher : IRecordMatcher, IDisposable
         ReadOnlySpan<byte> value = [];
         for (HeaderCursor headers = record.Headers; headers.MoveNext();)
         {
-            value = headers.Name.SequenceEqual(name) ? headers.Value.Span : value;
+            if (headers.Name.SequenceEqual(name))
+            {
+                value = headers.Value.Span;
+            }
         }
 
         return value;
@@ -65,7 +68,11 @@ internal sealed class DecodingMatcher : IRecordMatcher, IDisposable
         bool isTooLarge = false;
         if (Find(bytes, header, part, out SchemaFrame frame)?.TryDecode(frame, part.Json, out isTooLarge) != true)
         {
-            DecodedBytes += isTooLarge ? TooLargeBytes + (1024L * bytes.Span.Length) : 0;
+            if (isTooLarge)
+            {
+                DecodedBytes += TooLargeBytes + (1024L * bytes.Span.Length);
+            }
+
             return bytes;
         }
 
@@ -83,7 +90,8 @@ internal sealed class DecodingMatcher : IRecordMatcher, IDisposable
 
         if (frame.Id != part.LastId)
         {
-            (part.LastId, part.Decoder) = (frame.Id, _schemas.Find(frame.Id));
+            part.LastId = frame.Id;
+            part.Decoder = _schemas.Find(frame.Id);
             OnLookup?.Invoke(frame.Id, part.Decoder?.Fingerprint ?? Guid.Empty);
         }
 

@@ -54,7 +54,11 @@ internal sealed class DigitPattern(NumberText number)
         int at = 0;
         foreach (byte digit in _digits)
         {
-            at += at < bytes.Length && bytes[at] == '.' ? 1 : 0;
+            if (at < bytes.Length && bytes[at] == '.')
+            {
+                at++;
+            }
+
             if (at == bytes.Length || bytes[at++] != digit)
             {
                 return false;

@@ -231,7 +231,10 @@ internal ref struct JsonWalk
                 }
                 else if (isInString)
                 {
-                    escapedAt = found == '\\' ? at + 1 : escapedAt;
+                    if (found == '\\')
+                    {
+                        escapedAt = at + 1;
+                    }
                 }
                 else if ((depth += (found | 0x20) == '{' ? 1 : -1) == 0)
                 {

@@ -41,7 +41,8 @@ internal ref struct WordCursor(ReadOnlySpan<byte> text, int at = 0)
             return false;
         }
 
-        (Start, IsCharacter) = (at, kind == SearchCharKind.Word);
+        Start = at;
+        IsCharacter = kind == SearchCharKind.Word;
         do
         {
             at += length;

@@ -61,7 +61,8 @@ internal sealed partial class PrincipalMapping
 
     private static Func<string, string?> RuleOf(string pattern, string replacement, string letterCase)
     {
-        (Regex unanchored, Regex anchored) = (Compile(pattern), Compile($@"\A(?:{pattern})\z"));
+        Regex unanchored = Compile(pattern);
+        Regex anchored = Compile($@"\A(?:{pattern})\z");
 
         // Java numbers named groups by their position, and .NET after all others.
         if (unanchored.GetGroupNames() is [_, "1", .., [not (>= '0' and <= '9'), ..]] && Reference().Matches(replacement).Any(IsNumber))

@@ -24,7 +24,9 @@ internal sealed class ProviderKeys : IDisposable
 
     public ProviderKeys(TokenOptions options, TimeProvider time, ILogger log)
     {
-        (_source, _time, _log) = (new ProviderKeySource(options), time, log);
+        _source = new ProviderKeySource(options);
+        _time = time;
+        _log = log;
         _timer = time.CreateTimer(_ => RefreshAsync(), null, TimeSpan.Zero, RefreshInterval);
     }
 

@@ -22,7 +22,9 @@ internal sealed class RevocationFile : IDisposable
 
     public RevocationFile(RevocationList first, TimeProvider time, ILogger log)
     {
-        (_current, _time, _log) = (first, time, log);
+        _current = first;
+        _time = time;
+        _log = log;
         _timer = time.CreateTimer(_ => Reload(), null, Period, Period);
     }
 
@@ -69,11 +71,15 @@ internal sealed class RevocationFile : IDisposable
             try
             {
                 RevocationList before = _current;
-                (_current, _refusal) = (RevocationList.Read(before.Path, before), null);
+                _current = RevocationList.Read(before.Path, before);
+                _refusal = null;
                 if (_current != before)
                 {
                     SecurityLog.RevocationsInUse(_log, before.Path, _current.Count);
-                    Array.ForEach(_connections.ToArray(), open => CloseIfRevoked(open.Key, open.Value.Kind, open.Value.Peer));
+                    foreach (var open in _connections.ToArray())
+                    {
+                        CloseIfRevoked(open.Key, open.Value.Kind, open.Value.Peer);
+                    }
                 }
             }
             catch (InvalidDataException e)

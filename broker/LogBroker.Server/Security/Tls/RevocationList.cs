@@ -18,7 +18,11 @@ internal sealed class RevocationList
     private readonly Dictionary<string, DateTimeOffset> _nextUpdates = [];
     private readonly byte[] _hash;
 
-    private RevocationList(string path, byte[] hash) => (Path, _hash) = (path, hash);
+    private RevocationList(string path, byte[] hash)
+    {
+        Path = path;
+        _hash = hash;
+    }
 
     public string Path { get; }
 

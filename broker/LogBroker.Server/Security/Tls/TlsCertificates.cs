@@ -24,7 +24,10 @@ internal sealed class TlsCertificates : IDisposable
 
     public TlsCertificates(TlsFiles files, TlsMaterial first, TimeProvider time, ILogger log)
     {
-        (_files, _current, _time, _log) = (files, first, time, log);
+        _files = files;
+        _current = first;
+        _time = time;
+        _log = log;
         _timer = time.CreateTimer(_ => Reload(), null, Period, Period);
     }
 
@@ -41,7 +44,8 @@ internal sealed class TlsCertificates : IDisposable
     {
         get
         {
-            (TlsMaterial material, DateTimeOffset now) = (_current, _time.GetUtcNow());
+            TlsMaterial material = _current;
+            DateTimeOffset now = _time.GetUtcNow();
             var expiring = material.InUse
                 .Where(used => used.NotAfter - now < WarningTime && used.NotAfter - now < (used.NotAfter - used.NotBefore) / 10)
                 .MinBy(used => used.NotAfter);
@@ -69,7 +73,8 @@ internal sealed class TlsCertificates : IDisposable
                     SecurityLog.CertificateInUse(_log, own.Subject, own.SerialNumber, _current.ExpiresAt, _current.Authorities.Count);
                 }
 
-                (_refusal, _lastProblem) = (null, null);
+                _refusal = null;
+                _lastProblem = null;
             }
             catch (Exception e)
             {

@@ -93,7 +93,9 @@ internal sealed class StreamedPartitions(StreamFetchOptions options)
         LinkedListNode<StreamedPartition>? next = _partitions.First;
         foreach (ref readonly FetchedItem item in fetched.Items)
         {
-            (LinkedListNode<StreamedPartition> node, StreamedPartition streamed, next) = (next!, next!.Value, next.Next);
+            LinkedListNode<StreamedPartition> node = next!;
+            StreamedPartition streamed = next!.Value;
+            next = next.Next;
             if (item.Slice.Length > 0 || item.Error is not null || !streamed.IsReported)
             {
                 response.Add(streamed.Next.Partition, item, streamed.Id);
@@ -149,7 +151,8 @@ internal sealed class StreamedPartitions(StreamFetchOptions options)
             }
 
             IsReported = true;
-            (HasBacklog, IsArchived) = (mayBeFull && Next.Offset < item.End && !item.IsDownloading, item.IsArchived);
+            HasBacklog = mayBeFull && Next.Offset < item.End && !item.IsDownloading;
+            IsArchived = item.IsArchived;
             return item.Error is null && Next.Offset.Value < _until;
         }
     }

@@ -91,7 +91,10 @@ internal sealed class UnaryWork(IBroker broker)
                 if (reader.CurrentOffset.Value >= range.First)
                 {
                     response.Records.Add(ToMessage(reader.Current, delivery, range.Attempt));
-                    ranges = reader.CurrentOffset.Value >= range.Last ? ranges[1..] : ranges;
+                    if (reader.CurrentOffset.Value >= range.Last)
+                    {
+                        ranges = ranges[1..];
+                    }
                 }
             }
 

@@ -69,7 +69,8 @@ internal readonly record struct PendingSettlement(long Offset, int Attempt, Disp
 
         if (Disposition.Failure is { } failure && textChars < 2 * DetailCharsMax)
         {
-            (range.ErrorType, range.Reason) = (failure.ErrorType, failure.Reason);
+            range.ErrorType = failure.ErrorType;
+            range.Reason = failure.Reason;
             range.Details = textChars < DetailCharsMax ? failure.Details : "";
             textChars += range.ErrorType.Length + range.Reason.Length + range.Details.Length;
         }

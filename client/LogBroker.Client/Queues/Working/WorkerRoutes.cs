@@ -108,7 +108,11 @@ internal sealed class WorkerRoutes(BrokerCalls calls, MetadataCache metadata, st
         lock (state.Lock)
         {
             bool warns = isLasting && state.Now >= _warnAt;
-            _warnAt = warns ? state.Now + WarningInterval : _warnAt;
+            if (warns)
+            {
+                _warnAt = state.Now + WarningInterval;
+            }
+
             LogEvents.QueueRetried(calls.Log, warns ? LogLevel.Warning : LogLevel.Debug, queue, wait.TotalMilliseconds, why.Message);
         }
     }
@@ -131,7 +135,8 @@ internal sealed class WorkerRoutes(BrokerCalls calls, MetadataCache metadata, st
         foreach (WorkerPartition partition in partitions)
         {
             partition.Detach();
-            (_routes[partition].Failures, _routes[partition].RetryAt) = (failures, now + wait);
+            _routes[partition].Failures = failures;
+            _routes[partition].RetryAt = now + wait;
         }
 
         // A node may learn of a new queue later than the worker. The subscription detects a queue that was deleted.
@@ -159,7 +164,8 @@ internal sealed class WorkerRoutes(BrokerCalls calls, MetadataCache metadata, st
             if (!_isClosed && metadata.LeaderOf(partition.Id.Topic, partition.Id.Partition) is { } leader
                 && leader.Server != partition.Stream?.Server && (now >= route.RetryAt || leader != route.Leader))
             {
-                (route.Leader, route.OpenedAt) = (leader, now);
+                route.Leader = leader;
+                route.OpenedAt = now;
                 moving.Add(partition);
             }
         }
