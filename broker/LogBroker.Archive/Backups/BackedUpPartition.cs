@@ -15,7 +15,7 @@ internal sealed class BackedUpPartition(ArchiveNode node, ChainReader reader, No
 
     /// <summary>True for the topics that a restore needs, and that cannot be archived.</summary>
     public static bool HasBackups(TopicInfo topic) => topic.IsInternal
-        ? topic.Id == MetadataPartition.TopicId || topic.Name == OffsetsTopic.Name || topic.Name == Queues.QueueCoordinator.Kind.Topic
+        ? topic.Id == MetadataPartition.TopicId || topic.Name is InternalTopics.Offsets or InternalTopics.QueueState
         : topic.Config.IsCompacted;
 
     public void OnLeaderChanged() => Reconcile();

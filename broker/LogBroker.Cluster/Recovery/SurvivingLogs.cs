@@ -78,11 +78,8 @@ internal sealed class SurvivingLogs
     }
 
     /// <summary>Begins with the state before the first metadata record.</summary>
-    public MetadataReplay NewReplay()
-    {
-        TopicInfo topic = MetadataPartition.TopicWith(_self.Settings.MetadataSegmentBytes, _directory.Meta.FormedWith);
-        return new MetadataReplay(new MetadataState(_self.Settings.TopicDefaults, topic), ClusterFeatureName.All);
-    }
+    public MetadataReplay NewReplay() =>
+        MetadataReplay.Begin(_self.Settings.TopicDefaults, _self.Settings.MetadataSegmentBytes, _directory.Meta.FormedWith);
 
     public RecoveryReport Report(RecoveryRequest request, Epoch epochMin)
     {

@@ -18,7 +18,7 @@ internal sealed class QueueCoordinator(CoordinatorRuntime runtime, ClusterView c
     private readonly Dictionary<QueueStateKey, StoredState> _states = [];
 
     /// <summary>The topic has the name of Kafka's, which clients already treat as internal. Its records are not Kafka's.</summary>
-    public static CoordinatorKind Kind { get; } = new("queue", "__share_group_state");
+    public static CoordinatorKind Kind { get; } = new("queue", InternalTopics.QueueState);
 
     /// <summary>The number of heads and items, for tests.</summary>
     public int RecordCount => _states.Values.Sum(state => 1 + state.Items.Count);

@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 using LogBroker.Protocol.Peer.V1;
 using LogBroker.Protocol.V1;
 
-namespace LogBroker.Archive;
+namespace LogBroker.Cluster;
 
 /// <summary>
 /// One run of a restore, on the controller. It downloads the source's metadata and offsets, but no records. Throws the store's failures.

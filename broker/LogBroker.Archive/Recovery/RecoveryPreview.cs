@@ -1,6 +1,7 @@
 using LogBroker.Protocol;
+using LogBroker.Storage;
 
-namespace LogBroker.Cluster;
+namespace LogBroker.Archive;
 
 /// <summary>The effect of a recovery on one partition, as far as one survivor's directory shows it.</summary>
 public enum RecoveryOutlook
@@ -41,4 +42,28 @@ public sealed record PartitionPreview(
 /// <param name="Node">The node that owns the data directory.</param>
 /// <param name="Survivors">The nodes that take part, in order of id.</param>
 /// <param name="Partitions">The metadata partition first, then by name.</param>
-public sealed record RecoveryPreview(NodeId Node, IReadOnlyList<NodeId> Survivors, IReadOnlyList<PartitionPreview> Partitions);
+public sealed record RecoveryPreview(NodeId Node, IReadOnlyList<NodeId> Survivors, IReadOnlyList<PartitionPreview> Partitions)
+{
+    internal ClusterId Cluster { get; init; }
+
+    /// <summary>The metadata that the node's log has.</summary>
+    internal MetadataState Metadata { get; init; } = null!;
+
+    /// <summary>Adds what the archive's store has. Changes nothing.</summary>
+    public async Task<Result<RecoveryPreview>> WithStore(IObjectStore store, CancellationToken cancellation)
+    {
+        Result<Dictionary<TopicPartition, LogPosition>> ends = await new StorePreview(store, Cluster, cancellation).FindEnds(Metadata);
+        return ends.IsOk ? this with { Partitions = [.. Partitions.Select(WithStoredEnd)] } : ends.Error;
+
+        PartitionPreview WithStoredEnd(PartitionPreview partition)
+        {
+            if (!ends.Value.TryGetValue(partition.Name, out LogPosition end))
+            {
+                return partition;
+            }
+
+            bool isAhead = partition.Outlook != RecoveryOutlook.Complete && StoredLog.IsAhead(end, partition.End ?? default);
+            return partition with { StoredEnd = end.Offset, Outlook = isAhead ? RecoveryOutlook.FromArchive : partition.Outlook };
+        }
+    }
+}

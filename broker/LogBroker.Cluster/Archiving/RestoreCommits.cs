@@ -1,7 +1,7 @@
 using LogBroker.Protocol;
 using LogBroker.Protocol.Peer.V1;
 
-namespace LogBroker.Archive;
+namespace LogBroker.Cluster;
 
 /// <summary>
 /// The metadata changes of a restore, on the controller. Each checks under the controller's lock what is there already, so a restore can be

@@ -1,7 +1,7 @@
 using LogBroker.Protocol;
 using LogBroker.Storage;
 
-namespace LogBroker.Cluster;
+namespace LogBroker.Archive;
 
 /// <summary>Looks up what the archive's store has of a stopped node's partitions, for the plan of a recovery. Only lists.</summary>
 internal sealed class StorePreview(IObjectStore store, ClusterId cluster, CancellationToken cancellation) : IObjectListing

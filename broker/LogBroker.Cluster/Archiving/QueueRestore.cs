@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 using LogBroker.Protocol.Peer.V1;
 using LogBroker.Queues;
 
-namespace LogBroker.Archive;
+namespace LogBroker.Cluster;
 
 /// <summary>What a restore needs of this cluster's queues.</summary>
 /// <param name="Settings">Their limits, which define the pages of a stored state.</param>

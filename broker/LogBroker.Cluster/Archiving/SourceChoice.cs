@@ -1,7 +1,7 @@
 using System.Globalization;
 using LogBroker.Protocol;
 
-namespace LogBroker.Archive;
+namespace LogBroker.Cluster;
 
 /// <summary>Finds the cluster that a restore's URL means. Throws the store's failures.</summary>
 internal sealed class SourceChoice(ArchiveNode node, ChainReader reader)

@@ -1,7 +1,7 @@
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 
-namespace LogBroker.Archive;
+namespace LogBroker.Cluster;
 
 /// <summary>Plugs the archive into the broker, and implements <see cref="IArchive"/>. Thread-safe.</summary>
 internal sealed class BrokerArchive : IArchive, IReplicaPlugin, IDisposable

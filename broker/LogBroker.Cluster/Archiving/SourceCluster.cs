@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 using LogBroker.Protocol.Peer.V1;
 using LogBroker.Storage;
 
-namespace LogBroker.Archive;
+namespace LogBroker.Cluster;
 
 /// <summary>Another cluster, as its backups in the store show it. Its calls throw <see cref="IOException"/>. Not thread-safe.</summary>
 internal sealed class SourceCluster(
@@ -12,8 +12,7 @@ internal sealed class SourceCluster(
 {
     private const int ParallelPartitions = 16;
 
-    private readonly MetadataReplay _replay =
-        new(new MetadataState(defaults, MetadataPartition.TopicWith(node.Self.Settings.MetadataSegmentBytes, [])), ClusterFeatureName.All);
+    private readonly MetadataReplay _replay = MetadataReplay.Begin(defaults, node.Self.Settings.MetadataSegmentBytes, voters: []);
 
     public ArchiveKeys Keys => keys;
 

@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 using LogBroker.Storage;
 using RecoveryRequest = LogBroker.Protocol.Peer.V1.RecoveryRequest;
 
-namespace LogBroker.Cluster;
+namespace LogBroker.Archive;
 
 /// <summary>
 /// The operator's side of a recovery from a lost majority. It works on the data directory of a stopped surviving node. It needs no state
@@ -60,33 +60,7 @@ public sealed class OfflineRecovery(IDisk disk, string path)
             partitions.Add(new PartitionPreview(name, [], tail.End, tail.LastTimestampMs, RecoveryOutlook.Unknown));
         }
 
-        return new RecoveryPreview(meta.NodeId, staying, partitions);
-    }
-
-    /// <summary>Adds to a plan what the archive's store has. Changes nothing.</summary>
-    public async Task<Result<RecoveryPreview>> WithStore(RecoveryPreview preview, IObjectStore store, CancellationToken cancellation)
-    {
-        Result<MetaFile> meta = ReadMeta();
-        Result<MetadataState> metadata = meta.IsOk ? Replay(meta.Value, ListFiles()) : meta.Error;
-        if (!metadata.IsOk)
-        {
-            return metadata.Error;
-        }
-
-        Result<Dictionary<TopicPartition, LogPosition>> ends =
-            await new StorePreview(store, meta.Value.ClusterId, cancellation).FindEnds(metadata.Value);
-        return ends.IsOk ? preview with { Partitions = [.. preview.Partitions.Select(WithStoredEnd)] } : ends.Error;
-
-        PartitionPreview WithStoredEnd(PartitionPreview partition)
-        {
-            if (!ends.Value.TryGetValue(partition.Name, out LogPosition end))
-            {
-                return partition;
-            }
-
-            bool isAhead = partition.Outlook != RecoveryOutlook.Complete && StoredLog.IsAhead(end, partition.End ?? default);
-            return partition with { StoredEnd = end.Offset, Outlook = isAhead ? RecoveryOutlook.FromArchive : partition.Outlook };
-        }
+        return new RecoveryPreview(meta.NodeId, staying, partitions) { Cluster = meta.ClusterId, Metadata = metadata };
     }
 
     /// <summary>Stores a recovery request for the next start. An existing request is replaced only if it names other survivors.</summary>
@@ -126,24 +100,47 @@ public sealed class OfflineRecovery(IDisk disk, string path)
         return null;
     }
 
-    private static BrokerError? ValidateNodes(NodeId self, IReadOnlyList<NodeId> lost, NodeId[] survivors, NodeId[]? members) =>
-        lost.Contains(self) || !survivors.Contains(self)
-            ? Invalid($"the directory belongs to node {self}, which is not among the survivors: use the directory of a survivor")
-        : lost.Intersect(survivors).ToArray() is [var both, ..]
-            ? Invalid($"node {both} is in --lost and in --survivors: name it in one of them")
-        : members is not null && lost.Except(members).ToArray() is [var nonMember, ..]
-            ? Invalid(
+    /// <summary>True if these nodes are a majority of each voter set, so that one of them has every committed record.</summary>
+    internal static bool AreMajority<T>(IReadOnlyCollection<T> nodes, IReadOnlyCollection<T> voters, IReadOnlyCollection<T> nextVoters) =>
+        2 * voters.Count(nodes.Contains) > voters.Count
+        && (nextVoters.Count == 0 || 2 * nextVoters.Count(nodes.Contains) > nextVoters.Count);
+
+    private static BrokerError? ValidateNodes(NodeId self, IReadOnlyList<NodeId> lost, NodeId[] survivors, NodeId[]? members)
+    {
+        if (lost.Contains(self) || !survivors.Contains(self))
+        {
+            return Invalid($"the directory belongs to node {self}, which is not among the survivors: use the directory of a survivor");
+        }
+
+        if (lost.Intersect(survivors).ToArray() is [var both, ..])
+        {
+            return Invalid($"node {both} is in --lost and in --survivors: name it in one of them");
+        }
+
+        if (members is not null && lost.Except(members).ToArray() is [var nonMember, ..])
+        {
+            return Invalid(
                 $"--lost: node {nonMember} is not a member; the directory knows nodes {string.Join(',', members)}. If its list is out of "
-                + "date, name all surviving nodes with --survivors")
-        : null;
+                + "date, name all surviving nodes with --survivors");
+        }
+
+        return null;
+    }
 
     private static PartitionPreview PreviewOf(PartitionInfo partition, LogTail? tail, NodeId[] survivors)
     {
         // Use the log's voters unless the metadata has a later reassignment.
         VoterLists sets = tail?.VoterSets is { } own && own.Change >= partition.ReassignmentId ? own : VoterLists.Of(partition.Nodes);
-        RecoveryOutlook outlook = RecoveryPlanner.AreMajority(survivors, sets.Voters, sets.Next) ? RecoveryOutlook.Complete
-            : tail is not null || survivors.Any(partition.Includes) ? RecoveryOutlook.TailAtRisk
-            : RecoveryOutlook.Empty;
+        RecoveryOutlook outlook = RecoveryOutlook.Empty;
+        if (AreMajority(survivors, sets.Voters, sets.Next))
+        {
+            outlook = RecoveryOutlook.Complete;
+        }
+        else if (tail is not null || survivors.Any(partition.Includes))
+        {
+            outlook = RecoveryOutlook.TailAtRisk;
+        }
+
         return new PartitionPreview(partition.Name, [.. sets.All], tail?.End, tail?.LastTimestampMs ?? -1, outlook)
         {
             IsArchived = partition.Topic.Config.IsArchived,
@@ -164,9 +161,8 @@ public sealed class OfflineRecovery(IDisk disk, string path)
     /// <summary>Applies the metadata log up to a gap or damage that no snapshot follows.</summary>
     private Result<MetadataState> Replay(MetaFile meta, Dictionary<TopicPartition, string> files)
     {
-        var metadata = new MetadataState(new TopicConfig(), MetadataPartition.TopicWith(Limits.SegmentBytesDefault, meta.FormedWith));
-        string? directory = files.GetValueOrDefault(DirectoryOf(metadata.Partitions.First()));
-        var replay = new MetadataReplay(metadata, ClusterFeatureName.All);
+        var replay = MetadataReplay.Begin(new TopicConfig(), Limits.SegmentBytesDefault, meta.FormedWith);
+        string? directory = files.GetValueOrDefault(DirectoryOf(replay.State.Partitions.First()));
         IEnumerable<string> segments = directory is null ? [] : LogTail.SegmentsOf(disk, directory);
         foreach (DumpedBatch dumped in segments.SelectMany(segment => LogVerifier.Dump(disk, segment)))
         {

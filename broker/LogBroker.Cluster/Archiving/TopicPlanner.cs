@@ -1,7 +1,7 @@
 using LogBroker.Protocol;
 using LogBroker.Protocol.Peer.V1;
 
-namespace LogBroker.Archive;
+namespace LogBroker.Cluster;
 
 /// <summary>
 /// Decides where each partition of a restored topic ends and goes on, from the names of the source's objects alone (A19, A20). Throws the
