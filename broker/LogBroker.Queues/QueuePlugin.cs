@@ -63,14 +63,6 @@ internal sealed class QueuePlugin : IReplicaPlugin, IDisposable
         }
     }
 
-    public void OnMessage(NodeId from, PluginMessage message)
-    {
-        if (message is QueueMessage queue)
-        {
-            Node.Calls.Receive(from, queue.Frame);
-        }
-    }
-
     public void Tick()
     {
         Coordinators.Tick();

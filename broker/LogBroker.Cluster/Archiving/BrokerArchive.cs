@@ -58,13 +58,7 @@ internal sealed class BrokerArchive : IArchive, IReplicaPlugin, IDisposable
 
     public void OnTopicsKnown() => _check.OnTopicsKnown();
 
-    public void OnMessage(NodeId from, PluginMessage message)
-    {
-        if (message is ArchiveMessage request)
-        {
-            _records.Receive(request.Frame);
-        }
-    }
+    public void Receive(ArchiveMessage message) => _records.Receive(message.Frame);
 
     public void Tick()
     {

@@ -52,13 +52,8 @@ internal sealed class MetadataBarrier(LocalNode self, PeerRouter peers, ClusterV
     {
     }
 
-    public void OnMessage(NodeId from, PluginMessage message)
+    public void Receive(NodeId from, MetadataEndFrame frame)
     {
-        if (message is not MetadataEndMessage { Frame: var frame })
-        {
-            return;
-        }
-
         if (!frame.HasEnd)
         {
             Respond(from, frame.Id);
@@ -177,7 +172,7 @@ internal sealed class MetadataBarrier(LocalNode self, PeerRouter peers, ClusterV
     {
         if (to == self.Id)
         {
-            OnMessage(to, new MetadataEndMessage(frame));
+            Receive(to, frame);
         }
         else
         {

@@ -40,13 +40,8 @@ internal sealed class MetadataSnapshots(
         }
     }
 
-    public void OnMessage(NodeId from, PluginMessage message)
+    public void Receive(NodeId from, MetadataAppliedFrame frame)
     {
-        if (message is not MetadataAppliedMessage { Frame: var frame })
-        {
-            return;
-        }
-
         if (frame.HasApplied)
         {
             _applied[from] = frame.Applied;

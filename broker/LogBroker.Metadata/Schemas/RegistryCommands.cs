@@ -1,9 +1,8 @@
-using System.Collections.Concurrent;
 using Google.Protobuf;
 using LogBroker.Protocol;
 using LogBroker.Protocol.Peer.V1;
 
-namespace LogBroker.Cluster;
+namespace LogBroker.Metadata;
 
 /// <summary>Carries changes of the schema registry from any node to the controller, and executes them there. Thread-safe.</summary>
 internal sealed class RegistryCommands(
@@ -18,7 +17,9 @@ internal sealed class RegistryCommands(
     private const int ResponseTimeoutMs = 12_000;
     private const int InFlightMax = 256;
 
-    private readonly ConcurrentDictionary<ByteString, TaskCompletionSource<RegistryFrame>> _pending = [];
+    private readonly PendingRequests<ByteString, RegistryFrame> _pending =
+        new(self, mayRespond: node => node == cluster.Controller && peers.IsReachable(node));
+
     private int _inFlight;
 
     private NodeId Leader => self.IsStandalone ? self.Id : cluster.Controller;
@@ -39,7 +40,11 @@ internal sealed class RegistryCommands(
             }
 
             ErrorCode code = result.Error.Code;
-            unknown ??= code == ErrorCode.OutcomeUnknown ? result.Error : null;
+            if (code == ErrorCode.OutcomeUnknown)
+            {
+                unknown ??= result.Error;
+            }
+
             bool mayRetry = code is ErrorCode.NotLeader or ErrorCode.Busy or ErrorCode.OffsetNotAvailable or ErrorCode.Timeout
                 || (code == ErrorCode.ShuttingDown && Leader != self.Id)
                 || (code == ErrorCode.OutcomeUnknown && command.Delete is null);
@@ -65,11 +70,15 @@ internal sealed class RegistryCommands(
         {
             threads.Start(() => Respond(from, frame));
         }
-        else if (_pending.TryGetValue(frame.Id, out TaskCompletionSource<RegistryFrame>? waiting))
+        else
         {
-            waiting.TrySetResult(frame);
+            _pending.Complete(frame.Id, frame);
         }
     }
+
+    public void Tick() => _pending.Tick();
+
+    public void Stop() => _pending.Stop();
 
     private async Task<Result<RegistryOutcome>> SendOnce(RegistryCommand command, CancellationToken cancellation)
     {
@@ -85,23 +94,13 @@ internal sealed class RegistryCommands(
         }
 
         ByteString id = ByteString.CopyFrom(self.Settings.NewId().ToByteArray());
-        var response = _pending[id] = new TaskCompletionSource<RegistryFrame>(TaskCreationOptions.RunContinuationsAsynchronously);
-        try
+        var request = new RegistryMessage(new RegistryFrame { Id = id, Command = command });
+        return await _pending.Call(id, to, ResponseTimeoutMs, () => peers.Send(to, request), cancellation) switch
         {
-            peers.Send(to, new RegistryMessage(new RegistryFrame { Id = id, Command = command }));
-            Task lost = watches.Until(() => response.Task.IsCompleted || Leader != to || !peers.IsReachable(to), ResponseTimeoutMs);
-            await Task.WhenAny(response.Task, lost).WaitAsync(cancellation);
-            return (response.Task.IsCompleted ? await response.Task : null) switch
-            {
-                { Outcome: { } outcome } => outcome,
-                { Error: { } error } => new BrokerError((ErrorCode)error.Code, error.Message) { Metadata = error.Details },
-                _ => new BrokerError(ErrorCode.OutcomeUnknown, $"the controller, node {to}, did not respond; the outcome is unknown"),
-            };
-        }
-        finally
-        {
-            _pending.TryRemove(id, out _);
-        }
+            { Outcome: { } outcome } => outcome,
+            { Error: { } error } => new BrokerError((ErrorCode)error.Code, error.Message) { Metadata = error.Details },
+            _ => new BrokerError(ErrorCode.OutcomeUnknown, $"the controller, node {to}, did not respond; the outcome is unknown"),
+        };
     }
 
     private async Task Respond(NodeId to, RegistryFrame request)

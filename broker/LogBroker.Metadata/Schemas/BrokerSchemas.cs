@@ -1,13 +1,13 @@
 using LogBroker.Protocol;
 using LogBroker.Protocol.Peer.V1;
 
-namespace LogBroker.Cluster;
+namespace LogBroker.Metadata;
 
 /// <summary>Implements <see cref="ISchemas"/>. Thread-safe.</summary>
 /// <remarks>Rule numbers refer to docs/internals/registry.md.</remarks>
 internal sealed class BrokerSchemas(
-    ClusterView cluster, ClusterFeatures features, MetadataBarrier barrier, TickWatches watches, RegistryCommands commands)
-    : ISchemas, IReplicaPlugin
+    ClusterView cluster, ClusterFeatures features, Func<Task<BrokerError?>> passBarrier, TickWatches watches, RegistryCommands commands)
+    : ISchemas
 {
     /// <summary>Long enough for a node that has just started to learn of the others.</summary>
     private const int StartupMs = 3_000;
@@ -30,7 +30,7 @@ internal sealed class BrokerSchemas(
             return null;
         }
 
-        return await barrier.Pass().WaitAsync(cancellation) is null ? null : NoController;
+        return await passBarrier().WaitAsync(cancellation) is null ? null : NoController;
     }
 
     public ValueTask<Result<ResolvedSchema>> Find(int id, CancellationToken cancellation) =>
@@ -41,18 +41,6 @@ internal sealed class BrokerSchemas(
 
     public Task<Result<RegistryOutcome>> Change(RegistryCommand command, CancellationToken cancellation) =>
         commands.Send(command, cancellation);
-
-    public void Attach(PartitionReplica replica)
-    {
-    }
-
-    public void OnMessage(NodeId from, PluginMessage message)
-    {
-        if (message is RegistryMessage registry)
-        {
-            commands.Receive(from, registry.Frame);
-        }
-    }
 
     /// <summary>A record can arrive before its schema does, so a miss counts only after catching up (G4).</summary>
     private async ValueTask<Result<ResolvedSchema>> Find<TKey>(
