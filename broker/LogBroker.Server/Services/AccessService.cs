@@ -13,16 +13,16 @@ internal sealed class AccessService(IBroker broker)
     /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
-        var table = new ServiceTable(services, ServiceNames.Access);
-        table.Unary<WhoAmIRequest, WhoAmIResponse>(nameof(WhoAmI), WhoAmI);
-        table.Unary<SetUserRequest, SetUserResponse>(nameof(SetUser), SetUser);
-        table.Unary<DeleteUserRequest, DeleteUserResponse>(nameof(DeleteUser), DeleteUser);
-        table.Unary<ListUsersRequest, ListUsersResponse>(nameof(ListUsers), ListUsers);
-        table.Unary<CreateAclsRequest, CreateAclsResponse>(nameof(CreateAcls), CreateAcls);
-        table.Unary<DeleteAclsRequest, DeleteAclsResponse>(nameof(DeleteAcls), DeleteAcls);
-        table.Unary<ListAclsRequest, ListAclsResponse>(nameof(ListAcls), ListAcls);
-        table.Unary<AlterQuotaRequest, AlterQuotaResponse>(nameof(AlterQuota), AlterQuota);
-        table.Unary<ListQuotasRequest, ListQuotasResponse>(nameof(ListQuotas), ListQuotas);
+        var table = new ServiceTable(services);
+        table.Unary(AccessMethods.WhoAmI, WhoAmI);
+        table.Unary(AccessMethods.SetUser, SetUser);
+        table.Unary(AccessMethods.DeleteUser, DeleteUser);
+        table.Unary(AccessMethods.ListUsers, ListUsers);
+        table.Unary(AccessMethods.CreateAcls, CreateAcls);
+        table.Unary(AccessMethods.DeleteAcls, DeleteAcls);
+        table.Unary(AccessMethods.ListAcls, ListAcls);
+        table.Unary(AccessMethods.AlterQuota, AlterQuota);
+        table.Unary(AccessMethods.ListQuotas, ListQuotas);
     }
 
     private Task<WhoAmIResponse> WhoAmI(WhoAmIRequest request, ServerCallContext context) => Task.FromResult(new WhoAmIResponse

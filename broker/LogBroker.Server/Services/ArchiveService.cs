@@ -17,12 +17,12 @@ internal sealed class ArchiveService(IBroker broker)
     /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
-        var table = new ServiceTable(services, ServiceNames.Archive);
-        table.Unary<GetArchiveStatusRequest, GetArchiveStatusResponse>(nameof(GetArchiveStatus), GetArchiveStatus);
-        table.Unary<VerifyArchiveRequest, VerifyArchiveResponse>(nameof(VerifyArchive), VerifyArchive);
-        table.Unary<ListUnknownObjectsRequest, ListUnknownObjectsResponse>(nameof(ListUnknownObjects), ListUnknownObjects);
-        table.Unary<SetAsideHistoryRequest, SetAsideHistoryResponse>(nameof(SetAsideHistory), SetAsideHistory);
-        table.ServerStreaming<RestoreClusterRequest, RestoreClusterResponse>(nameof(RestoreCluster), RestoreCluster);
+        var table = new ServiceTable(services);
+        table.Unary(ArchiveMethods.GetArchiveStatus, GetArchiveStatus);
+        table.Unary(ArchiveMethods.VerifyArchive, VerifyArchive);
+        table.Unary(ArchiveMethods.ListUnknownObjects, ListUnknownObjects);
+        table.Unary(ArchiveMethods.SetAsideHistory, SetAsideHistory);
+        table.ServerStreaming(ArchiveMethods.RestoreCluster, RestoreCluster);
     }
 
     /// <summary>Splits a report into responses of about a mebibyte. A large group appears in several.</summary>

@@ -21,14 +21,14 @@ internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
     /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
-        var table = new ServiceTable(services, ServiceNames.Cluster);
-        table.Unary<GetMetadataRequest, GetMetadataResponse>(nameof(GetMetadata), GetMetadata);
-        table.Unary<GetStatusRequest, GetStatusResponse>(nameof(GetStatus), GetStatus);
-        table.Unary<ListConfigRequest, ListConfigResponse>(nameof(ListConfig), ListConfig);
-        table.Unary<ListNodesRequest, ListNodesResponse>(nameof(ListNodes), ListNodes);
-        table.Unary<ListClusterPartitionsRequest, ListClusterPartitionsResponse>(nameof(ListClusterPartitions), ListClusterPartitions);
-        table.Unary<TransferLeaderRequest, TransferLeaderResponse>(nameof(TransferLeader), TransferLeader);
-        table.Unary<SetNodeDrainingRequest, SetNodeDrainingResponse>(nameof(SetNodeDraining), SetNodeDraining);
+        var table = new ServiceTable(services);
+        table.Unary(ClusterMethods.GetMetadata, GetMetadata);
+        table.Unary(ClusterMethods.GetStatus, GetStatus);
+        table.Unary(ClusterMethods.ListConfig, ListConfig);
+        table.Unary(ClusterMethods.ListNodes, ListNodes);
+        table.Unary(ClusterMethods.ListClusterPartitions, ListClusterPartitions);
+        table.Unary(ClusterMethods.TransferLeader, TransferLeader);
+        table.Unary(ClusterMethods.SetNodeDraining, SetNodeDraining);
         new ReassignmentMethods(broker, _recent).AddTo(table);
     }
 

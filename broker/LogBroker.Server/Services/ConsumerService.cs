@@ -13,20 +13,18 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
     /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
-        var table = new ServiceTable(services, ServiceNames.Consumer);
-        table.Unary<FetchRequest, FetchOut>(nameof(Fetch), new FetchOutMarshaller(), Fetch);
+        var table = new ServiceTable(services);
+        table.Unary(ConsumerMethods.Fetch.WithResponses(new FetchOutMarshaller()), Fetch);
         table.Duplex(
-            "StreamFetch",
-            Rpc.Marshaller.Protobuf(StreamFetchRequest.Parser),
-            new FetchOutMarshaller(),
+            ConsumerMethods.StreamFetch.WithResponses(new FetchOutMarshaller()),
             (requests, responses, context) => new FetchStream(broker, context).RunAsync(requests, responses));
-        table.ServerStreaming<ReadRequest, ReadOut>("Read", new ReadOutMarshaller(), (request, responses, context) =>
+        table.ServerStreaming(ConsumerMethods.Read.WithResponses(new ReadOutMarshaller()), (request, responses, context) =>
             new ReadStream(broker, limits, request, responses, context).RunAsync());
-        table.Unary<ListOffsetsRequest, ListOffsetsResponse>(nameof(ListOffsets), ListOffsets);
+        table.Unary(ConsumerMethods.ListOffsets, ListOffsets);
         var search = new NodeSearch(broker, limits.Time);
-        table.ServerStreaming<SearchRequest, SearchResponse>("Search", (request, responses, context) =>
+        table.ServerStreaming(ConsumerMethods.Search, (request, responses, context) =>
             SearchStream.RunAsync(search, request, isQuery: false, responses, context));
-        table.ServerStreaming<SearchRequest, SearchResponse>("Query", (request, responses, context) =>
+        table.ServerStreaming(ConsumerMethods.Query, (request, responses, context) =>
             SearchStream.RunAsync(search, request, isQuery: true, responses, context));
     }
 

@@ -16,16 +16,16 @@ internal sealed class GroupsService(IBroker broker, LocalNodeInfo facts)
     /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
-        var table = new ServiceTable(services, ServiceNames.Groups);
-        table.Unary<Wire.FindCoordinatorRequest, Wire.FindCoordinatorResponse>(nameof(FindCoordinator), FindCoordinator);
-        table.Duplex<Wire.JoinRequest, Wire.JoinResponse>(nameof(Join), Join);
-        table.Unary<Wire.LeaveGroupRequest, Wire.LeaveGroupResponse>(nameof(LeaveGroup), LeaveGroup);
-        table.Unary<Wire.CommitOffsetsRequest, Wire.CommitOffsetsResponse>(nameof(CommitOffsets), CommitOffsets);
-        table.Unary<Wire.FetchCommittedRequest, Wire.FetchCommittedResponse>(nameof(FetchCommitted), FetchCommitted);
-        table.Unary<Wire.ListGroupsRequest, Wire.ListGroupsResponse>(nameof(ListGroups), ListGroups);
-        table.Unary<Wire.DescribeGroupRequest, Wire.DescribeGroupResponse>(nameof(DescribeGroup), DescribeGroup);
-        table.Unary<Wire.AlterOffsetsRequest, Wire.AlterOffsetsResponse>(nameof(AlterOffsets), AlterOffsets);
-        table.Unary<Wire.DeleteGroupRequest, Wire.DeleteGroupResponse>(nameof(DeleteGroup), DeleteGroup);
+        var table = new ServiceTable(services);
+        table.Unary(Wire.GroupMethods.FindCoordinator, FindCoordinator);
+        table.Duplex(Wire.GroupMethods.Join, Join);
+        table.Unary(Wire.GroupMethods.LeaveGroup, LeaveGroup);
+        table.Unary(Wire.GroupMethods.CommitOffsets, CommitOffsets);
+        table.Unary(Wire.GroupMethods.FetchCommitted, FetchCommitted);
+        table.Unary(Wire.GroupMethods.ListGroups, ListGroups);
+        table.Unary(Wire.GroupMethods.DescribeGroup, DescribeGroup);
+        table.Unary(Wire.GroupMethods.AlterOffsets, AlterOffsets);
+        table.Unary(Wire.GroupMethods.DeleteGroup, DeleteGroup);
     }
 
     private async Task<Wire.FindCoordinatorResponse> FindCoordinator(

@@ -16,10 +16,10 @@ internal sealed class MirrorsService(IBroker broker, StreamLimits limits)
     /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
-        var table = new ServiceTable(services, ServiceNames.Mirrors);
-        new ProducerService(broker, limits).AddStream(table, "Import", isImport: true);
-        table.Unary<ImportOffsetsRequest, ImportOffsetsResponse>(nameof(ImportOffsets), ImportOffsets);
-        table.Unary<ReportLagRequest, ReportLagResponse>(nameof(ReportLag), ReportLag);
+        var table = new ServiceTable(services);
+        new ProducerService(broker, limits).AddStream(table, MirrorMethods.Import, isImport: true);
+        table.Unary(MirrorMethods.ImportOffsets, ImportOffsets);
+        table.Unary(MirrorMethods.ReportLag, ReportLag);
     }
 
     private async Task<ImportOffsetsResponse> ImportOffsets(ImportOffsetsRequest request, ServerCallContext context)

@@ -14,14 +14,14 @@ internal sealed class ProducerService(IBroker broker, StreamLimits limits)
     /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
-        var table = new ServiceTable(services, ServiceNames.Producer);
-        AddStream(table, nameof(Produce), isImport: false);
-        table.Unary<InitProducerRequest, InitProducerResponse>(nameof(InitProducer), InitProducer);
+        var table = new ServiceTable(services);
+        AddStream(table, ProducerMethods.Produce, isImport: false);
+        table.Unary(ProducerMethods.InitProducer, InitProducer);
     }
 
     /// <summary>Registers a stream of batches: those of a producer, or imports into mirror topics.</summary>
-    public void AddStream(ServiceTable table, string name, bool isImport) => table.Duplex(
-        name, new ProduceInMarshaller(), new ProduceOutMarshaller(),
+    public void AddStream(ServiceTable table, Rpc.Method method, bool isImport) => table.Duplex(
+        method.WithCodecs(new ProduceInMarshaller(), new ProduceOutMarshaller()),
         (requests, responses, context) => Produce(requests, responses, isImport, context));
 
     private async Task Produce(

@@ -12,14 +12,14 @@ internal sealed class ReassignmentMethods(IBroker broker, ClusterDescriptionCach
     /// <summary>Registers the methods.</summary>
     public void AddTo(ServiceTable table)
     {
-        table.Unary<AddNodeRequest, AddNodeResponse>(nameof(AddNode), AddNode);
-        table.Unary<RemoveNodeRequest, MovePlanInfo>(nameof(RemoveNode), RemoveNode);
-        table.Unary<ReplaceNodeRequest, MovePlanInfo>(nameof(ReplaceNode), ReplaceNode);
-        table.Unary<PlanMovesRequest, MovePlanInfo>(nameof(PlanMoves), PlanMoves);
-        table.Unary<ReassignRequest, MovePlanInfo>(nameof(Reassign), Reassign);
-        table.Unary<CancelMovesRequest, MovePlanInfo>(nameof(CancelMoves), CancelMoves);
-        table.Unary<ThrottleMovesRequest, ThrottleMovesResponse>(nameof(ThrottleMoves), ThrottleMoves);
-        table.Unary<ListMovesRequest, ListMovesResponse>(nameof(ListMoves), ListMoves);
+        table.Unary(ClusterMethods.AddNode, AddNode);
+        table.Unary(ClusterMethods.RemoveNode, RemoveNode);
+        table.Unary(ClusterMethods.ReplaceNode, ReplaceNode);
+        table.Unary(ClusterMethods.PlanMoves, PlanMoves);
+        table.Unary(ClusterMethods.Reassign, Reassign);
+        table.Unary(ClusterMethods.CancelMoves, CancelMoves);
+        table.Unary(ClusterMethods.ThrottleMoves, ThrottleMoves);
+        table.Unary(ClusterMethods.ListMoves, ListMoves);
     }
 
     private static MovePlanInfo Respond(ServerCallContext context, Result<MovePlan> plan) =>

@@ -14,10 +14,10 @@ internal sealed class SampleMethods(IBroker broker, NodeSampler sampler)
     /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
-        var table = new ServiceTable(services, ServiceNames.Cluster);
-        table.Unary<ListLatestSamplesRequest, ListLatestSamplesResponse>(nameof(ListLatestSamples), ListLatestSamples);
-        table.Unary<GetSampleHistoryRequest, GetSampleHistoryResponse>(nameof(GetSampleHistory), GetSampleHistory);
-        table.Unary<ListConnectionsRequest, ListConnectionsResponse>(nameof(ListConnections), ListConnections);
+        var table = new ServiceTable(services);
+        table.Unary(ClusterMethods.ListLatestSamples, ListLatestSamples);
+        table.Unary(ClusterMethods.GetSampleHistory, GetSampleHistory);
+        table.Unary(ClusterMethods.ListConnections, ListConnections);
     }
 
     private static Func<SampleSubject, bool> VisibleTo(Caller caller) => subject => subject.Kind switch

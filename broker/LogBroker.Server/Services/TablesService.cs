@@ -15,10 +15,10 @@ internal sealed class TablesService(IBroker broker)
     /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
-        var table = new ServiceTable(services, ServiceNames.Tables);
-        table.Unary<TableGetRequest, TableGetResponse>(nameof(Get), Get);
-        table.Duplex<TableGetRequest, TableStreamGetResponse>(nameof(StreamGet), StreamGet);
-        table.ServerStreaming<TableScanRequest, TableScanResponse>(nameof(Scan), Scan);
+        var table = new ServiceTable(services);
+        table.Unary(TableMethods.Get, Get);
+        table.Duplex(TableMethods.StreamGet, StreamGet);
+        table.ServerStreaming(TableMethods.Scan, Scan);
     }
 
     private async Task<TableGetResponse> Get(TableGetRequest request, ServerCallContext context)

@@ -25,14 +25,14 @@ internal sealed class TopicsService(IBroker broker)
     /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
-        var table = new ServiceTable(services, ServiceNames.Topics);
-        table.Unary<CreateTopicRequest, Topic>(nameof(CreateTopic), CreateTopic);
-        table.Unary<GetTopicRequest, Topic>(nameof(GetTopic), GetTopic);
-        table.Unary<ListTopicsRequest, ListTopicsResponse>(nameof(ListTopics), ListTopics);
-        table.Unary<UpdateTopicRequest, Topic>(nameof(UpdateTopic), UpdateTopic);
-        table.Unary<DeleteTopicRequest, DeleteTopicResponse>(nameof(DeleteTopic), DeleteTopic);
-        table.Unary<AddPartitionsRequest, Topic>(nameof(AddPartitions), AddPartitions);
-        table.Unary<DeleteRecordsRequest, DeleteRecordsResponse>(nameof(DeleteRecords), DeleteRecords);
+        var table = new ServiceTable(services);
+        table.Unary(TopicMethods.CreateTopic, CreateTopic);
+        table.Unary(TopicMethods.GetTopic, GetTopic);
+        table.Unary(TopicMethods.ListTopics, ListTopics);
+        table.Unary(TopicMethods.UpdateTopic, UpdateTopic);
+        table.Unary(TopicMethods.DeleteTopic, DeleteTopic);
+        table.Unary(TopicMethods.AddPartitions, AddPartitions);
+        table.Unary(TopicMethods.DeleteRecords, DeleteRecords);
     }
 
     private async Task<Topic> CreateTopic(CreateTopicRequest request, ServerCallContext context)

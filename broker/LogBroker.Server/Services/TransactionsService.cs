@@ -18,13 +18,13 @@ internal sealed class TransactionsService(IBroker broker, LocalNodeInfo facts)
     /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
-        var table = new ServiceTable(services, ServiceNames.Transactions);
-        table.Unary<Wire.FindTransactionCoordinatorRequest, Wire.FindCoordinatorResponse>(nameof(FindCoordinator), FindCoordinator);
-        table.Unary<Wire.InitTransactionsRequest, Wire.TransactionalProducer>(nameof(Init), Init);
-        table.Unary<Wire.EndTransactionRequest, Wire.TransactionalProducer>(nameof(End), End);
-        table.Unary<Wire.ListTransactionsRequest, Wire.ListTransactionsResponse>(nameof(List), List);
-        table.Unary<Wire.DescribeTransactionRequest, Wire.TransactionInfo>(nameof(Describe), Describe);
-        table.Unary<Wire.AbortTransactionRequest, Wire.TransactionInfo>(nameof(Abort), Abort);
+        var table = new ServiceTable(services);
+        table.Unary(Wire.TransactionMethods.FindCoordinator, FindCoordinator);
+        table.Unary(Wire.TransactionMethods.Init, Init);
+        table.Unary(Wire.TransactionMethods.End, End);
+        table.Unary(Wire.TransactionMethods.List, List);
+        table.Unary(Wire.TransactionMethods.Describe, Describe);
+        table.Unary(Wire.TransactionMethods.Abort, Abort);
     }
 
     /// <summary>The transaction that a commit of offsets names, or null.</summary>

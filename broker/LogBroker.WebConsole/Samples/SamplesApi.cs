@@ -28,8 +28,7 @@ internal static class SamplesApi
             Coarse = wanted.IsCoarse,
             Topic = wanted.Topic,
         };
-        var nodes = await EveryNode.QueryAsync(
-            call, (client, server) => client.Samples.HistoryAsync(server, request, call.Cancellation), wanted.Node);
+        var nodes = await EveryNode.QueryAsync(call, ClusterMethods.GetSampleHistory, request, wanted.Node);
         GetSampleHistoryResponse[] sampled = [.. nodes.Responses.Select(node => node.Response).Where(response => response.EndMs > 0)];
         long stepMs = nodes.Responses.Select(node => node.Response.StepMs).DefaultIfEmpty(1_000).First();
 

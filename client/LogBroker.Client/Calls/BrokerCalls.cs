@@ -109,6 +109,32 @@ internal sealed class BrokerCalls : IDisposable
         return await call.ResponseAsync.ConfigureAwait(false);
     }
 
+    /// <summary>Sends one request to one server, within <see cref="LogBrokerClientOptions.RequestTimeout"/>.</summary>
+    /// <exception cref="LogBrokerException">The server rejects it or is unreachable.</exception>
+    public Task<TResponse> CallServerAsync<TRequest, TResponse>(
+        string server, Method<TRequest, TResponse> method, TRequest request, CancellationToken cancellation) =>
+        CallServerAsync(server, method, request, new CallInfo(server), _options.RequestTimeout, cancellation);
+
+    /// <summary>Sends one request to one server, within a timeout.</summary>
+    public async Task<TResponse> CallServerAsync<TRequest, TResponse>(
+        string server,
+        Method<TRequest, TResponse> method,
+        TRequest request,
+        CallInfo callInfo,
+        TimeSpan timeout,
+        CancellationToken cancellation)
+    {
+        try
+        {
+            return await OnceAsync(server, method, request, timeout, cancellation).ConfigureAwait(false);
+        }
+        catch (RpcException e)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            throw CallErrors.ToException(e, callInfo);
+        }
+    }
+
     public void Dispose() => Channels.Dispose();
 
     private TimeSpan TimeoutOf(CallRules rules, int attempt, TimeSpan elapsed)

@@ -13,12 +13,6 @@ namespace LogBroker.Client;
 /// </summary>
 internal sealed class SearchCalls
 {
-    private static readonly Method<SearchRequest, SearchResponse> Search =
-        Method.Create(MethodType.ServerStreaming, ServiceNames.Consumer, "Search", SearchRequest.Parser, SearchResponse.Parser);
-
-    private static readonly Method<SearchRequest, SearchResponse> Query =
-        Method.Create(MethodType.ServerStreaming, ServiceNames.Consumer, "Query", SearchRequest.Parser, SearchResponse.Parser);
-
     private readonly Channel<SearchResponse> _responses = Channel.CreateBounded<SearchResponse>(2);
     private readonly BrokerCalls _calls;
     private readonly MetadataCache _metadata;
@@ -116,7 +110,7 @@ internal sealed class SearchCalls
         try
         {
             using AsyncServerStreamingCall<SearchResponse> call = _calls.Channels.For(server, ChannelUse.Fetch).ServerStreaming(
-                IsQuery ? Query : Search, request, new CallOptions(cancellationToken: cancellation));
+                IsQuery ? ConsumerMethods.Query : ConsumerMethods.Search, request, new CallOptions(cancellationToken: cancellation));
             while (await call.ResponseStream.MoveNext(cancellation).ConfigureAwait(false))
             {
                 if (_needsInAndBetween && !call.ResponseStream.Current.SupportsInAndBetween)

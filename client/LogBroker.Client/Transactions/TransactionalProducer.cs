@@ -30,7 +30,7 @@ public sealed class TransactionalProducer : IAsyncDisposable
         options.Validate();
         _client = client;
         Options = options;
-        _coordinator = TransactionCalls.CoordinatorOf(client.Calls, options.TransactionalId, onlyExisting: false);
+        _coordinator = CoordinatorCalls.OfTransaction(client.Calls, options.TransactionalId, onlyExisting: false);
     }
 
     /// <summary>The options that the producer was created with.</summary>
@@ -96,7 +96,8 @@ public sealed class TransactionalProducer : IAsyncDisposable
 
         try
         {
-            _identity = await _coordinator.CallAsync(TransactionCalls.End, Request, TimeSpan.MaxValue, cancellation).ConfigureAwait(false);
+            _identity = await _coordinator.CallAsync(TransactionMethods.End, Request, TimeSpan.MaxValue, cancellation)
+                .ConfigureAwait(false);
         }
         catch (LogBrokerException e) when (e.Reason is ErrorCode.ProducerFenced or ErrorCode.InvalidProducerIdMapping)
         {
@@ -128,7 +129,7 @@ public sealed class TransactionalProducer : IAsyncDisposable
             await previous.CompletePendingEndAsync(cancellation).ConfigureAwait(false);
         }
 
-        _identity ??= await _coordinator.CallAsync(TransactionCalls.Init, InitRequest, TimeSpan.MaxValue, cancellation)
+        _identity ??= await _coordinator.CallAsync(TransactionMethods.Init, InitRequest, TimeSpan.MaxValue, cancellation)
             .ConfigureAwait(false);
     }
 

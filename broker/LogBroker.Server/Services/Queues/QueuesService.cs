@@ -17,24 +17,22 @@ internal sealed class QueuesService(IBroker broker, TimeProvider time)
     /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
-        var table = new ServiceTable(services, ServiceNames.Queues);
+        var table = new ServiceTable(services);
         table.Duplex(
-            "Work",
-            Rpc.Marshaller.Protobuf(Wire.WorkRequest.Parser),
-            new WorkOutMarshaller(),
+            Wire.ServerMethods.WithResponses(Wire.QueueMethods.Work, new WorkOutMarshaller()),
             (requests, responses, context) => WorkStream.RunAsync(broker, time, requests, responses, context));
         var work = new UnaryWork(broker);
-        table.Unary<Wire.ReceiveRequest, Wire.ReceiveResponse>(nameof(work.Receive), work.Receive);
-        table.Unary<Wire.SettleRequest, Wire.SettleResponse>(nameof(work.Settle), work.Settle);
-        table.Unary<Wire.CreateQueueRequest, Wire.QueueMetadata>(nameof(CreateQueue), CreateQueue);
-        table.Unary<Wire.GetQueueRequest, Wire.QueueMetadata>("GetQueue", (r, c) => Task.FromResult(Respond(Find(broker, r.Queue), c)));
-        table.Unary<Wire.UpdateQueueRequest, Wire.QueueMetadata>(nameof(UpdateQueue), UpdateQueue);
-        table.Unary<Wire.DeleteQueueRequest, Wire.DeleteQueueResponse>(nameof(DeleteQueue), DeleteQueue);
-        table.Unary<Wire.ListQueuesRequest, Wire.ListQueuesResponse>(nameof(ListQueues), ListQueues);
-        table.Unary<Wire.DescribeQueueRequest, Wire.DescribedQueue>(nameof(DescribeQueue), DescribeQueue);
-        table.Unary<Wire.ResetQueueRequest, Wire.ResetQueueResponse>(nameof(ResetQueue), ResetQueue);
-        table.Unary<Wire.RedriveRequest, Wire.RedriveResponse>(nameof(Redrive), Redrive);
-        table.Unary<Wire.ListEntriesRequest, Wire.ListEntriesResponse>(nameof(ListEntries), ListEntries);
+        table.Unary(Wire.QueueMethods.Receive, work.Receive);
+        table.Unary(Wire.QueueMethods.Settle, work.Settle);
+        table.Unary(Wire.QueueMethods.CreateQueue, CreateQueue);
+        table.Unary(Wire.QueueMethods.GetQueue, (r, c) => Task.FromResult(Respond(Find(broker, r.Queue), c)));
+        table.Unary(Wire.QueueMethods.UpdateQueue, UpdateQueue);
+        table.Unary(Wire.QueueMethods.DeleteQueue, DeleteQueue);
+        table.Unary(Wire.QueueMethods.ListQueues, ListQueues);
+        table.Unary(Wire.QueueMethods.DescribeQueue, DescribeQueue);
+        table.Unary(Wire.QueueMethods.ResetQueue, ResetQueue);
+        table.Unary(Wire.QueueMethods.Redrive, Redrive);
+        table.Unary(Wire.QueueMethods.ListEntries, ListEntries);
     }
 
     /// <summary>Looks up a queue that must exist.</summary>

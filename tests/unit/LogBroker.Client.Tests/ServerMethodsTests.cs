@@ -1,13 +1,12 @@
 using System.Reflection;
-using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using LogBroker.Protocol.V1;
 using LogBroker.Rpc;
 
 namespace LogBroker.Client.Tests;
 
-/// <summary>The SDK names its methods itself, without their descriptors: they are those of the protos all the same.</summary>
-public sealed class MethodNamesTests
+/// <summary>The method tables are built without descriptors, so nothing else compares them with the protos.</summary>
+public sealed class ServerMethodsTests
 {
     private static readonly Dictionary<string, MethodDescriptor> Described =
         new[]
@@ -30,29 +29,22 @@ public sealed class MethodNamesTests
         .ToDictionary(method => $"/{method.Service.FullName}/{method.Name}");
 
     [Fact]
-    public void Every_method_is_in_the_protos_with_its_types()
+    public void The_tables_have_exactly_the_methods_of_the_protos()
     {
         Method[] methods =
         [
             .. typeof(LogBrokerClient).Assembly.GetTypes()
-                .Where(type => !type.ContainsGenericParameters)
-                .SelectMany(type => type.GetFields(BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic))
-                .Where(field => field.FieldType.IsAssignableTo(typeof(Method)))
-                .Select(field => (Method)field.GetValue(null)!),
+                .Where(type => type.Namespace == typeof(ServerMethods).Namespace)
+                .SelectMany(type => type.GetProperties(BindingFlags.Static | BindingFlags.Public))
+                .Select(property => (Method)property.GetValue(null)!),
         ];
-        Assert.InRange(methods.Length, 25, 100);
+        Assert.Equal(Described.Keys.Order(), methods.Select(method => method.FullName).Order());
         Assert.All(methods, method =>
         {
             MethodDescriptor described = Described[method.FullName];
             Assert.Equal(described.IsClientStreaming, method.Type is MethodType.ClientStreaming or MethodType.DuplexStreaming);
             Assert.Equal(described.IsServerStreaming, method.Type is MethodType.ServerStreaming or MethodType.DuplexStreaming);
-            Type[] messages = method.GetType().GetGenericArguments();
-            AssertIs(described.InputType, messages[0]);
-            AssertIs(described.OutputType, messages[1]);
+            Assert.Equal([described.InputType.ClrType, described.OutputType.ClrType], method.GetType().GetGenericArguments());
         });
     }
-
-    /// <summary>A type with a codec of ours stands for any message.</summary>
-    private static void AssertIs(MessageDescriptor described, Type message) =>
-        Assert.True(!message.IsAssignableTo(typeof(IMessage)) || message == described.ClrType, $"{message} for {described.FullName}");
 }
