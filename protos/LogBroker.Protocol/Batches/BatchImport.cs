@@ -122,17 +122,36 @@ public readonly record struct BatchImport
             $"end_offset {end} must be 1 to {BatchErrors.Number(Limits.ImportOffsetsMax)} above expected_offset {from}, which must be at "
             + "least 0; import a larger gap in several requests");
 
-    private static BrokerError? CheckOffsets(RecordBatch batch, Offset next, Offset end) =>
-        batch.BaseOffset < next ? BatchErrors.Argument(ErrorCode.InvalidArgument, "baseOffset", $"is before the next free offset {next}")
-        : batch.NextOffset > end ? BatchErrors.Argument(
-            ErrorCode.InvalidArgument, "lastOffsetDelta", $"the last offset {batch.LastOffset} is not before end_offset {end}")
-        : null;
+    private static BrokerError? CheckOffsets(RecordBatch batch, Offset next, Offset end)
+    {
+        if (batch.BaseOffset < next)
+        {
+            return BatchErrors.Argument(ErrorCode.InvalidArgument, "baseOffset", $"is before the next free offset {next}");
+        }
 
-    private static BrokerError? CheckRecords(RecordBatch batch) =>
-        !RecordCodecs.IsSupported(batch.Codec) ? BatchErrors.Codec((int)batch.Codec)
-        : batch.RecordsCount > Limits.RecordsPerBatchMax ? BatchErrors.TooManyRecords(batch.RecordsCount)
-        : batch.Codec == CompressionCodec.None ? WalkRecords(batch)
-        : null;
+        if (batch.NextOffset > end)
+        {
+            return BatchErrors.Argument(
+                ErrorCode.InvalidArgument, "lastOffsetDelta", $"the last offset {batch.LastOffset} is not before end_offset {end}");
+        }
+
+        return null;
+    }
+
+    private static BrokerError? CheckRecords(RecordBatch batch)
+    {
+        if (!RecordCodecs.IsSupported(batch.Codec))
+        {
+            return BatchErrors.Codec((int)batch.Codec);
+        }
+
+        if (batch.RecordsCount > Limits.RecordsPerBatchMax)
+        {
+            return BatchErrors.TooManyRecords(batch.RecordsCount);
+        }
+
+        return batch.Codec == CompressionCodec.None ? WalkRecords(batch) : null;
+    }
 
     /// <summary>Checks the lengths of uncompressed records, and that their offsets rise within the batch's range.</summary>
     private static BrokerError? WalkRecords(RecordBatch batch)
@@ -144,9 +163,10 @@ public readonly record struct BatchImport
         int delta = -1;
         for (int i = 0; i < count; i++)
         {
-            if (RecordLayout.TryRead(records, at, int.MaxValue, out RecordLayout record, out int faultAt) is not RecordFault.None and var f)
+            RecordFault fault = RecordLayout.TryRead(records, at, int.MaxValue, out RecordLayout record, out int faultAt);
+            if (fault != RecordFault.None)
             {
-                return BatchErrors.Record(f, i, BatchHeader.Bytes + faultAt);
+                return BatchErrors.Record(fault, i, BatchHeader.Bytes + faultAt);
             }
 
             if (record.OffsetDelta <= delta || record.OffsetDelta > deltaMax)

@@ -89,7 +89,11 @@ public static class RefusedRecords
             {
                 int last = isRefused ? i : i - 1;
                 indexList.Append(ranges++ == 0 ? "" : ",").Append(CultureInfo.InvariantCulture, $"{first}");
-                _ = last > first ? indexList.Append(CultureInfo.InvariantCulture, $"-{last}") : indexList;
+                if (last > first)
+                {
+                    indexList.Append(CultureInfo.InvariantCulture, $"-{last}");
+                }
+
                 first = -1;
             }
         }

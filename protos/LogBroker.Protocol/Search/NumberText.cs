@@ -71,10 +71,15 @@ public readonly ref struct NumberText
     }
 
     /// <summary>Below 0 when this number is less than the other, 0 when they are equal, else above 0.</summary>
-    public int Compare(NumberText other) =>
-        _sign != other._sign ? _sign - other._sign
-        : _exponent != other._exponent ? _sign * _exponent.CompareTo(other._exponent)
-        : _sign * CompareDigits(Digits, other.Digits);
+    public int Compare(NumberText other)
+    {
+        if (_sign != other._sign)
+        {
+            return _sign - other._sign;
+        }
+
+        return _sign * (_exponent != other._exponent ? _exponent.CompareTo(other._exponent) : CompareDigits(Digits, other.Digits));
+    }
 
     private static int CompareDigits(ReadOnlySpan<byte> a, ReadOnlySpan<byte> b)
     {

@@ -71,8 +71,9 @@ internal sealed class QueryParser(string text) : ConditionParser(text, isQuery: 
         SkipSpace();
         int start = At;
         List<SearchExpression> parts = [ReadPart()];
-        while (SkipSpace() && Next != ')' && PeekWord() is var word && !IsOr(word))
+        while (SkipSpace() && Next != ')' && !IsOr(PeekWord()))
         {
+            string word = PeekWord();
             if (IsAnd(word))
             {
                 At += word.Length;
@@ -99,7 +100,8 @@ internal sealed class QueryParser(string text) : ConditionParser(text, isQuery: 
             throw SyntaxError(At, "expected a word, a phrase or a condition");
         }
 
-        if (PeekWord() is var word && (IsAnd(word) || IsOr(word)))
+        string word = PeekWord();
+        if (IsAnd(word) || IsOr(word))
         {
             throw SyntaxError(At, "expected a word, a phrase or a condition; to find this word, put it in quotes");
         }
@@ -175,8 +177,13 @@ internal sealed class QueryParser(string text) : ConditionParser(text, isQuery: 
 
         if (isSubstring)
         {
-            return !isPrefix ? throw SyntaxError(At, "expected a star: text anywhere has one on each side, as in *4711*")
-                : field is null ? new SearchTerm(SourceFrom(start), SearchTermKind.Substring, term, null)
+            if (!isPrefix)
+            {
+                throw SyntaxError(At, "expected a star: text anywhere has one on each side, as in *4711*");
+            }
+
+            return field is null
+                ? new SearchTerm(SourceFrom(start), SearchTermKind.Substring, term, null)
                 : new SearchComparison(
                     SourceFrom(start), field with { Operator = SearchOperator.Contains, Operand = Encoding.UTF8.GetBytes(term) });
         }

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using LogBroker.Protocol;
 
 namespace LogBroker.Schemas;
 
@@ -11,7 +12,7 @@ internal static class ProtoWire
     public static bool TryReadField(ReadOnlySpan<byte> bytes, scoped ref int at, out WireField field, int depth = 0)
     {
         field = default;
-        if (!WireBytes.TryReadVarint(bytes, ref at, out ulong tag) || tag is < 8 or > uint.MaxValue)
+        if (!Varint.TryReadUnsigned(bytes, ref at, out ulong tag) || tag is < 8 or > uint.MaxValue)
         {
             return false;
         }
@@ -22,7 +23,7 @@ internal static class ProtoWire
         switch (wire)
         {
             case WireType.Sized:
-                if (!WireBytes.TryReadVarint(bytes, ref at, out ulong length) || length > (ulong)(bytes.Length - at))
+                if (!Varint.TryReadUnsigned(bytes, ref at, out ulong length) || length > (ulong)(bytes.Length - at))
                 {
                     return false;
                 }
@@ -55,7 +56,7 @@ internal static class ProtoWire
     {
         if (wire == WireType.Varint)
         {
-            return WireBytes.TryReadVarint(bytes, ref at, out bits);
+            return Varint.TryReadUnsigned(bytes, ref at, out bits);
         }
 
         int size = wire == WireType.Fixed32 ? sizeof(uint) : sizeof(ulong);
