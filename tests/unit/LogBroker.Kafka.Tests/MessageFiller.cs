@@ -29,7 +29,8 @@ internal static class MessageFiller
             mayBeNull = Nullability.Create(property).WriteState == NullabilityState.Nullable;
         }
 
-        return mayBeNull && random.Next(4) == 0 ? null : Value(property.PropertyType, random, depth);
+        Type type = Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType;
+        return mayBeNull && random.Next(4) == 0 ? null : Value(type, random, depth);
     }
 
     private static object Value(Type type, Random random, int depth)
