@@ -59,7 +59,13 @@ internal sealed class BrokerQueues : IQueues
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(by, TimeSpan.Zero);
         _plugin.Node.AdvanceClock((long)by.TotalMilliseconds);
-        _plugin.ForEachLeader(static hook => Array.ForEach(hook.Partitions, static partition => partition.Wake()));
+        _plugin.ForEachLeader(static hook =>
+        {
+            foreach (QueuePartition partition in hook.Partitions)
+            {
+                partition.Wake();
+            }
+        });
     }
 
     private async Task<Result<QueuePeerResponse>> ToLeader(

@@ -73,6 +73,14 @@ public static class Quorum
 
         return confirmed;
 
-        long EchoOf(int i) => i == self ? round : voters[i].HasVotingRights ? voters[i].EchoedCheck : 0;
+        long EchoOf(int i)
+        {
+            if (i == self)
+            {
+                return round;
+            }
+
+            return voters[i].HasVotingRights ? voters[i].EchoedCheck : 0;
+        }
     }
 }

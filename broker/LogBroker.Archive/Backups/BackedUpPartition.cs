@@ -53,7 +53,12 @@ internal sealed class BackedUpPartition(ArchiveNode node, ChainReader reader, No
         if (!isRight)
         {
             LeaderWork? ended = _work;
-            _work = loads ? new BackupLoader(node, reader, replica) : backsUp ? new BackupLeader(node, replica) : null;
+            _work = (loads, backsUp) switch
+            {
+                (true, _) => new BackupLoader(node, reader, replica),
+                (_, true) => new BackupLeader(node, replica),
+                _ => null,
+            };
             led.Replace(ended, _work);
         }
     }

@@ -44,8 +44,14 @@ internal sealed class BackupLeader : LeaderWork
     /// <summary>A backup of the metadata keeps the start that it began with: it may lack the snapshot at a later one (A18).</summary>
     private bool FollowsLogStart => !Replica.Context.IsMetadata;
 
-    private bool IsUploadDue => _uploader.AgeMs is var ageMs && _uploader.Limit > _uploader.From
-        && (ageMs >= IntervalMs || _state?.Target is not null);
+    private bool IsUploadDue
+    {
+        get
+        {
+            long ageMs = _uploader.AgeMs;
+            return _uploader.Limit > _uploader.From && (ageMs >= IntervalMs || _state?.Target is not null);
+        }
+    }
 
     public override PartitionArchive Status()
     {
@@ -241,8 +247,11 @@ internal sealed class BackupLeader : LeaderWork
                 || state.Chain.Ranges.Count > ObjectsMin + (state.Chain.Bytes / Node.Settings.DownloadBytesMax)));
 
     /// <summary>True if compaction has removed a tombstone that the backup lacks, of a key that the backup may have.</summary>
-    private bool MayLackTombstones(State state) =>
-        Log.TombstonesDroppedUpTo is var dropped && dropped > state.Chain.End && dropped != state.TombstonesDropped;
+    private bool MayLackTombstones(State state)
+    {
+        Offset dropped = Log.TombstonesDroppedUpTo;
+        return dropped > state.Chain.End && dropped != state.TombstonesDropped;
+    }
 
     /// <summary>A backup that ended before a record would lack the record's key altogether, if compaction has removed older ones.</summary>
     private bool IsPart(State state, Offset next) => MayLackTombstones(state) || IsClosed || !Replica.View.Serves

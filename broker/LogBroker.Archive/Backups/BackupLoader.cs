@@ -23,9 +23,17 @@ internal sealed class BackupLoader(ArchiveNode node, ChainReader reader, Partiti
             ? replica.Topic.Archive.RestoredPartition(replica.Index)?.Next ?? 0
             : 0);
 
-    public static bool IsLoaded(PartitionReplica replica) => LoadedEnd(replica) is var end && (end == Offset.Zero
-        || (replica.Log.Bounds is var bounds && bounds.HighWatermark >= end
-            && bounds.LogStart.Value >= replica.Topic.Archive.RestoredPartition(replica.Index)!.Start));
+    public static bool IsLoaded(PartitionReplica replica)
+    {
+        Offset end = LoadedEnd(replica);
+        if (end == Offset.Zero)
+        {
+            return true;
+        }
+
+        LogBounds bounds = replica.Log.Bounds;
+        return bounds.HighWatermark >= end && bounds.LogStart.Value >= replica.Topic.Archive.RestoredPartition(replica.Index)!.Start;
+    }
 
     /// <summary>The cluster that has the backup of a restored partition.</summary>
     public static ByteString ClusterOf(TopicRestored topic, TopicRestored.Types.Partition partition) =>

@@ -78,7 +78,10 @@ internal sealed class ClusterStore(
         await CheckMounted();
 
         // The directory may have been unmounted only between the two checks, such as while this process was paused.
-        _ = Store.CanBeUnmounted ? await ReadUnchecked(key, 0, new byte[1]) : 0;
+        if (Store.CanBeUnmounted)
+        {
+            await ReadUnchecked(key, 0, new byte[1]);
+        }
     }
 
     /// <summary>Fills the destination from a position, or throws. A missing object throws <see cref="ObjectNotFoundException"/>.</summary>
@@ -208,7 +211,10 @@ internal sealed class ClusterStore(
         Guid id = _id!.Value;
         try
         {
-            _ = Store.CanBeUnmounted ? await ReadUnchecked(KeyOf(id), 0, new byte[1]) : 0;
+            if (Store.CanBeUnmounted)
+            {
+                await ReadUnchecked(KeyOf(id), 0, new byte[1]);
+            }
         }
         catch (ObjectNotFoundException)
         {

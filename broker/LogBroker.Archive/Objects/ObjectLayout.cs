@@ -78,7 +78,11 @@ internal sealed class ObjectLayout
     }
 
     /// <summary>The block that has an offset.</summary>
-    public int BlockOf(Offset offset) => Array.BinarySearch(_ends, offset.Value) is var at && at >= 0 ? at + 1 : ~at;
+    public int BlockOf(Offset offset)
+    {
+        int at = Array.BinarySearch(_ends, offset.Value);
+        return at >= 0 ? at + 1 : ~at;
+    }
 
     /// <summary>The first offset of a block; with <see cref="Blocks"/>, the offset after the last one.</summary>
     public Offset OffsetOf(int block) => block == 0 ? Object.Name.First : new Offset(_ends[block - 1]);
@@ -104,9 +108,10 @@ internal sealed class ObjectLayout
     public int FirstDamaged(int first, int end, ReadOnlySpan<byte> bytes)
     {
         int block = first;
-        for (; block < end && _trailer.BlockBytes[block] is var length && length <= bytes.Length; block++)
+        for (; block < end; block++)
         {
-            if (Crc32C.Compute(bytes[..length]) != _trailer.BlockCrcs[block])
+            int length = _trailer.BlockBytes[block];
+            if (length > bytes.Length || Crc32C.Compute(bytes[..length]) != _trailer.BlockCrcs[block])
             {
                 break;
             }

@@ -184,7 +184,13 @@ internal sealed class ChainReader(ArchiveNode node)
     private void ReadAhead(ObjectChain chain, Download current, Offset readUpTo, Offset limit)
     {
         Offset first = current.Layout.OffsetOf(current.FirstBlock);
-        int count = current.ReadAhead > 0 ? current.ReadAhead : readUpTo - first > current.Until - readUpTo ? 1 : 0;
+        int count = current.ReadAhead;
+        if (count <= 0)
+        {
+            bool isHalfRead = readUpTo - first > current.Until - readUpTo;
+            count = isHalfRead ? 1 : 0;
+        }
+
         Offset at = current.Until;
 
         // A reader that has to wait for a trailer begins with one download again, so trailers are fetched further ahead.

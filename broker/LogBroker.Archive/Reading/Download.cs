@@ -83,17 +83,24 @@ internal sealed class Download(ObjectLayout layout, int firstBlock, int endBlock
     {
         int start = PositionOf(layout.BlockOf(from));
         int length = PositionOf(EndBlock);
-        while (new RecordBatch(_bytes.AsSpan(start)) is var skipped && skipped.NextOffset <= from)
+        var skipped = new RecordBatch(_bytes.AsSpan(start));
+        while (skipped.NextOffset <= from)
         {
             start += skipped.TotalBytes;
+            skipped = new RecordBatch(_bytes.AsSpan(start));
         }
 
         int end = start;
         Offset next = from;
         bool hasRecords = false;
-        while (end < length && new RecordBatch(_bytes.AsSpan(end)) is var batch
-            && (end == start || (batch.NextOffset <= limit && end + batch.TotalBytes - start <= bytesMax)))
+        while (end < length)
         {
+            var batch = new RecordBatch(_bytes.AsSpan(end));
+            if (end > start && (batch.NextOffset > limit || end + batch.TotalBytes - start > bytesMax))
+            {
+                break;
+            }
+
             end += batch.TotalBytes;
             next = batch.NextOffset;
             hasRecords = hasRecords || batch.RecordsCount > 0;

@@ -80,15 +80,23 @@ internal sealed class DownloadCache(ArchiveNode node)
         lock (_lock)
         {
             long nowMs = node.NowMs;
-            _all.FindAll(d => d.Done.IsCompleted && nowMs - d.UsedMs >= IdleMs).ForEach(Remove);
+            foreach (Download idle in _all.FindAll(d => d.Done.IsCompleted && nowMs - d.UsedMs >= IdleMs))
+            {
+                Remove(idle);
+            }
         }
     }
 
-    private static bool IsNeeded(Download download, long nowMs) => !download.Done.IsCompleted || nowMs - download.UsedMs < (
-        download.Failure is not null ? FailureHoldMs
-        : download.ReadUpTo == Offset.None ? UnreadHoldMs
-        : download.ReadUpTo < download.Until ? PartlyReadHoldMs
-        : 0);
+    private static bool IsNeeded(Download download, long nowMs) =>
+        !download.Done.IsCompleted || nowMs - download.UsedMs < HoldMsOf(download);
+
+    private static long HoldMsOf(Download download) => download switch
+    {
+        { Failure: not null } => FailureHoldMs,
+        _ when download.ReadUpTo == Offset.None => UnreadHoldMs,
+        _ when download.ReadUpTo < download.Until => PartlyReadHoldMs,
+        _ => 0,
+    };
 
     private bool TryMakeRoom(long bytes, bool isUrgent)
     {

@@ -64,7 +64,10 @@ internal sealed class LayoutCache(ArchiveNode node)
             long idleSinceMs = node.NowMs - (bytes > node.Settings.CacheBytesMax / 8 ? HoldMs : IdleMs);
             foreach ((string key, Entry entry) in _entries)
             {
-                _ = entry.Done.Task.IsCompleted && entry.UsedMs <= idleSinceMs && _entries.Remove(key);
+                if (entry.Done.Task.IsCompleted && entry.UsedMs <= idleSinceMs)
+                {
+                    _entries.Remove(key);
+                }
             }
         }
     }

@@ -71,7 +71,8 @@ internal sealed class TimeSearch(ChainReader reader, ObjectChain chain, Offset l
 
             while (records.MoveNext())
             {
-                if (records.Current is var record && record.TimestampMs >= timestampMs && record.Offset >= from && record.Offset < until)
+                LogRecord record = records.Current;
+                if (record.TimestampMs >= timestampMs && record.Offset >= from && record.Offset < until)
                 {
                     return new TimestampHit(record.Offset, record.TimestampMs);
                 }
@@ -109,7 +110,8 @@ internal sealed class TimeSearch(ChainReader reader, ObjectChain chain, Offset l
 
     private void RequireNoHole(Offset from, Offset until)
     {
-        if (chain.FirstMissing(from) is var missing && missing < until)
+        Offset missing = chain.FirstMissing(from);
+        if (missing < until)
         {
             throw ArchiveDamageException.Hole(missing, until);
         }

@@ -75,8 +75,15 @@ internal sealed class TieredLeader : LeaderWork
         }
     }
 
-    private bool IsUploadDue => _uploader.AgeMs is var ageMs && !Config.IsUploadDisabled && _uploader.Limit > _uploader.From
-        && (_mustMakeRoom || _uploader.Bytes >= UsualObjectBytes || ageMs >= Node.Settings.UploadIntervalMs);
+    private bool IsUploadDue
+    {
+        get
+        {
+            long ageMs = _uploader.AgeMs;
+            return !Config.IsUploadDisabled && _uploader.Limit > _uploader.From
+                && (_mustMakeRoom || _uploader.Bytes >= UsualObjectBytes || ageMs >= Node.Settings.UploadIntervalMs);
+        }
+    }
 
     /// <summary>
     /// The first offset of the last object, if the archive is long and uploads change nothing before that object (A24); otherwise null.
@@ -371,7 +378,8 @@ internal sealed class TieredLeader : LeaderWork
     private async Task<bool> TryUpload()
     {
         ObjectChain chain = _listing!.Chain;
-        if (chain.FirstMissing(LocalStart) is var missing && missing != _uploader.From)
+        Offset missing = chain.FirstMissing(LocalStart);
+        if (missing != _uploader.From)
         {
             await _uploader.ContinueAt(missing);
         }

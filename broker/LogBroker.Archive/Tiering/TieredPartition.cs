@@ -22,14 +22,28 @@ internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, Node
         get
         {
             Offset localStart = replica.Log.Bounds.LogStart; // first: the topic is recorded as archived before it moves
-            return localStart == Offset.Zero ? localStart
-                : !IsRecorded ? (IsMetadataCurrent && !IsRecorded ? localStart : null)
-                : _leader?.Chain is { } chain ? Offset.Min(chain.Start, localStart)
-                : null;
+            if (localStart == Offset.Zero)
+            {
+                return localStart;
+            }
+
+            if (!IsRecorded)
+            {
+                return IsMetadataCurrent && !IsRecorded ? localStart : null;
+            }
+
+            return _leader?.Chain is { } chain ? Offset.Min(chain.Start, localStart) : null;
         }
     }
 
-    public Offset Start => replica.Log.Bounds.LogStart is var localStart && !IsRecorded ? localStart : KnownStart ?? Offset.Zero;
+    public Offset Start
+    {
+        get
+        {
+            Offset localStart = replica.Log.Bounds.LogStart; // first, as in KnownStart
+            return IsRecorded ? KnownStart ?? Offset.Zero : localStart;
+        }
+    }
 
     public Offset? End => _leader?.Chain is { Ranges.Count: > 0 } chain ? chain.End : null;
 
@@ -269,7 +283,11 @@ internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, Node
         }
         catch (Exception e) when (node.IsExpected(e))
         {
-            _ = e is ObjectNotFoundException or ArchiveDamageException ? leader.RequestListing() : null;
+            if (e is ObjectNotFoundException or ArchiveDamageException)
+            {
+                _ = leader.RequestListing();
+            }
+
             return node.ErrorOf(replica.Name, e);
         }
     }

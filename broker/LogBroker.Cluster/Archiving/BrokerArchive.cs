@@ -146,7 +146,12 @@ internal sealed class BrokerArchive : IArchive, IReplicaPlugin, IDisposable
 
     public void Dispose()
     {
-        Array.ForEach<RepeatedWork>([.. _led.All, _purger, _check], static work => work.Close());
+        RepeatedWork[] all = [.. _led.All, _purger, _check];
+        foreach (RepeatedWork work in all)
+        {
+            work.Close();
+        }
+
         _node.Dispose();
     }
 

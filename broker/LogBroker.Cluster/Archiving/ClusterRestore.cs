@@ -64,16 +64,22 @@ internal sealed class ClusterRestore(
         };
     }
 
-    private static string Names(IEnumerable<string> names) => names.ToArray() is var all && all.Length > NamesShown
-        ? $"{string.Join(", ", all[..NamesShown])} and {all.Length - NamesShown} more"
-        : string.Join(", ", all);
+    private static string Names(IEnumerable<string> names)
+    {
+        string[] all = [.. names];
+        string shown = string.Join(", ", all.Take(NamesShown));
+        return all.Length > NamesShown ? $"{shown} and {all.Length - NamesShown} more" : shown;
+    }
 
     private static RestoredTopic Describe(TopicInfo topic, TopicRestored restored) => new()
     {
         Name = topic.Name,
-        Records = restored.Origins.Count > 0 ? RestoredTopic.Types.Records.Archived
-            : restored.BackupClusterId.IsEmpty ? RestoredTopic.Types.Records.None
-            : RestoredTopic.Types.Records.Loaded,
+        Records = restored switch
+        {
+            { Origins.Count: > 0 } => RestoredTopic.Types.Records.Archived,
+            { BackupClusterId.IsEmpty: true } => RestoredTopic.Types.Records.None,
+            _ => RestoredTopic.Types.Records.Loaded,
+        },
         Partitions =
         {
             restored.Partitions.Select((partition, index) => new RestoredTopic.Types.Partition

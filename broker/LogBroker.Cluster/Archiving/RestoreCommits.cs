@@ -106,16 +106,27 @@ internal sealed class RestoreCommits(
 
     private BrokerError? Refusal()
     {
-        string? problem = State.Archive.Restore is { } earlier
-            ? earlier.SourceClusterId == source.Id ? null : $"it was restored from {ArchiveKeys.Of(earlier.SourceClusterId).Cluster}"
-            : State.Catalog.Topics.FirstOrDefault(topic => !topic.IsInternal) is { } topic ? $"it has the topic {ShownValue.Of(topic.Name)}"
-            : State.Schemas.LoggedBytes > 0 ? "it has or had schemas"
-            : null;
+        string? problem = WhyNotEmpty();
         return problem is null
             ? node.Features.Refusal(ClusterFeature.Archive)
             : new BrokerError(
                 ErrorCode.InvalidArgument,
                 $"only an empty cluster can be restored, but {problem}; start nodes with empty data directories");
+    }
+
+    private string? WhyNotEmpty()
+    {
+        if (State.Archive.Restore is { } earlier)
+        {
+            return earlier.SourceClusterId == source.Id ? null : $"it was restored from {ArchiveKeys.Of(earlier.SourceClusterId).Cluster}";
+        }
+
+        if (State.Catalog.Topics.FirstOrDefault(topic => !topic.IsInternal) is { } topic)
+        {
+            return $"it has the topic {ShownValue.Of(topic.Name)}";
+        }
+
+        return State.Schemas.LoggedBytes > 0 ? "it has or had schemas" : null;
     }
 
     /// <summary>A topic must never exist without its offsets. With thousands of partitions, they need a batch of their own.</summary>

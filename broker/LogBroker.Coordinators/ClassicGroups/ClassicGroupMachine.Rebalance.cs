@@ -208,7 +208,11 @@ public sealed partial class ClassicGroupMachine
         {
             _phaseEndsMs = long.MaxValue;
             ClassicMember[] expired = [.. _members.Values.Where(m => !m.HasSynced)];
-            Array.ForEach(expired, m => Remove(m, KafkaError.UnknownMemberId));
+            foreach (ClassicMember member in expired)
+            {
+                Remove(member, KafkaError.UnknownMemberId);
+            }
+
             if (expired.Length > 0)
             {
                 Rebalance();

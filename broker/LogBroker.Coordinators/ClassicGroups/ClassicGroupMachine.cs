@@ -138,7 +138,8 @@ public sealed partial class ClassicGroupMachine
             return KafkaError.None;
         }
 
-        if (Find(member, out ClassicMember found) is not KafkaError.None and var error)
+        KafkaError error = Find(member, out ClassicMember found);
+        if (error != KafkaError.None)
         {
             return error;
         }

@@ -47,11 +47,14 @@ public sealed partial class GroupMachine
     {
         if (_instances.TryGetValue(facts.InstanceId, out GroupMember? holder) && !holder.HasLeftTemporarily)
         {
+            if (facts.Protocol == MemberProtocol.Consumer && !holder.IsClassic)
+            {
+                return InstanceInUse(holder);
+            }
+
             // A newly started member replaces its predecessor, which was presumably killed. A member that was in the group before is itself
             // the predecessor: letting it reclaim the instance id would make the two fence each other forever.
-            return facts.Protocol == MemberProtocol.Consumer && !holder.IsClassic ? InstanceInUse(holder)
-                : join.MemberEpoch > 0 || join.WasMember ? Replaced(join.MemberId, holder.Id, facts.InstanceId)
-                : null;
+            return join.MemberEpoch > 0 || join.WasMember ? Replaced(join.MemberId, holder.Id, facts.InstanceId) : null;
         }
 
         if (join.MemberEpoch > 0)

@@ -97,8 +97,19 @@ public sealed class GroupPartitionSet : IReadOnlyList<PartitionId>, IEquatable<G
         int here = 0, there = 0;
         while (here < Count || there < other.Count)
         {
-            int order = here == Count ? 1 : there == other.Count ? -1 : Compare(_sorted[here], other._sorted[there]);
-            if (order < 0 ? onlyHere : order == 0 ? both : onlyThere)
+            int order = (here == Count, there == other.Count) switch
+            {
+                (true, _) => 1,
+                (_, true) => -1,
+                _ => Compare(_sorted[here], other._sorted[there]),
+            };
+            bool isKept = order switch
+            {
+                < 0 => onlyHere,
+                0 => both,
+                > 0 => onlyThere,
+            };
+            if (isKept)
             {
                 merged.Add(order <= 0 ? _sorted[here] : other._sorted[there]);
             }

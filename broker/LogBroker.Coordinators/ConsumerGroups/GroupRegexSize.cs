@@ -107,10 +107,15 @@ internal static class GroupRegexSize
         return isCount ? (numbers.Max(NumberOf), close) : (1, 0);
     }
 
-    private static long NumberOf(string digits) =>
-        digits.Length == 0 ? 1
-        : int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out int number) ? Math.Max(number, 1)
-        : int.MaxValue;
+    private static long NumberOf(string digits)
+    {
+        if (digits.Length == 0)
+        {
+            return 1;
+        }
+
+        return int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out int number) ? Math.Max(number, 1) : int.MaxValue;
+    }
 
     /// <summary>Returns the last index of the literal character or escape sequence that starts at this index.</summary>
     private static int EndOfPart(string pattern, int at)
@@ -121,7 +126,8 @@ internal static class GroupRegexSize
         }
 
         bool isCategory = at + 2 < pattern.Length && pattern[at + 1] is 'p' or 'P' && pattern[at + 2] == '{';
-        return isCategory && pattern.IndexOf('}', at) is var close and > 0 ? close : at + 1;
+        int close = isCategory ? pattern.IndexOf('}', at) : -1;
+        return close > 0 ? close : at + 1;
     }
 
     /// <summary>Returns the last index of a character class; -1 if it may contain a nested class.</summary>

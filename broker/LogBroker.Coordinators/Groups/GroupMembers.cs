@@ -266,7 +266,13 @@ internal sealed class GroupMembers(
         RecordToWrite[] records = [.. _effects.Append.Select(r => new RecordToWrite(r.WriteKey(), r.WriteValue()))];
         var change = new CoordinatorWrite(group, records)
         {
-            Apply = () => group.EmptySinceMs = writesEpoch ? self.WallClockMs : group.EmptySinceMs,
+            Apply = () =>
+            {
+                if (writesEpoch)
+                {
+                    group.EmptySinceMs = self.WallClockMs;
+                }
+            },
             Callback = response,
             DeadlineMs = response is null ? long.MaxValue : self.MonotonicMs + settings.CommitMsMax,
         };

@@ -26,9 +26,13 @@ internal sealed class GroupTransactions(
     /// </summary>
     public void Admit(string group, TransactionalWrite write, Action<BrokerError?> refuse, Action<Admission> then)
     {
-        Result<Admission?> admission = runtime.Refusal(group) is { } refusal ? refusal
-            : write.Producer.IsTransactional ? Gate.Check(write)
-            : TransactionErrors.NotTransactional(write.Producer);
+        BrokerError? refusal = runtime.Refusal(group);
+        if (refusal is null && !write.Producer.IsTransactional)
+        {
+            refusal = TransactionErrors.NotTransactional(write.Producer);
+        }
+
+        Result<Admission?> admission = refusal is null ? Gate.Check(write) : refusal;
         if (admission is { IsOk: true, Value: null })
         {
             Gate.Hold(new HeldWrite(write, 0, error => Resume(group, write, error, refuse, then)));

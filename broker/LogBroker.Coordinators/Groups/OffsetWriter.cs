@@ -29,7 +29,11 @@ internal sealed class OffsetWriter(LocalNode self, GroupSettings settings, Coord
         ];
         if (TryWrite(group, records, response, () => Apply(group, entries, removed.Length)))
         {
-            Array.ForEach(removed, group.PendingOffsets.Remove);
+            foreach (PendingOffset offset in removed)
+            {
+                group.PendingOffsets.Remove(offset);
+            }
+
             group.PendingOffsets.UncommittedRemovals += removed.Length;
         }
     }

@@ -94,9 +94,13 @@ internal sealed class CoordinatorRuntime : IReplicaHook
     public BrokerError WhyNotServed(string id) => _loadError ?? Redirect(id);
 
     /// <summary>Returns the error that redirects the client or makes it wait. Thread-safe.</summary>
-    public BrokerError Redirect(string id) => _replica.View is var view && view.Leader == _replica.Self.Id
-        ? Kind.Loading(id, _replica.Name)
-        : Kind.NotCoordinator(id, _replica.Name, view, _replica.Context.Env.ClientAddressOf(view.Leader));
+    public BrokerError Redirect(string id)
+    {
+        ReplicaView view = _replica.View;
+        return view.Leader == _replica.Self.Id
+            ? Kind.Loading(id, _replica.Name)
+            : Kind.NotCoordinator(id, _replica.Name, view, _replica.Context.Env.ClientAddressOf(view.Leader));
+    }
 
     public void OnLeaderChanged() => _replica.Schedule();
 

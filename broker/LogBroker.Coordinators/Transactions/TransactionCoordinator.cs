@@ -163,8 +163,12 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
         {
             _expireAtMs = nowMs + Math.Clamp(_settings.IdExpiryMs, ExpiryCheckMsMin, ExpiryCheckMsMax);
             long beforeMs = _self.DeletionClockMs - _settings.IdExpiryMs;
-            _store.All.Where(e => e is { WakeAtMs: long.MaxValue, Pending.Count: 0 } && e.State.UpdatedMs <= beforeMs).ToList()
-                .ForEach(_store.Remove);
+            TransactionalId[] expired =
+                [.. _store.All.Where(e => e is { WakeAtMs: long.MaxValue, Pending.Count: 0 } && e.State.UpdatedMs <= beforeMs)];
+            foreach (TransactionalId entity in expired)
+            {
+                _store.Remove(entity);
+            }
         }
 
         Runtime.WakeAt(_expireAtMs);

@@ -39,7 +39,13 @@ internal sealed class TransactionCoordinators : IReplicaPlugin
     /// Raises the data directory's format version once the cluster has transactions. If the disk is full, that is left to the first
     /// transactional batch.
     /// </summary>
-    public void OnTopicsKnown() => _ = _cluster.Hosted.Find(TransactionsTopic.Name) is not null && _participants.TryRaiseFormat();
+    public void OnTopicsKnown()
+    {
+        if (_cluster.Hosted.Find(TransactionsTopic.Name) is not null)
+        {
+            _participants.TryRaiseFormat();
+        }
+    }
 
     public void Tick() => Host.Tick();
 }

@@ -85,9 +85,15 @@ internal sealed class TransactionStore(
         entity.Written = next;
         entity.StoreAtMs = long.MaxValue;
         Index(entity);
-        entity.TimeoutAtMs = next.OpenPartitions.IsEmpty || next.IsAborting ? long.MaxValue
-            : before.OpenPartitions.IsEmpty ? self.MonotonicMs + next.TimeoutMs
-            : entity.TimeoutAtMs;
+        if (next.OpenPartitions.IsEmpty || next.IsAborting)
+        {
+            entity.TimeoutAtMs = long.MaxValue;
+        }
+        else if (before.OpenPartitions.IsEmpty)
+        {
+            entity.TimeoutAtMs = self.MonotonicMs + next.TimeoutMs;
+        }
+
         UpdateTimers(entity);
         return entity;
     }
@@ -141,7 +147,15 @@ internal sealed class TransactionStore(
     /// <summary>Call after a timer of the id has changed.</summary>
     public void UpdateTimers(TransactionalId entity)
     {
-        _ = entity.WakeAtMs == long.MaxValue ? _active.Remove(entity) : _active.Add(entity);
+        if (entity.WakeAtMs == long.MaxValue)
+        {
+            _active.Remove(entity);
+        }
+        else
+        {
+            _active.Add(entity);
+        }
+
         runtime.WakeAt(entity.WakeAtMs);
     }
 

@@ -30,7 +30,14 @@ internal static class MovePlanner
         foreach (DraftPartition partition in held)
         {
             DraftNode leaving = partition.Nodes.First(n => n.Id == node);
-            _ = BestNode(draft, partition, leaving) is { } to ? draft.Move(partition, leaving, to) : draft.Remove(partition, leaving);
+            if (BestNode(draft, partition, leaving) is { } to)
+            {
+                draft.Move(partition, leaving, to);
+            }
+            else
+            {
+                draft.Remove(partition, leaving);
+            }
         }
 
         LeaderBalance.Balance(draft, held.Where(p => p.Nodes.Count > 0));

@@ -143,9 +143,13 @@ internal sealed class DraftPartition(LayoutPartition original, long weight, int 
                 node.Leaders += sign;
             }
 
-            if (MayMove)
+            if (MayMove && sign > 0)
             {
-                _ = sign > 0 ? node.Movable.Add(this) : node.Movable.Remove(this);
+                node.Movable.Add(this);
+            }
+            else if (MayMove)
+            {
+                node.Movable.Remove(this);
             }
         }
     }

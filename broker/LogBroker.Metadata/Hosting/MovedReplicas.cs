@@ -67,7 +67,11 @@ internal sealed class MovedReplicas(
         PartitionReplica[] open = [.. toDelete.Select(p => hosted.Find(p)!.Replica).OfType<PartitionReplica>()];
         cluster.Hosted = hosted.With(
             [.. toDelete.GroupBy(p => p.Topic.Name, StringComparer.Ordinal).Select(t => Without(hosted.Find(t.Key)!, t))]);
-        Array.ForEach(open, peers.Remove);
+        foreach (PartitionReplica replica in open)
+        {
+            peers.Remove(replica);
+        }
+
         await threads.UntilAll([.. open.Select(r => r.Retire("the partition has moved to other nodes"))]);
         _identities.RevokeVotes(toDelete);
         foreach (PartitionInfo partition in toDelete)

@@ -55,7 +55,12 @@ public sealed class AccessRules
         int denied = 0;
         foreach (AccessRule rule in Covering(principal, resource, name).Concat(Covering(AnyUser, resource, name)))
         {
-            int operations = !IsFrom(rule, host) ? 0 : rule.Operation == AccessOperation.All ? ~0 : BitOf(rule.Operation);
+            if (!IsFrom(rule, host))
+            {
+                continue;
+            }
+
+            int operations = rule.Operation == AccessOperation.All ? ~0 : BitOf(rule.Operation);
             if (rule.Permission == AccessPermission.Deny)
             {
                 denied |= operations;

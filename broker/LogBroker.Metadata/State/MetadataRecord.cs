@@ -362,8 +362,13 @@ public abstract record MetadataRecord
             Kind.DeletionsForgotten => new DeletionsForgotten(reader.Int64()),
             _ => null,
         };
-        return record is null ? new BrokerError(ErrorCode.UnsupportedVersion, $"metadata record of unknown kind {(byte)kind}")
-            : reader.IsExact ? record
+        if (record is null)
+        {
+            return new BrokerError(ErrorCode.UnsupportedVersion, $"metadata record of unknown kind {(byte)kind}");
+        }
+
+        return reader.IsExact
+            ? record
             : new BrokerError(ErrorCode.CorruptBatch, $"metadata record of kind {(byte)kind} has a wrong length");
     }
 

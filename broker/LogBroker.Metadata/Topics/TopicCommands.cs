@@ -354,8 +354,13 @@ internal sealed class TopicCommands(
         int candidates = state.EligibleNodes.Count;
         int staying = state.Members.CountStaying(state.Nodes);
         string needs = $"topic {ShownValue.Of(topic.Name)} needs {topic.ReplicationFactor} nodes";
-        return self.IsStandalone || topic.ReplicationFactor <= candidates ? null
-            : topic.ReplicationFactor <= staying ? new BrokerError(ErrorCode.NotLeader, $"{needs}; {candidates} have registered so far")
+        if (self.IsStandalone || topic.ReplicationFactor <= candidates)
+        {
+            return null;
+        }
+
+        return topic.ReplicationFactor <= staying
+            ? new BrokerError(ErrorCode.NotLeader, $"{needs}; {candidates} have registered so far")
             : new BrokerError(ErrorCode.InvalidReplicationFactor, $"{needs}; the cluster has {staying} that are not being removed");
     }
 

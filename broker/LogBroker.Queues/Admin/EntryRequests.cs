@@ -62,10 +62,17 @@ internal sealed class EntryRequests(QueueNode node, QueueWorkers workers)
 
         foreach (long offset in offsets.Skip(response.Outcomes.Count).TakeWhile(_ => !machine.State.IsWriteFull))
         {
-            response.Outcomes.Add((int)(records.TryGetValue(offset, out ScannedRecord record)
-                ? machine.Cursor.Redrive(record, machine.NowMs)
-                : offset >= machine.State.Head.Cursor ? RedriveOutcome.NotFinished
-                : RedriveOutcome.Gone));
+            RedriveOutcome outcome;
+            if (records.TryGetValue(offset, out ScannedRecord record))
+            {
+                outcome = machine.Cursor.Redrive(record, machine.NowMs);
+            }
+            else
+            {
+                outcome = offset >= machine.State.Head.Cursor ? RedriveOutcome.NotFinished : RedriveOutcome.Gone;
+            }
+
+            response.Outcomes.Add((int)outcome);
         }
 
         return response.Outcomes.Count == offsets.Length;
@@ -113,9 +120,12 @@ internal sealed class EntryRequests(QueueNode node, QueueWorkers workers)
             Offset = offset,
             State = (int)entry.State,
             Failures = entry.Failures,
-            DueMs = entry.State is QueueEntryState.Scheduled or QueueEntryState.BackingOff ? entry.DueMs
-                : isHeld && held.IsStarted ? node.Self.WallClockMs + held.EndMs - node.Self.MonotonicMs
-                : 0,
+            DueMs = entry.State switch
+            {
+                QueueEntryState.Scheduled or QueueEntryState.BackingOff => entry.DueMs,
+                _ when isHeld && held.IsStarted => node.Self.WallClockMs + held.EndMs - node.Self.MonotonicMs,
+                _ => 0,
+            },
             Worker = isHeld ? workerIds.GetValueOrDefault(held.Holder, "") : "",
         };
     }

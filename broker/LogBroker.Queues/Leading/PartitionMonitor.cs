@@ -54,7 +54,8 @@ internal sealed class PartitionMonitor(QueueNode node, QueuePartition partition)
             return false;
         }
 
-        (_publishedInterval, Published) = (nowMs / PublishIntervalMs, Describe());
+        Published = Describe();
+        _publishedInterval = nowMs / PublishIntervalMs;
         if (partition.Machine is { } machine)
         {
             node.Counters.Failures.Add(machine.Failures - _counted.Failures, _tag);

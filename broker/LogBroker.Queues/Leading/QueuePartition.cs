@@ -98,7 +98,8 @@ internal sealed class QueuePartition
 
     public void Configure(QueueInfo queue)
     {
-        if (QueueConfig.Of(queue) is var config && !ReferenceEquals(config, _config))
+        QueueConfig config = QueueConfig.Of(queue);
+        if (!ReferenceEquals(config, _config))
         {
             _config = config;
             Machine?.Config = config;

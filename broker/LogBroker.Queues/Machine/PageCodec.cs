@@ -101,7 +101,8 @@ internal static class PageCodec
                     entry.DueMs = dueMs += (zigzag >>> 1) ^ -(zigzag & 1);
                 }
 
-                (entry.Slot, entry.Key) = ((byte)slot, (flags & KeyedBit) != 0 ? input.ReadUInt64() : 0);
+                entry.Slot = (byte)slot;
+                entry.Key = (flags & KeyedBit) != 0 ? input.ReadUInt64() : 0;
                 yield return (entry, holder);
             }
         }

@@ -159,7 +159,11 @@ internal sealed class QueueCursor(QueueState state)
 
         state.Head.Cursor = end;
         state.Head.CursorEpoch = epoch.Value;
-        Array.ForEach([.. state.Parked.Values], parked => MoveParked(parked, parked.From));
+        foreach (var parked in state.Parked.Values.ToArray())
+        {
+            MoveParked(parked, parked.From);
+        }
+
         state.RequestWrite();
         return true;
     }

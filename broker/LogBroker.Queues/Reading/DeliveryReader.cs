@@ -172,10 +172,13 @@ internal sealed class DeliveryReader(PartitionReplica replica)
             return batch.Bytes;
         }
 
-        if (_decompressed.TryGetTarget(out byte[]? last) && new RecordBatch(last) is var cached
-            && (cached.BaseOffset, cached.RecordsCount) == (batch.BaseOffset, batch.RecordsCount))
+        if (_decompressed.TryGetTarget(out byte[]? last))
         {
-            return last;
+            var cached = new RecordBatch(last);
+            if (cached.BaseOffset == batch.BaseOffset && cached.RecordsCount == batch.RecordsCount)
+            {
+                return last;
+            }
         }
 
         using var memory = new RecordMemory();

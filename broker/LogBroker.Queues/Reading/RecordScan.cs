@@ -58,8 +58,14 @@ internal sealed class RecordScan(QueueConfig config, long from, int recordsMax) 
             Next = Math.Min(end, slice.NextOffset.Value);
             RecordBytes = (int)Math.Max(1, slice.Length / (slice.NextOffset - slice.BaseOffset));
             using var memory = new RecordMemory();
-            while (!batches.IsEmpty && new RecordBatch(batches.Span) is var batch && batch.BaseOffset.Value < Next)
+            while (!batches.IsEmpty)
             {
+                var batch = new RecordBatch(batches.Span);
+                if (batch.BaseOffset.Value >= Next)
+                {
+                    break;
+                }
+
                 if (batch.RecordsCount > 0 && !batch.IsControl && !aborted.Include(batch))
                 {
                     AddBatch(batches[..batch.TotalBytes], memory);
@@ -79,10 +85,15 @@ internal sealed class RecordScan(QueueConfig config, long from, int recordsMax) 
 
     public void Dispose() => ArrayPool<ScannedRecord>.Shared.Return(_records);
 
-    private static long DueMsOf(in LogRecord record) =>
-        !record.Headers.TryGet(DeliverAtHeader.KeyUtf8, out ReadOnlyMemory<byte>? text) ? 0
-        : DeliverAtHeader.TryParse(text.GetValueOrDefault().Span, out long ms) ? ms
-        : ScannedRecord.InvalidSchedule;
+    private static long DueMsOf(in LogRecord record)
+    {
+        if (!record.Headers.TryGet(DeliverAtHeader.KeyUtf8, out ReadOnlyMemory<byte>? text))
+        {
+            return 0;
+        }
+
+        return DeliverAtHeader.TryParse(text.GetValueOrDefault().Span, out long ms) ? ms : ScannedRecord.InvalidSchedule;
+    }
 
     private void AddBatch(ReadOnlyMemory<byte> bytes, RecordMemory memory)
     {

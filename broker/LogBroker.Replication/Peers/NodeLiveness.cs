@@ -64,7 +64,11 @@ internal sealed class NodeLiveness
         {
             HashSet<NodeId> wanted = [.. nodes];
             NodeId[] dropped = [.. _peers.Values.Select(p => p.Node).Where(n => !wanted.Contains(n))];
-            Array.ForEach(dropped, n => _peers.Remove(n.Value));
+            foreach (NodeId node in dropped)
+            {
+                _peers.Remove(node.Value);
+            }
+
             foreach (NodeId node in wanted)
             {
                 // Start above every sequence sent to an earlier peer with this id, because its process may still echo one.
@@ -360,8 +364,7 @@ internal sealed class NodeLiveness
         }
     }
 
-    private long EchoedSendMs(NodeId node, long nowMs) =>
-        node == _self ? nowMs : _peers.TryGetValue(node.Value, out Peer? peer) ? peer.EchoedSendMs : 0;
+    private long EchoedSendMs(NodeId node, long nowMs) => node == _self ? nowMs : _peers.GetValueOrDefault(node.Value)?.EchoedSendMs ?? 0;
 
     private List<(NodeId To, Heartbeat Heartbeat)> BuildHeartbeats()
     {

@@ -106,9 +106,12 @@ internal sealed class OffsetLookup(ReplicaContext replica)
             return At(hit.Offset, hit.TimestampMs);
         }
 
+        if (timestampMs is null)
+        {
+            return At(Offset.None);
+        }
+
         // A log that was closed meanwhile also finds nothing, so check that this replica still serves.
-        return timestampMs is null ? At(Offset.None)
-            : replica.CheckServesAsLeader(replica.View, Epoch.None) is { } error ? error
-            : At(end);
+        return replica.CheckServesAsLeader(replica.View, Epoch.None) is { } error ? error : At(end);
     }
 }

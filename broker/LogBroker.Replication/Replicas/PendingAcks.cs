@@ -40,9 +40,12 @@ internal sealed class PendingAcks(ReplicaContext replica)
                     break;
                 }
 
-                string why = isStopped ? "the node stopped"
-                    : lacksReplicas ? "too few replicas are available for min.insync.replicas"
-                    : "not acknowledged in time";
+                string why = (isStopped, lacksReplicas) switch
+                {
+                    (true, _) => "the node stopped",
+                    (_, true) => "too few replicas are available for min.insync.replicas",
+                    _ => "not acknowledged in time",
+                };
                 ack.Error = ack.Error is null ? PartitionErrors.OutcomeUnknown(replica.Name, why) : LeadershipNotConfirmedError();
             }
 

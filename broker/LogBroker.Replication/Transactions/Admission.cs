@@ -53,8 +53,15 @@ internal sealed class Admission(AdmissionRequest request, TransactionName name) 
 
     private void Release()
     {
-        List<Action<BrokerError?>>? waiting = _waiting;
+        if (_waiting is not { } waiting)
+        {
+            return;
+        }
+
         _waiting = null;
-        waiting?.ForEach(then => then(_error));
+        foreach (Action<BrokerError?> then in waiting)
+        {
+            then(_error);
+        }
     }
 }

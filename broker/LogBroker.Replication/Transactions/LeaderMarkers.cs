@@ -77,7 +77,8 @@ internal sealed class LeaderMarkers(PartitionReplica replica, Func<long> committ
     /// </summary>
     public Action? OnIndexed(Offset covered)
     {
-        int count = _uncommitted.FindIndex(m => m.Next > covered) is >= 0 and var first ? first : _uncommitted.Count;
+        int firstUncovered = _uncommitted.FindIndex(m => m.Next > covered);
+        int count = firstUncovered >= 0 ? firstUncovered : _uncommitted.Count;
         if (count == 0)
         {
             return null;
@@ -85,7 +86,13 @@ internal sealed class LeaderMarkers(PartitionReplica replica, Func<long> committ
 
         List<Pending> committed = _uncommitted[..count];
         _uncommitted.RemoveRange(0, count);
-        return () => committed.ForEach(static marker => marker.Committed.SetResult());
+        return () =>
+        {
+            foreach (Pending marker in committed)
+            {
+                marker.Committed.SetResult();
+            }
+        };
     }
 
     /// <summary>The first offset of the oldest of these transactions whose commit marker is not appended; null if there is none.</summary>

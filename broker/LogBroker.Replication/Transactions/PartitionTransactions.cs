@@ -46,9 +46,13 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
             OnCommitted();
         }
 
-        if ((_gate ?? (Open.Count > 0 ? Gate : null)) is { } gate && _replica.Self.MonotonicMs is var nowMs && nowMs >= gate.WakeAtMs)
+        if ((_gate is not null || Open.Count > 0) && Gate is { } gate)
         {
-            gate.CheckTimers(nowMs);
+            long nowMs = _replica.Self.MonotonicMs;
+            if (nowMs >= gate.WakeAtMs)
+            {
+                gate.CheckTimers(nowMs);
+            }
         }
 
         if (_isStoreDue && !_replica.IsStopped)

@@ -22,7 +22,9 @@ internal sealed class ReplicaTransactionIndex
     {
         bool mayHaveTransactions = hasFormat();
         LogBounds bounds = replica.Log.Bounds;
-        (_replica, _formatHasTransactions, _readUntil) = (replica, hasFormat, mayHaveTransactions ? bounds.End : Offset.Zero);
+        _replica = replica;
+        _formatHasTransactions = hasFormat;
+        _readUntil = mayHaveTransactions ? bounds.End : Offset.Zero;
         _store = new StoredTransactionIndex(replica.Env.Logs.State, replica.Id);
         TransactionIndex? stored = mayHaveTransactions ? _store.Load() : null;
         Index = stored ?? new TransactionIndex(mayHaveTransactions ? bounds.LogStart : bounds.HighWatermark);

@@ -269,7 +269,10 @@ internal sealed partial class TransactionGate(LocalNode self, PartitionId partit
         {
             producer.Held = [];
             _heldBytes -= held.Sum(static h => (long)h.Bytes + HeldOverheadBytes);
-            held.ForEach(h => h.Resume(errorOf(h.Write)));
+            foreach (HeldWrite write in held)
+            {
+                write.Resume(errorOf(write.Write));
+            }
         }
     }
 }

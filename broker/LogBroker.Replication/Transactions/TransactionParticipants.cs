@@ -88,7 +88,8 @@ internal sealed class TransactionParticipants(
         foreach (PartitionReplica replica in replicas().Where(static r => !r.Topic.IsInternal && !r.IsStopped))
         {
             LogBounds bounds = replica.Log.Bounds;
-            if (Offset.Min(bounds.HighWatermark, bounds.Flushed) is var covered && covered > bounds.LogStart)
+            Offset covered = Offset.Min(bounds.HighWatermark, bounds.Flushed);
+            if (covered > bounds.LogStart)
             {
                 StoredTransactionIndex.PutEmpty(batch, replica.Id, covered);
             }

@@ -152,8 +152,13 @@ public sealed class DirectoryObjectStore(IDisk disk, DirectoryStoreSettings sett
 
     private void RequireSpace(int bytes)
     {
-        if (settings.Headroom is { } guard && bytes > MarkerBytesMax && guard.Space is var space
-            && space.FreeBytes - bytes < guard.HeadroomBytes(space.TotalBytes))
+        if (settings.Headroom is not { } guard || bytes <= MarkerBytesMax)
+        {
+            return;
+        }
+
+        var space = guard.Space;
+        if (space.FreeBytes - bytes < guard.HeadroomBytes(space.TotalBytes))
         {
             throw new ObjectStoreException(
                 $"{Url} is on the data disk, where another {bytes} bytes would use the space that Storage:DiskHeadroom keeps free; "

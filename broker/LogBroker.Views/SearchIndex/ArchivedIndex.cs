@@ -43,7 +43,8 @@ internal static class ArchivedIndex
         ArchivedIndexFile stored = found.Value;
         try
         {
-            if (stored.Bytes > 0 && await Open(stored, filter) is var file && file.Header.WordsVersion == words.Version)
+            IndexFile? file = stored.Bytes > 0 ? await Open(stored, filter) : null;
+            if (file is not null && file.Header.WordsVersion == words.Version)
             {
                 ReplicaIndex.RequireCurrent(file, file.Header, decodes ? words : null);
                 return
@@ -72,9 +73,14 @@ internal static class ArchivedIndex
         while (!batches.IsEmpty && !builder.IsFull)
         {
             int bytes = 0;
-            while (bytes < batches.Length && new RecordBatch(batches[bytes..]) is var batch
-                && (bytes == 0 || bytes + batch.TotalBytes <= blockBytes))
+            while (bytes < batches.Length)
             {
+                var batch = new RecordBatch(batches[bytes..]);
+                if (bytes > 0 && bytes + batch.TotalBytes > blockBytes)
+                {
+                    break;
+                }
+
                 last = batch;
                 bytes += batch.TotalBytes;
             }

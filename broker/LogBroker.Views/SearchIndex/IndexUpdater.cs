@@ -139,9 +139,12 @@ internal sealed class IndexUpdater(ReplicaIndex index, LogEnvironment logs)
         {
             using IDiskFile opened = logs.Disk.Open(PathOf(name), DiskAccess.ReadOnly);
             IndexHeader header = new IndexFile(opened).Header;
-            return header.Partition != Log.Id || header.FileName != name ? throw new InvalidDataException("it was built from another log")
-                : header.WordsVersion != words.Version ? throw new InvalidDataException("another version has built it")
-                : header;
+            if (header.Partition != Log.Id || header.FileName != name)
+            {
+                throw new InvalidDataException("it was built from another log");
+            }
+
+            return header.WordsVersion == words.Version ? header : throw new InvalidDataException("another version has built it");
         }
         catch (Exception e) when (e is InvalidDataException or DiskReadException)
         {

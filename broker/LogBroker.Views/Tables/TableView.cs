@@ -44,7 +44,14 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
 
     private bool IsConsistent => Applied >= replica.Consistency.From || IsLogEmpty;
 
-    private bool IsLogEmpty => replica.Log.Bounds is var bounds && bounds.End <= bounds.LogStart;
+    private bool IsLogEmpty
+    {
+        get
+        {
+            LogBounds bounds = replica.Log.Bounds;
+            return bounds.End <= bounds.LogStart;
+        }
+    }
 
     private Offset StableEnd => replica.Context.LastStableOffset;
 
