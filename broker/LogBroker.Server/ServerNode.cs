@@ -268,46 +268,33 @@ internal static class ServerNode
         }
     }
 
-    /// <summary>Builds the broker's settings from the configuration.</summary>
-    internal static BrokerSettings SettingsOf(BrokerOptions options, ClusterSettings? cluster, Func<bool> isReachable, IDisk disk) => new()
+    /// <summary>Builds the broker's settings. A setting that is just the number of a key is declared with that key.</summary>
+    internal static BrokerSettings SettingsOf(BrokerOptions options, ClusterSettings? cluster, Func<bool> isReachable, IDisk disk)
     {
-        DataDirectory = options.DataDirectory,
-        NodeId = new NodeId((int)options.Config.Number(ConfigTable.NodeId)),
-        PartitionsDefault = (int)options.Config.Number(ConfigTable.TopicPartitions),
-        TopicDefaults = options.TopicDefaults,
-        PartitionLoops = (int)options.Config.Number(ConfigTable.PartitionLoops),
-        OpenFilesMax = OpenFilesMax,
-        MappingsMax = options.Config.Text(ConfigTable.Reads) == "copied" ? 0 : (int)options.Config.Number(ConfigTable.MaxMappings),
-        StalledReadMsMax = (int)options.Config.Number(ConfigTable.StalledReadTimeout),
-        DiskHeadroomBytes = options.Config.Number(ConfigTable.DiskHeadroom) is > 0 and var bytes ? bytes : null,
-        Journal = disk is OsDisk ? new JournalSettings { BytesMax = options.Config.Number(ConfigTable.JournalSize) } : null,
-        ProduceBytesMax = options.Config.Number(ConfigTable.MaxBytesInFlightTotal),
-        FetchWaitersMax = (int)options.Config.Number(ConfigTable.MaxFetchWaiters),
-        Transactions = TransactionKeys.SettingsOf(options.Config.Number),
-        Queues = QueueKeys.SettingsOf(options.Config.Number),
-        Archive = options.Archive.SettingsOf(disk),
-        Groups = new GroupSettings
+        var settings = new BrokerSettings
         {
-            OffsetsPartitions = (int)options.Config.Number(ConfigTable.GroupsOffsetsPartitions),
-            OffsetsSegmentBytes = Math.Clamp(options.TopicDefaults.SegmentBytesMax, OffsetsSegmentBytesMin, OffsetsSegmentBytesMax),
-            OffsetsRetentionMs = options.Config.Number(ConfigTable.GroupsOffsetsRetention),
-            MembersMax = (int)options.Config.Number(ConfigTable.GroupsMaxMembers),
-            TimeoutMsMin = (int)options.Config.Number(ConfigTable.GroupsMinTimeout),
-            TimeoutMsMax = (int)options.Config.Number(ConfigTable.GroupsMaxTimeout),
-            SessionTimeoutMsDefault = (int)options.Config.Number(ConfigTable.GroupsSessionTimeout),
-            RebalanceTimeoutMsDefault = (int)options.Config.Number(ConfigTable.GroupsRebalanceTimeout),
-            InitialRebalanceDelayMs = (int)options.Config.Number(ConfigTable.GroupsInitialRebalanceDelay),
-            IsReachable = isReachable,
-        },
-        ProducerExpiryMs = options.Config.Number(ConfigTable.ProducerExpiry),
-        RetentionCheckMs = (int)options.Config.Number(ConfigTable.RetentionCheckInterval),
-        ClockJumpHoldMs = options.Config.Number(ConfigTable.ClockJumpHold),
-        CleanerIntervalMs = (int)options.Config.Number(ConfigTable.CleanerInterval),
-        CleanerMapBytes = options.Config.Number(ConfigTable.CleanerMemory),
-        CleanerBytesPerSecond = options.Config.Number(ConfigTable.CleanerRate),
-        MetadataSnapshotBytes = options.Config.Number(ConfigTable.MetadataSnapshotBytes),
-        Cluster = cluster,
-    };
+            DataDirectory = options.DataDirectory,
+            TopicDefaults = options.TopicDefaults,
+            OpenFilesMax = OpenFilesMax,
+            Journal = disk is OsDisk ? new JournalSettings { BytesMax = options.Config.Number(ConfigTable.JournalSize) } : null,
+            Archive = options.Archive.SettingsOf(disk),
+            Groups = new GroupSettings
+            {
+                OffsetsSegmentBytes = Math.Clamp(options.TopicDefaults.SegmentBytesMax, OffsetsSegmentBytesMin, OffsetsSegmentBytesMax),
+                IsReachable = isReachable,
+            },
+            Cluster = cluster,
+        };
+        foreach (ConfigValue value in options.Config.Values)
+        {
+            if (value.Key.Sets is { } set)
+            {
+                settings = set(settings, value.Number);
+            }
+        }
+
+        return options.Config.Text(ConfigTable.Reads) == "copied" ? settings with { MappingsMax = 0 } : settings;
+    }
 
     /// <summary>Lets the broker look up the addresses that this node advertises.</summary>
     internal static BrokerSettings WithAddresses(BrokerSettings settings, GrpcPorts grpc, KafkaListeners kafka) => settings with
