@@ -63,8 +63,8 @@ internal sealed class EmbeddedNode : IAsyncDisposable
         _health = new NodeHealth(_grpcHealth);
         _authenticator = new Authenticator(options.Security, TimeProvider.System, loggers);
         _kafka = new KafkaListeners(options, _authenticator, _metrics, loggers);
-        _registry = new RegistryListener(options, _authenticator, _metrics.Registry, loggers);
-        _ports = new GrpcPorts(options, _authenticator);
+        _registry = new RegistryListener(options, _authenticator, _metrics, loggers);
+        _ports = new GrpcPorts(options.GrpcEndPoints, options.ListenerPorts, _authenticator);
     }
 
     public Broker Broker { get; private set; } = null!;

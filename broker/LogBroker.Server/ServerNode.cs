@@ -53,7 +53,7 @@ internal static class ServerNode
 
         using var metrics = new ServerMetrics(TimeProvider.System);
         using var collector = new MetricsCollector();
-        using var telemetry = new Telemetry(options, log);
+        using var telemetry = new Telemetry(options.Otlp, (int)options.Config.Number(ConfigTable.NodeId), log);
         var grpcHealth = new HealthServiceImpl();
         var health = new NodeHealth(grpcHealth);
         health.Starting();
@@ -78,8 +78,8 @@ internal static class ServerNode
 
         var fatal = new ServerFatalFailure(options.Config.Duration(ConfigTable.FailureBackoff), signals.Requested, log);
         await using var kafka = new KafkaListeners(options, auth, metrics, loggers);
-        await using var registry = new RegistryListener(options, auth, metrics.Registry, loggers);
-        var ports = new GrpcPorts(options, auth);
+        await using var registry = new RegistryListener(options, auth, metrics, loggers);
+        var ports = new GrpcPorts(options.GrpcEndPoints, options.ListenerPorts, auth);
         var settings = SettingsOf(options, cluster, () => Volatile.Read(ref advertised).Length > 0, HostSystem.Disk);
         var opened = await OpenAsync(options, WithAddresses(settings, ports, kafka), peers, loggers, fatal, progress, signals.Requested);
         if (!opened.IsOk)
@@ -162,17 +162,17 @@ internal static class ServerNode
         await Task.WhenAll(grpc.StopAsync(stopTimeout), kafka.CloseAsync(stopTimeout), registry.CloseAsync(stopTimeout));
         sampler.Dispose();
         await broker.StopAsync(CancellationToken.None);
-        Log.Stopped(log, TimeProvider.System.GetElapsedTime(stoppedAt).TotalSeconds);
+        ServerLog.Stopped(log, TimeProvider.System.GetElapsedTime(stoppedAt).TotalSeconds);
     }
 
     /// <summary>Logs the startup lines. Returns an error that prevents startup, or null.</summary>
     private static string? LogStart(BrokerOptions options, ILogger log)
     {
-        Log.Starting(log, ServerVersion.Text, options.DataDirectory, Environment.ProcessId);
+        ServerLog.Starting(log, ServerVersion.Text, options.DataDirectory, Environment.ProcessId);
         foreach (var overridden in options.Config.Overridden)
         {
             var effective = options.Config[overridden.Key];
-            Log.Overridden(log, effective.Key.Name, effective.Text, effective.Source, overridden.Text, overridden.Source);
+            ServerLog.Overridden(log, effective.Key.Name, effective.Text, effective.Source, overridden.Text, overridden.Source);
         }
 
         if (HostSystem.UsesLinuxCalls)
@@ -180,7 +180,7 @@ internal static class ServerNode
             return CheckDescriptors(options, log);
         }
 
-        Log.Portable(log, RuntimeInformation.RuntimeIdentifier);
+        ServerLog.Portable(log, RuntimeInformation.RuntimeIdentifier);
         return null;
     }
 
@@ -188,7 +188,7 @@ internal static class ServerNode
     {
         if (await Task.WhenAny(WaitAsync(signals.Requested), removed) != removed)
         {
-            Log.Stopping(log, signals.Name);
+            ServerLog.Stopping(log, signals.Name);
         }
 
         SystemdNotify.Stopping("finishing what is in flight");
@@ -215,10 +215,10 @@ internal static class ServerNode
                 + "raise the limit (ulimit -n, or LimitNOFILE of its unit)";
         }
 
-        Log.Descriptors(log, descriptors.Limit, OpenFilesMax, descriptors.Reserve);
+        ServerLog.Descriptors(log, descriptors.Limit, OpenFilesMax, descriptors.Reserve);
         if (descriptors.Limit - descriptors.Reserve < connections)
         {
-            Log.FewDescriptors(log, descriptors.Limit, descriptors.Reserve, connections);
+            ServerLog.FewDescriptors(log, descriptors.Limit, descriptors.Reserve, connections);
         }
 
         return null;
@@ -234,7 +234,7 @@ internal static class ServerNode
         }
         catch (OperationCanceledException)
         {
-            Log.TransferTimedOut(log, timeMax.TotalSeconds);
+            ServerLog.TransferTimedOut(log, timeMax.TotalSeconds);
         }
     }
 
@@ -383,17 +383,17 @@ internal static class ServerNode
             .Concat(registry.BoundEndPoints).Concat(kafka.Named.SelectMany(port => port.EndPoints));
         foreach (var endPoint in endPoints.Where(e => !options.Security.Authenticates && !IPAddress.IsLoopback(e.Address)))
         {
-            Log.Insecure(log, endPoint.ToString());
+            ServerLog.Insecure(log, endPoint.ToString());
         }
 
         string console = ConsoleRouter.DescribeUrl(options, advertised, http.BoundEndPoints[0]);
-        Log.Serving(log, string.Join(", ", grpc.Default), advertised, string.Join(", ", http.BoundEndPoints), console);
+        ServerLog.Serving(log, string.Join(", ", grpc.Default), advertised, string.Join(", ", http.BoundEndPoints), console);
         string peer = peers?.BoundEndPoints is [var bound, ..] ? $"peer={bound} " : "";
         string kafkaField = kafka.BoundEndPoints.Count == 0 ? "" : $"kafka={kafka.BoundEndPoints[0]} ";
         string named = registry.BoundEndPoints is [var rest, ..] ? $"registry={rest} " : "";
         foreach (var (kind, listener, at, address) in grpc.Named.Concat(kafka.Named))
         {
-            Log.Listening(log, listener.Name, kind.Name, listener.Security.Name, string.Join(", ", at), address.ToString());
+            ServerLog.Listening(log, listener.Name, kind.Name, listener.Security.Name, string.Join(", ", at), address.ToString());
             named += $"{kind.Name}.{listener.Name}={at[0]} ";
         }
 

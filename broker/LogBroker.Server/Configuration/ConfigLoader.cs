@@ -33,6 +33,10 @@ internal sealed class EffectiveConfig
     /// <summary>As a length of time.</summary>
     public TimeSpan Duration(ConfigKey key) => TimeSpan.FromMilliseconds(Math.Min(_values[key].Number, 1L << 50));
 
+    /// <summary>As a list that commas or semicolons separate.</summary>
+    public string[] List(ConfigKey key) =>
+        Text(key).Split([',', ';'], StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+
     /// <summary>Creates an error for the value of a key.</summary>
     public ConfigError Error(ConfigKey key, string problem, string remedy) => new(this[key].Source, key.Name, Text(key), problem, remedy);
 }
@@ -91,7 +95,7 @@ internal static class ConfigLoader
     private static void FitToMemory(Dictionary<ConfigKey, ConfigValue> values)
     {
         ConfigKey[] budgets =
-            [ConfigTable.MaxBytesInFlightTotal, ConfigTable.CleanerMemory, ArchiveKeys.UploadMemory, ArchiveKeys.CacheMemory];
+            [ConfigTable.MaxBytesInFlightTotal, ConfigTable.CleanerMemory, ArchiveConfigKeys.UploadMemory, ArchiveConfigKeys.CacheMemory];
         foreach (var key in budgets)
         {
             if (values[key] is { Origin: ConfigOrigin.Default } unscaled

@@ -318,7 +318,7 @@ internal static class ConfigTable
         DataDirectory, Disk, Reads, MaxMappings, StalledReadTimeout,
         SegmentBytes, SegmentAge, IndexIntervalBytes, JournalSize, DiskHeadroom, DiskLowWatermark, FailureBackoff,
         RetentionCheckInterval, ClockJumpHold, CleanerInterval, CleanerMemory, CleanerRate, MetadataSnapshotBytes, PartitionLoops,
-        .. ArchiveKeys.All,
+        .. ArchiveConfigKeys.All,
         TopicPartitions, TopicRetentionTime, TopicRetentionBytes, TopicCleanupPolicy, TopicDeleteRetention, TopicMinDirtyRatio,
         TopicMinCompactionLag, TopicMaxCompactionLag, TopicTableTtl, TopicMaxBatchBytes, TopicTimestampType, TopicDurability,
         KafkaAutoCreateTopics,

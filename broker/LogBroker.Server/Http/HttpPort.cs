@@ -41,7 +41,7 @@ internal static class HttpPort
     public static bool IsKnownHost(BrokerOptions options, string name) =>
         IPAddress.TryParse(name, out _) || KnownHosts(options).Contains(name, StringComparer.OrdinalIgnoreCase);
 
-    private static IEnumerable<string> KnownHosts(BrokerOptions options) => SecurityOptions.ListOf(options.Config, ConsoleKeys.AllowedHosts)
+    private static IEnumerable<string> KnownHosts(BrokerOptions options) => options.Config.List(ConsoleKeys.AllowedHosts)
         .Concat(["localhost", options.Config.Text(ConfigTable.NodeHost)])
         .Concat(((ConfigKey[])
                 [ConfigTable.ListenHttp, ConfigTable.ListenRegistry, ConfigTable.NodeAdvertisedGrpc, ConfigTable.NodeAdvertisedKafka])

@@ -33,7 +33,7 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
     /// <summary>Prepares a server; nothing listens yet.</summary>
     public HttpServer(BrokerOptions options, Authenticator auth, ILoggerFactory loggers)
     {
-        _logger = loggers.CreateLogger<HttpServer>();
+        _logger = loggers.CreateLogger("LogBroker.Server.HttpServer");
         ConsoleRouter = new ConsoleRouter(options, auth, loggers);
         _limit = new HttpConnectionLimit(options.Config.Number(ConfigTable.MaxHttpConnections));
         var kestrel = HttpPort.OptionsOf(options);
@@ -191,7 +191,7 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {
-            Log.HttpFailed(_logger, request.Path, e);
+            ServerLog.HttpFailed(_logger, request.Path, e);
             return new HttpPage(StatusCodes.Status500InternalServerError, PlainText, "request failed; see the broker's log\n");
         }
     }

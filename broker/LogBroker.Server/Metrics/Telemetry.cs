@@ -16,16 +16,13 @@ internal sealed class Telemetry : IDisposable
     private readonly TracerProvider? _traces;
     private readonly MeterProvider? _metrics;
 
-    /// <summary>Starts the exporters.</summary>
-    public Telemetry(BrokerOptions options, ILogger logger)
+    public Telemetry(OtlpSettings otlp, int node, ILogger logger)
     {
-        var otlp = options.Otlp;
         foreach (string warning in otlp.Warnings)
         {
-            Log.ConfigWarning(logger, warning);
+            ServerLog.ConfigWarning(logger, warning);
         }
 
-        int node = (int)options.Config.Number(ConfigTable.NodeId);
         // OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES come last and win.
         var resource = ResourceBuilder.CreateEmpty()
             .AddService("logbrokerd", serviceVersion: ServerVersion.Text, serviceInstanceId: node.ToString(CultureInfo.InvariantCulture))
@@ -38,7 +35,7 @@ internal sealed class Telemetry : IDisposable
                 .AddSource("LogBroker.*")
                 .AddOtlpExporter(exporter => Configure(exporter, traces))
                 .Build();
-            Log.Exporting(logger, "traces", traces.SafeUrl, traces.IsHttp ? "HTTP" : "gRPC");
+            ServerLog.Exporting(logger, "traces", traces.SafeUrl, traces.IsHttp ? "HTTP" : "gRPC");
         }
 
         if (otlp.Metrics is { } metrics)
@@ -52,7 +49,7 @@ internal sealed class Telemetry : IDisposable
                     reader.PeriodicExportingMetricReaderOptions.ExportIntervalMilliseconds = otlp.MetricsIntervalMs;
                 })
                 .Build();
-            Log.Exporting(logger, "metrics", metrics.SafeUrl, metrics.IsHttp ? "HTTP" : "gRPC");
+            ServerLog.Exporting(logger, "metrics", metrics.SafeUrl, metrics.IsHttp ? "HTTP" : "gRPC");
         }
     }
 

@@ -6,7 +6,7 @@ namespace LogBroker.Server;
 internal static class PeerChecks
 {
     /// <summary>The longest text in a message.</summary>
-    public const int TextCharsMax = 512;
+    public const int TextCharsMax = ListenerPort.RegisteredCharsMax;
 
     /// <summary>Validates an epoch. 0 is allowed: it is the epoch of an empty log.</summary>
     public static Epoch Epoch(int epoch) => epoch >= 0 ? new Epoch(epoch) : throw PeerViolation.Create($"epoch {epoch}");

@@ -5,19 +5,6 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>The steps by which a running cluster migrates to mutual TLS.</summary>
-internal enum PeerTlsMode
-{
-    /// <summary>Dials in plaintext, and accepts both.</summary>
-    Accept,
-
-    /// <summary>Dials with TLS, and accepts both.</summary>
-    Prefer,
-
-    /// <summary>TLS only.</summary>
-    Require,
-}
-
 /// <summary>Mutual TLS between nodes: each node is identified by its certificate. Thread-safe.</summary>
 internal sealed record PeerTls(TlsCertificates Certificates, PeerTlsMode Mode)
 {

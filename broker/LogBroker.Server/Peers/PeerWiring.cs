@@ -49,7 +49,7 @@ internal static class PeerWiring
 
         foreach (string warning in cluster.Warnings)
         {
-            Log.ConfigWarning(log, warning);
+            ServerLog.ConfigWarning(log, warning);
         }
 
         var transport = new GrpcPeerTransport(

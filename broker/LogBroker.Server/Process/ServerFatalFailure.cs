@@ -19,7 +19,7 @@ internal sealed class ServerFatalFailure(TimeSpan backoff, CancellationToken sto
     {
         if (!_isStarted && backoff > TimeSpan.Zero)
         {
-            Log.BackingOff(logger, backoff.TotalSeconds);
+            ServerLog.BackingOff(logger, backoff.TotalSeconds);
             stopRequested.WaitHandle.WaitOne(backoff);
         }
 

@@ -14,9 +14,10 @@ namespace LogBroker.Server;
 /// The port of the schema registry's REST API, if Listen:Registry is set. It names no type of the registry's assembly, which is loaded with
 /// the first request. Open and close it from one thread at a time.
 /// </summary>
-internal sealed class RegistryListener(BrokerOptions options, Authenticator auth, RegistryMetrics metrics, ILoggerFactory loggers)
+internal sealed class RegistryListener(BrokerOptions options, Authenticator auth, ServerMetrics metrics, ILoggerFactory loggers)
     : IAsyncDisposable
 {
+    private readonly RegistryMetrics _metrics = new(metrics.Meter);
     private KestrelServer? _kestrel;
 
     /// <summary>The bound addresses; empty if the API is off.</summary>
@@ -56,7 +57,7 @@ internal sealed class RegistryListener(BrokerOptions options, Authenticator auth
         _kestrel = new KestrelServer(Options.Create(kestrel), transport, loggers);
         try
         {
-            var application = new Application(new(() => RegistryAdmission.Start(options, schemas, metrics, log)));
+            var application = new Application(new(() => RegistryAdmission.Start(options, schemas, _metrics, log)));
             await _kestrel.StartAsync(application, CancellationToken.None);
         }
         catch (IOException e)
@@ -66,7 +67,7 @@ internal sealed class RegistryListener(BrokerOptions options, Authenticator auth
         }
 
         BoundEndPoints = [.. listens.Select(listen => listen.IPEndPoint!)];
-        Log.ServingRegistry(log, string.Join(", ", BoundEndPoints));
+        ServerLog.ServingRegistry(log, string.Join(", ", BoundEndPoints));
         return null;
     }
 

@@ -78,7 +78,7 @@ internal sealed class Authenticator : IDisposable
         _access = access;
         foreach (string warning in Options.Warnings)
         {
-            Log.ConfigWarning(_log, warning);
+            ServerLog.ConfigWarning(_log, warning);
         }
 
         if (Options.Authenticates)
@@ -143,7 +143,7 @@ internal sealed class Authenticator : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            Log.ConfigWarning(
+            ServerLog.ConfigWarning(
                 _log, $"{directory} is open to all accounts of this machine, and that cannot be changed ({e.Message}): chmod o= it");
         }
     }

@@ -116,7 +116,7 @@ internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
             status, cluster, facts.DiskLowPercent, context.Caller.Connection.Authenticator.CertificateProblem);
         problems.InsertRange(0, ClusterProblems.OfNode(broker)); // these may explain the others
         problems.AddRange(ClusterProblems.OfArchive(
-            broker.Archive.Status(), facts.Config.Number(ArchiveKeys.UploadInterval), broker.Supports(ClusterFeature.Archive)));
+            broker.Archive.Status(), facts.Config.Number(ArchiveConfigKeys.UploadInterval), broker.Supports(ClusterFeature.Archive)));
         var response = new GetStatusResponse
         {
             ClusterId = cluster.Cluster?.ToString() ?? "",

@@ -10,7 +10,8 @@ namespace LogBroker.Server;
 internal sealed class KafkaListeners(
     BrokerOptions options, Authenticator auth, ServerMetrics metrics, ILoggerFactory loggers) : IAsyncDisposable
 {
-    private readonly ILogger _log = loggers.CreateLogger<KafkaListeners>();
+    private readonly ILogger _log = loggers.CreateLogger("LogBroker.Server.KafkaListeners");
+    private readonly KafkaMetrics _metrics = new(metrics.Meter);
     private readonly KafkaCapacity _capacity = new(options.Config.Number(ConfigTable.MaxBytesInFlightTotal));
     private readonly ListenerPort[] _named = [.. options.ListenerPorts.Where(port => port.Kind == ListenerKind.Kafka)];
     private readonly List<KafkaServer> _namedServers = [];
@@ -113,7 +114,7 @@ internal sealed class KafkaListeners(
             Capacity = _capacity,
             ReadTimeout = options.Config.Duration(ConfigTable.MessageReadTimeout),
         };
-        var server = new KafkaServer(limits, handlers, metrics.Kafka, loggers);
+        var server = new KafkaServer(limits, handlers, _metrics, loggers);
         try
         {
             await server.StartAsync();

@@ -25,7 +25,7 @@ internal sealed class KafkaServer : IAsyncDisposable
     public KafkaServer(
         KafkaServerOptions options, IReadOnlyList<IKafkaHandler> handlers, KafkaMetrics metrics, ILoggerFactory loggers)
     {
-        _state = new KafkaServerState(options, handlers, metrics, loggers.CreateLogger<KafkaServer>());
+        _state = new KafkaServerState(options, handlers, metrics, loggers.CreateLogger("LogBroker.Server.KafkaServer"));
         var kestrel = new KestrelServerOptions();
         foreach (var endPoint in options.EndPoints)
         {

@@ -28,7 +28,7 @@ internal sealed class PrincipalChecks(SecurityOptions options, Func<AccessState>
     {
         foreach (string warning in changes.Select(WarningOf).OfType<string>().Distinct())
         {
-            Log.ConfigWarning(log, warning);
+            ServerLog.ConfigWarning(log, warning);
         }
     }
 

@@ -115,7 +115,7 @@ public sealed class ConsoleRouterTests(ServerFixture fixture)
         RawConfigValue[] flags = [Flag("Listen:Http", http), Flag("Listen:Insecure", "true"), .. asked];
         BrokerOptions options = BrokerOptions.From(ConfigLoader.Load(null, new Dictionary<string, string>(), flags, out _)!, null, out _)!;
 
-        Assert.Equal(said.StartsWith("at", StringComparison.Ordinal), ConsoleKeys.IsOn(options));
+        Assert.Equal(said.StartsWith("at", StringComparison.Ordinal), ConsoleRouter.IsOn(options));
         Assert.StartsWith(
             said, ConsoleRouter.DescribeUrl(options, "broker.example:7070", options.HttpEndPoints[0]), StringComparison.Ordinal);
     }

@@ -34,7 +34,7 @@ internal static class ListenerKeys
 
     /// <summary>Splits the entries of a key into the name, in lower case, and the value. The value is "" without a separator.</summary>
     public static IEnumerable<(string Name, string Value)> EntriesOf(EffectiveConfig config, ConfigKey key) =>
-        from entry in SecurityOptions.ListOf(config, key)
+        from entry in config.List(key)
         let parts = entry.Split(key == Security ? ":" : "://", 2, StringSplitOptions.TrimEntries)
         select (parts[0].ToLowerInvariant(), parts.Length == 2 ? parts[1] : "");
 

@@ -1,7 +1,7 @@
 namespace LogBroker.Server;
 
 /// <summary>The configuration keys of the archive.</summary>
-internal static class ArchiveKeys
+internal static class ArchiveConfigKeys
 {
     private const long MiB = 1024 * 1024;
 

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Server;
 
 /// <summary>The log lines of the server; event ids 1000 to 1099 are its own and never change their meaning.</summary>
-internal static partial class Log
+internal static partial class ServerLog
 {
     [LoggerMessage(1001, LogLevel.Information, "LogBroker {Version} starts: data in {DataDirectory}, process {ProcessId}")]
     public static partial void Starting(ILogger logger, string version, string dataDirectory, int processId);

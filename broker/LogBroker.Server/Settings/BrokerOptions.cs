@@ -1,5 +1,6 @@
 using System.Net;
 using LogBroker.Metadata;
+using LogBroker.Protocol;
 using LogBroker.Storage;
 
 namespace LogBroker.Server;
@@ -134,7 +135,8 @@ internal sealed record BrokerOptions
         var ports = ListenerPort.From(config, others.Concat(kafka).Concat(registry), found);
         string kafkaHost = advertisedKafka?.Host ?? config.Text(ConfigTable.NodeHost);
         found.AddRange(cluster is null ? [] : ListenerPort.CheckSize(config, ports, kafkaHost));
-        var security = SecurityOptions.From(config, cluster, ports, found);
+        var tlsHosts = ports.Where(port => port.Listener.Security.UsesTls).Select(port => port.Advertised.Host);
+        var security = SecurityOptions.From(config, NodeOf(config, cluster), tlsHosts.Where(host => host.Length > 0), found);
         found.AddRange(ListenerSecurity.Check(config, security.Methods));
         var archive = ArchiveOptions.From(config, isCluster: cluster is not null, found);
         return found.Count > 0 ? null : new BrokerOptions
@@ -161,12 +163,16 @@ internal sealed record BrokerOptions
         where Cluster is { Tls: not PeerTlsMode.Require } && !IPAddress.IsLoopback(at.Address)
         select $"the peer port {at} accepts connections without TLS";
 
+    private static (NodeId, string?)? NodeOf(EffectiveConfig config, ClusterOptions? cluster) => cluster is null
+        ? null
+        : (new NodeId((int)config.Number(ConfigTable.NodeId)), cluster.OwnAddress is { } own ? HostPort.HostOf(own) : null);
+
     private static bool IsExplicit(EffectiveConfig config, ConfigKey key) => config[key].Origin != ConfigOrigin.Default;
 
     private static IReadOnlyList<IPEndPoint> Listen(EffectiveConfig config, ConfigKey key, List<ConfigError> errors)
     {
         HostPort.TryParse(config.Text(key), out var at);
-        return Listen(config, key, Listener.DefaultName, at, errors);
+        return ListenerPort.Resolve(config, key, Listener.DefaultName, at, errors);
     }
 
     /// <summary>Resolves the address of a port that can be disabled, and checks that no other port was given the same.</summary>
@@ -177,29 +183,6 @@ internal sealed record BrokerOptions
         if (IsExplicit(config, key) && endPoints.Any(at => at.Port != 0 && others.Contains(at)))
         {
             errors.Add(config.Error(key, "has the same address as another port of this node", "give each a port of its own"));
-        }
-
-        return endPoints;
-    }
-
-    /// <summary>Resolves an address of a listener, and checks that it is not open to other machines by mistake.</summary>
-    internal static IReadOnlyList<IPEndPoint> Listen(
-        EffectiveConfig config, ConfigKey key, string listener, HostPort at, List<ConfigError> errors)
-    {
-        var endPoints = at.Resolve();
-        if (endPoints.Count == 0)
-        {
-            ConfigError error = config.Error(key, "names a host that this machine cannot resolve", "give an address of this machine");
-            errors.Add(error with { IsUnresolvedName = true });
-            return [];
-        }
-
-        bool isLoopback = endPoints.All(endPoint => IPAddress.IsLoopback(endPoint.Address));
-        if (!isLoopback && ListenerSecurity.Of(config, listener).Security.AllowsAnonymous && config.Number(ConfigTable.ListenInsecure) == 0)
-        {
-            errors.Add(config.Error(key, "is reachable from other machines, and there is no authentication",
-                $"{ListenerSecurity.HowToSecure(config, listener)}, listen on 127.0.0.1, "
-                + "or pass --insecure to accept any client"));
         }
 
         return endPoints;

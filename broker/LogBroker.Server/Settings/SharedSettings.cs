@@ -16,8 +16,8 @@ internal static class SharedSettings
     /// <summary>A digest is identified by its position, so new settings go to the end, and a value's text never changes.</summary>
     private static readonly (string Name, Func<BrokerOptions, string> ValueOf)[] All =
     [
-        (ArchiveKeys.Url.Name, options => options.Archive.Url),
-        (ArchiveKeys.Backups.Name, options => options.Archive.Url.Length > 0 && !options.Archive.StoresBackups ? "off" : ""),
+        (ArchiveConfigKeys.Url.Name, options => options.Archive.Url),
+        (ArchiveConfigKeys.Backups.Name, options => options.Archive.Url.Length > 0 && !options.Archive.StoresBackups ? "off" : ""),
         (ClusterKeys.MetadataVoters.Name, options => $"{options.Config.Number(ClusterKeys.MetadataVoters)}"),
         (ClusterKeys.AutoBalance.Name, options => $"{options.Config.Number(ClusterKeys.AutoBalance)}"),
         (SecurityKeys.SuperUsers.Name, options => InOrder(options.Security.SuperUsers)),

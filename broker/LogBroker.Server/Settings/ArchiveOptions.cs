@@ -20,7 +20,7 @@ internal sealed class ArchiveOptions
     {
         _config = config;
         _dataDirectory = FullPath(config.Text(ConfigTable.DataDirectory));
-        string text = config.Text(ArchiveKeys.Url);
+        string text = config.Text(ArchiveConfigKeys.Url);
         Url = text.Length == 0 ? (isCluster ? "" : Path.Combine(_dataDirectory, DefaultDirectory))
             : text.Contains("://", StringComparison.Ordinal) || text.Any(char.IsControl) ? text.TrimEnd('/')
             : FullPath(text);
@@ -45,7 +45,7 @@ internal sealed class ArchiveOptions
         return options;
     }
 
-    public bool StoresBackups => FlagOr(ArchiveKeys.Backups, whenSet: ArchiveKeys.Url);
+    public bool StoresBackups => FlagOr(ArchiveConfigKeys.Backups, whenSet: ArchiveConfigKeys.Url);
 
     /// <summary>The broker's settings.</summary>
     /// <param name="dataDisk">The disk of the data directory, which is in memory for a test server.</param>
@@ -54,10 +54,10 @@ internal sealed class ArchiveOptions
         Url = Url,
         OpenStore = Url.Length == 0 ? null : () => IsS3 ? OpenS3() : OpenDirectory(dataDisk),
         StoresBackups = StoresBackups,
-        UploadIntervalMs = _config.Number(ArchiveKeys.UploadInterval),
-        ObjectBytesMax = (int)Math.Min(_config.Number(ArchiveKeys.ObjectBytes), _config.Number(ArchiveKeys.UploadMemory)),
-        UploadBytesMax = _config.Number(ArchiveKeys.UploadMemory),
-        CacheBytesMax = _config.Number(ArchiveKeys.CacheMemory),
+        UploadIntervalMs = _config.Number(ArchiveConfigKeys.UploadInterval),
+        ObjectBytesMax = (int)Math.Min(_config.Number(ArchiveConfigKeys.ObjectBytes), _config.Number(ArchiveConfigKeys.UploadMemory)),
+        UploadBytesMax = _config.Number(ArchiveConfigKeys.UploadMemory),
+        CacheBytesMax = _config.Number(ArchiveConfigKeys.CacheMemory),
     };
 
     private static string FullPath(string path) => Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
@@ -70,7 +70,7 @@ internal sealed class ArchiveOptions
 
     private ConfigError? CheckUrl(bool isCluster)
     {
-        ConfigError Error(string problem, string remedy) => _config.Error(ArchiveKeys.Url, problem, remedy);
+        ConfigError Error(string problem, string remedy) => _config.Error(ArchiveConfigKeys.Url, problem, remedy);
         if (IsS3)
         {
             return S3Path[0].Length < 3 || !IsName(S3Path[0])
@@ -80,7 +80,7 @@ internal sealed class ArchiveOptions
                 : null;
         }
 
-        string text = _config.Text(ArchiveKeys.Url);
+        string text = _config.Text(ArchiveConfigKeys.Url);
         if (text.Contains("://", StringComparison.Ordinal) || text.StartsWith("s3:", StringComparison.Ordinal) || text.Any(char.IsControl))
         {
             return Error("is neither an s3:// address nor a path", UrlRemedy);
@@ -97,48 +97,48 @@ internal sealed class ArchiveOptions
     {
         if (!IsS3)
         {
-            return Array.Find([ArchiveKeys.Endpoint, ArchiveKeys.Region, ArchiveKeys.PathStyle], IsSet) is { } unused
+            return Array.Find([ArchiveConfigKeys.Endpoint, ArchiveConfigKeys.Region, ArchiveConfigKeys.PathStyle], IsSet) is { } unused
                 ? _config.Error(unused, "applies only to a bucket", BucketRemedy)
                 : null;
         }
 
-        if (IsSet(ArchiveKeys.Endpoint) && new Uri(_config.Text(ArchiveKeys.Endpoint)) is not { UserInfo: "", Query: "", Fragment: "" })
+        if (IsSet(ArchiveConfigKeys.Endpoint) && new Uri(_config.Text(ArchiveConfigKeys.Endpoint)) is not { UserInfo: "", Query: "", Fragment: "" })
         {
             // Without the value, which may hold a secret.
-            return _config.Error(ArchiveKeys.Endpoint, "has credentials, a query or a fragment", "give only http[s]://HOST:PORT") with
+            return _config.Error(ArchiveConfigKeys.Endpoint, "has credentials, a query or a fragment", "give only http[s]://HOST:PORT") with
             {
                 Value = null,
             };
         }
 
-        return IsSet(ArchiveKeys.Region) && !IsName(_config.Text(ArchiveKeys.Region))
-            ? _config.Error(ArchiveKeys.Region, "is not the name of a region", "give one such as eu-central-1")
+        return IsSet(ArchiveConfigKeys.Region) && !IsName(_config.Text(ArchiveConfigKeys.Region))
+            ? _config.Error(ArchiveConfigKeys.Region, "is not the name of a region", "give one such as eu-central-1")
             : null;
     }
 
     private ConfigError? CheckEncryption()
     {
-        string encryption = _config.Text(ArchiveKeys.Encryption);
+        string encryption = _config.Text(ArchiveConfigKeys.Encryption);
         if (!IsS3 && encryption != "bucket")
         {
-            return _config.Error(ArchiveKeys.Encryption, "applies only to a bucket", BucketRemedy);
+            return _config.Error(ArchiveConfigKeys.Encryption, "applies only to a bucket", BucketRemedy);
         }
 
-        if (IsSet(ArchiveKeys.KmsKey) && encryption != "sse-kms")
+        if (IsSet(ArchiveConfigKeys.KmsKey) && encryption != "sse-kms")
         {
-            return _config.Error(ArchiveKeys.KmsKey, "applies only to SSE-KMS", "set Archive:Encryption to sse-kms, or remove this key");
+            return _config.Error(ArchiveConfigKeys.KmsKey, "applies only to SSE-KMS", "set Archive:Encryption to sse-kms, or remove this key");
         }
 
-        return _config.Text(ArchiveKeys.KmsKey).All(c => c is > ' ' and <= '~')
+        return _config.Text(ArchiveConfigKeys.KmsKey).All(c => c is > ' ' and <= '~')
             ? null
-            : _config.Error(ArchiveKeys.KmsKey, "is not the name of a key", "give its ARN, its id, or alias/NAME");
+            : _config.Error(ArchiveConfigKeys.KmsKey, "is not the name of a key", "give its ARN, its id, or alias/NAME");
     }
 
-    private ConfigError? CheckLimits() => Url.Length == 0 && _config.Number(ArchiveKeys.Backups) != 0
-        ? _config.Error(ArchiveKeys.Backups, "needs a store, and a cluster has none by default", "set Archive:Url")
-        : _config[ArchiveKeys.ObjectBytes] is { Origin: not ConfigOrigin.Default } size
-            && size.Number > _config.Number(ArchiveKeys.UploadMemory)
-        ? _config.Error(size.Key, $"is more than Archive:UploadMemory ({_config.Text(ArchiveKeys.UploadMemory)})", "change one of them")
+    private ConfigError? CheckLimits() => Url.Length == 0 && _config.Number(ArchiveConfigKeys.Backups) != 0
+        ? _config.Error(ArchiveConfigKeys.Backups, "needs a store, and a cluster has none by default", "set Archive:Url")
+        : _config[ArchiveConfigKeys.ObjectBytes] is { Origin: not ConfigOrigin.Default } size
+            && size.Number > _config.Number(ArchiveConfigKeys.UploadMemory)
+        ? _config.Error(size.Key, $"is more than Archive:UploadMemory ({_config.Text(ArchiveConfigKeys.UploadMemory)})", "change one of them")
         : null;
 
     private DirectoryObjectStore OpenDirectory(IDisk dataDisk)
@@ -157,15 +157,15 @@ internal sealed class ArchiveOptions
     [MethodImpl(MethodImplOptions.NoInlining)]
     private IObjectStore OpenS3() => new S3ObjectStore(new S3Settings(S3Path[0], string.Join('/', S3Path[1..]))
     {
-        Endpoint = _config.Text(ArchiveKeys.Endpoint),
-        Region = _config.Text(ArchiveKeys.Region),
-        UsesPathStyle = FlagOr(ArchiveKeys.PathStyle, whenSet: ArchiveKeys.Endpoint),
-        Encryption = _config.Text(ArchiveKeys.Encryption) switch
+        Endpoint = _config.Text(ArchiveConfigKeys.Endpoint),
+        Region = _config.Text(ArchiveConfigKeys.Region),
+        UsesPathStyle = FlagOr(ArchiveConfigKeys.PathStyle, whenSet: ArchiveConfigKeys.Endpoint),
+        Encryption = _config.Text(ArchiveConfigKeys.Encryption) switch
         {
             "sse-s3" => S3Encryption.S3,
             "sse-kms" => S3Encryption.Kms,
             _ => S3Encryption.Bucket,
         },
-        KmsKey = _config.Text(ArchiveKeys.KmsKey),
+        KmsKey = _config.Text(ArchiveConfigKeys.KmsKey),
     });
 }

@@ -54,9 +54,6 @@ internal sealed record SecurityOptions
     public static bool HasCertificate(EffectiveConfig config) =>
         config.Text(SecurityKeys.TlsDirectory).Length + config.Text(SecurityKeys.TlsCertificate).Length > 0;
 
-    /// <summary>True when clients can authenticate on any listener.</summary>
-    public static bool IsAuthEnabled(EffectiveConfig config) => ListenerSecurity.AnyAuthenticates(config);
-
     /// <summary>Returns advice on how to enable authentication.</summary>
     public static string HowToSecure(EffectiveConfig config) =>
         !HasCertificate(config) ? "give --tls-dir a directory that `logbroker certs create` has created"
@@ -65,28 +62,32 @@ internal sealed record SecurityOptions
         : "remove Auth:Methods=none";
 
     /// <summary>Reads and validates. The result is unusable if an error was added.</summary>
-    public static SecurityOptions From(EffectiveConfig config, ClusterOptions? cluster, ListenerPort[] ports, List<ConfigError> errors)
+    /// <param name="config">The configuration.</param>
+    /// <param name="node">The id and the peer host that the certificate for peers must name; null for a single node.</param>
+    /// <param name="hosts">The hosts that named listeners with TLS advertise.</param>
+    /// <param name="errors">Receives what is wrong.</param>
+    public static SecurityOptions From(EffectiveConfig config, (NodeId, string?)? node, IEnumerable<string> hosts, List<ConfigError> errors)
     {
         Listener listener = ListenerSecurity.Of(config, Listener.DefaultName);
         bool encrypts = listener.Security.UsesTls;
-        TlsFiles? peerFiles = HasCertificate(config) ? PeerFilesOf(config, cluster) : null;
-        TlsFiles? files = HasCertificate(config) ? FilesOf(config, peerFiles is null ? cluster : null, encrypts) : null;
-        var hosts = ports.Where(port => port.Listener.Security.UsesTls).Select(port => port.Advertised.Host).Where(host => host.Length > 0);
-        files = files is null ? null : files with { ClientHosts = [.. files.ClientHosts, .. hosts] };
-        string[] methods = IsAuthEnabled(config) ? MethodsOf(config, files, errors) : [];
+        TlsFiles? peerFiles = HasCertificate(config) ? PeerFilesOf(config, node) : null;
+        TlsFiles? files = HasCertificate(config) ? FilesOf(config, peerFiles is null ? node : null, encrypts) : null;
+        if (files is not null)
+        {
+            files = files with { ClientHosts = [.. files.ClientHosts, .. hosts] };
+        }
+
+        bool authenticates = ListenerSecurity.AnyAuthenticates(config);
+        string[] methods = authenticates ? MethodsOf(config, files, errors) : [];
         string[] superUsers = IdentityConfig.SuperUsersOf(config);
         PrincipalMapping principals = IdentityConfig.MappingOf(config, errors);
         errors.AddRange(IdentityConfig.CheckIneffectiveKeys(config));
 
         // Reject keys that are set but have no effect: the operator would wrongly believe that the node is secured.
-        ConfigKey[] ineffective = IsAuthEnabled(config) ? [] : [SecurityKeys.Methods, SecurityKeys.SuperUsers, SecurityKeys.TokenIssuer];
+        ConfigKey[] ineffective = authenticates ? [] : [SecurityKeys.Methods, SecurityKeys.SuperUsers, SecurityKeys.TokenIssuer];
         if (files is null)
         {
             ineffective = [.. ineffective, SecurityKeys.TlsKey, SecurityKeys.TlsAuthority, SecurityKeys.PeerTls];
-        }
-
-        if (files is null)
-        {
             ineffective = [.. ineffective, SecurityKeys.TlsPeerDirectory, SecurityKeys.TlsRevocations, SecurityKeys.PrincipalRules];
         }
 
@@ -122,18 +123,14 @@ internal sealed record SecurityOptions
         };
     }
 
-    /// <summary>Splits a comma-separated value.</summary>
-    public static string[] ListOf(EffectiveConfig config, ConfigKey key) =>
-        config.Text(key).Split([',', ';'], StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-
-    private static TlsFiles FilesOf(EffectiveConfig config, ClusterOptions? cluster, bool encryptsClients)
+    private static TlsFiles FilesOf(EffectiveConfig config, (NodeId, string?)? node, bool encryptsClients)
     {
         string directory = config.Text(SecurityKeys.TlsDirectory);
         string FileOf(ConfigKey key, string name) =>
             config.Text(key) is { Length: > 0 } file ? file : directory.Length > 0 ? Path.Combine(directory, name) : "";
 
         string authority = FileOf(SecurityKeys.TlsAuthority, PemFiles.AuthorityName);
-        bool hasAuthority = config.Text(SecurityKeys.TlsAuthority).Length > 0 || cluster is not null || File.Exists(authority);
+        bool hasAuthority = config.Text(SecurityKeys.TlsAuthority).Length > 0 || node is not null || File.Exists(authority);
         string[] advertised = [config.Text(ConfigTable.NodeAdvertisedGrpc), config.Text(ConfigTable.NodeAdvertisedKafka)];
         string[] hosts =
             [.. advertised.Select(address => address.Length > 0 ? HostPort.HostOf(address) : config.Text(ConfigTable.NodeHost))];
@@ -142,27 +139,23 @@ internal sealed record SecurityOptions
             FileOf(SecurityKeys.TlsKey, PemFiles.KeyName),
             hasAuthority ? authority : "")
         {
-            Node = NodeOf(config, cluster),
+            Node = node,
             IsAuthorityImplicit = config.Text(SecurityKeys.TlsAuthority).Length == 0,
             IsForClientsOnly = config.Text(SecurityKeys.TlsPeerDirectory).Length > 0,
             ClientHosts = encryptsClients ? [.. hosts.Where(host => Uri.CheckHostName(host) != UriHostNameType.Unknown)] : [],
         };
     }
 
-    private static TlsFiles? PeerFilesOf(EffectiveConfig config, ClusterOptions? cluster)
+    private static TlsFiles? PeerFilesOf(EffectiveConfig config, (NodeId, string?)? node)
     {
         string directory = config.Text(SecurityKeys.TlsPeerDirectory);
         string FileOf(string name) => Path.Combine(directory, name);
         return directory.Length == 0 ? null
             : new(FileOf(PemFiles.CertificateName), FileOf(PemFiles.KeyName), FileOf(PemFiles.AuthorityName))
             {
-                Node = NodeOf(config, cluster),
+                Node = node,
             };
     }
-
-    private static (NodeId, string?)? NodeOf(EffectiveConfig config, ClusterOptions? cluster) => cluster is null
-        ? null
-        : (new NodeId((int)config.Number(ConfigTable.NodeId)), cluster.OwnAddress is { } own ? HostPort.HostOf(own) : null);
 
     private static (TlsFiles, TlsMaterial)? Read(EffectiveConfig config, ConfigKey key, TlsFiles files, List<ConfigError> errors)
     {
@@ -195,7 +188,7 @@ internal sealed record SecurityOptions
             _ => "is not an authentication method",
         };
 
-        string[] requested = [.. ListOf(config, SecurityKeys.Methods).Select(method => method.ToLowerInvariant())];
+        string[] requested = [.. config.List(SecurityKeys.Methods).Select(method => method.ToLowerInvariant())];
         errors.AddRange(requested.Where(method => ProblemOf(method) is not null).Select(method => config.Error(
             SecurityKeys.Methods,
             $"has {ShownValue.Of(method)}, which {ProblemOf(method)}",
