@@ -10,7 +10,6 @@ namespace LogBroker.Server;
 /// <summary>The gRPC service logbroker.v1.Access. Only translates between messages and broker calls.</summary>
 internal sealed class AccessService(IBroker broker)
 {
-    /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
         var table = new ServiceTable(services);
@@ -34,7 +33,7 @@ internal sealed class AccessService(IBroker broker)
 
     private Task<SetUserResponse> SetUser(SetUserRequest request, ServerCallContext context) =>
         AccessChecks.CheckPassword(request.Password) is { } error
-            ? Task.FromResult(ErrorMap.Refuse<SetUserResponse>(context, error))
+            ? Task.FromResult(context.Refuse<SetUserResponse>(error))
             : Change<SetUserResponse>(
                 context, [.. ScramMechanism.All.Select(m => new AccessChange.OfUser(request.Name, m, m.CredentialOf(request.Password)))]);
 
@@ -42,8 +41,8 @@ internal sealed class AccessService(IBroker broker)
     {
         Result<AccessChange[]> applied = await context.ChangesOf(broker).ChangeAccess(
             state => state.MechanismsOf(request.Name).Select(mechanism => new AccessChange.OfUser(request.Name, mechanism, null)));
-        return applied.IsOk && applied.Value.Length > 0 ? new DeleteUserResponse() : ErrorMap.Refuse<DeleteUserResponse>(
-            context, applied.Error ?? new BrokerError(ErrorCode.UnknownUser, $"user {ShownValue.Of(request.Name)} does not exist"));
+        return applied.IsOk && applied.Value.Length > 0 ? new DeleteUserResponse() : context.Refuse<DeleteUserResponse>(
+            applied.Error ?? new BrokerError(ErrorCode.UnknownUser, $"user {ShownValue.Of(request.Name)} does not exist"));
     }
 
     private Task<ListUsersResponse> ListUsers(ListUsersRequest request, ServerCallContext context) =>
@@ -58,7 +57,7 @@ internal sealed class AccessService(IBroker broker)
         Result<AccessRule[]> deleted = await context.ChangesOf(broker).DeleteRules([.. request.Filters.Select(AccessMessages.FilterOf)]);
         return deleted.IsOk
             ? new DeleteAclsResponse { Deleted = { deleted.Value.Select(AccessMessages.ToMessage) } }
-            : ErrorMap.Refuse<DeleteAclsResponse>(context, deleted.Error);
+            : context.Refuse<DeleteAclsResponse>(deleted.Error);
     }
 
     private Task<ListAclsResponse> ListAcls(ListAclsRequest request, ServerCallContext context) =>
@@ -82,7 +81,7 @@ internal sealed class AccessService(IBroker broker)
 
     private async Task<T> Change<T>(ServerCallContext context, AccessChange[] changes)
         where T : new() =>
-        (await context.ChangesOf(broker).ChangeAccess(_ => changes)).Error is { } error ? ErrorMap.Refuse<T>(context, error) : new T();
+        (await context.ChangesOf(broker).ChangeAccess(_ => changes)).Error is { } error ? context.Refuse<T>(error) : new T();
 
     private Task<T> List<T>(ServerCallContext context, Action<AccessState, T> fill)
         where T : new()

@@ -52,7 +52,7 @@ internal sealed class ArchiveService(IBroker broker)
     }
 
     private static T Respond<T>(Result<T> result, ServerCallContext context)
-        where T : new() => result.IsOk ? result.Value : ErrorMap.Refuse<T>(context, result.Error);
+        where T : new() => result.IsOk ? result.Value : context.Refuse<T>(result.Error);
 
     private Task<GetArchiveStatusResponse> GetArchiveStatus(GetArchiveStatusRequest request, ServerCallContext context)
     {
@@ -78,7 +78,7 @@ internal sealed class ArchiveService(IBroker broker)
         Result<RestoreClusterResponse> report = await context.ChangesOf(broker).RestoreCluster(request);
         if (!report.IsOk)
         {
-            ErrorMap.Refuse(context, report.Error);
+            context.Refuse(report.Error);
             return;
         }
 

@@ -116,7 +116,7 @@ internal sealed class AuthorizedCall(Caller caller, string clientId) : IAuthoriz
     }
 }
 
-/// <summary>Gives services access to the caller of their call.</summary>
+/// <summary>Gives services the caller of their call, and a way to refuse it.</summary>
 internal static class AuthorizedCalls
 {
     extension(ServerCallContext context)
@@ -129,5 +129,16 @@ internal static class AuthorizedCalls
 
         /// <summary>Makes changes on the caller's behalf.</summary>
         public AuditedChanges ChangesOf(IBroker broker) => new(broker, context.Caller, context.CancellationToken);
+
+        /// <summary>Fails the call by setting its status and returning an empty response, which avoids an exception.</summary>
+        public T Refuse<T>(BrokerError error)
+            where T : new()
+        {
+            context.Refuse(error);
+            return new T();
+        }
+
+        /// <summary>Ends a stream with an error, when its handler returns.</summary>
+        public void Refuse(BrokerError error) => context.SetStatus(context.Addresses.ToStatus(error));
     }
 }

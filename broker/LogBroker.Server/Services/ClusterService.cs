@@ -36,7 +36,7 @@ internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
     {
         if (ErrorMap.TooMany("topics", request.Topics.Count, TopicsPerRequestMax) is { } error)
         {
-            return Task.FromResult(ErrorMap.Refuse<GetMetadataResponse>(context, error));
+            return Task.FromResult(context.Refuse<GetMetadataResponse>(error));
         }
 
         var response = new GetMetadataResponse
@@ -56,7 +56,7 @@ internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
             }
             else if (staleError is not null)
             {
-                return Task.FromResult(ErrorMap.Refuse<GetMetadataResponse>(context, staleError));
+                return Task.FromResult(context.Refuse<GetMetadataResponse>(staleError));
             }
         }
 
@@ -173,7 +173,7 @@ internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
         error ??= request.Topic.Length > 0 ? broker.NotReady : context.Caller.CheckAllTopics(broker.Topics);
         if (error is not null)
         {
-            return Task.FromResult(ErrorMap.Refuse<ListClusterPartitionsResponse>(context, error));
+            return Task.FromResult(context.Refuse<ListClusterPartitionsResponse>(error));
         }
 
         int size = request.PageSize == 0 ? PageSizeDefault : Math.Min(request.PageSize, PageSizeMax);
@@ -211,14 +211,14 @@ internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
         var result = await context.ChangesOf(broker).TransferLeader(partition, new NodeId(request.ToNodeId));
         return result.IsOk
             ? new TransferLeaderResponse { LeaderNodeId = result.Value.Value }
-            : ErrorMap.Refuse<TransferLeaderResponse>(context, result.Error);
+            : context.Refuse<TransferLeaderResponse>(result.Error);
     }
 
     private async Task<SetNodeDrainingResponse> SetNodeDraining(SetNodeDrainingRequest request, ServerCallContext context)
     {
         var error = ErrorMap.OutOfRange("node_id", request.NodeId, 1, int.MaxValue)
             ?? await context.ChangesOf(broker).SetDraining(new NodeId(request.NodeId), request.Draining);
-        return error is null ? new SetNodeDrainingResponse() : ErrorMap.Refuse<SetNodeDrainingResponse>(context, error);
+        return error is null ? new SetNodeDrainingResponse() : context.Refuse<SetNodeDrainingResponse>(error);
     }
 
     private Task<ListConfigResponse> ListConfig(ListConfigRequest request, ServerCallContext context)

@@ -59,7 +59,7 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
     {
         if (FetchRequests.Check(request) is { } error)
         {
-            return ErrorMap.Refuse<FetchOut>(context, error);
+            return context.Refuse<FetchOut>(error);
         }
 
         using var abort = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, context.Stopping);
@@ -71,7 +71,7 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
             var result = await broker.Fetch(command, abort.Token);
             if (!result.IsOk)
             {
-                return ErrorMap.Refuse<FetchOut>(context, result.Error);
+                return context.Refuse<FetchOut>(result.Error);
             }
 
             context.DisposeAtEnd(result.Value);
@@ -81,7 +81,7 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
         }
         catch (OperationCanceledException) when (context.Stopping.IsCancellationRequested)
         {
-            return ErrorMap.Refuse<FetchOut>(context, new BrokerError(ErrorCode.ShuttingDown, "the node is stopping"));
+            return context.Refuse<FetchOut>(new BrokerError(ErrorCode.ShuttingDown, "the node is stopping"));
         }
     }
 
@@ -100,7 +100,7 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
     {
         if (ErrorMap.TooMany("partitions", request.Partitions.Count, Limits.PartitionsPerFetchMax) is { } error)
         {
-            return ErrorMap.Refuse<ListOffsetsResponse>(context, error);
+            return context.Refuse<ListOffsetsResponse>(error);
         }
 
         var response = new ListOffsetsResponse();

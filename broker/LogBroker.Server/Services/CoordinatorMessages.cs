@@ -14,7 +14,7 @@ internal static class CoordinatorMessages
     {
         if (!location.IsOk)
         {
-            return ErrorMap.Refuse<Wire.FindCoordinatorResponse>(context, location.Error);
+            return context.Refuse<Wire.FindCoordinatorResponse>(location.Error);
         }
 
         return new Wire.FindCoordinatorResponse

@@ -164,7 +164,7 @@ internal sealed class JoinStream(
 
             if (_error is not null)
             {
-                ErrorMap.Refuse(context, _error);
+                context.Refuse(_error);
             }
 
             return;

@@ -28,14 +28,14 @@ internal sealed class MirrorsService(IBroker broker, StreamLimits limits)
         Result<OffsetImport> result = await broker.Mirrors.ImportOffsets(request.Group, offsets, context.CancellationToken);
         return result.IsOk
             ? new ImportOffsetsResponse { Result = (ImportOffsetsResponse.Types.Result)result.Value }
-            : ErrorMap.Refuse<ImportOffsetsResponse>(context, result.Error);
+            : context.Refuse<ImportOffsetsResponse>(result.Error);
     }
 
     private Task<ReportLagResponse> ReportLag(ReportLagRequest request, ServerCallContext context)
     {
         if (request.Topics.Select(Check).FirstOrDefault(e => e is not null) is { } error)
         {
-            return Task.FromResult(ErrorMap.Refuse<ReportLagResponse>(context, error));
+            return Task.FromResult(context.Refuse<ReportLagResponse>(error));
         }
 
         foreach (MirrorLag lag in request.Topics)

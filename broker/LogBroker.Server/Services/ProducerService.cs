@@ -110,7 +110,7 @@ internal sealed class ProducerService(IBroker broker, StreamLimits limits)
         if ((ErrorMap.OutOfRange("producer_id", request.ProducerId, 0, long.MaxValue)
             ?? ErrorMap.OutOfRange("producer_epoch", request.ProducerEpoch, 0, short.MaxValue)) is { } error)
         {
-            return ErrorMap.Refuse<InitProducerResponse>(context, error);
+            return context.Refuse<InitProducerResponse>(error);
         }
 
         ProducerIdentity? current = request.ProducerId == 0
@@ -119,6 +119,6 @@ internal sealed class ProducerService(IBroker broker, StreamLimits limits)
         var result = await broker.InitProducer(current, context.CancellationToken);
         return result.IsOk
             ? new InitProducerResponse { ProducerId = result.Value.Id.Value, ProducerEpoch = result.Value.Epoch }
-            : ErrorMap.Refuse<InitProducerResponse>(context, result.Error);
+            : context.Refuse<InitProducerResponse>(result.Error);
     }
 }

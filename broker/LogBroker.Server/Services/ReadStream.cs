@@ -34,7 +34,7 @@ internal sealed class ReadStream(
     {
         if (await OpenAsync() is { } error)
         {
-            ErrorMap.Refuse(context, error);
+            context.Refuse(error);
             return;
         }
 
@@ -48,7 +48,7 @@ internal sealed class ReadStream(
                     continue;
                 }
 
-                ErrorMap.Refuse(context, failed);
+                context.Refuse(failed);
                 return;
             }
             catch (OperationCanceledException) when (context.Stopping.IsCancellationRequested)

@@ -23,7 +23,7 @@ internal sealed class ReassignmentMethods(IBroker broker, ClusterDescriptionCach
     }
 
     private static MovePlanInfo Respond(ServerCallContext context, Result<MovePlan> plan) =>
-        plan.IsOk ? MoveMessages.ToInfo(plan.Value, context.Caller) : ErrorMap.Refuse<MovePlanInfo>(context, plan.Error);
+        plan.IsOk ? MoveMessages.ToInfo(plan.Value, context.Caller) : context.Refuse<MovePlanInfo>(plan.Error);
 
     private static BrokerError? CheckId(string field, int id) => ErrorMap.OutOfRange(field, id, 1, int.MaxValue);
 
@@ -32,7 +32,7 @@ internal sealed class ReassignmentMethods(IBroker broker, ClusterDescriptionCach
     private async Task<AddNodeResponse> AddNode(AddNodeRequest request, ServerCallContext context)
     {
         var error = CheckId("node_id", request.NodeId) ?? await MovesOf(context).AddNode(new NodeId(request.NodeId), request.PeerAddress);
-        return error is null ? new AddNodeResponse() : ErrorMap.Refuse<AddNodeResponse>(context, error);
+        return error is null ? new AddNodeResponse() : context.Refuse<AddNodeResponse>(error);
     }
 
     private async Task<MovePlanInfo> RemoveNode(RemoveNodeRequest request, ServerCallContext context) =>
@@ -75,7 +75,7 @@ internal sealed class ReassignmentMethods(IBroker broker, ClusterDescriptionCach
     {
         var error = ErrorMap.OutOfRange("bytes_per_second", request.BytesPerSecond, 0, long.MaxValue)
             ?? await MovesOf(context).Throttle(request.BytesPerSecond);
-        return error is null ? new ThrottleMovesResponse() : ErrorMap.Refuse<ThrottleMovesResponse>(context, error);
+        return error is null ? new ThrottleMovesResponse() : context.Refuse<ThrottleMovesResponse>(error);
     }
 
     private async Task<ListMovesResponse> ListMoves(ListMovesRequest request, ServerCallContext context)
@@ -85,7 +85,7 @@ internal sealed class ReassignmentMethods(IBroker broker, ClusterDescriptionCach
         Result<MovesReport> report = await broker.Moves.List(context.CancellationToken);
         if (!report.IsOk)
         {
-            return ErrorMap.Refuse<ListMovesResponse>(context, report.Error);
+            return context.Refuse<ListMovesResponse>(report.Error);
         }
 
         Caller caller = context.Caller;

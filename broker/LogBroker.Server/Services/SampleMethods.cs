@@ -40,7 +40,7 @@ internal sealed class SampleMethods(IBroker broker, NodeSampler sampler)
 
     private Task<ListLatestSamplesResponse> ListLatestSamples(ListLatestSamplesRequest request, ServerCallContext context) =>
         Task.FromResult((CheckMeasures(request.Kind, request.Measures, needsHistory: false) ?? Admit(request.Kind, context)) is { } error
-            ? ErrorMap.Refuse<ListLatestSamplesResponse>(context, error)
+            ? context.Refuse<ListLatestSamplesResponse>(error)
             : sampler.Store.Latest(request, VisibleTo(context.Caller)));
 
     private Task<GetSampleHistoryResponse> GetSampleHistory(GetSampleHistoryRequest request, ServerCallContext context)
@@ -50,7 +50,7 @@ internal sealed class SampleMethods(IBroker broker, NodeSampler sampler)
             ?? Admit(request.Kind, context);
         return Task.FromResult(error is null
             ? sampler.Store.History(request, VisibleTo(context.Caller))
-            : ErrorMap.Refuse<GetSampleHistoryResponse>(context, error));
+            : context.Refuse<GetSampleHistoryResponse>(error));
     }
 
     private Task<ListConnectionsResponse> ListConnections(ListConnectionsRequest request, ServerCallContext context)

@@ -37,6 +37,6 @@ internal sealed class SchemasService(IBroker broker)
         table.Unary(method, async (request, context) =>
         {
             Result<object> response = await Calls.Serve(request, context.Caller, context.CancellationToken);
-            return response.IsOk ? (TResponse)response.Value : ErrorMap.Refuse<TResponse>(context, response.Error);
+            return response.IsOk ? (TResponse)response.Value : context.Refuse<TResponse>(response.Error);
         });
 }

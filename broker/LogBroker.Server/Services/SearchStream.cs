@@ -50,7 +50,7 @@ internal sealed class SearchStream : IDisposable
         Result<SearchPlan> plan = SearchPlan.Of(request);
         if ((plan.Error ?? Check(request) ?? CheckMode(request, isQuery) ?? node.Limiter.Enter()) is { } error)
         {
-            ErrorMap.Refuse(context, error);
+            context.Refuse(error);
             return;
         }
 
@@ -63,7 +63,7 @@ internal sealed class SearchStream : IDisposable
         }
         catch (OperationCanceledException) when (context.Stopping.IsCancellationRequested)
         {
-            ErrorMap.Refuse(context, new BrokerError(ErrorCode.ShuttingDown, "the node is stopping"));
+            context.Refuse(new BrokerError(ErrorCode.ShuttingDown, "the node is stopping"));
         }
         finally
         {

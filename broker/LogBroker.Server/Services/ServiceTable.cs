@@ -37,7 +37,7 @@ internal sealed class ServiceTable(GrpcServices services)
             AuthorizedCall call = AuthorizedCall.Of(context);
             using var timed = call.Throttle.TimeRequest();
             return call.Check(request) is { } denied
-                ? Task.FromResult(ErrorMap.Refuse<TResponse>(context, denied))
+                ? Task.FromResult(context.Refuse<TResponse>(denied))
                 : handler(request, context);
         });
 

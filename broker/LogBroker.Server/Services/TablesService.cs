@@ -24,7 +24,7 @@ internal sealed class TablesService(IBroker broker)
     private async Task<TableGetResponse> Get(TableGetRequest request, ServerCallContext context)
     {
         Result<TableGetResponse> found = await FindAsync(request, AuthorizedCall.Of(context).Throttle, context.CancellationToken);
-        return found.IsOk ? found.Value : ErrorMap.Refuse<TableGetResponse>(context, found.Error);
+        return found.IsOk ? found.Value : context.Refuse<TableGetResponse>(found.Error);
     }
 
     private async Task StreamGet(

@@ -38,10 +38,10 @@ internal sealed class TransactionsService(IBroker broker, LocalNodeInfo facts)
         new() { TransactionalId = id, ProducerId = identity.Id.Value, ProducerEpoch = identity.Epoch };
 
     private static Wire.TransactionalProducer Respond(string id, Result<ProducerIdentity> identity, ServerCallContext context) =>
-        identity.IsOk ? ProducerOf(id, identity.Value) : ErrorMap.Refuse<Wire.TransactionalProducer>(context, identity.Error);
+        identity.IsOk ? ProducerOf(id, identity.Value) : context.Refuse<Wire.TransactionalProducer>(identity.Error);
 
     private static Wire.TransactionInfo Respond(Result<TransactionDescription> found, ServerCallContext context) =>
-        found.IsOk ? InfoOf(found.Value, context.Caller) : ErrorMap.Refuse<Wire.TransactionInfo>(context, found.Error);
+        found.IsOk ? InfoOf(found.Value, context.Caller) : context.Refuse<Wire.TransactionInfo>(found.Error);
 
     private static Wire.TransactionInfo InfoOf(TransactionDescription transaction, Caller caller) => new()
     {
@@ -91,7 +91,7 @@ internal sealed class TransactionsService(IBroker broker, LocalNodeInfo facts)
         Result<TransactionDescription[]> all = await broker.Transactions.List(context.CancellationToken);
         if (!all.IsOk)
         {
-            return ErrorMap.Refuse<Wire.ListTransactionsResponse>(context, all.Error);
+            return context.Refuse<Wire.ListTransactionsResponse>(all.Error);
         }
 
         var response = new Wire.ListTransactionsResponse();

@@ -47,7 +47,7 @@ internal sealed class FetchStream(IBroker broker, ServerCallContext context)
 
         if (context.Stopping.IsCancellationRequested)
         {
-            ErrorMap.Refuse(context, new BrokerError(ErrorCode.ShuttingDown, "the node is stopping"));
+            context.Refuse(new BrokerError(ErrorCode.ShuttingDown, "the node is stopping"));
         }
     }
 

@@ -49,7 +49,7 @@ internal sealed class QueuesService(IBroker broker, TimeProvider time)
 
     private Wire.QueueMetadata Respond(Result<QueueInfo> queue, ServerCallContext context) => queue.IsOk
         ? QueueMessages.ToMessage(queue.Value, broker.Topics, context.Caller)
-        : ErrorMap.Refuse<Wire.QueueMetadata>(context, queue.Error);
+        : context.Refuse<Wire.QueueMetadata>(queue.Error);
 
     private async Task<Wire.QueueMetadata> CreateQueue(Wire.CreateQueueRequest request, ServerCallContext context)
     {
@@ -85,14 +85,14 @@ internal sealed class QueuesService(IBroker broker, TimeProvider time)
         BrokerError? error = request.ValidateOnly
             ? Find(broker, request.Queue).Error
             : await context.ChangesOf(broker).DeleteQueue(request.Queue, keepsSettings: false);
-        return error is null ? new() : ErrorMap.Refuse<Wire.DeleteQueueResponse>(context, error);
+        return error is null ? new() : context.Refuse<Wire.DeleteQueueResponse>(error);
     }
 
     private async Task<Wire.ListQueuesResponse> ListQueues(Wire.ListQueuesRequest request, ServerCallContext context)
     {
         if (broker.NotReady is { } notReady)
         {
-            return ErrorMap.Refuse<Wire.ListQueuesResponse>(context, notReady);
+            return context.Refuse<Wire.ListQueuesResponse>(notReady);
         }
 
         Caller caller = context.Caller;
@@ -115,7 +115,7 @@ internal sealed class QueuesService(IBroker broker, TimeProvider time)
     private async Task<Wire.DescribedQueue> DescribeQueue(Wire.DescribeQueueRequest request, ServerCallContext context) =>
         await broker.Queues.Describe([request.Queue], context.CancellationToken) is [{ Queue.Exists: true } status]
             ? QueueMessages.ToMessage(status, broker.Topics, context.Caller)
-            : ErrorMap.Refuse<Wire.DescribedQueue>(context, broker.NotReady ?? Unknown(request.Queue));
+            : context.Refuse<Wire.DescribedQueue>(broker.NotReady ?? Unknown(request.Queue));
 
     private async Task<Wire.ResetQueueResponse> ResetQueue(Wire.ResetQueueRequest request, ServerCallContext context)
     {
@@ -124,7 +124,7 @@ internal sealed class QueuesService(IBroker broker, TimeProvider time)
             new QueueChange(request.Queue, QueueChangeMode.Update) { Resets = resets.Value, ValidateOnly = request.ValidateOnly });
         if (!changed.IsOk)
         {
-            return ErrorMap.Refuse<Wire.ResetQueueResponse>(context, changed.Error);
+            return context.Refuse<Wire.ResetQueueResponse>(changed.Error);
         }
 
         var response = new Wire.ResetQueueResponse();
@@ -171,7 +171,7 @@ internal sealed class QueuesService(IBroker broker, TimeProvider time)
             ?? await context.ChangesOf(broker).Redrive(request.Queue, new(request.Topic, request.Partition), request.Offsets);
         return outcomes.IsOk
             ? new Wire.RedriveResponse { Outcomes = { outcomes.Value.Select(o => (Wire.RedriveResponse.Types.Outcome)(o + 1)) } }
-            : ErrorMap.Refuse<Wire.RedriveResponse>(context, outcomes.Error);
+            : context.Refuse<Wire.RedriveResponse>(outcomes.Error);
     }
 
     private async Task<Wire.ListEntriesResponse> ListEntries(Wire.ListEntriesRequest request, ServerCallContext context)
@@ -183,6 +183,6 @@ internal sealed class QueuesService(IBroker broker, TimeProvider time)
                 request.MaxEntries == 0 ? 100 : request.MaxEntries, context.CancellationToken);
         return entries.IsOk
             ? new Wire.ListEntriesResponse { Entries = { entries.Value.Select(QueueMessages.ToMessage) } }
-            : ErrorMap.Refuse<Wire.ListEntriesResponse>(context, entries.Error);
+            : context.Refuse<Wire.ListEntriesResponse>(entries.Error);
     }
 }

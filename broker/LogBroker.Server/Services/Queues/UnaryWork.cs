@@ -25,7 +25,7 @@ internal sealed class UnaryWork(IBroker broker)
         var worker = partitions.Error ?? WorkRequests.Open(broker.Queues, call, request.Queue, request.WorkerId, WorkerProtocol.Unary);
         if (!worker.IsOk)
         {
-            return ErrorMap.Refuse<ReceiveResponse>(context, worker.Error);
+            return context.Refuse<ReceiveResponse>(worker.Error);
         }
 
         // If this node leads none, the error of the first partition names a leader.
@@ -44,7 +44,7 @@ internal sealed class UnaryWork(IBroker broker)
             call.Throttle.Charge(QuotaKeys.ConsumerByteRate, response.CalculateSize());
             call.Traffic.OnDelivered(deliveries);
             return response.Records.Count == 0 && errors.FirstOrDefault(static e => e is not null) is { } error
-                ? ErrorMap.Refuse<ReceiveResponse>(context, error)
+                ? context.Refuse<ReceiveResponse>(error)
                 : response;
         }
         catch
@@ -66,7 +66,7 @@ internal sealed class UnaryWork(IBroker broker)
             ?? WorkRequests.Open(broker.Queues, AuthorizedCall.Of(context), request.Queue, request.WorkerId, WorkerProtocol.Unary);
         if (!worker.IsOk)
         {
-            return ErrorMap.Refuse<SettleResponse>(context, worker.Error);
+            return context.Refuse<SettleResponse>(worker.Error);
         }
 
         Result<SettleOutcome[]>[] results = await worker.Value.Send(settlements.Value, null, CancellationToken.None).Settled;

@@ -76,7 +76,7 @@ internal sealed class WorkStream
 
         if (error is not null)
         {
-            ErrorMap.Refuse(context, error);
+            context.Refuse(error);
         }
     }
 
