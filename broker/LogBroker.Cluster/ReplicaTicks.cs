@@ -138,7 +138,8 @@ internal sealed class ReplicaTicks(
                 continue;
             }
 
-            if (replica.ElectionsHeldUntilMs is > 0 and var heldUntilMs && heldUntilMs <= nowMs)
+            long heldUntilMs = replica.ElectionsHeldUntilMs;
+            if (heldUntilMs > 0 && heldUntilMs <= nowMs)
             {
                 replica.ElectionsHeldUntilMs = 0;
                 replica.Schedule();

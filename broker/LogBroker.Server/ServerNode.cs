@@ -126,10 +126,15 @@ internal static class ServerNode
     }
 
     /// <summary>Returns an exit code if a port is unavailable or file descriptors are too few, else null.</summary>
-    private static int? CheckStartup(BrokerOptions options, ILogger log) =>
-        PortProbe.Check(options) is { } error ? ExitWithError(ServerExit.Failed, error.ToString())
-        : LogStart(options, log) is { } tooFew ? ExitWithError(ServerExit.Configuration, tooFew)
-        : null;
+    private static int? CheckStartup(BrokerOptions options, ILogger log)
+    {
+        if (PortProbe.Check(options) is { } error)
+        {
+            return ExitWithError(ServerExit.Failed, error.ToString());
+        }
+
+        return LogStart(options, log) is { } tooFew ? ExitWithError(ServerExit.Configuration, tooFew) : null;
+    }
 
     private static async Task<string?> OpenListenersAsync(
         BrokerOptions options, Broker broker, GrpcServer grpc, GrpcPorts ports, KafkaListeners kafka, RegistryListener registry) =>

@@ -35,7 +35,12 @@ internal static class StartupOptions
         }
 
         Report(configErrors, errors);
-        return (options, options is not null ? ServerExit.Ok : OnlyDnsFailed() ? ServerExit.Failed : ServerExit.Configuration);
+        if (options is not null)
+        {
+            return (options, ServerExit.Ok);
+        }
+
+        return (null, OnlyDnsFailed() ? ServerExit.Failed : ServerExit.Configuration);
     }
 
     /// <summary>Writes one line for each error.</summary>

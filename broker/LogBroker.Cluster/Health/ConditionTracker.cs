@@ -22,10 +22,23 @@ internal sealed class ConditionTracker
     public bool IsStalled { get; private set; }
 
     /// <summary>Slow and unhealthy states linger briefly, because even a slow disk occasionally completes a sync.</summary>
-    public NodeCondition Condition => _nowMs < _unhealthyUntilMs ? NodeCondition.Unhealthy
-        : _nowMs < _slowUntilMs ? NodeCondition.Slow
-        : _nowMs < _recoveringUntilMs ? NodeCondition.Recovering
-        : NodeCondition.Healthy;
+    public NodeCondition Condition
+    {
+        get
+        {
+            if (_nowMs < _unhealthyUntilMs)
+            {
+                return NodeCondition.Unhealthy;
+            }
+
+            if (_nowMs < _slowUntilMs)
+            {
+                return NodeCondition.Slow;
+            }
+
+            return _nowMs < _recoveringUntilMs ? NodeCondition.Recovering : NodeCondition.Healthy;
+        }
+    }
 
     public void Tick(int tickMs, long stallMs, bool isFull, bool isNearlyFull)
     {

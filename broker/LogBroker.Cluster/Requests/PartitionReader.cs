@@ -114,9 +114,17 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
     public ValueTask<Result<FoundOffset>> FindOffset(TopicPartition partition, LogQuery query)
     {
         BrokerError? error = cluster.Find(partition, out HostedPartition hosted);
-        return error is not null ? ValueTask.FromResult<Result<FoundOffset>>(error)
-            : hosted.Replica!.Context.Stable.MarkersCommitted is { IsCompleted: false } markers ? FindAfter(markers, hosted.Replica, query)
-            : FindNow(hosted.Replica, query);
+        if (error is not null)
+        {
+            return ValueTask.FromResult<Result<FoundOffset>>(error);
+        }
+
+        if (hosted.Replica!.Context.Stable.MarkersCommitted is { IsCompleted: false } markers)
+        {
+            return FindAfter(markers, hosted.Replica, query);
+        }
+
+        return FindNow(hosted.Replica, query);
     }
 
     /// <summary>
@@ -409,7 +417,13 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
     private BrokerError? RedirectAtEnd(PartitionReplica replica, in FetchItem request)
     {
         bool getsNoRecords = IsUnhealthy || (MayMissLeaders && !replica.HasLeader);
-        return getsNoRecords && replica.View is var view && view.Leader != self.Id && request.Offset >= replica.Log.Bounds.HighWatermark
+        if (!getsNoRecords)
+        {
+            return null;
+        }
+
+        ReplicaView view = replica.View;
+        return view.Leader != self.Id && request.Offset >= replica.Log.Bounds.HighWatermark
             ? PartitionErrors.NotLeader(request.Partition, view, cluster.ClientAddressOf(view.Leader))
             : null;
     }

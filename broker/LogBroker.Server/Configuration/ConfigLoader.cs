@@ -24,7 +24,6 @@ internal sealed class EffectiveConfig
 
     public ConfigValue this[ConfigKey key] => _values[key];
 
-    /// <summary>As text.</summary>
     public string Text(ConfigKey key) => _values[key].Text;
 
     /// <summary>As a number in the unit of the key.</summary>
@@ -98,8 +97,9 @@ internal static class ConfigLoader
             [ConfigTable.MaxBytesInFlightTotal, ConfigTable.CleanerMemory, ArchiveConfigKeys.UploadMemory, ArchiveConfigKeys.CacheMemory];
         foreach (var key in budgets)
         {
-            if (values[key] is { Origin: ConfigOrigin.Default } unscaled
-                && MemoryBudget.Scale(unscaled.Number) is var bytes && bytes < unscaled.Number)
+            ConfigValue unscaled = values[key];
+            long bytes = unscaled.Origin == ConfigOrigin.Default ? MemoryBudget.Scale(unscaled.Number) : unscaled.Number;
+            if (bytes < unscaled.Number)
             {
                 values[key] = unscaled with { Number = bytes, Text = HumanUnits.OfBytes(bytes), Source = "the memory limit" };
             }

@@ -34,9 +34,17 @@ internal sealed class ConsoleRouter(BrokerOptions options, Authenticator auth, I
     {
         string address = HostPort.IsEveryInterface(http.Address) ? $"{new HostPort(HostPort.HostOf(advertised), http.Port)}" : $"{http}";
         string scheme = options.Security.EncryptsClients ? Uri.UriSchemeHttps : Uri.UriSchemeHttp;
-        return IsOn(options) ? $"at {scheme}://{address}"
-            : options.Config.Number(ConsoleKeys.Enabled) == 0 ? "off"
-            : $"off, because any client of that port could change everything; set {ConsoleKeys.Enabled.Name} to true to allow that";
+        if (IsOn(options))
+        {
+            return $"at {scheme}://{address}";
+        }
+
+        if (options.Config.Number(ConsoleKeys.Enabled) == 0)
+        {
+            return "off";
+        }
+
+        return $"off, because any client of that port could change everything; set {ConsoleKeys.Enabled.Name} to true to allow that";
     }
 
     /// <summary>

@@ -78,8 +78,13 @@ internal readonly record struct KafkaPermissions(
     public bool AllowsTopic(Caller caller, string topic) => caller.May(Topic!.Value, AccessResource.Topic, topic);
 
     /// <summary>Checks the permission that fits a config resource's type. Node configs need the cluster permission.</summary>
-    public BrokerError? CheckConfig(Caller caller, sbyte resource, string name) =>
-        resource == (sbyte)KafkaResource.Topic ? CheckTopic(caller, name)
-        : resource == (sbyte)KafkaResource.Group ? CheckGroup(caller, name)
-        : CheckCluster(caller);
+    public BrokerError? CheckConfig(Caller caller, sbyte resource, string name)
+    {
+        if (resource == (sbyte)KafkaResource.Topic)
+        {
+            return CheckTopic(caller, name);
+        }
+
+        return resource == (sbyte)KafkaResource.Group ? CheckGroup(caller, name) : CheckCluster(caller);
+    }
 }

@@ -102,8 +102,11 @@ internal sealed class MetricsCollector : IDisposable
     private static MetricType TypeOf(Instrument instrument)
     {
         var kind = instrument.GetType().GetGenericTypeDefinition();
-        return kind == typeof(Histogram<>) ? MetricType.Histogram
-            : kind == typeof(Counter<>) || kind == typeof(ObservableCounter<>) ? MetricType.Counter
-            : MetricType.Gauge;
+        if (kind == typeof(Histogram<>))
+        {
+            return MetricType.Histogram;
+        }
+
+        return kind == typeof(Counter<>) || kind == typeof(ObservableCounter<>) ? MetricType.Counter : MetricType.Gauge;
     }
 }

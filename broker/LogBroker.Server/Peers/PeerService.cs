@@ -14,7 +14,6 @@ internal sealed class PeerService(PeerTransportSettings settings, PeerFrameMarsh
     private readonly LogRateLimiter _refused = new(settings.LogPeriod, settings.Time);
     private volatile PeerConnections? _connections;
 
-    /// <summary>Registers the method.</summary>
     public void AddTo(GrpcServices services) => services.Duplex(PeerMethods.Link(marshaller), ServeStreamAsync);
 
     /// <summary>Starts accepting peer streams. Each becomes a <see cref="PeerLink"/> after its handshake.</summary>

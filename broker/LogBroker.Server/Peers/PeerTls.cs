@@ -15,11 +15,20 @@ internal sealed record PeerTls(TlsCertificates Certificates, PeerTlsMode Mode)
     public Func<bool> HasMemberWithoutSecretOverTls { get; init; } = () => false;
 
     /// <summary>Returns why the certificate does not identify the node, or null. Without an address, any host is accepted.</summary>
-    public static string? ProblemOf(TlsPeer peer, NodeId node, string? address) =>
-        peer.Certificate is not { } certificate ? peer.Problem ?? $"node {node} presented no certificate"
-        : NodeCertificate.ProblemOf(certificate, node, address is null ? null : HostPort.HostOf(address)) is { } problem
-            ? $"the certificate {ShownValue.Of(certificate.Subject)} {problem}"
-        : null;
+    public static string? ProblemOf(TlsPeer peer, NodeId node, string? address)
+    {
+        if (peer.Certificate is not { } certificate)
+        {
+            return peer.Problem ?? $"node {node} presented no certificate";
+        }
+
+        if (NodeCertificate.ProblemOf(certificate, node, address is null ? null : HostPort.HostOf(address)) is { } problem)
+        {
+            return $"the certificate {ShownValue.Of(certificate.Subject)} {problem}";
+        }
+
+        return null;
+    }
 
     /// <summary>TLS options, with the current certificates, for dialing a node, or any node at the address if none is given.</summary>
     public SslClientAuthenticationOptions OptionsFor(NodeId node, string address)

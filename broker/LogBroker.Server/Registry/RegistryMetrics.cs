@@ -10,7 +10,6 @@ internal sealed class RegistryMetrics
     private readonly Histogram<double> _requestSeconds;
     private readonly Counter<long> _errors;
 
-    /// <summary>Creates the instruments.</summary>
     public RegistryMetrics(Meter meter)
     {
         _requestSeconds = meter.CreateHistogram(

@@ -36,7 +36,12 @@ internal struct SampleRing
             Allocate(last);
         }
 
-        (Latest, _changedSlot) = (value, hasChanged ? first : _changedSlot);
+        Latest = value;
+        if (hasChanged)
+        {
+            _changedSlot = first;
+        }
+
         if (_points is null)
         {
             return;
@@ -61,9 +66,17 @@ internal struct SampleRing
     public readonly float At(long number, bool isCoarse, long last)
     {
         int slots = isCoarse ? SlotsPerCoarsePoint : 1;
-        return number > last / slots || number <= (last / slots) - Points ? float.NaN
-            : _points is not null ? _points[(isCoarse ? Points : 0) + (number % Points)]
-            : number >= _changedSlot / slots ? (float)Latest : float.NaN;
+        if (number > last / slots || number <= (last / slots) - Points)
+        {
+            return float.NaN;
+        }
+
+        if (_points is not null)
+        {
+            return _points[(isCoarse ? Points : 0) + (number % Points)];
+        }
+
+        return number >= _changedSlot / slots ? (float)Latest : float.NaN;
     }
 
     /// <summary>Returns the current value: a rate or maximum over the last 12 samples, or else the last sample.</summary>
@@ -129,7 +142,8 @@ internal struct SampleRing
                 return value;
             }
 
-            (result, count) = (summary == SampleSummary.Max ? Math.Max(result, value) : result + value, count + 1);
+            result = summary == SampleSummary.Max ? Math.Max(result, value) : result + value;
+            count++;
         }
 
         return count == 0 ? double.NaN : summary == SampleSummary.Mean ? result / count : result;

@@ -48,7 +48,9 @@ internal sealed class SampleStore(long intervalMs)
             return false;
         }
 
-        (_firstSlot, _previousSlot, _slot) = (slot - _slot <= LateSlotsMax ? _slot + 1 : slot, _slot, slot);
+        _firstSlot = slot - _slot <= LateSlotsMax ? _slot + 1 : slot;
+        _previousSlot = _slot;
+        _slot = slot;
         return true;
     }
 

@@ -149,7 +149,8 @@ internal sealed class PartitionSearch(
             boundMs = Math.Min(later.Value.TimestampMs, BoundMax) + marginMs;
         }
 
-        (Pending.Paused, Pending.RemainingTimestampMsMax) = (true, boundMs < BoundMax ? boundMs : long.MaxValue);
+        Pending.Paused = true;
+        Pending.RemainingTimestampMsMax = boundMs < BoundMax ? boundMs : long.MaxValue;
     }
 
     /// <summary>Ends the search with a retriable error: another replica may soon lead, or the disk may recover.</summary>

@@ -102,7 +102,11 @@ internal sealed class ClientConnection(Authenticator auth, ListenerKind listener
         lock (_lock)
         {
             _isDisposed = true;
-            _counted.ForEach(auth.Quotas.Disconnect);
+            foreach (var counted in _counted)
+            {
+                auth.Quotas.Disconnect(counted);
+            }
+
             _counted.Clear();
         }
     }

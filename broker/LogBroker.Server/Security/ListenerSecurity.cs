@@ -6,10 +6,7 @@ namespace LogBroker.Server;
 internal static class ListenerSecurity
 {
     /// <summary>Returns the listener with this name. It uses SASL_PLAINTEXT only if configured explicitly for that listener.</summary>
-    public static Listener Of(EffectiveConfig config, string name) => new(name, ConfiguredFor(config, name) ?? (
-        !SecurityOptions.HasCertificate(config) || config.Number(SecurityKeys.TlsClients) == 0 ? SecurityProtocol.Plaintext
-        : IsAuthenticationOff(config) ? SecurityProtocol.Ssl
-        : SecurityProtocol.SaslSsl));
+    public static Listener Of(EffectiveConfig config, string name) => new(name, ConfiguredFor(config, name) ?? DefaultOf(config));
 
     /// <summary>True when callers can authenticate on some listener. ACLs then apply on all of them.</summary>
     public static bool AnyAuthenticates(EffectiveConfig config) =>
@@ -42,6 +39,16 @@ internal static class ListenerSecurity
                 chosen.UsesSasl ? "allow password or token" : "allow certificate, and name the clients' CA with --tls-ca"),
             _ => null,
         };
+    }
+
+    private static SecurityProtocol DefaultOf(EffectiveConfig config)
+    {
+        if (!SecurityOptions.HasCertificate(config) || config.Number(SecurityKeys.TlsClients) == 0)
+        {
+            return SecurityProtocol.Plaintext;
+        }
+
+        return IsAuthenticationOff(config) ? SecurityProtocol.Ssl : SecurityProtocol.SaslSsl;
     }
 
     private static bool IsAuthenticationOff(EffectiveConfig config) =>

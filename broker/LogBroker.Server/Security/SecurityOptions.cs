@@ -55,11 +55,25 @@ internal sealed record SecurityOptions
         config.Text(SecurityKeys.TlsDirectory).Length + config.Text(SecurityKeys.TlsCertificate).Length > 0;
 
     /// <summary>Returns advice on how to enable authentication.</summary>
-    public static string HowToSecure(EffectiveConfig config) =>
-        !HasCertificate(config) ? "give --tls-dir a directory that `logbroker certs create` has created"
-        : config.Number(SecurityKeys.TlsClients) == 0 ? "remove Tls:Clients=false"
-        : config[SecurityKeys.Methods].Origin == ConfigOrigin.Default ? "give a listener SASL_SSL in Listeners:Security"
-        : "remove Auth:Methods=none";
+    public static string HowToSecure(EffectiveConfig config)
+    {
+        if (!HasCertificate(config))
+        {
+            return "give --tls-dir a directory that `logbroker certs create` has created";
+        }
+
+        if (config.Number(SecurityKeys.TlsClients) == 0)
+        {
+            return "remove Tls:Clients=false";
+        }
+
+        if (config[SecurityKeys.Methods].Origin == ConfigOrigin.Default)
+        {
+            return "give a listener SASL_SSL in Listeners:Security";
+        }
+
+        return "remove Auth:Methods=none";
+    }
 
     /// <summary>Reads and validates. The result is unusable if an error was added.</summary>
     /// <param name="config">The configuration.</param>

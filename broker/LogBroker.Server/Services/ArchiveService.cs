@@ -14,7 +14,6 @@ internal sealed class ArchiveService(IBroker broker)
 
     private const int PartBytes = 1024 * 1024;
 
-    /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
         var table = new ServiceTable(services);

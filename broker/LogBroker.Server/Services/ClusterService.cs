@@ -18,7 +18,6 @@ internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
 
     private readonly ClusterDescriptionCache _recent = new(broker, TimeProvider.System);
 
-    /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
         var table = new ServiceTable(services);

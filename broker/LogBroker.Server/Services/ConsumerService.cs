@@ -10,7 +10,6 @@ namespace LogBroker.Server;
 /// <summary>The gRPC service logbroker.v1.Consumer. Only translates between messages and broker calls.</summary>
 internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
 {
-    /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
         var table = new ServiceTable(services);

@@ -52,7 +52,6 @@ internal static class GroupMessages
         return held;
     }
 
-    /// <summary>Converts an assignment.</summary>
     public static Wire.JoinResponse ToMessage(MemberMessage.Assigned assigned)
     {
         var message = new Wire.Assignment
@@ -65,7 +64,6 @@ internal static class GroupMessages
         return new Wire.JoinResponse { Assignment = message };
     }
 
-    /// <summary>Converts a committed offset.</summary>
     public static Wire.CommittedOffset ToMessage(StoredOffset stored) => new()
     {
         Topic = stored.Partition.Topic,
@@ -88,7 +86,6 @@ internal static class GroupMessages
         ProtocolType = listing.Kafka.ProtocolType,
     };
 
-    /// <summary>Converts a group's description.</summary>
     public static Wire.DescribeGroupResponse ToMessage(DescribedGroup described, TopicCatalog topics)
     {
         var group = described.Group;

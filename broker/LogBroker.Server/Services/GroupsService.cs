@@ -13,7 +13,6 @@ internal sealed class GroupsService(IBroker broker, LocalNodeInfo facts)
     private const int DescribeConcurrency = 64;
     private const int PageBytes = 1024 * 1024;
 
-    /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
         var table = new ServiceTable(services);

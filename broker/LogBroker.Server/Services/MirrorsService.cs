@@ -13,7 +13,6 @@ internal sealed class MirrorsService(IBroker broker, StreamLimits limits)
     private const int ProblemCharsMax = 1_000;
     private const long TimeMsMax = long.MaxValue / TimeSpan.TicksPerMillisecond;
 
-    /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
         var table = new ServiceTable(services);

@@ -9,7 +9,6 @@ namespace LogBroker.Server;
 /// <summary>The methods of logbroker.v1.Cluster that add or remove nodes and move replicas. Only translates to broker calls.</summary>
 internal sealed class ReassignmentMethods(IBroker broker, ClusterDescriptionCache recent)
 {
-    /// <summary>Registers the methods.</summary>
     public void AddTo(ServiceTable table)
     {
         table.Unary(ClusterMethods.AddNode, AddNode);

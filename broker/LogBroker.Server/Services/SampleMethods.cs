@@ -11,7 +11,6 @@ internal sealed class SampleMethods(IBroker broker, NodeSampler sampler)
 {
     private const int NamesMax = 1_000;
 
-    /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
         var table = new ServiceTable(services);
@@ -31,11 +30,19 @@ internal sealed class SampleMethods(IBroker broker, NodeSampler sampler)
     {
         SampleMeasure[] offered =
             [.. SampleMeasures.Of(kind).Where(measure => !needsHistory || SampleMeasures.SummaryOf(measure) != SampleSummary.NoHistory)];
-        return offered.Length == 0 ? ErrorMap.Invalid("kind", $"{(int)kind}", "must be a node, topic, group or queue")
-            : requested.Intersect(offered).Count() == requested.Count ? null
-            : ErrorMap.Invalid(
-                "measures", ShownValue.Of(string.Join(", ", requested.Take(offered.Length + 1))),
-                $"may only have these, each once: {string.Join(", ", offered)}");
+        if (offered.Length == 0)
+        {
+            return ErrorMap.Invalid("kind", $"{(int)kind}", "must be a node, topic, group or queue");
+        }
+
+        if (requested.Intersect(offered).Count() == requested.Count)
+        {
+            return null;
+        }
+
+        return ErrorMap.Invalid(
+            "measures", ShownValue.Of(string.Join(", ", requested.Take(offered.Length + 1))),
+            $"may only have these, each once: {string.Join(", ", offered)}");
     }
 
     private Task<ListLatestSamplesResponse> ListLatestSamples(ListLatestSamplesRequest request, ServerCallContext context) =>

@@ -14,7 +14,6 @@ internal sealed class SchemasService(IBroker broker)
 {
     private SchemaCalls Calls => LazyInitializer.EnsureInitialized(ref field, () => new SchemaCalls(broker.Schemas));
 
-    /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
         var table = new ServiceTable(services);

@@ -100,13 +100,21 @@ internal sealed class SearchStream : IDisposable
 
     private static BrokerError? CheckMode(SearchRequest request, bool isQuery)
     {
-        string? field = request.NewestFirst ? "newest_first" : request.CountByMs != 0 ? "count_by_ms" : null;
-        if (!isQuery && (field ?? (request.Query.Length > 0 ? "query" : request.Decode ? "decode" : null)) is { } queryOnly)
+        string? queryOnly = request switch
+        {
+            { NewestFirst: true } => "newest_first",
+            { CountByMs: not 0 } => "count_by_ms",
+            { Query.Length: > 0 } => "query",
+            { Decode: true } => "decode",
+            _ => null,
+        };
+        if (!isQuery && queryOnly is not null)
         {
             return ErrorMap.Invalid(queryOnly, "(set)", "needs the call Query; an older broker would ignore it in Search");
         }
 
-        return field is not null && request.Limit != 0 ? ErrorMap.Invalid("limit", $"{request.Limit}", $"must be 0 with {field}")
+        return (request.NewestFirst || request.CountByMs != 0) && request.Limit != 0
+            ? ErrorMap.Invalid("limit", $"{request.Limit}", $"must be 0 with {queryOnly}")
             : ErrorMap.OutOfRange("count_by_ms", request.CountByMs, 0, request.NewestFirst ? 0 : long.MaxValue);
     }
 

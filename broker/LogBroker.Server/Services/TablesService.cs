@@ -12,7 +12,6 @@ namespace LogBroker.Server;
 /// <summary>The gRPC service logbroker.v1.Tables, which reads compacted topics by key. Only translates to broker calls.</summary>
 internal sealed class TablesService(IBroker broker)
 {
-    /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
         var table = new ServiceTable(services);

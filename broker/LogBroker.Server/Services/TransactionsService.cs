@@ -15,7 +15,6 @@ internal sealed class TransactionsService(IBroker broker, LocalNodeInfo facts)
     private const int TimeoutMsDefault = 60_000;
     private const int PageBytes = 1024 * 1024;
 
-    /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
         var table = new ServiceTable(services);

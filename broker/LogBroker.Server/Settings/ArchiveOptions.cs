@@ -21,9 +21,14 @@ internal sealed class ArchiveOptions
         _config = config;
         _dataDirectory = FullPath(config.Text(ConfigTable.DataDirectory));
         string text = config.Text(ArchiveConfigKeys.Url);
-        Url = text.Length == 0 ? (isCluster ? "" : Path.Combine(_dataDirectory, DefaultDirectory))
-            : text.Contains("://", StringComparison.Ordinal) || text.Any(char.IsControl) ? text.TrimEnd('/')
-            : FullPath(text);
+        if (text.Length == 0)
+        {
+            Url = isCluster ? "" : Path.Combine(_dataDirectory, DefaultDirectory);
+        }
+        else
+        {
+            Url = text.Contains("://", StringComparison.Ordinal) || text.Any(char.IsControl) ? text.TrimEnd('/') : FullPath(text);
+        }
     }
 
     /// <summary>An s3:// address or an absolute path, without a trailing slash; empty if the node has no store.</summary>
@@ -73,11 +78,17 @@ internal sealed class ArchiveOptions
         ConfigError Error(string problem, string remedy) => _config.Error(ArchiveConfigKeys.Url, problem, remedy);
         if (IsS3)
         {
-            return S3Path[0].Length < 3 || !IsName(S3Path[0])
-                ? Error("has no bucket name of at least three letters, digits, '-' and '.'", UrlRemedy)
-                : S3Path.Any(part => !IsName(part.Replace('=', '-')) || part is "." or "..")
-                ? Error("has an invalid prefix", "use names of letters, digits, '-', '.', '_' and '=', with one '/' between them")
-                : null;
+            if (S3Path[0].Length < 3 || !IsName(S3Path[0]))
+            {
+                return Error("has no bucket name of at least three letters, digits, '-' and '.'", UrlRemedy);
+            }
+
+            if (S3Path.Any(part => !IsName(part.Replace('=', '-')) || part is "." or ".."))
+            {
+                return Error("has an invalid prefix", "use names of letters, digits, '-', '.', '_' and '=', with one '/' between them");
+            }
+
+            return null;
         }
 
         string text = _config.Text(ArchiveConfigKeys.Url);
@@ -86,11 +97,18 @@ internal sealed class ArchiveOptions
             return Error("is neither an s3:// address nor a path", UrlRemedy);
         }
 
-        return Url == _dataDirectory || Url == Path.GetPathRoot(_dataDirectory)
-            ? Error("is the data directory or the root directory", "give a directory of its own")
-            : isCluster && IsInDataDirectory
-            ? Error("is inside the data directory, which the other nodes cannot read", "give a bucket, or a directory that all nodes share")
-            : null;
+        if (Url == _dataDirectory || Url == Path.GetPathRoot(_dataDirectory))
+        {
+            return Error("is the data directory or the root directory", "give a directory of its own");
+        }
+
+        if (isCluster && IsInDataDirectory)
+        {
+            return Error(
+                "is inside the data directory, which the other nodes cannot read", "give a bucket, or a directory that all nodes share");
+        }
+
+        return null;
     }
 
     private ConfigError? CheckServer()
@@ -102,7 +120,8 @@ internal sealed class ArchiveOptions
                 : null;
         }
 
-        if (IsSet(ArchiveConfigKeys.Endpoint) && new Uri(_config.Text(ArchiveConfigKeys.Endpoint)) is not { UserInfo: "", Query: "", Fragment: "" })
+        if (IsSet(ArchiveConfigKeys.Endpoint)
+            && new Uri(_config.Text(ArchiveConfigKeys.Endpoint)) is not { UserInfo: "", Query: "", Fragment: "" })
         {
             // Without the value, which may hold a secret.
             return _config.Error(ArchiveConfigKeys.Endpoint, "has credentials, a query or a fragment", "give only http[s]://HOST:PORT") with
@@ -126,7 +145,8 @@ internal sealed class ArchiveOptions
 
         if (IsSet(ArchiveConfigKeys.KmsKey) && encryption != "sse-kms")
         {
-            return _config.Error(ArchiveConfigKeys.KmsKey, "applies only to SSE-KMS", "set Archive:Encryption to sse-kms, or remove this key");
+            return _config.Error(
+                ArchiveConfigKeys.KmsKey, "applies only to SSE-KMS", "set Archive:Encryption to sse-kms, or remove this key");
         }
 
         return _config.Text(ArchiveConfigKeys.KmsKey).All(c => c is > ' ' and <= '~')
@@ -134,21 +154,31 @@ internal sealed class ArchiveOptions
             : _config.Error(ArchiveConfigKeys.KmsKey, "is not the name of a key", "give its ARN, its id, or alias/NAME");
     }
 
-    private ConfigError? CheckLimits() => Url.Length == 0 && _config.Number(ArchiveConfigKeys.Backups) != 0
-        ? _config.Error(ArchiveConfigKeys.Backups, "needs a store, and a cluster has none by default", "set Archive:Url")
-        : _config[ArchiveConfigKeys.ObjectBytes] is { Origin: not ConfigOrigin.Default } size
-            && size.Number > _config.Number(ArchiveConfigKeys.UploadMemory)
-        ? _config.Error(size.Key, $"is more than Archive:UploadMemory ({_config.Text(ArchiveConfigKeys.UploadMemory)})", "change one of them")
-        : null;
+    private ConfigError? CheckLimits()
+    {
+        if (Url.Length == 0 && _config.Number(ArchiveConfigKeys.Backups) != 0)
+        {
+            return _config.Error(ArchiveConfigKeys.Backups, "needs a store, and a cluster has none by default", "set Archive:Url");
+        }
+
+        if (_config[ArchiveConfigKeys.ObjectBytes] is { Origin: not ConfigOrigin.Default } size
+            && size.Number > _config.Number(ArchiveConfigKeys.UploadMemory))
+        {
+            return _config.Error(
+                size.Key, $"is more than Archive:UploadMemory ({_config.Text(ArchiveConfigKeys.UploadMemory)})", "change one of them");
+        }
+
+        return null;
+    }
 
     private DirectoryObjectStore OpenDirectory(IDisk dataDisk)
     {
         IDisk disk = IsInDataDirectory ? dataDisk : HostSystem.Disk;
-        long? headroom = _config.Number(ConfigTable.DiskHeadroom) is > 0 and var bytes ? bytes : null;
+        long headroom = _config.Number(ConfigTable.DiskHeadroom);
         var settings = new DirectoryStoreSettings(Url)
         {
             CreatesDirectory = Url == Path.Combine(_dataDirectory, DefaultDirectory),
-            Headroom = IsInDataDirectory ? new DiskSpaceGuard(disk, _dataDirectory, headroom) : null,
+            Headroom = IsInDataDirectory ? new DiskSpaceGuard(disk, _dataDirectory, headroom > 0 ? headroom : null) : null,
         };
         return new DirectoryObjectStore(disk, settings, TimeProvider.System);
     }

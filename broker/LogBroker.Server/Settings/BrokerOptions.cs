@@ -55,19 +55,11 @@ internal sealed record BrokerOptions
     /// <summary>One sentence for each port that other machines can reach without encryption or authentication.</summary>
     public IReadOnlyList<string> InsecurePorts =>
     [
-        .. from port in ((IEnumerable<(ListenerKind Kind, Listener Listener, IReadOnlyList<IPEndPoint> At)>)
-               [
-                   (ListenerKind.Grpc, Security.DefaultListener, GrpcEndPoints),
-                   (ListenerKind.Kafka, Security.DefaultListener, KafkaEndPoints),
-                   (ListenerKind.Http, Security.DefaultListener, HttpEndPoints),
-                   (ListenerKind.Registry, Security.DefaultListener, RegistryEndPoints),
-                   .. ListenerPorts.Select(named => (named.Kind, named.Listener, named.EndPoints)),
-               ])
-           from at in port.At
-           let security = port.Listener.Security
-           where (security.AllowsAnonymous || !security.UsesTls) && !IPAddress.IsLoopback(at.Address)
-           select $"the {port.Kind.Name} port {at} has no "
-               + (security.UsesTls ? "authentication" : security.AllowsAnonymous ? "TLS and no authentication" : "TLS"),
+        .. InsecurePortsOf(ListenerKind.Grpc, Security.DefaultListener, GrpcEndPoints),
+        .. InsecurePortsOf(ListenerKind.Kafka, Security.DefaultListener, KafkaEndPoints),
+        .. InsecurePortsOf(ListenerKind.Http, Security.DefaultListener, HttpEndPoints),
+        .. InsecurePortsOf(ListenerKind.Registry, Security.DefaultListener, RegistryEndPoints),
+        .. ListenerPorts.SelectMany(named => InsecurePortsOf(named.Kind, named.Listener, named.EndPoints)),
         .. InsecurePeerPorts(Cluster?.EndPoints ?? []),
     ];
 
@@ -156,6 +148,20 @@ internal sealed record BrokerOptions
             Security = security,
             Otlp = OtlpSettings.From(config, environment ?? (_ => null)),
         };
+    }
+
+    private static IEnumerable<string> InsecurePortsOf(ListenerKind kind, Listener listener, IReadOnlyList<IPEndPoint> endPoints)
+    {
+        string? missing = listener.Security switch
+        {
+            { UsesTls: false, AllowsAnonymous: true } => "TLS and no authentication",
+            { UsesTls: false } => "TLS",
+            { AllowsAnonymous: true } => "authentication",
+            _ => null,
+        };
+        return missing is null
+            ? []
+            : endPoints.Where(at => !IPAddress.IsLoopback(at.Address)).Select(at => $"the {kind.Name} port {at} has no {missing}");
     }
 
     private IEnumerable<string> InsecurePeerPorts(IReadOnlyList<IPEndPoint> endPoints) =>

@@ -48,7 +48,10 @@ internal sealed class ConnectionTraffic(NodeTraffic node, string protocol, EndPo
         lock (_lock)
         {
             _isClosed = true;
-            Array.ForEach(_clients, node.Close);
+            foreach (ClientTraffic client in _clients)
+            {
+                node.Close(client);
+            }
         }
     }
 

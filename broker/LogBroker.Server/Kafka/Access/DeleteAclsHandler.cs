@@ -19,7 +19,8 @@ internal sealed class DeleteAclsHandler(IBroker broker)
         if (!error.IsError)
         {
             Result<AccessRule[]> result = await new AuditedChanges(Broker, caller, cancellation).DeleteRules(filters);
-            (error, deleted) = (AdminErrors.Of(result.Error), result.IsOk ? result.Value : []);
+            error = AdminErrors.Of(result.Error);
+            deleted = result.IsOk ? result.Value : [];
         }
 
         return new DeleteAclsResponse

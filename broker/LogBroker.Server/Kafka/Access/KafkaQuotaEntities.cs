@@ -27,10 +27,12 @@ internal static class KafkaQuotaEntities
         var names = new Dictionary<string, string>();
         foreach ((string type, string? name) in parts)
         {
-            string? problem = type is not (User or ClientId or Ip) ? $"is none of {User}, {ClientId} and {Ip}"
-                : name is "" ? "has an empty name"
-                : names.TryAdd(type, Normalize(type, name) ?? QuotaEntity.Default) ? null
-                : "is named twice";
+            string? problem = (type, name) switch
+            {
+                (not (User or ClientId or Ip), _) => $"is none of {User}, {ClientId} and {Ip}",
+                (_, "") => "has an empty name",
+                _ => names.TryAdd(type, Normalize(type, name) ?? QuotaEntity.Default) ? null : "is named twice",
+            };
             if (problem is not null)
             {
                 return ErrorMap.Invalid("entity type", ShownValue.Of(type), problem);

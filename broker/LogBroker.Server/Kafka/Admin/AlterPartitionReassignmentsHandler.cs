@@ -20,7 +20,10 @@ internal sealed class AlterPartitionReassignmentsHandler(KafkaCluster cluster)
         var requested = new Dictionary<TopicPartition, int[]?>();
         foreach (AlterPartitionReassignmentsRequest.ReassignableTopic topic in request.Topics)
         {
-            Array.ForEach(topic.Partitions, p => requested[new TopicPartition(topic.Name, p.PartitionIndex)] = p.Replicas);
+            foreach (var partition in topic.Partitions)
+            {
+                requested[new TopicPartition(topic.Name, partition.PartitionIndex)] = partition.Replicas;
+            }
         }
 
         var batch = new ReassignmentBatch(
@@ -138,15 +141,24 @@ internal sealed class AlterPartitionReassignmentsHandler(KafkaCluster cluster)
                 return Invalid("the list of replicas is empty; a partition needs at least one node");
             }
 
-            if (Array.FindIndex(replicas, node => !members.Contains(node)) is >= 0 and var unknown)
+            int unknown = Array.FindIndex(replicas, node => !members.Contains(node));
+            if (unknown >= 0)
             {
                 return Invalid($"there is no node {replicas[unknown]}; the nodes are {string.Join(", ", members.Order())}");
             }
 
-            return replicas.Distinct().Count() < replicas.Length ? Invalid("a node is in the list of replicas twice")
-                : canChangeFactor || replicas.Length == factor ? AdminError.None
-                : AdminErrors.Create(
-                    KafkaError.InvalidReplicationFactor, $"the request forbids a change from {factor} to {replicas.Length} replicas");
+            if (replicas.Distinct().Count() < replicas.Length)
+            {
+                return Invalid("a node is in the list of replicas twice");
+            }
+
+            if (canChangeFactor || replicas.Length == factor)
+            {
+                return AdminError.None;
+            }
+
+            return AdminErrors.Create(
+                KafkaError.InvalidReplicationFactor, $"the request forbids a change from {factor} to {replicas.Length} replicas");
         }
     }
 }

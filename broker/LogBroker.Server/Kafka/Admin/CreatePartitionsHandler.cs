@@ -16,10 +16,20 @@ internal sealed class CreatePartitionsHandler(IBroker broker)
         foreach (IGrouping<string, CreatePartitionsRequest.CreatePartitionsTopic> entries in
             request.Topics.GroupBy(t => t.Name, StringComparer.Ordinal))
         {
-            AdminError error = forwardError is not null ? AdminErrors.Of(forwardError)
-                : entries.Skip(1).Any()
-                    ? AdminErrors.Create(KafkaError.InvalidRequest, $"topic {ShownValue.Of(entries.Key)} is in the request twice")
-                : await GrowAsync(entries.First(), caller, request.ValidateOnly, cancellation);
+            AdminError error;
+            if (forwardError is not null)
+            {
+                error = AdminErrors.Of(forwardError);
+            }
+            else if (entries.Skip(1).Any())
+            {
+                error = AdminErrors.Create(KafkaError.InvalidRequest, $"topic {ShownValue.Of(entries.Key)} is in the request twice");
+            }
+            else
+            {
+                error = await GrowAsync(entries.First(), caller, request.ValidateOnly, cancellation);
+            }
+
             results.Add(new() { Name = entries.Key, ErrorCode = error.Code, ErrorMessage = error.Message });
         }
 

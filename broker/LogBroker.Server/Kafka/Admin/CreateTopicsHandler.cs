@@ -28,9 +28,13 @@ internal sealed class CreateTopicsHandler(IBroker broker, KafkaTopicConfigs conf
     {
         CreateTopicsRequest.CreatableTopic topic = entries[0];
         rejection = Permissions.CheckTopic(caller, topic.Name) ?? rejection;
-        AdminError error = rejection is not null ? AdminErrors.Of(rejection)
-            : entries.Length > 1
-                ? AdminErrors.Create(KafkaError.InvalidRequest, $"topic {ShownValue.Of(topic.Name)} is in the request twice")
+        if (rejection is not null)
+        {
+            return Refused(topic.Name, AdminErrors.Of(rejection));
+        }
+
+        AdminError error = entries.Length > 1
+            ? AdminErrors.Create(KafkaError.InvalidRequest, $"topic {ShownValue.Of(topic.Name)} is in the request twice")
             : Check(topic);
         if (error.IsError)
         {
@@ -56,9 +60,17 @@ internal sealed class CreateTopicsHandler(IBroker broker, KafkaTopicConfigs conf
             return Refused(topic.Name, AdminErrors.TopicExists(topic.Name));
         }
 
-        return !created.IsOk ? Refused(topic.Name, ReplicaLists.ErrorOf(created.Error, isAssigned))
-            : KafkaPermissions.Of(KafkaApi.DescribeConfigs).AllowsTopic(caller, topic.Name) ? Created(created.Value, validateOnly)
-            : new() { Name = topic.Name, TopicConfigErrorCode = (short)KafkaError.TopicAuthorizationFailed, Configs = [] };
+        if (!created.IsOk)
+        {
+            return Refused(topic.Name, ReplicaLists.ErrorOf(created.Error, isAssigned));
+        }
+
+        if (KafkaPermissions.Of(KafkaApi.DescribeConfigs).AllowsTopic(caller, topic.Name))
+        {
+            return Created(created.Value, validateOnly);
+        }
+
+        return new() { Name = topic.Name, TopicConfigErrorCode = (short)KafkaError.TopicAuthorizationFailed, Configs = [] };
     }
 
     /// <summary>Validates the fields that are lost when the request becomes a command.</summary>
@@ -82,15 +94,21 @@ internal sealed class CreateTopicsHandler(IBroker broker, KafkaTopicConfigs conf
 
         if (topic.Assignments.Length == 0)
         {
-            return topic.NumPartitions is 0 or < Default
-                ? AdminErrors.Create(
+            if (topic.NumPartitions is 0 or < Default)
+            {
+                return AdminErrors.Create(
                     KafkaError.InvalidPartitions,
-                    $"topic {name} cannot have {topic.NumPartitions} partitions: at least 1, or -1 for the default")
-                : topic.ReplicationFactor is 0 or < Default
-                    ? AdminErrors.Create(
-                        KafkaError.InvalidReplicationFactor,
-                        $"topic {name} cannot have {topic.ReplicationFactor} replicas: at least 1, or -1 for the default")
-                    : AdminError.None;
+                    $"topic {name} cannot have {topic.NumPartitions} partitions: at least 1, or -1 for the default");
+            }
+
+            if (topic.ReplicationFactor is 0 or < Default)
+            {
+                return AdminErrors.Create(
+                    KafkaError.InvalidReplicationFactor,
+                    $"topic {name} cannot have {topic.ReplicationFactor} replicas: at least 1, or -1 for the default");
+            }
+
+            return AdminError.None;
         }
 
         if (topic.NumPartitions != Default || topic.ReplicationFactor != Default)

@@ -93,11 +93,17 @@ internal sealed class ElectLeadersHandler(KafkaCluster cluster)
                 : AdminErrors.Create(KafkaError.ElectionNotNeeded, $"node {leader} leads it");
         }
 
-        return leader == preferred ? AdminErrors.Create(KafkaError.ElectionNotNeeded, $"node {preferred}, the preferred leader, leads it")
-            : leader == NodeId.None || !cluster.Broker.Nodes.Any(n => n.Node == preferred)
-                ? AdminErrors.Create(
-                    KafkaError.PreferredLeaderNotAvailable, $"node {preferred}, the preferred leader, is not available")
-            : null;
+        if (leader == preferred)
+        {
+            return AdminErrors.Create(KafkaError.ElectionNotNeeded, $"node {preferred}, the preferred leader, leads it");
+        }
+
+        if (leader == NodeId.None || !cluster.Broker.Nodes.Any(n => n.Node == preferred))
+        {
+            return AdminErrors.Create(KafkaError.PreferredLeaderNotAvailable, $"node {preferred}, the preferred leader, is not available");
+        }
+
+        return null;
     }
 
     private static IEnumerable<TopicPartition> PartitionsOf(ElectLeadersRequest request) =>

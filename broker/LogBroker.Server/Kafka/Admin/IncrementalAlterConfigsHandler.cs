@@ -28,15 +28,29 @@ internal sealed class IncrementalAlterConfigsHandler(IBroker broker, ConsumerGro
         foreach (IGrouping<(sbyte Type, string Name), IncrementalAlterConfigsRequest.AlterConfigsResource> entries in
             request.Resources.GroupBy(r => (r.ResourceType, r.ResourceName)))
         {
-            AdminError error = forwardError is not null ? AdminErrors.Of(forwardError)
-                : entries.Skip(1).Any() ? AdminErrors.Create(KafkaError.InvalidRequest, "a resource is in the request twice")
-                : entries.Key.Type == (sbyte)KafkaResource.Group ? await _changes.ApplyToGroupAsync(
+            AdminError error;
+            if (forwardError is not null)
+            {
+                error = AdminErrors.Of(forwardError);
+            }
+            else if (entries.Skip(1).Any())
+            {
+                error = AdminErrors.Create(KafkaError.InvalidRequest, "a resource is in the request twice");
+            }
+            else if (entries.Key.Type == (sbyte)KafkaResource.Group)
+            {
+                error = await _changes.ApplyToGroupAsync(
                     caller,
                     entries.Key.Name,
                     entries.First().Configs.Select(c => (c.Name, GroupValueOf(c))),
                     request.ValidateOnly,
-                    cancellation)
-                : await AlterAsync(entries.First(), caller, request.ValidateOnly, cancellation);
+                    cancellation);
+            }
+            else
+            {
+                error = await AlterAsync(entries.First(), caller, request.ValidateOnly, cancellation);
+            }
+
             responses.Add(new()
             {
                 ErrorCode = error.Code,
@@ -90,7 +104,11 @@ internal sealed class IncrementalAlterConfigsHandler(IBroker broker, ConsumerGro
             if (operation == Operation.Delete)
             {
                 // Deleting a key that is not set succeeds, even if the key is unknown.
-                _ = topic.Overrides.ContainsKey(key) && unset.Add(key);
+                if (topic.Overrides.ContainsKey(key))
+                {
+                    unset.Add(key);
+                }
+
                 continue;
             }
 

@@ -55,8 +55,15 @@ internal sealed class KafkaCluster(IBroker broker, string listener = Listener.De
     public TopicLocations? Locate(string name) => name == TopicName.ClusterMetadata ? null : broker.Locate(name);
 
     /// <summary>The controller id to advertise: the controller, else this node; -1 if clients can reach neither.</summary>
-    public int ControllerOf(KafkaNode[] nodes) => HasNode(nodes, broker.Controller.Value) ? broker.Controller.Value
-        : HasNode(nodes, broker.NodeId.Value) ? broker.NodeId.Value : -1;
+    public int ControllerOf(KafkaNode[] nodes)
+    {
+        if (HasNode(nodes, broker.Controller.Value))
+        {
+            return broker.Controller.Value;
+        }
+
+        return HasNode(nodes, broker.NodeId.Value) ? broker.NodeId.Value : -1;
+    }
 
     /// <summary>A partition as reported to clients.</summary>
     public static KafkaPartitionInfo PartitionOf(TopicLocations locations, int partition, KafkaNode[] nodes)

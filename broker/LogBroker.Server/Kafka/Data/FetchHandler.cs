@@ -70,7 +70,7 @@ internal sealed class FetchHandler(KafkaCluster cluster, FetchSessions sessions)
         finally
         {
             int id = sessions.Release(request, session);
-            _ = response is null ? 0 : response.SessionId = id;
+            response?.SessionId = id;
         }
     }
 

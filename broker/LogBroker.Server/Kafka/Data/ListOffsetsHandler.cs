@@ -95,8 +95,11 @@ internal sealed class ListOffsetsHandler(IBroker broker)
     {
         KafkaError code = KafkaErrors.Of(error);
         bool isNewLeader = code == KafkaError.NotLeaderOrFollower && broker.Find(partition).Leader == broker.NodeId;
-        return !isNewLeader ? code
-            : version >= FirstVersionWithOffsetNotAvailable ? KafkaError.OffsetNotAvailable
-            : KafkaError.LeaderNotAvailable;
+        if (!isNewLeader)
+        {
+            return code;
+        }
+
+        return version >= FirstVersionWithOffsetNotAvailable ? KafkaError.OffsetNotAvailable : KafkaError.LeaderNotAvailable;
     }
 }

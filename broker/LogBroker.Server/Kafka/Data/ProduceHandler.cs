@@ -168,7 +168,10 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
         bool wasWaitedFor = leaderless.Count > 0 && leaderless.Contains(partition);
         if (await _broker.WaitForLeader(partition, wasWaitedFor ? 0 : ElectionWaitMs, call.Aborted))
         {
-            _ = wasWaitedFor && leaderless.Remove(partition);
+            if (wasWaitedFor)
+            {
+                leaderless.Remove(partition);
+            }
         }
         else
         {

@@ -19,9 +19,20 @@ internal sealed class OffsetDeleteHandler(IBroker broker) : KafkaHandler<OffsetD
         TopicCatalog topics = broker.Topics;
         HashSet<string> denied =
             [.. request.Topics.Select(t => t.Name).Where(topic => Permissions.CheckTopic(call.Caller, topic) is not null)];
-        KafkaError? RefusalOf(string topic, int partition) => denied.Contains(topic) ? KafkaError.TopicAuthorizationFailed
-            : topics.Find(topic) is { } found && (uint)partition < (uint)found.PartitionCount ? null
-            : KafkaError.UnknownTopicOrPartition;
+        KafkaError? RefusalOf(string topic, int partition)
+        {
+            if (denied.Contains(topic))
+            {
+                return KafkaError.TopicAuthorizationFailed;
+            }
+
+            if (topics.Find(topic) is { } found && (uint)partition < (uint)found.PartitionCount)
+            {
+                return null;
+            }
+
+            return KafkaError.UnknownTopicOrPartition;
+        }
 
         TopicPartition[] known =
         [

@@ -60,7 +60,6 @@ internal sealed class KafkaAuthentication(ClientConnection connection, TlsPeer? 
     /// <summary>Why the caller's identity is no longer valid, or null. Any thread.</summary>
     public string? Revalidate() => _caller?.Revalidate();
 
-    /// <summary>Begins an exchange.</summary>
     public SaslHandshakeResponse BeginHandshake(string mechanism, bool tokensHaveNoHeader)
     {
         if (!connection.Listener.Security.UsesSasl || _caller is { Identity.ExpiresAt: null })

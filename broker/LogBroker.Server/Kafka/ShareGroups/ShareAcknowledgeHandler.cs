@@ -29,8 +29,10 @@ internal sealed class ShareAcknowledgeHandler(KafkaCluster cluster, ShareSession
             {
                 var id = new PartitionId(new TopicId(topic.TopicId), partition.PartitionIndex);
                 share.Include(id);
-                Array.ForEach(
-                    partition.AcknowledgementBatches, b => share.Acknowledge(id, b.FirstOffset, b.LastOffset, b.AcknowledgeTypes));
+                foreach (var batch in partition.AcknowledgementBatches)
+                {
+                    share.Acknowledge(id, batch.FirstOffset, batch.LastOffset, batch.AcknowledgeTypes);
+                }
             }
         }
 

@@ -61,9 +61,14 @@ internal sealed class ShareFetchHandler(KafkaCluster cluster, ShareSessions sess
             error = AdminErrors.Create(KafkaError.InvalidRequest, problem);
         }
 
-        ShareSession? session = error.IsError ? null
-            : request.ShareSessionEpoch == ShareSession.OpenEpoch ? sessions.Open(cluster.Broker.Queues, key, call, out error)
-            : sessions.Advance(key, request.ShareSessionEpoch, call.Caller, out error);
+        ShareSession? session = null;
+        if (!error.IsError)
+        {
+            session = request.ShareSessionEpoch == ShareSession.OpenEpoch
+                ? sessions.Open(cluster.Broker.Queues, key, call, out error)
+                : sessions.Advance(key, request.ShareSessionEpoch, call.Caller, out error);
+        }
+
         IEnumerable<PartitionId> named = PartitionsOf(request).Select(static partition => partition.Id);
         if (session is not null && (request.ForgottenTopicsData.Length > 0 || !session.Partitions.IsSupersetOf(named)))
         {

@@ -38,9 +38,20 @@ internal sealed class InitProducerIdHandler(IBroker broker)
             return new InitProducerIdResponse { ErrorCode = (short)KafkaError.CoordinatorNotAvailable, ProducerEpoch = -1 };
         }
 
-        Result<ProducerIdentity> result = error is not null ? error
-            : request.TransactionalId is null ? new ProducerIdentity(NewId(), 0)
-            : await broker.Transactions.Init(InitOf(request), call.Aborted);
+        Result<ProducerIdentity> result;
+        if (error is not null)
+        {
+            result = error;
+        }
+        else if (request.TransactionalId is null)
+        {
+            result = new ProducerIdentity(NewId(), 0);
+        }
+        else
+        {
+            result = await broker.Transactions.Init(InitOf(request), call.Aborted);
+        }
+
         return result.IsOk
             ? new InitProducerIdResponse { ProducerId = result.Value.Id.Value, ProducerEpoch = result.Value.Epoch }
             : new InitProducerIdResponse

@@ -27,7 +27,10 @@ internal sealed class SchemaDecoders(IBroker broker)
         limit.CancelAfter(CatchUpTimeMax);
         try
         {
-            _ = broker.Controller == NodeId.None ? null : await Schemas.CatchUp(limit.Token);
+            if (broker.Controller != NodeId.None)
+            {
+                await Schemas.CatchUp(limit.Token);
+            }
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {

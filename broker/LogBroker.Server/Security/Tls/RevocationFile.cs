@@ -32,10 +32,23 @@ internal sealed class RevocationFile : IDisposable
     public RevocationList Current => _current;
 
     /// <summary>A problem that an operator must attend to, or null.</summary>
-    public string? Problem =>
-        _refusal is { } refusal ? $"the changed revocation list is not used: {refusal}"
-        : _current.NextUpdate < _time.GetUtcNow() ? $"the revocation list {_current.Path} is out of date since {_current.NextUpdate:u}"
-        : null;
+    public string? Problem
+    {
+        get
+        {
+            if (_refusal is { } refusal)
+            {
+                return $"the changed revocation list is not used: {refusal}";
+            }
+
+            if (_current.NextUpdate < _time.GetUtcNow())
+            {
+                return $"the revocation list {_current.Path} is out of date since {_current.NextUpdate:u}";
+            }
+
+            return null;
+        }
+    }
 
     /// <summary>Serves a connection until it ends or its certificate is revoked.</summary>
     public async Task ServeAsync(ConnectionContext connection, ListenerKind listener, TlsPeer peer, ConnectionDelegate next)

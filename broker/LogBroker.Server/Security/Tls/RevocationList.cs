@@ -53,7 +53,11 @@ internal sealed class RevocationList
             stream.Position = 0;
             stream.ReadExactly(content);
             var list = new RevocationList(path, SHA256.HashData(content));
-            Array.ForEach(Decode(content), list.Add);
+            foreach (var encoded in Decode(content))
+            {
+                list.Add(encoded);
+            }
+
             return list;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -81,10 +85,15 @@ internal sealed class RevocationList
             : [content];
     }
 
-    private static DateTimeOffset? ReadTime(AsnReader fields) =>
-        IsNext(fields, Asn1Tag.UtcTime) ? fields.ReadUtcTime()
-        : IsNext(fields, Asn1Tag.GeneralizedTime) ? fields.ReadGeneralizedTime()
-        : null;
+    private static DateTimeOffset? ReadTime(AsnReader fields)
+    {
+        if (IsNext(fields, Asn1Tag.UtcTime))
+        {
+            return fields.ReadUtcTime();
+        }
+
+        return IsNext(fields, Asn1Tag.GeneralizedTime) ? fields.ReadGeneralizedTime() : null;
+    }
 
     private static bool IsNext(AsnReader fields, Asn1Tag tag) => fields.HasData && fields.PeekTag() == tag;
 

@@ -49,10 +49,18 @@ internal sealed class TlsCertificates : IDisposable
             var expiring = material.InUse
                 .Where(used => used.NotAfter - now < WarningTime && used.NotAfter - now < (used.NotAfter - used.NotBefore) / 10)
                 .MinBy(used => used.NotAfter);
-            return _refusal is { } refusal ? $"the changed certificate files are not used: {refusal}"
-                : expiring is null ? Revocations?.Current.ProblemOf(material.InUse)
-                : $"the certificate {ShownValue.Of(expiring.Subject)} {(expiring.NotAfter > now ? "expires" : "expired")} "
-                    + $"at {expiring.NotAfter.ToUniversalTime():u}";
+            if (_refusal is { } refusal)
+            {
+                return $"the changed certificate files are not used: {refusal}";
+            }
+
+            if (expiring is null)
+            {
+                return Revocations?.Current.ProblemOf(material.InUse);
+            }
+
+            return $"the certificate {ShownValue.Of(expiring.Subject)} {(expiring.NotAfter > now ? "expires" : "expired")} "
+                + $"at {expiring.NotAfter.ToUniversalTime():u}";
         }
     }
 

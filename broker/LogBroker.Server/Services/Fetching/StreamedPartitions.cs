@@ -67,7 +67,11 @@ internal sealed class StreamedPartitions(StreamFetchOptions options)
         foreach (StreamedPartition streamed in _partitions)
         {
             _items.Add(streamed.Next);
-            waitMs = streamed.IsReported || _bytesMin > 1 ? waitMs : 0;
+            if (!streamed.IsReported && _bytesMin <= 1)
+            {
+                waitMs = 0;
+            }
+
             if (streamed is { HasBacklog: true, IsArchived: false })
             {
                 // It fills the response, so the partitions after it can be skipped.

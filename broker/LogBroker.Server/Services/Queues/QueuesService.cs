@@ -14,7 +14,6 @@ internal sealed class QueuesService(IBroker broker, TimeProvider time)
     private const int EntriesMax = 10_000;
     private const int PageQueues = 200;
 
-    /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
         var table = new ServiceTable(services);

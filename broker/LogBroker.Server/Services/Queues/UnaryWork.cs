@@ -54,7 +54,11 @@ internal sealed class UnaryWork(IBroker broker)
         }
         finally
         {
-            Array.ForEach(deliveries, static d => d.Dispose());
+            foreach (var delivery in deliveries)
+            {
+                delivery.Dispose();
+            }
+
             worker.Value.Close();
         }
     }

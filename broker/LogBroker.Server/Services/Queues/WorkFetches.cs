@@ -109,7 +109,10 @@ internal sealed class WorkFetches(
         {
             QueueDelivery[] deliveries = (await ended).Deliveries;
             _ = WorkRequests.GiveBackAsync(worker, deliveries);
-            Array.ForEach(deliveries, static d => d.Dispose());
+            foreach (var delivery in deliveries)
+            {
+                delivery.Dispose();
+            }
         }
     }
 

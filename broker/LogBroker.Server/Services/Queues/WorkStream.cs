@@ -211,7 +211,10 @@ internal sealed class WorkStream
             }
             finally
             {
-                Array.ForEach(deliveries, static d => d.Dispose());
+                foreach (var delivery in deliveries)
+                {
+                    delivery.Dispose();
+                }
             }
         }
 
