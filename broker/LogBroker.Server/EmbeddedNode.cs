@@ -3,6 +3,17 @@ using Grpc.HealthCheck;
 using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Kafka;
+using LogBroker.Server.Listeners;
+using LogBroker.Server.Metrics;
+using LogBroker.Server.Peers;
+using LogBroker.Server.Registry;
+using LogBroker.Server.Samples;
+using LogBroker.Server.Security;
+using LogBroker.Server.Services;
+using LogBroker.Server.Settings;
+using LogBroker.Server.Stopping;
 using LogBroker.Storage;
 using Microsoft.Extensions.Logging;
 

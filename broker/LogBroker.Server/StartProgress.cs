@@ -1,4 +1,6 @@
 using LogBroker.Metadata;
+using LogBroker.Server.Process;
+using LogBroker.Server.Stopping;
 
 namespace LogBroker.Server;
 

@@ -1,3 +1,7 @@
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Process;
+using LogBroker.Server.Settings;
+
 namespace LogBroker.Server;
 
 /// <summary>Loads the startup options. At boot the node's own host name may not resolve yet, so it waits for that.</summary>

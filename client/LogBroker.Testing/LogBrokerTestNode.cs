@@ -3,6 +3,7 @@ using LogBroker.Client;
 using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Server;
+using LogBroker.Server.Configuration;
 using LogBroker.Storage;
 
 namespace LogBroker.Testing;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using LogBroker.Client;
 using LogBroker.Protocol;
-using LogBroker.Server;
+using LogBroker.Server.Configuration;
 
 namespace LogBroker.Testing;
 

@@ -1,4 +1,4 @@
-namespace LogBroker.Server;
+namespace LogBroker.Server.Configuration;
 
 /// <summary>The configuration keys of the archive.</summary>
 internal static class ArchiveConfigKeys

@@ -1,6 +1,6 @@
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Configuration;
 
 /// <summary>One configuration error, printed on one line: source, key, value, problem and remedy.</summary>
 internal sealed record ConfigError(string Source, string Key, string? Value, string Problem, string Remedy)

@@ -2,7 +2,7 @@ using System.Globalization;
 using LogBroker.Cluster;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Configuration;
 
 /// <summary>How the text of a configuration value is read.</summary>
 internal enum ConfigType

@@ -1,4 +1,4 @@
-namespace LogBroker.Server;
+namespace LogBroker.Server.Configuration;
 
 /// <summary>The configuration keys of named listeners; a part of <see cref="ConfigTable"/>.</summary>
 internal static class ListenerKeys

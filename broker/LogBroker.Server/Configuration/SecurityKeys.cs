@@ -1,4 +1,4 @@
-namespace LogBroker.Server;
+namespace LogBroker.Server.Configuration;
 
 /// <summary>The part of <see cref="ConfigTable"/> for TLS and identities. No key holds a secret: those are in files.</summary>
 internal static class SecurityKeys

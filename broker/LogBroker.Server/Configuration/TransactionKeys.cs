@@ -1,4 +1,4 @@
-namespace LogBroker.Server;
+namespace LogBroker.Server.Configuration;
 
 /// <summary>The configuration keys of transactions.</summary>
 internal static class TransactionKeys

@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 using LogBroker.Rpc.Server;
 using RpcStatus = Google.Rpc.Status;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Errors;
 
 /// <summary>Converts the broker's errors to gRPC statuses. Pure.</summary>
 internal static class ErrorMap

@@ -1,11 +1,14 @@
 using System.Net;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Security;
+using LogBroker.Server.Settings;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Http;
 
 /// <summary>
 /// Routes requests to the web console and rejects cross-site ones. It references no console type, so the console assembly is loaded only

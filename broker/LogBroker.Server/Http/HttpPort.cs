@@ -1,8 +1,11 @@
 using System.Net;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Security;
+using LogBroker.Server.Settings;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Http;
 
 /// <summary>The settings that the node's HTTP/1.1 ports share. Every Kestrel limit is set explicitly.</summary>
 internal static class HttpPort

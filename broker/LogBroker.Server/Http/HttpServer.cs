@@ -2,6 +2,11 @@ using System.Net;
 using System.Text;
 using LogBroker.Protocol;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Process;
+using LogBroker.Server.Security;
+using LogBroker.Server.Settings;
+using LogBroker.Server.Stopping;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -9,7 +14,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Http;
 
 /// <summary>One response of the HTTP port.</summary>
 internal readonly record struct HttpPage(int Status, string ContentType, string Body);

@@ -1,7 +1,7 @@
 using System.Buffers;
 using LogBroker.Kafka;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Handles the requests of one Kafka API. Thread-safe: connections share it.</summary>
 internal interface IKafkaHandler

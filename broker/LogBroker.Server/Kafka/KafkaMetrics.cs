@@ -3,7 +3,7 @@ using System.Diagnostics.Metrics;
 using LogBroker.Kafka;
 using LogBroker.Storage;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Metrics of Kafka requests, by API. Thread-safe; no allocation per request once a label has been seen.</summary>
 internal sealed class KafkaMetrics

@@ -1,8 +1,9 @@
 using LogBroker.Kafka;
 using LogBroker.Protocol;
+using LogBroker.Server.Security;
 using static LogBroker.Protocol.AccessOperation;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// The ACL operation that a Kafka API requires on each resource type. Each Check method returns null if the caller has the permission, and

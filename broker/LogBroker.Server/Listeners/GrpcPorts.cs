@@ -1,8 +1,9 @@
 using System.Net;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Security;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Listeners;
 
 /// <summary>
 /// The ports of a node's gRPC server, and the listener that each belongs to. One server serves all ports, so they share its limits. A

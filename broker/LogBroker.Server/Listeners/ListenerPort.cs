@@ -1,8 +1,10 @@
 using System.Net;
 using LogBroker.Protocol;
 using LogBroker.Replication;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Listeners;
 
 /// <summary>The gRPC or Kafka port of a named listener, as configured and checked. Immutable.</summary>
 /// <param name="Kind">The API that it serves.</param>

@@ -4,7 +4,7 @@ using System.Runtime.InteropServices;
 using LogBroker.Rpc.Server;
 using LogBroker.Storage;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Listeners;
 
 /// <summary>
 /// Writes a log slice into a response. A plaintext direct connection (a second socket, outside HTTP/2) sends it without a copy. Otherwise

@@ -4,7 +4,7 @@ using System.Globalization;
 using System.Text;
 using LogBroker.Storage;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Metrics;
 
 /// <summary>The Prometheus metric type.</summary>
 internal enum MetricType

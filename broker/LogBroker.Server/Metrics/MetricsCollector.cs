@@ -3,7 +3,7 @@ using System.Diagnostics.Metrics;
 using System.Text;
 using LogBroker.Storage;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Metrics;
 
 /// <summary>
 /// Aggregates the instruments of all "LogBroker.…" meters and of the runtime's meter for Prometheus scrapes. Instruments already carry

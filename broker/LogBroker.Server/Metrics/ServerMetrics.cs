@@ -4,9 +4,10 @@ using System.Diagnostics.Metrics;
 using Grpc.Core;
 using LogBroker.Cluster;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Process;
 using LogBroker.Storage;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Metrics;
 
 /// <summary>
 /// The server's metrics, on the meter <see cref="MeterName"/>, under their documented names. Labels have low cardinality: methods, codes

@@ -1,4 +1,6 @@
 using System.Globalization;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Process;
 using Microsoft.Extensions.Logging;
 using OpenTelemetry;
 using OpenTelemetry.Exporter;
@@ -6,7 +8,7 @@ using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;
 using OpenTelemetry.Trace;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Metrics;
 
 /// <summary>Exports traces and metrics by OTLP until it is disposed. Does nothing without an endpoint.</summary>
 internal sealed class Telemetry : IDisposable

@@ -3,7 +3,7 @@ using LogBroker.Rpc;
 using LogBroker.Rpc.Server;
 using ServerCallContext = Grpc.Core.ServerCallContext;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Peers;
 
 /// <summary>Adapts an accepted stream to the client-side interfaces, so that dialer and acceptor run the same code.</summary>
 internal sealed class AcceptedStream(

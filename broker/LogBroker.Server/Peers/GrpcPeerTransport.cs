@@ -2,9 +2,10 @@ using System.Net;
 using LogBroker.Protocol;
 using LogBroker.Replication;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Security;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Peers;
 
 /// <summary>
 /// The peer transport: gRPC on a dedicated port. Each node dials every other node, so two nodes share two links (authenticated streams). A

@@ -1,6 +1,7 @@
 using LogBroker.Protocol;
+using LogBroker.Server.Listeners;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Peers;
 
 /// <summary>Converts values from a peer to the broker's types. An impossible value is a protocol violation. Pure.</summary>
 internal static class PeerChecks

@@ -1,8 +1,9 @@
 using System.Net.Sockets;
 using LogBroker.Protocol;
 using LogBroker.Rpc;
+using LogBroker.Server.Configuration;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Peers;
 
 /// <summary>
 /// Dials another node: opens the connection, starts the call and runs the handshake. Used for lasting peer links, and for the one-off

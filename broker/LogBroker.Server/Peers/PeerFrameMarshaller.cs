@@ -5,9 +5,10 @@ using LogBroker.Protocol;
 using LogBroker.Raft;
 using LogBroker.Replication;
 using LogBroker.Rpc;
+using LogBroker.Server.Listeners;
 using Wire = LogBroker.Protocol.Peer.V1;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Peers;
 
 /// <summary>
 /// Serializes and parses peer frames. Log entries are copied once on each side: from the log slice into the fetch response, and from the

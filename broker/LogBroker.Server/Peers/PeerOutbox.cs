@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Peers;
 
 /// <summary>
 /// The send queue of one stream. Log entries and the state of work queues have a lower priority, so that a vote does not wait for

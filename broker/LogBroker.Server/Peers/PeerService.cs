@@ -1,9 +1,10 @@
 using LogBroker.Rpc;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Security;
 using Microsoft.Extensions.Logging;
 using ServerCallContext = Grpc.Core.ServerCallContext;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Peers;
 
 /// <summary>
 /// logbroker.peer.v1.Peer: accepts the streams that peers dial. Failure policy: a stream that fails authentication or violates the protocol

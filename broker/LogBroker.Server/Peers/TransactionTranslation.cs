@@ -3,7 +3,7 @@ using LogBroker.Replication;
 using Kind = LogBroker.Protocol.Peer.V1.TransactionFrame.Types.Kind;
 using Wire = LogBroker.Protocol.Peer.V1;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Peers;
 
 /// <summary>Converts the peer messages of transactions to and from protobuf, and validates what it reads. Pure.</summary>
 internal static class TransactionTranslation

@@ -1,7 +1,7 @@
 using LogBroker.Storage;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Process;
 
 /// <summary>
 /// Exits the process when a write or fsync fails. During startup it waits first: the disk was probably bad at the last stop too, and a

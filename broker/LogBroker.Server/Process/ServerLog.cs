@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Process;
 
 /// <summary>The log lines of the server; event ids 1000 to 1099 are its own and never change their meaning.</summary>
 internal static partial class ServerLog

@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using LogBroker.Storage;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Process;
 
 /// <summary>
 /// SIGTERM, SIGINT (Ctrl-C), SIGQUIT and SIGHUP (a closed terminal; ignored under nohup) request a shutdown. A second signal exits

@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 using System.Globalization;
 using LogBroker.Storage;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Registry;
 
 /// <summary>Metrics of the schema registry's REST API, by route. Calls over gRPC count with the other gRPC methods. Thread-safe.</summary>
 internal sealed class RegistryMetrics

@@ -2,9 +2,10 @@ using LogBroker.Cluster;
 using LogBroker.Coordinators;
 using LogBroker.Protocol.V1;
 using LogBroker.Queues;
+using LogBroker.Server.Traffic;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Samples;
 
 /// <summary>
 /// Samples the node's rates, lag and sizes on a thread of its own, because a lookup may wait for the disk. It samples at multiples of the

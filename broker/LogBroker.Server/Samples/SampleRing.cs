@@ -1,4 +1,4 @@
-namespace LogBroker.Server;
+namespace LogBroker.Server.Samples;
 
 /// <summary>
 /// The history of one measure: the last 60 samples, and 60 coarse points of 12 samples each. A slot is the number of a sample since 1970.

@@ -1,7 +1,7 @@
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Samples;
 
 /// <summary>
 /// This node's samples, in memory. A group or queue that moves to another node keeps its history here until that has aged out, so that the

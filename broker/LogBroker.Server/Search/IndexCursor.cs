@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Views;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>Looks up a search's words in a partition's index, a file at a time, and reports why it scans (I7). Not thread-safe.</summary>
 internal sealed class IndexCursor(IBroker broker, TopicPartition partition, SearchPlan plan)

@@ -1,6 +1,6 @@
 using LogBroker.Cluster;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>The state that all searches of a node share. Creating it starts the node's indexing. Thread-safe.</summary>
 internal sealed class NodeSearch

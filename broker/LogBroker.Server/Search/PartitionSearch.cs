@@ -3,10 +3,11 @@ using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Replication;
+using LogBroker.Server.Listeners;
 using LogBroker.Storage;
 using LogBroker.Views;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>
 /// Searches one partition in steps, from either end of its range, and skips what its index rules out. Between steps it holds only offsets,

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>
 /// An authenticated client and its permissions. Decisions are cached until the next check finds that the ACLs have changed. A denial never

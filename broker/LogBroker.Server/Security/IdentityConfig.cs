@@ -1,8 +1,9 @@
 using System.Text.RegularExpressions;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Server.Configuration;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>Reads and validates the settings that identify clients: names, revoked certificates and tokens.</summary>
 internal static partial class IdentityConfig

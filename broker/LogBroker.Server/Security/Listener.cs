@@ -1,4 +1,4 @@
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>A named listener. As in Kafka, its clients get each node's address for the listener of that name. Immutable.</summary>
 /// <param name="Name">Its name, in lower case.</param>

@@ -1,6 +1,7 @@
 using LogBroker.Protocol;
+using LogBroker.Server.Configuration;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>Reads from the configuration which security protocol each listener has.</summary>
 internal static class ListenerSecurity

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>The shared secret that authenticates peers. It is never logged or sent. Thread-safe.</summary>
 internal sealed class PeerSecret

@@ -1,6 +1,8 @@
 using System.Diagnostics.Metrics;
+using LogBroker.Server.Metrics;
+using LogBroker.Server.Process;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>Audit, quota and certificate metrics. No label names a user. Thread-safe.</summary>
 internal sealed class SecurityMetrics : IDisposable

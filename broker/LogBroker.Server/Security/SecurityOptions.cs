@@ -1,6 +1,7 @@
 using LogBroker.Protocol;
+using LogBroker.Server.Configuration;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>The validated TLS and authentication settings. Both are off by default. Immutable.</summary>
 internal sealed record SecurityOptions

@@ -1,4 +1,4 @@
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>How a listener encrypts and authenticates. All but MTLS are values of Kafka's <c>security.protocol</c>. Immutable.</summary>
 /// <param name="Name">The name in the configuration.</param>

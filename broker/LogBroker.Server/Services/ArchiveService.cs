@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Rpc.Server;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>The gRPC service logbroker.v1.Archive. Only translates between messages and broker calls.</summary>
 internal sealed class ArchiveService(IBroker broker)

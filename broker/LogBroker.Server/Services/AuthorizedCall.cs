@@ -3,10 +3,14 @@ using LogBroker.Cluster;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Errors;
+using LogBroker.Server.Listeners;
+using LogBroker.Server.Security;
+using LogBroker.Server.Traffic;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>The caller of a gRPC call and its authorized request. Both are rechecked while the call runs. Thread-safe.</summary>
 internal sealed class AuthorizedCall(Caller caller, string clientId) : IAuthorizedCall

@@ -6,8 +6,14 @@ using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Replication;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Errors;
+using LogBroker.Server.Listeners;
+using LogBroker.Server.Process;
+using LogBroker.Server.Security;
+using LogBroker.Server.Settings;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>The gRPC service logbroker.v1.Cluster. Only translates between messages and broker calls.</summary>
 internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)

@@ -4,8 +4,12 @@ using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Replication;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Errors;
+using LogBroker.Server.Listeners;
+using LogBroker.Server.Search;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>The gRPC service logbroker.v1.Consumer. Only translates between messages and broker calls.</summary>
 internal sealed class ConsumerService(IBroker broker, StreamLimits limits)

@@ -4,7 +4,7 @@ using LogBroker.Coordinators;
 using LogBroker.Protocol;
 using Wire = LogBroker.Protocol.V1;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>Builds the FindCoordinator response, for groups and for transactions.</summary>
 internal static class CoordinatorMessages

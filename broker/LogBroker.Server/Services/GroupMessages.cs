@@ -1,9 +1,10 @@
 using LogBroker.Coordinators;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Server.Errors;
 using Wire = LogBroker.Protocol.V1;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>Converts the broker's group types to and from protobuf. Pure.</summary>
 internal static class GroupMessages

@@ -3,9 +3,11 @@ using LogBroker.Cluster;
 using LogBroker.Coordinators;
 using LogBroker.Protocol;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Errors;
+using LogBroker.Server.Security;
 using Wire = LogBroker.Protocol.V1;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>The gRPC service logbroker.v1.Groups. Only translates between messages and broker calls.</summary>
 internal sealed class GroupsService(IBroker broker, LocalNodeInfo facts)

@@ -2,9 +2,10 @@ using System.Threading.Channels;
 using Grpc.Core;
 using LogBroker.Coordinators;
 using LogBroker.Protocol;
+using LogBroker.Server.Errors;
 using Wire = LogBroker.Protocol.V1;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>
 /// The Join stream of one group member. Only the newest assignment and the newest heartbeat response are kept, so a client that does not

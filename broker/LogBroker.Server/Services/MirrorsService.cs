@@ -4,8 +4,9 @@ using LogBroker.Coordinators;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Errors;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>The gRPC service logbroker.v1.Mirrors. Only translates between messages and broker calls.</summary>
 internal sealed class MirrorsService(IBroker broker, StreamLimits limits)

@@ -4,9 +4,11 @@ using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Replication;
 using LogBroker.Rpc;
+using LogBroker.Server.Errors;
+using LogBroker.Server.Traffic;
 using RequiredAcks = LogBroker.Replication.RequiredAcks;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>
 /// One produce stream. Its reader submits batches to the broker in order. Results arrive on the broker's threads and are queued for the

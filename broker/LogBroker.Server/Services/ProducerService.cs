@@ -5,8 +5,9 @@ using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Replication;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Errors;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>The gRPC service logbroker.v1.Producer. Only translates between messages and broker calls.</summary>
 internal sealed class ProducerService(IBroker broker, StreamLimits limits)

@@ -3,8 +3,10 @@ using LogBroker.Cluster;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
+using LogBroker.Server.Errors;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>The methods of logbroker.v1.Cluster that add or remove nodes and move replicas. Only translates to broker calls.</summary>
 internal sealed class ReassignmentMethods(IBroker broker, ClusterDescriptionCache recent)

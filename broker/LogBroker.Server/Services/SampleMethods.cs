@@ -3,8 +3,11 @@ using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Errors;
+using LogBroker.Server.Samples;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>The methods of logbroker.v1.Cluster that report this node's samples and connections, filtered for the caller.</summary>
 internal sealed class SampleMethods(IBroker broker, NodeSampler sampler)

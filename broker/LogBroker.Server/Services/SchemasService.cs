@@ -4,8 +4,9 @@ using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Registry;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>
 /// The gRPC service logbroker.v1.Schemas. It names no type of the registry's assembly, which is loaded with the first call.

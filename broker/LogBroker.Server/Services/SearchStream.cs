@@ -3,9 +3,12 @@ using Grpc.Core;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Errors;
+using LogBroker.Server.Search;
+using LogBroker.Server.Security;
 using LogBroker.Storage;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>
 /// One Search or Query call. A few workers take its partitions from a queue, search one step of each, and requeue them. A worker releases

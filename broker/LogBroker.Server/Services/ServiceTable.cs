@@ -3,8 +3,9 @@ using Google.Protobuf.Reflection;
 using Grpc.Core;
 using LogBroker.Protocol.V1;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Errors;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>
 /// Registers methods, each guarded by <see cref="CallPermissions"/>. Methods with a request stream check each request themselves.

@@ -4,10 +4,12 @@ using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Errors;
+using LogBroker.Server.Security;
 using LogBroker.Views;
 using WireFreshness = LogBroker.Protocol.V1.TableFreshness;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>The gRPC service logbroker.v1.Tables, which reads compacted topics by key. Only translates to broker calls.</summary>
 internal sealed class TablesService(IBroker broker)

@@ -5,9 +5,10 @@ using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Replication;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Security;
 using Wire = LogBroker.Protocol.V1;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>The gRPC service logbroker.v1.Transactions. Only translates between messages and broker calls.</summary>
 internal sealed class TransactionsService(IBroker broker, LocalNodeInfo facts)

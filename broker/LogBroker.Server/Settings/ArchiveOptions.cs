@@ -1,9 +1,10 @@
 using System.Runtime.CompilerServices;
 using LogBroker.Archive;
 using LogBroker.Archive.S3;
+using LogBroker.Server.Configuration;
 using LogBroker.Storage;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Settings;
 
 /// <summary>The validated configuration of the archive. Immutable.</summary>
 internal sealed class ArchiveOptions

@@ -1,9 +1,12 @@
 using System.Net;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Listeners;
+using LogBroker.Server.Security;
 using LogBroker.Storage;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Settings;
 
 /// <summary>
 /// The typed, validated configuration. Only the environment (a port in use, an unwritable directory) can still fail. Immutable.

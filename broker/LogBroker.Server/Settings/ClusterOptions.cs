@@ -2,8 +2,10 @@ using System.Globalization;
 using System.Net;
 using LogBroker.Protocol;
 using LogBroker.Replication;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Settings;
 
 /// <summary>The validated cluster configuration. Immutable.</summary>
 internal sealed record ClusterOptions

@@ -1,7 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
+using LogBroker.Server.Configuration;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Settings;
 
 /// <summary>Checks that addresses can be bound, before anything is created on disk.</summary>
 internal static class PortProbe

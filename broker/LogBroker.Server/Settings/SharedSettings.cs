@@ -2,8 +2,10 @@ using System.Buffers.Text;
 using System.IO.Hashing;
 using System.Text;
 using LogBroker.Replication;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Settings;
 
 /// <summary>
 /// The settings that must be the same on every node. A node registers a digest of each, because a registration has no space for the

@@ -1,7 +1,10 @@
 using System.CommandLine;
 using System.Net;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Process;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Stopping;
 
 /// <summary>
 /// <c>logbrokerd probe</c>: requests a <c>/healthz</c> page from the broker that runs with the same configuration. It is the health check

@@ -7,7 +7,7 @@ using LogBroker.Queues;
 using LogBroker.Replication;
 using LogBroker.Storage;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Traffic;
 
 /// <summary>
 /// The traffic of one user and client id on one connection, by topic. Listeners report each batch that they acknowledge or send.

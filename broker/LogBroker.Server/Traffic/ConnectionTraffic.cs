@@ -1,6 +1,6 @@
 using System.Net;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Traffic;
 
 /// <summary>The users and client ids of one connection. Usually it has one, but a proxy may share it among clients. Thread-safe.</summary>
 internal sealed class ConnectionTraffic(NodeTraffic node, string protocol, EndPoint? address) : IDisposable

@@ -1,6 +1,6 @@
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Traffic;
 
 /// <summary>
 /// The clients of this node: those that are connected, and recently closed ones that had traffic. It limits their counters, of which a

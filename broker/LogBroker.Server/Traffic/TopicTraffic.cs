@@ -1,6 +1,6 @@
 using LogBroker.Protocol.V1;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Traffic;
 
 /// <summary>Records and bytes that a client has written and read.</summary>
 internal readonly record struct TrafficTotals(long RecordsIn, long BytesIn, long RecordsOut, long BytesOut);

@@ -20,12 +20,6 @@ public sealed class FolderCycleTests
             ["Replication: Replicas, Threads"]),
         ("heartbeats carry the generations of data directories, which decide whether a peer may take part",
             ["Replication: Disks, Peers"]),
-        ("options are parsed into these folders' types, and those read the options",
-            ["Server: Configuration, Listeners", "Server: Configuration, Peers", "Server: Configuration, Security"]),
-        ("ServerMetrics owns the Kafka listener's metrics",
-            ["Server: Kafka, Metrics"]),
-        ("each listener has its own security, and a connection knows its listener",
-            ["Server: Listeners, Security"]),
     ];
 
     private static readonly string[] Allowed = [.. Reasons.SelectMany(r => r.Cycles)];

@@ -2,8 +2,9 @@ using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>AlterClientQuotas: sets and deletes quotas, atomically per entity.</summary>
 internal sealed class AlterClientQuotasHandler(IBroker broker)

@@ -2,8 +2,9 @@ using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>AlterUserScramCredentials: sets and deletes credentials, atomically per user.</summary>
 internal sealed class AlterUserScramCredentialsHandler(IBroker broker)

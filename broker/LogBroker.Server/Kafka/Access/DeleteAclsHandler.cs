@@ -1,8 +1,9 @@
 using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>DeleteAcls: deletes the ACLs that match filters, in one change.</summary>
 internal sealed class DeleteAclsHandler(IBroker broker)

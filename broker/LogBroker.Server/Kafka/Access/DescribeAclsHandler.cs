@@ -2,7 +2,7 @@ using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>DescribeAcls: the ACLs that match a filter, by resource.</summary>
 internal sealed class DescribeAclsHandler(IBroker broker)

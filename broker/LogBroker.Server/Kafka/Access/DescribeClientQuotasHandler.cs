@@ -1,7 +1,7 @@
 using LogBroker.Cluster;
 using LogBroker.Kafka;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>DescribeClientQuotas: the quotas whose entities match a filter.</summary>
 internal sealed class DescribeClientQuotasHandler(IBroker broker)

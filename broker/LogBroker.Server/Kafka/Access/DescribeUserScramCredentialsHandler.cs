@@ -2,7 +2,7 @@ using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Metadata;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>DescribeUserScramCredentials: which users have a password, and for which mechanisms.</summary>
 internal sealed class DescribeUserScramCredentialsHandler(IBroker broker)

@@ -1,7 +1,8 @@
 using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Server.Errors;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Converts quota entities to and from Kafka's form: parts with a type and a name (null for the default). Pure.</summary>
 internal static class KafkaQuotaEntities

@@ -3,8 +3,9 @@ using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Replication;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Replaces the configuration of a topic or group: omitted keys are reset. Some clients support only this API.</summary>
 internal sealed class AlterConfigsHandler(IBroker broker, ConsumerGroupConfigs consumerGroups)

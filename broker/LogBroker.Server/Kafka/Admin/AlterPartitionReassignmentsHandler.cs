@@ -1,9 +1,10 @@
 using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Server.Security;
 using static LogBroker.Kafka.AlterPartitionReassignmentsResponse;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// Starts and cancels reassignments. Kafka clients expect a result per partition, but the controller accepts all or none. So each partition

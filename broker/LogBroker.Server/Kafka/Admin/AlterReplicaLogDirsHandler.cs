@@ -1,6 +1,7 @@
 using LogBroker.Kafka;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// Accepts this node's only data directory as the place of a replica, and so changes nothing. Kafka's reassignment tool sends this request

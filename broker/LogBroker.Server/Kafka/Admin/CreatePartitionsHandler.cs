@@ -2,8 +2,9 @@ using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Adds partitions to topics. Each topic succeeds or fails independently.</summary>
 internal sealed class CreatePartitionsHandler(IBroker broker)

@@ -1,7 +1,7 @@
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Lists the cluster's nodes.</summary>
 internal sealed class DescribeClusterHandler(KafkaCluster cluster)

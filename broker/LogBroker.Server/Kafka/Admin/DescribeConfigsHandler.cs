@@ -2,8 +2,9 @@ using System.Globalization;
 using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Describes the configuration of topics, groups and this node, each value with its source.</summary>
 internal sealed class DescribeConfigsHandler(

@@ -2,7 +2,7 @@ using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Reports the sizes of the partitions in this node's data directory.</summary>
 internal sealed class DescribeLogDirsHandler(KafkaCluster cluster, string directory)

@@ -6,7 +6,7 @@ using LogBroker.Protocol;
 using Request = LogBroker.Kafka.DescribeSchemasRequest;
 using Response = LogBroker.Kafka.DescribeSchemasResponse;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// DescribeSchemas, which Kafka does not have: the subjects that have changed after a revision, for a mirror. The response has every change

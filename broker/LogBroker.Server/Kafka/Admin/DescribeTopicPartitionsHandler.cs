@@ -1,8 +1,9 @@
 using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Describes partitions in pages, ordered by topic and partition number.</summary>
 internal sealed class DescribeTopicPartitionsHandler(KafkaCluster cluster)

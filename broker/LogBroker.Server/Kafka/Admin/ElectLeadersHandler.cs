@@ -2,8 +2,9 @@ using System.Buffers;
 using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// Moves leadership to the preferred leaders. Only a partition's current leader can do that, so the request is split by leader and

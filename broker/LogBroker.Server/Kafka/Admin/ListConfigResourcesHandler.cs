@@ -1,7 +1,8 @@
 using System.Globalization;
 using LogBroker.Kafka;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Lists topics, groups and nodes. Version 0 lists client metrics subscriptions, of which there are none.</summary>
 internal sealed class ListConfigResourcesHandler(KafkaCluster cluster)

@@ -2,9 +2,10 @@ using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Replication;
+using LogBroker.Server.Security;
 using static LogBroker.Kafka.ListPartitionReassignmentsResponse;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Lists reassignments in progress. Served by the controller, because other nodes may have stale metadata.</summary>
 internal sealed class ListPartitionReassignmentsHandler(KafkaCluster cluster)

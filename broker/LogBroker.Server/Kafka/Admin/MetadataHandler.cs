@@ -2,8 +2,9 @@ using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Replication;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Returns the nodes and partition leaders. Clients request this first, and again after each error.</summary>
 internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? creation)

@@ -1,7 +1,7 @@
 using System.Buffers;
 using LogBroker.Kafka;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// ApiVersions: advertises the supported APIs and records the client's software. The only API that also accepts unknown versions, because a

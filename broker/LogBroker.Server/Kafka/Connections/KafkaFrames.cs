@@ -4,7 +4,7 @@ using System.Runtime.CompilerServices;
 using LogBroker.Kafka;
 using LogBroker.Replication;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// Reads and writes a connection's frames directly on its socket. A request is received into a buffer from which the log can append its

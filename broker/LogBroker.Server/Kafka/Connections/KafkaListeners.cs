@@ -1,8 +1,13 @@
 using System.Net;
 using LogBroker.Cluster;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Listeners;
+using LogBroker.Server.Metrics;
+using LogBroker.Server.Security;
+using LogBroker.Server.Settings;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// A node's Kafka listeners: binds their ports, handles port conflicts, and keeps the addresses on reopening. Not thread-safe.

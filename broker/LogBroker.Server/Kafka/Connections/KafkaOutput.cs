@@ -3,7 +3,7 @@ using LogBroker.Kafka;
 using LogBroker.Replication;
 using LogBroker.Storage;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// A response being sent: its serialized bytes, and the positions at which log slices are inserted. The slices stay in the log until they

@@ -2,7 +2,7 @@ using System.Buffers;
 using LogBroker.Cluster;
 using LogBroker.Kafka;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// Guards an API that responds from this node's metadata. Until the node has caught up, the response would omit topics or be an empty

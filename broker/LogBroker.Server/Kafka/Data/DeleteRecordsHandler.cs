@@ -1,8 +1,9 @@
 using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>DeleteRecords: deletes the records before an offset. Kafka Streams uses it to purge its internal topics.</summary>
 internal sealed class DeleteRecordsHandler(IBroker broker)

@@ -3,8 +3,9 @@ using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 using LogBroker.Replication;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Fetch: a long poll for the records of many partitions. Idle partitions cost nothing between two requests.</summary>
 internal sealed class FetchHandler(KafkaCluster cluster, FetchSessions sessions)

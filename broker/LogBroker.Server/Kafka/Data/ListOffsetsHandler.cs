@@ -3,7 +3,7 @@ using LogBroker.Kafka;
 using LogBroker.Protocol;
 using LogBroker.Replication;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>ListOffsets: earliest, latest and by-timestamp offsets. For committed readers the log ends at the last stable offset.</summary>
 internal sealed class ListOffsetsHandler(IBroker broker)

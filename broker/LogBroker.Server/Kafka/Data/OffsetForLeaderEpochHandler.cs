@@ -2,8 +2,9 @@ using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 using LogBroker.Replication;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>OffsetForLeaderEpoch: consumers send it after each leader change to detect log truncation.</summary>
 internal sealed class OffsetForLeaderEpochHandler(IBroker broker)

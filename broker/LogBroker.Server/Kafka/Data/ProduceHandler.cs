@@ -4,8 +4,9 @@ using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 using LogBroker.Replication;
+using LogBroker.Server.Traffic;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Produce: submits batches in request order and responds once acks are satisfied. The next request is read meanwhile.</summary>
 internal sealed class ProduceHandler(KafkaCluster cluster)

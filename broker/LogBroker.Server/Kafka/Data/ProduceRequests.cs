@@ -1,7 +1,7 @@
 using LogBroker.Protocol;
 using LogBroker.Replication;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// The pending Produce requests of one connection. All batches share this callback, so the broker sees them as one stream: a batch after a

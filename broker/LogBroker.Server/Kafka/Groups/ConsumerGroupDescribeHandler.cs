@@ -2,8 +2,9 @@ using LogBroker.Cluster;
 using LogBroker.Coordinators;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>ConsumerGroupDescribe: groups with server-side assignment, with members of every protocol.</summary>
 internal sealed class ConsumerGroupDescribeHandler(IBroker broker)

@@ -2,8 +2,9 @@ using LogBroker.Cluster;
 using LogBroker.Coordinators;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>ConsumerGroupHeartbeat: members of the consumer protocol (KIP-848) use it to join, receive assignments and leave.</summary>
 internal sealed class ConsumerGroupHeartbeatHandler(IBroker broker)

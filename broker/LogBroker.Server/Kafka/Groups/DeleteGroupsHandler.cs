@@ -1,7 +1,8 @@
 using LogBroker.Cluster;
 using LogBroker.Kafka;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>DeleteGroups: deletes empty groups. If a consumer group and a queue share a name, the queue stays.</summary>
 internal sealed class DeleteGroupsHandler(IBroker broker, ShareGroupCoordinator shareGroups)

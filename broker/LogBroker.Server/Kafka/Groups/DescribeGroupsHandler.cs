@@ -2,8 +2,9 @@ using LogBroker.Cluster;
 using LogBroker.Coordinators;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// DescribeGroups: classic groups. Tools first try <see cref="ConsumerGroupDescribeHandler"/>, which serves the other groups.

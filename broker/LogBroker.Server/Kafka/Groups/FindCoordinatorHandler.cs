@@ -2,7 +2,7 @@ using LogBroker.Coordinators;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>FindCoordinator: returns the coordinator of each group or transactional id.</summary>
 internal sealed class FindCoordinatorHandler(KafkaCluster cluster) : KafkaHandler<FindCoordinatorRequest, FindCoordinatorResponse>(

@@ -2,7 +2,7 @@ using LogBroker.Cluster;
 using LogBroker.Coordinators;
 using LogBroker.Kafka;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>JoinGroup: waits at the coordinator until the members of the next generation are known.</summary>
 internal sealed class JoinGroupHandler(IBroker broker) : KafkaHandler<JoinGroupRequest, JoinGroupResponse>(

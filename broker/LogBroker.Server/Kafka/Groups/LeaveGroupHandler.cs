@@ -2,7 +2,7 @@ using LogBroker.Cluster;
 using LogBroker.Coordinators;
 using LogBroker.Kafka;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>LeaveGroup: a member leaves, or an administrator removes several.</summary>
 internal sealed class LeaveGroupHandler(IBroker broker) : KafkaHandler<LeaveGroupRequest, LeaveGroupResponse>(

@@ -1,7 +1,7 @@
 using LogBroker.Cluster;
 using LogBroker.Kafka;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>ListGroups: the groups that this node coordinates; clients ask every node.</summary>
 internal sealed class ListGroupsHandler(IBroker broker, ShareGroupCoordinator shareGroups)

@@ -4,7 +4,7 @@ using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>OffsetCommit: stores a group's offsets, for members of every protocol and for non-members.</summary>
 internal sealed class OffsetCommitHandler(IBroker broker) : KafkaHandler<OffsetCommitRequest, OffsetCommitResponse>(

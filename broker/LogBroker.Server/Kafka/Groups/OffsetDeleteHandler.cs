@@ -3,7 +3,7 @@ using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>OffsetDelete: deletes committed offsets of topics that no member reads.</summary>
 internal sealed class OffsetDeleteHandler(IBroker broker) : KafkaHandler<OffsetDeleteRequest, OffsetDeleteResponse>(

@@ -3,8 +3,9 @@ using LogBroker.Coordinators;
 using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// OffsetFetch: returns committed offsets. With RequireStable, an offset that an open transaction may replace is returned as an error.

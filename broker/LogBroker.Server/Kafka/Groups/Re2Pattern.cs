@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// Translates the RE2 regular expressions of Kafka clients to .NET syntax, and rejects constructs that RE2 lacks. Other errors, such as a

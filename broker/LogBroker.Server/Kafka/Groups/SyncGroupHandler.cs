@@ -2,7 +2,7 @@ using LogBroker.Cluster;
 using LogBroker.Coordinators;
 using LogBroker.Kafka;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>SyncGroup: the leader sends the assignments, the others wait for theirs at the coordinator.</summary>
 internal sealed class SyncGroupHandler(IBroker broker) : KafkaHandler<SyncGroupRequest, SyncGroupResponse>(

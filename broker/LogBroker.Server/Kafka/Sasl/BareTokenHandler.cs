@@ -1,7 +1,7 @@
 using System.Buffers;
 using LogBroker.Kafka;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>A frame that is a SASL token and nothing else.</summary>
 internal sealed class BareToken(byte[] bytes) : IKafkaMessage

@@ -1,8 +1,9 @@
 using System.Text;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// Authenticates a Kafka connection: by SASL, or by its certificate if the client does not start with SASL. A client with a token

@@ -1,6 +1,6 @@
 using LogBroker.Kafka;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>SaslAuthenticate: one step of the exchange.</summary>
 internal sealed class SaslAuthenticateHandler()

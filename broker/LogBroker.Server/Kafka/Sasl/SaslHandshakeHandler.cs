@@ -1,6 +1,6 @@
 using LogBroker.Kafka;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// SaslHandshake: the client chooses a mechanism. In version 0, the SASL tokens that follow are bare: they have no request header.

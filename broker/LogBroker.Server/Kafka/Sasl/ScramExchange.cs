@@ -3,8 +3,9 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Text;
 using LogBroker.Metadata;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>SCRAM (RFC 5802) without channel binding. An unknown user fails at the same step as a wrong password.</summary>
 internal sealed class ScramExchange(ScramMechanism scram, Passwords passwords, IPAddress host) : SaslExchange(scram.Name)

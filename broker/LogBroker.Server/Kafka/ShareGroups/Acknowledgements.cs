@@ -1,7 +1,7 @@
 using LogBroker.Kafka;
 using LogBroker.Queues;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Translates acknowledgement batches to settlements. Pure.</summary>
 /// <param name="IsRenewAck">True if the request announces renewals.</param>

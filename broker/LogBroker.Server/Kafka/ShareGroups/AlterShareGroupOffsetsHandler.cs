@@ -2,10 +2,11 @@ using LogBroker.Kafka;
 using LogBroker.Protocol;
 using LogBroker.Queues;
 using LogBroker.Replication;
+using LogBroker.Server.Security;
 using Request = LogBroker.Kafka.AlterShareGroupOffsetsRequest;
 using Response = LogBroker.Kafka.AlterShareGroupOffsetsResponse;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// AlterShareGroupOffsets: resets partitions of an empty share group, and creates the group if it is missing. If one offset is outside its

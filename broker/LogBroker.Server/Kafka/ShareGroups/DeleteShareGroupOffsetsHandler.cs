@@ -1,10 +1,11 @@
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 using LogBroker.Queues;
+using LogBroker.Server.Security;
 using Request = LogBroker.Kafka.DeleteShareGroupOffsetsRequest;
 using Response = LogBroker.Kafka.DeleteShareGroupOffsetsResponse;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>DeleteShareGroupOffsets: removes topics, with their state, from the queue of an empty share group.</summary>
 internal sealed class DeleteShareGroupOffsetsHandler(KafkaCluster cluster, ShareGroupCoordinator coordinator)

@@ -2,10 +2,11 @@ using LogBroker.Coordinators;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 using LogBroker.Queues;
+using LogBroker.Server.Security;
 using Request = LogBroker.Kafka.DescribeShareGroupOffsetsRequest;
 using Response = LogBroker.Kafka.DescribeShareGroupOffsetsResponse;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>DescribeShareGroupOffsets: the lowest unfinished offset and the lag of each partition, as its leader has them.</summary>
 internal sealed class DescribeShareGroupOffsetsHandler(KafkaCluster cluster)

@@ -1,7 +1,7 @@
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>ShareAcknowledge: accepts, releases, rejects or renews records of a share session, and may close it.</summary>
 internal sealed class ShareAcknowledgeHandler(KafkaCluster cluster, ShareSessions sessions)

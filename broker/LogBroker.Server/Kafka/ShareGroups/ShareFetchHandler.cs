@@ -1,8 +1,9 @@
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 using LogBroker.Queues;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>ShareFetch: acknowledges records, and then acquires more from the partitions of a share session, in one commit.</summary>
 internal sealed class ShareFetchHandler(KafkaCluster cluster, ShareSessions sessions)

@@ -2,8 +2,10 @@ using LogBroker.Cluster;
 using LogBroker.Coordinators;
 using LogBroker.Protocol;
 using LogBroker.Queues;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// Serves the share groups for which FindCoordinator names this node: those whose consumer group of the same name it would coordinate.

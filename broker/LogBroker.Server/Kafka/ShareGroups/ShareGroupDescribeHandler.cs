@@ -1,7 +1,7 @@
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>ShareGroupDescribe: share groups with their members. Workers that use gRPC are not members.</summary>
 internal sealed class ShareGroupDescribeHandler(ShareGroupCoordinator coordinator)

@@ -5,8 +5,9 @@ using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Queues;
 using LogBroker.Replication;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// ShareGroupHeartbeat: members join, receive their assignment and leave. A topic is added to the queue before it is assigned, so the

@@ -2,7 +2,7 @@ using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>AddOffsetsToTxn: adds the partition that holds a group's offsets.</summary>
 internal sealed class AddOffsetsToTxnHandler(IBroker broker) : KafkaHandler<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse>(

@@ -3,7 +3,7 @@ using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>AddPartitionsToTxn: adds all partitions, or none. Versions from 4 on are only used between Kafka brokers.</summary>
 internal sealed class AddPartitionsToTxnHandler(IBroker broker) : KafkaHandler<AddPartitionsToTxnRequest, AddPartitionsToTxnResponse>(

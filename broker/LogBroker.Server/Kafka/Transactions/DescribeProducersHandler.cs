@@ -3,7 +3,7 @@ using LogBroker.Coordinators;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>DescribeProducers: a partition's producers, and where their open transactions begin.</summary>
 internal sealed class DescribeProducersHandler(IBroker broker) : KafkaHandler<DescribeProducersRequest, DescribeProducersResponse>(

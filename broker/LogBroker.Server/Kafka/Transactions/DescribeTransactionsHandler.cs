@@ -3,7 +3,7 @@ using LogBroker.Coordinators;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>DescribeTransactions: the state of transactional ids. Topics that the caller may not describe are left out.</summary>
 internal sealed class DescribeTransactionsHandler(IBroker broker) : KafkaHandler<DescribeTransactionsRequest, DescribeTransactionsResponse>(

@@ -4,7 +4,7 @@ using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>EndTxn: commits or aborts. From version 5 on the producer continues with a new epoch.</summary>
 internal sealed class EndTxnHandler(IBroker broker) : KafkaHandler<EndTxnRequest, EndTxnResponse>(

@@ -6,7 +6,7 @@ using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// InitProducerId. A transactional id goes to its coordinator. Any other producer gets a producer id with 62 random bits, enough to avoid

@@ -4,7 +4,7 @@ using LogBroker.Coordinators;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>ListTransactions: the transactional ids that this node coordinates; clients ask every node.</summary>
 internal sealed class ListTransactionsHandler(IBroker broker) : KafkaHandler<ListTransactionsRequest, ListTransactionsResponse>(

@@ -4,7 +4,7 @@ using LogBroker.Kafka;
 using LogBroker.Protocol;
 using LogBroker.Replication;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>TxnOffsetCommit: stores a group's offsets, which take effect once the transaction commits.</summary>
 internal sealed class TxnOffsetCommitHandler(IBroker broker) : KafkaHandler<TxnOffsetCommitRequest, TxnOffsetCommitResponse>(

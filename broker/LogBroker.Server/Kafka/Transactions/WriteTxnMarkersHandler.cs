@@ -3,7 +3,7 @@ using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// WriteTxnMarkers: an operator's abort. It aborts the transaction in all its partitions, which keeps it atomic. A commit is refused (rule

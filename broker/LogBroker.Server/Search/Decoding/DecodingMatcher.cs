@@ -1,6 +1,6 @@
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>
 /// Gives a matcher the JSON of keys and values that have a schema. What cannot be decoded stays as it is stored. Allocates nothing per

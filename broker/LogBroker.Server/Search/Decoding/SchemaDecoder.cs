@@ -5,7 +5,7 @@ using System.Text;
 using LogBroker.Protocol;
 using LogBroker.Schemas;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>
 /// Decodes the records of one schema. It parses the schema, and so loads LogBroker.Schemas, only for the first record; no caller may

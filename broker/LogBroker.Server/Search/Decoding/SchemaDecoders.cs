@@ -3,7 +3,7 @@ using LogBroker.Cluster;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>Finds the decoder for a schema id in this node's metadata. A decoder lives as long as its schema. Thread-safe.</summary>
 internal sealed class SchemaDecoders(IBroker broker)

@@ -1,6 +1,6 @@
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>
 /// Matches as another matcher does, and finds out whether the first batch of a step has records with a schema (I14). Testing all would

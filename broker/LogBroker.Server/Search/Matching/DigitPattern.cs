@@ -2,7 +2,7 @@ using System.Numerics;
 using System.Runtime.Intrinsics;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>
 /// The digits common to all notations of a number: 4711, 4711.0 and 4.711e3 all contain 4711, ignoring the point. Immutable.

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Numerics;
 using System.Text;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>Turns UTF-8 to upper case, per character and culture-invariant. Bytes that are not UTF-8 stay as they are. Pure.</summary>
 internal static class UpperCase

@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>Cuts UTF-8 into words, for queries, records and the index alike (I2). Bytes that are not UTF-8 are signs.</summary>
 internal ref struct WordCursor(ReadOnlySpan<byte> text, int at = 0)

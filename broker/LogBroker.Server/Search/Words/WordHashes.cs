@@ -1,6 +1,6 @@
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>Computes the entries of a search index. Pure. Rules: docs/internals/search.md.</summary>
 internal static class WordHashes

@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>Words that must follow each other with only signs between them, in any case. Immutable.</summary>
 internal sealed class WordPattern

@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>
 /// Verifies passwords. An unknown user is checked against a fake credential (a decoy), and every failure returns the same message after the

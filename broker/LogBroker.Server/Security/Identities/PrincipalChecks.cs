@@ -1,8 +1,9 @@
 using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Server.Process;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>Finds names in ACLs and quotas that match no user. Rejects them if that is certain, else warns. Thread-safe.</summary>
 internal sealed class PrincipalChecks(SecurityOptions options, Func<AccessState> state, ILogger log)

@@ -3,7 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text.RegularExpressions;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>Finds the user of a certificate: its common name, or by rules as in Kafka's ssl.principal.mapping.rules. Immutable.</summary>
 internal sealed partial class PrincipalMapping

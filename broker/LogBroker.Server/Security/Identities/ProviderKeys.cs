@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Microsoft.IdentityModel.Tokens;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>
 /// Caches the signing keys of an OpenID Connect provider, and keeps them after a failed refresh. Microsoft.IdentityModel's cache

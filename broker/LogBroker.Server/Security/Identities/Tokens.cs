@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>The settings for validating tokens. Immutable.</summary>
 internal sealed record TokenOptions(string Issuer, string Audience, string UserClaim, TimeSpan ClockSkew)

@@ -2,7 +2,7 @@ using System.Net;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>A quota as it applies to one client. Clients with the same account share the limit.</summary>
 internal readonly record struct Quota(QuotaEntity Account, string Key, double Limit);

@@ -1,7 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>Checks which node a certificate identifies. Does not check whether its CA is trusted. Pure.</summary>
 internal static class NodeCertificate

@@ -1,4 +1,4 @@
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>The steps by which a running cluster migrates to mutual TLS.</summary>
 internal enum PeerTlsMode

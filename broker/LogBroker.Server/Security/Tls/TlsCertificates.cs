@@ -1,7 +1,7 @@
 using LogBroker.Protocol;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>
 /// The node's current certificates. The files are read every second and compared by content, because file times and inotify miss the

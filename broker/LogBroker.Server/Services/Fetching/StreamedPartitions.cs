@@ -2,8 +2,9 @@ using System.Globalization;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Replication;
+using LogBroker.Server.Errors;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>
 /// The partitions of one fetch stream and their positions. Builds the next fetch and turns its result into a response. Partitions are

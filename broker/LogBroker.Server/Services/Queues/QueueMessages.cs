@@ -1,9 +1,10 @@
 using LogBroker.Metadata;
 using LogBroker.Queues;
+using LogBroker.Server.Security;
 using Described = LogBroker.Protocol.V1.DescribedQueue.Types;
 using Wire = LogBroker.Protocol.V1;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>Converts descriptions of queues to messages, without the topics that the caller may not describe.</summary>
 internal static class QueueMessages

@@ -5,9 +5,10 @@ using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Queues;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Errors;
 using LogBroker.Storage;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>The methods <c>Receive</c> and <c>Settle</c>, for workers without a stream.</summary>
 internal sealed class UnaryWork(IBroker broker)

@@ -1,7 +1,9 @@
 using LogBroker.Protocol;
 using LogBroker.Queues;
+using LogBroker.Server.Security;
+using LogBroker.Server.Traffic;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>A fetch of a work stream that has ended, and the monotonic time at which it did.</summary>
 internal readonly record struct EndedFetch(QueueDelivery[] Deliveries, long EndedAt);

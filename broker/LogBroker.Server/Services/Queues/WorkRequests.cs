@@ -1,8 +1,10 @@
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Queues;
+using LogBroker.Server.Errors;
+using LogBroker.Server.Listeners;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>Validates what workers send, and translates it to the broker's types and back.</summary>
 internal static class WorkRequests

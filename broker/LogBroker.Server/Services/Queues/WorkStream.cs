@@ -5,11 +5,12 @@ using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Queues;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Errors;
 using AsyncSignal = LogBroker.Rpc.AsyncSignal;
 using WireRange = LogBroker.Protocol.V1.WorkDelivery.Types.Range;
 using WriteHint = LogBroker.Rpc.WriteHint;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>
 /// One <c>Work</c> call. A single loop reads requests, and writes outcomes and deliveries as they are committed. While a write waits for

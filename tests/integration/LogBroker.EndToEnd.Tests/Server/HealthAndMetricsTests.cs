@@ -236,7 +236,7 @@ public sealed class HealthAndMetricsTests(ServerFixture fixture) : IClassFixture
         await _client.CreateTopicAsync("described", 2);
         var status = await _client.CallAsync(ClusterMethods.GetStatus, new GetStatusRequest());
         Assert.True(status.Healthy, status.Summary);
-        Assert.Equal(LogBroker.Server.ServerVersion.Text, status.Version);
+        Assert.Equal(LogBroker.Server.Process.ServerVersion.Text, status.Version);
         Assert.True(status.Partitions >= 2);
         var request = new GetMetadataRequest();
         request.Topics.Add(["described", "nowhere"]);
@@ -251,7 +251,7 @@ public sealed class HealthAndMetricsTests(ServerFixture fixture) : IClassFixture
     public async Task The_effective_configuration_is_listed_with_its_origin()
     {
         var config = await _client.CallAsync(ClusterMethods.ListConfig, new ListConfigRequest());
-        Assert.Equal(LogBroker.Server.ConfigTable.All.Select(key => key.Name), config.Entries.Select(entry => entry.Key));
+        Assert.Equal(LogBroker.Server.Configuration.ConfigTable.All.Select(key => key.Name), config.Entries.Select(entry => entry.Key));
         Assert.Equal("flag", config.Entries.Single(entry => entry.Key == "Storage:DataDirectory").Origin);
         Assert.Equal("default", config.Entries.Single(entry => entry.Key == "Limits:MaxCalls").Origin);
     }
