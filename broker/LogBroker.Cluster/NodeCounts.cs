@@ -1,4 +1,5 @@
 using LogBroker.Storage;
+using QueueCounts = LogBroker.Protocol.Peer.V1.QueuePeerResponse.Types.Counts;
 
 namespace LogBroker.Cluster;
 

@@ -100,7 +100,7 @@ internal sealed class ReplicaTicks(
         bool hasPending = replica.HasPending;
         if (isTickDue)
         {
-            replica.Tick(IsLeaderReachable(view));
+            replica.Inbox.Tick(IsLeaderReachable(view));
         }
         else if (hasPending)
         {

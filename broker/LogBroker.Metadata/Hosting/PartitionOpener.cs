@@ -154,7 +154,7 @@ internal sealed class PartitionOpener(
         {
             if (env.Self.IsStandalone)
             {
-                replica.Tick(isLeaderReachable: false);
+                replica.Inbox.Tick(isLeaderReachable: false);
             }
             else
             {

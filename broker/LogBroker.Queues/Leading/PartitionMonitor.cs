@@ -1,6 +1,7 @@
 using LogBroker.Protocol;
 using LogBroker.Protocol.Peer.V1;
 using static LogBroker.Queues.QueueEntryState;
+using QueueCounts = LogBroker.Protocol.Peer.V1.QueuePeerResponse.Types.Counts;
 
 namespace LogBroker.Queues;
 

@@ -4,12 +4,6 @@ using LogBroker.Storage;
 
 namespace LogBroker.Replication;
 
-/// <summary>The identity of a peer, authenticated when the connection was established.</summary>
-/// <param name="Node">The node.</param>
-/// <param name="Directory">Its data directory.</param>
-/// <param name="Boot">Identifies the current run of its process.</param>
-public sealed record PeerIdentity(NodeId Node, DirectoryId Directory, BootId Boot);
-
 /// <summary>A message between two nodes. May be lost, duplicated, delayed or reordered, even within a stream. Immutable.</summary>
 /// <remarks>Rule numbers refer to docs/internals/replication.md.</remarks>
 public abstract record PeerMessage;

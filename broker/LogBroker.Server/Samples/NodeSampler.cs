@@ -4,6 +4,7 @@ using LogBroker.Protocol.V1;
 using LogBroker.Queues;
 using LogBroker.Server.Traffic;
 using Microsoft.Extensions.Logging;
+using QueueCounts = LogBroker.Protocol.Peer.V1.QueuePeerResponse.Types.Counts;
 
 namespace LogBroker.Server.Samples;
 

@@ -16,10 +16,6 @@ public sealed class FolderCycleTests
             ["Replication: Moving, Replicas", "Replication: Producers, Replicas"]),
         ("replicas send through PeerRouter, which delivers messages to them",
             ["Replication: Peers, Replicas"]),
-        ("replicas queue hard states, and the queue's thread reports back to them",
-            ["Replication: Replicas, Threads"]),
-        ("heartbeats carry the generations of data directories, which decide whether a peer may take part",
-            ["Replication: Disks, Peers"]),
     ];
 
     private static readonly string[] Allowed = [.. Reasons.SelectMany(r => r.Cycles)];

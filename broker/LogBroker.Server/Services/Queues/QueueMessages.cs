@@ -2,6 +2,7 @@ using LogBroker.Metadata;
 using LogBroker.Queues;
 using LogBroker.Server.Security;
 using Described = LogBroker.Protocol.V1.DescribedQueue.Types;
+using QueueCounts = LogBroker.Protocol.Peer.V1.QueuePeerResponse.Types.Counts;
 using Wire = LogBroker.Protocol.V1;
 
 namespace LogBroker.Server.Services;
