@@ -14,7 +14,7 @@ namespace LogBroker.Archive;
 internal sealed class ObjectBuilder(PartitionId partition, int bytesMax, int blockBytes) : IDisposable
 {
     private readonly ObjectTrailer _trailer =
-        new() { TopicId = ArchiveCatalog.BytesOf(partition.Topic.Value), Partition = partition.Index };
+        new() { TopicId = partition.Topic.Value.ToBytes(), Partition = partition.Index };
 
     private byte[] _bytes = ArrayPool<byte>.Shared.Rent(bytesMax + (bytesMax / 16));
     private int _length;

@@ -68,7 +68,7 @@ internal sealed class ObjectLayout
 
         ObjectTrailer trailer = ObjectTrailer.Parser.ParseFrom(bytes);
         int blocks = trailer.BlockEnds.Count;
-        bool fits = new PartitionId(new TopicId(ArchiveCatalog.IdOf(trailer.TopicId)), trailer.Partition) == stored.Partition
+        bool fits = new PartitionId(new TopicId(trailer.TopicId.ToIdOrEmpty()), trailer.Partition) == stored.Partition
             && blocks > 0 && trailer.BlockEnds[^1] == stored.Name.Next.Value
             && (trailer.BlockBytes.Count, trailer.BlockTimestamps.Count, trailer.BlockCrcs.Count) == (blocks, blocks, blocks)
             && trailer.BlockBytes.Sum(b => (long)b) + trailer.IndexFiles.Sum(f => (long)f.Bytes) + tailBytes == stored.Bytes;

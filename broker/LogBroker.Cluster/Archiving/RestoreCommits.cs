@@ -36,7 +36,7 @@ internal sealed class RestoreCommits(
         }
 
         RestoreProgress progress = State.Archive.Restore?.Clone() ?? new() { SourceClusterId = source.Id };
-        progress.StoreId = ArchiveCatalog.BytesOf(storeId);
+        progress.StoreId = storeId.ToBytes();
         progress.SourceMetadataEnd = source.MetadataEnd.Value;
         progress.HighestSchemaId = source.State.Schemas.NextId() - 1;
         var producers = new MetadataRecord.ProducerIdBlock(new ProducerId(source.State.NextProducerId.Value + ProducerIdGap), 0);

@@ -25,7 +25,7 @@ internal sealed class SourceChoice(ArchiveNode node, ChainReader reader)
         if (!namesCluster && node.Catalog.Restore is { } earlier)
         {
             namesCluster = true;
-            named = ArchiveCatalog.IdOf(earlier.SourceClusterId);
+            named = earlier.SourceClusterId.ToIdOrEmpty();
         }
 
         List<SourceCluster> found = [];

@@ -21,7 +21,7 @@ internal sealed class SourceCluster(
     /// <summary>A sentence for each backup that was read and lacks an object.</summary>
     public ConcurrentQueue<string> Losses { get; } = [];
 
-    public ByteString Id { get; } = ArchiveCatalog.BytesOf(keys.Cluster.Value);
+    public ByteString Id { get; } = keys.Cluster.Value.ToBytes();
 
     /// <summary>Its topics, schemas, users and ACLs.</summary>
     public MetadataState State => _replay.State;

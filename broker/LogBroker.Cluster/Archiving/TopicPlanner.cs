@@ -21,7 +21,7 @@ internal sealed class TopicPlanner(
     {
         var restored = new TopicRestored
         {
-            TopicId = ArchiveCatalog.BytesOf(topic.Id.Value),
+            TopicId = topic.Id.Value.ToBytes(),
             Partitions = { await Waiting.All([.. Enumerable.Range(0, topic.PartitionCount).Select(index => Plan(topic, index))]) },
         };
         if (topic.Config.IsArchived)
