@@ -197,7 +197,7 @@ internal sealed class ChainReader(ArchiveNode node)
 
         for (int i = 0; i < count && at < limit && TryFind(chain, at) is { Object.IsGap: false } range; i++)
         {
-            if (_layouts.Get(range.Object) is not { Done.Task.IsCompleted: true, Layout: { } layout })
+            if (_layouts.Get(range.Object) is not { Done.IsCompleted: true, Value: { } layout })
             {
                 return;
             }
