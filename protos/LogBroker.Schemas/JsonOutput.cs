@@ -30,7 +30,7 @@ internal ref struct JsonOutput
     public JsonOutput(IBufferWriter<byte> destination, int payloadBytes)
     {
         _destination = destination;
-        BytesMax = (int)Math.Min(SchemaLimits.DecodedBytesMax, (256 * 1024) + (1024L * payloadBytes));
+        BytesMax = SchemaLimits.DecodedBytesMaxOf(payloadBytes);
         _buffer = destination.GetSpan(256);
         _buffer = _buffer[..Math.Min(_buffer.Length, BytesMax)];
     }

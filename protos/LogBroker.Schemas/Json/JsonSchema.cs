@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
+using LogBroker.Protocol;
 
 namespace LogBroker.Schemas;
 
@@ -24,7 +25,7 @@ internal sealed class JsonSchema : ParsedSchema
         Text = JsonInput.StoredText(_file.Root);
     }
 
-    public override SchemaType Type => SchemaType.Json;
+    public override SchemaFormat Type => SchemaFormat.Json;
 
     public override string Text { get; }
 

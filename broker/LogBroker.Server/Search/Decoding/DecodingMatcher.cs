@@ -8,9 +8,6 @@ namespace LogBroker.Server.Search;
 /// </summary>
 internal sealed class DecodingMatcher : IRecordMatcher, IDisposable
 {
-    /// <summary>The least that a decoder writes before it gives up on a record as too large.</summary>
-    private const int TooLargeBytes = 256 * 1024;
-
     private readonly IRecordMatcher _matcher;
     private readonly SchemaDecoders _schemas;
     private readonly Func<RecordParts, bool> _hasSchema;
@@ -65,14 +62,10 @@ internal sealed class DecodingMatcher : IRecordMatcher, IDisposable
     private OptionalBytes Decode(OptionalBytes bytes, ReadOnlySpan<byte> header, Part part)
     {
         part.Json.Clear();
-        bool isTooLarge = false;
-        if (Find(bytes, header, part, out SchemaFrame frame)?.TryDecode(frame, part.Json, out isTooLarge) != true)
+        int discardedBytes = 0;
+        if (Find(bytes, header, part, out SchemaFrame frame)?.TryDecode(frame, part.Json, out discardedBytes) != true)
         {
-            if (isTooLarge)
-            {
-                DecodedBytes += TooLargeBytes + (1024L * bytes.Span.Length);
-            }
-
+            DecodedBytes += discardedBytes;
             return bytes;
         }
 
