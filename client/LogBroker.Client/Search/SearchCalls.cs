@@ -20,7 +20,6 @@ internal sealed class SearchCalls
     /// <summary>The request without its partitions.</summary>
     private readonly SearchRequest _template;
     private readonly ConcurrentDictionary<int, SearchPartition> _unfinished;
-    private readonly bool _needsInAndBetween;
     private volatile bool _hasProgressed;
 
     private SearchCalls(BrokerCalls calls, MetadataCache metadata, SearchRequest request)
@@ -30,12 +29,14 @@ internal sealed class SearchCalls
         _template = request.Clone();
         _unfinished = new(_template.Partitions.ToDictionary(static p => p.Partition));
         _template.Partitions.Clear();
-        _needsInAndBetween = (SearchExpression.Parse(request.Query)?.Conditions ?? [])
-            .Any(static condition => condition.Operator is SearchOperator.In or SearchOperator.Between);
     }
 
     /// <summary>True if the request has a field that an older broker would ignore in a Search call.</summary>
     private bool IsQuery => _template.Query.Length > 0 || _template.Decode || _template.NewestFirst || _template.CountByMs > 0;
+
+    /// <summary>Parses the query, so it is evaluated only for an older broker.</summary>
+    private bool NeedsInAndBetween => (SearchExpression.Parse(_template.Query)?.Conditions ?? [])
+        .Any(static condition => condition.Operator is SearchOperator.In or SearchOperator.Between);
 
     /// <summary>The responses for all partitions of the request. The calls end when the enumeration does.</summary>
     public static async IAsyncEnumerable<SearchResponse> RunAsync(
@@ -113,7 +114,7 @@ internal sealed class SearchCalls
                 IsQuery ? ConsumerMethods.Query : ConsumerMethods.Search, request, new CallOptions(cancellationToken: cancellation));
             while (await call.ResponseStream.MoveNext(cancellation).ConfigureAwait(false))
             {
-                if (_needsInAndBetween && !call.ResponseStream.Current.SupportsInAndBetween)
+                if (!call.ResponseStream.Current.SupportsInAndBetween && NeedsInAndBetween)
                 {
                     return OnFailure(TooOld(server, "for 'in' and 'between'; upgrade it, or write the query with 'or', >= and <=", null));
                 }

@@ -47,7 +47,7 @@ internal sealed class TopicSync(MirrorClusters clusters, bool validateOnly = fal
             {
                 results[pair.Name] = Failed(pair, e.MessageWithHint);
             }
-            catch (LogBrokerException e) when (!e.IsRetriable && e.Reason is not (ErrorCode.OutcomeUnknown or ErrorCode.TopicAlreadyExists))
+            catch (LogBrokerException e) when (e.IsRefusal() && e.Reason != ErrorCode.TopicAlreadyExists)
             {
                 results[pair.Name] = Failed(pair, "the target refuses it: " + e.Message);
             }
