@@ -35,7 +35,11 @@ public sealed class LogBrokerHealthOptions
 
     internal void CopyFrom(LogBrokerHealthOptions other)
     {
-        Array.ForEach([.. other.Groups], Groups.Add);
+        foreach (string group in other.Groups.ToArray())
+        {
+            Groups.Add(group);
+        }
+
         LagDegraded = other.LagDegraded;
         LagUnhealthy = other.LagUnhealthy;
         LagTimeDegraded = other.LagTimeDegraded;

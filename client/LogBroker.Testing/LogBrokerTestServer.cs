@@ -165,7 +165,10 @@ public sealed class LogBrokerTestServer : IAsyncDisposable
     private static void SetBootstrapPeers(LogBrokerTestNode[] nodes)
     {
         string peers = string.Join(',', nodes.Select(n => $"{n.Id}@{n.PeerAddress}"));
-        Array.ForEach(nodes, n => n.Cluster = (ConfigTable.ClusterPeers, peers));
+        foreach (LogBrokerTestNode node in nodes)
+        {
+            node.Cluster = (ConfigTable.ClusterPeers, peers);
+        }
     }
 
     private LogBrokerTestNode[] NewNodes(int firstId, int count)

@@ -100,10 +100,17 @@ internal sealed class SessionStore : IAsyncDisposable
 
     private static CookieOptions CookieOptions() => new() { HttpOnly = true, Secure = true, SameSite = SameSiteMode.Strict, Path = "/" };
 
-    private string? EndReason(Entry entry) =>
-        entry.Session.User is not { } user ? null
-        : _time.GetElapsedTime(entry.UsedAt) > IdleTimeout || _time.GetElapsedTime(entry.BegunAt) > LifeTime ? "the session has expired"
-        : user.Revalidate()?.Message;
+    private string? EndReason(Entry entry)
+    {
+        if (entry.Session.User is not { } user)
+        {
+            return null;
+        }
+
+        return _time.GetElapsedTime(entry.UsedAt) > IdleTimeout || _time.GetElapsedTime(entry.BegunAt) > LifeTime
+            ? "the session has expired"
+            : user.Revalidate()?.Message;
+    }
 
     private Session Add(string id, IConsoleUser? user, Credentials? credentials)
     {

@@ -65,9 +65,20 @@ internal static class ArchiveCommands
         };
     }
 
-    private static string StateOf(ArchiveNode node, ArchiveStatus status) => !node.HasResponded ? "unknown"
-        : node.Problem.Length > 0 || status.Partitions.Any(p => p.LeaderNodeId == node.NodeId && p.Problem.Length > 0) ? "failing"
-        : node.Url.Length == 0 ? "no-store" : "ok";
+    private static string StateOf(ArchiveNode node, ArchiveStatus status)
+    {
+        if (!node.HasResponded)
+        {
+            return "unknown";
+        }
+
+        if (node.Problem.Length > 0 || status.Partitions.Any(p => p.LeaderNodeId == node.NodeId && p.Problem.Length > 0))
+        {
+            return "failing";
+        }
+
+        return node.Url.Length == 0 ? "no-store" : "ok";
+    }
 
     private static OutputRecord Node(ArchiveNode node, ArchiveStatus status) => new()
     {

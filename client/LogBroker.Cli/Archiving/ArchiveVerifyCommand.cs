@@ -87,9 +87,17 @@ internal sealed class ArchiveVerifyCommand(CommandContext context, LogBrokerClie
             + $"{HumanSize.Counted(holes, "hole")}, {HumanSize.Count(damaged)} damaged"
             + (unknown is { } count ? $", {HumanSize.Count(count)} unknown" : "")
             + (failed > 0 ? $"; {HumanSize.Counted(failed, "check")} could not be made" : ""));
-        return holes + damaged > 0 ? ExitCode.Corruption
-            : failed > 0 ? ExitCode.Partial
-            : unknown > 0 ? ExitCode.CheckWarning : ExitCode.Ok;
+        if (holes + damaged > 0)
+        {
+            return ExitCode.Corruption;
+        }
+
+        if (failed > 0)
+        {
+            return ExitCode.Partial;
+        }
+
+        return unknown > 0 ? ExitCode.CheckWarning : ExitCode.Ok;
     }
 
     /// <summary>All partitions of the topics in the store, including those that no leader has reported.</summary>

@@ -33,7 +33,11 @@ internal static class AclCommands
             Run = async (context, ct) =>
             {
                 AccessRule[] rules = options.Rules(context.Arguments, permission);
-                Array.ForEach(rules, RequireNoWildcard);
+                foreach (AccessRule rule in rules)
+                {
+                    RequireNoWildcard(rule);
+                }
+
                 await using LogBrokerClient client = await UserCommands.ConnectAsync(context, ct);
                 await client.Access.CreateRulesAsync(rules, ct);
                 UserNames.WarnIfUnmatchable(context, rules[0].Principal[AccessRule.UserPrefix.Length..]);

@@ -37,7 +37,11 @@ internal static class QueueChangeCommands
                     : AlterAsync(context, args.NameIn(context), update, change, ct);
             },
         };
-        Array.ForEach([.. settings.All, unset, add, remove, change.Yes, change.DryRun], command.Options.Add);
+        foreach (Option option in (Option[])[.. settings.All, unset, add, remove, change.Yes, change.DryRun])
+        {
+            command.Options.Add(option);
+        }
+
         return command;
     }
 
@@ -60,8 +64,8 @@ internal static class QueueChangeCommands
             Run = async (context, ct) =>
             {
                 string text = context.Arguments.GetValue(to) ?? throw CliException.Usage("--to is missing", "for example --to start");
-                Position position = ConsumePlan.ParsePosition(text, "--to", context.Host.Time);
-                TimeZoneNotice.Write(context, "--to", text);
+                Position position = ConsumePlan.ParsePosition(text, to.Name, context.Host.Time);
+                TimeZoneNotice.Write(context, to.Name, text);
                 await using LogBrokerClient client = context.CreateClient();
                 QueueDescription queue = await client.Queues.DescribeAsync(args.NameIn(context), ct);
                 QueuePartitionDescription[] chosen = args.Choose(context, queue);

@@ -50,7 +50,8 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
     public async Task PlanAsync(CancellationToken ct)
     {
         int count = source.Partitions.Count;
-        if (plan.Offsets.Keys.Concat(plan.Partitions ?? []).DefaultIfEmpty().Max() is var highest && highest >= count)
+        int highest = plan.Offsets.Keys.Concat(plan.Partitions ?? []).DefaultIfEmpty().Max();
+        if (highest >= count)
         {
             throw new CliException(ExitCode.NotFound, ErrorText.NoPartition(Topic, highest, count));
         }
@@ -274,7 +275,17 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
             context.Info($"the later records begin at --from {ShellCommandLine.Quoted($"{plan.Until}")}");
         }
 
-        return isInterrupted ? ExitCode.Interrupted : failures.Length == 0 ? ExitCode.Ok : copied > 0 ? ExitCode.Partial : failures[0].Exit;
+        if (isInterrupted)
+        {
+            return ExitCode.Interrupted;
+        }
+
+        if (failures.Length == 0)
+        {
+            return ExitCode.Ok;
+        }
+
+        return copied > 0 ? ExitCode.Partial : failures[0].Exit;
     }
 
     private (double? Share, string Text) ProgressState()

@@ -100,9 +100,11 @@ internal sealed class FollowedFile : InputStream
     ];
 
     /// <summary>True for app.log.1 and app.log-20260214. False for app2.log, which may be another writer's.</summary>
-    public static bool IsSurelyRotated(string name, string path) =>
-        IsNumbered(name, path) && Path.GetFileName(path) is var own && name.StartsWith(own, StringComparison.Ordinal)
-        && name[own.Length] is '.' or '-';
+    public static bool IsSurelyRotated(string name, string path)
+    {
+        string own = Path.GetFileName(path);
+        return IsNumbered(name, path) && name.StartsWith(own, StringComparison.Ordinal) && name[own.Length] is '.' or '-';
+    }
 
     /// <summary>Waits one poll interval.</summary>
     public static Task PauseAsync(CommandContext context, CancellationToken ct) => Task.Delay(PollInterval, context.Host.Time, ct);
@@ -168,7 +170,8 @@ internal sealed class FollowedFile : InputStream
     private int LeadingZeros(ReadOnlySpan<byte> bytes)
     {
         _isInLeadingZeros &= Fingerprint.Bytes > 0 || bytes is [0, 0, 0, 0, ..];
-        int zeros = !_isInLeadingZeros ? 0 : bytes.IndexOfAnyExcept((byte)0) is >= 0 and var first ? first : bytes.Length;
+        int firstData = _isInLeadingZeros ? bytes.IndexOfAnyExcept((byte)0) : 0;
+        int zeros = firstData >= 0 ? firstData : bytes.Length;
         _isInLeadingZeros &= zeros == bytes.Length;
         return zeros;
     }
@@ -243,7 +246,13 @@ internal sealed class FollowedFile : InputStream
         try
         {
             using SafeFileHandle? atPath = Open(_path);
-            return atPath is not null && RandomAccess.GetLength(atPath) is > 0 and var length
+            if (atPath is null)
+            {
+                return false;
+            }
+
+            long length = RandomAccess.GetLength(atPath);
+            return length > 0
                 && (length != Fingerprint.Bytes || !Fingerprint.Matches(atPath)
                     || File.GetLastWriteTimeUtc(atPath) != File.GetLastWriteTimeUtc(_file));
         }

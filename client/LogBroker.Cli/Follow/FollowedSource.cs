@@ -160,8 +160,13 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
 
         // With no records, the fingerprint covers nothing or only a header, so it matches the next file too.
         bool isAmbiguous = state.Records == 0 && (isSame || state.Mark.Bytes == 0);
-        if ((isAmbiguous ? OpenRotatedSince(state.Mark) : isSame ? null : FollowedFile.OpenRotated(plan.Path, state.Mark))
-            is var (rotated, name))
+        var rest = isAmbiguous ? OpenRotatedSince(state.Mark) : null;
+        if (!isAmbiguous && !isSame)
+        {
+            rest = FollowedFile.OpenRotated(plan.Path, state.Mark);
+        }
+
+        if (rest is var (rotated, name))
         {
             context.Info($"{plan.Path} was rotated meanwhile; its rest is read from {name} first");
             file?.Dispose();

@@ -65,7 +65,8 @@ internal sealed class MirrorProgress : IDisposable
 
             // A leader election passes in silence. A longer wait is named, and again every minute.
             string? reason = ReasonOf(status, isCaughtUp);
-            (_wasCaughtUp, _ticksWithReason) = (isCaughtUp, reason is null ? 0 : _ticksWithReason + 1);
+            _wasCaughtUp = isCaughtUp;
+            _ticksWithReason = reason is null ? 0 : _ticksWithReason + 1;
             if (_ticksWithReason % 60 == 3)
             {
                 _context.Info(OutputText.EscapeControlChars(reason!));

@@ -88,8 +88,15 @@ internal sealed partial class CsvRecordSink : RecordSink
     [GeneratedRegex("""(?<=^|,)(?:(?<=^|[,.\[ ])(?:"(?:\\.|[^"\\])*"|'[^']*')(?=$|[,.\[\] ])|[^,])*""")]
     private static partial Regex Column();
 
-    private static string Text(ReadOnlyMemory<byte>? bytes) =>
-        bytes is not { } some ? "" : OutputText.IsText(some.Span) ? Encoding.UTF8.GetString(some.Span) : OutputText.Hex(some.Span);
+    private static string Text(ReadOnlyMemory<byte>? bytes)
+    {
+        if (bytes is not { } some)
+        {
+            return "";
+        }
+
+        return OutputText.IsText(some.Span) ? Encoding.UTF8.GetString(some.Span) : OutputText.Hex(some.Span);
+    }
 
     private void WriteHeader(IEnumerable<string> fields)
     {

@@ -37,7 +37,9 @@ internal sealed class TopSampler : IAsyncDisposable
     public async Task<TopSample> TakeAsync(CancellationToken ct)
     {
         ClusterHealth? health = null;
-        Array.ForEach([_records, _bytes, _commits], tracker => tracker.BeginSample());
+        _records.BeginSample();
+        _bytes.BeginSample();
+        _commits.BeginSample();
         TopList[] lists = await Task.WhenAll(
             ListAsync(() => TopicsAsync(ct)),
             ListAsync(() => GroupsAsync(ct)),

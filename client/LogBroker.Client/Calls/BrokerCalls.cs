@@ -86,7 +86,11 @@ internal sealed class BrokerCalls : IDisposable
                 why = lastError;
             }
 
-            lastError = why is ServerUnreachableException && lastError is not (null or ServerUnreachableException) ? lastError : why;
+            if (why is not ServerUnreachableException || lastError is null or ServerUnreachableException)
+            {
+                lastError = why;
+            }
+
             rules.OnRetry?.Invoke(lastError);
             try
             {

@@ -225,7 +225,11 @@ internal sealed class MetadataCache(BrokerCalls calls)
             _topics[found.Name] = entry;
         }
 
-        changed.ForEach(p => LeaderChanged?.Invoke(p));
+        foreach (var partition in changed)
+        {
+            LeaderChanged?.Invoke(partition);
+        }
+
         return entry;
     }
 

@@ -93,7 +93,11 @@ internal sealed class BatchSequence
         }
 
         _next = _gapSequence;
-        later.ForEach(AssignSequence);
+        foreach (ProducerBatch next in later)
+        {
+            AssignSequence(next);
+        }
+
         _repair = SequenceRepair.None;
         return true;
     }

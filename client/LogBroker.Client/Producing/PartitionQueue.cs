@@ -219,7 +219,8 @@ internal sealed class PartitionQueue
                 return TakeOutcome.Nothing;
             }
 
-            if (_core.IsIdempotent && _sent.PrepareSequence() is var preparation and not TakeOutcome.Batch)
+            TakeOutcome preparation = _core.IsIdempotent ? _sent.PrepareSequence() : TakeOutcome.Batch;
+            if (preparation != TakeOutcome.Batch)
             {
                 _isScheduled = false;
                 return preparation;

@@ -97,7 +97,11 @@ internal static class FetchMethod
 
                 if (reader.IsMalformed)
                 {
-                    parts.ForEach(static p => p.Dispose());
+                    foreach (FetchedPart part in parts)
+                    {
+                        part.Dispose();
+                    }
+
                     throw new RpcException(new Rpc.Status(StatusCode.Internal, "The fetch response is malformed."));
                 }
 

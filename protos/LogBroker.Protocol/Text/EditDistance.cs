@@ -3,7 +3,9 @@ namespace LogBroker.Protocol;
 /// <summary>Measures how far a mistyped name is from a known one. Pure.</summary>
 public static class EditDistance
 {
-    /// <summary>Counts the insertions, deletions, replacements and swaps of neighbours that turn one word into the other, ignoring case.</summary>
+    /// <summary>
+    /// Counts the insertions, deletions, replacements and swaps of neighbours that turn one word into the other, ignoring case.
+    /// </summary>
     public static int Between(string a, string b)
     {
         a = a.ToLowerInvariant();

@@ -134,10 +134,15 @@ internal sealed class AvroEncoder(ArrayBufferWriter<byte> output, long steps, IR
         }
     }
 
-    private byte[]? Bytes(AvroType type, JsonElement value) =>
-        _isInDefault && value.ValueKind == JsonValueKind.String ? Encoding.Latin1.GetBytes(value.GetString()!)
-        : type.Logical == AvroLogicalType.None ? JsonScalars.GetBase64(value)
-        : AvroLogicalTypes.ParseBytes(type, value);
+    private byte[]? Bytes(AvroType type, JsonElement value)
+    {
+        if (_isInDefault && value.ValueKind == JsonValueKind.String)
+        {
+            return Encoding.Latin1.GetBytes(value.GetString()!);
+        }
+
+        return type.Logical == AvroLogicalType.None ? JsonScalars.GetBase64(value) : AvroLogicalTypes.ParseBytes(type, value);
+    }
 
     private void WriteSized(byte[] bytes)
     {

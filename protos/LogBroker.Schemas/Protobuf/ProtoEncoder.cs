@@ -232,9 +232,12 @@ internal static class ProtoEncoder
             FieldType.Int64 or FieldType.Sint64 or FieldType.Sfixed64 => (long.MinValue, (ulong)long.MaxValue),
             _ => (int.MinValue, (ulong)int.MaxValue),
         };
-        return !JsonScalars.TryGetInteger(value, min, max, allowsString: true, out Int128 number) ? null
-            : field.Type is FieldType.Sint32 or FieldType.Sint64 ? (ulong)((number << 1) ^ (number >> 127))
-            : (ulong)number;
+        if (!JsonScalars.TryGetInteger(value, min, max, allowsString: true, out Int128 number))
+        {
+            return null;
+        }
+
+        return field.Type is FieldType.Sint32 or FieldType.Sint64 ? (ulong)((number << 1) ^ (number >> 127)) : (ulong)number;
     }
 
     private static void WriteTag(int number, WireType wire, ArrayBufferWriter<byte> output) =>

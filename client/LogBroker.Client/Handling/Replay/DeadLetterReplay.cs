@@ -174,7 +174,10 @@ internal sealed class DeadLetterReplay
             bool hasRecords = await _client
                 .ReadAsync(_deadLetterTopic, Position.At(next[p]), Position.At(range.Until[p]), [p], cancellationToken: cancellation)
                 .AnyAsync(cancellation).ConfigureAwait(false);
-            next[p] = hasRecords ? next[p] : range.Until[p];
+            if (!hasRecords)
+            {
+                next[p] = range.Until[p];
+            }
         }
 
         return range with { From = next };

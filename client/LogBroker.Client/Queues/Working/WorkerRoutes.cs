@@ -43,7 +43,11 @@ internal sealed class WorkerRoutes(BrokerCalls calls, MetadataCache metadata, st
             {
                 // Closing the stream keeps its server from delivering the partition.
                 Close(gone.Stream);
-                Array.ForEach([.. gone.Deliveries], state.Lose);
+                foreach (var delivery in gone.Deliveries.ToArray())
+                {
+                    state.Lose(delivery);
+                }
+
                 state.Partitions.Remove(gone.Id);
                 _routes.Remove(gone);
             }
@@ -122,7 +126,10 @@ internal sealed class WorkerRoutes(BrokerCalls calls, MetadataCache metadata, st
         lock (state.Lock)
         {
             _isClosed = true;
-            Array.ForEach([.. state.Streams], Close);
+            foreach (WorkStream open in state.Streams.ToArray())
+            {
+                Close(open);
+            }
         }
     }
 
@@ -170,13 +177,21 @@ internal sealed class WorkerRoutes(BrokerCalls calls, MetadataCache metadata, st
             }
         }
 
-        moving.FindAll(static p => p.Stream is not null).ForEach(static p => p.Detach());
+        foreach (WorkerPartition attached in moving.FindAll(static p => p.Stream is not null))
+        {
+            attached.Detach();
+        }
+
         foreach (IGrouping<string, WorkerPartition> added in moving.GroupBy(p => _routes[p].Leader!.Value.Server))
         {
             Open(added.Key, added);
         }
 
-        state.Streams.FindAll(static stream => !stream.Partitions.Any()).ForEach(Close);
+        foreach (WorkStream unused in state.Streams.FindAll(static stream => !stream.Partitions.Any()))
+        {
+            Close(unused);
+        }
+
         state.Flush();
     }
 
@@ -188,7 +203,11 @@ internal sealed class WorkerRoutes(BrokerCalls calls, MetadataCache metadata, st
         var stream = new WorkStream(calls, state, this, server, partitions);
         state.Streams.Add(stream);
         state.Credit.Add(stream.Credit);
-        Array.ForEach(partitions, p => p.Attach(stream));
+        foreach (WorkerPartition partition in partitions)
+        {
+            partition.Attach(stream);
+        }
+
         _ = stream.RunAsync(new WorkOpen { Queue = queue, WorkerId = _workerId, Sequence = ++_sequence });
     }
 
@@ -196,7 +215,11 @@ internal sealed class WorkerRoutes(BrokerCalls calls, MetadataCache metadata, st
     {
         if (stream is not null && state.Streams.Remove(stream))
         {
-            Array.ForEach([.. stream.Partitions], static p => p.Detach());
+            foreach (WorkerPartition partition in stream.Partitions.ToArray())
+            {
+                partition.Detach();
+            }
+
             state.Credit.Remove(stream.Credit);
             stream.Close();
         }
