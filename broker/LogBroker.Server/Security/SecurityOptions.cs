@@ -124,7 +124,7 @@ internal sealed record SecurityOptions
             Methods = methods,
             SuperUsers = superUsers,
             Tokens = methods.Contains(Identity.ByToken) ? IdentityConfig.TokensOf(config, errors) : null,
-            AuditFile = config.Text(SecurityKeys.AuditFile) is { Length: > 0 } file ? Path.GetFullPath(file)
+            AuditFile = config.Text(SecurityKeys.AuditLog) is { Length: > 0 } file ? Path.GetFullPath(file)
                 : methods.Length > 0 ? Path.Combine(data, "audit.jsonl")
                 : "",
             DataDirectory = data,
