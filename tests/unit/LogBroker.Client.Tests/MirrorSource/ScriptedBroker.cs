@@ -10,7 +10,7 @@ using LogBroker.Kafka;
 using LogBroker.Mirror.Source.Client;
 using LogBroker.Mirror.Source.Configuration;
 
-namespace LogBroker.Mirror.Tests.Source;
+namespace LogBroker.Client.Tests.MirrorSource;
 
 /// <summary>A broker that offers only Kafka 2.1's versions and, like Kafka, closes the connection at any other request.</summary>
 internal sealed class ScriptedBroker : IDisposable

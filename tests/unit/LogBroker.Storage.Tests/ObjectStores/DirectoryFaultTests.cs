@@ -1,7 +1,7 @@
 using LogBroker.TestKit;
 using Microsoft.Extensions.Time.Testing;
 
-namespace LogBroker.ObjectStores.Tests;
+namespace LogBroker.Storage.Tests.ObjectStores;
 
 /// <summary>The directory store through crashes, failed syncs, a hanging mount, and beside other nodes.</summary>
 public sealed class DirectoryFaultTests

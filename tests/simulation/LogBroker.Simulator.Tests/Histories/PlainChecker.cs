@@ -1,4 +1,6 @@
-namespace LogBroker.TestKit.Tests;
+using LogBroker.TestKit;
+
+namespace LogBroker.Simulator.Tests.Histories;
 
 /// <summary>
 /// The checks once more, straight from their definitions, with sets and loops in loops: slow, and not like the other implementation in

@@ -2,7 +2,7 @@ using System.Buffers;
 using LogBroker.Kafka;
 using LogBroker.Mirror.Source;
 
-namespace LogBroker.Mirror.Tests.Source;
+namespace LogBroker.Client.Tests.MirrorSource;
 
 /// <summary>Every call works with the versions of Kafka 2.1.</summary>
 public sealed class OldKafkaTests : IAsyncDisposable

@@ -1,4 +1,6 @@
-namespace LogBroker.TestKit.Tests;
+using LogBroker.TestKit;
+
+namespace LogBroker.Simulator.Tests.Histories;
 
 /// <summary>
 /// A small history by a seed: a broker that keeps its promises, clients with several sends on their way, and after that a number of lies.

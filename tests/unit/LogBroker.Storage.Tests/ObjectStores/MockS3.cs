@@ -5,7 +5,7 @@ using System.Net.Sockets;
 using System.Text;
 using LogBroker.Archive.S3;
 
-namespace LogBroker.ObjectStores.Tests;
+namespace LogBroker.Storage.Tests.ObjectStores;
 
 /// <summary>An HTTP server on loopback that handles each request as a test says, and then closes its connection.</summary>
 internal sealed class MockS3 : IDisposable

@@ -1,4 +1,6 @@
-namespace LogBroker.TestKit.Tests;
+using LogBroker.TestKit;
+
+namespace LogBroker.Simulator.Tests.Histories;
 
 /// <summary>The order of sends against real time and against their processes; lags, watermarks, leaders and vacuity.</summary>
 public sealed class OrderTests

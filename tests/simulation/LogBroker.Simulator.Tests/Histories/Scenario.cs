@@ -1,4 +1,6 @@
-namespace LogBroker.TestKit.Tests;
+using LogBroker.TestKit;
+
+namespace LogBroker.Simulator.Tests.Histories;
 
 /// <summary>
 /// Writes a history by hand. Times rise by one millisecond with each entry, unless a wait is told. Partition 0 unless said otherwise; a

@@ -1,6 +1,6 @@
 using LogBroker.Mirror.Source;
 
-namespace LogBroker.Mirror.Tests.Source;
+namespace LogBroker.Client.Tests.MirrorSource;
 
 /// <summary>Checks that a failure names its cause, and never the password.</summary>
 internal static class SourceAssert

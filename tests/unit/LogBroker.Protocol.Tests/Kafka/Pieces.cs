@@ -1,6 +1,7 @@
 using System.Buffers;
+using LogBroker.Kafka;
 
-namespace LogBroker.Kafka.Tests;
+namespace LogBroker.Protocol.Tests;
 
 /// <summary>Bytes in a sequence of many small segments.</summary>
 internal sealed class Pieces : ReadOnlySequenceSegment<byte>

@@ -5,7 +5,7 @@ using LogBroker.Kafka;
 using LogBroker.Mirror.Source;
 using LogBroker.Mirror.Source.Client;
 
-namespace LogBroker.Mirror.Tests.Source;
+namespace LogBroker.Client.Tests.MirrorSource;
 
 public sealed class ConnectionTests
 {

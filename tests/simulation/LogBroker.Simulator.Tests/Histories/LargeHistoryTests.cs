@@ -1,4 +1,6 @@
-namespace LogBroker.TestKit.Tests;
+using LogBroker.TestKit;
+
+namespace LogBroker.Simulator.Tests.Histories;
 
 /// <summary>A history of the size that a long run has.</summary>
 public sealed class LargeHistoryTests

@@ -2,7 +2,7 @@ using System.Text;
 using LogBroker.Mirror.Source.Client;
 using LogBroker.Mirror.Source.Configuration;
 
-namespace LogBroker.Mirror.Tests.Source;
+namespace LogBroker.Client.Tests.MirrorSource;
 
 public sealed class PropertiesTests
 {

@@ -1,7 +1,7 @@
 using LogBroker.Archive.S3;
 using LogBroker.TestKit;
 
-namespace LogBroker.ObjectStores.Tests;
+namespace LogBroker.Storage.Tests.ObjectStores;
 
 /// <summary>What every <see cref="IObjectStore"/> does. Each test gets an empty store.</summary>
 public abstract class ObjectStoreContractTests : IDisposable

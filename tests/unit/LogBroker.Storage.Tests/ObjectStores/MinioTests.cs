@@ -2,7 +2,7 @@ using Amazon.Runtime;
 using LogBroker.Archive.S3;
 using LogBroker.Testing;
 
-namespace LogBroker.ObjectStores.Tests;
+namespace LogBroker.Storage.Tests.ObjectStores;
 
 /// <summary>One MinIO for all tests, if there is such a program. Without it they are skipped, and say so.</summary>
 [CollectionDefinition(nameof(MinioFixture))]

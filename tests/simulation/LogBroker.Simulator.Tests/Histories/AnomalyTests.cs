@@ -1,4 +1,6 @@
-namespace LogBroker.TestKit.Tests;
+using LogBroker.TestKit;
+
+namespace LogBroker.Simulator.Tests.Histories;
 
 /// <summary>Each anomaly of reads and writes is found, and what is only near it is not.</summary>
 public sealed class AnomalyTests

@@ -1,7 +1,8 @@
 using System.Buffers;
 using System.Reflection;
+using LogBroker.Kafka;
 
-namespace LogBroker.Kafka.Tests;
+namespace LogBroker.Protocol.Tests;
 
 /// <summary>Every generated message in every version: what is written is read again, and nothing else is.</summary>
 public sealed class MessageTests

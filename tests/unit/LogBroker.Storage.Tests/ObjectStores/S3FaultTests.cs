@@ -5,7 +5,7 @@ using LogBroker.Archive.S3;
 using LogBroker.Testing;
 using Microsoft.Extensions.Time.Testing;
 
-namespace LogBroker.ObjectStores.Tests;
+namespace LogBroker.Storage.Tests.ObjectStores;
 
 /// <summary>The S3 store against a server that throttles, stalls, or loses responses. Deadlines follow a fake clock.</summary>
 public sealed class S3FaultTests

@@ -1,4 +1,6 @@
-namespace LogBroker.TestKit.Tests;
+using LogBroker.TestKit;
+
+namespace LogBroker.Simulator.Tests.Histories;
 
 /// <summary>Orders: sends, acknowledgements, real time, nodes and replicas.</summary>
 internal sealed partial class PlainChecker

@@ -1,4 +1,6 @@
-namespace LogBroker.TestKit.Tests;
+using LogBroker.TestKit;
+
+namespace LogBroker.Simulator.Tests.Histories;
 
 /// <summary>Whole reads of replicas: what is unknown, lost, out of order or different there, and values never seen.</summary>
 public sealed class ReplicaTests

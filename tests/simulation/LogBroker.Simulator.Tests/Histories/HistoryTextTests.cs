@@ -1,4 +1,6 @@
-namespace LogBroker.TestKit.Tests;
+using LogBroker.TestKit;
+
+namespace LogBroker.Simulator.Tests.Histories;
 
 /// <summary>A history written as text is read back as it was.</summary>
 public sealed class HistoryTextTests

@@ -3,9 +3,8 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using LogBroker.Mirror.Source;
 using LogBroker.Protocol;
-using LogBroker.TestTools;
 
-namespace LogBroker.Mirror.Tests.Source;
+namespace LogBroker.Client.Tests.MirrorSource;
 
 /// <summary>Trust stores and key stores, in real TLS handshakes.</summary>
 public sealed class StoreTests : IDisposable

@@ -1,7 +1,8 @@
 using System.Buffers;
 using System.Reflection;
+using LogBroker.Kafka;
 
-namespace LogBroker.Kafka.Tests;
+namespace LogBroker.Protocol.Tests;
 
 /// <summary>Messages with random content. Nulls come only where the message allows them in all versions.</summary>
 internal static class MessageFiller

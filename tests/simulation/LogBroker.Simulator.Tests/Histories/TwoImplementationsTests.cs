@@ -1,4 +1,6 @@
-namespace LogBroker.TestKit.Tests;
+using LogBroker.TestKit;
+
+namespace LogBroker.Simulator.Tests.Histories;
 
 /// <summary>The checker against a slow and obvious second one, on many small histories; and its time on a large one.</summary>
 public sealed class TwoImplementationsTests
