@@ -4,8 +4,7 @@ using BenchmarkDotNet.Attributes;
 using LogBroker.Protocol;
 using LogBroker.Raft;
 using LogBroker.Replication;
-using LogBroker.Server.Peers;
-using LogBroker.Server.Security;
+using LogBroker.Server;
 using LogBroker.Storage;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -35,12 +35,7 @@ internal readonly record struct S3Failure(S3Settings Settings, string? Server, S
 
     public ObjectStoreException Describe(Exception failure, bool hasStalled)
     {
-        string why = failure switch
-        {
-            _ when hasStalled => Stalled(),
-            AmazonServiceException { StatusCode: > 0 } refusal => Refused(refusal),
-            _ => Failed(failure),
-        };
+        string why = hasStalled ? Stalled() : failure is AmazonServiceException { StatusCode: > 0 } e ? Refused(e) : Failed(failure);
         return new ObjectStoreException($"{Settings.Url}: {why}", failure);
     }
 

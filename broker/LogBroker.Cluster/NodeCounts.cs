@@ -1,5 +1,4 @@
 using LogBroker.Storage;
-using QueueCounts = LogBroker.Protocol.Peer.V1.QueuePeerResponse.Types.Counts;
 
 namespace LogBroker.Cluster;
 
@@ -24,12 +23,7 @@ public sealed class NodeCounts
     private readonly ClusterView _cluster;
     private readonly SampledLags _lags;
 
-    internal NodeCounts(LogEnvironment logs, ClusterView cluster, SampledLags lags)
-    {
-        _logs = logs;
-        _cluster = cluster;
-        _lags = lags;
-    }
+    internal NodeCounts(LogEnvironment logs, ClusterView cluster, SampledLags lags) => (_logs, _cluster, _lags) = (logs, cluster, lags);
 
     /// <summary>All topics, as of the last <see cref="Read"/>.</summary>
     public List<TopicCounts> Topics { get; } = [];
@@ -55,9 +49,7 @@ public sealed class NodeCounts
         bool hasQueues = _cluster.Queues.All.Any();
         foreach (HostedTopic topic in _cluster.Hosted.Topics)
         {
-            long records = 0;
-            long bytes = 0;
-            long logBytes = 0;
+            (long records, long bytes, long logBytes) = (0, 0, 0);
             foreach (HostedPartition partition in topic.Partitions)
             {
                 if (partition.Replica is { } replica)

@@ -100,7 +100,7 @@ internal sealed class ReplicaTicks(
         bool hasPending = replica.HasPending;
         if (isTickDue)
         {
-            replica.Inbox.Tick(IsLeaderReachable(view));
+            replica.Tick(IsLeaderReachable(view));
         }
         else if (hasPending)
         {
@@ -138,8 +138,7 @@ internal sealed class ReplicaTicks(
                 continue;
             }
 
-            long heldUntilMs = replica.ElectionsHeldUntilMs;
-            if (heldUntilMs > 0 && heldUntilMs <= nowMs)
+            if (replica.ElectionsHeldUntilMs is > 0 and var heldUntilMs && heldUntilMs <= nowMs)
             {
                 replica.ElectionsHeldUntilMs = 0;
                 replica.Schedule();

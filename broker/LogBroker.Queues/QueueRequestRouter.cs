@@ -76,8 +76,7 @@ internal sealed class QueueRequestRouter(
     {
         switch (request.CallCase)
         {
-            case Call.FindOffset:
-                var find = request.FindOffset;
+            case Call.FindOffset when request.FindOffset is var find:
                 var query = new LogQuery((LogQueryKind)find.Kind, find.Value) { ReadsUncommitted = find.ReadsUncommitted };
                 SliceReads.Run(
                     replica, isSlow: query.Kind is LogQueryKind.Timestamp or LogQueryKind.LargestTimestamp,

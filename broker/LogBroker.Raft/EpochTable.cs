@@ -170,8 +170,7 @@ public sealed class EpochTable
     /// </summary>
     public FetchOutcome Validate(LogPosition position, Offset batchStart, Offset logEnd, out LogPosition target)
     {
-        Epoch epoch = position.Epoch;
-        Offset offset = position.Offset;
+        (Epoch epoch, Offset offset) = (position.Epoch, position.Offset);
         target = default;
         if (epoch < First.Epoch)
         {

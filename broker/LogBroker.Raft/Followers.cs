@@ -64,10 +64,7 @@ internal sealed class Followers
             Offset greatest = Offset.Zero;
             foreach (Progress peer in _peers)
             {
-                if (peer.IsVoter && peer.HasVotingRights)
-                {
-                    greatest = Offset.Max(greatest, peer.LogStart);
-                }
+                greatest = peer.IsVoter && peer.HasVotingRights ? Offset.Max(greatest, peer.LogStart) : greatest;
             }
 
             return greatest;

@@ -53,13 +53,7 @@ internal sealed class LeaderState(RaftConfig config)
     }
 
     /// <summary>Records that a non-voter cannot follow because it is in this higher epoch (R41).</summary>
-    public void OnHigherEpoch(Epoch epoch)
-    {
-        if (epoch > HigherEpoch)
-        {
-            HigherEpoch = epoch;
-        }
-    }
+    public void OnHigherEpoch(Epoch epoch) => HigherEpoch = epoch > HigherEpoch ? epoch : HigherEpoch;
 
     /// <summary>Counts a tick; true when the epoch is to be announced again.</summary>
     public bool TickAnnouncement()
@@ -79,12 +73,7 @@ internal sealed class LeaderState(RaftConfig config)
         }
         else
         {
-            // R7: so that an old echo proves nothing.
-            if (_quorumCheck <= 0)
-            {
-                _quorumCheck = followers.BeginLeadershipCheck();
-            }
-
+            _quorumCheck = _quorumCheck > 0 ? _quorumCheck : followers.BeginLeadershipCheck(); // R7: so that an old echo proves nothing
             if (++_noQuorumTicks >= config.ElectionTicksMin)
             {
                 return mayRollBack && tick.ReachesOldMajority(lists) ? LeaderAction.RollBack : LeaderAction.Resign;

@@ -66,8 +66,7 @@ public sealed partial class RaftCore
             state.ContinueFrom(_leader);
         }
 
-        _followers = followers;
-        _leader = state;
+        (_followers, _leader) = (followers, state);
         Role = RaftRole.Leader;
         Leader = _config.Self;
         _timer.Stop();

@@ -1,4 +1,3 @@
-using LogBroker.Server.Configuration;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
 

@@ -1,6 +1,4 @@
 using LogBroker.Metadata;
-using LogBroker.Server.Process;
-using LogBroker.Server.Stopping;
 
 namespace LogBroker.Server;
 
@@ -34,6 +32,7 @@ internal sealed class StartProgress : IProgress<RecoveryProgress>, IDisposable
         _extender.Start();
     }
 
+    /// <inheritdoc/>
     public void Report(RecoveryProgress value)
     {
         // Reports of several threads may overtake each other.
@@ -49,6 +48,7 @@ internal sealed class StartProgress : IProgress<RecoveryProgress>, IDisposable
         SystemdNotify.Ready(status);
     }
 
+    /// <inheritdoc/>
     public void Dispose() => End();
 
     private void End()

@@ -1,7 +1,3 @@
-using LogBroker.Server.Configuration;
-using LogBroker.Server.Process;
-using LogBroker.Server.Settings;
-
 namespace LogBroker.Server;
 
 /// <summary>Loads the startup options. At boot the node's own host name may not resolve yet, so it waits for that.</summary>
@@ -39,12 +35,7 @@ internal static class StartupOptions
         }
 
         Report(configErrors, errors);
-        if (options is not null)
-        {
-            return (options, ServerExit.Ok);
-        }
-
-        return (null, OnlyDnsFailed() ? ServerExit.Failed : ServerExit.Configuration);
+        return (options, options is not null ? ServerExit.Ok : OnlyDnsFailed() ? ServerExit.Failed : ServerExit.Configuration);
     }
 
     /// <summary>Writes one line for each error.</summary>

@@ -42,8 +42,7 @@ internal sealed class StaticFiles
     /// <summary>Sends an asset. Every other path gets the single page, whose scripts route to the view.</summary>
     public async Task ServeAsync(HttpContext context)
     {
-        HttpRequest request = context.Request;
-        HttpResponse response = context.Response;
+        (HttpRequest request, HttpResponse response) = (context.Request, context.Response);
         string path = request.Path.Value!;
         string name = path.StartsWith(Prefix, StringComparison.Ordinal) ? path[Prefix.Length..] : Page;
         if (request.Method is not ("GET" or "HEAD"))

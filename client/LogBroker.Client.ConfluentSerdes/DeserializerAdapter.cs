@@ -13,9 +13,7 @@ internal sealed class DeserializerAdapter<T> : IDeserializer<T>
     {
         ArgumentNullException.ThrowIfNull(deserializer);
         ArgumentException.ThrowIfNullOrEmpty(topic);
-        _deserializer = deserializer;
-        _part = part;
-        _topic = topic;
+        (_deserializer, _part, _topic) = (deserializer, part, topic);
     }
 
     public T Deserialize(ReadOnlySpan<byte> bytes, bool isNull) =>

@@ -14,9 +14,7 @@ internal sealed class SerializerAdapter<T> : ISerializer<T>
     {
         ArgumentNullException.ThrowIfNull(serializer);
         ArgumentException.ThrowIfNullOrEmpty(topic);
-        _serializer = serializer;
-        _part = part;
-        _topic = topic;
+        (_serializer, _part, _topic) = (serializer, part, topic);
     }
 
     public bool Serialize(T value, IBufferWriter<byte> output)

@@ -35,11 +35,7 @@ public sealed class LogBrokerHealthOptions
 
     internal void CopyFrom(LogBrokerHealthOptions other)
     {
-        foreach (string group in other.Groups.ToArray())
-        {
-            Groups.Add(group);
-        }
-
+        Array.ForEach([.. other.Groups], Groups.Add);
         LagDegraded = other.LagDegraded;
         LagUnhealthy = other.LagUnhealthy;
         LagTimeDegraded = other.LagTimeDegraded;
@@ -137,17 +133,10 @@ internal sealed class LogBrokerHealthCheck(LogBrokerClient client, LogBrokerHeal
             foreach (string group in options.Groups.Distinct(StringComparer.Ordinal))
             {
                 HealthStatus one = await CheckGroupAsync(group, data, messages, cancellationToken).ConfigureAwait(false);
-                if (one < worst)
-                {
-                    worst = one;
-                }
+                worst = one < worst ? one : worst;
             }
 
-            if (worst == HealthStatus.Unhealthy)
-            {
-                worst = context.Registration.FailureStatus;
-            }
-
+            worst = worst == HealthStatus.Unhealthy ? context.Registration.FailureStatus : worst;
             return new HealthCheckResult(worst, string.Join("; ", messages), data: data);
         }
         catch (LogBrokerException e)

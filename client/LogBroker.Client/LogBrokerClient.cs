@@ -14,6 +14,7 @@ namespace LogBroker.Client;
 public sealed partial class LogBrokerClient : IAsyncDisposable
 {
     private readonly BrokerCalls _calls;
+    private readonly ClusterCalls _clusterCalls;
     private readonly NodeRefresh _nodeRefresh;
 
     /// <summary>Creates a client for the bootstrap servers <c>host:port,host:port</c> with default options.</summary>
@@ -32,11 +33,12 @@ public sealed partial class LogBrokerClient : IAsyncDisposable
         options.Validate();
         Options = options;
         _calls = new BrokerCalls(options);
-        Metadata = new MetadataCache(_calls);
+        _clusterCalls = new ClusterCalls(_calls);
+        Metadata = new MetadataCache(_calls, _clusterCalls);
         TableCalls = new TableCalls(Calls, Metadata);
-        Topics = new TopicsAdmin(_calls, Metadata);
-        Cluster = new ClusterAdmin(_calls);
-        Groups = new GroupsAdmin(_calls, Metadata);
+        Topics = new TopicsAdmin(new TopicsCalls(_calls, Metadata));
+        Cluster = new ClusterAdmin(_clusterCalls);
+        Groups = new GroupsAdmin(new GroupsCalls(_calls, Metadata, _clusterCalls));
         Access = new AccessAdmin(_calls);
         _nodeRefresh = new NodeRefresh(_calls);
     }
@@ -57,13 +59,15 @@ public sealed partial class LogBrokerClient : IAsyncDisposable
     public AccessAdmin Access { get; }
 
     /// <summary>Copies another cluster's batches and group offsets into mirror topics.</summary>
-    public MirrorsAdmin Mirrors => field ??= new MirrorsAdmin(_calls, Metadata);
+    public MirrorsAdmin Mirrors => field ??= new MirrorsAdmin(_calls, Metadata, _clusterCalls);
 
     /// <summary>Inspects and checks the archive, and restores a cluster from it.</summary>
-    public ArchiveAdmin Archive => field ??= new ArchiveAdmin(_calls, Metadata);
+    public ArchiveAdmin Archive => field ??= new ArchiveAdmin(_calls, Metadata, _clusterCalls);
 
     /// <summary>Reads and changes the schema registry.</summary>
     public SchemasAdmin Schemas => field ??= new SchemasAdmin(_calls);
+
+    internal SampleCalls Samples => field ??= new SampleCalls(_calls);
 
     internal BrokerCalls Calls => _calls;
 

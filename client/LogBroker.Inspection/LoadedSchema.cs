@@ -13,9 +13,12 @@ internal sealed class LoadedSchema
     public LoadedSchema(ResolvedSchema resolved)
     {
         Dictionary<SubjectReference, ParsedSchema> known = [];
-        ParsedSchema Parse(SchemaDefinition schema) => Enum.IsDefined(schema.Format)
-            ? ParsedSchema.Parse(schema, reference => known[reference])
-            : throw new FormatException($"its format {schema.Format} is unknown; upgrade this program");
+        ParsedSchema Parse(SchemaDefinition schema) => ParsedSchema.Parse(
+            Enum.TryParse(schema.Format.ToString(), out SchemaType type) && Enum.IsDefined(type)
+                ? type
+                : throw new FormatException($"its format {schema.Format} is unknown; upgrade this program"),
+            schema.Text,
+            [.. schema.References.Select(r => new SchemaReference(r.Name, known[r]))]);
         try
         {
             foreach (ReferencedSchema dependency in resolved.Dependencies)

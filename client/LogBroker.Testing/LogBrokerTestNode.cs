@@ -3,7 +3,6 @@ using LogBroker.Client;
 using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Server;
-using LogBroker.Server.Configuration;
 using LogBroker.Storage;
 
 namespace LogBroker.Testing;
@@ -269,8 +268,7 @@ public sealed class LogBrokerTestNode
         _disk?.Dispose();
         _state?.Disconnect();
         _state?.Dispose();
-        _disk = null;
-        _state = null;
+        (_disk, _state) = (null, null);
         _ended.TrySetResult();
     }
 

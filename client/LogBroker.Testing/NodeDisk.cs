@@ -42,10 +42,7 @@ internal sealed class NodeDisk(IDisk disk) : IDisk, IDisposable
             _held.Clear();
         }
 
-        foreach (var handle in held)
-        {
-            handle.Dispose();
-        }
+        Array.ForEach(held, h => h.Dispose());
     }
 
     public IDiskFile Open(string path, DiskAccess access)

@@ -30,7 +30,7 @@ internal ref struct JsonOutput
     public JsonOutput(IBufferWriter<byte> destination, int payloadBytes)
     {
         _destination = destination;
-        BytesMax = SchemaLimits.DecodedBytesMaxOf(payloadBytes);
+        BytesMax = (int)Math.Min(SchemaLimits.DecodedBytesMax, (256 * 1024) + (1024L * payloadBytes));
         _buffer = destination.GetSpan(256);
         _buffer = _buffer[..Math.Min(_buffer.Length, BytesMax)];
     }
@@ -46,11 +46,7 @@ internal ref struct JsonOutput
     /// <summary>Hands the JSON to the destination unless decoding failed. Returns the reason for a failure.</summary>
     public string? Finish(string? failure)
     {
-        if (IsFull)
-        {
-            failure = SchemaLimits.TooLarge;
-        }
-
+        failure = IsFull ? SchemaLimits.TooLarge : failure;
         if (_pooled is null)
         {
             _destination.Advance(failure is null ? _length : 0);

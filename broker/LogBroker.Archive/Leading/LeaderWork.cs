@@ -68,11 +68,7 @@ internal abstract class LeaderWork(ArchiveNode node, PartitionReplica replica) :
             return deleted;
         }
 
-        if (_skipped >= keys.Count)
-        {
-            _skipped = 0;
-        }
-
+        _skipped = _skipped < keys.Count ? _skipped : 0;
         foreach (string[] some in keys.Skip(_skipped).Take(DeletionsPerStep).Chunk(ParallelDeletions))
         {
             Exception?[] failures = await Waiting.All([.. some.Select(Node.TryDelete)]);
@@ -80,18 +76,13 @@ internal abstract class LeaderWork(ArchiveNode node, PartitionReplica replica) :
             if (failures.OfType<Exception>().ToArray() is [var first, ..] failed)
             {
                 Volatile.Write(ref _deletesAtMs, Node.NowMs + DeletionPauseMs);
-                _deletionFailure = first;
-                _skipped += failed.Length;
+                (_deletionFailure, _skipped) = (first, _skipped + failed.Length);
                 Node.Report(replica.Name.ToString(), first);
                 return deleted;
             }
         }
 
-        if (_skipped <= 0)
-        {
-            _deletionFailure = null;
-        }
-
+        _deletionFailure = _skipped > 0 ? _deletionFailure : null;
         return deleted;
     }
 }

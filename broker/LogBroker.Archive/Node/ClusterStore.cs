@@ -78,10 +78,7 @@ internal sealed class ClusterStore(
         await CheckMounted();
 
         // The directory may have been unmounted only between the two checks, such as while this process was paused.
-        if (Store.CanBeUnmounted)
-        {
-            await ReadUnchecked(key, 0, new byte[1]);
-        }
+        _ = Store.CanBeUnmounted ? await ReadUnchecked(key, 0, new byte[1]) : 0;
     }
 
     /// <summary>Fills the destination from a position, or throws. A missing object throws <see cref="ObjectNotFoundException"/>.</summary>
@@ -142,8 +139,7 @@ internal sealed class ClusterStore(
                 ArchiveLog.ArchiveConnected(self.Log, settings.Url);
             }
 
-            _id = new StoreId(id);
-            Problem = null;
+            (_id, Problem) = (new StoreId(id), null);
             result.SetResult(id);
         }
         catch (Exception e)
@@ -211,19 +207,13 @@ internal sealed class ClusterStore(
         Guid id = _id!.Value;
         try
         {
-            if (Store.CanBeUnmounted)
-            {
-                await ReadUnchecked(KeyOf(id), 0, new byte[1]);
-            }
+            _ = Store.CanBeUnmounted ? await ReadUnchecked(KeyOf(id), 0, new byte[1]) : 0;
         }
         catch (ObjectNotFoundException)
         {
             lock (_lock)
             {
-                if (_check?.IsCompletedSuccessfully == true)
-                {
-                    _check = null;
-                }
+                _check = _check?.IsCompletedSuccessfully == true ? null : _check;
             }
 
             throw NotThisStore(id);

@@ -71,8 +71,7 @@ internal sealed class TimeSearch(ChainReader reader, ObjectChain chain, Offset l
 
             while (records.MoveNext())
             {
-                LogRecord record = records.Current;
-                if (record.TimestampMs >= timestampMs && record.Offset >= from && record.Offset < until)
+                if (records.Current is var record && record.TimestampMs >= timestampMs && record.Offset >= from && record.Offset < until)
                 {
                     return new TimestampHit(record.Offset, record.TimestampMs);
                 }
@@ -93,8 +92,7 @@ internal sealed class TimeSearch(ChainReader reader, ObjectChain chain, Offset l
         ObjectLayout layout = await reader.LayoutOf(range.Object);
         for (int block = layout.BlockOf(range.From); block < layout.Blocks && layout.OffsetOf(block) < end; block++)
         {
-            Offset from = Offset.Max(range.From, layout.OffsetOf(block));
-            Offset until = Offset.Min(end, layout.OffsetOf(block + 1));
+            (Offset from, Offset until) = (Offset.Max(range.From, layout.OffsetOf(block)), Offset.Min(end, layout.OffsetOf(block + 1)));
             if (layout.TimestampMsMaxOf(block) >= timestampMs)
             {
                 using LogSlice slice = await reader.Read(chain, from, until, int.MaxValue, skipsAborted: false);
@@ -110,8 +108,7 @@ internal sealed class TimeSearch(ChainReader reader, ObjectChain chain, Offset l
 
     private void RequireNoHole(Offset from, Offset until)
     {
-        Offset missing = chain.FirstMissing(from);
-        if (missing < until)
+        if (chain.FirstMissing(from) is var missing && missing < until)
         {
             throw ArchiveDamageException.Hole(missing, until);
         }

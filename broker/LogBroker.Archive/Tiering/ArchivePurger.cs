@@ -238,11 +238,7 @@ internal sealed class ArchivePurger(ArchiveNode node, Controller controller, Nod
         {
             Exception[] failures = [.. (await Waiting.All([.. some.Select(stored => Node.TryDelete(stored.Key))])).OfType<Exception>()];
             deleted += some.Length - failures.Length;
-            foreach (var failure in failures)
-            {
-                Node.Report(prefix, failure);
-            }
-
+            Array.ForEach(failures, failure => Node.Report(prefix, failure));
             if (failures.Length == ParallelDeletions)
             {
                 break;

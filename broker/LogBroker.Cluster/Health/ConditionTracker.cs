@@ -22,46 +22,21 @@ internal sealed class ConditionTracker
     public bool IsStalled { get; private set; }
 
     /// <summary>Slow and unhealthy states linger briefly, because even a slow disk occasionally completes a sync.</summary>
-    public NodeCondition Condition
-    {
-        get
-        {
-            if (_nowMs < _unhealthyUntilMs)
-            {
-                return NodeCondition.Unhealthy;
-            }
-
-            if (_nowMs < _slowUntilMs)
-            {
-                return NodeCondition.Slow;
-            }
-
-            return _nowMs < _recoveringUntilMs ? NodeCondition.Recovering : NodeCondition.Healthy;
-        }
-    }
+    public NodeCondition Condition => _nowMs < _unhealthyUntilMs ? NodeCondition.Unhealthy
+        : _nowMs < _slowUntilMs ? NodeCondition.Slow
+        : _nowMs < _recoveringUntilMs ? NodeCondition.Recovering
+        : NodeCondition.Healthy;
 
     public void Tick(int tickMs, long stallMs, bool isFull, bool isNearlyFull)
     {
         bool wasUnhealthy = Condition == NodeCondition.Unhealthy;
         _nowMs += tickMs;
-        if (_nowMs >= _relapseUntilMs)
-        {
-            _episodes = 0;
-        }
-
+        _episodes = _nowMs < _relapseUntilMs ? _episodes : 0;
         IsStalled = stallMs >= (IsStalled ? StalledMs : StalledMs << Math.Max(0, _episodes - 1));
-        if (stallMs >= SlowMs || isNearlyFull)
-        {
-            _slowUntilMs = _nowMs + StalledMs;
-        }
-
+        _slowUntilMs = stallMs >= SlowMs || isNearlyFull ? _nowMs + StalledMs : _slowUntilMs;
         if (IsStalled || isFull)
         {
-            if (!wasUnhealthy)
-            {
-                _episodes = Math.Min(_episodes, RelapsesMax) + 1;
-            }
-
+            _episodes = wasUnhealthy ? _episodes : Math.Min(_episodes, RelapsesMax) + 1;
             long recoveryMs = RecoveryMs << (_episodes - 1);
             _unhealthyUntilMs = _nowMs + StalledMs;
             _recoveringUntilMs = _nowMs + recoveryMs;

@@ -10,6 +10,7 @@ internal sealed class BrokerMirrors(LocalNode self, ClusterView cluster, Metadat
 {
     private readonly ConcurrentDictionary<TopicId, (MirrorLag Lag, long AtMs, string Source)> _reports = [];
 
+    /// <inheritdoc/>
     public void Attach(PartitionReplica replica)
     {
         if (!replica.Topic.IsInternal)
@@ -30,9 +31,11 @@ internal sealed class BrokerMirrors(LocalNode self, ClusterView cluster, Metadat
         }
     }
 
+    /// <inheritdoc/>
     public async ValueTask<BrokerError?> CheckSource(string topic, string source, CancellationToken cancellation) =>
         await barrier.Pass().WaitAsync(cancellation) ?? MirrorErrors.CheckSource(cluster, topic, source);
 
+    /// <inheritdoc/>
     public async ValueTask<Result<OffsetImport>> ImportOffsets(
         string group, IReadOnlyList<OffsetToStore> offsets, CancellationToken cancellation)
     {
@@ -50,6 +53,7 @@ internal sealed class BrokerMirrors(LocalNode self, ClusterView cluster, Metadat
         return error ?? await groups.Import(group, offsets, cancellation);
     }
 
+    /// <inheritdoc/>
     public void Report(MirrorLag lag)
     {
         if (cluster.Hosted.Catalog.Find(lag.Topic) is { Config.IsMirror: true } topic)
@@ -58,6 +62,7 @@ internal sealed class BrokerMirrors(LocalNode self, ClusterView cluster, Metadat
         }
     }
 
+    /// <inheritdoc/>
     public (MirrorLag Lag, long AgeMs)? LastReport(TopicId topic) =>
         _reports.TryGetValue(topic, out var report) ? (report.Lag, self.MonotonicMs - report.AtMs) : null;
 }

@@ -48,12 +48,19 @@ internal sealed class MetadataBarrier(LocalNode self, PeerRouter peers, ClusterV
         }
     }
 
+    /// <inheritdoc/>
     public void Attach(PartitionReplica replica)
     {
     }
 
-    public void Receive(NodeId from, MetadataEndFrame frame)
+    /// <inheritdoc/>
+    public void OnMessage(NodeId from, PluginMessage message)
     {
+        if (message is not MetadataEndMessage { Frame: var frame })
+        {
+            return;
+        }
+
         if (!frame.HasEnd)
         {
             Respond(from, frame.Id);
@@ -65,6 +72,7 @@ internal sealed class MetadataBarrier(LocalNode self, PeerRouter peers, ClusterV
         }
     }
 
+    /// <inheritdoc/>
     public void OnTopicsKnown()
     {
         if (_query is { } query && Interlocked.Read(ref query.End) <= cluster.AppliedOffset.Value)
@@ -110,11 +118,7 @@ internal sealed class MetadataBarrier(LocalNode self, PeerRouter peers, ClusterV
         Query query;
         lock (_lock)
         {
-            if (_query == after)
-            {
-                _query = null;
-            }
-
+            _query = _query == after ? null : _query;
             if (_query is not null || _waiting.Count == 0)
             {
                 return;
@@ -146,11 +150,7 @@ internal sealed class MetadataBarrier(LocalNode self, PeerRouter peers, ClusterV
     {
         if (Interlocked.Exchange(ref query.Requests, null) is { } requests)
         {
-            foreach (var passed in requests)
-            {
-                passed(error);
-            }
-
+            requests.ForEach(passed => passed(error));
             StartQuery(after: query);
         }
     }
@@ -172,7 +172,7 @@ internal sealed class MetadataBarrier(LocalNode self, PeerRouter peers, ClusterV
     {
         if (to == self.Id)
         {
-            Receive(to, frame);
+            OnMessage(to, new MetadataEndMessage(frame));
         }
         else
         {

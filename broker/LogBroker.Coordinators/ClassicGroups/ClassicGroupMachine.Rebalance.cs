@@ -82,10 +82,7 @@ public sealed partial class ClassicGroupMachine
         Rebalances++;
         if (_members.Count == 0)
         {
-            State = ClassicGroupState.Empty;
-            _protocol = null;
-            _leaderId = null;
-            _phaseEndsMs = long.MaxValue;
+            (State, _protocol, _leaderId, _phaseEndsMs) = (ClassicGroupState.Empty, null, null, long.MaxValue);
             _effects.MustWriteRecord = true;
             return;
         }
@@ -183,11 +180,7 @@ public sealed partial class ClassicGroupMachine
     private bool ExpirePendingIds()
     {
         string[] expired = [.. _pendingIds.Where(g => g.Value <= _nowMs).Select(g => g.Key)];
-        foreach (var id in expired)
-        {
-            _pendingIds.Remove(id);
-        }
-
+        Array.ForEach(expired, id => _pendingIds.Remove(id));
         return expired.Length > 0;
     }
 
@@ -196,9 +189,7 @@ public sealed partial class ClassicGroupMachine
         if (_inInitialDelay && _hasNewMember && _delayLeftMs > 0)
         {
             long delayMs = Math.Min(_limits.InitialDelayMs, _delayLeftMs);
-            _hasNewMember = false;
-            _delayLeftMs -= delayMs;
-            _phaseEndsMs = _nowMs + delayMs;
+            (_hasNewMember, _delayLeftMs, _phaseEndsMs) = (false, _delayLeftMs - delayMs, _nowMs + delayMs);
         }
         else if (State == ClassicGroupState.PreparingRebalance)
         {
@@ -208,11 +199,7 @@ public sealed partial class ClassicGroupMachine
         {
             _phaseEndsMs = long.MaxValue;
             ClassicMember[] expired = [.. _members.Values.Where(m => !m.HasSynced)];
-            foreach (ClassicMember member in expired)
-            {
-                Remove(member, KafkaError.UnknownMemberId);
-            }
-
+            Array.ForEach(expired, m => Remove(m, KafkaError.UnknownMemberId));
             if (expired.Length > 0)
             {
                 Rebalance();

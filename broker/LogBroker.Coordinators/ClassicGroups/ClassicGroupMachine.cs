@@ -60,10 +60,7 @@ public sealed partial class ClassicGroupMachine
     {
         _group = groupId;
         _limits = limits;
-        _generation = record.Generation;
-        _protocolType = record.ProtocolType;
-        _protocol = record.Protocol;
-        _leaderId = record.Leader;
+        (_generation, _protocolType, _protocol, _leaderId) = (record.Generation, record.ProtocolType, record.Protocol, record.Leader);
         foreach (GroupMetadataValue.MemberMetadata member in record.Members)
         {
             AddToIndexes(ClassicMember.Of(member, record.Protocol));
@@ -102,8 +99,7 @@ public sealed partial class ClassicGroupMachine
     /// <param name="effects">Where the effects go.</param>
     public void Apply(ClassicEvent e, long nowMs, ClassicEffects effects)
     {
-        _nowMs = nowMs;
-        _effects = effects;
+        (_nowMs, _effects) = (nowMs, effects);
         Start();
         switch (e)
         {
@@ -138,8 +134,7 @@ public sealed partial class ClassicGroupMachine
             return KafkaError.None;
         }
 
-        KafkaError error = Find(member, out ClassicMember found);
-        if (error != KafkaError.None)
+        if (Find(member, out ClassicMember found) is not KafkaError.None and var error)
         {
             return error;
         }
@@ -237,10 +232,7 @@ public sealed partial class ClassicGroupMachine
         }
 
         CountProtocols(member, -1);
-        if (_leaderId == member.Id)
-        {
-            _leaderId = null;
-        }
+        _leaderId = _leaderId == member.Id ? null : _leaderId;
     }
 
     /// <summary>Fails a member's pending requests.</summary>
@@ -257,8 +249,7 @@ public sealed partial class ClassicGroupMachine
             Respond(member.SyncRequest, error);
         }
 
-        member.JoinRequest = 0;
-        member.SyncRequest = 0;
+        (member.JoinRequest, member.SyncRequest) = (0, 0);
     }
 
     private void CountProtocols(ClassicMember member, int delta)

@@ -45,9 +45,7 @@ internal sealed class ClassicMember(string id, string? instanceId)
     /// <summary>Copies the member's metadata from a join request.</summary>
     public void Update(ClassicJoin join)
     {
-        ClientId = join.ClientId;
-        Host = join.Host;
-        Protocols = join.Protocols;
+        (ClientId, Host, Protocols) = (join.ClientId, join.Host, join.Protocols);
         SessionTimeoutMs = join.SessionTimeoutMs;
         RebalanceTimeoutMs = join.RebalanceTimeoutMs > 0 ? join.RebalanceTimeoutMs : join.SessionTimeoutMs;
     }

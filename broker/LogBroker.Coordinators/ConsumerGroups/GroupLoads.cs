@@ -86,10 +86,7 @@ internal sealed class GroupLoads
         {
             foreach (int classId in _classesOf[topic])
             {
-                if (_byRack.TryGetValue((classId, rack), out SortedSet<(int, int)>? members))
-                {
-                    least = Lower(least, members);
-                }
+                least = _byRack.TryGetValue((classId, rack), out SortedSet<(int, int)>? members) ? Lower(least, members) : least;
             }
         }
 

@@ -79,11 +79,7 @@ public sealed partial class GroupMachine
     private void UpdateSettled()
     {
         bool isUnsettled = Phase is GroupPhase.Assigning or GroupPhase.Reconciling;
-        if (isUnsettled && !_isUnsettled)
-        {
-            _unsettledSinceMs = _nowMs;
-        }
-
+        _unsettledSinceMs = isUnsettled && !_isUnsettled ? _nowMs : _unsettledSinceMs;
         _isUnsettled = isUnsettled;
     }
 }

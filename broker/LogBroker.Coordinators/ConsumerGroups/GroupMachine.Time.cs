@@ -97,11 +97,8 @@ public sealed partial class GroupMachine
     private long? NextWakeMs()
     {
         long? assignMs = _epoch > _targetEpoch ? _assignNotBeforeMs : null;
-        if (!_schedule.TryPeek(out _, out long dueMs))
-        {
-            return assignMs;
-        }
-
-        return Math.Min(assignMs ?? long.MaxValue, dueMs);
+        return !_schedule.TryPeek(out _, out long dueMs) ? assignMs
+            : assignMs < dueMs ? assignMs
+            : dueMs;
     }
 }

@@ -44,8 +44,7 @@ internal sealed class GroupSubscription
             return Invalid(pattern, $"is too long: {bytesCount} > {GroupLimits.RegexBytesMax} bytes");
         }
 
-        long parts = GroupRegexSize.PartsOf(pattern);
-        if (parts > GroupLimits.RegexPartsMax)
+        if (GroupRegexSize.PartsOf(pattern) is var parts and > GroupLimits.RegexPartsMax)
         {
             return Invalid(
                 pattern, $"is too large: with the counts in braces written out it has {parts} > {GroupLimits.RegexPartsMax} characters");

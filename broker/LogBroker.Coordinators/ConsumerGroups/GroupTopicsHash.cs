@@ -11,11 +11,7 @@ internal sealed class GroupTopicsHash
 
     public void Add(GroupTopic topic)
     {
-        if (_value == 0)
-        {
-            _value = Offset;
-        }
-
+        _value = _value == 0 ? Offset : _value;
         Mix(topic.Name);
         Span<byte> id = stackalloc byte[16];
         topic.Id.Value.TryWriteBytes(id);

@@ -20,11 +20,7 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
         LocalNode self, GroupSettings settings, ClusterMetrics metrics, CoordinatorRuntime runtime, ServedGroups groups,
         TakeoverSummary takeovers, ITransactionRouter router)
     {
-        _self = self;
-        _settings = settings;
-        Runtime = runtime;
-        _groups = groups;
-        _takeovers = takeovers;
+        (_self, _settings, Runtime, _groups, _takeovers) = (self, settings, runtime, groups, takeovers);
         var kinds = new GroupProtocolConverter(self, runtime, groups);
         _classic = new ClassicMembers(self, runtime, groups, kinds);
         Members = new GroupMembers(self, settings, runtime, groups, _classic);
@@ -53,6 +49,7 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
     /// <summary>Group descriptions for operators and metrics. Thread-safe.</summary>
     public GroupDescriptions Descriptions { get; }
 
+    /// <inheritdoc/>
     public bool CanLoad => _groups.AreTopicsKnown && _settings.IsReachable();
 
     /// <summary>Handles a change of topics or partition counts. Thread-safe.</summary>
@@ -65,6 +62,7 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
         }
     });
 
+    /// <inheritdoc/>
     public BrokerError? Load(IEnumerable<LiveRecord> liveRecords)
     {
         var records = new Dictionary<CoordinatedGroup, List<GroupRecord>>();
@@ -85,8 +83,7 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
                     return GroupErrors.UnreadableClassic(group.Id);
                 }
 
-                group.ClassicRecord = classic;
-                group.EmptySinceMs = live.TimestampMs;
+                (group.ClassicRecord, group.EmptySinceMs) = (classic, live.TimestampMs);
                 group.Classic = new ClassicGroupMachine(group.Id, _groups.Limits, classic);
                 continue;
             }
@@ -103,10 +100,7 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
             }
 
             ofGroup.Add(record.Value);
-            if (record.Value is GroupRecord.GroupEpochRecord)
-            {
-                group.EmptySinceMs = live.TimestampMs;
-            }
+            group.EmptySinceMs = record.Value is GroupRecord.GroupEpochRecord ? live.TimestampMs : group.EmptySinceMs;
         }
 
         foreach (CoordinatedGroup group in _groups.All)
@@ -123,6 +117,7 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
         return null;
     }
 
+    /// <inheritdoc/>
     public void OnServing()
     {
         Members.StartTimers();
@@ -131,8 +126,10 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
         Offsets.DeleteOffsets(isExpiry: false);
     }
 
+    /// <inheritdoc/>
     public void OnLoadFailed(BrokerError error) => GroupLog.GroupsUnreadable(_self.Log, Runtime.Replica.Name.ToString(), error.Message);
 
+    /// <inheritdoc/>
     public void Unload()
     {
         foreach (CoordinatedGroup group in _groups.All)
@@ -147,6 +144,7 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
         Descriptions.Publish();
     }
 
+    /// <inheritdoc/>
     public void OnCommitted(CoordinatedEntity entity)
     {
         if (entity is CoordinatedGroup group)
@@ -155,8 +153,10 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
         }
     }
 
+    /// <inheritdoc/>
     public void Receive(NodeId from, TransactionMessage message) => _transactions.Receive(from, message);
 
+    /// <inheritdoc/>
     public void CheckTimers(long nowMs)
     {
         Members.CheckTimers(nowMs);
@@ -164,6 +164,7 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
         _offsetWriter.CheckTimers(nowMs);
     }
 
+    /// <inheritdoc/>
     public void Maintain() => Descriptions.Publish();
 
     /// <summary>Loads a committed or pending offset, and skips an unreadable one. False for other records.</summary>

@@ -23,10 +23,7 @@ internal sealed class GroupCoordinators : IReplicaPlugin
         LocalNode self, GroupSettings settings, ClusterMetrics metrics, IBrokerThreads threads, ClusterView cluster,
         ITransactionRouter router)
     {
-        _self = self;
-        _settings = settings;
-        _cluster = cluster;
-        _takeovers = new TakeoverSummary(self.Log);
+        (_self, _settings, _cluster, _takeovers) = (self, settings, cluster, new TakeoverSummary(self.Log));
         Host = new CoordinatorHost<GroupCoordinator>(
             self, threads, cluster, OffsetsTopic.Kind, settings.WaitingBytesMax,
             runtime => new GroupCoordinator(
@@ -49,6 +46,7 @@ internal sealed class GroupCoordinators : IReplicaPlugin
         return GroupChecks.GroupIdLength(group) ?? Host.Find(group, out coordinator);
     }
 
+    /// <inheritdoc/>
     public void Attach(PartitionReplica replica) => Host.Attach(replica);
 
     /// <summary>Wakes the coordinators that waited for the topics.</summary>
@@ -77,19 +75,13 @@ internal sealed class GroupCoordinators : IReplicaPlugin
         if (Topics() is { } topics && !ReferenceEquals(topics, _notifiedTopics))
         {
             _notifiedTopics = topics;
-            foreach (var coordinator in Host.All.ToList())
-            {
-                coordinator.OnTopicsChanged();
-            }
+            Host.All.ToList().ForEach(coordinator => coordinator.OnTopicsChanged());
         }
 
         if (nowMs - _lastExpiryCheckMs >= _settings.OffsetsCheckMs)
         {
             _lastExpiryCheckMs = nowMs;
-            foreach (var coordinator in Host.All.ToList())
-            {
-                coordinator.Offsets.Expire();
-            }
+            Host.All.ToList().ForEach(coordinator => coordinator.Offsets.Expire());
         }
 
         Host.Tick();

@@ -103,15 +103,13 @@ internal sealed class GroupHeartbeats(CoordinatorRuntime runtime, ServedGroups g
         public void Await(Action<Result<MemberHeartbeatResult>> response, bool isFull, int? groupIntervalMs)
         {
             _respond?.Invoke(new BrokerError(ErrorCode.Timeout, "this heartbeat was superseded by a later one from the same member"));
-            _respond = response;
-            _wantsFullAssignment = isFull;
+            (_respond, _wantsFullAssignment) = (response, isFull);
             _groupIntervalMs = groupIntervalMs;
         }
 
         public void Assigned(MemberMessage.Assigned assignment)
         {
-            _assignment = assignment;
-            _isAssignmentUnsent = true;
+            (_assignment, _isAssignmentUnsent) = (assignment, true);
             Alive(assignment.Epoch);
         }
 

@@ -73,11 +73,7 @@ internal sealed class GroupLags(
         foreach (GroupPartitionLag lag in lags)
         {
             count++;
-            if (lag.IsKnown)
-            {
-                known++;
-            }
-
+            known += lag.IsKnown ? 1 : 0;
             greatest = Math.Max(greatest, value(lag));
         }
 
@@ -121,8 +117,7 @@ internal sealed class GroupLags(
         HostedTopics hosted = cluster.Hosted;
         foreach (StoredOffset stored in group.Partitions)
         {
-            string topic = stored.Partition.Topic;
-            int index = stored.Partition.Partition;
+            (string topic, int index) = (stored.Partition.Topic, stored.Partition.Partition);
             if (hosted.Find(topic) is { } found && (uint)index < (uint)found.Partitions.Length)
             {
                 long next = stored is { Offset: LogicalOffset.Latest, IsCommitted: true } ? long.MaxValue : Math.Max(stored.Offset, -1);

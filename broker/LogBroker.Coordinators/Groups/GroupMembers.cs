@@ -210,8 +210,7 @@ internal sealed class GroupMembers(
     {
         Action<BrokerError>? onRefused = refused;
         Action<BrokerError?>? completed = response;
-        refused = null;
-        response = null;
+        (refused, response) = (null, null);
         if (completed is not null)
         {
             completed(error);
@@ -234,8 +233,7 @@ internal sealed class GroupMembers(
         if (_effects.Refused is { } refusal)
         {
             refused?.Invoke(refusal);
-            refused = null;
-            response = null;
+            (refused, response) = (null, null);
         }
 
         MemberMessage[] messages = [.. _effects.Send];
@@ -266,13 +264,7 @@ internal sealed class GroupMembers(
         RecordToWrite[] records = [.. _effects.Append.Select(r => new RecordToWrite(r.WriteKey(), r.WriteValue()))];
         var change = new CoordinatorWrite(group, records)
         {
-            Apply = () =>
-            {
-                if (writesEpoch)
-                {
-                    group.EmptySinceMs = self.WallClockMs;
-                }
-            },
+            Apply = () => group.EmptySinceMs = writesEpoch ? self.WallClockMs : group.EmptySinceMs,
             Callback = response,
             DeadlineMs = response is null ? long.MaxValue : self.MonotonicMs + settings.CommitMsMax,
         };

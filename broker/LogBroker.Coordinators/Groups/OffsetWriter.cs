@@ -29,11 +29,7 @@ internal sealed class OffsetWriter(LocalNode self, GroupSettings settings, Coord
         ];
         if (TryWrite(group, records, response, () => Apply(group, entries, removed.Length)))
         {
-            foreach (PendingOffset offset in removed)
-            {
-                group.PendingOffsets.Remove(offset);
-            }
-
+            Array.ForEach(removed, group.PendingOffsets.Remove);
             group.PendingOffsets.UncommittedRemovals += removed.Length;
         }
     }
@@ -71,20 +67,13 @@ internal sealed class OffsetWriter(LocalNode self, GroupSettings settings, Coord
             RetryFetches();
         }
 
-        foreach (var fetch in _fetches)
-        {
-            runtime.WakeAt(fetch.DeadlineMs);
-        }
+        _fetches.ForEach(fetch => runtime.WakeAt(fetch.DeadlineMs));
     }
 
     public void RetryFetches()
     {
-        List<(long, Action Retry)> fetches = _fetches;
-        _fetches = [];
-        foreach (var fetch in fetches)
-        {
-            fetch.Retry();
-        }
+        (List<(long, Action Retry)> fetches, _fetches) = (_fetches, []);
+        fetches.ForEach(static fetch => fetch.Retry());
     }
 
     private void Apply(CoordinatedGroup group, List<(TopicPartition Partition, CommittedEntry? Entry)> entries, int removed)

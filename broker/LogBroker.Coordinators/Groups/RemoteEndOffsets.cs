@@ -33,8 +33,7 @@ internal sealed class RemoteEndOffsets(LocalNode self, PeerRouter peers, long fi
                 return;
             }
 
-            _requestedMs = nowMs;
-            _lastRequestId++;
+            (_requestedMs, _lastRequestId) = (nowMs, _lastRequestId + 1);
             foreach (KeyValuePair<(string, PartitionId), Report> old in _reports.Where(t => nowMs - t.Value.AtMs > ExpiryMs).ToArray())
             {
                 _reports.Remove(old.Key);

@@ -68,11 +68,7 @@ internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoor
             for (int first = 0, end = 0; first < group.Partitions.Count; first = end)
             {
                 string name = group.Partitions[first].Partition.Topic;
-                if (group.Partitions[^1].Partition.Topic == name)
-                {
-                    end = group.Partitions.Count;
-                }
-
+                end = group.Partitions[^1].Partition.Topic == name ? group.Partitions.Count : end;
                 while (end < group.Partitions.Count && group.Partitions[end].Partition.Topic == name)
                 {
                     end++;
@@ -107,12 +103,7 @@ internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoor
             _readers[(group.Group, topic.Name)] = reader = new Reader();
         }
 
-        long records = 0;
-        long small = 0;
-        long committed = 0;
-        int commits = 0;
-        bool isKnown = true;
-        Backlog worst = default;
+        (long records, long small, long committed, int commits, bool isKnown, Backlog worst) = (0, 0, 0, 0, true, default);
         for (int i = first; i < end; i++)
         {
             StoredOffset stored = group.Partitions[i];
@@ -122,12 +113,7 @@ internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoor
                 continue;
             }
 
-            if (stored.Offset >= 0)
-            {
-                committed += stored.Offset;
-                commits++;
-            }
-
+            (committed, commits) = stored.Offset >= 0 ? (committed + stored.Offset, commits + 1) : (committed, commits);
             if (topic.Partitions[index] is not var (logStart, logEnd))
             {
                 isKnown = false;
@@ -138,21 +124,12 @@ internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoor
             long next = isAtEnd ? logEnd.Value : Math.Max(stored.Offset, logStart.Value);
             var backlog = new Backlog(index, next, topic.Info.GapsOf(index).RecordsBetween(next, logEnd.Value));
             records += backlog.Records;
-            if (backlog.Records <= MarkersMax)
-            {
-                small += backlog.Records;
-            }
-
-            if (backlog.Records > worst.Records)
-            {
-                worst = backlog;
-            }
+            small += backlog.Records <= MarkersMax ? backlog.Records : 0;
+            worst = backlog.Records > worst.Records ? backlog : worst;
         }
 
         reader.Lag = new GroupTopicLag(group.Group, topic.Name, group.Members, isKnown ? records : null, null, committed, commits);
-        reader.Pass = _pass;
-        reader.Worst = worst;
-        reader.SmallLags = small;
+        (reader.Pass, reader.Worst, reader.SmallLags) = (_pass, worst, small);
         TakeRemoteAge(reader, topic.Id);
         if (worst.Records == 0)
         {
@@ -221,8 +198,7 @@ internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoor
             }
 
             HostedPartition partition = topic.Partitions[reader.Worst.Partition];
-            Lookup lookup = new Lookup(reader.Worst, self.WallClockMs);
-            Offset next = new Offset(reader.Worst.Next);
+            (Lookup lookup, Offset next) = (new Lookup(reader.Worst, self.WallClockMs), new Offset(reader.Worst.Next));
             reader.LookupPass = _pass;
             if (partition.Replica is { View.Serves: true } replica)
             {

@@ -38,10 +38,7 @@ internal sealed class TakeoverSummary(ILogger log)
                 return;
             }
 
-            groups = _groups;
-            partitions = _partitions;
-            _groups = 0;
-            _partitions = 0;
+            (groups, partitions, _groups, _partitions) = (_groups, _partitions, 0, 0);
         }
 
         GroupLog.GroupsTakenOver(log, groups, partitions);

@@ -24,6 +24,7 @@ internal sealed class CoordinatorHost<T>(
 
     private HostedPartition[] Partitions => cluster.Hosted.Find(kind.Topic)?.Partitions ?? [];
 
+    /// <inheritdoc/>
     public void Attach(PartitionReplica replica)
     {
         if (replica.Topic.Name == kind.Topic)
@@ -32,15 +33,12 @@ internal sealed class CoordinatorHost<T>(
         }
     }
 
+    /// <inheritdoc/>
     public void Tick()
     {
         long nowMs = self.MonotonicMs;
         bool refreshes = nowMs - _refreshedMs >= RefreshMs;
-        if (refreshes)
-        {
-            _refreshedMs = nowMs;
-        }
-
+        _refreshedMs = refreshes ? nowMs : _refreshedMs;
         foreach (HostedPartition partition in Partitions)
         {
             CoordinatorRuntime? runtime = RuntimeOf(partition);

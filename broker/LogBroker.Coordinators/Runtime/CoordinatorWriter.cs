@@ -109,11 +109,7 @@ internal sealed class CoordinatorWriter(CoordinatorRuntime runtime, PartitionRep
             }
 
             change.Complete(null);
-            foreach (var notify in change.Notifications)
-            {
-                notify();
-            }
-
+            change.Notifications.ForEach(notify => notify());
             if (isServing)
             {
                 runtime.Coordinator.OnCommitted(change.Entity);

@@ -114,8 +114,7 @@ internal sealed class TransactionRequests(
             return;
         }
 
-        TransactionalId entity = written.Value;
-        TransactionState state = written.Value.Written;
+        (TransactionalId entity, TransactionState state) = (written.Value, written.Value.Written);
         if (entity.Pending.Count > 0)
         {
             request.BeforeCommit?.Invoke(state);

@@ -7,6 +7,7 @@ namespace LogBroker.Coordinators;
 /// </summary>
 internal sealed class TransactionRouter(LocalNode self, PeerRouter peers, ClusterView cluster) : ITransactionRouter
 {
+    /// <inheritdoc/>
     public void Send(TransactionMessage message)
     {
         NodeId leader = ReceiverOf(message)?.Leader ?? NodeId.None;
@@ -16,6 +17,7 @@ internal sealed class TransactionRouter(LocalNode self, PeerRouter peers, Cluste
         }
     }
 
+    /// <inheritdoc/>
     public void Send(NodeId to, TransactionMessage message)
     {
         if (to == self.Id)

@@ -138,18 +138,10 @@ internal sealed class DraftPartition(LayoutPartition original, long weight, int 
         foreach (DraftNode node in Nodes)
         {
             node.Weight += sign * weight;
-            if (node == Nodes[0])
+            node.Leaders += node == Nodes[0] ? sign : 0;
+            if (MayMove)
             {
-                node.Leaders += sign;
-            }
-
-            if (MayMove && sign > 0)
-            {
-                node.Movable.Add(this);
-            }
-            else if (MayMove)
-            {
-                node.Movable.Remove(this);
+                _ = sign > 0 ? node.Movable.Add(this) : node.Movable.Remove(this);
             }
         }
     }

@@ -27,10 +27,12 @@ internal sealed class MetadataSnapshots(
 
     private long _nextRoundMs;
 
+    /// <inheritdoc/>
     public void Attach(PartitionReplica replica)
     {
     }
 
+    /// <inheritdoc/>
     public void Tick()
     {
         if (cluster.IsController && self.MonotonicMs >= Volatile.Read(ref _nextRoundMs) && (StartToTrimTo() is not null || IsSnapshotDue()))
@@ -40,8 +42,14 @@ internal sealed class MetadataSnapshots(
         }
     }
 
-    public void Receive(NodeId from, MetadataAppliedFrame frame)
+    /// <inheritdoc/>
+    public void OnMessage(NodeId from, PluginMessage message)
     {
+        if (message is not MetadataAppliedMessage { Frame: var frame })
+        {
+            return;
+        }
+
         if (frame.HasApplied)
         {
             _applied[from] = frame.Applied;

@@ -22,9 +22,7 @@ internal sealed class ProducerIdAllocator(ClusterView cluster, Controller contro
         {
             if (_blockSource != cluster.Metadata)
             {
-                _blockSource = cluster.Metadata;
-                _next = 0;
-                _end = 0;
+                (_blockSource, _next, _end) = (cluster.Metadata, 0, 0);
             }
 
             if (current is { } known)

@@ -23,8 +23,7 @@ internal sealed class MovedReplicas(
     public HashSet<PartitionId> TakePostponed()
     {
         HashSet<PartitionId> postponed = _postponed;
-        _postponed = [];
-        _hasPostponed = false;
+        (_postponed, _hasPostponed) = ([], false);
         return postponed;
     }
 
@@ -67,20 +66,12 @@ internal sealed class MovedReplicas(
         PartitionReplica[] open = [.. toDelete.Select(p => hosted.Find(p)!.Replica).OfType<PartitionReplica>()];
         cluster.Hosted = hosted.With(
             [.. toDelete.GroupBy(p => p.Topic.Name, StringComparer.Ordinal).Select(t => Without(hosted.Find(t.Key)!, t))]);
-        foreach (PartitionReplica replica in open)
-        {
-            peers.Remove(replica);
-        }
-
+        Array.ForEach(open, peers.Remove);
         await threads.UntilAll([.. open.Select(r => r.Retire("the partition has moved to other nodes"))]);
         _identities.RevokeVotes(toDelete);
         foreach (PartitionInfo partition in toDelete)
         {
-            foreach (var plugin in plugins)
-            {
-                plugin.OnDeleted(partition.Id);
-            }
-
+            plugins.ForEach(plugin => plugin.OnDeleted(partition.Id));
             if (TryOrPostpone(
                 partition, () => directory.DeletePartition(partition.Topic.Name, partition.Topic.Id, partition.Index, logs.State)))
             {

@@ -80,11 +80,7 @@ internal sealed class PartitionOpener(
         {
             ElectionsHeldUntilMs = long.MaxValue, // until StartElections
         };
-        foreach (var plugin in plugins)
-        {
-            plugin.Attach(replica);
-        }
-
+        plugins.ForEach(plugin => plugin.Attach(replica));
         env.Peers.Add(replica);
         return new HostedPartition(index, replica, null, "");
     }
@@ -154,7 +150,7 @@ internal sealed class PartitionOpener(
         {
             if (env.Self.IsStandalone)
             {
-                replica.Inbox.Tick(isLeaderReachable: false);
+                replica.Tick(isLeaderReachable: false);
             }
             else
             {

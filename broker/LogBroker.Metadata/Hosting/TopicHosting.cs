@@ -38,10 +38,7 @@ internal sealed class TopicHosting(
     {
         cluster.Queues = cluster.Metadata.State.Queues;
         cluster.AppliedOffset = cluster.Metadata.Applied;
-        foreach (var plugin in plugins)
-        {
-            plugin.OnTopicsKnown();
-        }
+        plugins.ForEach(plugin => plugin.OnTopicsKnown());
     }
 
     /// <summary>Hosts the topics of the metadata and no others; returns the partitions for which something has changed.</summary>
@@ -170,10 +167,7 @@ internal sealed class TopicHosting(
         DeleteFiles(topic.Info.Name, topic.Info.Id);
         foreach (PartitionInfo partition in PartitionInfo.AllOf(topic.Info))
         {
-            foreach (var plugin in plugins)
-            {
-                plugin.OnDeleted(partition.Id);
-            }
+            plugins.ForEach(plugin => plugin.OnDeleted(partition.Id));
         }
 
         ControlLog.TopicDeleted(self.Log, topic.Info.Name, topic.Info.Id.ToString());

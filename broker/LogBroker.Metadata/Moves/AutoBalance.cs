@@ -49,10 +49,7 @@ internal sealed class AutoBalance(LocalNode self, IBrokerThreads threads, Cluste
             {
                 // A rejection (for example because of an older node) changes nothing; retry after the next stable minute.
                 _lastMoved = step.Partition;
-                if (!(await moves.Reassign([step], validateOnly: false, CancellationToken.None)).IsOk)
-                {
-                    _stableSinceMs = null;
-                }
+                _stableSinceMs = (await moves.Reassign([step], validateOnly: false, CancellationToken.None)).IsOk ? _stableSinceMs : null;
             }
         }
         finally

@@ -70,8 +70,7 @@ internal static class NodeChanges
             return MoveErrors.HasReplicas(node, held.Length);
         }
 
-        int only = Array.FindIndex(held, p => p.Nodes.SequenceEqual([node]));
-        if (!member.IsReachable && only >= 0)
+        if (!member.IsReachable && Array.FindIndex(held, p => p.Nodes.SequenceEqual([node])) is >= 0 and var only)
         {
             return MoveErrors.Invalid(
                 $"node {node} is the last node of partition {held[only].Name} and is unreachable, so its records cannot be copied; "
@@ -94,12 +93,9 @@ internal static class NodeChanges
             return refusal;
         }
 
-        if (map.Find(node) is { } member)
-        {
-            return Leave(map, layout, member, by);
-        }
-
-        return map.Members.IsRemoved(node) ? MoveDecision.Nothing : MoveErrors.NotAMember(map, node);
+        return map.Find(node) is { } member ? Leave(map, layout, member, by)
+            : map.Members.IsRemoved(node) ? MoveDecision.Nothing
+            : MoveErrors.NotAMember(map, node);
     }
 
     /// <summary>
@@ -139,12 +135,10 @@ internal static class NodeChanges
             wanted.Add(new WantedNodes(partition.Name, nodes));
         }
 
-        if (HasNoReplicas(map, member))
-        {
-            return new MoveDecision([Removal(map, member)], wanted);
-        }
-
-        return new MoveDecision(member.IsLeaving ? [] : [new MetadataRecord.NodeLeaving(node, IsLeaving: true)], wanted);
+        MetadataRecord[] nodeRecords = HasNoReplicas(map, member) ? [Removal(map, member)]
+            : member.IsLeaving ? []
+            : [new MetadataRecord.NodeLeaving(node, IsLeaving: true)];
+        return new MoveDecision(nodeRecords, wanted);
     }
 
     private static bool HasNoReplicas(ClusterMap map, MapNode node) => !map.Partitions.Any(p => p.Includes(node.Node));

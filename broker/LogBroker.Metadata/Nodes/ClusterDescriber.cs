@@ -24,21 +24,10 @@ internal sealed class ClusterDescriber(LocalNode self, LogEnvironment logs, Peer
             {
                 partitions++;
                 PartitionState state = partition.State;
-                if (state == PartitionState.Leaderless)
-                {
-                    leaderless++;
-                }
-
-                if (state == PartitionState.Quarantined)
-                {
-                    quarantined++;
-                }
-
+                leaderless += state == PartitionState.Leaderless ? 1 : 0;
+                quarantined += state == PartitionState.Quarantined ? 1 : 0;
                 bytes += partition.Replica?.Log.SizeBytes ?? 0;
-                if (partition.Replica?.Progress.Any(p => !p.IsInSync) == true)
-                {
-                    underReplicated++;
-                }
+                underReplicated += partition.Replica?.Progress.Any(p => !p.IsInSync) == true ? 1 : 0;
             }
 
             return new BrokerStatus(

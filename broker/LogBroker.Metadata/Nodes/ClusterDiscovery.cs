@@ -26,9 +26,7 @@ internal sealed class ClusterDiscovery
 
     public ClusterDiscovery(LocalNode self, PeerRouter peers, ClusterView cluster)
     {
-        _self = self;
-        _peers = peers;
-        _cluster = cluster;
+        (_self, _peers, _cluster) = (self, peers, cluster);
         if (!self.IsStandalone)
         {
             cluster.NotServingReason = WhyNotServing();

@@ -63,8 +63,7 @@ public sealed partial record SchemaCatalog
     /// <summary>The settings of a subject, or of the registry for the empty name.</summary>
     public SubjectSettings SettingsOf(string subject)
     {
-        SubjectInfo own = Subject(subject);
-        SubjectInfo all = Subject("");
+        (SubjectInfo own, SubjectInfo all) = (Subject(subject), Subject(""));
         return new SubjectSettings(
             own.Compatibility ?? all.Compatibility ?? SchemaCompatibility.Backward,
             own.Mode ?? all.Mode ?? SchemaMode.ReadWrite,

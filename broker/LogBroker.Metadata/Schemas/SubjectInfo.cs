@@ -33,19 +33,12 @@ public sealed record SubjectInfo(string Name)
             return SchemaErrors.InvalidVersion($"{version}");
         }
 
-        if (Visible(includeDeleted).LastOrDefault(v => version == SchemaVersion.Latest || v.Version == version) is { } found)
-        {
-            return found;
-        }
-
-        return Visible(includeDeleted).Any() ? SchemaErrors.UnknownVersion(this, version) : SchemaErrors.UnknownSubject(this);
+        return Visible(includeDeleted).LastOrDefault(v => version == SchemaVersion.Latest || v.Version == version) is { } found ? found
+            : Visible(includeDeleted).Any() ? SchemaErrors.UnknownVersion(this, version)
+            : SchemaErrors.UnknownSubject(this);
     }
 
-    internal SchemaVersion? At(int version)
-    {
-        int index = IndexOf(version);
-        return index >= 0 ? Versions[index] : null;
-    }
+    internal SchemaVersion? At(int version) => IndexOf(version) is >= 0 and var at ? Versions[at] : null;
 
     internal SubjectInfo With(SchemaVersion version)
     {

@@ -106,10 +106,8 @@ internal static class AccessChangeCodec
         Quota => new AccessChange.OfQuota(
             new QuotaEntity(reader.NullableString(false), reader.NullableString(false), reader.NullableString(false)),
             reader.String(false),
-            PositiveOrNull(reader.Float64())),
+            reader.Float64() is > 0 and var value ? value : null),
         DecoyKey => new AccessChange.OfDecoyKey(reader.Bytes(false)),
         var kind => throw new KafkaFormatException($"its kind {kind} is not known"),
     };
-
-    private static double? PositiveOrNull(double value) => value > 0 ? value : null;
 }

@@ -88,11 +88,8 @@ public sealed partial class MetadataState(TopicConfig topicDefaults, TopicInfo m
                 Members = Members.Registered(node, isFirst: !_nodes.ContainsKey(node.Node.Value), offset);
                 _nodes[node.Node.Value] = node;
                 break;
-            case MetadataRecord.NodeDraining { IsDraining: true } draining:
-                _draining.Add(draining.Node);
-                break;
-            case MetadataRecord.NodeDraining resumed:
-                _draining.Remove(resumed.Node);
+            case MetadataRecord.NodeDraining draining:
+                _ = draining.IsDraining ? _draining.Add(draining.Node) : _draining.Remove(draining.Node);
                 break;
             case MetadataRecord.NodeAdmitted admitted:
                 Members = Members.Admit(admitted.Node, admitted.PeerAddress);
@@ -128,12 +125,7 @@ public sealed partial class MetadataState(TopicConfig topicDefaults, TopicInfo m
                 break;
             case MetadataRecord.FeatureUsed used:
                 _featuresInUse.Add(used.Feature);
-                // Each recovery rewrites it.
-                if (used.Feature == ClusterFeature.Recovery)
-                {
-                    _schemas = Schemas.AfterRecovery();
-                }
-
+                _schemas = used.Feature == ClusterFeature.Recovery ? Schemas.AfterRecovery() : _schemas; // each recovery rewrites it
                 break;
             case MetadataRecord.RegistryChanged registry:
                 _schemas = Schemas.With(registry.Change, offset);

@@ -40,11 +40,7 @@ internal static class TopicChecks
             return OutOfRange(ErrorCode.InvalidReplicationFactor, "replication_factor", replicas, 1, nodes, why);
         }
 
-        if (command.Replicas is null)
-        {
-            replicas = ReplicationFactors.RaiseToOdd(replicas, nodes);
-        }
-
+        replicas = command.Replicas is null ? ReplicationFactors.RaiseToOdd(replicas, nodes) : replicas;
         if (Encoding.UTF8.GetByteCount(command.RequestId) > RequestIdBytesMax)
         {
             return new BrokerError(

@@ -64,10 +64,7 @@ internal sealed class QueueDescriber(QueueNode node, AdminCalls calls, QueueWork
                 lock (report)
                 {
                     report.Partitions.Add(status);
-                    foreach (var worker in rows)
-                    {
-                        worker.Row.Held += partition.Machine?.State.Locks.CountOf(worker.Holder).Held ?? 0;
-                    }
+                    Array.ForEach(rows, worker => worker.Row.Held += partition.Machine?.State.Locks.CountOf(worker.Holder).Held ?? 0);
                 }
             }
 

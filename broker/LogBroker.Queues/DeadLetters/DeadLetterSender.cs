@@ -142,20 +142,14 @@ internal sealed class DeadLetterSender(
 
     private void Finish(long[] offsets, bool isDropped)
     {
-        foreach (var offset in offsets)
-        {
-            machine.FinishDead(offset, isDropped);
-        }
-
+        Array.ForEach(offsets, offset => machine.FinishDead(offset, isDropped));
         State.Head.Plan?.Offsets.Clear();
-        _isBusy = false;
-        Problem = null;
+        (_isBusy, Problem) = (false, null);
     }
 
     private void Fail(string topic, string why)
     {
         Problem = $"dead letters cannot be written to topic {ShownValue.Of(topic)}: {why}";
-        _isBusy = false;
-        _retryAtMs = node.Self.MonotonicMs + RetryMs;
+        (_isBusy, _retryAtMs) = (false, node.Self.MonotonicMs + RetryMs);
     }
 }

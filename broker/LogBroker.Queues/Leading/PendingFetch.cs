@@ -93,8 +93,7 @@ internal sealed class PendingFetch(Holder holder, QueueFetch fetch, Action<Pendi
             if (isTaken)
             {
                 _deliveries.Add(delivery);
-                _canAcquire = false;
-                _isWaiting = false;
+                (_canAcquire, _isWaiting) = (false, false);
                 if (bytes == 0 && _inFlight > 0)
                 {
                     SetTimer(OthersTimeout);
@@ -113,8 +112,7 @@ internal sealed class PendingFetch(Holder holder, QueueFetch fetch, Action<Pendi
         {
             _records = (int)Math.Min(fetch.RecordsMax, (long)_records + records);
             _bytes += (long)records * recordBytes;
-            _inFlight--;
-            _unexamined++;
+            (_inFlight, _unexamined) = (_inFlight - 1, _unexamined + 1);
             CompleteIfDone();
         }
     }
@@ -125,11 +123,7 @@ internal sealed class PendingFetch(Holder holder, QueueFetch fetch, Action<Pendi
         lock (_lock)
         {
             _deliveries.Add(new QueueDelivery(partition, error, [], LogSlice.Empty(Offset.Zero)));
-            if (!wasExamined)
-            {
-                _unexamined--;
-            }
-
+            _unexamined -= wasExamined ? 0 : 1;
             StopWaiting();
         }
     }
@@ -139,8 +133,7 @@ internal sealed class PendingFetch(Holder holder, QueueFetch fetch, Action<Pendi
     {
         lock (_lock)
         {
-            _canAcquire = false;
-            _isWaiting = false;
+            (_canAcquire, _isWaiting) = (false, false);
             if (_result.TrySetResult([.. _deliveries]))
             {
                 _timer?.Dispose();

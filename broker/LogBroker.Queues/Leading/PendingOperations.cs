@@ -41,11 +41,7 @@ internal sealed class PendingOperations
 
     public void OnCommitted()
     {
-        foreach (var operation in _inFlight)
-        {
-            operation.Done?.Invoke(null);
-        }
-
+        _inFlight.ForEach(static operation => operation.Done?.Invoke(null));
         _inFlight.Clear();
     }
 

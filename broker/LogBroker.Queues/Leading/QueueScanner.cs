@@ -44,15 +44,10 @@ internal sealed class QueueScanner(QueueNode node, PartitionReplica replica, Que
 
     private bool TryStart(int missing)
     {
-        long cursor = State.Head.Cursor;
-        long end = RecordScan.EndOf(replica, machine.Config);
+        (long cursor, long end) = (State.Head.Cursor, RecordScan.EndOf(replica, machine.Config));
         long from = machine.Cursor.RescanFrom ?? cursor;
         _isRescan = from < cursor;
-        if (_isRescan)
-        {
-            end = Math.Min(end, cursor);
-        }
-
+        end = _isRescan ? Math.Min(end, cursor) : end;
         if (from >= end || (!_isRescan && (missing <= 0 || !HasBacklog)))
         {
             return false;
@@ -69,8 +64,7 @@ internal sealed class QueueScanner(QueueNode node, PartitionReplica replica, Que
 
     private void OnScanned(RecordScan scan)
     {
-        _scanned = scan;
-        _isScanning = false;
+        (_scanned, _isScanning) = (scan, false);
         onScanned();
     }
 

@@ -38,6 +38,7 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
         }
     });
 
+    /// <inheritdoc/>
     public void OnPoll()
     {
         Reconcile();
@@ -46,8 +47,7 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
             return;
         }
 
-        long nowMs = node.Self.MonotonicMs;
-        long wakeAtMs = long.MaxValue;
+        (long nowMs, long wakeAtMs) = (node.Self.MonotonicMs, long.MaxValue);
         foreach (QueuePartition partition in _partitions)
         {
             partition.Poll(nowMs);
@@ -67,6 +67,7 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
         }
     }
 
+    /// <inheritdoc/>
     public void OnCommitted()
     {
         if (Array.Exists(_partitions, static partition => partition.WaitsForRecords))
@@ -75,8 +76,10 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
         }
     }
 
+    /// <inheritdoc/>
     public void OnStable() => OnCommitted();
 
+    /// <inheritdoc/>
     public void OnLeaderChanged()
     {
         if (_partitions.Length > 0 || node.Cluster.Queues.Count > 0)
@@ -85,6 +88,7 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
         }
     }
 
+    /// <inheritdoc/>
     public Offset LimitRetention(Offset wanted)
     {
         if (!replica.Topic.Config.RetentionWaitsForQueues)
@@ -99,6 +103,7 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
         return new Offset(deletesAny ? _partitions.Select(partition => partition.AllowDeletion(limit)).Append(limit).Min() : limit);
     }
 
+    /// <inheritdoc/>
     public void OnClosed() => Reconcile();
 
     private void OnTimer() => replica.Post(() => _timerAtMs = long.MaxValue);
@@ -133,8 +138,7 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
         if (catalog != _catalog || view.ServesSince != _servesSince || Array.Exists(_partitions, static p => p.Coordinator.IsFenced))
         {
             bool isSameLeadership = view.ServesSince == _servesSince;
-            _catalog = catalog;
-            _servesSince = view.ServesSince;
+            (_catalog, _servesSince) = (catalog, view.ServesSince);
             Replace([.. catalog.Reading(replica.Topic.Id)], isSameLeadership);
         }
     }
@@ -148,17 +152,12 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
         }
 
         _byName.Clear();
-        foreach (var partition in partitions)
-        {
-            _byName.Add(partition.Key.Queue, partition);
-        }
-
+        Array.ForEach(partitions, partition => _byName.Add(partition.Key.Queue, partition));
         _partitions = partitions;
         if (partitions.Length == 0)
         {
             _timer?.Dispose();
-            _timer = null;
-            _timerAtMs = long.MaxValue;
+            (_timer, _timerAtMs) = (null, long.MaxValue);
         }
     }
 

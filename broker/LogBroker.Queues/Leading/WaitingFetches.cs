@@ -103,11 +103,7 @@ internal sealed class WaitingFetches(PartitionReplica replica, long generation, 
     /// <summary>Drops all acquisitions, and returns every fetch that is still open, because the partition's state is dropped.</summary>
     public List<(PendingFetch Fetch, bool IsExamined)> TakeAll()
     {
-        foreach (Acquisition acquisition in _undelivered.ToArray())
-        {
-            WaitAgain(acquisition);
-        }
-
+        Array.ForEach([.. _undelivered], WaitAgain);
         List<(PendingFetch, bool)> all = [.. _waiting];
         _undelivered.Clear();
         _waiting.Clear();

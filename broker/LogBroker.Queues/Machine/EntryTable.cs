@@ -107,8 +107,7 @@ internal sealed class EntryTable(int pageBits, int keyBytes)
         }
 
         _changed.Clear();
-        _last = null;
-        ChangedBytes = 0;
+        (_last, ChangedBytes) = (null, 0);
         return changed;
     }
 

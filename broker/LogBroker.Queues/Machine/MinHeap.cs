@@ -33,16 +33,11 @@ internal sealed class MinHeap<T>
 
     public T Pop()
     {
-        T min = _items[0];
-        T last = _items[--Count];
+        (T min, T last) = (_items[0], _items[--Count]);
         int at = 0;
         for (int child = 1; child < Count; child = (2 * at) + 1)
         {
-            if (child + 1 < Count && _items[child + 1].CompareTo(_items[child]) < 0)
-            {
-                child++;
-            }
-
+            child += child + 1 < Count && _items[child + 1].CompareTo(_items[child]) < 0 ? 1 : 0;
             if (last.CompareTo(_items[child]) <= 0)
             {
                 break;
@@ -61,9 +56,5 @@ internal sealed class MinHeap<T>
         return min;
     }
 
-    public void Clear()
-    {
-        _items = [];
-        Count = 0;
-    }
+    public void Clear() => (_items, Count) = ([], 0);
 }

@@ -27,8 +27,7 @@ internal static class PageCodec
         var bytes = (MemoryStream)output.BaseStream;
         bytes.SetLength(0);
         (int Flags, short Failures, Holder Holder, int NextSlot) run = default;
-        long countAt = 0;
-        long dueMs = 0;
+        (long countAt, long dueMs) = (0, 0);
         foreach (ref QueueEntry entry in page.Entries)
         {
             if (entry.State == 0)
@@ -78,9 +77,7 @@ internal static class PageCodec
         long dueMs = 0;
         while (input.BaseStream.Position < page.Length)
         {
-            int first = input.ReadByte();
-            int count = input.ReadByte() + 1;
-            int flags = input.ReadByte();
+            (int first, int count, int flags) = (input.ReadByte(), input.ReadByte() + 1, input.ReadByte());
             var entry = new QueueEntry
             {
                 State = (QueueEntryState)(flags & StateMask),
@@ -101,8 +98,7 @@ internal static class PageCodec
                     entry.DueMs = dueMs += (zigzag >>> 1) ^ -(zigzag & 1);
                 }
 
-                entry.Slot = (byte)slot;
-                entry.Key = (flags & KeyedBit) != 0 ? input.ReadUInt64() : 0;
+                (entry.Slot, entry.Key) = ((byte)slot, (flags & KeyedBit) != 0 ? input.ReadUInt64() : 0);
                 yield return (entry, holder);
             }
         }

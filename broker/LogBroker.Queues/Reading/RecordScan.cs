@@ -58,24 +58,14 @@ internal sealed class RecordScan(QueueConfig config, long from, int recordsMax) 
             Next = Math.Min(end, slice.NextOffset.Value);
             RecordBytes = (int)Math.Max(1, slice.Length / (slice.NextOffset - slice.BaseOffset));
             using var memory = new RecordMemory();
-            while (!batches.IsEmpty)
+            while (!batches.IsEmpty && new RecordBatch(batches.Span) is var batch && batch.BaseOffset.Value < Next)
             {
-                var batch = new RecordBatch(batches.Span);
-                if (batch.BaseOffset.Value >= Next)
-                {
-                    break;
-                }
-
                 if (batch.RecordsCount > 0 && !batch.IsControl && !aborted.Include(batch))
                 {
                     AddBatch(batches[..batch.TotalBytes], memory);
                 }
 
-                if (HasDecompressedMuch)
-                {
-                    Next = Math.Min(Next, batch.NextOffset.Value);
-                }
-
+                Next = HasDecompressedMuch ? Math.Min(Next, batch.NextOffset.Value) : Next;
                 batches = batches[batch.TotalBytes..];
             }
 
@@ -85,21 +75,15 @@ internal sealed class RecordScan(QueueConfig config, long from, int recordsMax) 
 
     public void Dispose() => ArrayPool<ScannedRecord>.Shared.Return(_records);
 
-    private static long DueMsOf(in LogRecord record)
-    {
-        if (!record.Headers.TryGet(DeliverAtHeader.KeyUtf8, out ReadOnlyMemory<byte>? text))
-        {
-            return 0;
-        }
-
-        return DeliverAtHeader.TryParse(text.GetValueOrDefault().Span, out long ms) ? ms : ScannedRecord.InvalidSchedule;
-    }
+    private static long DueMsOf(in LogRecord record) =>
+        !record.Headers.TryGet(DeliverAtHeader.KeyUtf8, out ReadOnlyMemory<byte>? text) ? 0
+        : DeliverAtHeader.TryParse(text.GetValueOrDefault().Span, out long ms) ? ms
+        : ScannedRecord.InvalidSchedule;
 
     private void AddBatch(ReadOnlyMemory<byte> bytes, RecordMemory memory)
     {
         var batch = new RecordBatch(bytes.Span);
-        long first = batch.BaseOffset.Value;
-        long offset = Math.Max(from, batch.BaseOffset.Value);
+        (long first, long offset) = (batch.BaseOffset.Value, Math.Max(from, batch.BaseOffset.Value));
         ulong sharedKey = config.Order == QueueOrder.Partition ? PartitionKey : 0;
         bool needsRecords = config.Order == QueueOrder.Key || config.Schedules || batch.RecordsCount <= batch.LastOffsetDelta;
         if (needsRecords && RecordReader.TryOpen(bytes, InflationBounds.BytesMax, memory, out RecordReader reader) is null)
@@ -111,11 +95,7 @@ internal sealed class RecordScan(QueueConfig config, long from, int recordsMax) 
                     LogRecord record = reader.Current;
                     ulong key = config.Order == QueueOrder.Key && record.Key is { } k ? HashOf(k.Span) : sharedKey;
                     offset = record.Offset.Value;
-                    if (batch.Codec != CompressionCodec.None)
-                    {
-                        _decompressedBytes += record.Value?.Length ?? 0;
-                    }
-
+                    _decompressedBytes += batch.Codec == CompressionCodec.None ? 0 : record.Value?.Length ?? 0;
                     Add(new ScannedRecord(offset, key, config.Schedules ? DueMsOf(record) : 0, offset++ > first));
                 }
             }
@@ -138,10 +118,7 @@ internal sealed class RecordScan(QueueConfig config, long from, int recordsMax) 
         if (record.Offset < Next)
         {
             _records[_count++] = record;
-            if (_count == recordsMax)
-            {
-                Next = record.Offset + 1;
-            }
+            Next = _count == recordsMax ? record.Offset + 1 : Next;
         }
     }
 }

@@ -19,8 +19,10 @@ internal sealed class QueueWorker(LocalNode self, ClusterView cluster, WorkerIde
 
     public Holder Holder { get; } = Holder.Of(identity.Id, identity.Protocol);
 
+    /// <inheritdoc/>
     public bool IsClosed => _isClosed;
 
+    /// <inheritdoc/>
     public WorkerResponse Send(IReadOnlyList<PartitionSettlements> settlements, QueueFetch? fetch, CancellationToken stopWaiting)
     {
         var results = new SettleResults(settlements);
@@ -53,6 +55,7 @@ internal sealed class QueueWorker(LocalNode self, ClusterView cluster, WorkerIde
         }
     }
 
+    /// <inheritdoc/>
     public void Close()
     {
         End(releasesRecords: Holder.IsKafka);
@@ -76,11 +79,7 @@ internal sealed class QueueWorker(LocalNode self, ClusterView cluster, WorkerIde
                 fetches = [.. _fetches];
             }
 
-            foreach (var fetch in fetches)
-            {
-                fetch.Complete();
-            }
-
+            Array.ForEach(fetches, fetch => fetch.Complete());
             foreach ((_, HostedPartition partition) in releasesRecords ? cluster.PartitionsOf(cluster.Queues.Find(identity.Queue)) : [])
             {
                 if (partition.Replica is { View.Serves: true } replica)

@@ -69,11 +69,7 @@ public sealed class RegistryWriter(ISchemas schemas, SchemaParser parser, IRegis
         return UntilChecked(async catalog =>
         {
             var (_, body) = await parser.Parse(catalog, schema, allowsDeletedReferences: true, cancellation);
-            if (guid is not null)
-            {
-                body.Guid = ByteString.CopyFrom(guid.Value.ToByteArray(bigEndian: true));
-            }
-
+            body.Guid = guid is null ? body.Guid : ByteString.CopyFrom(guid.Value.ToByteArray(bigEndian: true));
             var import = new RegistryCommand.Types.Import
             {
                 Schema = body,

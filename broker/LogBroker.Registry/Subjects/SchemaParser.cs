@@ -43,8 +43,8 @@ public sealed class SchemaParser
         (SubjectReference Reference, int Id)[] references = Resolve(catalog, schema.References, allowsDeletedReferences);
         return Run(cancellation, () =>
         {
-            SchemaDefinition resolved = schema with { References = [.. references.Select(r => r.Reference)] };
-            ParsedSchema parsed = Parse(resolved, references, ParseDependencies(catalog, catalog.DependenciesOf(references)));
+            ParsedSchema parsed =
+                Parse(schema.Format, schema.Text, references, ParseDependencies(catalog, catalog.DependenciesOf(references)));
             CheckSize(parsed.Text, RegistryLimits.TextBytesMax);
             return (parsed, BodyOf(schema.Format, parsed, references));
         });
@@ -59,7 +59,7 @@ public sealed class SchemaParser
         CancellationToken cancellation)
     {
         SchemaVersion? equal = catalog.FindVersion(subject, schema.Body, normalize, includeDeleted);
-        if (equal is not null || schema.Parsed.Type == SchemaFormat.Json)
+        if (equal is not null || schema.Parsed.Type == SchemaType.Json)
         {
             return equal;
         }
@@ -83,12 +83,15 @@ public sealed class SchemaParser
     internal Task<IReadOnlyList<string>> Check(
         SchemaCatalog catalog, ParsedSchema schema, SchemaCompatibility level, SchemaVersion[] versions, CancellationToken cancellation)
     {
-        return Run(cancellation, () => level.Check(schema, Enumerable.Reverse(versions).DistinctBy(version => version.Id).Select(Parsed)));
+        var rule = Enum.Parse<CompatibilityLevel>(level.ToString());
+        int count = rule == CompatibilityLevel.None ? 0 : rule.IsTransitive() ? versions.Length : 1;
+        return Run(cancellation, () => Enumerable.Reverse(versions).Take(count).DistinctBy(version => version.Id)
+            .Select(ProblemsWith).FirstOrDefault(problems => problems.Count > 0, []));
 
-        (int Version, ParsedSchema Schema) Parsed(SchemaVersion version)
+        IReadOnlyList<string> ProblemsWith(SchemaVersion version)
         {
             cancellation.ThrowIfCancellationRequested();
-            return (version.Version, ParseStored(catalog, catalog.SchemaOf(version)));
+            return rule.Check(schema, [(version.Version, ParseStored(catalog, catalog.SchemaOf(version)))]);
         }
     }
 
@@ -110,8 +113,7 @@ public sealed class SchemaParser
 
     private static void CheckSize(string text, int bytesMax)
     {
-        int bytes = Encoding.UTF8.GetByteCount(text);
-        if (bytes > bytesMax)
+        if (Encoding.UTF8.GetByteCount(text) is var bytes && bytes > bytesMax)
         {
             throw new RegistryException(SchemaErrors.TooLarge(
                 $"the schema has {bytes} bytes, at most {RegistryLimits.TextBytesMax} are stored; split it with references"));
@@ -217,7 +219,7 @@ public sealed class SchemaParser
 
     private ParsedSchema Cached(SchemaEntry entry, Func<Dictionary<int, ParsedSchema>> dependencies)
     {
-        (int id, _, SchemaDefinition schema) = entry.Schema;
+        (int id, _, (SchemaFormat format, string text, IReadOnlyList<SubjectReference> references)) = entry.Schema;
         lock (_cache)
         {
             if (_cache.TryGetValue(id, out ParsedSchema? known))
@@ -226,14 +228,13 @@ public sealed class SchemaParser
             }
         }
 
-        ParsedSchema parsed = Parse(schema, schema.References.Zip(entry.ReferenceIds), dependencies());
+        ParsedSchema parsed = Parse(format, text, references.Zip(entry.ReferenceIds), dependencies());
         lock (_cache)
         {
-            _cachedChars += schema.Text.Length;
-            if (_cachedChars > CachedCharsMax || _cache.Count >= CachedSchemasMax)
+            if ((_cachedChars += text.Length) > CachedCharsMax || _cache.Count >= CachedSchemasMax)
             {
                 _cache.Clear();
-                _cachedChars = schema.Text.Length;
+                _cachedChars = text.Length;
             }
 
             return _cache[id] = parsed;
@@ -241,9 +242,9 @@ public sealed class SchemaParser
     }
 
     private static ParsedSchema Parse(
-        SchemaDefinition schema, IEnumerable<(SubjectReference Reference, int Id)> references, Dictionary<int, ParsedSchema> byId)
-    {
-        Dictionary<SubjectReference, int> ids = references.ToDictionary();
-        return ParsedSchema.Parse(schema, reference => byId[ids[reference]]);
-    }
+        SchemaFormat format,
+        string text,
+        IEnumerable<(SubjectReference Reference, int Id)> references,
+        Dictionary<int, ParsedSchema> byId) =>
+        ParsedSchema.Parse((SchemaType)format, text, [.. references.Select(r => new SchemaReference(r.Reference.Name, byId[r.Id]))]);
 }

@@ -71,14 +71,8 @@ internal sealed class KnownDisks
                 _disks.Add(disk.Directory, known = new KnownDirectory());
             }
 
-            if (known.Boot != from.Boot)
-            {
-                known.Stored = 0;
-            }
-
-            known.Node = from.Node;
-            known.Boot = from.Boot;
-            known.Generation = disk.Generation;
+            known.Stored = known.Boot == from.Boot ? known.Stored : 0;
+            (known.Node, known.Boot, known.Generation) = (from.Node, from.Boot, disk.Generation);
             Store(disk.Directory, known);
         }
     }
@@ -120,16 +114,12 @@ internal sealed class KnownDisks
 
     private void Store(DirectoryId directory, KnownDirectory known)
     {
-        BootId boot = known.Boot;
-        long generation = known.Generation;
+        (BootId boot, long generation) = (known.Boot, known.Generation);
         _store.Request(KeyOf(directory), ValueOf(known), () =>
         {
             lock (_lock)
             {
-                if (known.Boot == boot)
-                {
-                    known.Stored = Math.Max(known.Stored, generation);
-                }
+                known.Stored = known.Boot == boot ? Math.Max(known.Stored, generation) : known.Stored;
             }
         });
     }

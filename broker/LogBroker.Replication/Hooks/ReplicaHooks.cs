@@ -31,19 +31,7 @@ internal sealed class ReplicaHooks
     public T? Find<T>()
         where T : class, IReplicaHook => (T?)Array.Find(_hooks, static hook => hook is T);
 
-    public void Each(Action<IReplicaHook> call)
-    {
-        foreach (IReplicaHook hook in _hooks)
-        {
-            call(hook);
-        }
-    }
+    public void Each(Action<IReplicaHook> call) => Array.ForEach(_hooks, call);
 
-    public void EachCheck(Action<IAppendCheck> call)
-    {
-        foreach (IAppendCheck check in _checks)
-        {
-            call(check);
-        }
-    }
+    public void EachCheck(Action<IAppendCheck> call) => Array.ForEach(_checks, call);
 }

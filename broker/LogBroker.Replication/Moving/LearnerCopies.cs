@@ -128,8 +128,7 @@ internal sealed class LearnerCopies(ReplicaContext replica)
         }
 
         _sentBytes += bytes;
-        long rate = replica.IsMetadata ? 0 : replica.Env.MoveBytesPerSecond();
-        if (rate > 0)
+        if (!replica.IsMetadata && replica.Env.MoveBytesPerSecond() is > 0 and var rate)
         {
             CopyOf(peer.Node).Ticket = replica.Env.Learners.Sent.Charge(bytes, rate, replica.Self.MonotonicMs);
         }
@@ -186,11 +185,7 @@ internal sealed class LearnerCopies(ReplicaContext replica)
         {
             bool hasMoved = learner.Position != _position || learner.IsKeepingUp;
             _position = learner.Position;
-            if (hasMoved || !isServed)
-            {
-                ProgressAtMs = nowMs;
-            }
-
+            ProgressAtMs = hasMoved || !isServed ? nowMs : ProgressAtMs;
             IsStalled = !hasMoved && (IsStalled || nowMs - ProgressAtMs >= StalledMs);
         }
     }

@@ -27,10 +27,7 @@ internal static class NextLeader
                 return node;
             }
 
-            if (first == NodeId.None)
-            {
-                first = node;
-            }
+            first = first == NodeId.None ? node : first;
         }
 
         return first;

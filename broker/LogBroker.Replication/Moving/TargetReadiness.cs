@@ -75,8 +75,7 @@ internal sealed class TargetReadiness(ReplicaContext replica, LearnerCopies copi
     {
         if (nowMs >= _nextSampleMs)
         {
-            _sampledWatermark = replica.Core.HighWatermark;
-            _nextSampleMs = nowMs + SampleIntervalMs;
+            (_sampledWatermark, _nextSampleMs) = (replica.Core.HighWatermark, nowMs + SampleIntervalMs);
         }
 
         if (!VoterSets.HasMajority(voterSets.Voters, IsInSync))

@@ -78,5 +78,6 @@ public sealed class ClusterMetrics : IDisposable
 
     internal Meter Meter { get; } = new(MeterName);
 
+    /// <inheritdoc/>
     public void Dispose() => Meter.Dispose();
 }

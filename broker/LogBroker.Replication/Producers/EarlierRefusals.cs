@@ -40,16 +40,8 @@ internal sealed class EarlierRefusals(LocalNode self)
             if (stream.Refused.TryGetValue(key, out Refusals known) && known.Epoch == batch.Epoch)
             {
                 bool isSentAgain = !IsBefore(known.Newest, first);
-                if (!isSentAgain && !IsBefore(first, known.First))
-                {
-                    first = known.First;
-                }
-
-                if (!IsBefore(known.Last, last))
-                {
-                    last = known.Last;
-                }
-
+                first = isSentAgain || IsBefore(first, known.First) ? first : known.First;
+                last = IsBefore(known.Last, last) ? last : known.Last;
                 if (known.Earliest.Precedes(batch, nowMs))
                 {
                     earliest = known.Earliest;

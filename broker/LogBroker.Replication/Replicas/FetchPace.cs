@@ -42,8 +42,7 @@ internal sealed class FetchPace(ReplicaContext replica, LearnerPace throttle)
             return true;
         }
 
-        _chunkEnd = core.AppendedPosition;
-        _chunkBytes = 0;
+        (_chunkEnd, _chunkBytes) = (core.AppendedPosition, 0);
         return false;
     }
 }

@@ -29,10 +29,7 @@ internal static class MinInSyncReplicas
         int count = 0;
         for (int i = 0; i < voters.Count; i++)
         {
-            if ((next is { } offset ? HasReached(replica, voters[i], offset) : IsAvailable(replica, voters[i])))
-            {
-                count++;
-            }
+            count += (next is { } offset ? HasReached(replica, voters[i], offset) : IsAvailable(replica, voters[i])) ? 1 : 0;
         }
 
         return count >= required;

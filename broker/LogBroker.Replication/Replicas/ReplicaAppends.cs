@@ -72,8 +72,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
         ProduceEntry entry = EntryOf(command, callback);
         if (_queue.TryReserve(batches.Length))
         {
-            entry.Buffer = batches;
-            entry.RecordsCount = records;
+            (entry.Buffer, entry.RecordsCount) = (batches, records);
         }
         else
         {
@@ -427,11 +426,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
     {
         if (replica.Voters.Count > 1)
         {
-            if (_groupLeadershipCheck <= 0)
-            {
-                _groupLeadershipCheck = replica.Core.BeginLeadershipCheck();
-            }
-
+            _groupLeadershipCheck = _groupLeadershipCheck > 0 ? _groupLeadershipCheck : replica.Core.BeginLeadershipCheck();
             ack.LeadershipCheck = _groupLeadershipCheck;
         }
     }
@@ -484,11 +479,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
 
             if (!isRefused && ack.NextOffset <= end)
             {
-                if (!ack.IsDuplicate && _dequeued[i].Producer.Id.IsSome)
-                {
-                    producersInLog++;
-                }
-
+                producersInLog += !ack.IsDuplicate && _dequeued[i].Producer.Id.IsSome ? 1 : 0;
                 if (!ack.IsDuplicate)
                 {
                     reads.OnAppended(ack.NextOffset, _dequeued[i].Buffer.Length);

@@ -178,7 +178,10 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
             }
             else if (replica.Self.MonotonicMs >= deadlineMs)
             {
-                done.SetResult(TimeoutError(before, isAppliedLocally));
+                done.SetResult(isAppliedLocally
+                    ? PartitionErrors.DeletionOutcomeUnknown(replica.Name, before, "a majority did not have it in time")
+                    : before > replica.LastStableOffset ? PartitionErrors.DeletionBlocked(replica.Name, before, replica.LastStableOffset)
+                    : PartitionErrors.DeletionTimedOut(replica.Name, before));
             }
             else
             {
@@ -187,18 +190,6 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
 
             _deletions.RemoveAt(i--);
         }
-    }
-
-    private BrokerError TimeoutError(Offset before, bool isAppliedLocally)
-    {
-        if (isAppliedLocally)
-        {
-            return PartitionErrors.DeletionOutcomeUnknown(replica.Name, before, "a majority did not have it in time");
-        }
-
-        return before > replica.LastStableOffset
-            ? PartitionErrors.DeletionBlocked(replica.Name, before, replica.LastStableOffset)
-            : PartitionErrors.DeletionTimedOut(replica.Name, before);
     }
 
     /// <summary>Returns false until the offset is committed, locally durable, and covered by a stored producer snapshot.</summary>

@@ -61,10 +61,7 @@ internal sealed class ColdReads(string name = "cold-reads") : IDisposable
             if (_threads.Length == 0)
             {
                 _threads = [.. Enumerable.Range(1, Threads).Select(ThreadOf)];
-                foreach (Thread thread in _threads)
-                {
-                    thread.Start();
-                }
+                Array.ForEach(_threads, static t => t.Start());
             }
 
             _work.Add(work);

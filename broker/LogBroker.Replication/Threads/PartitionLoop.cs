@@ -36,6 +36,7 @@ internal sealed class PartitionLoop : IPartitionScheduler, IWorker, IDisposable
         _thread.Start();
     }
 
+    /// <inheritdoc/>
     public bool HasWork
     {
         get
@@ -47,6 +48,7 @@ internal sealed class PartitionLoop : IPartitionScheduler, IWorker, IDisposable
         }
     }
 
+    /// <inheritdoc/>
     public long StepsDone => Volatile.Read(ref _polls);
 
     public void Schedule(ReplicaScheduler replica)

@@ -31,6 +31,7 @@ internal sealed class Admission(AdmissionRequest request, TransactionName name) 
         }
     }
 
+    /// <inheritdoc/>
     public void Complete(IProduceCallback callback, ulong correlationId, in ProduceOutcome outcome)
     {
         ProduceOutcome result = outcome;
@@ -53,15 +54,7 @@ internal sealed class Admission(AdmissionRequest request, TransactionName name) 
 
     private void Release()
     {
-        if (_waiting is not { } waiting)
-        {
-            return;
-        }
-
-        _waiting = null;
-        foreach (Action<BrokerError?> then in waiting)
-        {
-            then(_error);
-        }
+        (List<Action<BrokerError?>>? waiting, _waiting) = (_waiting, null);
+        waiting?.ForEach(then => then(_error));
     }
 }

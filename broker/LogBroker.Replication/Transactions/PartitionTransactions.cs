@@ -20,8 +20,7 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
 
     public PartitionTransactions(PartitionReplica replica, TransactionParticipants participants)
     {
-        _replica = replica;
-        _participants = participants;
+        (_replica, _participants) = (replica, participants);
         _index = new ReplicaTransactionIndex(replica.Context, () => participants.FormatHasTransactions);
         Publish();
     }
@@ -37,8 +36,10 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
 
     public static PartitionTransactions? Of(PartitionReplica replica) => replica.Hooks.Find<PartitionTransactions>();
 
+    /// <inheritdoc/>
     public void Receive(NodeId from, TransactionMessage message) => Gate?.Receive(from, message);
 
+    /// <inheritdoc/>
     public void OnPoll()
     {
         if (_index.Index.Covered < _replica.Log.Bounds.HighWatermark && !_replica.IsStopped)
@@ -46,13 +47,9 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
             OnCommitted();
         }
 
-        if ((_gate is not null || Open.Count > 0) && Gate is { } gate)
+        if ((_gate ?? (Open.Count > 0 ? Gate : null)) is { } gate && _replica.Self.MonotonicMs is var nowMs && nowMs >= gate.WakeAtMs)
         {
-            long nowMs = _replica.Self.MonotonicMs;
-            if (nowMs >= gate.WakeAtMs)
-            {
-                gate.CheckTimers(nowMs);
-            }
+            gate.CheckTimers(nowMs);
         }
 
         if (_isStoreDue && !_replica.IsStopped)
@@ -61,6 +58,7 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         }
     }
 
+    /// <inheritdoc/>
     public void OnCommitted()
     {
         if (!_index.Advance())
@@ -80,6 +78,7 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         _gate?.OnCommitted();
     }
 
+    /// <inheritdoc/>
     public void AfterTruncate(Offset end)
     {
         if (end < _index.Index.Covered)
@@ -89,6 +88,7 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         }
     }
 
+    /// <inheritdoc/>
     public void OnLeaderChanged()
     {
         if (!_replica.View.Serves)
@@ -101,6 +101,7 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         }
     }
 
+    /// <inheritdoc/>
     public void Maintain()
     {
         if (_participants.FormatHasTransactions && _replica.Log.Damage is null)
@@ -110,12 +111,16 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         }
     }
 
+    /// <inheritdoc/>
     public void OnClosed() => Maintain();
 
+    /// <inheritdoc/>
     public void Begin() => Forget();
 
+    /// <inheritdoc/>
     public BrokerError? Validate(in ProduceEntry entry, Offset next) => null;
 
+    /// <inheritdoc/>
     public void OnAccepted(in ProduceEntry entry, in PendingAck ack)
     {
         if (entry.Transactional is not null)
@@ -131,6 +136,7 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         }
     }
 
+    /// <inheritdoc/>
     public void Forget()
     {
         _gateFrom = _replica.Log.Bounds.End;
@@ -139,8 +145,7 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         if (_gate is { } gate)
         {
             LeaderMarkers markers = _markers!;
-            _gate = null;
-            _markers = null;
+            (_gate, _markers) = (null, null);
             _participants.StopTicking(this);
             gate.Close();
             Publish();
@@ -148,6 +153,7 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         }
     }
 
+    /// <inheritdoc/>
     public bool TryHold(ref ProduceEntry entry)
     {
         var write = new TransactionalWrite(entry.Producer.Id, entry.Producer.Epoch, entry.Transactional!);
@@ -175,6 +181,7 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         return false;
     }
 
+    /// <inheritdoc/>
     public void TakeReady(List<ProduceEntry> into)
     {
         if (_markers?.TryTake(into) != true && _resumed.Count > 0)
@@ -184,16 +191,13 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         }
     }
 
+    /// <inheritdoc/>
     public bool TryBeginReplicating(ReadOnlySpan<byte> entries)
     {
         Offset until = Offset.None;
         while (RecordBatch.TryParse(entries, Limits.BatchBytesMax, out RecordBatch batch) == BatchFault.None)
         {
-            if (batch.IsTransactional)
-            {
-                until = batch.NextOffset;
-            }
-
+            until = batch.IsTransactional ? batch.NextOffset : until;
             entries = entries[batch.TotalBytes..];
         }
 
@@ -205,6 +209,7 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         return until == Offset.None || _participants.TryRaiseFormat();
     }
 
+    /// <inheritdoc/>
     public bool IsInTransaction(ProducerId producer) => _index.Index.IsOpen(producer) || _gate?.IsOpen(producer) == true;
 
     private TransactionGate? OpenGate()

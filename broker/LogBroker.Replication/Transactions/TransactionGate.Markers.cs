@@ -20,11 +20,7 @@ internal sealed partial class TransactionGate
     {
         bool isUrgent = producer.IsNumberUnknown || producer.Held.Count > 0;
         producer.AskOutcomeAtMs = WakeAt(self.MonotonicMs + (isUrgent ? ResendMs : OutcomeIntervalMs));
-        if (producer.OutcomeRequestId == 0)
-        {
-            producer.OutcomeRequestId = ++_lastRequestId;
-        }
-
+        producer.OutcomeRequestId = producer.OutcomeRequestId == 0 ? ++_lastRequestId : producer.OutcomeRequestId;
         router.Send(new OutcomeRequest(producer.Id, partition, producer.OutcomeRequestId, producer.Floor.Epoch));
     }
 
@@ -37,8 +33,7 @@ internal sealed partial class TransactionGate
         }
         else if (producer.IsNumberUnknown)
         {
-            producer.Floor = response.Name;
-            producer.IsNumberUnknown = false;
+            (producer.Floor, producer.IsNumberUnknown) = (response.Name, false);
         }
     }
 
@@ -68,19 +63,12 @@ internal sealed partial class TransactionGate
     private void AppendMarker(GateProducer producer, Marker marker)
     {
         bool hasWritten = producer.IsOpen;
-        producer.Floor = marker.Next;
-        producer.FloorPosition = long.MaxValue;
-        producer.IsOpen = false;
-        producer.IsNumberUnknown = false;
-        producer.OutcomeRequestId = 0;
+        (producer.Floor, producer.FloorPosition) = (marker.Next, long.MaxValue);
+        (producer.IsOpen, producer.IsNumberUnknown, producer.OutcomeRequestId) = (false, false, 0);
         if (producer.Admission is { } admission && admission.Name.IsBefore(marker.Next))
         {
             producer.Admission = null;
-            if (producer.Request == admission.Request)
-            {
-                producer.Request = null;
-            }
-
+            producer.Request = producer.Request == admission.Request ? null : producer.Request;
             admission.Revoke();
         }
 

@@ -47,9 +47,7 @@ internal sealed partial class TransactionGate(LocalNode self, PartitionId partit
     public void AddOpen(ProducerId id, short epoch)
     {
         GateProducer producer = GetOrAddProducer(id);
-        producer.Floor = new TransactionName(epoch, 0);
-        producer.IsOpen = true;
-        producer.IsNumberUnknown = true;
+        (producer.Floor, producer.IsOpen, producer.IsNumberUnknown) = (new TransactionName(epoch, 0), true, true);
         AskOutcome(producer);
     }
 
@@ -108,8 +106,7 @@ internal sealed partial class TransactionGate(LocalNode self, PartitionId partit
         GateProducer producer = _producers[id];
         if (producer.Floor != producer.Admission!.Name)
         {
-            producer.Floor = producer.Admission.Name;
-            producer.FloorPosition = position;
+            (producer.Floor, producer.FloorPosition) = (producer.Admission.Name, position);
         }
 
         if (!producer.IsOpen)
@@ -117,8 +114,7 @@ internal sealed partial class TransactionGate(LocalNode self, PartitionId partit
             producer.AskOutcomeAtMs = WakeAt(self.MonotonicMs + OutcomeIntervalMs);
         }
 
-        producer.IsOpen = true;
-        producer.IsNumberUnknown = false;
+        (producer.IsOpen, producer.IsNumberUnknown) = (true, false);
     }
 
     public void Receive(NodeId from, TransactionMessage message)
@@ -269,10 +265,7 @@ internal sealed partial class TransactionGate(LocalNode self, PartitionId partit
         {
             producer.Held = [];
             _heldBytes -= held.Sum(static h => (long)h.Bytes + HeldOverheadBytes);
-            foreach (HeldWrite write in held)
-            {
-                write.Resume(errorOf(write.Write));
-            }
+            held.ForEach(h => h.Resume(errorOf(h.Write)));
         }
     }
 }

@@ -23,6 +23,7 @@ internal sealed class TransactionParticipants(
     /// <summary>True once the data directory may hold transactions.</summary>
     public bool FormatHasTransactions => directory.Meta.FormatVersion >= MetaFile.TransactionsFormatVersion;
 
+    /// <inheritdoc/>
     public void Attach(PartitionReplica replica)
     {
         if (!replica.Topic.IsInternal)
@@ -34,6 +35,7 @@ internal sealed class TransactionParticipants(
         }
     }
 
+    /// <inheritdoc/>
     public void Tick()
     {
         long nowMs = self.MonotonicMs;
@@ -88,8 +90,7 @@ internal sealed class TransactionParticipants(
         foreach (PartitionReplica replica in replicas().Where(static r => !r.Topic.IsInternal && !r.IsStopped))
         {
             LogBounds bounds = replica.Log.Bounds;
-            Offset covered = Offset.Min(bounds.HighWatermark, bounds.Flushed);
-            if (covered > bounds.LogStart)
+            if (Offset.Min(bounds.HighWatermark, bounds.Flushed) is var covered && covered > bounds.LogStart)
             {
                 StoredTransactionIndex.PutEmpty(batch, replica.Id, covered);
             }

@@ -1,7 +1,6 @@
 using System.Text;
-using LogBroker.Server.Process;
 
-namespace LogBroker.Server.Configuration;
+namespace LogBroker.Server;
 
 /// <summary>Writes docs/reference/configuration.md from <see cref="ConfigTable"/>.</summary>
 internal static class ConfigDocument

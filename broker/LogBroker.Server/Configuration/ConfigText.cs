@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace LogBroker.Server.Configuration;
+namespace LogBroker.Server;
 
 /// <summary>Prints the configuration as text or JSON.</summary>
 internal static class ConfigText

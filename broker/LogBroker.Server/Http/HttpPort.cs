@@ -1,11 +1,8 @@
 using System.Net;
-using LogBroker.Server.Configuration;
-using LogBroker.Server.Security;
-using LogBroker.Server.Settings;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server.Http;
+namespace LogBroker.Server;
 
 /// <summary>The settings that the node's HTTP/1.1 ports share. Every Kestrel limit is set explicitly.</summary>
 internal static class HttpPort
@@ -44,7 +41,7 @@ internal static class HttpPort
     public static bool IsKnownHost(BrokerOptions options, string name) =>
         IPAddress.TryParse(name, out _) || KnownHosts(options).Contains(name, StringComparer.OrdinalIgnoreCase);
 
-    private static IEnumerable<string> KnownHosts(BrokerOptions options) => options.Config.List(ConsoleKeys.AllowedHosts)
+    private static IEnumerable<string> KnownHosts(BrokerOptions options) => SecurityOptions.ListOf(options.Config, ConsoleKeys.AllowedHosts)
         .Concat(["localhost", options.Config.Text(ConfigTable.NodeHost)])
         .Concat(((ConfigKey[])
                 [ConfigTable.ListenHttp, ConfigTable.ListenRegistry, ConfigTable.NodeAdvertisedGrpc, ConfigTable.NodeAdvertisedKafka])

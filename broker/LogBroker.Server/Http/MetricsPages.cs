@@ -1,8 +1,6 @@
 using System.Text;
-using LogBroker.Server.Metrics;
-using LogBroker.Server.Security;
 
-namespace LogBroker.Server.Http;
+namespace LogBroker.Server;
 
 /// <summary>/metrics with few series, and /metrics/detail with those of every partition.</summary>
 internal sealed class MetricsPages(MetricsCollector collector)

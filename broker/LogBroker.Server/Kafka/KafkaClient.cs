@@ -1,8 +1,7 @@
 using LogBroker.Coordinators;
 using LogBroker.Protocol;
-using LogBroker.Server.Security;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>The state of the client of one connection.</summary>
 /// <param name="connection">The connection.</param>

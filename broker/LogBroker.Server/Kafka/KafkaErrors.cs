@@ -2,7 +2,7 @@ using LogBroker.Coordinators;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>Maps broker errors to Kafka error codes.</summary>
 internal static class KafkaErrors

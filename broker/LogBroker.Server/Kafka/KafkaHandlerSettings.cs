@@ -1,8 +1,6 @@
 using LogBroker.Cluster;
-using LogBroker.Server.Configuration;
-using LogBroker.Server.Security;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>The dependencies of the Kafka request handlers. Immutable.</summary>
 internal sealed record KafkaHandlerSettings

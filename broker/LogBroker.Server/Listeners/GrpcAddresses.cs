@@ -2,10 +2,8 @@ using System.Globalization;
 using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Replication;
-using LogBroker.Server.Errors;
-using LogBroker.Server.Security;
 
-namespace LogBroker.Server.Listeners;
+namespace LogBroker.Server;
 
 /// <summary>
 /// Translates node addresses for a gRPC client, so that it gets the addresses of the listener that it connected to. The broker itself

@@ -4,10 +4,9 @@ using System.Diagnostics.Metrics;
 using Grpc.Core;
 using LogBroker.Cluster;
 using LogBroker.Rpc.Server;
-using LogBroker.Server.Process;
 using LogBroker.Storage;
 
-namespace LogBroker.Server.Metrics;
+namespace LogBroker.Server;
 
 /// <summary>
 /// The server's metrics, on the meter <see cref="MeterName"/>, under their documented names. Labels have low cardinality: methods, codes
@@ -19,6 +18,7 @@ internal sealed class ServerMetrics : IServerCallObserver, IDisposable
 
     private static readonly ConcurrentDictionary<IMethod, string> Names = [];
 
+    private readonly Meter _meter = new(MeterName, ServerVersion.Text);
     private readonly Histogram<double> _requestSeconds;
     private readonly UpDownCounter<long> _inFlight;
     private readonly UpDownCounter<long> _direct;
@@ -31,22 +31,25 @@ internal sealed class ServerMetrics : IServerCallObserver, IDisposable
     {
         _time = time;
         _startedAt = time.GetTimestamp();
-        _requestSeconds = Meter.CreateHistogram(
+        Kafka = new KafkaMetrics(_meter);
+        Registry = new RegistryMetrics(_meter);
+        _requestSeconds = _meter.CreateHistogram(
             "logbroker_request_duration_seconds", "s", "Calls from arrival to status; streams count as one call.",
             tags: null, SecondsBuckets.LatencyToHours);
-        _inFlight = Meter.CreateUpDownCounter<long>("logbroker_requests_in_flight", null, "Calls whose handlers run now.");
-        _direct = Meter.CreateUpDownCounter<long>("logbroker_direct_connections", null, "Open direct connections of gRPC streams.");
-        _directRejected = Meter.CreateCounter<long>(
+        _inFlight = _meter.CreateUpDownCounter<long>("logbroker_requests_in_flight", null, "Calls whose handlers run now.");
+        _direct = _meter.CreateUpDownCounter<long>("logbroker_direct_connections", null, "Open direct connections of gRPC streams.");
+        _directRejected = _meter.CreateCounter<long>(
             "logbroker_direct_connections_rejected_total", null, "Direct connections without a valid ticket, or beyond their limit.");
-        Meter.CreateObservableGauge("logbroker_build_info", () => new Measurement<long>(1,
+        _meter.CreateObservableGauge("logbroker_build_info", () => new Measurement<long>(1,
             new KeyValuePair<string, object?>("version", ServerVersion.Text),
             new KeyValuePair<string, object?>("commit", ServerVersion.Commit)), null, "The build; the value is always 1.");
-        Meter.CreateObservableGauge("logbroker_uptime_seconds", () => Uptime.TotalSeconds, "s", "Time since the process started.");
+        _meter.CreateObservableGauge("logbroker_uptime_seconds", () => Uptime.TotalSeconds, "s", "Time since the process started.");
         Gauge("logbroker_anonymous_memory_bytes", "Resident memory without the pages of mapped files.", AnonymousMemory.ReadBytes);
     }
 
-    /// <summary>The listeners add their own instruments to it.</summary>
-    public Meter Meter { get; } = new(MeterName, ServerVersion.Text);
+    public KafkaMetrics Kafka { get; }
+
+    public RegistryMetrics Registry { get; }
 
     /// <summary>Time since the process started.</summary>
     public TimeSpan Uptime => _time.GetElapsedTime(_startedAt);
@@ -63,21 +66,27 @@ internal sealed class ServerMetrics : IServerCallObserver, IDisposable
         Gauge("logbroker_registry_bytes", "The size of the schema registry, of at most 64 MiB.", () => broker.Schemas.Catalog.Bytes);
     }
 
+    /// <inheritdoc/>
     public void CallStarted(IMethod method) => _inFlight.Add(1, new KeyValuePair<string, object?>("method", NameOf(method)));
 
+    /// <inheritdoc/>
     public void CallEnded(IMethod method, StatusCode status, TimeSpan duration)
     {
         _inFlight.Add(-1, new KeyValuePair<string, object?>("method", NameOf(method)));
         Record(method, status, duration);
     }
 
+    /// <inheritdoc/>
     public void CallRefused(IMethod? method, StatusCode status) => Record(method, status, TimeSpan.Zero);
 
+    /// <inheritdoc/>
     public void DirectConnectionsChanged(int change) => _direct.Add(change);
 
+    /// <inheritdoc/>
     public void DirectConnectionRejected() => _directRejected.Add(1);
 
-    public void Dispose() => Meter.Dispose();
+    /// <inheritdoc/>
+    public void Dispose() => _meter.Dispose();
 
     private static string NameOf(IMethod? method) =>
         method is null ? "unknown" : Names.GetOrAdd(method, static m => m.FullName.TrimStart('/'));
@@ -89,5 +98,5 @@ internal sealed class ServerMetrics : IServerCallObserver, IDisposable
     }
 
     private void Gauge(string name, string description, Func<long> read, params KeyValuePair<string, object?>[] tags) =>
-        Meter.CreateObservableGauge(name, () => new Measurement<long>(read(), tags), null, description);
+        _meter.CreateObservableGauge(name, () => new Measurement<long>(read(), tags), null, description);
 }

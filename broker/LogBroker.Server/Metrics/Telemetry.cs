@@ -1,6 +1,4 @@
 using System.Globalization;
-using LogBroker.Server.Configuration;
-using LogBroker.Server.Process;
 using Microsoft.Extensions.Logging;
 using OpenTelemetry;
 using OpenTelemetry.Exporter;
@@ -8,7 +6,7 @@ using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;
 using OpenTelemetry.Trace;
 
-namespace LogBroker.Server.Metrics;
+namespace LogBroker.Server;
 
 /// <summary>Exports traces and metrics by OTLP until it is disposed. Does nothing without an endpoint.</summary>
 internal sealed class Telemetry : IDisposable
@@ -18,13 +16,16 @@ internal sealed class Telemetry : IDisposable
     private readonly TracerProvider? _traces;
     private readonly MeterProvider? _metrics;
 
-    public Telemetry(OtlpSettings otlp, int node, ILogger logger)
+    /// <summary>Starts the exporters.</summary>
+    public Telemetry(BrokerOptions options, ILogger logger)
     {
+        var otlp = options.Otlp;
         foreach (string warning in otlp.Warnings)
         {
-            ServerLog.ConfigWarning(logger, warning);
+            Log.ConfigWarning(logger, warning);
         }
 
+        int node = (int)options.Config.Number(ConfigTable.NodeId);
         // OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES come last and win.
         var resource = ResourceBuilder.CreateEmpty()
             .AddService("logbrokerd", serviceVersion: ServerVersion.Text, serviceInstanceId: node.ToString(CultureInfo.InvariantCulture))
@@ -37,7 +38,7 @@ internal sealed class Telemetry : IDisposable
                 .AddSource("LogBroker.*")
                 .AddOtlpExporter(exporter => Configure(exporter, traces))
                 .Build();
-            ServerLog.Exporting(logger, "traces", traces.SafeUrl, traces.IsHttp ? "HTTP" : "gRPC");
+            Log.Exporting(logger, "traces", traces.SafeUrl, traces.IsHttp ? "HTTP" : "gRPC");
         }
 
         if (otlp.Metrics is { } metrics)
@@ -51,7 +52,7 @@ internal sealed class Telemetry : IDisposable
                     reader.PeriodicExportingMetricReaderOptions.ExportIntervalMilliseconds = otlp.MetricsIntervalMs;
                 })
                 .Build();
-            ServerLog.Exporting(logger, "metrics", metrics.SafeUrl, metrics.IsHttp ? "HTTP" : "gRPC");
+            Log.Exporting(logger, "metrics", metrics.SafeUrl, metrics.IsHttp ? "HTTP" : "gRPC");
         }
     }
 

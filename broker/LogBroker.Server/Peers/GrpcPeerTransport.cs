@@ -2,10 +2,9 @@ using System.Net;
 using LogBroker.Protocol;
 using LogBroker.Replication;
 using LogBroker.Rpc.Server;
-using LogBroker.Server.Security;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server.Peers;
+namespace LogBroker.Server;
 
 /// <summary>
 /// The peer transport: gRPC on a dedicated port. Each node dials every other node, so two nodes share two links (authenticated streams). A
@@ -56,6 +55,7 @@ internal sealed class GrpcPeerTransport : IPeerTransport
     /// <exception cref="IOException">The address cannot be bound.</exception>
     public Task ListenAsync(CancellationToken cancellationToken = default) => _port.ListenAsync(cancellationToken);
 
+    /// <inheritdoc/>
     public void Start(PeerIdentity self, ClusterId? cluster, IPeerReceiver receiver)
     {
         lock (_lock)
@@ -77,6 +77,7 @@ internal sealed class GrpcPeerTransport : IPeerTransport
         }
     }
 
+    /// <inheritdoc/>
     public void SetPeers(PeerList peers)
     {
         lock (_lock)
@@ -90,6 +91,7 @@ internal sealed class GrpcPeerTransport : IPeerTransport
         }
     }
 
+    /// <inheritdoc/>
     public void Probe(string address)
     {
         lock (_lock)
@@ -101,10 +103,13 @@ internal sealed class GrpcPeerTransport : IPeerTransport
         }
     }
 
+    /// <inheritdoc/>
     public void Joined(ClusterId cluster) => _connections?.Joined(cluster);
 
+    /// <inheritdoc/>
     public void Require(ClusterFeature feature) => _connections?.RequireFeature(feature);
 
+    /// <inheritdoc/>
     public void Send(NodeId to, PeerMessage message)
     {
         var frame = PeerFrame.Of(message);
@@ -132,8 +137,10 @@ internal sealed class GrpcPeerTransport : IPeerTransport
         }
     }
 
+    /// <inheritdoc/>
     public long QueuedBytes(NodeId to) => _connections?.NodeOf(to)?.LinkOf(LinkSide.Accepted)?.EntryBytes ?? 0;
 
+    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         Task[] running;

@@ -2,10 +2,9 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using LogBroker.Protocol;
 using LogBroker.Replication;
-using LogBroker.Server.Security;
 using Wire = LogBroker.Protocol.Peer.V1;
 
-namespace LogBroker.Server.Peers;
+namespace LogBroker.Server;
 
 /// <summary>The handshake data that a node sends about itself. Immutable.</summary>
 /// <param name="FormatVersion">The version of the peer protocol it speaks.</param>

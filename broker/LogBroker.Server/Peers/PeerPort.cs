@@ -1,10 +1,8 @@
 using System.Net;
 using LogBroker.Rpc.Server;
-using LogBroker.Server.Configuration;
-using LogBroker.Server.Settings;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server.Peers;
+namespace LogBroker.Server;
 
 /// <summary>
 /// The peer listener. A configured address is bound before the broker opens and never changes. Otherwise it binds this node's address in

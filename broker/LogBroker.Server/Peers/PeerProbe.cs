@@ -1,8 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
-using LogBroker.Server.Configuration;
 
-namespace LogBroker.Server.Peers;
+namespace LogBroker.Server;
 
 /// <summary>
 /// Detects that a process has exited: its port refuses connections. A refusal is immediate, whereas a dead or partitioned host times out,

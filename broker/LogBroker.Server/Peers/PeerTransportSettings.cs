@@ -1,9 +1,8 @@
 using System.Net;
 using LogBroker.Protocol;
 using LogBroker.Replication;
-using LogBroker.Server.Security;
 
-namespace LogBroker.Server.Peers;
+namespace LogBroker.Server;
 
 /// <summary>The settings and limits of a <see cref="GrpcPeerTransport"/>. Immutable.</summary>
 internal sealed record PeerTransportSettings

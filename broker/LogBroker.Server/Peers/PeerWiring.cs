@@ -1,12 +1,8 @@
 using LogBroker.Protocol;
 using LogBroker.Replication;
-using LogBroker.Server.Configuration;
-using LogBroker.Server.Process;
-using LogBroker.Server.Security;
-using LogBroker.Server.Settings;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server.Peers;
+namespace LogBroker.Server;
 
 /// <summary>Builds the broker's cluster settings and the peer transport from the configuration, at startup.</summary>
 internal static class PeerWiring
@@ -53,7 +49,7 @@ internal static class PeerWiring
 
         foreach (string warning in cluster.Warnings)
         {
-            ServerLog.ConfigWarning(log, warning);
+            Log.ConfigWarning(log, warning);
         }
 
         var transport = new GrpcPeerTransport(

@@ -1,6 +1,6 @@
 using System.Reflection;
 
-namespace LogBroker.Server.Process;
+namespace LogBroker.Server;
 
 /// <summary>The version of this build.</summary>
 internal static class ServerVersion

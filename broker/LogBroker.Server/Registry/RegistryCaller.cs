@@ -1,8 +1,7 @@
 using LogBroker.Protocol;
 using LogBroker.Registry;
-using LogBroker.Server.Security;
 
-namespace LogBroker.Server.Registry;
+namespace LogBroker.Server;
 
 /// <summary>A caller as the schema registry sees it.</summary>
 internal sealed class RegistryCaller(Caller caller) : IRegistryCaller

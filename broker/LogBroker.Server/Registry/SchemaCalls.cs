@@ -2,11 +2,9 @@ using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Registry;
-using LogBroker.Server.Errors;
-using LogBroker.Server.Security;
 using static LogBroker.Protocol.SchemaMessages;
 
-namespace LogBroker.Server.Registry;
+namespace LogBroker.Server;
 
 /// <summary>Translates between the messages of logbroker.v1.Schemas and the registry, which checks the permissions. Thread-safe.</summary>
 internal sealed class SchemaCalls(ISchemas schemas)

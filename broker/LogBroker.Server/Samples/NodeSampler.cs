@@ -2,11 +2,9 @@ using LogBroker.Cluster;
 using LogBroker.Coordinators;
 using LogBroker.Protocol.V1;
 using LogBroker.Queues;
-using LogBroker.Server.Traffic;
 using Microsoft.Extensions.Logging;
-using QueueCounts = LogBroker.Protocol.Peer.V1.QueuePeerResponse.Types.Counts;
 
-namespace LogBroker.Server.Samples;
+namespace LogBroker.Server;
 
 /// <summary>
 /// Samples the node's rates, lag and sizes on a thread of its own, because a lookup may wait for the disk. It samples at multiples of the
@@ -84,8 +82,7 @@ internal sealed partial class NodeSampler(Broker broker, NodeTraffic traffic, Ti
 
     private void Sample(NodeCounts counts)
     {
-        long slot = WallClockMs / _intervalMs;
-        long now = traffic.Time.GetTimestamp();
+        (long slot, long now) = (WallClockMs / _intervalMs, traffic.Time.GetTimestamp());
         counts.Read();
         lock (Store.Lock)
         {
@@ -97,16 +94,8 @@ internal sealed partial class NodeSampler(Broker broker, NodeTraffic traffic, Ti
             double seconds = traffic.Time.GetElapsedTime(_sampledAt, now).TotalSeconds;
             _sampledAt = now;
             AddTopicsAndNode(counts, seconds);
-            foreach (var queue in counts.Queues)
-            {
-                AddQueue(queue, seconds);
-            }
-
-            foreach (var group in counts.Groups)
-            {
-                AddGroup(group, seconds);
-            }
-
+            counts.Queues.ForEach(queue => AddQueue(queue, seconds));
+            counts.Groups.ForEach(group => AddGroup(group, seconds));
             Store.End();
         }
     }
@@ -114,10 +103,7 @@ internal sealed partial class NodeSampler(Broker broker, NodeTraffic traffic, Ti
     private void AddTopicsAndNode(NodeCounts counts, double seconds)
     {
         Dictionary<string, TrafficChange> changes = traffic.TakeChanges();
-        double allRecords = 0;
-        double allBytes = 0;
-        long allLogBytes = 0;
-        TrafficChange all = default;
+        (double allRecords, double allBytes, long allLogBytes, TrafficChange all) = (0, 0, 0, default);
         foreach (TopicCounts topic in counts.Topics)
         {
             SampleSubject subject = Store.Find(SampleKind.Topic, topic.Topic.Name, topic.Topic.Name, topic.Topic.Id.GetHashCode());
@@ -132,12 +118,7 @@ internal sealed partial class NodeSampler(Broker broker, NodeTraffic traffic, Ti
             allLogBytes += topic.LogBytes;
             if (!topic.Topic.IsInternal)
             {
-                if (!double.IsNaN(records))
-                {
-                    allRecords += records;
-                    allBytes += bytes;
-                }
-
+                (allRecords, allBytes) = double.IsNaN(records) ? (allRecords, allBytes) : (allRecords + records, allBytes + bytes);
                 all = all.Plus(change);
             }
         }

@@ -1,6 +1,6 @@
 using LogBroker.Protocol;
 
-namespace LogBroker.Server.Search;
+namespace LogBroker.Server;
 
 /// <summary>
 /// Matches as another matcher does, and finds out which fields of a search no record has (I14). A field costs nothing once it was seen.

@@ -1,15 +1,13 @@
 using LogBroker.Cluster;
 
-namespace LogBroker.Server.Search;
+namespace LogBroker.Server;
 
 /// <summary>The state that all searches of a node share. Creating it starts the node's indexing. Thread-safe.</summary>
 internal sealed class NodeSearch
 {
     public NodeSearch(IBroker broker, TimeProvider time)
     {
-        Broker = broker;
-        Time = time;
-        Schemas = new SchemaDecoders(broker);
+        (Broker, Time, Schemas) = (broker, time, new SchemaDecoders(broker));
         broker.SearchIndexes.Start(new RecordWords(Schemas));
     }
 

@@ -1,12 +1,10 @@
 using System.Net;
 using LogBroker.Metadata;
-using LogBroker.Server.Process;
-using LogBroker.Server.Traffic;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server.Security;
+namespace LogBroker.Server;
 
 /// <summary>
 /// The security state that all listeners of a node share: certificates, passwords, tokens, ACLs, quotas and the audit log. It gives each
@@ -20,8 +18,7 @@ internal sealed class Authenticator : IDisposable
 
     public Authenticator(SecurityOptions options, TimeProvider time, ILoggerFactory loggers)
     {
-        Options = options;
-        Time = time;
+        (Options, Time) = (options, time);
         _log = loggers.CreateLogger("LogBroker.Security");
         _revocations = options.Revocations is { } list ? new RevocationFile(list, time, _log) : null;
         Certificates = Watch(options.Tls);
@@ -80,7 +77,7 @@ internal sealed class Authenticator : IDisposable
         _access = access;
         foreach (string warning in Options.Warnings)
         {
-            ServerLog.ConfigWarning(_log, warning);
+            Log.ConfigWarning(_log, warning);
         }
 
         if (Options.Authenticates)
@@ -107,6 +104,7 @@ internal sealed class Authenticator : IDisposable
         }
     }
 
+    /// <inheritdoc/>
     public void Dispose()
     {
         Certificates?.Dispose();
@@ -145,7 +143,7 @@ internal sealed class Authenticator : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            ServerLog.ConfigWarning(
+            Log.ConfigWarning(
                 _log, $"{directory} is open to all accounts of this machine, and that cannot be changed ({e.Message}): chmod o= it");
         }
     }

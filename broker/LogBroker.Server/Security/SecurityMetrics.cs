@@ -1,8 +1,6 @@
 using System.Diagnostics.Metrics;
-using LogBroker.Server.Metrics;
-using LogBroker.Server.Process;
 
-namespace LogBroker.Server.Security;
+namespace LogBroker.Server;
 
 /// <summary>Audit, quota and certificate metrics. No label names a user. Thread-safe.</summary>
 internal sealed class SecurityMetrics : IDisposable
@@ -29,5 +27,6 @@ internal sealed class SecurityMetrics : IDisposable
 
     public void Throttled(string quota, TimeSpan wait) => _throttled.Add(wait.TotalSeconds, tag: new("quota", quota));
 
+    /// <inheritdoc/>
     public void Dispose() => _meter.Dispose();
 }

@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Rpc.Server;
 
-namespace LogBroker.Server.Services;
+namespace LogBroker.Server;
 
 /// <summary>The gRPC service logbroker.v1.Archive. Only translates between messages and broker calls.</summary>
 internal sealed class ArchiveService(IBroker broker)
@@ -14,14 +14,15 @@ internal sealed class ArchiveService(IBroker broker)
 
     private const int PartBytes = 1024 * 1024;
 
+    /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
-        var table = new ServiceTable(services);
-        table.Unary(ArchiveMethods.GetArchiveStatus, GetArchiveStatus);
-        table.Unary(ArchiveMethods.VerifyArchive, VerifyArchive);
-        table.Unary(ArchiveMethods.ListUnknownObjects, ListUnknownObjects);
-        table.Unary(ArchiveMethods.SetAsideHistory, SetAsideHistory);
-        table.ServerStreaming(ArchiveMethods.RestoreCluster, RestoreCluster);
+        var table = new ServiceTable(services, ServiceNames.Archive);
+        table.Unary<GetArchiveStatusRequest, GetArchiveStatusResponse>(nameof(GetArchiveStatus), GetArchiveStatus);
+        table.Unary<VerifyArchiveRequest, VerifyArchiveResponse>(nameof(VerifyArchive), VerifyArchive);
+        table.Unary<ListUnknownObjectsRequest, ListUnknownObjectsResponse>(nameof(ListUnknownObjects), ListUnknownObjects);
+        table.Unary<SetAsideHistoryRequest, SetAsideHistoryResponse>(nameof(SetAsideHistory), SetAsideHistory);
+        table.ServerStreaming<RestoreClusterRequest, RestoreClusterResponse>(nameof(RestoreCluster), RestoreCluster);
     }
 
     /// <summary>Splits a report into responses of about a mebibyte. A large group appears in several.</summary>
@@ -32,15 +33,13 @@ internal sealed class ArchiveService(IBroker broker)
             from g in report.Groups
             from offsets in g.Offsets.Chunk(OffsetsPerPartMax)
             select new RestoreClusterResponse { Groups = { new RestoredGroup { Group = g.Group, Offsets = { offsets } } } });
-        RestoreClusterResponse part = new();
-        int bytes = 0;
+        (RestoreClusterResponse part, int bytes) = (new(), 0);
         foreach (RestoreClusterResponse item in items)
         {
             if (bytes >= PartBytes)
             {
                 yield return part;
-                part = new();
-                bytes = 0;
+                (part, bytes) = (new(), 0);
             }
 
             part.MergeFrom(item);
@@ -51,7 +50,7 @@ internal sealed class ArchiveService(IBroker broker)
     }
 
     private static T Respond<T>(Result<T> result, ServerCallContext context)
-        where T : new() => result.IsOk ? result.Value : context.Refuse<T>(result.Error);
+        where T : new() => result.IsOk ? result.Value : ErrorMap.Refuse<T>(context, result.Error);
 
     private Task<GetArchiveStatusResponse> GetArchiveStatus(GetArchiveStatusRequest request, ServerCallContext context)
     {
@@ -77,7 +76,7 @@ internal sealed class ArchiveService(IBroker broker)
         Result<RestoreClusterResponse> report = await context.ChangesOf(broker).RestoreCluster(request);
         if (!report.IsOk)
         {
-            context.Refuse(report.Error);
+            ErrorMap.Refuse(context, report.Error);
             return;
         }
 

@@ -1,9 +1,8 @@
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
-using LogBroker.Server.Security;
 using static LogBroker.Protocol.AccessOperation;
 
-namespace LogBroker.Server.Services;
+namespace LogBroker.Server;
 
 /// <summary>The permissions that each gRPC request needs, as in docs/reference/permissions.md. An unlisted request always fails.</summary>
 internal static class CallPermissions

@@ -2,9 +2,8 @@ using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Replication;
-using LogBroker.Server.Listeners;
 
-namespace LogBroker.Server.Services;
+namespace LogBroker.Server;
 
 /// <summary>Descriptions of the cluster as messages of the public API. Pure.</summary>
 internal static class ClusterMessages

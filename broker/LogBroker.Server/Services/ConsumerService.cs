@@ -4,30 +4,29 @@ using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Replication;
 using LogBroker.Rpc.Server;
-using LogBroker.Server.Errors;
-using LogBroker.Server.Listeners;
-using LogBroker.Server.Search;
-using LogBroker.Server.Security;
 
-namespace LogBroker.Server.Services;
+namespace LogBroker.Server;
 
 /// <summary>The gRPC service logbroker.v1.Consumer. Only translates between messages and broker calls.</summary>
 internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
 {
+    /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
-        var table = new ServiceTable(services);
-        table.Unary(ConsumerMethods.Fetch.WithResponses(new FetchOutMarshaller()), Fetch);
+        var table = new ServiceTable(services, ServiceNames.Consumer);
+        table.Unary<FetchRequest, FetchOut>(nameof(Fetch), new FetchOutMarshaller(), Fetch);
         table.Duplex(
-            ConsumerMethods.StreamFetch.WithResponses(new FetchOutMarshaller()),
+            "StreamFetch",
+            Rpc.Marshaller.Protobuf(StreamFetchRequest.Parser),
+            new FetchOutMarshaller(),
             (requests, responses, context) => new FetchStream(broker, context).RunAsync(requests, responses));
-        table.ServerStreaming(ConsumerMethods.Read.WithResponses(new ReadOutMarshaller()), (request, responses, context) =>
+        table.ServerStreaming<ReadRequest, ReadOut>("Read", new ReadOutMarshaller(), (request, responses, context) =>
             new ReadStream(broker, limits, request, responses, context).RunAsync());
-        table.Unary(ConsumerMethods.ListOffsets, ListOffsets);
+        table.Unary<ListOffsetsRequest, ListOffsetsResponse>(nameof(ListOffsets), ListOffsets);
         var search = new NodeSearch(broker, limits.Time);
-        table.ServerStreaming(ConsumerMethods.Search, (request, responses, context) =>
+        table.ServerStreaming<SearchRequest, SearchResponse>("Search", (request, responses, context) =>
             SearchStream.RunAsync(search, request, isQuery: false, responses, context));
-        table.ServerStreaming(ConsumerMethods.Query, (request, responses, context) =>
+        table.ServerStreaming<SearchRequest, SearchResponse>("Query", (request, responses, context) =>
             SearchStream.RunAsync(search, request, isQuery: true, responses, context));
     }
 
@@ -62,7 +61,7 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
     {
         if (FetchRequests.Check(request) is { } error)
         {
-            return context.Refuse<FetchOut>(error);
+            return ErrorMap.Refuse<FetchOut>(context, error);
         }
 
         using var abort = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, context.Stopping);
@@ -74,7 +73,7 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
             var result = await broker.Fetch(command, abort.Token);
             if (!result.IsOk)
             {
-                return context.Refuse<FetchOut>(result.Error);
+                return ErrorMap.Refuse<FetchOut>(context, result.Error);
             }
 
             context.DisposeAtEnd(result.Value);
@@ -84,7 +83,7 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
         }
         catch (OperationCanceledException) when (context.Stopping.IsCancellationRequested)
         {
-            return context.Refuse<FetchOut>(new BrokerError(ErrorCode.ShuttingDown, "the node is stopping"));
+            return ErrorMap.Refuse<FetchOut>(context, new BrokerError(ErrorCode.ShuttingDown, "the node is stopping"));
         }
     }
 
@@ -103,7 +102,7 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
     {
         if (ErrorMap.TooMany("partitions", request.Partitions.Count, Limits.PartitionsPerFetchMax) is { } error)
         {
-            return context.Refuse<ListOffsetsResponse>(error);
+            return ErrorMap.Refuse<ListOffsetsResponse>(context, error);
         }
 
         var response = new ListOffsetsResponse();

@@ -5,10 +5,9 @@ using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Replication;
 using LogBroker.Rpc;
-using LogBroker.Server.Listeners;
 using LogBroker.Storage;
 
-namespace LogBroker.Server.Services;
+namespace LogBroker.Server;
 
 /// <summary>
 /// A fetch response: for each partition its header fields, and the log slice that follows them. It does not own the slices.

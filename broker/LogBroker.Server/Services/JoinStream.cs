@@ -2,10 +2,9 @@ using System.Threading.Channels;
 using Grpc.Core;
 using LogBroker.Coordinators;
 using LogBroker.Protocol;
-using LogBroker.Server.Errors;
 using Wire = LogBroker.Protocol.V1;
 
-namespace LogBroker.Server.Services;
+namespace LogBroker.Server;
 
 /// <summary>
 /// The Join stream of one group member. Only the newest assignment and the newest heartbeat response are kept, so a client that does not
@@ -53,6 +52,7 @@ internal sealed class JoinStream(
         }
     }
 
+    /// <inheritdoc/>
     public void Assigned(MemberMessage.Assigned assignment)
     {
         lock (_lock)
@@ -65,6 +65,7 @@ internal sealed class JoinStream(
         _responded.Writer.TryWrite(true);
     }
 
+    /// <inheritdoc/>
     public void Alive(int memberEpoch)
     {
         lock (_lock)
@@ -76,6 +77,7 @@ internal sealed class JoinStream(
         _responded.Writer.TryWrite(true);
     }
 
+    /// <inheritdoc/>
     public void Ended(BrokerError? error)
     {
         lock (_lock)
@@ -140,11 +142,8 @@ internal sealed class JoinStream(
             bool hasEnded;
             lock (_lock)
             {
-                assignment = _assignment;
-                heartbeatEpoch = _heartbeatEpoch;
-                hasEnded = _hasEnded;
-                _assignment = null;
-                _heartbeatEpoch = null;
+                (assignment, heartbeatEpoch, hasEnded) = (_assignment, _heartbeatEpoch, _hasEnded);
+                (_assignment, _heartbeatEpoch) = (null, null);
             }
 
             if (assignment is not null)
@@ -165,7 +164,7 @@ internal sealed class JoinStream(
 
             if (_error is not null)
             {
-                context.Refuse(_error);
+                ErrorMap.Refuse(context, _error);
             }
 
             return;

@@ -1,9 +1,8 @@
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
-using LogBroker.Server.Security;
 
-namespace LogBroker.Server.Services;
+namespace LogBroker.Server;
 
 /// <summary>Converts reassignment plans and reassignments (moves) to messages of the public API. Pure.</summary>
 internal static class MoveMessages

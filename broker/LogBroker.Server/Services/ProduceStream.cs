@@ -4,11 +4,9 @@ using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Replication;
 using LogBroker.Rpc;
-using LogBroker.Server.Errors;
-using LogBroker.Server.Traffic;
 using RequiredAcks = LogBroker.Replication.RequiredAcks;
 
-namespace LogBroker.Server.Services;
+namespace LogBroker.Server;
 
 /// <summary>
 /// One produce stream. Its reader submits batches to the broker in order. Results arrive on the broker's threads and are queued for the
@@ -102,6 +100,7 @@ internal sealed class ProduceStream : IProduceCallback, IDisposable
         await Produce(command, message.Records);
     }
 
+    /// <inheritdoc/>
     public void Completed(ulong correlationId, in ProduceOutcome outcome)
     {
         int slot = (int)correlationId;
@@ -140,8 +139,7 @@ internal sealed class ProduceStream : IProduceCallback, IDisposable
             _isIdle = false;
             while (_responses.TryDequeue(out var response))
             {
-                message.Ack = response.Ack;
-                message.Other = response.ControlMessage;
+                (message.Ack, message.Other) = (response.Ack, response.ControlMessage);
                 await responses.WriteAsync(message, WriteHint.Buffer, cancellationToken);
 
                 // Free the slot only now, so that a client that does not read its acks gets backpressure instead of filling memory.
@@ -155,6 +153,7 @@ internal sealed class ProduceStream : IProduceCallback, IDisposable
         }
     }
 
+    /// <inheritdoc/>
     public void Dispose()
     {
         _heartbeats.Dispose();

@@ -1,8 +1,7 @@
 using System.Buffers;
 using LogBroker.Protocol;
-using LogBroker.Server.Errors;
 
-namespace LogBroker.Server.Services;
+namespace LogBroker.Server;
 
 /// <summary>
 /// JIT warm-up: parses and validates one batch and serializes an error response, in memory. A cluster node otherwise first runs this code

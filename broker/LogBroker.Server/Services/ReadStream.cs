@@ -4,11 +4,8 @@ using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Replication;
 using LogBroker.Rpc.Server;
-using LogBroker.Server.Errors;
-using LogBroker.Server.Security;
-using LogBroker.Server.Traffic;
 
-namespace LogBroker.Server.Services;
+namespace LogBroker.Server;
 
 /// <summary>One Read call: a long poll in a loop, with control events between the frames that carry batches. Not thread-safe.</summary>
 internal sealed class ReadStream(
@@ -37,7 +34,7 @@ internal sealed class ReadStream(
     {
         if (await OpenAsync() is { } error)
         {
-            context.Refuse(error);
+            ErrorMap.Refuse(context, error);
             return;
         }
 
@@ -51,7 +48,7 @@ internal sealed class ReadStream(
                     continue;
                 }
 
-                context.Refuse(failed);
+                ErrorMap.Refuse(context, failed);
                 return;
             }
             catch (OperationCanceledException) when (context.Stopping.IsCancellationRequested)

@@ -5,11 +5,9 @@ using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Rpc.Server;
-using LogBroker.Server.Errors;
-using LogBroker.Server.Security;
 using LogBroker.Storage;
 
-namespace LogBroker.Server.Services;
+namespace LogBroker.Server;
 
 /// <summary>The gRPC service logbroker.v1.Topics. Only translates between messages and broker calls.</summary>
 internal sealed class TopicsService(IBroker broker)
@@ -24,16 +22,17 @@ internal sealed class TopicsService(IBroker broker)
 
     private readonly ClusterDescriptionCache _cluster = new(broker, TimeProvider.System);
 
+    /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
-        var table = new ServiceTable(services);
-        table.Unary(TopicMethods.CreateTopic, CreateTopic);
-        table.Unary(TopicMethods.GetTopic, GetTopic);
-        table.Unary(TopicMethods.ListTopics, ListTopics);
-        table.Unary(TopicMethods.UpdateTopic, UpdateTopic);
-        table.Unary(TopicMethods.DeleteTopic, DeleteTopic);
-        table.Unary(TopicMethods.AddPartitions, AddPartitions);
-        table.Unary(TopicMethods.DeleteRecords, DeleteRecords);
+        var table = new ServiceTable(services, ServiceNames.Topics);
+        table.Unary<CreateTopicRequest, Topic>(nameof(CreateTopic), CreateTopic);
+        table.Unary<GetTopicRequest, Topic>(nameof(GetTopic), GetTopic);
+        table.Unary<ListTopicsRequest, ListTopicsResponse>(nameof(ListTopics), ListTopics);
+        table.Unary<UpdateTopicRequest, Topic>(nameof(UpdateTopic), UpdateTopic);
+        table.Unary<DeleteTopicRequest, DeleteTopicResponse>(nameof(DeleteTopic), DeleteTopic);
+        table.Unary<AddPartitionsRequest, Topic>(nameof(AddPartitions), AddPartitions);
+        table.Unary<DeleteRecordsRequest, DeleteRecordsResponse>(nameof(DeleteRecords), DeleteRecords);
     }
 
     private async Task<Topic> CreateTopic(CreateTopicRequest request, ServerCallContext context)
@@ -41,7 +40,7 @@ internal sealed class TopicsService(IBroker broker)
         if ((ErrorMap.TooMany("config", request.Config.Count, ConfigEntriesMax)
             ?? ErrorMap.OutOfRange("request_id bytes", Encoding.UTF8.GetByteCount(request.RequestId), 0, RequestIdBytesMax)) is { } error)
         {
-            return context.Refuse<Topic>(error);
+            return ErrorMap.Refuse<Topic>(context, error);
         }
 
         var command = new CreateTopicCommand(
@@ -56,7 +55,7 @@ internal sealed class TopicsService(IBroker broker)
     {
         if ((ErrorMap.OutOfRange("page_size", request.PageSize, 0, int.MaxValue) ?? broker.NotReady) is { } error)
         {
-            return Task.FromResult(context.Refuse<ListTopicsResponse>(error));
+            return Task.FromResult(ErrorMap.Refuse<ListTopicsResponse>(context, error));
         }
 
         int size = request.PageSize == 0 ? PageSizeDefault : Math.Min(request.PageSize, PageSizeMax);
@@ -86,12 +85,12 @@ internal sealed class TopicsService(IBroker broker)
     {
         if (ErrorMap.TooMany("set", request.Set.Count, ConfigEntriesMax) is { } error)
         {
-            return context.Refuse<Topic>(error);
+            return ErrorMap.Refuse<Topic>(context, error);
         }
 
         if (request.Set.Keys.FirstOrDefault(request.Unset.Contains) is { } conflictingKey)
         {
-            return context.Refuse<Topic>(ErrorMap.Invalid("unset", ShownValue.Of(conflictingKey), "is in `set` as well"));
+            return ErrorMap.Refuse<Topic>(context, ErrorMap.Invalid("unset", ShownValue.Of(conflictingKey), "is in `set` as well"));
         }
 
         var command = new AlterTopicCommand(request.Name, request.Set, request.Unset, request.ValidateOnly)
@@ -108,8 +107,8 @@ internal sealed class TopicsService(IBroker broker)
         {
             if (!Guid.TryParseExact(request.TopicId, "N", out var guid))
             {
-                return context.Refuse<DeleteTopicResponse>(
-                    ErrorMap.Invalid("topic_id", ShownValue.Of(request.TopicId), "is not 32 hex digits"));
+                return ErrorMap.Refuse<DeleteTopicResponse>(
+                    context, ErrorMap.Invalid("topic_id", ShownValue.Of(request.TopicId), "is not 32 hex digits"));
             }
 
             id = new TopicId(guid);
@@ -118,7 +117,7 @@ internal sealed class TopicsService(IBroker broker)
         var result = await context.ChangesOf(broker).DeleteTopic(request.Name, id, request.ValidateOnly);
         return result.IsOk
             ? new DeleteTopicResponse { TopicId = result.Value.ToString() }
-            : context.Refuse<DeleteTopicResponse>(result.Error);
+            : ErrorMap.Refuse<DeleteTopicResponse>(context, result.Error);
     }
 
     private async Task<Topic> AddPartitions(AddPartitionsRequest request, ServerCallContext context) =>
@@ -130,7 +129,7 @@ internal sealed class TopicsService(IBroker broker)
     {
         if (request.Partitions.Count == 0)
         {
-            return context.Refuse<DeleteRecordsResponse>(ErrorMap.Invalid("partitions", "(empty)", "must name at least one"));
+            return ErrorMap.Refuse<DeleteRecordsResponse>(context, ErrorMap.Invalid("partitions", "(empty)", "must name at least one"));
         }
 
         var error = ErrorMap.TooMany("partitions", request.Partitions.Count, Limits.PartitionsPerFetchMax);
@@ -163,11 +162,11 @@ internal sealed class TopicsService(IBroker broker)
             }
         }
 
-        return context.Refuse<DeleteRecordsResponse>(error!);
+        return ErrorMap.Refuse<DeleteRecordsResponse>(context, error!);
     }
 
     private Topic Respond(Result<TopicDescription> result, ServerCallContext context) =>
-        result.IsOk ? ToMessage(result.Value, context.Caller) : context.Refuse<Topic>(result.Error);
+        result.IsOk ? ToMessage(result.Value, context.Caller) : ErrorMap.Refuse<Topic>(context, result.Error);
 
     private Topic ToMessage(TopicDescription topic, Caller caller, bool isBrief = false)
     {

@@ -1,10 +1,7 @@
 using System.CommandLine;
 using System.Net;
-using LogBroker.Server.Configuration;
-using LogBroker.Server.Process;
-using LogBroker.Server.Security;
 
-namespace LogBroker.Server.Stopping;
+namespace LogBroker.Server;
 
 /// <summary>
 /// <c>logbrokerd probe</c>: requests a <c>/healthz</c> page from the broker that runs with the same configuration. It is the health check
@@ -39,10 +36,7 @@ internal static class ProbeCommand
     public static async Task<(bool? IsOk, string Text)> RequestAsync(EffectiveConfig config, string page)
     {
         HostPort.TryParse(config.Text(ConfigTable.ListenHttp), out var at);
-        if (at.IsWildcard)
-        {
-            at = at with { Host = IPAddress.Loopback.ToString() };
-        }
+        at = at.IsWildcard ? at with { Host = IPAddress.Loopback.ToString() } : at;
 
         // The certificate is not checked: nothing secret is sent, and it need not name this address.
         using var handler = new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false };

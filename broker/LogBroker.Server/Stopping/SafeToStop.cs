@@ -2,7 +2,7 @@ using LogBroker.Cluster;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server.Stopping;
+namespace LogBroker.Server;
 
 /// <summary>The probe <c>/healthz/safe-to-stop</c>. It needs no authentication, so it names no topic.</summary>
 internal static class SafeToStop

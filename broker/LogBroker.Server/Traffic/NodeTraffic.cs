@@ -1,6 +1,6 @@
 using LogBroker.Protocol;
 
-namespace LogBroker.Server.Traffic;
+namespace LogBroker.Server;
 
 /// <summary>
 /// The clients of this node: those that are connected, and recently closed ones that had traffic. It limits their counters, of which a
@@ -65,8 +65,7 @@ internal sealed class NodeTraffic
         client.IsClosed = true;
         lock (_lock)
         {
-            int topics = client.TopicCount;
-            if (_open.Remove(client) && topics > 0)
+            if (_open.Remove(client) && client.TopicCount is > 0 and var topics)
             {
                 _closed.Enqueue((client, topics));
                 _closedTopics += topics;

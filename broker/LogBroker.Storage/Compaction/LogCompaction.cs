@@ -48,10 +48,7 @@ internal sealed class LogCompaction(
             }
 
             dirty += segment.Bytes;
-            if (oldestMs < 0)
-            {
-                oldestMs = segment.FirstAppendMs;
-            }
+            oldestMs = oldestMs < 0 ? segment.FirstAppendMs : oldestMs;
         }
 
         bool isOld = oldestMs >= 0 && nowMs - oldestMs > log.Config.CompactionLagMsMax;

@@ -241,8 +241,7 @@ internal sealed class SegmentRewrite : IDisposable
         if (!extendsEmptyRange)
         {
             FlushEmpty();
-            _emptyEpoch = batch.LeaderEpoch;
-            _emptyFrom = batch.BaseOffset;
+            (_emptyEpoch, _emptyFrom) = (batch.LeaderEpoch, batch.BaseOffset);
         }
         else
         {

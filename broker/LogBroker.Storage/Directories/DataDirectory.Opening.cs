@@ -148,17 +148,7 @@ public sealed partial class DataDirectory
 
     private static string? ParentOf(string path)
     {
-        if (path is "/" or ".")
-        {
-            return null;
-        }
-
         int end = path.LastIndexOf('/');
-        return end switch
-        {
-            < 0 => ".",
-            0 => "/",
-            _ => path[..end],
-        };
+        return path is "/" or "." ? null : end < 0 ? "." : end == 0 ? "/" : path[..end];
     }
 }

@@ -128,11 +128,7 @@ public sealed partial class DataDirectory : IDisposable
     /// <returns>The directory, or an error that says file, reason and remedy.</returns>
     public static Result<DataDirectory> Open(IDisk disk, string path, DataDirectoryOptions options)
     {
-        if (path.Length > 1)
-        {
-            path = path.TrimEnd('/');
-        }
-
+        path = path.Length > 1 ? path.TrimEnd('/') : path;
         try
         {
             CreateWithParents(disk, path);

@@ -114,11 +114,7 @@ internal sealed class OpenFiles(IDisk disk, IFatalFailure fatal, int filesMax)
         int skips = 0;
         for (int probes = 2 * _open.Count; probes > 0 && skips < UnsyncedSkipsMax; probes--)
         {
-            if (_clockHand >= _open.Count)
-            {
-                _clockHand = 0;
-            }
-
+            _clockHand = _clockHand < _open.Count ? _clockHand : 0;
             SegmentFile file = _open[_clockHand];
             if (!file.ClearRecentlyUsed() && TryClose(file, evenUnsynced))
             {
@@ -126,11 +122,7 @@ internal sealed class OpenFiles(IDisk disk, IFatalFailure fatal, int filesMax)
                 return true;
             }
 
-            if (!evenUnsynced && file.IsUnsynced)
-            {
-                skips++;
-            }
-
+            skips += !evenUnsynced && file.IsUnsynced ? 1 : 0;
             _clockHand++;
         }
 

@@ -52,6 +52,7 @@ public sealed class FlushQueue : IWorker, IDisposable
     /// <summary>The number of group commits that synced something.</summary>
     public long FlushCount => Volatile.Read(ref _flushes);
 
+    /// <inheritdoc/>
     public bool HasWork
     {
         get
@@ -63,6 +64,7 @@ public sealed class FlushQueue : IWorker, IDisposable
         }
     }
 
+    /// <inheritdoc/>
     public long StepsDone => FlushCount + Volatile.Read(ref _syncs);
 
     /// <summary>Creates a disk's queue. With a thread, it starts immediately.</summary>

@@ -77,12 +77,7 @@ internal sealed class LogAppender(
                 log.RaiseFormat();
             }
 
-            tail = log.Map.Tail switch
-            {
-                null => roller.StartSegment(),
-                { IsClosed: true } => roller.Roll(),
-                { } active => active,
-            };
+            tail = log.Map.Tail is not { } active ? roller.StartSegment() : active.IsClosed ? roller.Roll() : active;
             tailWriter.Write(tail, bytes);
         }
         catch (DiskFullException)

@@ -57,8 +57,7 @@ internal struct MappedRange(Segment segment)
 
         if (!extendsRange)
         {
-            _start = at;
-            _populatedAt = _segment.Env.Time.GetTimestamp();
+            (_start, _populatedAt) = (at, _segment.Env.Time.GetTimestamp());
         }
 
         _end = end;

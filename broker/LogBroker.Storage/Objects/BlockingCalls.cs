@@ -154,8 +154,7 @@ internal sealed class BlockingCall(TimeProvider time, Action<BlockingCall> work)
     {
         lock (_gate)
         {
-            Buffer = buffer;
-            _progressAt = time.GetTimestamp();
+            (Buffer, _progressAt) = (buffer, time.GetTimestamp());
         }
 
         work(this);

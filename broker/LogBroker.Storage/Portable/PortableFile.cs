@@ -149,8 +149,7 @@ internal sealed class PortableFile(string path, SafeFileHandle handle) : IDiskFi
         {
             for (int count; (count = ReadStored(from, buffer)) > 0; from += count)
             {
-                int first = buffer.AsSpan(0, count).IndexOfAnyExcept((byte)0);
-                if (first >= 0)
+                if (buffer.AsSpan(0, count).IndexOfAnyExcept((byte)0) is >= 0 and var first)
                 {
                     return from + first;
                 }
@@ -171,14 +170,8 @@ internal sealed class PortableFile(string path, SafeFileHandle handle) : IDiskFi
         try
         {
             int done = 0;
-            while (done < destination.Length)
+            while (done < destination.Length && RandomAccess.Read(handle, destination[done..], at + done) is > 0 and var count)
             {
-                int count = RandomAccess.Read(handle, destination[done..], at + done);
-                if (count == 0)
-                {
-                    break;
-                }
-
                 done += count;
             }
 

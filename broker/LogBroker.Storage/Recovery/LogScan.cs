@@ -66,11 +66,7 @@ internal sealed class LogScan(RecoveringLog log, TailTruncation truncation, LogO
             }
 
             segment.OnRecovered(scanner.NextPosition, log.End, endsWithRecord: !batch.IsEpochRow);
-            if (!batch.IsEpochRow)
-            {
-                records = (scanner.NextPosition, log.Epochs);
-            }
-
+            records = batch.IsEpochRow ? records : (scanner.NextPosition, log.Epochs);
             CheckAgainstCheckpoint(segment, scanner.NextPosition);
             ReportProgress(segment, scanner.NextPosition, at, bases.Count);
         }

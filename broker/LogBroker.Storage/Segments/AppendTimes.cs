@@ -185,8 +185,7 @@ internal sealed class AppendTimes
             double ratio = (_marks[i + 1].Ms - _marks[i - 1].Ms) / (double)(nowMs - _marks[i - 1].Ms + StepMs);
             if (ratio < smallestRatio)
             {
-                bestIndex = i;
-                smallestRatio = ratio;
+                (bestIndex, smallestRatio) = (i, ratio);
             }
         }
 

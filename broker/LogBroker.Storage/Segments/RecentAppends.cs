@@ -16,8 +16,7 @@ internal struct RecentAppends
         long now = time.GetTimestamp();
         if (now >= _expiresAt)
         {
-            _from = at;
-            _expiresAt = now + time.TimestampFrequency;
+            (_from, _expiresAt) = (at, now + time.TimestampFrequency);
         }
     }
 

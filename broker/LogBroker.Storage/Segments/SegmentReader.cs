@@ -56,10 +56,7 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
                 next = batchEnd;
                 position += totalBytes;
                 hasRecords |= !isEmpty;
-                if (hasRecords)
-                {
-                    position = SkipVerified(ref window, start, position, limit, bytesMax, ref next);
-                }
+                position = hasRecords ? SkipVerified(ref window, start, position, limit, bytesMax, ref next) : position;
             }
 
             if (position == start)
@@ -115,11 +112,7 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
 
                 Offset batchEnd = batch.NextOffset;
                 CheckBytes(ref window, batch.Crc, position, totalBytes);
-                if (!isMarker)
-                {
-                    next = batchEnd;
-                }
-
+                next = isMarker ? next : batchEnd;
                 position += totalBytes;
             }
 

@@ -6,6 +6,7 @@ public sealed class MemoryStateStore : IStateStore
     private readonly Lock _gate = new();
     private readonly SortedDictionary<byte[], byte[]> _values = new(StateKeyOrder.Instance);
 
+    /// <inheritdoc/>
     public byte[]? Get(ReadOnlySpan<byte> key)
     {
         byte[] wanted = key.ToArray();
@@ -15,6 +16,7 @@ public sealed class MemoryStateStore : IStateStore
         }
     }
 
+    /// <inheritdoc/>
     public void Write(StateBatch batch, bool sync)
     {
         lock (_gate)
@@ -23,6 +25,7 @@ public sealed class MemoryStateStore : IStateStore
         }
     }
 
+    /// <inheritdoc/>
     public IReadOnlyList<KeyValuePair<byte[], byte[]>> Scan(ReadOnlySpan<byte> prefix)
     {
         byte[] wanted = prefix.ToArray();
@@ -36,6 +39,7 @@ public sealed class MemoryStateStore : IStateStore
         }
     }
 
+    /// <inheritdoc/>
     public void Dispose()
     {
     }
@@ -47,5 +51,6 @@ public sealed class StateKeyOrder : IComparer<byte[]>
     /// <summary>The only instance.</summary>
     public static StateKeyOrder Instance { get; } = new();
 
+    /// <inheritdoc/>
     public int Compare(byte[]? x, byte[]? y) => x.AsSpan().SequenceCompareTo(y);
 }

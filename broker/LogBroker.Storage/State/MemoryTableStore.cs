@@ -6,6 +6,7 @@ public sealed class MemoryTableStore : ITableStore
     private readonly Lock _gate = new();
     private readonly SortedList<byte[], byte[]> _values = new(StateKeyOrder.Instance);
 
+    /// <inheritdoc/>
     public byte[]? Get(ReadOnlySpan<byte> key)
     {
         lock (_gate)
@@ -15,6 +16,7 @@ public sealed class MemoryTableStore : ITableStore
         }
     }
 
+    /// <inheritdoc/>
     public bool Has(ReadOnlySpan<byte> key)
     {
         lock (_gate)
@@ -24,6 +26,7 @@ public sealed class MemoryTableStore : ITableStore
         }
     }
 
+    /// <inheritdoc/>
     public void Write(StateBatch batch)
     {
         lock (_gate)
@@ -32,6 +35,7 @@ public sealed class MemoryTableStore : ITableStore
         }
     }
 
+    /// <inheritdoc/>
     public void Clear(ReadOnlySpan<byte> prefix)
     {
         lock (_gate)
@@ -44,6 +48,7 @@ public sealed class MemoryTableStore : ITableStore
         }
     }
 
+    /// <inheritdoc/>
     public IReadOnlyList<KeyValuePair<byte[], byte[]>> Scan(
         ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, int entriesMax, long bytesMax)
     {
@@ -74,6 +79,7 @@ public sealed class MemoryTableStore : ITableStore
         }
     }
 
+    /// <inheritdoc/>
     public void Dispose()
     {
     }

@@ -80,8 +80,7 @@ public sealed class IndexBuilder
     internal void Clear()
     {
         Array.Fill(_recent, ulong.MaxValue);
-        _count = 0;
-        _flags = BlockFlags.None;
+        (_count, _flags) = (0, BlockFlags.None);
         Blocks.Clear();
         Schemas.Clear();
     }

@@ -29,10 +29,7 @@ internal readonly record struct PageCoding(int HashBits, int RiceBits, int Block
         int hashes = 1;
         for (int i = 1; i < entries.Length; i++)
         {
-            if (entries[i] >> 32 != entries[i - 1] >> 32)
-            {
-                hashes++;
-            }
+            hashes += entries[i] >> 32 == entries[i - 1] >> 32 ? 0 : 1;
         }
 
         return new PageCoding(hashBits, Math.Max(0, hashBits - BitsFor(hashes)), BitsFor(blocks));
@@ -103,11 +100,7 @@ internal readonly record struct PageCoding(int HashBits, int RiceBits, int Block
                 unary++;
             }
 
-            if (isNew)
-            {
-                hash += (((uint)unary << RiceBits) | Take(page, ref at, RiceBits)) + 1;
-            }
-
+            hash += isNew ? (((uint)unary << RiceBits) | Take(page, ref at, RiceBits)) + 1 : 0;
             block = isNew ? Take(page, ref at, BlockBits) : block + ((1u << unary) | Take(page, ref at, unary));
         }
     }

@@ -9,12 +9,7 @@ public sealed class WordFilter
     private readonly bool _needsAll;
     private readonly WordFilter[] _parts;
 
-    private WordFilter(uint hash, bool needsAll, WordFilter[] parts)
-    {
-        _hash = hash;
-        _needsAll = needsAll;
-        _parts = parts;
-    }
+    private WordFilter(uint hash, bool needsAll, WordFilter[] parts) => (_hash, _needsAll, _parts) = (hash, needsAll, parts);
 
     /// <summary>The hashes of all its words.</summary>
     internal IEnumerable<uint> Hashes => _parts.Length == 0 ? [_hash] : _parts.SelectMany(static part => part.Hashes);

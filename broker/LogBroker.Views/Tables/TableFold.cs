@@ -55,10 +55,7 @@ internal sealed class TableFold
             error = reader.Error;
         }
 
-        if (error is not null)
-        {
-            Unreadable++;
-        }
+        Unreadable += error is null ? 0 : 1;
     }
 }
 

@@ -64,10 +64,7 @@ internal sealed partial class TableView
             if (isExpired || IsBeforeStart(record.Offset))
             {
                 changes.Delete(entryKey);
-                if (isExpired)
-                {
-                    clearedBelowMs = Math.Max(clearedBelowMs, record.TimestampMs + 1);
-                }
+                clearedBelowMs = isExpired ? Math.Max(clearedBelowMs, record.TimestampMs + 1) : clearedBelowMs;
             }
         }
 

@@ -44,14 +44,7 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
 
     private bool IsConsistent => Applied >= replica.Consistency.From || IsLogEmpty;
 
-    private bool IsLogEmpty
-    {
-        get
-        {
-            LogBounds bounds = replica.Log.Bounds;
-            return bounds.End <= bounds.LogStart;
-        }
-    }
+    private bool IsLogEmpty => replica.Log.Bounds is var bounds && bounds.End <= bounds.LogStart;
 
     private Offset StableEnd => replica.Context.LastStableOffset;
 
@@ -315,8 +308,7 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
         if (applied < bounds.LogStart)
         {
             // The records in between were deleted, and the view's older entries are hidden from readers.
-            applied = bounds.LogStart;
-            _epoch = bounds.Start.Epoch;
+            (applied, _epoch) = (bounds.LogStart, bounds.Start.Epoch);
             Volatile.Write(ref _applied, applied.Value);
         }
 
@@ -334,8 +326,7 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
             {
                 lock (_waiters)
                 {
-                    _mustRebuild = true;
-                    _isReady = false;
+                    (_mustRebuild, _isReady) = (true, false);
                 }
 
                 return null;
@@ -372,10 +363,7 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
             if (record.Value is { } value)
             {
                 changes.Put(entryKey, TableKeys.EntryValue(record.Offset.Value, record.TimestampMs, value.Span));
-                if (!exists)
-                {
-                    entries++;
-                }
+                entries += exists ? 0 : 1;
             }
             else if (exists)
             {

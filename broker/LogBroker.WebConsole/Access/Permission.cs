@@ -55,21 +55,9 @@ internal sealed record Permission(AccessOperation Operation, Verdict Verdict, Ac
 
         AccessRule[] denying = [.. rules.Where(rule => rule.Permission == AccessPermission.Deny && Names(rule))];
         AccessRule[] allowing = [.. rules.Where(rule => rule.Permission == AccessPermission.Allow && (Names(rule) || Implies(rule)))];
-        if (denying.Any(IsForAnyHost))
-        {
-            return new(operation, Verdict.Denied, denying);
-        }
-
-        if (allowing.Length == 0)
-        {
-            return new(operation, Verdict.NotAllowed, []);
-        }
-
-        if (denying.Length == 0 && allowing.Any(IsForAnyHost))
-        {
-            return new(operation, Verdict.Allowed, allowing);
-        }
-
-        return new(operation, Verdict.DependsOnHost, [.. allowing, .. denying]);
+        return denying.Any(IsForAnyHost) ? new(operation, Verdict.Denied, denying)
+            : allowing.Length == 0 ? new(operation, Verdict.NotAllowed, [])
+            : denying.Length == 0 && allowing.Any(IsForAnyHost) ? new(operation, Verdict.Allowed, allowing)
+            : new(operation, Verdict.DependsOnHost, [.. allowing, .. denying]);
     }
 }

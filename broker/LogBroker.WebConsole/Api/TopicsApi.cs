@@ -59,8 +59,7 @@ internal static class TopicsApi
         NewTopic request = await call.Exchange.ReadAsync<NewTopic>();
         void Configure(TopicSpec spec)
         {
-            spec.Partitions = request.Partitions;
-            spec.ReplicationFactor = request.Replicas;
+            (spec.Partitions, spec.ReplicationFactor) = (request.Partitions, request.Replicas);
             if (request.IsTable)
             {
                 spec.Config["cleanup.policy"] = "compact";

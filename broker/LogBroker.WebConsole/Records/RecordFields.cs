@@ -57,11 +57,7 @@ internal sealed class RecordFields(ShownRecord record) : IDisposable
     private static JsonDocument? Parse(ReadOnlyMemory<byte>? content)
     {
         ReadOnlyMemory<byte> bytes = content.GetValueOrDefault();
-        if (bytes.Span.StartsWith(Encoding.UTF8.Preamble))
-        {
-            bytes = bytes[Encoding.UTF8.Preamble.Length..];
-        }
-
+        bytes = bytes.Span.StartsWith(Encoding.UTF8.Preamble) ? bytes[Encoding.UTF8.Preamble.Length..] : bytes;
         try
         {
             return bytes.Span.TrimStart(" \t\r\n"u8) is [(byte)'{' or (byte)'[', ..] ? JsonDocument.Parse(bytes, Options) : null;
@@ -81,11 +77,7 @@ internal sealed class RecordFields(ShownRecord record) : IDisposable
         }
 
         (string? name, int? index) = path[depth];
-        if (int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out int number))
-        {
-            index = number;
-        }
-
+        index = int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out int number) ? number : index;
         return json.ValueKind switch
         {
             JsonValueKind.Object => json.EnumerateObject().Where(p => NameOf(p) == name).SelectMany(p => Select(p.Value, path, depth + 1)),

@@ -9,8 +9,7 @@ internal sealed class Session : IAsyncDisposable
 
     public Session(NodeEndpoint node, IConsoleUser? user, Credentials? credentials)
     {
-        Node = node;
-        User = user;
+        (Node, User) = (node, user);
         Client = new LogBrokerClient(new LogBrokerClientOptions
         {
             Servers = node.Advertised,
@@ -48,6 +47,7 @@ internal sealed class Session : IAsyncDisposable
 
     public CancellationToken Ended => _ended.Token;
 
+    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await _ended.CancelAsync();

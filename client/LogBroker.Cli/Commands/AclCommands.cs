@@ -33,19 +33,11 @@ internal static class AclCommands
             Run = async (context, ct) =>
             {
                 AccessRule[] rules = options.Rules(context.Arguments, permission);
-                foreach (AccessRule rule in rules)
-                {
-                    RequireNoWildcard(rule);
-                }
-
+                Array.ForEach(rules, RequireNoWildcard);
                 await using LogBrokerClient client = await UserCommands.ConnectAsync(context, ct);
                 await client.Access.CreateRulesAsync(rules, ct);
                 UserNames.WarnIfUnmatchable(context, rules[0].Principal[AccessRule.UserPrefix.Length..]);
-                foreach (var rule in rules)
-                {
-                    ChangeConfirmation.DiffLine(context, '+', AclRules.TextOf(rule));
-                }
-
+                Array.ForEach(rules, rule => ChangeConfirmation.DiffLine(context, '+', AclRules.TextOf(rule)));
                 return Report(context, rules, $"added {HumanSize.Counted(rules.Length, "rule")}");
             },
         };
@@ -102,11 +94,7 @@ internal static class AclCommands
                     throw new CliException(ExitCode.NotFound, "no rule matches", "a prefix needs --prefix; see: logbroker acl list");
                 }
 
-                foreach (var rule in found)
-                {
-                    ChangeConfirmation.DiffLine(context, '-', AclRules.TextOf(rule));
-                }
-
+                Array.ForEach(found, rule => ChangeConfirmation.DiffLine(context, '-', AclRules.TextOf(rule)));
                 if (context.Arguments.GetValue(dryRun))
                 {
                     return Report(context, found, "nothing was deleted (dry run)");

@@ -51,11 +51,7 @@ internal static class ConsumeCommand
             Details = Help,
             Run = (context, ct) => RunAsync(context, args, ct),
         };
-        foreach (Option option in args.Csv.All)
-        {
-            command.Options.Add(option);
-        }
-
+        Array.ForEach(args.Csv.All, command.Options.Add);
         return command;
     }
 

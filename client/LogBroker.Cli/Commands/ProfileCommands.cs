@@ -39,11 +39,7 @@ internal static class ProfileCommands
 
                 ClientProfile profile = await BuildProfileAsync(context, password, ConnectionResolver.PathOf(context, token), ct);
                 ProfileFile file = Load(context);
-                if (file.Profiles.Count == 0)
-                {
-                    file.Current = chosen;
-                }
-
+                file.Current = file.Profiles.Count == 0 ? chosen : file.Current;
                 file.Profiles[chosen] = profile;
                 Save(file);
                 string use = file.Current == chosen
@@ -134,11 +130,7 @@ internal static class ProfileCommands
                 string chosen = RequireExisting(file, context.Arguments.GetRequiredValue(name));
                 OutputRecord record = RecordOf(file, chosen);
                 file.Profiles.Remove(chosen);
-                if (file.Current == chosen)
-                {
-                    file.Current = null;
-                }
-
+                file.Current = file.Current == chosen ? null : file.Current;
                 Save(file);
                 context.ReportResult(record, $"deleted profile {chosen}" + (file.Current is null ? "; none is current" : ""));
                 return Task.FromResult(ExitCode.Ok);

@@ -41,11 +41,7 @@ internal sealed class QueueCreateCommand
                 + "A topic that is created gets retention.queues=wait, so that retention keeps its unfinished records.",
             Run = it.RunAsync,
         };
-        foreach (Option option in (Option[])[.. it._settings.All, it._ifNotExists, it._dryRun])
-        {
-            command.Options.Add(option);
-        }
-
+        Array.ForEach([.. it._settings.All, it._ifNotExists, it._dryRun], command.Options.Add);
         return command;
     }
 

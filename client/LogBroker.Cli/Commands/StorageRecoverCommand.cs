@@ -1,5 +1,5 @@
 using System.CommandLine;
-using LogBroker.Archive;
+using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Storage;
 
@@ -136,7 +136,7 @@ internal sealed class StorageRecoverCommand
         StoreUse use = withoutArchive ? StoreUse.Ignored : StoreUse.NotRead;
         if (store is not null)
         {
-            plan = Require(await plan.WithStore(store, ct));
+            plan = Require(await recovery.WithStore(plan, store, ct));
             use = StoreUse.Read;
         }
 

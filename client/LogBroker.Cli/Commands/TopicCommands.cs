@@ -45,7 +45,7 @@ internal static class TopicCommands
             Run = async (context, ct) =>
             {
                 string topic = context.Arguments.GetRequiredValue(name);
-                Dictionary<string, string> pairs = KeyValuePairs.Parse(context.Arguments.GetRequiredValue(config), config.Name);
+                Dictionary<string, string> pairs = KeyValuePairs.Parse(context.Arguments.GetRequiredValue(config), "--config");
                 bool isDry = context.Arguments.GetValue(dryRun);
                 await using LogBrokerClient client = context.CreateClient();
                 TopicDescription created;

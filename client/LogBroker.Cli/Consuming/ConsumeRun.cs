@@ -150,10 +150,7 @@ internal sealed class ConsumeRun(
         lock (_lock)
         {
             _partitionCounts[topic] = known + added.Length;
-            foreach (var partition in added)
-            {
-                _nextOffsets[(topic, partition)] = 0;
-            }
+            Array.ForEach(added, partition => _nextOffsets[(topic, partition)] = 0);
         }
 
         await Task.WhenAll(

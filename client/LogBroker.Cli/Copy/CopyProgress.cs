@@ -53,10 +53,7 @@ internal sealed class CopyProgress
         lock (_lock)
         {
             PendingCopy record = _free.TryPop(out PendingCopy? used) ? used : new PendingCopy();
-            record.Partition = partition;
-            record.Offset = offset;
-            record.Bytes = bytes;
-            record.IsWritten = null;
+            (record.Partition, record.Offset, record.Bytes, record.IsWritten) = (partition, offset, bytes, null);
             _pending[partition].Enqueue(record);
             return record;
         }
@@ -68,16 +65,8 @@ internal sealed class CopyProgress
         lock (_lock)
         {
             record.IsWritten = isWritten;
-            if (isWritten)
-            {
-                Records++;
-            }
-
-            if (isWritten)
-            {
-                Bytes += record.Bytes;
-            }
-
+            Records += isWritten ? 1 : 0;
+            Bytes += isWritten ? record.Bytes : 0;
             Queue<PendingCopy> pending = _pending[record.Partition];
             while (pending.TryPeek(out PendingCopy? first) && first.IsWritten == true)
             {

@@ -50,8 +50,7 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
     public async Task PlanAsync(CancellationToken ct)
     {
         int count = source.Partitions.Count;
-        int highest = plan.Offsets.Keys.Concat(plan.Partitions ?? []).DefaultIfEmpty().Max();
-        if (highest >= count)
+        if (plan.Offsets.Keys.Concat(plan.Partitions ?? []).DefaultIfEmpty().Max() is var highest && highest >= count)
         {
             throw new CliException(ExitCode.NotFound, ErrorText.NoPartition(Topic, highest, count));
         }
@@ -70,8 +69,7 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
         Dictionary<int, long> ends = await OffsetsAt(Position.End);
         foreach (int partition in read)
         {
-            long first = plan.Offsets.GetValueOrDefault(partition, firsts[partition]);
-            long end = ends[partition];
+            (long first, long end) = (plan.Offsets.GetValueOrDefault(partition, firsts[partition]), ends[partition]);
             if (first < starts[partition])
             {
                 context.Info(ConsumeRun.DeletedWarning(Topic, partition, first, starts[partition]));
@@ -166,11 +164,7 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
     {
         int[] added = await PartitionWatch.AddedAsync(context, client, Topic, known, stop.Token);
         await target.GrowAsync(Topic, known + added.Length, stop.Token);
-        foreach (var partition in added)
-        {
-            _progress.AddPartition(partition, 0);
-        }
-
+        Array.ForEach(added, partition => _progress.AddPartition(partition, 0));
         var options = new ReadOptions { PrefetchBytes = PrefetchBytes };
         IAsyncEnumerable<ReadEvent> reader = client.ReadEventsAsync([Topic], Position.Start, null, added, options, stop.Token);
         await Task.WhenAll(
@@ -239,8 +233,7 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
     {
         TimeSpan elapsed = context.Host.Time.GetElapsedTime(_startedAt);
         ((int, long)[] offsets, bool isExact) = _progress.ResumePoint();
-        string from = FromOf(offsets);
-        long copied = _progress.Records;
+        (string from, long copied) = (FromOf(offsets), _progress.Records);
         var outcome = new OutputRecord
         {
             { "source", Topic },
@@ -255,11 +248,7 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
 
         context.ReportResult(
             outcome, $"copied {HumanSize.Counted(copied, "record")} ({HumanSize.Bytes(_progress.Bytes)}) in {HumanSize.Duration(elapsed)}");
-        foreach (var failure in failures)
-        {
-            context.Error(failure.Message, failure.Hint);
-        }
-
+        Array.ForEach(failures, failure => context.Error(failure.Message, failure.Hint));
         if (failures.Length > 0 || isInterrupted)
         {
             from += IsBetweenTimes ? $",{plan.From}" : plan.Until is null && CopiesAll ? ",start" : "";
@@ -275,17 +264,7 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
             context.Info($"the later records begin at --from {ShellCommandLine.Quoted($"{plan.Until}")}");
         }
 
-        if (isInterrupted)
-        {
-            return ExitCode.Interrupted;
-        }
-
-        if (failures.Length == 0)
-        {
-            return ExitCode.Ok;
-        }
-
-        return copied > 0 ? ExitCode.Partial : failures[0].Exit;
+        return isInterrupted ? ExitCode.Interrupted : failures.Length == 0 ? ExitCode.Ok : copied > 0 ? ExitCode.Partial : failures[0].Exit;
     }
 
     private (double? Share, string Text) ProgressState()

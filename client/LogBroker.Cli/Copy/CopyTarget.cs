@@ -73,15 +73,11 @@ internal sealed class CopyTarget(CommandContext context, LogBrokerClient client,
     {
         try
         {
-            int actual = KeepsPartitions ? (await client.Topics.GetAsync(name, ct)).Partitions.Count : partitions;
-            if (actual < partitions)
+            if (KeepsPartitions && (await client.Topics.GetAsync(name, ct)).Partitions.Count is var actual && actual < partitions)
             {
-                if (!MayAlter)
-                {
-                    throw PartitionMismatch(source, partitions, actual);
-                }
-
-                await client.Topics.AddPartitionsAsync(name, partitions, validateOnly: false, ct);
+                _ = MayAlter
+                    ? await client.Topics.AddPartitionsAsync(name, partitions, validateOnly: false, ct)
+                    : throw PartitionMismatch(source, partitions, actual);
                 context.Info($"added {HumanSize.Counted(partitions - actual, "partition")} to topic {name}");
             }
         }

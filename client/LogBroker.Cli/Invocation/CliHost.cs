@@ -82,8 +82,7 @@ internal sealed class CliHost
     {
         try
         {
-            int columns = Console.WindowWidth;
-            return columns > 0 ? columns : 120;
+            return Console.WindowWidth is var columns and > 0 ? columns : 120;
         }
         catch (IOException)
         {

@@ -49,6 +49,7 @@ internal sealed class ProgressLine : IDisposable
         }
     }
 
+    /// <inheritdoc/>
     public void Dispose()
     {
         _timer.Dispose();

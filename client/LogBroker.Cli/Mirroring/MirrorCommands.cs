@@ -101,8 +101,7 @@ internal static class MirrorCommands
 
         string equal = $"no difference in {HumanSize.Counted(partitions.Sum(p => p.Records), "record")} of "
             + HumanSize.Counted(partitions.Length, "partition");
-        var lag = partitions.Sum(p => p.Lag);
-        if (lag > 0)
+        if (partitions.Sum(p => p.Lag) is > 0 and var lag)
         {
             throw new CliException(
                 ExitCode.Partial, $"{equal}, but the copy is {HumanSize.Counted(lag, "offset")} behind", "let 'mirror run' catch up");

@@ -204,17 +204,9 @@ internal sealed class ProduceRun(
         }
 
         bool isGood = summary.Failure is null && badInput is null;
-        if (isGood)
-        {
-            return ExitCode.Ok;
-        }
-
-        if (summary.Acknowledged > 0)
-        {
-            return ExitCode.Partial;
-        }
-
-        return summary.Failure is not null ? ErrorText.ExitOf(summary.Failure) : badInput!.Exit;
+        return isGood ? ExitCode.Ok
+            : summary.Acknowledged > 0 ? ExitCode.Partial
+            : summary.Failure is not null ? ErrorText.ExitOf(summary.Failure) : badInput!.Exit;
     }
 
     private void WriteResumeHint(ProduceSummary summary)

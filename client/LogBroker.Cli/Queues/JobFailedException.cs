@@ -12,5 +12,6 @@ internal sealed class JobFailedException(string outcome, string errorTail)
 
     private string ErrorTail { get; } = errorTail;
 
+    /// <inheritdoc/>
     public override string ToString() => ErrorTail;
 }

@@ -37,9 +37,7 @@ internal sealed class TopSampler : IAsyncDisposable
     public async Task<TopSample> TakeAsync(CancellationToken ct)
     {
         ClusterHealth? health = null;
-        _records.BeginSample();
-        _bytes.BeginSample();
-        _commits.BeginSample();
+        Array.ForEach([_records, _bytes, _commits], tracker => tracker.BeginSample());
         TopList[] lists = await Task.WhenAll(
             ListAsync(() => TopicsAsync(ct)),
             ListAsync(() => GroupsAsync(ct)),
@@ -52,6 +50,7 @@ internal sealed class TopSampler : IAsyncDisposable
         return new TopSample(_context.Host.Time.GetLocalNow(), health, lists[0], lists[1], lists[2]);
     }
 
+    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await _survey.DisposeAsync();

@@ -1,6 +1,7 @@
 using System.Globalization;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
+using LogBroker.Rpc;
 
 namespace LogBroker.Client;
 
@@ -9,8 +10,10 @@ namespace LogBroker.Client;
 /// </summary>
 internal sealed class CoordinatorCalls(
     BrokerCalls calls, string what, Func<CallRules, CancellationToken, Task<(FindCoordinatorResponse Response, string Server)>> find)
-    : RedirectedCalls(calls)
 {
+    /// <summary>The number of consecutive redirects before a call backs off, because two nodes may redirect to each other.</summary>
+    private const int RedirectsMax = 3;
+
     /// <summary>The maximum number of offsets to commit or fetch in one request; more are split over several.</summary>
     public const int OffsetsPerRequestMax = 10_000;
 
@@ -23,15 +26,9 @@ internal sealed class CoordinatorCalls(
     {
     }
 
-    /// <summary>Calls the coordinator of a transactional id.</summary>
-    /// <param name="calls">The client's calls.</param>
-    /// <param name="id">The transactional id.</param>
-    /// <param name="onlyExisting">True for admin calls, whose lookups must not enable transactions in a cluster.</param>
-    public static CoordinatorCalls OfTransaction(BrokerCalls calls, string id, bool onlyExisting) =>
-        new(calls, $"transactional id {ShownValue.Of(id)}", (rules, cancellation) => calls.CallAsync(
-            TransactionMethods.FindCoordinator, new() { TransactionalId = id, OnlyExisting = onlyExisting }, rules, cancellation));
-
-    public override async ValueTask<string> FindAsync(CancellationToken cancellation)
+    /// <summary>Returns the coordinator's address, and looks it up if it is not cached.</summary>
+    /// <exception cref="LogBrokerException">No node knows it, or no node is reachable.</exception>
+    public async ValueTask<string> FindAsync(CancellationToken cancellation)
     {
         if (_server is { } known)
         {
@@ -40,10 +37,10 @@ internal sealed class CoordinatorCalls(
 
         var rules = new CallRules(null, IsRepeatable: true, AttemptTimeout: CallRules.WorkTimeout);
         (FindCoordinatorResponse found, _) = await find(rules, cancellation).ConfigureAwait(false);
-        if (Calls.Servers.AddressOf(found.NodeId) is null)
+        if (calls.Servers.AddressOf(found.NodeId) is null)
         {
             // The advertised address may be unreachable from here. Metadata reveals which node is at the address that we already use.
-            await Calls.GetMetadataAsync([], cancellation).ConfigureAwait(false);
+            await new ClusterCalls(calls).GetMetadataAsync([], cancellation).ConfigureAwait(false);
         }
 
         string server = AddressOf(found.NodeId, found.GrpcAddress)
@@ -60,11 +57,11 @@ internal sealed class CoordinatorCalls(
         string? failed = failure.Endpoint;
         if (failure is ServerUnreachableException && failed is not null)
         {
-            Calls.Servers.MarkUnreachable(failed);
+            calls.Servers.MarkUnreachable(failed);
         }
         else if (failure.Reason == ErrorCode.Timeout && failed is not null)
         {
-            Calls.Servers.Suspect(failed);
+            calls.Servers.Suspect(failed);
         }
 
         if (failure.Reason == ErrorCode.CoordinatorLoading)
@@ -86,25 +83,80 @@ internal sealed class CoordinatorCalls(
         return isRedirect;
     }
 
+    /// <summary>Calls the coordinator, retrying until a timeout while it moves or loads. The request must be safe to repeat.</summary>
+    /// <param name="method">The method.</param>
+    /// <param name="request">Builds the request for each attempt.</param>
+    /// <param name="limit">The timeout; at most <see cref="LogBrokerClientOptions.RequestTimeout"/>.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    /// <exception cref="LogBrokerException">The coordinator rejects the request, or was not found in time.</exception>
+    public async Task<TResponse> CallAsync<TRequest, TResponse>(
+        Method<TRequest, TResponse> method, Func<TRequest> request, TimeSpan limit, CancellationToken cancellation)
+    {
+        TimeProvider time = calls.Options.TimeProvider;
+        limit = limit < calls.Options.RequestTimeout ? limit : calls.Options.RequestTimeout;
+        long begin = time.GetTimestamp();
+        for (int attempt = 1, redirects = 0; ; attempt++)
+        {
+            LogBrokerException failure;
+            try
+            {
+                string server = await FindAsync(cancellation).ConfigureAwait(false);
+                TimeSpan left = limit - time.GetElapsedTime(begin);
+                return await OnceAsync(server, method, request(), attempt, begin, left, cancellation).ConfigureAwait(false);
+            }
+            catch (LogBrokerException e) when (MayRetry(e))
+            {
+                failure = e;
+            }
+
+            if (ApplyCoordinatorHint(failure) && redirects++ < RedirectsMax)
+            {
+                continue;
+            }
+
+            redirects = 0;
+            TimeSpan wait = calls.Retry.Wait(attempt, failure.RetryAfter);
+            TimeSpan timeLimit = failure is ServerUnreachableException && calls.Options.ConnectTimeout < limit
+                ? calls.Options.ConnectTimeout
+                : limit;
+            if (time.GetElapsedTime(begin) + wait >= timeLimit)
+            {
+                throw failure;
+            }
+
+            LogEvents.CallRetried(calls.Log, attempt, wait.TotalMilliseconds, failure.Message);
+            await Task.Delay(wait, time, cancellation).ConfigureAwait(false);
+        }
+    }
+
     /// <summary>True when the same request may succeed shortly, without an operator's intervention.</summary>
     public static bool MayRetry(LogBrokerException failure) =>
         failure.Reason is ErrorCode.NotCoordinator or ErrorCode.CoordinatorLoading or ErrorCode.OutcomeUnknown
         || (failure.IsRetriable && failure.Reason is not (
             ErrorCode.UnknownMember or ErrorCode.FencedMemberEpoch or ErrorCode.GroupNotEmpty or ErrorCode.GroupFull));
 
-    protected override bool IsWorthRetrying(LogBrokerException failure) => MayRetry(failure);
-
-    protected override ValueTask<bool> RedirectAsync(LogBrokerException failure, CancellationToken cancellation) =>
-        new(ApplyCoordinatorHint(failure));
-
-    protected override TimeSpan TimeoutOfAttempt(int attempt, TimeSpan left)
+    private async Task<TResponse> OnceAsync<TRequest, TResponse>(
+        string server,
+        Method<TRequest, TResponse> method,
+        TRequest request,
+        int attempt,
+        long begin,
+        TimeSpan left,
+        CancellationToken cancellation)
     {
         TimeSpan timeout = CallRules.TimeoutOfAttempt(CallRules.WorkTimeout, attempt);
-        return timeout < left && Calls.Servers.HasSeveral ? timeout : left;
+        timeout = timeout < left && calls.Servers.HasSeveral ? timeout : left;
+        try
+        {
+            return await calls.OnceAsync(server, method, request, timeout, cancellation).ConfigureAwait(false);
+        }
+        catch (RpcException e)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            TimeSpan elapsed = calls.Options.TimeProvider.GetElapsedTime(begin);
+            throw CallErrors.ToException(e, new CallInfo(server, Attempts: attempt, Elapsed: elapsed));
+        }
     }
-
-    protected override TimeSpan LimitAfter(LogBrokerException failure, TimeSpan limit) =>
-        failure is ServerUnreachableException && Calls.Options.ConnectTimeout < limit ? Calls.Options.ConnectTimeout : limit;
 
     private string? HintedCoordinator(LogBrokerException failure)
     {
@@ -122,9 +174,9 @@ internal sealed class CoordinatorCalls(
     {
         if (node > 0)
         {
-            Calls.Servers.Learn(node, address);
+            calls.Servers.Learn(node, address);
         }
 
-        return (node > 0 ? Calls.Servers.AddressOf(node) : null) ?? ServerList.TryParseOne(address);
+        return (node > 0 ? calls.Servers.AddressOf(node) : null) ?? ServerList.TryParseOne(address);
     }
 }

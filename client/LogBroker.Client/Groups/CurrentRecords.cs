@@ -190,11 +190,7 @@ internal sealed class CurrentRecords(Lock gate, OwnedCursors reading)
                 current.Add(new PendingCommit(_record, _recordNext, _recordEpoch));
             }
 
-            foreach (var record in current)
-            {
-                MarkProcessed(record.Held, record.Offset, record.LeaderEpoch);
-            }
-
+            current.ForEach(static p => MarkProcessed(p.Held, p.Offset, p.LeaderEpoch));
             return current;
         }
     }

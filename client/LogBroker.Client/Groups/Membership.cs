@@ -117,11 +117,7 @@ internal sealed class Membership
             }
 
             attempt = wasReachable ? 1 : attempt + 1;
-            if (wasReachable)
-            {
-                redirects = 0;
-            }
-
+            redirects = wasReachable ? 0 : redirects;
             bool isFenced = why.Reason is ErrorCode.FencedMemberEpoch or ErrorCode.UnknownMember;
             if (IsUnreachableTooLong(why) || (!isFenced && !CoordinatorCalls.MayRetry(why) && why.Reason != ErrorCode.ShuttingDown))
             {

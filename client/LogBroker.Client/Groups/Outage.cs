@@ -34,8 +34,7 @@ internal sealed class Outage(BrokerCalls calls, string group)
     {
         if (_isLogged)
         {
-            _isLogged = false;
-            _logAt = TimeSpan.Zero;
+            (_isLogged, _logAt) = (false, TimeSpan.Zero);
             LogEvents.GroupBack(calls.Log, group, server, duration.TotalSeconds);
         }
     }

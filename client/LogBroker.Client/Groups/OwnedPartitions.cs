@@ -205,11 +205,7 @@ internal sealed class OwnedPartitions
         {
             held.IsResolved = true;
             held.IsStarted = true;
-            if (held.Committed < 0)
-            {
-                held.Committed = committed;
-            }
-
+            held.Committed = held.Committed < 0 ? committed : held.Committed;
             if (held.Position < 0)
             {
                 held.Position = position;
@@ -294,10 +290,7 @@ internal sealed class OwnedPartitions
             {
                 cursor.Next = offset;
                 held.Position = offset;
-                if (!Current.Has(held))
-                {
-                    held.Processed = offset;
-                }
+                held.Processed = Current.Has(held) ? held.Processed : offset;
             }
         }
     }

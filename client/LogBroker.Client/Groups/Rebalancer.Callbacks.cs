@@ -110,11 +110,7 @@ internal sealed partial class Rebalancer
     private static List<HeldPartition> MarkNotified(List<HeldPartition> partitions)
     {
         List<HeldPartition> unnotified = partitions.FindAll(static h => !h.IsRevocationNotified);
-        foreach (HeldPartition partition in unnotified)
-        {
-            partition.IsRevocationNotified = true;
-        }
-
+        unnotified.ForEach(static h => h.IsRevocationNotified = true);
         return unnotified;
     }
 

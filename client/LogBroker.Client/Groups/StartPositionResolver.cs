@@ -176,11 +176,7 @@ internal sealed class StartPositionResolver(ConsumerCore core)
         List<HeldPartition> fresh, Dictionary<TopicPartition, long> committed, CancellationToken cancellation)
     {
         // A seek also sets the start position.
-        foreach (HeldPartition started in fresh.FindAll(static h => h.IsStarted))
-        {
-            core.Partitions.SetStartPosition(started, started.Position, -1);
-        }
-
+        fresh.FindAll(static h => h.IsStarted).ForEach(h => core.Partitions.SetStartPosition(h, h.Position, -1));
         fresh.RemoveAll(static h => h.IsResolved);
         if (fresh.Count == 0)
         {

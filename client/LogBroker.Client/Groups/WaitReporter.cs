@@ -26,8 +26,7 @@ internal sealed class WaitReporter(ConsumerCore core, Membership membership)
             await Task.Delay(Tick, core.Calls.Options.TimeProvider, stop).ConfigureAwait(false);
             if (!core.Calls.Log.IsEnabled(LogLevel.Warning) || !LacksPartitions())
             {
-                ticks = 0;
-                _logged = "";
+                (ticks, _logged) = (0, "");
             }
             else if (++ticks > 1 && (long.IsPow2(ticks) || ticks % TicksBetweenRequestsMax == 0))
             {

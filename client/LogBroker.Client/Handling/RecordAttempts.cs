@@ -55,11 +55,7 @@ internal sealed class RecordAttempts(
             if (options.OnFailure == FailurePolicy.DeadLetter && (attempt >= options.Attempts || failure.IsPermanent(options)))
             {
                 var letter = DeadLetter.Of(pending.Record, group, failure.IsUnreadable ? 0 : attempt, failure.Error);
-                if (pending.Origin is { } origin)
-                {
-                    letter = letter.WithOriginOf(origin);
-                }
-
+                letter = pending.Origin is { } origin ? letter.WithOriginOf(origin) : letter;
                 return await WriteDeadLetterAsync(work, pending, letter, failure.Error).ConfigureAwait(false);
             }
 

@@ -22,8 +22,7 @@ public sealed class MirrorImporter : IAsyncDisposable
 
     internal MirrorImporter(BrokerCalls calls, MetadataCache metadata)
     {
-        _calls = calls;
-        _metadata = metadata;
+        (_calls, _metadata) = (calls, metadata);
     }
 
     /// <summary>

@@ -43,10 +43,7 @@ internal sealed class BatchSequence
         }
 
         // A later gap needs no more repair than the first one, but a gap with an unknown outcome needs a new epoch.
-        if (repair > _repair)
-        {
-            _repair = repair;
-        }
+        _repair = repair > _repair ? repair : _repair;
     }
 
     /// <summary>
@@ -93,11 +90,7 @@ internal sealed class BatchSequence
         }
 
         _next = _gapSequence;
-        foreach (ProducerBatch next in later)
-        {
-            AssignSequence(next);
-        }
-
+        later.ForEach(AssignSequence);
         _repair = SequenceRepair.None;
         return true;
     }

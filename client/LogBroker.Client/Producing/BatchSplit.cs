@@ -55,11 +55,7 @@ internal sealed class BatchSplit
             }
 
             failed++;
-            if (!hasListener)
-            {
-                unobserved++;
-            }
-
+            unobserved += hasListener ? 0 : 1;
             LogBrokerException? failure = hasListener || firstFailure is null ? FailureOf(record.TimestampMs) : null;
             firstFailure ??= failure;
             if (hasListener)

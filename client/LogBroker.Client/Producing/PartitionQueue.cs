@@ -219,8 +219,7 @@ internal sealed class PartitionQueue
                 return TakeOutcome.Nothing;
             }
 
-            TakeOutcome preparation = _core.IsIdempotent ? _sent.PrepareSequence() : TakeOutcome.Batch;
-            if (preparation != TakeOutcome.Batch)
+            if (_core.IsIdempotent && _sent.PrepareSequence() is var preparation and not TakeOutcome.Batch)
             {
                 _isScheduled = false;
                 return preparation;
@@ -448,11 +447,7 @@ internal sealed class PartitionQueue
             return null;
         }
 
-        if (_scheduledSince == 0)
-        {
-            _scheduledSince = now;
-        }
-
+        _scheduledSince = _scheduledSince == 0 ? now : _scheduledSince;
         return now - Math.Max(_scheduledSince, _owner?.ThrottledUntil ?? 0) > _core.LeaderCheckTicks ? _owner : null;
     }
 

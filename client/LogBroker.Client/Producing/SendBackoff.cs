@@ -26,11 +26,7 @@ internal sealed class SendBackoff(ProducerCore core)
     public void Delay(TimeSpan? retryAfter)
     {
         long now = core.Now();
-        if (!IsWaiting(now))
-        {
-            _failures++;
-        }
-
+        _failures += IsWaiting(now) ? 0 : 1;
         _notBefore = Math.Max(_notBefore, now + core.Ticks(core.Retry.Wait(_failures, retryAfter)));
         core.Sweeper.Arm();
     }

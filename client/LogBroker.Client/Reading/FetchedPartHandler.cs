@@ -24,11 +24,7 @@ internal sealed class FetchedPartHandler(
 
         cursor.OnSuccess();
         long highWatermark = part.HighWatermark;
-        if (cursor.FetchOffset <= highWatermark)
-        {
-            cursor.LastFetchedEpoch = part.LeaderEpoch;
-        }
-
+        cursor.LastFetchedEpoch = cursor.FetchOffset <= highWatermark ? part.LeaderEpoch : cursor.LastFetchedEpoch;
         if (part.Length == 0)
         {
             part.Dispose();

@@ -256,11 +256,7 @@ internal sealed class Fetcher : IAsyncDisposable
             }
 
             PartitionCursor worst = cursors.MaxBy(static c => c.Failures)!;
-            foreach (PartitionCursor cursor in cursors)
-            {
-                cursor.OnFailure(Clock.GetTimestamp());
-            }
-
+            cursors.ForEach(c => c.OnFailure(Clock.GetTimestamp()));
             TimeSpan wait = Calls.Retry.Wait(worst.Failures, why.RetryAfter);
             bool isTimedOut = Options.UnreachableTimeout != Timeout.InfiniteTimeSpan
                 && Clock.GetElapsedTime(worst.FailingSince) + wait > Options.UnreachableTimeout;
@@ -269,11 +265,7 @@ internal sealed class Fetcher : IAsyncDisposable
                 // A missing topic must not fail the partitions of other topics.
                 string? topic = why.Topic;
                 bool isTopicError = topic is not null && cursors.Exists(c => c.Topic == topic);
-                foreach (PartitionCursor failed in cursors.FindAll(c => !isTopicError || c.Topic == topic))
-                {
-                    _items.Fail(failed, why);
-                }
-
+                cursors.FindAll(c => !isTopicError || c.Topic == topic).ForEach(c => _items.Fail(c, why));
                 cursors.RemoveAll(static c => c.IsDone);
                 why = null;
                 continue;

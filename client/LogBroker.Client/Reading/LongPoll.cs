@@ -123,10 +123,7 @@ internal sealed class LongPoll(Fetcher fetcher, FetchedPartHandler handler, stri
         {
             if (late.IsCompletedSuccessfully)
             {
-                foreach (FetchedPart part in late.Result)
-                {
-                    part.Dispose();
-                }
+                late.Result.ForEach(static p => p.Dispose());
             }
             else
             {

@@ -68,11 +68,7 @@ internal sealed class PartitionCursor(TopicPartition partition, long from, long 
 
     public void OnFailure(long now)
     {
-        if (Failures == 0)
-        {
-            FailingSince = now;
-        }
-
+        FailingSince = Failures == 0 ? now : FailingSince;
         Failures++;
     }
 }

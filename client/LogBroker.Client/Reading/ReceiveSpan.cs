@@ -33,11 +33,7 @@ internal static class ReceiveSpan
         foreach (FetchedPart part in parts)
         {
             long count = CountRecords(part.Batches.Span);
-            if (count > 0)
-            {
-                first = first ?? part;
-            }
-
+            first = count > 0 ? first ?? part : first;
             records += count;
         }
 
@@ -69,11 +65,7 @@ internal static class ReceiveSpan
         long records = 0;
         while (!rest.IsEmpty && RecordBatch.TryParse(rest, int.MaxValue, out RecordBatch batch) == BatchFault.None)
         {
-            if (!batch.IsControl)
-            {
-                records += batch.RecordsCount;
-            }
-
+            records += batch.IsControl ? 0 : batch.RecordsCount;
             rest = rest[batch.TotalBytes..];
         }
 

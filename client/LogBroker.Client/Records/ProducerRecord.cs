@@ -65,17 +65,9 @@ public readonly record struct ProducerRecord
     public DateTimeOffset? DeliverAt
     {
         get => (_headers as ScheduledHeaders)?.At;
-        init
-        {
-            if (value is { } at)
-            {
-                _headers = new ScheduledHeaders(_headers, at);
-            }
-            else if (_headers is ScheduledHeaders)
-            {
-                _headers = ScheduledHeaders.Unscheduled(_headers);
-            }
-        }
+        init => _headers = value is { } at ? new ScheduledHeaders(_headers, at)
+            : _headers is ScheduledHeaders ? ScheduledHeaders.Unscheduled(_headers)
+            : _headers;
     }
 
     /// <summary>

@@ -49,11 +49,7 @@ internal sealed class NewestFirstMerge(SearchRequest request, SearchTally tally,
             {
                 Cursor cursor = needed[response.Partition];
                 cursor.Range.UntilOffset = tally.Add(response);
-                if (response.HasRemainingTimestampMsMax)
-                {
-                    cursor.RemainingMsMax = response.RemainingTimestampMsMax;
-                }
-
+                cursor.RemainingMsMax = response.HasRemainingTimestampMsMax ? response.RemainingTimestampMsMax : cursor.RemainingMsMax;
                 foreach (ConsumedRecord found in SearchAdvance.MatchesOf(request.Topic, response).Reverse())
                 {
                     if (cursor.Matches.Count == limit)

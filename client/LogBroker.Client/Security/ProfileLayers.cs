@@ -61,11 +61,7 @@ internal static class ProfileLayers
     private static ClientProfile Overlay(ClientProfile upper, ClientProfile lower)
     {
         bool isOtherCaller = HasToken(upper) || (upper.User is { } user && (HasToken(lower) || user != (lower.User ?? user)));
-        if (isOtherCaller)
-        {
-            lower = WithoutCredentials(lower);
-        }
-
+        lower = isOtherCaller ? WithoutCredentials(lower) : lower;
         ClientProfile files = upper.TlsDirectory is null ? lower : upper;
         return (HasSecret(upper) ? upper : lower) with
         {

@@ -34,10 +34,7 @@ internal sealed class KeyFinder(TableCalls calls, string topic, IPartitioner par
             topic, [.. others.Select(other => (keys[other.At], other.Partition))], options, cancellation).ConfigureAwait(false);
         foreach (((int at, _), TableLookup result) in others.Zip(elsewhere))
         {
-            if (result.Entry.Found && !results[at].Entry.Found)
-            {
-                results[at] = result;
-            }
+            results[at] = result.Entry.Found && !results[at].Entry.Found ? result : results[at];
         }
 
         return results;

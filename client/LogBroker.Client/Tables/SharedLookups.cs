@@ -123,8 +123,7 @@ internal sealed class SharedLookups(KeysRequest request, TimeProvider clock)
         public Lookup(byte[] key, long begin, CancellationToken cancellation)
             : base(TaskCreationOptions.RunContinuationsAsynchronously)
         {
-            Key = key;
-            Begin = begin;
+            (Key, Begin) = (key, begin);
             _cancellation = cancellation.UnsafeRegister(static (lookup, token) => ((Lookup)lookup!).TrySetCanceled(token), this);
         }
 

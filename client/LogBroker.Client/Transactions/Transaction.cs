@@ -22,12 +22,8 @@ public sealed class Transaction : IAsyncDisposable
     private LogBrokerException? _failure;
     private int _commitAttempts;
 
-    internal Transaction(TransactionalProducer owner, Producer records, TransactionOffsets? offsets)
-    {
-        _owner = owner;
-        _records = records;
-        _offsets = offsets;
-    }
+    internal Transaction(TransactionalProducer owner, Producer records, TransactionOffsets? offsets) =>
+        (_owner, _records, _offsets) = (owner, records, offsets);
 
     private enum Stage
     {

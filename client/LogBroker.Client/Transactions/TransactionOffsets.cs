@@ -33,13 +33,7 @@ internal abstract class TransactionOffsets(ConsumerCore consumer)
         }
     }
 
-    public virtual void OnCommitted()
-    {
-        foreach (var commit in _sent)
-        {
-            consumer.Partitions.SetCommitted(commit.Held, commit.Offset);
-        }
-    }
+    public virtual void OnCommitted() => Array.ForEach(_sent, commit => consumer.Partitions.SetCommitted(commit.Held, commit.Offset));
 
     public abstract void OnAborted();
 
@@ -53,8 +47,7 @@ internal abstract class TransactionOffsets(ConsumerCore consumer)
         CommitOffsetsRequest request = consumer.Partitions.StillHeld(commits).Length == commits.Length
             ? consumer.Committer.Request(membership, epoch, commits)
             : throw Revoked();
-        request.Transaction = producer;
-        HasSent = true;
+        (request.Transaction, HasSent) = (producer, true);
         return request;
     }
 

@@ -42,11 +42,7 @@ internal sealed record TargetLog(long Start, long End, (long Offset, long Timest
             {
                 FetchedBatches fetched = await target.Mirrors.FetchAsync(partition, at, FetchBytes, ct);
                 last = FindLast(fetched.Batches.Span, until) ?? last;
-                if (!fetched.Batches.IsEmpty)
-                {
-                    from = Math.Min(from, new RecordBatch(fetched.Batches.Span).BaseOffset.Value);
-                }
-
+                from = fetched.Batches.IsEmpty ? from : Math.Min(from, new RecordBatch(fetched.Batches.Span).BaseOffset.Value);
                 at = NextOffsetOf(fetched, partition, at);
             }
 
@@ -66,11 +62,7 @@ internal sealed record TargetLog(long Start, long End, (long Offset, long Timest
         (long, long)? last = null;
         while (RecordBatch.TryParse(bytes, int.MaxValue, out RecordBatch batch) == BatchFault.None && batch.BaseOffset.Value < until)
         {
-            if (CommittedBatches.HasRecords(batch))
-            {
-                last = (batch.BaseOffset.Value, batch.MaxTimestampMs);
-            }
-
+            last = CommittedBatches.HasRecords(batch) ? (batch.BaseOffset.Value, batch.MaxTimestampMs) : last;
             bytes = bytes[batch.TotalBytes..];
         }
 

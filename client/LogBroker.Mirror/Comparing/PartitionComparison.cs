@@ -53,27 +53,10 @@ internal sealed class PartitionComparison(MirrorClusters clusters, TopicPartitio
             hasEqualHeaders = left.Current.Key == right.Current.Key && AreEqual(left.Current.Value, right.Current.Value);
         }
 
-        if (!AreEqual(a.Key, b.Key))
-        {
-            return "keys";
-        }
-
-        if (!AreEqual(a.Value, b.Value))
-        {
-            return "values";
-        }
-
-        if (a.TimestampMs != b.TimestampMs)
-        {
-            return "timestamps";
-        }
-
-        if (hasEqualHeaders)
-        {
-            return null;
-        }
-
-        return "headers";
+        return !AreEqual(a.Key, b.Key) ? "keys"
+            : !AreEqual(a.Value, b.Value) ? "values"
+            : a.TimestampMs != b.TimestampMs ? "timestamps"
+            : hasEqualHeaders ? null : "headers";
     }
 
     private RecordScan Scan(bool ofSource, long from, long until) => ofSource

@@ -52,8 +52,7 @@ internal abstract class RecordScan(string cluster, long from, long until) : IDis
         {
             while (!_reader.IsControl && _reader.MoveNext())
             {
-                long offset = _reader.CurrentOffset.Value;
-                if (offset >= _from)
+                if (_reader.CurrentOffset.Value is var offset && offset >= _from)
                 {
                     CurrentOffset = offset < until ? offset : long.MaxValue;
                     return true;
@@ -62,13 +61,7 @@ internal abstract class RecordScan(string cluster, long from, long until) : IDis
 
             ThrowIf(_reader.Error, _reader.BaseOffset);
             _reader = default;
-            if (_batches.IsEmpty)
-            {
-                return false;
-            }
-
-            Offset first = new RecordBatch(_batches.Span).BaseOffset;
-            if (first.Value >= until)
+            if (_batches.IsEmpty || (new RecordBatch(_batches.Span).BaseOffset is var first && first.Value >= until))
             {
                 return false;
             }

@@ -81,13 +81,10 @@ internal sealed class SourceScan(MirrorClusters clusters, TopicPartition partiti
             return (default, offset);
         }
 
-        if (fetched.Error == KafkaError.OffsetOutOfRange)
+        if (fetched.Error == KafkaError.OffsetOutOfRange
+            && await clusters.GetSourceOffsetAsync(partition, SourceOffsetKind.LogStart, ct) is var start && start > offset)
         {
-            long start = await clusters.GetSourceOffsetAsync(partition, SourceOffsetKind.LogStart, ct);
-            if (start > offset)
-            {
-                return (default, start);
-            }
+            return (default, start);
         }
 
         if (fetched.Error != KafkaError.None)

@@ -29,10 +29,7 @@ internal sealed class BrokerFetcher(CopyPipeline pipeline, int broker)
             }
             catch (Exception e)
             {
-                foreach (var cursor in _cursors)
-                {
-                    cursor.Fail(e);
-                }
+                _cursors.ForEach(cursor => cursor.Fail(e));
             }
         }
     }

@@ -126,11 +126,7 @@ internal sealed class MirrorRun : IAsyncDisposable
             _partitions.TryRemove(partition, out _);
         }
 
-        foreach (var topic in topics)
-        {
-            Announce(topic);
-        }
-
+        Array.ForEach(topics, Announce);
         foreach (TopicPair pair in mirrors.Values)
         {
             foreach (TopicPartition partition in pair.Partitions.Take(pair.Target!.Partitions.Count))

@@ -47,8 +47,7 @@ internal sealed class SyncJob(MirrorClusters clusters, string subject, Func<Canc
                 clusters.Options.Notify(note.ToString());
             }
 
-            _notes = notes;
-            _failure = null;
+            (_notes, _failure) = (notes, null);
             return null;
         }
         catch (Exception e) when (MirrorClusters.Describe(e) is { } cause)

@@ -173,12 +173,7 @@ public readonly ref struct RecordBatch
         }
 
         BatchFault fault = CheckHeader();
-        if (fault != BatchFault.None)
-        {
-            return fault;
-        }
-
-        return ComputeCrc() == Crc ? BatchFault.None : BatchFault.BadCrc;
+        return fault != BatchFault.None ? fault : ComputeCrc() == Crc ? BatchFault.None : BatchFault.BadCrc;
     }
 
     /// <summary>The checksum that the bytes of the whole batch have.</summary>

@@ -58,8 +58,7 @@ public ref struct RecordCursor
             return false;
         }
 
-        _start = _at;
-        _at = _current.End;
+        (_start, _at) = (_at, _current.End);
         return true;
     }
 

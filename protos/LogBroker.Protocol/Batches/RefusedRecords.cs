@@ -79,21 +79,13 @@ public static class RefusedRecords
 
             at = record.End;
             bool isRefused = HasFault(record, error.Code, batch, rules);
-            if (isRefused && first < 0)
-            {
-                first = i;
-            }
-
+            first = isRefused && first < 0 ? i : first;
             bool isLast = i == batch.RecordsCount - 1;
             if (first >= 0 && (!isRefused || isLast))
             {
                 int last = isRefused ? i : i - 1;
                 indexList.Append(ranges++ == 0 ? "" : ",").Append(CultureInfo.InvariantCulture, $"{first}");
-                if (last > first)
-                {
-                    indexList.Append(CultureInfo.InvariantCulture, $"-{last}");
-                }
-
+                _ = last > first ? indexList.Append(CultureInfo.InvariantCulture, $"-{last}") : indexList;
                 first = -1;
             }
         }

@@ -103,20 +103,17 @@ public readonly ref struct SchemaFrame
     {
         if (bytes.Length >= PrefixBytes && bytes[0] == 0)
         {
-            id = new SchemaId(BinaryPrimitives.ReadInt32BigEndian(bytes[1..]));
-            length = PrefixBytes;
+            (id, length) = (new SchemaId(BinaryPrimitives.ReadInt32BigEndian(bytes[1..])), PrefixBytes);
             return id.Number > 0;
         }
 
         if (bytes.Length >= GuidPrefixBytes && bytes[0] == 1)
         {
-            id = new SchemaId(new Guid(bytes[1..GuidPrefixBytes], bigEndian: true));
-            length = GuidPrefixBytes;
+            (id, length) = (new SchemaId(new Guid(bytes[1..GuidPrefixBytes], bigEndian: true)), GuidPrefixBytes);
             return true;
         }
 
-        id = default;
-        length = 0;
+        (id, length) = (default, 0);
         return false;
     }
 }

@@ -47,50 +47,27 @@ public static class Varint
         return length > 0;
     }
 
-    /// <summary>Reads a number without zig-zag, as Protobuf has it, and advances past it. Bits beyond the 64th are dropped.</summary>
-    /// <returns>False, without advancing, when the number is truncated or has more than ten bytes.</returns>
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public static bool TryReadUnsigned(ReadOnlySpan<byte> bytes, scoped ref int at, out ulong value)
-    {
-        value = 0;
-        for (int shift = 0, next = at; shift < 7 * Int64BytesMax && (uint)next < (uint)bytes.Length; shift += 7)
-        {
-            byte b = bytes[next++];
-            value |= (ulong)(b & 0x7F) << shift;
-            if (b < 0x80)
-            {
-                at = next;
-                return true;
-            }
-        }
-
-        return false;
-    }
-
     /// <summary>Writes a number and returns its length.</summary>
-    public static int Write(Span<byte> destination, long value) => WriteUnsigned(destination, ZigZag(value));
-
-    /// <summary>Writes a number without zig-zag, and returns its length.</summary>
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public static int WriteUnsigned(Span<byte> destination, ulong value)
+    public static int Write(Span<byte> destination, long value)
     {
+        ulong raw = (ulong)((value << 1) ^ (value >> 63));
         int at = 0;
-        while (value >= 0x80)
+        while (raw >= 0x80)
         {
-            destination[at++] = (byte)(value | 0x80);
-            value >>= 7;
+            destination[at++] = (byte)(raw | 0x80);
+            raw >>= 7;
         }
 
-        destination[at++] = (byte)value;
+        destination[at++] = (byte)raw;
         return at;
     }
 
     /// <summary>The length that <see cref="Write"/> will have.</summary>
-    public static int SizeOf(long value) => SizeOfUnsigned(ZigZag(value));
-
-    internal static int SizeOfUnsigned(ulong value) => ((BitOperations.Log2(value | 1) * 9) + 73) >> 6;
-
-    private static ulong ZigZag(long value) => (ulong)((value << 1) ^ (value >> 63));
+    public static int SizeOf(long value)
+    {
+        ulong raw = (ulong)((value << 1) ^ (value >> 63));
+        return ((BitOperations.Log2(raw | 1) * 9) + 73) >> 6;
+    }
 
     /// <summary>The fast path for encodings of one or two bytes, by far the most common: numbers from -8192 to 8191.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -124,14 +101,23 @@ public static class Varint
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static (ulong Raw, int Length) ReadSlow(ReadOnlySpan<byte> bytes, int at, byte lastByteMax, int bytesMax)
     {
-        int end = at;
-        if (!TryReadUnsigned(bytes, ref end, out ulong raw))
+        ulong raw = 0;
+        int left = Math.Min(bytesMax, bytes.Length - at);
+        for (int i = 0; i < left; i++)
         {
-            return default;
+            byte b = bytes[at + i];
+            if (i == bytesMax - 1 && b > lastByteMax)
+            {
+                break;
+            }
+
+            raw |= (ulong)(b & 0x7F) << (7 * i);
+            if (b < 0x80)
+            {
+                return (raw, i + 1);
+            }
         }
 
-        int length = end - at;
-        bool fits = length < bytesMax || (length == bytesMax && bytes[end - 1] <= lastByteMax);
-        return fits ? (raw, length) : default;
+        return default;
     }
 }

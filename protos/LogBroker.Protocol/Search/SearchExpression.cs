@@ -33,11 +33,7 @@ public abstract class SearchExpression
 public sealed class SearchGroup : SearchExpression
 {
     internal SearchGroup(string source, bool needsAll, IReadOnlyList<SearchExpression> parts)
-        : base(source)
-    {
-        NeedsAll = needsAll;
-        Parts = parts;
-    }
+        : base(source) => (NeedsAll, Parts) = (needsAll, parts);
 
     /// <summary>True for <c>and</c>, false for <c>or</c>.</summary>
     public bool NeedsAll { get; }
@@ -83,12 +79,7 @@ public enum SearchTermKind
 public sealed class SearchTerm : SearchExpression
 {
     internal SearchTerm(string source, SearchTermKind kind, string text, SearchCondition? field)
-        : base(source)
-    {
-        Kind = kind;
-        Text = text;
-        Field = field;
-    }
+        : base(source) => (Kind, Text, Field) = (kind, text, field);
 
     /// <summary>How the text is matched.</summary>
     public SearchTermKind Kind { get; }

@@ -82,11 +82,7 @@ internal abstract class SearchScanner(string text, string what)
     protected bool TryConsume(char expected)
     {
         bool isThere = Next == expected;
-        if (isThere)
-        {
-            At++;
-        }
-
+        At += isThere ? 1 : 0;
         return isThere;
     }
 

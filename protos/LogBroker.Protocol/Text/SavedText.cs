@@ -99,11 +99,7 @@ public static class SavedText
         int length = 0;
         while (!utf8.IsEmpty)
         {
-            if (utf8.StartsWith(Utf8Mark))
-            {
-                utf8 = utf8[Utf8Mark.Length..];
-            }
-
+            utf8 = utf8.StartsWith(Utf8Mark) ? utf8[Utf8Mark.Length..] : utf8;
             int lineEnd = utf8.IndexOf((byte)'\n');
             ReadOnlySpan<byte> line = lineEnd < 0 ? utf8 : utf8[..(lineEnd + 1)];
             line.CopyTo(clean.AsSpan(length));

@@ -41,8 +41,7 @@ internal static class AvroLogicalTypes
         (long seconds, long fraction) = Math.DivRem(value, perSecond);
         if (fraction < 0)
         {
-            seconds--;
-            fraction += perSecond;
+            (seconds, fraction) = (seconds - 1, fraction + perSecond);
         }
 
         switch (type.Logical)

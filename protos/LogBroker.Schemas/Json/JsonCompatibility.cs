@@ -160,11 +160,7 @@ internal sealed class JsonCompatibility(Conflicts conflicts, Deadline deadline)
         }
 
         bool isAllowed = conflicts.TrySpend(steps);
-        if (isAllowed)
-        {
-            _depth++;
-        }
-
+        _depth += isAllowed ? 1 : 0;
         return isAllowed;
     }
 
@@ -271,10 +267,7 @@ internal sealed class JsonCompatibility(Conflicts conflicts, Deadline deadline)
                 return;
             }
 
-            if (closest is null || own.Count < closest.Count)
-            {
-                closest = own;
-            }
+            closest = closest is null || own.Count < closest.Count ? own : closest;
         }
 
         _found.AddRange(

@@ -55,12 +55,9 @@ internal static partial class JsonPatternSyntax
             return $@"\{(isNegated ? 'P' : 'p')}{{{category}}}";
         }
 
-        if (MembersOf(bare) is not { } members || (isInClass && isNegated))
-        {
-            return null;
-        }
-
-        return isInClass ? members : $"[{(isNegated ? "^" : "")}{members}]";
+        return MembersOf(bare) is not { } members || (isInClass && isNegated) ? null
+            : isInClass ? members
+            : $"[{(isNegated ? "^" : "")}{members}]";
     }
 
     /// <summary>Properties that are several categories or ranges. Where ECMA-262 and Java differ, the wider set counts.</summary>

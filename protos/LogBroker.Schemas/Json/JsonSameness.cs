@@ -69,10 +69,7 @@ internal sealed class JsonSameness(Conflicts conflicts)
             if (!next.Differs)
             {
                 next.Differs = true;
-                foreach (var user in next.Users)
-                {
-                    pending.Enqueue(user);
-                }
+                next.Users.ForEach(pending.Enqueue);
             }
         }
     }

@@ -3,7 +3,6 @@ using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
-using LogBroker.Protocol;
 
 namespace LogBroker.Schemas;
 
@@ -25,7 +24,7 @@ internal sealed class JsonSchema : ParsedSchema
         Text = JsonInput.StoredText(_file.Root);
     }
 
-    public override SchemaFormat Type => SchemaFormat.Json;
+    public override SchemaType Type => SchemaType.Json;
 
     public override string Text { get; }
 
@@ -58,11 +57,7 @@ internal sealed class JsonSchema : ParsedSchema
 
     private protected override string? Decode(ReadOnlySpan<byte> payload, ReadOnlySpan<byte> indexes, bool isInHeader, ref JsonOutput json)
     {
-        if (payload.StartsWith(Encoding.UTF8.Preamble))
-        {
-            payload = payload[3..];
-        }
-
+        payload = payload.StartsWith(Encoding.UTF8.Preamble) ? payload[3..] : payload;
         if (!IsJson(payload))
         {
             return "the payload is not JSON in UTF-8, or nests deeper than the limit of 64";

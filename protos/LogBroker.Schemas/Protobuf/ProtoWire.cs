@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using LogBroker.Protocol;
 
 namespace LogBroker.Schemas;
 
@@ -12,18 +11,16 @@ internal static class ProtoWire
     public static bool TryReadField(ReadOnlySpan<byte> bytes, scoped ref int at, out WireField field, int depth = 0)
     {
         field = default;
-        if (!Varint.TryReadUnsigned(bytes, ref at, out ulong tag) || tag is < 8 or > uint.MaxValue)
+        if (!WireBytes.TryReadVarint(bytes, ref at, out ulong tag) || tag is < 8 or > uint.MaxValue)
         {
             return false;
         }
 
-        int number = (int)(tag >> 3);
-        var wire = (WireType)(tag & 7);
-        int start = at;
+        (int number, var wire, int start) = ((int)(tag >> 3), (WireType)(tag & 7), at);
         switch (wire)
         {
             case WireType.Sized:
-                if (!Varint.TryReadUnsigned(bytes, ref at, out ulong length) || length > (ulong)(bytes.Length - at))
+                if (!WireBytes.TryReadVarint(bytes, ref at, out ulong length) || length > (ulong)(bytes.Length - at))
                 {
                     return false;
                 }
@@ -56,7 +53,7 @@ internal static class ProtoWire
     {
         if (wire == WireType.Varint)
         {
-            return Varint.TryReadUnsigned(bytes, ref at, out bits);
+            return WireBytes.TryReadVarint(bytes, ref at, out bits);
         }
 
         int size = wire == WireType.Fixed32 ? sizeof(uint) : sizeof(ulong);

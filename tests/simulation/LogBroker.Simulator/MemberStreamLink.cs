@@ -55,6 +55,7 @@ internal sealed class MemberStreamLink(Clients clients, SimGroup group, string m
 
     public NodeId Node => to;
 
+    /// <inheritdoc/>
     public bool IsOver { get; private set; }
 
     private long NowTicks => clients.Cluster.Scheduler.NowTicks;
@@ -88,6 +89,7 @@ internal sealed class MemberStreamLink(Clients clients, SimGroup group, string m
         });
     }
 
+    /// <inheritdoc/>
     public void Close(bool isSilent = false)
     {
         IsOver = true;

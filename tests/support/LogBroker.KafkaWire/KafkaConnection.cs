@@ -132,6 +132,7 @@ public sealed class KafkaConnection : IAsyncDisposable
         return frame;
     }
 
+    /// <inheritdoc/>
     public ValueTask DisposeAsync()
     {
         _stream.Dispose();

@@ -126,12 +126,12 @@ internal sealed partial class FakeBroker : IAsyncDisposable
     public async Task StartAsync()
     {
         var services = new GrpcServices();
-        services.Unary(ClusterMethods.GetMetadata, async (request, context) =>
+        services.Unary(ServerMethods.GetMetadata, async (request, context) =>
         {
             await AwakeAsync(context);
             return Metadata(request);
         });
-        services.Unary(ProducerMethods.InitProducer, async (request, context) =>
+        services.Unary(ServerMethods.InitProducer, async (request, context) =>
         {
             await AwakeAsync(context);
             RequireController();
@@ -139,33 +139,33 @@ internal sealed partial class FakeBroker : IAsyncDisposable
                 ? InitProducer(request)
                 : throw Error(ProducerIdRefusal, $"no producer id: {ProducerIdRefusal}");
         });
-        services.Unary(ConsumerMethods.ListOffsets, async (request, context) =>
+        services.Unary(ServerMethods.ListOffsets, async (request, context) =>
         {
             await AwakeAsync(context);
             return ListOffsets(request);
         });
         services.Unary(
-            ConsumerMethods.Fetch,
+            Method.Create(ConsumerReflection.Descriptor.Services[0], "Fetch", FetchRequest.Parser, FetchResponse.Parser),
             async (request, context) =>
             {
                 await AwakeAsync(context);
                 return await FetchAsync(request, context);
             });
         services.Duplex(
-            ConsumerMethods.StreamFetch,
+            Method.Create(ConsumerReflection.Descriptor.Services[0], "StreamFetch", StreamFetchRequest.Parser, FetchResponse.Parser),
             (requests, responses, context) => StreamRefusal is { } code
                 ? throw new RpcException(new Status(code, "no streams"))
                 : new FakeFetchStream(this, context).RunAsync(requests, responses));
         services.Duplex(
-            ProducerMethods.Produce,
+            Method.Create(ProducerReflection.Descriptor.Services[0], "Produce", ProduceRequest.Parser, ProduceResponse.Parser),
             ProduceAsync);
         services.ServerStreaming(
-            ConsumerMethods.Search,
+            Method.Create(ConsumerReflection.Descriptor.Services[0], "Search", SearchRequest.Parser, SearchResponse.Parser),
             (_, responses, _) => HasSearch
                 ? responses.WriteAsync(new SearchResponse { Done = true })
                 : throw new RpcException(new Status(StatusCode.Unimplemented, "no search")));
         services.ServerStreaming(
-            ConsumerMethods.Query,
+            Method.Create(ConsumerReflection.Descriptor.Services[0], "Query", SearchRequest.Parser, SearchResponse.Parser),
             (_, responses, _) => HasQuery
                 ? responses.WriteAsync(new SearchResponse { Done = true })
                 : throw new RpcException(new Status(StatusCode.Unimplemented, "no query")));

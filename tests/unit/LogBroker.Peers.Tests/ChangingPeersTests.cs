@@ -3,8 +3,7 @@ using System.Net.Sockets;
 using LogBroker.Protocol;
 using LogBroker.Replication;
 using LogBroker.Rpc;
-using LogBroker.Server.Peers;
-using LogBroker.Server.Security;
+using LogBroker.Server;
 
 namespace LogBroker.Peers.Tests;
 

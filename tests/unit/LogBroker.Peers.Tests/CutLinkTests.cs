@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using LogBroker.Rpc;
-using LogBroker.Server.Peers;
+using LogBroker.Server;
 
 namespace LogBroker.Peers.Tests;
 

@@ -2,8 +2,7 @@ using Google.Protobuf;
 using LogBroker.Protocol;
 using LogBroker.Replication;
 using LogBroker.Rpc;
-using LogBroker.Server.Peers;
-using LogBroker.Server.Security;
+using LogBroker.Server;
 using Microsoft.Extensions.Time.Testing;
 using Wire = LogBroker.Protocol.Peer.V1;
 

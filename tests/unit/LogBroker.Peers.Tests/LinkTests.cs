@@ -1,6 +1,6 @@
 using LogBroker.Protocol;
 using LogBroker.Replication;
-using LogBroker.Server.Peers;
+using LogBroker.Server;
 
 namespace LogBroker.Peers.Tests;
 

@@ -1,8 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using LogBroker.Replication;
-using LogBroker.Server.Peers;
-using LogBroker.Server.Security;
+using LogBroker.Server;
 using LogBroker.TestTools;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;

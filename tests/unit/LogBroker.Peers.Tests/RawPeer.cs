@@ -4,8 +4,7 @@ using Google.Protobuf.WellKnownTypes;
 using LogBroker.Protocol;
 using LogBroker.Replication;
 using LogBroker.Rpc;
-using LogBroker.Server.Peers;
-using LogBroker.Server.Security;
+using LogBroker.Server;
 using Wire = LogBroker.Protocol.Peer.V1;
 
 namespace LogBroker.Peers.Tests;

@@ -2,8 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using LogBroker.Protocol;
 using LogBroker.Replication;
-using LogBroker.Server.Peers;
-using LogBroker.Server.Security;
+using LogBroker.Server;
 using LogBroker.Testing;
 
 namespace LogBroker.Peers.Tests;

@@ -2,12 +2,13 @@ using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Metadata;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>DescribeUserScramCredentials: which users have a password, and for which mechanisms.</summary>
 internal sealed class DescribeUserScramCredentialsHandler(IBroker broker)
     : KafkaHandler<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>(KafkaApi.DescribeUserScramCredentials, 0, 0)
 {
+    /// <inheritdoc/>
     protected override ValueTask<DescribeUserScramCredentialsResponse?> RespondAsync(
         DescribeUserScramCredentialsRequest request, KafkaCall call)
     {

@@ -1,8 +1,7 @@
 using LogBroker.Kafka;
 using LogBroker.Protocol;
-using LogBroker.Server.Security;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>Shared code of the ACL handlers, and the authorized operations that responses report.</summary>
 internal static class KafkaAcls

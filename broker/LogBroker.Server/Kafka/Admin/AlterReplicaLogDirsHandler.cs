@@ -1,7 +1,6 @@
 using LogBroker.Kafka;
-using LogBroker.Server.Security;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>
 /// Accepts this node's only data directory as the place of a replica, and so changes nothing. Kafka's reassignment tool sends this request
@@ -10,6 +9,7 @@ namespace LogBroker.Server.Kafka;
 internal sealed class AlterReplicaLogDirsHandler(KafkaCluster cluster, string directory)
     : KafkaHandler<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse>(KafkaApi.AlterReplicaLogDirs, 1, 2)
 {
+    /// <inheritdoc/>
     protected override ValueTask<AlterReplicaLogDirsResponse?> RespondAsync(AlterReplicaLogDirsRequest request, KafkaCall call)
     {
         var results = new List<AlterReplicaLogDirsResponse.AlterReplicaLogDirTopicResult>();

@@ -4,9 +4,8 @@ using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Queues;
 using LogBroker.Replication;
-using LogBroker.Server.Security;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>Implements AlterConfigs and IncrementalAlterConfigs. Only topics, groups and the reassignment throttle can change.</summary>
 internal sealed class ConfigChanges(IBroker broker, ConsumerGroupConfigs consumerGroups, KafkaApi api)

@@ -2,12 +2,13 @@ using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>Reports the sizes of the partitions in this node's data directory.</summary>
 internal sealed class DescribeLogDirsHandler(KafkaCluster cluster, string directory)
     : KafkaHandler<DescribeLogDirsRequest, DescribeLogDirsResponse>(KafkaApi.DescribeLogDirs, 1, 5)
 {
+    /// <inheritdoc/>
     protected override ValueTask<DescribeLogDirsResponse?> RespondAsync(DescribeLogDirsRequest request, KafkaCall call)
     {
         if (Permissions.CheckCluster(call.Caller) is not null)

@@ -2,9 +2,8 @@ using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Replication;
-using LogBroker.Server.Security;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>Describes the metadata quorum. Only its leader, the controller, knows the replicas' progress.</summary>
 internal sealed class DescribeQuorumHandler(KafkaCluster cluster, TimeProvider time)
@@ -12,6 +11,7 @@ internal sealed class DescribeQuorumHandler(KafkaCluster cluster, TimeProvider t
 {
     private const string Listener = "PLAINTEXT";
 
+    /// <inheritdoc/>
     protected override ValueTask<DescribeQuorumResponse> ExecuteAsync(
         DescribeQuorumRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation) =>
         ValueTask.FromResult((Permissions.CheckCluster(caller) ?? forwardError) is not { } error

@@ -1,9 +1,8 @@
 using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
-using LogBroker.Server.Security;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>Describes partitions in pages, ordered by topic and partition number.</summary>
 internal sealed class DescribeTopicPartitionsHandler(KafkaCluster cluster)
@@ -11,6 +10,7 @@ internal sealed class DescribeTopicPartitionsHandler(KafkaCluster cluster)
 {
     private const int PartitionsMax = 2_000;
 
+    /// <inheritdoc/>
     protected override ValueTask<DescribeTopicPartitionsResponse?> RespondAsync(DescribeTopicPartitionsRequest request, KafkaCall call)
     {
         KafkaNode[] nodes = cluster.Nodes;

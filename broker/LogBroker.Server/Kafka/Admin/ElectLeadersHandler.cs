@@ -2,9 +2,8 @@ using System.Buffers;
 using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
-using LogBroker.Server.Security;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>
 /// Moves leadership to the preferred leaders. Only a partition's current leader can do that, so the request is split by leader and
@@ -16,12 +15,14 @@ internal sealed class ElectLeadersHandler(KafkaCluster cluster)
     private const sbyte Preferred = 0;
     private const sbyte Unclean = 1;
 
+    /// <inheritdoc/>
     public Task<IKafkaMessage> ExecuteAsync(in ReadOnlySequence<byte> body, Caller caller, short version, CancellationToken cancellation)
     {
         var reader = new KafkaReader(body);
         return ExecuteLocallyAsync(ElectLeadersRequest.Read(ref reader, version), caller, cancellation);
     }
 
+    /// <inheritdoc/>
     protected override async ValueTask<ElectLeadersResponse?> RespondAsync(ElectLeadersRequest request, KafkaCall call)
     {
         if (Permissions.CheckCluster(call.Caller) is { } denied)
@@ -94,17 +95,11 @@ internal sealed class ElectLeadersHandler(KafkaCluster cluster)
                 : AdminErrors.Create(KafkaError.ElectionNotNeeded, $"node {leader} leads it");
         }
 
-        if (leader == preferred)
-        {
-            return AdminErrors.Create(KafkaError.ElectionNotNeeded, $"node {preferred}, the preferred leader, leads it");
-        }
-
-        if (leader == NodeId.None || !cluster.Broker.Nodes.Any(n => n.Node == preferred))
-        {
-            return AdminErrors.Create(KafkaError.PreferredLeaderNotAvailable, $"node {preferred}, the preferred leader, is not available");
-        }
-
-        return null;
+        return leader == preferred ? AdminErrors.Create(KafkaError.ElectionNotNeeded, $"node {preferred}, the preferred leader, leads it")
+            : leader == NodeId.None || !cluster.Broker.Nodes.Any(n => n.Node == preferred)
+                ? AdminErrors.Create(
+                    KafkaError.PreferredLeaderNotAvailable, $"node {preferred}, the preferred leader, is not available")
+            : null;
     }
 
     private static IEnumerable<TopicPartition> PartitionsOf(ElectLeadersRequest request) =>

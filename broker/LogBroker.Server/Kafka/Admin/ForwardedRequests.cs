@@ -3,9 +3,8 @@ using System.Net;
 using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
-using LogBroker.Server.Security;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>A handler that executes requests forwarded by other nodes.</summary>
 internal interface IForwardedRequestHandler : IKafkaHandler

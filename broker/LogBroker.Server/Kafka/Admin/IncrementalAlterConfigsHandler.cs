@@ -3,9 +3,8 @@ using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Replication;
-using LogBroker.Server.Security;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>Changes individual keys of topics and groups, and the reassignment throttle.</summary>
 internal sealed class IncrementalAlterConfigsHandler(IBroker broker, ConsumerGroupConfigs consumerGroups)
@@ -22,6 +21,7 @@ internal sealed class IncrementalAlterConfigsHandler(IBroker broker, ConsumerGro
         Subtract = 3,
     }
 
+    /// <inheritdoc/>
     protected override async ValueTask<IncrementalAlterConfigsResponse> ExecuteAsync(
         IncrementalAlterConfigsRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation)
     {
@@ -29,29 +29,15 @@ internal sealed class IncrementalAlterConfigsHandler(IBroker broker, ConsumerGro
         foreach (IGrouping<(sbyte Type, string Name), IncrementalAlterConfigsRequest.AlterConfigsResource> entries in
             request.Resources.GroupBy(r => (r.ResourceType, r.ResourceName)))
         {
-            AdminError error;
-            if (forwardError is not null)
-            {
-                error = AdminErrors.Of(forwardError);
-            }
-            else if (entries.Skip(1).Any())
-            {
-                error = AdminErrors.Create(KafkaError.InvalidRequest, "a resource is in the request twice");
-            }
-            else if (entries.Key.Type == (sbyte)KafkaResource.Group)
-            {
-                error = await _changes.ApplyToGroupAsync(
+            AdminError error = forwardError is not null ? AdminErrors.Of(forwardError)
+                : entries.Skip(1).Any() ? AdminErrors.Create(KafkaError.InvalidRequest, "a resource is in the request twice")
+                : entries.Key.Type == (sbyte)KafkaResource.Group ? await _changes.ApplyToGroupAsync(
                     caller,
                     entries.Key.Name,
                     entries.First().Configs.Select(c => (c.Name, GroupValueOf(c))),
                     request.ValidateOnly,
-                    cancellation);
-            }
-            else
-            {
-                error = await AlterAsync(entries.First(), caller, request.ValidateOnly, cancellation);
-            }
-
+                    cancellation)
+                : await AlterAsync(entries.First(), caller, request.ValidateOnly, cancellation);
             responses.Add(new()
             {
                 ErrorCode = error.Code,
@@ -105,11 +91,7 @@ internal sealed class IncrementalAlterConfigsHandler(IBroker broker, ConsumerGro
             if (operation == Operation.Delete)
             {
                 // Deleting a key that is not set succeeds, even if the key is unknown.
-                if (topic.Overrides.ContainsKey(key))
-                {
-                    unset.Add(key);
-                }
-
+                _ = topic.Overrides.ContainsKey(key) && unset.Add(key);
                 continue;
             }
 

@@ -1,7 +1,4 @@
-using LogBroker.Server.Configuration;
-using LogBroker.Server.Security;
-
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>The handlers for metadata and administration.</summary>
 internal static class KafkaAdminHandlers

@@ -3,10 +3,8 @@ using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Replication;
-using LogBroker.Server.Configuration;
-using LogBroker.Server.Security;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>A node that Kafka clients can connect to.</summary>
 /// <param name="Id">Its id.</param>
@@ -57,15 +55,8 @@ internal sealed class KafkaCluster(IBroker broker, string listener = Listener.De
     public TopicLocations? Locate(string name) => name == TopicName.ClusterMetadata ? null : broker.Locate(name);
 
     /// <summary>The controller id to advertise: the controller, else this node; -1 if clients can reach neither.</summary>
-    public int ControllerOf(KafkaNode[] nodes)
-    {
-        if (HasNode(nodes, broker.Controller.Value))
-        {
-            return broker.Controller.Value;
-        }
-
-        return HasNode(nodes, broker.NodeId.Value) ? broker.NodeId.Value : -1;
-    }
+    public int ControllerOf(KafkaNode[] nodes) => HasNode(nodes, broker.Controller.Value) ? broker.Controller.Value
+        : HasNode(nodes, broker.NodeId.Value) ? broker.NodeId.Value : -1;
 
     /// <summary>A partition as reported to clients.</summary>
     public static KafkaPartitionInfo PartitionOf(TopicLocations locations, int partition, KafkaNode[] nodes)
@@ -93,10 +84,7 @@ internal sealed class KafkaCluster(IBroker broker, string listener = Listener.De
         int reachable = 0;
         foreach (int replica in replicas)
         {
-            if (HasNode(nodes, replica))
-            {
-                reachable++;
-            }
+            reachable += HasNode(nodes, replica) ? 1 : 0;
         }
 
         return reachable == replicas.Length ? [] : [.. replicas.Where(r => !HasNode(nodes, r))];

@@ -1,6 +1,6 @@
 using LogBroker.Metadata;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>The source of a value; numbers as in Kafka's protocol.</summary>
 internal enum KafkaConfigSource : sbyte

@@ -1,8 +1,7 @@
 using LogBroker.Metadata;
-using LogBroker.Server.Configuration;
 using LogBroker.Storage;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>The configuration of topics as reported to Kafka clients. Immutable.</summary>
 internal sealed class KafkaTopicConfigs(EffectiveConfig config)

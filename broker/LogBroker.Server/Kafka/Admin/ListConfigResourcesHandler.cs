@@ -1,8 +1,7 @@
 using System.Globalization;
 using LogBroker.Kafka;
-using LogBroker.Server.Security;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>Lists topics, groups and nodes. Version 0 lists client metrics subscriptions, of which there are none.</summary>
 internal sealed class ListConfigResourcesHandler(KafkaCluster cluster)
@@ -10,6 +9,7 @@ internal sealed class ListConfigResourcesHandler(KafkaCluster cluster)
 {
     private static readonly sbyte[] AllTypes = [.. Enum.GetValues<KafkaResource>().Select(r => (sbyte)r)];
 
+    /// <inheritdoc/>
     protected override ValueTask<ListConfigResourcesResponse?> RespondAsync(ListConfigResourcesRequest request, KafkaCall call)
     {
         if (Permissions.CheckCluster(call.Caller) is not null)

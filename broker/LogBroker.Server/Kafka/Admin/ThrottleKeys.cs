@@ -2,7 +2,7 @@ using System.Globalization;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>
 /// The broker keys with which Kafka's tools throttle reassignments. All map to one cluster-wide throttle: setting or deleting any of them,

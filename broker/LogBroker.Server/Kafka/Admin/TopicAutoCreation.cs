@@ -1,8 +1,7 @@
 using System.Collections.Concurrent;
 using LogBroker.Kafka;
-using LogBroker.Server.Security;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>Auto-creates requested topics in the background; clients retry until the topic exists. Thread-safe.</summary>
 internal sealed class TopicAutoCreation(CreateTopicsHandler creation)

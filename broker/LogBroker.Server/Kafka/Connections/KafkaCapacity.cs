@@ -1,4 +1,4 @@
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>Counts the connections and the request memory of all Kafka listeners of a node. Thread-safe.</summary>
 internal sealed class KafkaCapacity(long requestsBytesMax)

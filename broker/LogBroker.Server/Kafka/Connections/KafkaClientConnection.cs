@@ -5,7 +5,7 @@ using LogBroker.Protocol;
 using LogBroker.Replication;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>
 /// Serves one client, dispatching its requests in order. A handler may let the next request start early; responses are still sent in
@@ -100,6 +100,7 @@ internal sealed class KafkaClientConnection : IDisposable
         }
     }
 
+    /// <inheritdoc/>
     public void Dispose()
     {
         Abort(); // ends the share sessions that this connection opened

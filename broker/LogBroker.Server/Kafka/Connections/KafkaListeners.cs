@@ -1,13 +1,8 @@
 using System.Net;
 using LogBroker.Cluster;
-using LogBroker.Server.Configuration;
-using LogBroker.Server.Listeners;
-using LogBroker.Server.Metrics;
-using LogBroker.Server.Security;
-using LogBroker.Server.Settings;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>
 /// A node's Kafka listeners: binds their ports, handles port conflicts, and keeps the addresses on reopening. Not thread-safe.
@@ -15,8 +10,7 @@ namespace LogBroker.Server.Kafka;
 internal sealed class KafkaListeners(
     BrokerOptions options, Authenticator auth, ServerMetrics metrics, ILoggerFactory loggers) : IAsyncDisposable
 {
-    private readonly ILogger _log = loggers.CreateLogger("LogBroker.Server.KafkaListeners");
-    private readonly KafkaMetrics _metrics = new(metrics.Meter);
+    private readonly ILogger _log = loggers.CreateLogger<KafkaListeners>();
     private readonly KafkaCapacity _capacity = new(options.Config.Number(ConfigTable.MaxBytesInFlightTotal));
     private readonly ListenerPort[] _named = [.. options.ListenerPorts.Where(port => port.Kind == ListenerKind.Kafka)];
     private readonly List<KafkaServer> _namedServers = [];
@@ -105,6 +99,7 @@ internal sealed class KafkaListeners(
         }));
     }
 
+    /// <inheritdoc/>
     public async ValueTask DisposeAsync() => await CloseAsync(TimeSpan.Zero);
 
     private async Task<KafkaServer> StartAsync(
@@ -119,7 +114,7 @@ internal sealed class KafkaListeners(
             Capacity = _capacity,
             ReadTimeout = options.Config.Duration(ConfigTable.MessageReadTimeout),
         };
-        var server = new KafkaServer(limits, handlers, _metrics, loggers);
+        var server = new KafkaServer(limits, handlers, metrics.Kafka, loggers);
         try
         {
             await server.StartAsync();

@@ -1,7 +1,6 @@
 using System.Net;
-using LogBroker.Server.Security;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>The endpoints and limits of a <see cref="KafkaServer"/>. Immutable.</summary>
 internal sealed record KafkaServerOptions

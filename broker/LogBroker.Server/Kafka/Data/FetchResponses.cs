@@ -1,9 +1,8 @@
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 using LogBroker.Replication;
-using LogBroker.Server.Security;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>Builds one Fetch response from the broker's result.</summary>
 internal sealed class FetchResponses(KafkaCluster cluster, FetchSession session, FetchRequest request, short version, Caller caller)
@@ -79,11 +78,7 @@ internal sealed class FetchResponses(KafkaCluster cluster, FetchSession session,
                 : EmptyBatchPlaceholder.Of(found.Slice),
         };
         data.PreferredReadReplica = PreferredReplicaOf(index);
-        if (data.PreferredReadReplica >= 0)
-        {
-            data.Records = KafkaRecords.Empty;
-        }
-
+        data.Records = data.PreferredReadReplica < 0 ? data.Records : KafkaRecords.Empty;
         int lastEpoch = session.LastFetchedEpochOf(index);
         if (lastEpoch >= 0 && DivergenceOf(requested, lastEpoch) is { } diverging)
         {

@@ -1,4 +1,4 @@
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>The handlers of requests for records and offsets.</summary>
 internal static class KafkaDataHandlers

@@ -3,7 +3,7 @@ using LogBroker.Kafka;
 using LogBroker.Protocol;
 using LogBroker.Replication;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>ListOffsets: earliest, latest and by-timestamp offsets. For committed readers the log ends at the last stable offset.</summary>
 internal sealed class ListOffsetsHandler(IBroker broker)
@@ -19,6 +19,7 @@ internal sealed class ListOffsetsHandler(IBroker broker)
 
     private const short FirstVersionWithOffsetNotAvailable = 5;
 
+    /// <inheritdoc/>
     protected override async ValueTask<ListOffsetsResponse?> RespondAsync(ListOffsetsRequest request, KafkaCall call)
     {
         var topics = new ListOffsetsResponse.ListOffsetsTopicResponse[request.Topics.Length];
@@ -95,11 +96,8 @@ internal sealed class ListOffsetsHandler(IBroker broker)
     {
         KafkaError code = KafkaErrors.Of(error);
         bool isNewLeader = code == KafkaError.NotLeaderOrFollower && broker.Find(partition).Leader == broker.NodeId;
-        if (!isNewLeader)
-        {
-            return code;
-        }
-
-        return version >= FirstVersionWithOffsetNotAvailable ? KafkaError.OffsetNotAvailable : KafkaError.LeaderNotAvailable;
+        return !isNewLeader ? code
+            : version >= FirstVersionWithOffsetNotAvailable ? KafkaError.OffsetNotAvailable
+            : KafkaError.LeaderNotAvailable;
     }
 }

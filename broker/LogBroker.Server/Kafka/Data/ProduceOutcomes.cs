@@ -1,7 +1,7 @@
 using LogBroker.Protocol;
 using LogBroker.Replication;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>The results of the batches of one request. Each is set once, from any thread.</summary>
 internal sealed class ProduceOutcomes

@@ -2,7 +2,7 @@ using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Replication;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>
 /// Redirects consumers that send a rack id to a replica in that rack, to avoid cross-rack traffic. They return to the leader automatically
@@ -31,11 +31,7 @@ internal sealed class RackReplicaSelector(KafkaCluster cluster)
         for (int i = 0; i < partitions.Count; i++)
         {
             TopicPartition partition = partitions[i].Partition;
-            if (locations?.Topic.Name != partition.Topic)
-            {
-                locations = cluster.Locate(partition.Topic);
-            }
-
+            locations = locations?.Topic.Name == partition.Topic ? locations : cluster.Locate(partition.Topic);
             if (locations is null || (uint)partition.Partition >= (uint)locations.Partitions.Count)
             {
                 continue;

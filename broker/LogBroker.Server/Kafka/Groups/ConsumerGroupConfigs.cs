@@ -2,10 +2,9 @@ using System.Globalization;
 using LogBroker.Coordinators;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
-using LogBroker.Server.Configuration;
 using static LogBroker.Coordinators.ConsumerGroupConfig;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>Describes and validates a <see cref="ConsumerGroupConfig"/>, with this node's defaults and limits.</summary>
 internal sealed class ConsumerGroupConfigs(EffectiveConfig config)

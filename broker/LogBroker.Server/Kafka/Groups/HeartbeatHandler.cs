@@ -2,12 +2,13 @@ using LogBroker.Cluster;
 using LogBroker.Coordinators;
 using LogBroker.Kafka;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>Heartbeat: a member of the classic protocol is alive, and learns whether it must rejoin.</summary>
 internal sealed class HeartbeatHandler(IBroker broker) : KafkaHandler<HeartbeatRequest, HeartbeatResponse>(
     KafkaApi.Heartbeat, HeartbeatRequest.VersionMin, HeartbeatRequest.VersionMax)
 {
+    /// <inheritdoc/>
     protected override async ValueTask<HeartbeatResponse?> RespondAsync(HeartbeatRequest request, KafkaCall call)
     {
         if (Permissions.CheckGroup(call.Caller, request.GroupId) is not null)

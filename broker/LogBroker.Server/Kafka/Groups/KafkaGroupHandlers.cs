@@ -1,4 +1,4 @@
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>The APIs about groups.</summary>
 internal static class KafkaGroupHandlers

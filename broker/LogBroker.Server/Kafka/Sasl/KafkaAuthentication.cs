@@ -1,9 +1,8 @@
 using System.Text;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
-using LogBroker.Server.Security;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>
 /// Authenticates a Kafka connection: by SASL, or by its certificate if the client does not start with SASL. A client with a token
@@ -61,6 +60,7 @@ internal sealed class KafkaAuthentication(ClientConnection connection, TlsPeer? 
     /// <summary>Why the caller's identity is no longer valid, or null. Any thread.</summary>
     public string? Revalidate() => _caller?.Revalidate();
 
+    /// <summary>Begins an exchange.</summary>
     public SaslHandshakeResponse BeginHandshake(string mechanism, bool tokensHaveNoHeader)
     {
         if (!connection.Listener.Security.UsesSasl || _caller is { Identity.ExpiresAt: null })
@@ -76,8 +76,7 @@ internal sealed class KafkaAuthentication(ClientConnection connection, TlsPeer? 
 
         SaslExchange[] offered = [.. SaslExchange.OfferedTo(connection)];
         string[] names = Array.ConvertAll(offered, exchange => exchange.Mechanism);
-        _exchange = Array.Find(offered, exchange => exchange.Mechanism == mechanism);
-        _tokensHaveNoHeader = tokensHaveNoHeader;
+        (_exchange, _tokensHaveNoHeader) = (Array.Find(offered, exchange => exchange.Mechanism == mechanism), tokensHaveNoHeader);
         if (_exchange is null)
         {
             HasFailed = true;

@@ -1,11 +1,12 @@
 using LogBroker.Kafka;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>SaslAuthenticate: one step of the exchange.</summary>
 internal sealed class SaslAuthenticateHandler()
     : KafkaHandler<SaslAuthenticateRequest, SaslAuthenticateResponse>(KafkaApi.SaslAuthenticate, 0, 2)
 {
+    /// <inheritdoc/>
     protected override async ValueTask<SaslAuthenticateResponse?> RespondAsync(SaslAuthenticateRequest request, KafkaCall call) =>
         await call.Client.Auth.StepAsync(request.AuthBytes, call.Aborted);
 }

@@ -1,7 +1,6 @@
 using LogBroker.Metadata;
-using LogBroker.Server.Security;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>The server's side of one SASL mechanism, for one attempt.</summary>
 internal abstract class SaslExchange(string mechanism)

@@ -3,9 +3,8 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Text;
 using LogBroker.Metadata;
-using LogBroker.Server.Security;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>SCRAM (RFC 5802) without channel binding. An unknown user fails at the same step as a wrong password.</summary>
 internal sealed class ScramExchange(ScramMechanism scram, Passwords passwords, IPAddress host) : SaslExchange(scram.Name)
@@ -15,6 +14,7 @@ internal sealed class ScramExchange(ScramMechanism scram, Passwords passwords, I
     /// <summary>The server's part of the nonce.</summary>
     public string Nonce { get; init; } = RandomNumberGenerator.GetHexString(32);
 
+    /// <inheritdoc/>
     public override Task<(string Answer, AuthResult? Proof)> StepAsync(string message, CancellationToken cancellation) =>
         _firstRound is { } first ? FinishAsync(first, message, cancellation) : Task.FromResult(Begin(message));
 

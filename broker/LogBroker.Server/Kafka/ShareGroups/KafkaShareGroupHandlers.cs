@@ -1,6 +1,6 @@
 using LogBroker.Cluster;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>The APIs of share groups (KIP-932). A share group is the queue of the same name.</summary>
 internal static class KafkaShareGroupHandlers

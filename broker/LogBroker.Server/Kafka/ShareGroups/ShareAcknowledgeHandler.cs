@@ -1,13 +1,14 @@
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>ShareAcknowledge: accepts, releases, rejects or renews records of a share session, and may close it.</summary>
 internal sealed class ShareAcknowledgeHandler(KafkaCluster cluster, ShareSessions sessions)
     : KafkaHandler<ShareAcknowledgeRequest, ShareAcknowledgeResponse>(
         KafkaApi.ShareAcknowledge, ShareAcknowledgeRequest.VersionMin, ShareAcknowledgeRequest.VersionMax)
 {
+    /// <inheritdoc/>
     protected override async ValueTask<ShareAcknowledgeResponse?> RespondAsync(ShareAcknowledgeRequest request, KafkaCall call)
     {
         var key = new ShareSessionKey(request.GroupId ?? "", request.MemberId ?? "");
@@ -29,10 +30,8 @@ internal sealed class ShareAcknowledgeHandler(KafkaCluster cluster, ShareSession
             {
                 var id = new PartitionId(new TopicId(topic.TopicId), partition.PartitionIndex);
                 share.Include(id);
-                foreach (var batch in partition.AcknowledgementBatches)
-                {
-                    share.Acknowledge(id, batch.FirstOffset, batch.LastOffset, batch.AcknowledgeTypes);
-                }
+                Array.ForEach(
+                    partition.AcknowledgementBatches, b => share.Acknowledge(id, b.FirstOffset, b.LastOffset, b.AcknowledgeTypes));
             }
         }
 

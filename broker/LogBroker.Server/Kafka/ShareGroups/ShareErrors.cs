@@ -2,7 +2,7 @@ using LogBroker.Kafka;
 using LogBroker.Protocol;
 using LogBroker.Queues;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>Maps the errors of queues to the codes that share consumers and Kafka's tools expect. Pure.</summary>
 internal static class ShareErrors

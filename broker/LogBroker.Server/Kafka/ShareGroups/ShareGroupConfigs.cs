@@ -4,9 +4,8 @@ using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Queues;
-using LogBroker.Server.Security;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>The configuration of groups, which is that of the queue with the group's name. It may exist without the queue.</summary>
 internal static class ShareGroupConfigs

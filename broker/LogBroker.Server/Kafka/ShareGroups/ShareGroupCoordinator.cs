@@ -2,10 +2,8 @@ using LogBroker.Cluster;
 using LogBroker.Coordinators;
 using LogBroker.Protocol;
 using LogBroker.Queues;
-using LogBroker.Server.Configuration;
-using LogBroker.Server.Security;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>
 /// Serves the share groups for which FindCoordinator names this node: those whose consumer group of the same name it would coordinate.
@@ -31,16 +29,9 @@ internal sealed class ShareGroupCoordinator(KafkaHandlerSettings settings)
             return found.Error;
         }
 
-        BrokerError? error = null;
-        if (found.Value.Node != _broker.NodeId)
-        {
-            error = new BrokerError(ErrorCode.NotCoordinator, $"node {found.Value.Node} coordinates group {ShownValue.Of(group)}");
-        }
-        else if (mustExist && !_broker.HasQueue(group))
-        {
-            error = ShareErrors.UnknownGroup(group);
-        }
-
+        BrokerError? error = found.Value.Node != _broker.NodeId
+            ? new BrokerError(ErrorCode.NotCoordinator, $"node {found.Value.Node} coordinates group {ShownValue.Of(group)}")
+            : mustExist && !_broker.HasQueue(group) ? ShareErrors.UnknownGroup(group) : null;
         if (error is not null)
         {
             Members.Forget(group);

@@ -1,9 +1,8 @@
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 using LogBroker.Queues;
-using LogBroker.Server.Security;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>The share sessions of a node, for all its listeners. As in Kafka, a session needs no membership. Thread-safe.</summary>
 internal sealed class ShareSessions
@@ -87,8 +86,7 @@ internal sealed class ShareSessions
 
             if (IsCurrent(session))
             {
-                _partitions = total;
-                session.Partitions = partitions;
+                (_partitions, session.Partitions) = (total, partitions);
             }
 
             return AdminError.None;

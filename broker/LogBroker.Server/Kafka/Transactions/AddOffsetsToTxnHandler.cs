@@ -2,12 +2,13 @@ using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>AddOffsetsToTxn: adds the partition that holds a group's offsets.</summary>
 internal sealed class AddOffsetsToTxnHandler(IBroker broker) : KafkaHandler<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse>(
     KafkaApi.AddOffsetsToTxn, AddOffsetsToTxnRequest.VersionMin, AddOffsetsToTxnRequest.VersionMax)
 {
+    /// <inheritdoc/>
     protected override async ValueTask<AddOffsetsToTxnResponse?> RespondAsync(AddOffsetsToTxnRequest request, KafkaCall call)
     {
         BrokerError? error = Permissions.CheckTransactionalId(call.Caller, request.TransactionalId)

@@ -3,12 +3,13 @@ using LogBroker.Coordinators;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>DescribeProducers: a partition's producers, and where their open transactions begin.</summary>
 internal sealed class DescribeProducersHandler(IBroker broker) : KafkaHandler<DescribeProducersRequest, DescribeProducersResponse>(
     KafkaApi.DescribeProducers, DescribeProducersRequest.VersionMin, DescribeProducersRequest.VersionMax)
 {
+    /// <inheritdoc/>
     protected override async ValueTask<DescribeProducersResponse?> RespondAsync(DescribeProducersRequest request, KafkaCall call)
     {
         var topics = new List<DescribeProducersResponse.TopicResponse>();

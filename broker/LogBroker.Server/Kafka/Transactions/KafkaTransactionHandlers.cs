@@ -1,6 +1,6 @@
 using LogBroker.Cluster;
 
-namespace LogBroker.Server.Kafka;
+namespace LogBroker.Server;
 
 /// <summary>The APIs about producer ids and transactions.</summary>
 internal static class KafkaTransactionHandlers

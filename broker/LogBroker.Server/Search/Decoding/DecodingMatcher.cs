@@ -1,6 +1,6 @@
 using LogBroker.Protocol;
 
-namespace LogBroker.Server.Search;
+namespace LogBroker.Server;
 
 /// <summary>
 /// Gives a matcher the JSON of keys and values that have a schema. What cannot be decoded stays as it is stored. Allocates nothing per
@@ -8,6 +8,9 @@ namespace LogBroker.Server.Search;
 /// </summary>
 internal sealed class DecodingMatcher : IRecordMatcher, IDisposable
 {
+    /// <summary>The least that a decoder writes before it gives up on a record as too large.</summary>
+    private const int TooLargeBytes = 256 * 1024;
+
     private readonly IRecordMatcher _matcher;
     private readonly SchemaDecoders _schemas;
     private readonly Func<RecordParts, bool> _hasSchema;
@@ -20,6 +23,7 @@ internal sealed class DecodingMatcher : IRecordMatcher, IDisposable
     /// <summary>Gets the schema ids that records name, with their fingerprints; an empty one for an unknown id.</summary>
     public Action<SchemaId, Guid>? OnLookup { get; init; }
 
+    /// <inheritdoc/>
     public long DecodedBytes { get; private set; }
 
     /// <summary>True once a key or value was decoded.</summary>
@@ -46,10 +50,7 @@ internal sealed class DecodingMatcher : IRecordMatcher, IDisposable
         ReadOnlySpan<byte> value = [];
         for (HeaderCursor headers = record.Headers; headers.MoveNext();)
         {
-            if (headers.Name.SequenceEqual(name))
-            {
-                value = headers.Value.Span;
-            }
+            value = headers.Name.SequenceEqual(name) ? headers.Value.Span : value;
         }
 
         return value;
@@ -62,10 +63,10 @@ internal sealed class DecodingMatcher : IRecordMatcher, IDisposable
     private OptionalBytes Decode(OptionalBytes bytes, ReadOnlySpan<byte> header, Part part)
     {
         part.Json.Clear();
-        int discardedBytes = 0;
-        if (Find(bytes, header, part, out SchemaFrame frame)?.TryDecode(frame, part.Json, out discardedBytes) != true)
+        bool isTooLarge = false;
+        if (Find(bytes, header, part, out SchemaFrame frame)?.TryDecode(frame, part.Json, out isTooLarge) != true)
         {
-            DecodedBytes += discardedBytes;
+            DecodedBytes += isTooLarge ? TooLargeBytes + (1024L * bytes.Span.Length) : 0;
             return bytes;
         }
 
@@ -83,8 +84,7 @@ internal sealed class DecodingMatcher : IRecordMatcher, IDisposable
 
         if (frame.Id != part.LastId)
         {
-            part.LastId = frame.Id;
-            part.Decoder = _schemas.Find(frame.Id);
+            (part.LastId, part.Decoder) = (frame.Id, _schemas.Find(frame.Id));
             OnLookup?.Invoke(frame.Id, part.Decoder?.Fingerprint ?? Guid.Empty);
         }
 

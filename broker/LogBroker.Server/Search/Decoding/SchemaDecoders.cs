@@ -3,7 +3,7 @@ using LogBroker.Cluster;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server.Search;
+namespace LogBroker.Server;
 
 /// <summary>Finds the decoder for a schema id in this node's metadata. A decoder lives as long as its schema. Thread-safe.</summary>
 internal sealed class SchemaDecoders(IBroker broker)
@@ -27,10 +27,7 @@ internal sealed class SchemaDecoders(IBroker broker)
         limit.CancelAfter(CatchUpTimeMax);
         try
         {
-            if (broker.Controller != NodeId.None)
-            {
-                await Schemas.CatchUp(limit.Token);
-            }
+            _ = broker.Controller == NodeId.None ? null : await Schemas.CatchUp(limit.Token);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {

@@ -1,6 +1,6 @@
 using LogBroker.Protocol;
 
-namespace LogBroker.Server.Search;
+namespace LogBroker.Server;
 
 /// <summary>Tests records against one condition, by the rules of docs/guides/search.md. Immutable.</summary>
 internal sealed class ConditionMatcher : FieldMatcher

@@ -1,6 +1,6 @@
 using LogBroker.Protocol;
 
-namespace LogBroker.Server.Search;
+namespace LogBroker.Server;
 
 /// <summary>Joins matchers by <c>and</c> or by <c>or</c>. Immutable.</summary>
 internal sealed class GroupMatcher(IRecordMatcher[] parts, bool needsAll) : IRecordMatcher

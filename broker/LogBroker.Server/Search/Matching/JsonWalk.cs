@@ -2,7 +2,7 @@ using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Runtime.Intrinsics;
 
-namespace LogBroker.Server.Search;
+namespace LogBroker.Server;
 
 /// <summary>
 /// One step of a JSON path: a member name, or an array index (-1 for any element). A numeric name such as 0 can be either.
@@ -231,10 +231,7 @@ internal ref struct JsonWalk
                 }
                 else if (isInString)
                 {
-                    if (found == '\\')
-                    {
-                        escapedAt = at + 1;
-                    }
+                    escapedAt = found == '\\' ? at + 1 : escapedAt;
                 }
                 else if ((depth += (found | 0x20) == '{' ? 1 : -1) == 0)
                 {

@@ -1,6 +1,6 @@
 using LogBroker.Protocol;
 
-namespace LogBroker.Server.Search;
+namespace LogBroker.Server;
 
 /// <summary>Computes the entries of a search index. Pure. Rules: docs/internals/search.md.</summary>
 internal static class WordHashes
@@ -35,21 +35,17 @@ internal static class WordHashes
     /// <summary>Reports each word, and each whole run of words that a dot, dash or colon joins (I4).</summary>
     private static void AddWords(ReadOnlySpan<byte> text, Action<uint> add)
     {
-        int runStart = 0;
-        int runEnd = 0;
-        int runWords = 0;
+        (int runStart, int runEnd, int runWords) = (0, 0, 0);
         for (var words = new WordCursor(text); words.MoveNext();)
         {
             add(Of(words.Current));
             if (runWords == 0 || words.Start != runEnd + 1 || text[runEnd] is not ((byte)'.' or (byte)'-' or (byte)':'))
             {
                 AddRun(text[runStart..runEnd], runWords, add);
-                runStart = words.Start;
-                runWords = 0;
+                (runStart, runWords) = (words.Start, 0);
             }
 
-            runEnd = words.End;
-            runWords++;
+            (runEnd, runWords) = (words.End, runWords + 1);
         }
 
         AddRun(text[runStart..runEnd], runWords, add);

@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace LogBroker.Server.Search;
+namespace LogBroker.Server;
 
 /// <summary>Words that must follow each other with only signs between them, in any case. Immutable.</summary>
 internal sealed class WordPattern
@@ -24,8 +24,7 @@ internal sealed class WordPattern
             words.Add(cursor.Current.ToArray());
         }
 
-        _words = [.. words];
-        _isPrefix = isPrefix;
+        (_words, _isPrefix) = ([.. words], isPrefix);
 
         // The last word first: in an id such as customer-4711 it is the rarest.
         _prechecks =

@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server.Security;
+namespace LogBroker.Server;
 
 /// <summary>
 /// Verifies passwords. An unknown user is checked against a fake credential (a decoy), and every failure returns the same message after the
@@ -123,10 +123,7 @@ internal sealed class Passwords(Func<AccessState> state, TimeProvider time)
 
             if (_failures.Count >= TrackedMax)
             {
-                foreach (var old in _failures.OrderBy(f => f.Value.At).Take(TrackedMax / 2).ToList())
-                {
-                    _failures.Remove(old.Key);
-                }
+                _failures.OrderBy(f => f.Value.At).Take(TrackedMax / 2).ToList().ForEach(old => _failures.Remove(old.Key));
             }
 
             Failures before = FailuresOf(key);

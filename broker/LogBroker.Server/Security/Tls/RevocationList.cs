@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server.Security;
+namespace LogBroker.Server;
 
 /// <summary>
 /// The entries of the certificate revocation lists in a file (RFC 5280, section 5). .NET cannot check a chain against such a file.
@@ -18,11 +18,7 @@ internal sealed class RevocationList
     private readonly Dictionary<string, DateTimeOffset> _nextUpdates = [];
     private readonly byte[] _hash;
 
-    private RevocationList(string path, byte[] hash)
-    {
-        Path = path;
-        _hash = hash;
-    }
+    private RevocationList(string path, byte[] hash) => (Path, _hash) = (path, hash);
 
     public string Path { get; }
 
@@ -53,11 +49,7 @@ internal sealed class RevocationList
             stream.Position = 0;
             stream.ReadExactly(content);
             var list = new RevocationList(path, SHA256.HashData(content));
-            foreach (var encoded in Decode(content))
-            {
-                list.Add(encoded);
-            }
-
+            Array.ForEach(Decode(content), list.Add);
             return list;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -85,15 +77,10 @@ internal sealed class RevocationList
             : [content];
     }
 
-    private static DateTimeOffset? ReadTime(AsnReader fields)
-    {
-        if (IsNext(fields, Asn1Tag.UtcTime))
-        {
-            return fields.ReadUtcTime();
-        }
-
-        return IsNext(fields, Asn1Tag.GeneralizedTime) ? fields.ReadGeneralizedTime() : null;
-    }
+    private static DateTimeOffset? ReadTime(AsnReader fields) =>
+        IsNext(fields, Asn1Tag.UtcTime) ? fields.ReadUtcTime()
+        : IsNext(fields, Asn1Tag.GeneralizedTime) ? fields.ReadGeneralizedTime()
+        : null;
 
     private static bool IsNext(AsnReader fields, Asn1Tag tag) => fields.HasData && fields.PeekTag() == tag;
 

@@ -12,7 +12,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server.Security;
+namespace LogBroker.Server;
 
 /// <summary>The remote side of a TLS connection. Stored in the connection's feature collection.</summary>
 internal sealed class TlsPeer

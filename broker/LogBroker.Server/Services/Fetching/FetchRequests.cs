@@ -2,9 +2,8 @@ using System.Globalization;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Replication;
-using LogBroker.Server.Errors;
 
-namespace LogBroker.Server.Services;
+namespace LogBroker.Server;
 
 /// <summary>Validates the requests of <c>Fetch</c> and <c>StreamFetch</c>, and fills in their defaults. Pure.</summary>
 internal static class FetchRequests

@@ -4,10 +4,9 @@ using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Replication;
 using LogBroker.Rpc.Server;
-using LogBroker.Server.Security;
 using AsyncSignal = LogBroker.Rpc.AsyncSignal;
 
-namespace LogBroker.Server.Services;
+namespace LogBroker.Server;
 
 /// <summary>The topics that a fetch stream reads. Its permissions are checked for these while it runs.</summary>
 internal sealed record StreamedTopics(string[] Names);
@@ -48,7 +47,7 @@ internal sealed class FetchStream(IBroker broker, ServerCallContext context)
 
         if (context.Stopping.IsCancellationRequested)
         {
-            context.Refuse(new BrokerError(ErrorCode.ShuttingDown, "the node is stopping"));
+            ErrorMap.Refuse(context, new BrokerError(ErrorCode.ShuttingDown, "the node is stopping"));
         }
     }
 

@@ -1,11 +1,9 @@
 using LogBroker.Metadata;
 using LogBroker.Queues;
-using LogBroker.Server.Security;
 using Described = LogBroker.Protocol.V1.DescribedQueue.Types;
-using QueueCounts = LogBroker.Protocol.Peer.V1.QueuePeerResponse.Types.Counts;
 using Wire = LogBroker.Protocol.V1;
 
-namespace LogBroker.Server.Services;
+namespace LogBroker.Server;
 
 /// <summary>Converts descriptions of queues to messages, without the topics that the caller may not describe.</summary>
 internal static class QueueMessages

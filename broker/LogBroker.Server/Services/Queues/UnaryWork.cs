@@ -5,10 +5,9 @@ using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Queues;
 using LogBroker.Rpc.Server;
-using LogBroker.Server.Errors;
 using LogBroker.Storage;
 
-namespace LogBroker.Server.Services;
+namespace LogBroker.Server;
 
 /// <summary>The methods <c>Receive</c> and <c>Settle</c>, for workers without a stream.</summary>
 internal sealed class UnaryWork(IBroker broker)
@@ -26,7 +25,7 @@ internal sealed class UnaryWork(IBroker broker)
         var worker = partitions.Error ?? WorkRequests.Open(broker.Queues, call, request.Queue, request.WorkerId, WorkerProtocol.Unary);
         if (!worker.IsOk)
         {
-            return context.Refuse<ReceiveResponse>(worker.Error);
+            return ErrorMap.Refuse<ReceiveResponse>(context, worker.Error);
         }
 
         // If this node leads none, the error of the first partition names a leader.
@@ -45,7 +44,7 @@ internal sealed class UnaryWork(IBroker broker)
             call.Throttle.Charge(QuotaKeys.ConsumerByteRate, response.CalculateSize());
             call.Traffic.OnDelivered(deliveries);
             return response.Records.Count == 0 && errors.FirstOrDefault(static e => e is not null) is { } error
-                ? context.Refuse<ReceiveResponse>(error)
+                ? ErrorMap.Refuse<ReceiveResponse>(context, error)
                 : response;
         }
         catch
@@ -55,11 +54,7 @@ internal sealed class UnaryWork(IBroker broker)
         }
         finally
         {
-            foreach (var delivery in deliveries)
-            {
-                delivery.Dispose();
-            }
-
+            Array.ForEach(deliveries, static d => d.Dispose());
             worker.Value.Close();
         }
     }
@@ -71,7 +66,7 @@ internal sealed class UnaryWork(IBroker broker)
             ?? WorkRequests.Open(broker.Queues, AuthorizedCall.Of(context), request.Queue, request.WorkerId, WorkerProtocol.Unary);
         if (!worker.IsOk)
         {
-            return context.Refuse<SettleResponse>(worker.Error);
+            return ErrorMap.Refuse<SettleResponse>(context, worker.Error);
         }
 
         Result<SettleOutcome[]>[] results = await worker.Value.Send(settlements.Value, null, CancellationToken.None).Settled;
@@ -96,10 +91,7 @@ internal sealed class UnaryWork(IBroker broker)
                 if (reader.CurrentOffset.Value >= range.First)
                 {
                     response.Records.Add(ToMessage(reader.Current, delivery, range.Attempt));
-                    if (reader.CurrentOffset.Value >= range.Last)
-                    {
-                        ranges = ranges[1..];
-                    }
+                    ranges = reader.CurrentOffset.Value >= range.Last ? ranges[1..] : ranges;
                 }
             }
 

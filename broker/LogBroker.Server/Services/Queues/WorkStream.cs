@@ -5,12 +5,11 @@ using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Queues;
 using LogBroker.Rpc.Server;
-using LogBroker.Server.Errors;
 using AsyncSignal = LogBroker.Rpc.AsyncSignal;
 using WireRange = LogBroker.Protocol.V1.WorkDelivery.Types.Range;
 using WriteHint = LogBroker.Rpc.WriteHint;
 
-namespace LogBroker.Server.Services;
+namespace LogBroker.Server;
 
 /// <summary>
 /// One <c>Work</c> call. A single loop reads requests, and writes outcomes and deliveries as they are committed. While a write waits for
@@ -42,9 +41,7 @@ internal sealed class WorkStream
 
     private WorkStream(IBroker broker, IQueueWorker worker, WorkOpen open, AuthorizedCall call, TimeProvider time)
     {
-        _worker = worker;
-        _call = call;
-        _time = time;
+        (_worker, _call, _time) = (worker, call, time);
         _wake = () => _signal.Set(inline: Thread.CurrentThread.IsThreadPoolThread);
         _broker = broker;
         _queue = open.Queue;
@@ -70,14 +67,10 @@ internal sealed class WorkStream
         context.AllowIdleRequests();
         BrokerError? error = worker.Error ?? await new WorkStream(broker, worker.Value, requests.Current.Open, call, time)
             .ServeAsync(requests, new BufferedResponses<WorkOut>(responses, context), ended);
-        if (context.Stopping.IsCancellationRequested)
-        {
-            error = new BrokerError(ErrorCode.ShuttingDown, "the node is stopping");
-        }
-
+        error = context.Stopping.IsCancellationRequested ? new BrokerError(ErrorCode.ShuttingDown, "the node is stopping") : error;
         if (error is not null)
         {
-            context.Refuse(error);
+            ErrorMap.Refuse(context, error);
         }
     }
 
@@ -146,8 +139,7 @@ internal sealed class WorkStream
             return ErrorMap.Invalid("settle", ShownValue.Of(other.Partition.ToString()), "is not among the partitions of `open`");
         }
 
-        _lastRequest = (request.ClockMs, _time.GetTimestamp());
-        _unansweredSince = null;
+        (_lastRequest, _unansweredSince) = ((request.ClockMs, _time.GetTimestamp()), null);
         _isHeartbeatDue = request is { Settle.Count: 0, CreditRecords: 0, CreditBytes: 0 };
         _fetches.AddCredit(request.CreditRecords, request.CreditBytes);
         if (_fetches.Send(settlements.Value, FetchWaitMs()) is { } results)
@@ -212,10 +204,7 @@ internal sealed class WorkStream
             }
             finally
             {
-                foreach (var delivery in deliveries)
-                {
-                    delivery.Dispose();
-                }
+                Array.ForEach(deliveries, static d => d.Dispose());
             }
         }
 

@@ -132,11 +132,7 @@ internal sealed class HandlerTransactions(LogBrokerClient client, string group, 
     {
         public override void OnCommitted()
         {
-            foreach (var commit in offsets)
-            {
-                commit.Held.Work?.Results.RemoveBefore(commit.Offset);
-            }
-
+            Array.ForEach(offsets, static commit => commit.Held.Work?.Results.RemoveBefore(commit.Offset));
             base.OnCommitted();
         }
 

@@ -52,15 +52,8 @@ internal sealed class ReplayRequests(LogBrokerClient client, string deadLetterTo
             catch (LogBrokerException e)
             {
                 // A topic that is created again starts at offset 0.
-                if (e.Reason is ErrorCode.UnknownTopicOrPartition or ErrorCode.OffsetOutOfRange)
-                {
-                    _next = 0;
-                }
-
-                if (e.Reason == ErrorCode.NotAuthorized)
-                {
-                    interval = DeniedInterval;
-                }
+                _next = e.Reason is ErrorCode.UnknownTopicOrPartition or ErrorCode.OffsetOutOfRange ? 0 : _next;
+                interval = e.Reason == ErrorCode.NotAuthorized ? DeniedInterval : interval;
             }
 
             await Task.Delay(interval, client.Options.TimeProvider, cancellation).ConfigureAwait(false);

@@ -39,8 +39,7 @@ internal sealed class QueueRedrive(LogBrokerClient client, QueueDefinition queue
             if (step.Count == StepLettersMax || bytes >= StepBytesMax)
             {
                 await RunStepAsync(step, progress).ConfigureAwait(false);
-                step = [];
-                bytes = 0;
+                (step, bytes) = ([], 0);
             }
         }
 
@@ -65,11 +64,7 @@ internal sealed class QueueRedrive(LogBrokerClient client, QueueDefinition queue
         }
         finally
         {
-            foreach (var letter in letters)
-            {
-                progress.Advance(letter.Record.Offset, done.Contains(letter.Record.Offset));
-            }
-
+            letters.ForEach(letter => progress.Advance(letter.Record.Offset, done.Contains(letter.Record.Offset)));
             if (done.Count > 0)
             {
                 await _checkpoints.SaveAsync(progress.TakeUnsaved(), CancellationToken.None).ConfigureAwait(false);

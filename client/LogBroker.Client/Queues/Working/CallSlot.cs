@@ -26,13 +26,10 @@ internal sealed class CallSlot
 
     public void Begin(LockedRecords delivery, int index, TimeSpan now)
     {
-        Delivery = delivery;
-        Index = index;
-        StartedAt = now;
+        (Delivery, Index, StartedAt) = (delivery, index, now);
         if (!_call.TryReset())
         {
-            _call = new();
-            _abort = new();
+            (_call, _abort) = (new(), new());
         }
     }
 

@@ -15,8 +15,7 @@ internal sealed class UnstartedRecords
     public void Add(LockedRecords delivery)
     {
         _deliveries.Enqueue(delivery);
-        Count += delivery.Count;
-        Bytes += delivery.Bytes;
+        (Count, Bytes) = (Count + delivery.Count, Bytes + delivery.Bytes);
     }
 
     /// <summary>Finds the delivery of the oldest record.</summary>
@@ -61,9 +60,6 @@ internal sealed class UnstartedRecords
     private void OnRemoved(LockedRecords delivery)
     {
         Count--;
-        if (delivery.Started == delivery.Count)
-        {
-            Bytes -= delivery.Bytes;
-        }
+        Bytes -= delivery.Started == delivery.Count ? delivery.Bytes : 0;
     }
 }

@@ -127,11 +127,7 @@ internal sealed class WorkStream(BrokerCalls calls, WorkerState state, WorkerRou
             }
 
             WithUnsent.Clear();
-            if (request.Settle.Count > 0)
-            {
-                _requestsInFlight++;
-            }
-
+            _requestsInFlight += request.Settle.Count > 0 ? 1 : 0;
             return request;
         }
     }

@@ -61,8 +61,7 @@ internal sealed class WorkerPartition(TopicPartition id)
         LockedRecords[] obsolete = [];
         if (delivery.Generation != _generation)
         {
-            obsolete = [.. Deliveries];
-            _generation = delivery.Generation;
+            (obsolete, _generation) = ([.. Deliveries], delivery.Generation);
             _unsent.Clear();
         }
 
@@ -141,8 +140,7 @@ internal sealed class WorkerPartition(TopicPartition id)
                 }
                 else
                 {
-                    delivery.LockedAt = sentAt;
-                    delivery.IsRenewing = false;
+                    (delivery.LockedAt, delivery.IsRenewing) = (sentAt, false);
                 }
             }
 

@@ -43,11 +43,7 @@ internal sealed class WorkerRoutes(BrokerCalls calls, MetadataCache metadata, st
             {
                 // Closing the stream keeps its server from delivering the partition.
                 Close(gone.Stream);
-                foreach (var delivery in gone.Deliveries.ToArray())
-                {
-                    state.Lose(delivery);
-                }
-
+                Array.ForEach([.. gone.Deliveries], state.Lose);
                 state.Partitions.Remove(gone.Id);
                 _routes.Remove(gone);
             }
@@ -112,11 +108,7 @@ internal sealed class WorkerRoutes(BrokerCalls calls, MetadataCache metadata, st
         lock (state.Lock)
         {
             bool warns = isLasting && state.Now >= _warnAt;
-            if (warns)
-            {
-                _warnAt = state.Now + WarningInterval;
-            }
-
+            _warnAt = warns ? state.Now + WarningInterval : _warnAt;
             LogEvents.QueueRetried(calls.Log, warns ? LogLevel.Warning : LogLevel.Debug, queue, wait.TotalMilliseconds, why.Message);
         }
     }
@@ -126,10 +118,7 @@ internal sealed class WorkerRoutes(BrokerCalls calls, MetadataCache metadata, st
         lock (state.Lock)
         {
             _isClosed = true;
-            foreach (WorkStream open in state.Streams.ToArray())
-            {
-                Close(open);
-            }
+            Array.ForEach([.. state.Streams], Close);
         }
     }
 
@@ -142,8 +131,7 @@ internal sealed class WorkerRoutes(BrokerCalls calls, MetadataCache metadata, st
         foreach (WorkerPartition partition in partitions)
         {
             partition.Detach();
-            _routes[partition].Failures = failures;
-            _routes[partition].RetryAt = now + wait;
+            (_routes[partition].Failures, _routes[partition].RetryAt) = (failures, now + wait);
         }
 
         // A node may learn of a new queue later than the worker. The subscription detects a queue that was deleted.
@@ -171,27 +159,18 @@ internal sealed class WorkerRoutes(BrokerCalls calls, MetadataCache metadata, st
             if (!_isClosed && metadata.LeaderOf(partition.Id.Topic, partition.Id.Partition) is { } leader
                 && leader.Server != partition.Stream?.Server && (now >= route.RetryAt || leader != route.Leader))
             {
-                route.Leader = leader;
-                route.OpenedAt = now;
+                (route.Leader, route.OpenedAt) = (leader, now);
                 moving.Add(partition);
             }
         }
 
-        foreach (WorkerPartition attached in moving.FindAll(static p => p.Stream is not null))
-        {
-            attached.Detach();
-        }
-
+        moving.FindAll(static p => p.Stream is not null).ForEach(static p => p.Detach());
         foreach (IGrouping<string, WorkerPartition> added in moving.GroupBy(p => _routes[p].Leader!.Value.Server))
         {
             Open(added.Key, added);
         }
 
-        foreach (WorkStream unused in state.Streams.FindAll(static stream => !stream.Partitions.Any()))
-        {
-            Close(unused);
-        }
-
+        state.Streams.FindAll(static stream => !stream.Partitions.Any()).ForEach(Close);
         state.Flush();
     }
 
@@ -203,11 +182,7 @@ internal sealed class WorkerRoutes(BrokerCalls calls, MetadataCache metadata, st
         var stream = new WorkStream(calls, state, this, server, partitions);
         state.Streams.Add(stream);
         state.Credit.Add(stream.Credit);
-        foreach (WorkerPartition partition in partitions)
-        {
-            partition.Attach(stream);
-        }
-
+        Array.ForEach(partitions, p => p.Attach(stream));
         _ = stream.RunAsync(new WorkOpen { Queue = queue, WorkerId = _workerId, Sequence = ++_sequence });
     }
 
@@ -215,11 +190,7 @@ internal sealed class WorkerRoutes(BrokerCalls calls, MetadataCache metadata, st
     {
         if (stream is not null && state.Streams.Remove(stream))
         {
-            foreach (WorkerPartition partition in stream.Partitions.ToArray())
-            {
-                partition.Detach();
-            }
-
+            Array.ForEach([.. stream.Partitions], static p => p.Detach());
             state.Credit.Remove(stream.Credit);
             stream.Close();
         }

@@ -104,11 +104,7 @@ internal sealed class WorkerState(
             Credit.Distribute(_unstarted.Count + _running, _unstarted.Bytes);
         }
 
-        foreach (var stream in Streams)
-        {
-            stream.WakeIfDue();
-        }
-
+        Streams.ForEach(static stream => stream.WakeIfDue());
         if (_isStopped && _running == 0)
         {
             _drained.TrySetResult();
@@ -201,10 +197,7 @@ internal sealed class WorkerState(
     {
         lock (Lock)
         {
-            foreach (var slot in _slots.FindAll(static slot => slot.Delivery is not null))
-            {
-                slot.Abort();
-            }
+            _slots.FindAll(static slot => slot.Delivery is not null).ForEach(static slot => slot.Abort());
         }
     }
 

@@ -28,11 +28,7 @@ internal sealed class ConnectionPool(SourceOptions options) : IDisposable
             {
                 T result = await call(connection);
                 _hasSucceeded = true;
-                if (TryReturn(connection))
-                {
-                    connection = null;
-                }
-
+                connection = TryReturn(connection) ? null : connection;
                 return result;
             }
             catch (IOException) when (reused is not null)
@@ -61,11 +57,7 @@ internal sealed class ConnectionPool(SourceOptions options) : IDisposable
         lock (_idle)
         {
             _isDisposed = true;
-            foreach (var idle in _idle)
-            {
-                idle.Connection.Dispose();
-            }
-
+            _idle.ForEach(idle => idle.Connection.Dispose());
             _idle.Clear();
         }
     }

@@ -1,5 +1,5 @@
 using System.Runtime.Versioning;
-using LogBroker.Server.Configuration;
+using LogBroker.Server;
 
 namespace LogBroker.EndToEnd.Tests;
 

@@ -1,5 +1,5 @@
 using LogBroker.Rpc;
-using LogBroker.Server.Peers;
+using LogBroker.Server;
 
 namespace LogBroker.EndToEnd.Tests;
 

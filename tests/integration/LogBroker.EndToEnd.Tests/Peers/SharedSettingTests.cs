@@ -4,8 +4,7 @@ using LogBroker.Client;
 using LogBroker.EndToEnd.Tests.Cli;
 using LogBroker.Protocol;
 using LogBroker.Replication;
-using LogBroker.Server.Configuration;
-using LogBroker.Server.Settings;
+using LogBroker.Server;
 using LogBroker.Testing;
 
 namespace LogBroker.EndToEnd.Tests;

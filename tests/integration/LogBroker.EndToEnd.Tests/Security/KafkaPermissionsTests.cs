@@ -1,5 +1,5 @@
 using LogBroker.Kafka;
-using LogBroker.Server.Kafka;
+using LogBroker.Server;
 
 namespace LogBroker.EndToEnd.Tests;
 

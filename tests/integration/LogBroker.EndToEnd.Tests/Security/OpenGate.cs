@@ -1,5 +1,5 @@
 using System.Net;
-using LogBroker.Server.Security;
+using LogBroker.Server;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LogBroker.EndToEnd.Tests;

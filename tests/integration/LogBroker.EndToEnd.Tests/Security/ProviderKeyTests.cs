@@ -1,4 +1,4 @@
-using LogBroker.Server.Security;
+using LogBroker.Server;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LogBroker.EndToEnd.Tests;

@@ -1,8 +1,7 @@
 using System.Net;
 using System.Text;
 using LogBroker.Metadata;
-using LogBroker.Server.Kafka;
-using LogBroker.Server.Security;
+using LogBroker.Server;
 using Microsoft.Extensions.Time.Testing;
 
 namespace LogBroker.EndToEnd.Tests;

@@ -1,8 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using LogBroker.Server.Configuration;
-using LogBroker.Server.Security;
-using LogBroker.Server.Settings;
+using LogBroker.Server;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 

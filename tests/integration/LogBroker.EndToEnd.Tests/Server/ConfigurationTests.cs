@@ -1,8 +1,6 @@
 using System.Collections;
 using System.Text.Json;
-using LogBroker.Server.Configuration;
-using LogBroker.Server.Process;
-using LogBroker.Server.Settings;
+using LogBroker.Server;
 
 namespace LogBroker.EndToEnd.Tests;
 

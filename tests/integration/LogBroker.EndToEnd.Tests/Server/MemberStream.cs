@@ -22,7 +22,7 @@ internal sealed class MemberStream : IDisposable
 
     public static async Task<MemberStream> OpenAsync(TestClient client, JoinRequest first)
     {
-        var stream = client.Channel.Duplex(GroupMethods.Join);
+        var stream = client.Channel.Duplex(BrokerMethods.JoinGroup);
         await stream.RequestStream.WriteAsync(first);
         return new MemberStream(stream);
     }

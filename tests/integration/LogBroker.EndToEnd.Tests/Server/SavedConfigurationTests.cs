@@ -1,7 +1,6 @@
 using System.Collections;
 using System.Text;
-using LogBroker.Server.Configuration;
-using LogBroker.Server.Security;
+using LogBroker.Server;
 
 namespace LogBroker.EndToEnd.Tests;
 

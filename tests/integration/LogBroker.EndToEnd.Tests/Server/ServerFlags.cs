@@ -1,6 +1,5 @@
 using System.Collections;
-using LogBroker.Server.Configuration;
-using LogBroker.Server.Settings;
+using LogBroker.Server;
 
 namespace LogBroker.EndToEnd.Tests;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
 using System.Text;
-using LogBroker.Server.Metrics;
+using LogBroker.Server;
 
 namespace LogBroker.Testing.Tests.Daemon;
 

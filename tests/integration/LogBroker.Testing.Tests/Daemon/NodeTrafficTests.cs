@@ -1,4 +1,4 @@
-using LogBroker.Server.Traffic;
+using LogBroker.Server;
 
 namespace LogBroker.Testing.Tests.Daemon;
 

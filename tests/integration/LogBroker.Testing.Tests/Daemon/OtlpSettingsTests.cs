@@ -1,6 +1,5 @@
 using System.Diagnostics.Metrics;
-using LogBroker.Server.Configuration;
-using LogBroker.Server.Metrics;
+using LogBroker.Server;
 using LogBroker.Storage;
 
 namespace LogBroker.Testing.Tests.Daemon;

@@ -1,7 +1,7 @@
 using System.Text;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
-using LogBroker.Server.Search;
+using LogBroker.Server;
 
 namespace LogBroker.Testing.Tests;
 

@@ -2,10 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using LogBroker.Kafka;
 using LogBroker.KafkaWire;
-using LogBroker.Server.Configuration;
-using LogBroker.Server.Kafka;
-using LogBroker.Server.Metrics;
-using LogBroker.Server.Settings;
+using LogBroker.Server;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LogBroker.EndToEnd.Tests;

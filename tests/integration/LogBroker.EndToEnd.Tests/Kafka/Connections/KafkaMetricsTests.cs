@@ -1,7 +1,7 @@
 using System.Text;
 using LogBroker.Kafka;
 using LogBroker.KafkaWire;
-using LogBroker.Server.Metrics;
+using LogBroker.Server;
 
 namespace LogBroker.EndToEnd.Tests;
 

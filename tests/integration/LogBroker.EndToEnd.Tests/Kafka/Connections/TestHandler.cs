@@ -1,6 +1,6 @@
 using System.Buffers;
 using LogBroker.Kafka;
-using LogBroker.Server.Kafka;
+using LogBroker.Server;
 
 namespace LogBroker.EndToEnd.Tests;
 

@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using LogBroker.Server.Kafka;
+using LogBroker.Server;
 
 namespace LogBroker.EndToEnd.Tests;
 

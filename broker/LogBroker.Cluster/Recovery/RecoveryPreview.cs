@@ -1,0 +1,44 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Cluster;
+
+/// <summary>The effect of a recovery on one partition, as far as one survivor's directory shows it.</summary>
+public enum RecoveryOutlook
+{
+    /// <summary>A majority of its voters survives: nothing is lost.</summary>
+    Complete,
+
+    /// <summary>It continues from the most advanced surviving replica; later records are lost.</summary>
+    TailAtRisk,
+
+    /// <summary>No survivor has a replica: it continues empty.</summary>
+    Empty,
+
+    /// <summary>The partition has files here, but is not in this node's metadata. The files are kept.</summary>
+    Unknown,
+
+    /// <summary>The archive's store has more than this survivor: it continues from there, unless another survivor has more.</summary>
+    FromArchive,
+}
+
+/// <summary>One partition of a <see cref="RecoveryPreview"/>.</summary>
+/// <param name="Name">Topic and index; for an unknown one, the name of the topic's directory.</param>
+/// <param name="Voters">Its voters before the recovery.</param>
+/// <param name="End">The position at which its log ends here; null without a replica.</param>
+/// <param name="LastTimestampMs">The timestamp of its last batch here, or -1.</param>
+/// <param name="Outlook">The expected effect of the recovery.</param>
+public sealed record PartitionPreview(
+    TopicPartition Name, IReadOnlyList<NodeId> Voters, LogPosition? End, long LastTimestampMs, RecoveryOutlook Outlook)
+{
+    /// <summary>True if its topic has <c>remote.storage.enable=true</c>.</summary>
+    public bool IsArchived { get; init; }
+
+    /// <summary>The offset after its last record in the archive's store; null if that has none, or was not read.</summary>
+    public Offset? StoredEnd { get; init; }
+}
+
+/// <summary>The plan that <c>logbroker storage recover</c> shows.</summary>
+/// <param name="Node">The node that owns the data directory.</param>
+/// <param name="Survivors">The nodes that take part, in order of id.</param>
+/// <param name="Partitions">The metadata partition first, then by name.</param>
+public sealed record RecoveryPreview(NodeId Node, IReadOnlyList<NodeId> Survivors, IReadOnlyList<PartitionPreview> Partitions);
