@@ -36,7 +36,7 @@ tell_failures() {
 failed_again() {
   local assembly method again=0
   while IFS=$'\t' read -r assembly method; do
-    if timeout 600 "${assembly%.dll}" -method "$method" > "$1/again.log" 2>&1; then
+    if within 600 "${assembly%.dll}" -method "$method" > "$1/again.log" 2>&1; then
       printf 'flaky: %s\n' "$method" | tee -a "$unsteady" >&2
     else
       again=$((again + 1))
