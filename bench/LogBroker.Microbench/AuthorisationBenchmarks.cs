@@ -2,7 +2,7 @@ using System.Net;
 using BenchmarkDotNet.Attributes;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
-using LogBroker.Server;
+using LogBroker.Server.Security;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LogBroker.Microbench;

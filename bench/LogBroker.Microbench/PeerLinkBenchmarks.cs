@@ -4,7 +4,8 @@ using BenchmarkDotNet.Attributes;
 using LogBroker.Protocol;
 using LogBroker.Raft;
 using LogBroker.Replication;
-using LogBroker.Server;
+using LogBroker.Server.Peers;
+using LogBroker.Server.Security;
 using LogBroker.Storage;
 using Microsoft.Extensions.Logging.Abstractions;
 

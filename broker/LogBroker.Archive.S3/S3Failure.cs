@@ -35,7 +35,12 @@ internal readonly record struct S3Failure(S3Settings Settings, string? Server, S
 
     public ObjectStoreException Describe(Exception failure, bool hasStalled)
     {
-        string why = hasStalled ? Stalled() : failure is AmazonServiceException { StatusCode: > 0 } e ? Refused(e) : Failed(failure);
+        string why = failure switch
+        {
+            _ when hasStalled => Stalled(),
+            AmazonServiceException { StatusCode: > 0 } refusal => Refused(refusal),
+            _ => Failed(failure),
+        };
         return new ObjectStoreException($"{Settings.Url}: {why}", failure);
     }
 

@@ -33,17 +33,16 @@ public sealed class S3ObjectStore : IObjectStore
 
     internal S3ObjectStore(S3Settings settings, AWSCredentials? credentials, TimeProvider time)
     {
-        (_settings, _credentials, _time) = (settings, credentials, time);
+        _settings = settings;
+        _credentials = credentials;
+        _time = time;
         _root = settings.Prefix.Length == 0 ? "" : settings.Prefix + "/";
     }
 
-    /// <inheritdoc/>
     public string Url => _settings.Url;
 
-    /// <inheritdoc/>
     public bool CanBeUnmounted => false;
 
-    /// <inheritdoc/>
     public Task Put(string key, ReadOnlyMemory<byte> content, CancellationToken cancellation) =>
         Call(S3Operation.Put, key, async (s3, deadline) =>
         {
@@ -83,7 +82,6 @@ public sealed class S3ObjectStore : IObjectStore
             }
         }, cancellation);
 
-    /// <inheritdoc/>
     public Task<int> Read(string key, long position, Memory<byte> destination, CancellationToken cancellation) =>
         Call(S3Operation.Get, key, async (s3, deadline) =>
         {
@@ -108,7 +106,6 @@ public sealed class S3ObjectStore : IObjectStore
             }
         }, cancellation);
 
-    /// <inheritdoc/>
     public Task List(string prefix, KeyRange range, Func<StoredObject, bool> take, CancellationToken cancellation) =>
         Call(S3Operation.List, prefix, (s3, deadline) => deadline.Run(async () =>
         {
@@ -157,7 +154,6 @@ public sealed class S3ObjectStore : IObjectStore
                 : throw new InvalidDataException("the listing is out of order; the next one is sorted in memory");
         }), cancellation);
 
-    /// <inheritdoc/>
     public Task Delete(string key, CancellationToken cancellation) => Call(S3Operation.Delete, key, async (s3, deadline) =>
     {
         try
@@ -170,7 +166,6 @@ public sealed class S3ObjectStore : IObjectStore
         }
     }, cancellation);
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         lock (_gate)

@@ -17,7 +17,6 @@ public sealed class Broker : IBroker, IAsyncDisposable
     private readonly DataDirectory _directory;
     private readonly IStateStore? _ownedState;
     private readonly ChangeLock _changes = new();
-    private readonly ClusterView _cluster;
     private readonly MetadataFollower _metadata;
     private readonly TopicCommands _topics;
     private readonly ProducerIdAllocator _producerIds;
@@ -26,7 +25,10 @@ public sealed class Broker : IBroker, IAsyncDisposable
     private readonly PartitionReader _reader;
     private readonly PartitionLookup _lookup;
     private readonly TableReader _tables;
-    private readonly ClusterFeatures _features;
+    private readonly GroupCoordinators _coordinators;
+    private readonly Cleaning _cleaning;
+    private readonly RegistryCommands _registry;
+    private readonly NodeCalls _calls;
     private readonly ClusterDescriber _describer;
     private readonly NodeMessages _messages;
     private readonly NodeGauges _gauges;
@@ -38,151 +40,189 @@ public sealed class Broker : IBroker, IAsyncDisposable
         IStateStore? ownedState)
     {
         (LocalNode self, LogEnvironment logs, IBrokerThreads threads, PeerRouter peers, ClusterMetrics metrics) = env;
-        (_env, _cluster, _directory, _ownedState) = (env, cluster, directory, ownedState);
+        _env = env;
+        Cluster = cluster;
+        _directory = directory;
+        _ownedState = ownedState;
 
-        // Plugins, which attach hooks to each replica.
+        // Features with state in each replica.
         var router = new TransactionRouter(self, peers, cluster);
         var participants = new TransactionParticipants(self, logs, directory, router, () => cluster.Hosted.Replicas);
         var transactions = new TransactionCoordinators(self, settings.Transactions, metrics.Meter, threads, cluster, participants);
-        var coordinators = new GroupCoordinators(self, settings.Groups, metrics, threads, cluster, router);
-        var cleaning = new Cleaning(self, logs, threads, () => cluster.Hosted.Replicas, () => Supports(ClusterFeature.Transactions));
+        _coordinators = new GroupCoordinators(self, settings.Groups, metrics, threads, cluster, router);
+        _cleaning = new Cleaning(self, logs, threads, () => cluster.Hosted.Replicas, () => Supports(ClusterFeature.Transactions));
         var queues = new QueuePlugin(self, settings.Queues, peers, metrics, threads, cluster);
         var indexes = new SearchIndexes(self, logs, cluster);
-        Plugins = [participants, tables, coordinators, transactions, cleaning, queues, indexes];
+        Plugins = [participants, tables, _coordinators, transactions, _cleaning, queues, indexes];
+        SearchIndexes = indexes;
 
-        // Partition hosting.
+        // Hosting of partitions.
         var opener = new PartitionOpener(env, threads, directory, Plugins);
         var hosting = new TopicHosting(self, logs, peers, threads, directory, cluster, opener, Plugins);
         _metadata = new MetadataFollower(self, logs, threads, directory, _changes, cluster, opener, hosting);
         var renewal = new DiskRenewal(self, logs, peers, threads, directory, _changes, cluster, opener, _metadata);
 
-        // Controller operations.
+        // The controller, and the cluster's members and features.
         var watches = new TickWatches(self, _changes);
         var controller = new Controller(self, _changes, cluster, hosting);
         var membership = new Membership(self, logs, peers, threads, directory, _changes, cluster, controller, _metadata);
-        _features = new ClusterFeatures(self, peers, cluster, controller, watches);
-        _topics = new TopicCommands(self, peers, threads, directory, _changes, cluster, controller, _features, watches);
-        (_producerIds, Access) = (new ProducerIdAllocator(cluster, controller), new AccessCommands(cluster, controller, _features));
+        Features = new ClusterFeatures(self, peers, cluster, controller, watches);
+        _topics = new TopicCommands(self, peers, threads, directory, _changes, cluster, controller, Features, watches);
+        _producerIds = new ProducerIdAllocator(cluster, controller);
+        Access = new AccessCommands(cluster, controller, Features);
         _leaderships = new Leaderships(self, peers, cluster, controller, watches);
+
+        // Messages between nodes. A request for a feature or an internal topic gets no response: its sender watches the metadata.
+        _messages = new NodeMessages(_changes, membership);
+        _messages.On<FeatureRequest>((_, request) => threads.Start(() => Features.Commit(request.Feature, CancellationToken.None)));
+        _messages.On<CompactionMessage>((from, m) => CompactionWatermark.Receive(cluster.Hosted.Find(m.Partition)?.Replica, from, m));
+
+        // Moves.
         var loads = new LeaderLoads(self, peers, cluster, watches);
         var completed = new MoveCompletions(self, peers, threads, cluster, controller);
-        Moves = new BrokerMoves(self, peers, cluster, controller, _features, loads, new MoveReports(self, peers, cluster, loads, watches));
+        Moves = new BrokerMoves(self, peers, cluster, controller, Features, loads, new MoveReports(self, peers, cluster, loads, watches));
+        var moves = new MoveCompletionReporter(self, peers, threads, _changes, cluster, hosting, completed);
+        var balance = new AutoBalance(self, threads, cluster, new ClusterSurvey(self, peers, cluster, loads), Moves);
+        _messages.On<LoadsQuery>(loads.Respond);
+        _messages.On<LoadsReport>(loads.OnResponse);
+        _messages.On<VotersReport>((_, report) => completed.OnReported(report.Outcomes));
 
-        // Client requests.
-        CoordinatorTopic TopicOf(CoordinatorTopicPlan plan) => new(self, plan, peers, cluster, controller, _topics, watches);
+        // Consumer groups.
         CoordinatorTopic offsetsTopic = TopicOf(OffsetsTopic.Plan(settings.Groups));
+        var groups = new BrokerGroups(self, settings.Groups, threads, cluster, _coordinators, offsetsTopic, Features);
+        var groupLags = new GroupLags(self, peers, metrics, threads, cluster, _coordinators);
+        Groups = groups;
+        _messages.On<OffsetsTopicRequest>((_, _) => threads.Start(() => offsetsTopic.Create(CancellationToken.None)));
+        _messages.On<PartitionEndsQuery>(groupLags.OnEndOffsetsRequest);
+        _messages.On<PartitionEndsReport>(groupLags.OnEndOffsetsResponse);
+
+        // Transactions.
         CoordinatorTopic transactionsTopic = TopicOf(TransactionsTopic.Plan(settings.Transactions, settings.Groups));
         Transactions = new BrokerTransactions(
-            self, settings.Transactions, cluster, _features, transactions.Host, transactionsTopic, offsetsTopic, router);
-        var groups = new BrokerGroups(self, settings.Groups, threads, cluster, coordinators, offsetsTopic, _features);
+            self, settings.Transactions, cluster, Features, transactions.Host, transactionsTopic, offsetsTopic, router);
+        _messages.On<TransactionsTopicRequest>((_, _) => threads.Start(() => transactionsTopic.Create(CancellationToken.None)));
+        _messages.On<TransactionMessage>(router.Receive);
+
+        // Work queues.
+        Queues = new BrokerQueues(queues, threads, watches, controller, Features, _topics, TopicOf(queues.StateTopic));
+        _messages.On<QueueMessage>((from, message) => queues.Node.Calls.Receive(from, message.Frame));
+
+        // Mirrors, and the barrier with which they and others wait for the newest metadata.
         var barrier = new MetadataBarrier(self, peers, cluster);
         cluster.CatchUpWith(barrier.Pass);
-        var registry = new RegistryCommands(self, peers, threads, cluster, controller, _features, watches);
-        var schemas = new BrokerSchemas(cluster, _features, barrier, watches, registry);
+        var mirrors = new BrokerMirrors(self, cluster, barrier, groups);
+        Mirrors = mirrors;
+        Plugins.AddRange(barrier, mirrors);
+        _messages.On<MetadataEndMessage>((from, message) => barrier.Receive(from, message.Frame));
+
+        // The schema registry.
+        _registry = new RegistryCommands(self, peers, threads, cluster, controller, Features, watches);
+        Schemas = new BrokerSchemas(cluster, Features, barrier.Pass, watches, _registry);
+        _messages.On<RegistryMessage>((from, message) => _registry.Receive(from, message.Frame));
+
+        // The archive.
         var archive = new BrokerArchive(
-            new(env, settings.Archive, cluster, _features, directory, barrier.Pass, indexes.BuildForArchive), controller, _topics,
+            new(env, settings.Archive, cluster, Features, directory, barrier.Pass, indexes.BuildForArchive), controller, _topics,
             new QueueSupport(settings.Queues, TopicOf(queues.StateTopic)));
-        Plugins.AddRange(barrier, new BrokerMirrors(self, cluster, barrier, groups), schemas, archive);
-        Plugins.Add(new MetadataSnapshots(self, logs, peers, threads, _changes, cluster, controller, hosting, _features, watches));
-        (Groups, Queues) = (groups, new BrokerQueues(queues, threads, watches, controller, _features, _topics, TopicOf(queues.StateTopic)));
-        _writer = new PartitionWriter(env.Refusals, _changes, cluster, _features, barrier, new MirrorImports(cluster, env.Budget, barrier));
+        Archive = archive;
+        Plugins.Add(archive);
+        _messages.On<ArchiveMessage>((_, message) => archive.Receive(message));
+
+        // Snapshots of the metadata.
+        var snapshots = new MetadataSnapshots(self, logs, peers, threads, _changes, cluster, controller, hosting, Features, watches);
+        Plugins.Add(snapshots);
+        _messages.On<MetadataAppliedMessage>((from, message) => snapshots.Receive(from, message.Frame));
+
+        // Recovery from a lost majority.
+        var recovery = new SurvivorRecovery(
+            self, logs, peers, threads, directory, _changes, opener, _metadata, archive.OpenForRecovery(_changes));
+        _messages.On<RecoveryReported>((from, message) => recovery.Receive(from, message.Report));
+        _messages.On<RecoveryDecided>((_, message) => recovery.Receive(message.Decision));
+
+        // Requests of clients, and those that other nodes forward.
+        _writer = new PartitionWriter(env.Refusals, _changes, cluster, Features, barrier, new MirrorImports(cluster, env.Budget, barrier));
         _reader = new PartitionReader(self, peers, threads, _changes, cluster);
         _lookup = new PartitionLookup(peers, cluster, watches);
         _tables = new TableReader(self, tables, _changes, cluster);
         _describer = new ClusterDescriber(self, logs, peers, directory, cluster);
-
-        // Peer messages, metrics and ticks.
-        var groupLags = new GroupLags(self, peers, metrics, threads, cluster, coordinators);
-        var calls = new NodeCalls(self, peers, _changes);
-        var recovery = new SurvivorRecovery(
-            self, logs, peers, threads, directory, _changes, opener, _metadata, archive.OpenForRecovery(_changes));
-        _messages = new NodeMessages(
-            threads, _changes, cluster, membership, _features, offsetsTopic, transactionsTopic, router, groupLags, calls, loads, completed,
-            recovery, Plugins);
         _gauges = new NodeGauges(self, logs, peers, metrics, env.Budget, threads, cluster, _describer, _reader, groupLags);
+        _calls = new NodeCalls(self, peers, _changes);
+        _messages.On<ForwardedRequest>(_calls.Handle);
+        _messages.On<ForwardedResponse>((_, response) => _calls.Handle(response));
+
+        // The tick. The state of the peers comes first, because the replicas depend on it.
         var replicas = new ReplicaTicks(self, logs, peers, threads, _changes, cluster, hosting, renewal);
-        var moves = new MoveCompletionReporter(self, peers, threads, _changes, cluster, hosting, completed);
-        var balance = new AutoBalance(self, threads, cluster, new ClusterSurvey(self, peers, cluster, loads), Moves);
-        _ticks = new NodeTicks(
-            self, peers, _changes, membership, recovery, _features, renewal, watches, _leaderships, moves, balance, replicas,
-            Plugins, new HealthMonitor(self, logs, peers, threads, cluster));
+        var health = new HealthMonitor(self, logs, peers, threads, cluster);
+        _ticks = new NodeTicks(self, _changes);
+        _ticks.Add(() => health.Tick((int)_ticks.Interval.TotalMilliseconds));
+        if (!self.IsStandalone)
+        {
+            _ticks.Add(membership.Tick, recovery.Tick, Features.Tick, renewal.Tick, () => peers.Tick(self.MonotonicMs));
+            _ticks.Add(watches.Tick, _registry.Tick, _calls.Tick, _leaderships.Tick, moves.Tick, balance.Tick);
+        }
+
+        _ticks.Add(replicas.Tick, TickPlugins, replicas.Maintain);
+
+        CoordinatorTopic TopicOf(CoordinatorTopicPlan plan) => new(self, plan, peers, cluster, controller, _topics, watches);
     }
 
     /// <summary>Runs the partitions; simulations step them explicitly.</summary>
     internal IBrokerThreads Threads => _env.Threads;
 
-    internal ClusterView Cluster => _cluster;
+    internal ClusterView Cluster { get; }
 
-    internal HostedTopics Hosted => _cluster.Hosted;
+    internal HostedTopics Hosted => Cluster.Hosted;
 
     /// <summary>True when the node may take part in partitions: its peers have not reported its data directory as stale.</summary>
     internal bool MayParticipate => _env.Peers.MayParticipate;
 
     /// <summary>The coordinators of this node, including unloaded ones.</summary>
-    internal IEnumerable<GroupCoordinator> Coordinators => Plugins.OfType<GroupCoordinators>().Single().Host.All;
+    internal IEnumerable<GroupCoordinator> Coordinators => _coordinators.Host.All;
 
     /// <summary>The features that attach hooks to replicas. Complete before the broker starts.</summary>
     internal List<IReplicaPlugin> Plugins { get; }
 
     internal LocalNode Self => _env.Self;
 
-    internal ClusterFeatures Features => _features;
+    internal ClusterFeatures Features { get; }
 
     /// <summary>This broker's meter, not shared with other brokers in the process.</summary>
     internal Meter Meter => _env.Metrics.Meter;
 
-    /// <inheritdoc/>
     public IGroups Groups { get; }
 
-    /// <inheritdoc/>
     public ITransactions Transactions { get; }
 
-    /// <inheritdoc/>
     public IQueues Queues { get; }
 
-    /// <inheritdoc/>
-    public IMirrors Mirrors => Plugins.OfType<BrokerMirrors>().Single();
+    public IMirrors Mirrors { get; }
 
-    /// <inheritdoc/>
-    public ISearchIndexes SearchIndexes => Plugins.OfType<SearchIndexes>().Single();
+    public ISearchIndexes SearchIndexes { get; }
 
-    /// <inheritdoc/>
-    public IArchive Archive => Plugins.OfType<BrokerArchive>().Single();
+    public IArchive Archive { get; }
 
-    /// <inheritdoc/>
-    public ISchemas Schemas => Plugins.OfType<BrokerSchemas>().Single();
+    public ISchemas Schemas { get; }
 
-    /// <inheritdoc/>
     public IAccess Access { get; }
 
-    /// <inheritdoc/>
     public IMoves Moves { get; }
 
-    /// <inheritdoc/>
-    public INodeCalls NodeCalls => _messages.Calls;
+    public INodeCalls NodeCalls => _calls;
 
-    /// <inheritdoc/>
     public NodeId NodeId => _env.Self.Id;
 
-    /// <inheritdoc/>
     public ClusterId ClusterId => _directory.Meta.ClusterId;
 
-    /// <inheritdoc/>
-    public bool IsFormed => _cluster.MetadataIfBootstrapped is not null;
+    public bool IsFormed => Cluster.MetadataIfBootstrapped is not null;
 
-    /// <inheritdoc/>
-    public BrokerError? NotReady => _cluster.NotReady;
+    public BrokerError? NotReady => Cluster.NotReady;
 
-    /// <inheritdoc/>
-    public BrokerHealth Health => _cluster.Health;
+    public BrokerHealth Health => Cluster.Health;
 
-    /// <inheritdoc/>
     public IReadOnlyList<BrokerNode> AllNodes => _describer.AllNodes;
 
-    /// <inheritdoc/>
-    public TopicCatalog Topics => _cluster.Hosted.Catalog;
+    public TopicCatalog Topics => Cluster.Hosted.Catalog;
 
-    /// <inheritdoc/>
     public BrokerStatus Status => _describer.Status;
 
     /// <summary>Opens a broker on the operating system's disk, with the state store in the data directory; it owns both.</summary>
@@ -233,91 +273,67 @@ public sealed class Broker : IBroker, IAsyncDisposable
         return null;
     }
 
-    /// <inheritdoc/>
     public ValueTask Produce(in ProduceCommand command, BatchBuffer batch, IProduceCallback callback) =>
         _writer.Produce(command, batch, callback);
 
-    /// <inheritdoc/>
     public void RecordRefusal(TopicPartition partition, ReadOnlySpan<byte> header, IProduceCallback callback) =>
         _writer.RecordRefusal(partition, header, callback);
 
-    /// <inheritdoc/>
     public ValueTask<Result<ProducerIdentity>> InitProducer(ProducerIdentity? current, CancellationToken cancellation) =>
         _producerIds.Init(current, cancellation);
 
-    /// <inheritdoc/>
     public ValueTask<Result<FetchedSlices>> Fetch(FetchCommand command, CancellationToken cancellation) =>
         _reader.Fetch(command, cancellation);
 
-    /// <inheritdoc/>
     public ValueTask<Result<FoundOffset>> FindOffset(TopicPartition partition, LogQuery query, CancellationToken cancellation) =>
         _reader.FindOffset(partition, query);
 
-    /// <inheritdoc/>
     public Result<EpochEnd> FindEpochEnd(TopicPartition partition, Epoch epoch, Epoch leaderEpoch) =>
-        _cluster.Find(partition, out HostedPartition hosted) is { } error ? error : hosted.Replica!.Reads.FindEpochEnd(epoch, leaderEpoch);
+        Cluster.Find(partition, out HostedPartition hosted) is { } error ? error : hosted.Replica!.Reads.FindEpochEnd(epoch, leaderEpoch);
 
-    /// <inheritdoc/>
     public KnownPartition Find(TopicPartition partition) => _lookup.Find(partition);
 
-    /// <inheritdoc/>
     public ValueTask<bool> WaitForLeader(TopicPartition partition, int waitMs, CancellationToken cancellation) =>
         _lookup.WaitForLeader(partition, waitMs, cancellation);
 
-    /// <inheritdoc/>
     public ValueTask<Result<TableGetResult>> GetTable(TableGet request, CancellationToken cancellation) =>
         _tables.Get(request, cancellation);
 
-    /// <inheritdoc/>
     public ValueTask<Result<TablePage>> ScanTable(TableScan request, CancellationToken cancellation) => _tables.Scan(request, cancellation);
 
-    /// <inheritdoc/>
     public ValueTask<Result<TopicDescription>> CreateTopic(CreateTopicCommand command, CancellationToken cancellation) =>
         _topics.Create(command, cancellation);
 
-    /// <inheritdoc/>
     public ValueTask<Result<TopicDescription>> AlterTopic(AlterTopicCommand command, CancellationToken cancellation) =>
         _topics.Alter(command, cancellation);
 
-    /// <inheritdoc/>
     public ValueTask<Result<TopicDescription>> AddPartitions(AddPartitionsCommand command, CancellationToken cancellation) =>
         _topics.AddPartitions(command, cancellation);
 
-    /// <inheritdoc/>
     public ValueTask<Result<TopicId>> DeleteTopic(string topic, TopicId? id, bool validateOnly, CancellationToken cancellation) =>
         _topics.Delete(topic, id, validateOnly, cancellation);
 
-    /// <inheritdoc/>
     public ValueTask<Result<Offset>> DeleteRecords(
         TopicPartition partition, Offset before, bool validateOnly, CancellationToken cancellation) =>
         _topics.DeleteRecords(partition, before, validateOnly, cancellation);
 
-    /// <inheritdoc/>
     public Result<TopicDescription> DescribeTopic(string topic) => _topics.Describe(topic);
 
-    /// <inheritdoc/>
     public TopicLocations? Locate(string topic) => _describer.Locator.Locate(topic);
 
-    /// <inheritdoc/>
     public ClusterDescription DescribeCluster() => _describer.Describe();
 
-    /// <inheritdoc/>
     public IReadOnlyList<BrokerNode> Nodes => _describer.ReachableNodes;
 
-    /// <inheritdoc/>
-    public int ReplicationFactorDefault => ReplicationFactors.Default(_cluster.NodeCount);
+    public int ReplicationFactorDefault => ReplicationFactors.Default(Cluster.NodeCount);
 
-    /// <inheritdoc/>
-    public NodeId Controller => _cluster.Controller;
+    public NodeId Controller => Cluster.Controller;
 
-    /// <inheritdoc/>
-    public bool Supports(ClusterFeature feature) => _features.Supports(feature);
+    public bool Supports(ClusterFeature feature) => Features.Supports(feature);
 
-    /// <inheritdoc/>
     public ValueTask<Result<NodeId>> TransferLeader(TopicPartition partition, NodeId to, CancellationToken cancellation) =>
         _leaderships.Transfer(partition, to, cancellation);
 
-    /// <inheritdoc/>
     public ValueTask<BrokerError?> SetDraining(NodeId node, bool isDraining, CancellationToken cancellation) =>
         _leaderships.SetDraining(node, isDraining, cancellation);
 
@@ -327,7 +343,6 @@ public sealed class Broker : IBroker, IAsyncDisposable
     /// <summary>Transfers all leaderships before the node stops. Does nothing in a single-node cluster.</summary>
     public Task TransferLeadershipsAsync(CancellationToken cancellation) => _leaderships.ResignAll(cancellation);
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync() => await StopAsync(CancellationToken.None);
 
     /// <summary>
@@ -343,7 +358,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         }
 
         _ticker?.Dispose();
-        PartitionReplica[] replicas = [.. _cluster.Hosted.Replicas];
+        PartitionReplica[] replicas = [.. Cluster.Hosted.Replicas];
         BrokerLog.Stopping(_env.Self.Log, replicas.Length);
         try
         {
@@ -368,10 +383,18 @@ public sealed class Broker : IBroker, IAsyncDisposable
         BrokerLog.Stopped(_env.Self.Log);
     }
 
+    private void TickPlugins()
+    {
+        foreach (IReplicaPlugin plugin in Plugins)
+        {
+            plugin.Tick();
+        }
+    }
+
     /// <summary>Stops the threads and closes the logs cleanly. Throws if the disk is gone.</summary>
     private async Task CloseAsync(PartitionReplica[] replicas)
     {
-        Plugins.OfType<Cleaning>().Single().Stop();
+        _cleaning.Stop();
         Threads.StopCleaning();
         await _env.Peers.StopAsync();
         Threads.StopLoops();
@@ -391,7 +414,10 @@ public sealed class Broker : IBroker, IAsyncDisposable
         WriteOrFail("closing of the journal", () => _env.Logs.Journal?.Close(threads: Threads.ParallelOpens - 1));
         if (Threads.ParallelOpens == 1)
         {
-            Array.ForEach(replicas, r => r.Close());
+            foreach (PartitionReplica replica in replicas)
+            {
+                replica.Close();
+            }
         }
         else
         {
@@ -424,7 +450,13 @@ public sealed class Broker : IBroker, IAsyncDisposable
     {
         _env.Metrics.Dispose();
         _env.Logs.Metrics.Dispose();
-        Plugins.ForEach(plugin => (plugin as IDisposable)?.Dispose());
+        foreach (var plugin in Plugins)
+        {
+            (plugin as IDisposable)?.Dispose();
+        }
+
+        _registry.Stop();
+        _calls.Stop();
         _env.Logs.Journal?.Dispose();
         _ownedState?.Dispose();
         _directory.Dispose();

@@ -3,10 +3,9 @@ using LogBroker.Storage;
 
 namespace LogBroker.Cluster;
 
-/// <summary>The settings of a broker. Immutable; validated by <see cref="Check"/>.</summary>
+/// <summary>The settings of a broker. Immutable.</summary>
 public sealed record BrokerSettings : NodeSettings
 {
-    /// <summary>The data directory.</summary>
     public required string DataDirectory { get; init; }
 
     /// <summary>This node's id, written into a new data directory and checked against an existing one.</summary>
@@ -33,19 +32,15 @@ public sealed record BrokerSettings : NodeSettings
     /// <summary>Threads that run partitions; 0 means one per core.</summary>
     public int PartitionLoops { get; init; }
 
-    /// <summary>Consumer groups.</summary>
     public GroupSettings Groups { get; init; } = new();
 
-    /// <summary>Transactions.</summary>
     public TransactionSettings Transactions { get; init; } = new();
 
-    /// <summary>Work queues.</summary>
     public QueueSettings Queues { get; init; } = new();
 
     /// <summary>Tiered storage and backups.</summary>
     public ArchiveSettings Archive { get; init; } = new();
 
-    /// <inheritdoc/>
     public override bool HasArchive => Archive.OpenStore is not null;
 
     internal DataDirectoryOptions DirectoryOptions => new(NodeId, ClusterId)
@@ -55,47 +50,27 @@ public sealed record BrokerSettings : NodeSettings
         Joins = Cluster is { Join.Count: > 0 },
     };
 
-    /// <summary>Returns an error for the first invalid setting, or null.</summary>
+    /// <summary>
+    /// Returns an error for the first invalid setting, or null. It covers the settings that have no configuration key, and the sums that
+    /// must not overflow. All other ranges are declared with the server's keys.
+    /// </summary>
     public BrokerError? Check()
     {
         (string Name, long Value, long Min, long Max)[] ranges =
         [
-            ("NodeId", NodeId.Value, 1, int.MaxValue),
             ("OpenFilesMax", OpenFilesMax, 1, int.MaxValue),
-            ("MappingsMax", MappingsMax, 0, int.MaxValue),
-            ("StalledReadMsMax", StalledReadMsMax, 1, int.MaxValue),
-            ("PartitionLoops", PartitionLoops, 0, 1024),
-            ("PartitionsDefault", PartitionsDefault, 1, Limits.PartitionsPerTopicMax),
             ("MetadataSegmentBytes", MetadataSegmentBytes, Limits.SegmentBytesMin, int.MaxValue),
-            ("MetadataSnapshotBytes", MetadataSnapshotBytes, 1, long.MaxValue),
             ("ProduceQueueBytesMax", ProduceQueueBytesMax, Limits.BatchBytesMax, long.MaxValue),
             ("ProduceQueueBatchesMax", ProduceQueueBatchesMax, 1, int.MaxValue),
-            ("ProduceBytesMax", ProduceBytesMax, Limits.BatchBytesMax, long.MaxValue),
-            ("FetchWaitersMax", FetchWaitersMax, 1, int.MaxValue),
             ("GroupAppendBytesMax", GroupAppendBytesMax, 1, 1 << 30),
             ("ProducersPerPartitionMax", ProducersPerPartitionMax, 1, 10_000_000),
-            ("ProducerExpiryMs", ProducerExpiryMs, 1, long.MaxValue),
             ("ClockJumpHoldMs", ClockJumpHoldMs, 0, long.MaxValue / 2),
-            ("RetentionCheckMs", RetentionCheckMs, 1, int.MaxValue),
-            ("Groups.OffsetsPartitions", Groups.OffsetsPartitions, 1, Limits.PartitionsPerTopicMax),
             ("Groups.OffsetsRetentionMs", Groups.OffsetsRetentionMs, 1, long.MaxValue / 2),
             ("Groups.OffsetsCheckMs", Groups.OffsetsCheckMs, 1, long.MaxValue / 2),
-            ("Groups.MembersMax", Groups.MembersMax, 1, 100_000),
             ("Groups.CommitMsMax", Groups.CommitMsMax, 1, int.MaxValue),
-            ("Transactions.Partitions", Transactions.Partitions, 1,
-                Math.Min(Limits.PartitionsPerTopicMax, TransactionsTopic.PartitionsMax)),
-            ("Transactions.TimeoutMsMax", Transactions.TimeoutMsMax, 1, int.MaxValue),
             ("Transactions.IdExpiryMs", Transactions.IdExpiryMs, 1, long.MaxValue / 2),
-            ("Queues.Partitions", Queues.Partitions, 1, Limits.PartitionsPerTopicMax),
-            ("Queues.MemoryBytesMax", Queues.MemoryBytesMax, 4_096, long.MaxValue),
-            ("Archive.UploadIntervalMs", Archive.UploadIntervalMs, 1, long.MaxValue / 2),
-            ("Archive.ObjectBytesMax", Archive.ObjectBytesMax, 1, 1 << 30),
             ("Archive.UploadBytesMax", Archive.UploadBytesMax, 1, long.MaxValue / 2),
             ("Archive.CacheBytesMax", Archive.CacheBytesMax, 1, long.MaxValue / 2),
-            ("Cluster.MetadataVoters", Cluster?.MetadataVoters ?? 1, 1, VoterLists.NodesMax),
-            ("CleanerIntervalMs", CleanerIntervalMs, 1, int.MaxValue),
-            ("CleanerMapBytes", CleanerMapBytes, 1024, 1L << 34),
-            ("CleanerBytesPerSecond", CleanerBytesPerSecond, 0, long.MaxValue),
         ];
         foreach ((string name, long value, long min, long max) in ranges)
         {

@@ -1,4 +1,5 @@
 using LogBroker.Storage;
+using QueueCounts = LogBroker.Protocol.Peer.V1.QueuePeerResponse.Types.Counts;
 
 namespace LogBroker.Cluster;
 
@@ -23,7 +24,12 @@ public sealed class NodeCounts
     private readonly ClusterView _cluster;
     private readonly SampledLags _lags;
 
-    internal NodeCounts(LogEnvironment logs, ClusterView cluster, SampledLags lags) => (_logs, _cluster, _lags) = (logs, cluster, lags);
+    internal NodeCounts(LogEnvironment logs, ClusterView cluster, SampledLags lags)
+    {
+        _logs = logs;
+        _cluster = cluster;
+        _lags = lags;
+    }
 
     /// <summary>All topics, as of the last <see cref="Read"/>.</summary>
     public List<TopicCounts> Topics { get; } = [];
@@ -49,7 +55,9 @@ public sealed class NodeCounts
         bool hasQueues = _cluster.Queues.All.Any();
         foreach (HostedTopic topic in _cluster.Hosted.Topics)
         {
-            (long records, long bytes, long logBytes) = (0, 0, 0);
+            long records = 0;
+            long bytes = 0;
+            long logBytes = 0;
             foreach (HostedPartition partition in topic.Partitions)
             {
                 if (partition.Replica is { } replica)

@@ -1,20 +1,20 @@
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Runs one tick of the node. Peer state is updated first, because the replicas depend on it. Runs on the tick thread or on a
-/// simulation's timers. Nothing here may block: a late tick makes the node look unreachable and causes elections.
+/// Runs the steps of the node's tick in the order in which they were added, on the tick thread or on a simulation's timers. No step may
+/// block: a late tick makes the node look unreachable and causes elections.
 /// </summary>
-internal sealed class NodeTicks(
-    LocalNode self, PeerRouter peers, ChangeLock changes, Membership membership, SurvivorRecovery recovery, ClusterFeatures features,
-    DiskRenewal renewal, TickWatches watches, Leaderships leaderships, MoveCompletionReporter moves, AutoBalance balance,
-    ReplicaTicks replicas,
-    List<IReplicaPlugin> plugins, HealthMonitor health)
+internal sealed class NodeTicks(LocalNode self, ChangeLock changes)
 {
     private const int SingleNodeTickMs = 100;
 
+    private readonly List<Action> _steps = [];
     private int _isTicking;
 
     public TimeSpan Interval => TimeSpan.FromMilliseconds(self.Settings.Cluster?.TickMs ?? SingleNodeTickMs);
+
+    /// <summary>Call before the broker starts.</summary>
+    public void Add(params ReadOnlySpan<Action> steps) => _steps.AddRange(steps);
 
     /// <summary>Does nothing while an earlier tick runs, or once the broker stops.</summary>
     public void Tick()
@@ -26,23 +26,10 @@ internal sealed class NodeTicks(
 
         try
         {
-            health.Tick((int)Interval.TotalMilliseconds);
-            if (!self.IsStandalone)
+            foreach (Action step in _steps)
             {
-                membership.Tick();
-                recovery.Tick();
-                features.Tick();
-                renewal.Tick();
-                peers.Tick(self.MonotonicMs);
-                watches.Tick();
-                leaderships.Tick();
-                moves.Tick();
-                balance.Tick();
+                step();
             }
-
-            replicas.Tick();
-            plugins.ForEach(static plugin => plugin.Tick());
-            replicas.Maintain();
         }
         finally
         {

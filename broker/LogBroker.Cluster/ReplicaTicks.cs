@@ -100,7 +100,7 @@ internal sealed class ReplicaTicks(
         bool hasPending = replica.HasPending;
         if (isTickDue)
         {
-            replica.Tick(IsLeaderReachable(view));
+            replica.Inbox.Tick(IsLeaderReachable(view));
         }
         else if (hasPending)
         {
@@ -138,7 +138,8 @@ internal sealed class ReplicaTicks(
                 continue;
             }
 
-            if (replica.ElectionsHeldUntilMs is > 0 and var heldUntilMs && heldUntilMs <= nowMs)
+            long heldUntilMs = replica.ElectionsHeldUntilMs;
+            if (heldUntilMs > 0 && heldUntilMs <= nowMs)
             {
                 replica.ElectionsHeldUntilMs = 0;
                 replica.Schedule();

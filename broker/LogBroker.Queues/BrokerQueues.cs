@@ -22,25 +22,19 @@ internal sealed class BrokerQueues : IQueues
         plugin.Node.Calls.Handler = new QueueRequestRouter(plugin, threads, _calls, _commands, _describer).Handle;
     }
 
-    /// <inheritdoc/>
     public IEnumerable<QueueInfo> All => _plugin.Node.Cluster.Queues.All;
 
-    /// <inheritdoc/>
     public QueueInfo? Find(string queue) => _plugin.Node.Cluster.Queues.Find(queue);
 
-    /// <inheritdoc/>
     public async ValueTask<Result<QueueInfo>> Change(QueueChange change, CancellationToken cancellation) =>
         await _commands.Change(change).WaitAsync(cancellation);
 
-    /// <inheritdoc/>
     public async ValueTask<BrokerError?> Delete(string queue, bool keepsSettings, CancellationToken cancellation) =>
         await _commands.Delete(queue, keepsSettings).WaitAsync(cancellation);
 
-    /// <inheritdoc/>
     public async ValueTask<IReadOnlyList<QueueStatus>> Describe(IReadOnlyList<string> queues, CancellationToken cancellation) =>
         await _describer.Describe(queues).WaitAsync(cancellation);
 
-    /// <inheritdoc/>
     public async ValueTask<Result<QueueEntryInfo[]>> ListEntries(
         string queue, TopicPartition partition, long from, int entriesMax, CancellationToken cancellation)
     {
@@ -49,7 +43,6 @@ internal sealed class BrokerQueues : IQueues
         return response.IsOk ? response.Value.Entries.Select(StatusMessages.FromWire).ToArray() : response.Error;
     }
 
-    /// <inheritdoc/>
     public async ValueTask<Result<RedriveOutcome[]>> Redrive(
         string queue, TopicPartition partition, IReadOnlyList<long> offsets, CancellationToken cancellation)
     {
@@ -60,15 +53,19 @@ internal sealed class BrokerQueues : IQueues
         return response.IsOk ? response.Value.Outcomes.Select(outcome => (RedriveOutcome)outcome).ToArray() : response.Error;
     }
 
-    /// <inheritdoc/>
     public Result<IQueueWorker> OpenWorker(WorkerIdentity worker) => _plugin.Workers.Open(worker);
 
-    /// <inheritdoc/>
     public void AdvanceClock(TimeSpan by)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(by, TimeSpan.Zero);
         _plugin.Node.AdvanceClock((long)by.TotalMilliseconds);
-        _plugin.ForEachLeader(static hook => Array.ForEach(hook.Partitions, static partition => partition.Wake()));
+        _plugin.ForEachLeader(static hook =>
+        {
+            foreach (QueuePartition partition in hook.Partitions)
+            {
+                partition.Wake();
+            }
+        });
     }
 
     private async Task<Result<QueuePeerResponse>> ToLeader(

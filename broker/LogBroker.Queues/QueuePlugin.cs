@@ -28,7 +28,6 @@ internal sealed class QueuePlugin : IReplicaPlugin, IDisposable
     /// <summary>The controller creates the state topic with the first queue, so no other node ever requests it.</summary>
     public CoordinatorTopicPlan StateTopic => new(QueueCoordinator.Kind, Node.Settings.Partitions, Node.Settings.SegmentBytes, null);
 
-    /// <inheritdoc/>
     public void Attach(PartitionReplica replica)
     {
         Coordinators.Attach(replica);
@@ -38,7 +37,6 @@ internal sealed class QueuePlugin : IReplicaPlugin, IDisposable
         }
     }
 
-    /// <inheritdoc/>
     public void OnTopicsKnown()
     {
         if (_announced != Node.Cluster.Queues)
@@ -65,16 +63,6 @@ internal sealed class QueuePlugin : IReplicaPlugin, IDisposable
         }
     }
 
-    /// <inheritdoc/>
-    public void OnMessage(NodeId from, PluginMessage message)
-    {
-        if (message is QueueMessage queue)
-        {
-            Node.Calls.Receive(from, queue.Frame);
-        }
-    }
-
-    /// <inheritdoc/>
     public void Tick()
     {
         Coordinators.Tick();

@@ -76,7 +76,8 @@ internal sealed class QueueRequestRouter(
     {
         switch (request.CallCase)
         {
-            case Call.FindOffset when request.FindOffset is var find:
+            case Call.FindOffset:
+                var find = request.FindOffset;
                 var query = new LogQuery((LogQueryKind)find.Kind, find.Value) { ReadsUncommitted = find.ReadsUncommitted };
                 SliceReads.Run(
                     replica, isSlow: query.Kind is LogQueryKind.Timestamp or LogQueryKind.LargestTimestamp,

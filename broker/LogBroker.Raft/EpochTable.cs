@@ -170,7 +170,8 @@ public sealed class EpochTable
     /// </summary>
     public FetchOutcome Validate(LogPosition position, Offset batchStart, Offset logEnd, out LogPosition target)
     {
-        (Epoch epoch, Offset offset) = (position.Epoch, position.Offset);
+        Epoch epoch = position.Epoch;
+        Offset offset = position.Offset;
         target = default;
         if (epoch < First.Epoch)
         {

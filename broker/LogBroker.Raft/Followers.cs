@@ -64,7 +64,10 @@ internal sealed class Followers
             Offset greatest = Offset.Zero;
             foreach (Progress peer in _peers)
             {
-                greatest = peer.IsVoter && peer.HasVotingRights ? Offset.Max(greatest, peer.LogStart) : greatest;
+                if (peer.IsVoter && peer.HasVotingRights)
+                {
+                    greatest = Offset.Max(greatest, peer.LogStart);
+                }
             }
 
             return greatest;

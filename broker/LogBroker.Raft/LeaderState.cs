@@ -53,7 +53,13 @@ internal sealed class LeaderState(RaftConfig config)
     }
 
     /// <summary>Records that a non-voter cannot follow because it is in this higher epoch (R41).</summary>
-    public void OnHigherEpoch(Epoch epoch) => HigherEpoch = epoch > HigherEpoch ? epoch : HigherEpoch;
+    public void OnHigherEpoch(Epoch epoch)
+    {
+        if (epoch > HigherEpoch)
+        {
+            HigherEpoch = epoch;
+        }
+    }
 
     /// <summary>Counts a tick; true when the epoch is to be announced again.</summary>
     public bool TickAnnouncement()
@@ -73,7 +79,12 @@ internal sealed class LeaderState(RaftConfig config)
         }
         else
         {
-            _quorumCheck = _quorumCheck > 0 ? _quorumCheck : followers.BeginLeadershipCheck(); // R7: so that an old echo proves nothing
+            // R7: so that an old echo proves nothing.
+            if (_quorumCheck <= 0)
+            {
+                _quorumCheck = followers.BeginLeadershipCheck();
+            }
+
             if (++_noQuorumTicks >= config.ElectionTicksMin)
             {
                 return mayRollBack && tick.ReachesOldMajority(lists) ? LeaderAction.RollBack : LeaderAction.Resign;

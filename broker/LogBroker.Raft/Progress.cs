@@ -134,7 +134,11 @@ public sealed class Progress(NodeId voter)
     /// Sets the leadership check from which echoes count for its readmission. Only those echoes prove that the others have moved past
     /// everything that the lost data directory knew (R24).
     /// </summary>
-    internal void AwaitReadmission(long round, Offset highWatermark) => (ReadmissionCheck, CatchUpOffset) = (round, highWatermark);
+    internal void AwaitReadmission(long round, Offset highWatermark)
+    {
+        ReadmissionCheck = round;
+        CatchUpOffset = highWatermark;
+    }
 
     /// <summary>Records the state reported by any fetch of this epoch, matching or not.</summary>
     internal void OnFetch(FetchRequest fetch)

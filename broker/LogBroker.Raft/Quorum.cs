@@ -59,14 +59,28 @@ public static class Quorum
             int votes = 0;
             for (int j = 0; j < voters.Count; j++)
             {
-                votes += EchoOf(j) >= candidate ? 1 : 0;
+                if (EchoOf(j) >= candidate)
+                {
+                    votes++;
+                }
             }
 
-            confirmed = votes >= majority ? Math.Max(confirmed, candidate) : confirmed;
+            if (votes >= majority)
+            {
+                confirmed = Math.Max(confirmed, candidate);
+            }
         }
 
         return confirmed;
 
-        long EchoOf(int i) => i == self ? round : voters[i].HasVotingRights ? voters[i].EchoedCheck : 0;
+        long EchoOf(int i)
+        {
+            if (i == self)
+            {
+                return round;
+            }
+
+            return voters[i].HasVotingRights ? voters[i].EchoedCheck : 0;
+        }
     }
 }

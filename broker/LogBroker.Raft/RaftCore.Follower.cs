@@ -358,7 +358,11 @@ public sealed partial class RaftCore
         }
 
         bool wantsItems = !_isAppendRefused && !_isFetchPaused && _requestedAt != AppendedPosition;
-        _requestedAt = wantsItems ? AppendedPosition : _requestedAt;
+        if (wantsItems)
+        {
+            _requestedAt = AppendedPosition;
+        }
+
         _fetchDue = false;
         Offset known = _requestsWatermark ? LogStart : HighWatermark; // the leader sends only a high watermark above this
         Send(Leader, new FetchRequest(Epoch, AppendedPosition, Durable, known, _seenLeadershipCheck, HasVotingRights, wantsItems, LogStart)

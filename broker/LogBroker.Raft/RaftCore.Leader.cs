@@ -66,7 +66,8 @@ public sealed partial class RaftCore
             state.ContinueFrom(_leader);
         }
 
-        (_followers, _leader) = (followers, state);
+        _followers = followers;
+        _leader = state;
         Role = RaftRole.Leader;
         Leader = _config.Self;
         _timer.Stop();

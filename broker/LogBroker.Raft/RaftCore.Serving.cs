@@ -158,7 +158,11 @@ public sealed partial class RaftCore
         }
 
         // R11: a follower that has this epoch's marker (Raft's no-op entry) on disk cannot diverge, so this is a protocol violation.
-        Violations += outcome == FetchOutcome.Diverging && fetch.Durable.Epoch == Epoch ? 1 : 0;
+        if (outcome == FetchOutcome.Diverging && fetch.Durable.Epoch == Epoch)
+        {
+            Violations++;
+        }
+
         peer.Unpark();
         Send(peer.Node, Result(outcome, fetch.Appended, peer.Directory, target, readmit: false));
     }

@@ -17,7 +17,6 @@ public sealed class BufferedResponses<T> : IAsyncStreamWriter<T>
         _pipe = context.Call.Response;
     }
 
-    /// <inheritdoc/>
     public ValueTask WriteAsync(T message, WriteHint hint = WriteHint.Flush, CancellationToken cancellationToken = default)
     {
         // No token is passed, because Grpc.AspNetCore resets a call whose write is cancelled.
@@ -27,7 +26,6 @@ public sealed class BufferedResponses<T> : IAsyncStreamWriter<T>
             : FinishAsync(written, hint, cancellationToken);
     }
 
-    /// <inheritdoc/>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     public async ValueTask FlushAsync(CancellationToken cancellationToken = default) => await _pipe.FlushAsync(cancellationToken);
 

@@ -60,8 +60,13 @@ public sealed class GrpcServices : IServiceMethodProvider<GrpcServices>
         Add(method, MethodType.DuplexStreaming, context => context.AddDuplexStreamingMethod(
             Codecs.Of(method), NoMetadata, (_, requests, responses, call) => handler(requests, responses, call)));
 
-    void IServiceMethodProvider<GrpcServices>.OnServiceMethodDiscovery(ServiceMethodProviderContext<GrpcServices> context) =>
-        _registrations.ForEach(add => add(context));
+    void IServiceMethodProvider<GrpcServices>.OnServiceMethodDiscovery(ServiceMethodProviderContext<GrpcServices> context)
+    {
+        foreach (var add in _registrations)
+        {
+            add(context);
+        }
+    }
 
     private GrpcServices Add(Method method, MethodType type, Action<ServiceMethodProviderContext<GrpcServices>> registration)
     {

@@ -25,7 +25,8 @@ public sealed class LogRateLimiter(TimeSpan period, TimeProvider time)
 
             _hasWritten = true;
             _writtenAt = time.GetTimestamp();
-            (suppressed, _suppressed) = (_suppressed, 0);
+            suppressed = _suppressed;
+            _suppressed = 0;
             return true;
         }
     }

@@ -33,7 +33,6 @@ internal sealed class RequestPipe(PipeReader http2, ServerCall call) : PipeReade
 
     private bool IsDirect => _input != _http2;
 
-    /// <inheritdoc/>
     public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
     {
         if (_isHolding && !TrySwitch())
@@ -59,7 +58,6 @@ internal sealed class RequestPipe(PipeReader http2, ServerCall call) : PipeReade
         }
     }
 
-    /// <inheritdoc/>
     public override bool TryRead(out ReadResult result)
     {
         if (!_isHolding && _input.TryRead(out var read))
@@ -71,7 +69,6 @@ internal sealed class RequestPipe(PipeReader http2, ServerCall call) : PipeReade
         return _isHolding;
     }
 
-    /// <inheritdoc/>
     public override void AdvanceTo(SequencePosition consumed)
     {
         if (!_isHolding)
@@ -90,7 +87,6 @@ internal sealed class RequestPipe(PipeReader http2, ServerCall call) : PipeReade
         }
     }
 
-    /// <inheritdoc/>
     public override void AdvanceTo(SequencePosition consumed, SequencePosition examined)
     {
         _isWithinMessage = !_held.Slice(consumed).IsEmpty;
@@ -110,10 +106,8 @@ internal sealed class RequestPipe(PipeReader http2, ServerCall call) : PipeReade
         }
     }
 
-    /// <inheritdoc/>
     public override void CancelPendingRead() => _input.CancelPendingRead();
 
-    /// <inheritdoc/>
     public override void Complete(Exception? exception = null) => _input.Complete(exception);
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]

@@ -25,7 +25,6 @@ internal sealed class ResponsePipe(IHttpResponseBodyFeature body, ServerCall cal
     /// <summary>A larger message is written in pieces; see <see cref="DeferBody"/>.</summary>
     public int WholeMessageBytesMax => PlainSocket is null ? GrpcServer.BufferedBytesMax : CopiedBytesMax;
 
-    /// <inheritdoc/>
     public SafeHandle? PlainSocket => _direct?.PlainSocket;
 
     /// <summary>True when the direct connection has sent the last response and the switch marker after it.</summary>
@@ -41,10 +40,8 @@ internal sealed class ResponsePipe(IHttpResponseBodyFeature body, ServerCall cal
 
     public Stream Stream => body.Stream;
 
-    /// <inheritdoc/>
     public override bool CanGetUnflushedBytes => true;
 
-    /// <inheritdoc/>
     public override long UnflushedBytes => _output.UnflushedBytes;
 
     /// <summary>Defers the body of the message whose prefix was just written until the next flush.</summary>
@@ -67,7 +64,6 @@ internal sealed class ResponsePipe(IHttpResponseBodyFeature body, ServerCall cal
         }
     }
 
-    /// <inheritdoc/>
     public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
     {
         if (_deferredBody is not null)
@@ -84,19 +80,14 @@ internal sealed class ResponsePipe(IHttpResponseBodyFeature body, ServerCall cal
         return flush.IsCompletedSuccessfully ? new(ThrowIfClosed(flush.Result)) : WaitAsync(flush);
     }
 
-    /// <inheritdoc/>
     public override Memory<byte> GetMemory(int sizeHint = 0) => _output.GetMemory(sizeHint);
 
-    /// <inheritdoc/>
     public override Span<byte> GetSpan(int sizeHint = 0) => _output.GetSpan(sizeHint);
 
-    /// <inheritdoc/>
     public override void Advance(int bytes) => _output.Advance(bytes);
 
-    /// <inheritdoc/>
     public override void CancelPendingFlush() => _output.CancelPendingFlush();
 
-    /// <inheritdoc/>
     public override void Complete(Exception? exception = null) => _output.Complete(exception);
 
     public void DisableBuffering() => body.DisableBuffering();
@@ -116,7 +107,8 @@ internal sealed class ResponsePipe(IHttpResponseBodyFeature body, ServerCall cal
     {
         _output.Write(DirectProtocol.SwitchMarker.Span);
         ValueTask<FlushResult> flush = _output.FlushAsync(cancellationToken);
-        (_direct, _output) = (direct, direct.Output);
+        _direct = direct;
+        _output = direct.Output;
         return await WaitAsync(flush);
     }
 

@@ -86,7 +86,6 @@ internal sealed class ServerCall : IHttpRequestLifetimeFeature, IDisposable
         set => throw new NotSupportedException("The token of a call is its own.");
     }
 
-    /// <inheritdoc/>
     public void Abort() => _lifetime.Abort();
 
     /// <summary>

@@ -25,7 +25,6 @@ public sealed class SocketListeners(
     /// <summary>The memory pool for high-throughput connections: see <see cref="TransportMemoryPool"/>.</summary>
     public static IMemoryPoolFactory<byte> LargeBlocks() => new TransportMemoryPool.Factory();
 
-    /// <inheritdoc/>
     /// <exception cref="AddressInUseException">The address is in use.</exception>
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {

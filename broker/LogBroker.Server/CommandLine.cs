@@ -1,6 +1,10 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using LogBroker.Metadata;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Process;
+using LogBroker.Server.Settings;
+using LogBroker.Server.Stopping;
 
 namespace LogBroker.Server;
 

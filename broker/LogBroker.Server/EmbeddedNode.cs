@@ -3,6 +3,17 @@ using Grpc.HealthCheck;
 using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Kafka;
+using LogBroker.Server.Listeners;
+using LogBroker.Server.Metrics;
+using LogBroker.Server.Peers;
+using LogBroker.Server.Registry;
+using LogBroker.Server.Samples;
+using LogBroker.Server.Security;
+using LogBroker.Server.Services;
+using LogBroker.Server.Settings;
+using LogBroker.Server.Stopping;
 using LogBroker.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -63,8 +74,8 @@ internal sealed class EmbeddedNode : IAsyncDisposable
         _health = new NodeHealth(_grpcHealth);
         _authenticator = new Authenticator(options.Security, TimeProvider.System, loggers);
         _kafka = new KafkaListeners(options, _authenticator, _metrics, loggers);
-        _registry = new RegistryListener(options, _authenticator, _metrics.Registry, loggers);
-        _ports = new GrpcPorts(options, _authenticator);
+        _registry = new RegistryListener(options, _authenticator, _metrics, loggers);
+        _ports = new GrpcPorts(options.GrpcEndPoints, options.ListenerPorts, _authenticator);
     }
 
     public Broker Broker { get; private set; } = null!;

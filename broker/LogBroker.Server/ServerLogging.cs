@@ -1,3 +1,4 @@
+using LogBroker.Server.Configuration;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
 

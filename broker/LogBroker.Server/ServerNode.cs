@@ -7,6 +7,19 @@ using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Replication;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Http;
+using LogBroker.Server.Kafka;
+using LogBroker.Server.Listeners;
+using LogBroker.Server.Metrics;
+using LogBroker.Server.Peers;
+using LogBroker.Server.Process;
+using LogBroker.Server.Registry;
+using LogBroker.Server.Samples;
+using LogBroker.Server.Security;
+using LogBroker.Server.Services;
+using LogBroker.Server.Settings;
+using LogBroker.Server.Stopping;
 using LogBroker.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -53,7 +66,7 @@ internal static class ServerNode
 
         using var metrics = new ServerMetrics(TimeProvider.System);
         using var collector = new MetricsCollector();
-        using var telemetry = new Telemetry(options, log);
+        using var telemetry = new Telemetry(options.Otlp, (int)options.Config.Number(ConfigTable.NodeId), log);
         var grpcHealth = new HealthServiceImpl();
         var health = new NodeHealth(grpcHealth);
         health.Starting();
@@ -78,8 +91,8 @@ internal static class ServerNode
 
         var fatal = new ServerFatalFailure(options.Config.Duration(ConfigTable.FailureBackoff), signals.Requested, log);
         await using var kafka = new KafkaListeners(options, auth, metrics, loggers);
-        await using var registry = new RegistryListener(options, auth, metrics.Registry, loggers);
-        var ports = new GrpcPorts(options, auth);
+        await using var registry = new RegistryListener(options, auth, metrics, loggers);
+        var ports = new GrpcPorts(options.GrpcEndPoints, options.ListenerPorts, auth);
         var settings = SettingsOf(options, cluster, () => Volatile.Read(ref advertised).Length > 0, HostSystem.Disk);
         var opened = await OpenAsync(options, WithAddresses(settings, ports, kafka), peers, loggers, fatal, progress, signals.Requested);
         if (!opened.IsOk)
@@ -126,10 +139,15 @@ internal static class ServerNode
     }
 
     /// <summary>Returns an exit code if a port is unavailable or file descriptors are too few, else null.</summary>
-    private static int? CheckStartup(BrokerOptions options, ILogger log) =>
-        PortProbe.Check(options) is { } error ? ExitWithError(ServerExit.Failed, error.ToString())
-        : LogStart(options, log) is { } tooFew ? ExitWithError(ServerExit.Configuration, tooFew)
-        : null;
+    private static int? CheckStartup(BrokerOptions options, ILogger log)
+    {
+        if (PortProbe.Check(options) is { } error)
+        {
+            return ExitWithError(ServerExit.Failed, error.ToString());
+        }
+
+        return LogStart(options, log) is { } tooFew ? ExitWithError(ServerExit.Configuration, tooFew) : null;
+    }
 
     private static async Task<string?> OpenListenersAsync(
         BrokerOptions options, Broker broker, GrpcServer grpc, GrpcPorts ports, KafkaListeners kafka, RegistryListener registry) =>
@@ -162,17 +180,17 @@ internal static class ServerNode
         await Task.WhenAll(grpc.StopAsync(stopTimeout), kafka.CloseAsync(stopTimeout), registry.CloseAsync(stopTimeout));
         sampler.Dispose();
         await broker.StopAsync(CancellationToken.None);
-        Log.Stopped(log, TimeProvider.System.GetElapsedTime(stoppedAt).TotalSeconds);
+        ServerLog.Stopped(log, TimeProvider.System.GetElapsedTime(stoppedAt).TotalSeconds);
     }
 
     /// <summary>Logs the startup lines. Returns an error that prevents startup, or null.</summary>
     private static string? LogStart(BrokerOptions options, ILogger log)
     {
-        Log.Starting(log, ServerVersion.Text, options.DataDirectory, Environment.ProcessId);
+        ServerLog.Starting(log, ServerVersion.Text, options.DataDirectory, Environment.ProcessId);
         foreach (var overridden in options.Config.Overridden)
         {
             var effective = options.Config[overridden.Key];
-            Log.Overridden(log, effective.Key.Name, effective.Text, effective.Source, overridden.Text, overridden.Source);
+            ServerLog.Overridden(log, effective.Key.Name, effective.Text, effective.Source, overridden.Text, overridden.Source);
         }
 
         if (HostSystem.UsesLinuxCalls)
@@ -180,7 +198,7 @@ internal static class ServerNode
             return CheckDescriptors(options, log);
         }
 
-        Log.Portable(log, RuntimeInformation.RuntimeIdentifier);
+        ServerLog.Portable(log, RuntimeInformation.RuntimeIdentifier);
         return null;
     }
 
@@ -188,7 +206,7 @@ internal static class ServerNode
     {
         if (await Task.WhenAny(WaitAsync(signals.Requested), removed) != removed)
         {
-            Log.Stopping(log, signals.Name);
+            ServerLog.Stopping(log, signals.Name);
         }
 
         SystemdNotify.Stopping("finishing what is in flight");
@@ -215,10 +233,10 @@ internal static class ServerNode
                 + "raise the limit (ulimit -n, or LimitNOFILE of its unit)";
         }
 
-        Log.Descriptors(log, descriptors.Limit, OpenFilesMax, descriptors.Reserve);
+        ServerLog.Descriptors(log, descriptors.Limit, OpenFilesMax, descriptors.Reserve);
         if (descriptors.Limit - descriptors.Reserve < connections)
         {
-            Log.FewDescriptors(log, descriptors.Limit, descriptors.Reserve, connections);
+            ServerLog.FewDescriptors(log, descriptors.Limit, descriptors.Reserve, connections);
         }
 
         return null;
@@ -234,7 +252,7 @@ internal static class ServerNode
         }
         catch (OperationCanceledException)
         {
-            Log.TransferTimedOut(log, timeMax.TotalSeconds);
+            ServerLog.TransferTimedOut(log, timeMax.TotalSeconds);
         }
     }
 
@@ -268,46 +286,33 @@ internal static class ServerNode
         }
     }
 
-    /// <summary>Builds the broker's settings from the configuration.</summary>
-    internal static BrokerSettings SettingsOf(BrokerOptions options, ClusterSettings? cluster, Func<bool> isReachable, IDisk disk) => new()
+    /// <summary>Builds the broker's settings. A setting that is just the number of a key is declared with that key.</summary>
+    internal static BrokerSettings SettingsOf(BrokerOptions options, ClusterSettings? cluster, Func<bool> isReachable, IDisk disk)
     {
-        DataDirectory = options.DataDirectory,
-        NodeId = new NodeId((int)options.Config.Number(ConfigTable.NodeId)),
-        PartitionsDefault = (int)options.Config.Number(ConfigTable.TopicPartitions),
-        TopicDefaults = options.TopicDefaults,
-        PartitionLoops = (int)options.Config.Number(ConfigTable.PartitionLoops),
-        OpenFilesMax = OpenFilesMax,
-        MappingsMax = options.Config.Text(ConfigTable.Reads) == "copied" ? 0 : (int)options.Config.Number(ConfigTable.MaxMappings),
-        StalledReadMsMax = (int)options.Config.Number(ConfigTable.StalledReadTimeout),
-        DiskHeadroomBytes = options.Config.Number(ConfigTable.DiskHeadroom) is > 0 and var bytes ? bytes : null,
-        Journal = disk is OsDisk ? new JournalSettings { BytesMax = options.Config.Number(ConfigTable.JournalSize) } : null,
-        ProduceBytesMax = options.Config.Number(ConfigTable.MaxBytesInFlightTotal),
-        FetchWaitersMax = (int)options.Config.Number(ConfigTable.MaxFetchWaiters),
-        Transactions = TransactionKeys.SettingsOf(options.Config.Number),
-        Queues = QueueKeys.SettingsOf(options.Config.Number),
-        Archive = options.Archive.SettingsOf(disk),
-        Groups = new GroupSettings
+        var settings = new BrokerSettings
         {
-            OffsetsPartitions = (int)options.Config.Number(ConfigTable.GroupsOffsetsPartitions),
-            OffsetsSegmentBytes = Math.Clamp(options.TopicDefaults.SegmentBytesMax, OffsetsSegmentBytesMin, OffsetsSegmentBytesMax),
-            OffsetsRetentionMs = options.Config.Number(ConfigTable.GroupsOffsetsRetention),
-            MembersMax = (int)options.Config.Number(ConfigTable.GroupsMaxMembers),
-            TimeoutMsMin = (int)options.Config.Number(ConfigTable.GroupsMinTimeout),
-            TimeoutMsMax = (int)options.Config.Number(ConfigTable.GroupsMaxTimeout),
-            SessionTimeoutMsDefault = (int)options.Config.Number(ConfigTable.GroupsSessionTimeout),
-            RebalanceTimeoutMsDefault = (int)options.Config.Number(ConfigTable.GroupsRebalanceTimeout),
-            InitialRebalanceDelayMs = (int)options.Config.Number(ConfigTable.GroupsInitialRebalanceDelay),
-            IsReachable = isReachable,
-        },
-        ProducerExpiryMs = options.Config.Number(ConfigTable.ProducerExpiry),
-        RetentionCheckMs = (int)options.Config.Number(ConfigTable.RetentionCheckInterval),
-        ClockJumpHoldMs = options.Config.Number(ConfigTable.ClockJumpHold),
-        CleanerIntervalMs = (int)options.Config.Number(ConfigTable.CleanerInterval),
-        CleanerMapBytes = options.Config.Number(ConfigTable.CleanerMemory),
-        CleanerBytesPerSecond = options.Config.Number(ConfigTable.CleanerRate),
-        MetadataSnapshotBytes = options.Config.Number(ConfigTable.MetadataSnapshotBytes),
-        Cluster = cluster,
-    };
+            DataDirectory = options.DataDirectory,
+            TopicDefaults = options.TopicDefaults,
+            OpenFilesMax = OpenFilesMax,
+            Journal = disk is OsDisk ? new JournalSettings { BytesMax = options.Config.Number(ConfigTable.JournalSize) } : null,
+            Archive = options.Archive.SettingsOf(disk),
+            Groups = new GroupSettings
+            {
+                OffsetsSegmentBytes = Math.Clamp(options.TopicDefaults.SegmentBytesMax, OffsetsSegmentBytesMin, OffsetsSegmentBytesMax),
+                IsReachable = isReachable,
+            },
+            Cluster = cluster,
+        };
+        foreach (ConfigValue value in options.Config.Values)
+        {
+            if (value.Key.Sets is { } set)
+            {
+                settings = set(settings, value.Number);
+            }
+        }
+
+        return options.Config.Text(ConfigTable.Reads) == "copied" ? settings with { MappingsMax = 0 } : settings;
+    }
 
     /// <summary>Lets the broker look up the addresses that this node advertises.</summary>
     internal static BrokerSettings WithAddresses(BrokerSettings settings, GrpcPorts grpc, KafkaListeners kafka) => settings with
@@ -396,17 +401,17 @@ internal static class ServerNode
             .Concat(registry.BoundEndPoints).Concat(kafka.Named.SelectMany(port => port.EndPoints));
         foreach (var endPoint in endPoints.Where(e => !options.Security.Authenticates && !IPAddress.IsLoopback(e.Address)))
         {
-            Log.Insecure(log, endPoint.ToString());
+            ServerLog.Insecure(log, endPoint.ToString());
         }
 
         string console = ConsoleRouter.DescribeUrl(options, advertised, http.BoundEndPoints[0]);
-        Log.Serving(log, string.Join(", ", grpc.Default), advertised, string.Join(", ", http.BoundEndPoints), console);
+        ServerLog.Serving(log, string.Join(", ", grpc.Default), advertised, string.Join(", ", http.BoundEndPoints), console);
         string peer = peers?.BoundEndPoints is [var bound, ..] ? $"peer={bound} " : "";
         string kafkaField = kafka.BoundEndPoints.Count == 0 ? "" : $"kafka={kafka.BoundEndPoints[0]} ";
         string named = registry.BoundEndPoints is [var rest, ..] ? $"registry={rest} " : "";
         foreach (var (kind, listener, at, address) in grpc.Named.Concat(kafka.Named))
         {
-            Log.Listening(log, listener.Name, kind.Name, listener.Security.Name, string.Join(", ", at), address.ToString());
+            ServerLog.Listening(log, listener.Name, kind.Name, listener.Security.Name, string.Join(", ", at), address.ToString());
             named += $"{kind.Name}.{listener.Name}={at[0]} ";
         }
 

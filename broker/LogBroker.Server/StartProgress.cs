@@ -1,4 +1,6 @@
 using LogBroker.Metadata;
+using LogBroker.Server.Process;
+using LogBroker.Server.Stopping;
 
 namespace LogBroker.Server;
 
@@ -32,7 +34,6 @@ internal sealed class StartProgress : IProgress<RecoveryProgress>, IDisposable
         _extender.Start();
     }
 
-    /// <inheritdoc/>
     public void Report(RecoveryProgress value)
     {
         // Reports of several threads may overtake each other.
@@ -48,7 +49,6 @@ internal sealed class StartProgress : IProgress<RecoveryProgress>, IDisposable
         SystemdNotify.Ready(status);
     }
 
-    /// <inheritdoc/>
     public void Dispose() => End();
 
     private void End()

@@ -1,3 +1,7 @@
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Process;
+using LogBroker.Server.Settings;
+
 namespace LogBroker.Server;
 
 /// <summary>Loads the startup options. At boot the node's own host name may not resolve yet, so it waits for that.</summary>
@@ -35,7 +39,12 @@ internal static class StartupOptions
         }
 
         Report(configErrors, errors);
-        return (options, options is not null ? ServerExit.Ok : OnlyDnsFailed() ? ServerExit.Failed : ServerExit.Configuration);
+        if (options is not null)
+        {
+            return (options, ServerExit.Ok);
+        }
+
+        return (null, OnlyDnsFailed() ? ServerExit.Failed : ServerExit.Configuration);
     }
 
     /// <summary>Writes one line for each error.</summary>

@@ -35,7 +35,10 @@ public sealed partial class ConsoleApplication : IAsyncDisposable
     /// <summary>Creates the console of a node. It connects on the first call.</summary>
     public ConsoleApplication(IConsoleHost host, TimeProvider time, ILogger log)
     {
-        (_host, _time, _log, _decoder) = (host, time, log, new RecordDecoder(time));
+        _host = host;
+        _time = time;
+        _log = log;
+        _decoder = new RecordDecoder(time);
         _sessions = new SessionStore(host, time);
         _signIn = new SignInApi(host, _sessions);
     }

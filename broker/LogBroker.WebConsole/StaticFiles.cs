@@ -42,7 +42,8 @@ internal sealed class StaticFiles
     /// <summary>Sends an asset. Every other path gets the single page, whose scripts route to the view.</summary>
     public async Task ServeAsync(HttpContext context)
     {
-        (HttpRequest request, HttpResponse response) = (context.Request, context.Response);
+        HttpRequest request = context.Request;
+        HttpResponse response = context.Response;
         string path = request.Path.Value!;
         string name = path.StartsWith(Prefix, StringComparison.Ordinal) ? path[Prefix.Length..] : Page;
         if (request.Method is not ("GET" or "HEAD"))

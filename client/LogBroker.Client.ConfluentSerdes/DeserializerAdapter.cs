@@ -13,7 +13,9 @@ internal sealed class DeserializerAdapter<T> : IDeserializer<T>
     {
         ArgumentNullException.ThrowIfNull(deserializer);
         ArgumentException.ThrowIfNullOrEmpty(topic);
-        (_deserializer, _part, _topic) = (deserializer, part, topic);
+        _deserializer = deserializer;
+        _part = part;
+        _topic = topic;
     }
 
     public T Deserialize(ReadOnlySpan<byte> bytes, bool isNull) =>

@@ -14,7 +14,9 @@ internal sealed class SerializerAdapter<T> : ISerializer<T>
     {
         ArgumentNullException.ThrowIfNull(serializer);
         ArgumentException.ThrowIfNullOrEmpty(topic);
-        (_serializer, _part, _topic) = (serializer, part, topic);
+        _serializer = serializer;
+        _part = part;
+        _topic = topic;
     }
 
     public bool Serialize(T value, IBufferWriter<byte> output)

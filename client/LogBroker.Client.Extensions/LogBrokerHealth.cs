@@ -35,7 +35,11 @@ public sealed class LogBrokerHealthOptions
 
     internal void CopyFrom(LogBrokerHealthOptions other)
     {
-        Array.ForEach([.. other.Groups], Groups.Add);
+        foreach (string group in other.Groups.ToArray())
+        {
+            Groups.Add(group);
+        }
+
         LagDegraded = other.LagDegraded;
         LagUnhealthy = other.LagUnhealthy;
         LagTimeDegraded = other.LagTimeDegraded;
@@ -133,10 +137,17 @@ internal sealed class LogBrokerHealthCheck(LogBrokerClient client, LogBrokerHeal
             foreach (string group in options.Groups.Distinct(StringComparer.Ordinal))
             {
                 HealthStatus one = await CheckGroupAsync(group, data, messages, cancellationToken).ConfigureAwait(false);
-                worst = one < worst ? one : worst;
+                if (one < worst)
+                {
+                    worst = one;
+                }
             }
 
-            worst = worst == HealthStatus.Unhealthy ? context.Registration.FailureStatus : worst;
+            if (worst == HealthStatus.Unhealthy)
+            {
+                worst = context.Registration.FailureStatus;
+            }
+
             return new HealthCheckResult(worst, string.Join("; ", messages), data: data);
         }
         catch (LogBrokerException e)

@@ -14,7 +14,6 @@ namespace LogBroker.Client;
 public sealed partial class LogBrokerClient : IAsyncDisposable
 {
     private readonly BrokerCalls _calls;
-    private readonly ClusterCalls _clusterCalls;
     private readonly NodeRefresh _nodeRefresh;
 
     /// <summary>Creates a client for the bootstrap servers <c>host:port,host:port</c> with default options.</summary>
@@ -33,12 +32,11 @@ public sealed partial class LogBrokerClient : IAsyncDisposable
         options.Validate();
         Options = options;
         _calls = new BrokerCalls(options);
-        _clusterCalls = new ClusterCalls(_calls);
-        Metadata = new MetadataCache(_calls, _clusterCalls);
+        Metadata = new MetadataCache(_calls);
         TableCalls = new TableCalls(Calls, Metadata);
-        Topics = new TopicsAdmin(new TopicsCalls(_calls, Metadata));
-        Cluster = new ClusterAdmin(_clusterCalls);
-        Groups = new GroupsAdmin(new GroupsCalls(_calls, Metadata, _clusterCalls));
+        Topics = new TopicsAdmin(_calls, Metadata);
+        Cluster = new ClusterAdmin(_calls);
+        Groups = new GroupsAdmin(_calls, Metadata);
         Access = new AccessAdmin(_calls);
         _nodeRefresh = new NodeRefresh(_calls);
     }
@@ -59,15 +57,13 @@ public sealed partial class LogBrokerClient : IAsyncDisposable
     public AccessAdmin Access { get; }
 
     /// <summary>Copies another cluster's batches and group offsets into mirror topics.</summary>
-    public MirrorsAdmin Mirrors => field ??= new MirrorsAdmin(_calls, Metadata, _clusterCalls);
+    public MirrorsAdmin Mirrors => field ??= new MirrorsAdmin(_calls, Metadata);
 
     /// <summary>Inspects and checks the archive, and restores a cluster from it.</summary>
-    public ArchiveAdmin Archive => field ??= new ArchiveAdmin(_calls, Metadata, _clusterCalls);
+    public ArchiveAdmin Archive => field ??= new ArchiveAdmin(_calls, Metadata);
 
     /// <summary>Reads and changes the schema registry.</summary>
     public SchemasAdmin Schemas => field ??= new SchemasAdmin(_calls);
-
-    internal SampleCalls Samples => field ??= new SampleCalls(_calls);
 
     internal BrokerCalls Calls => _calls;
 

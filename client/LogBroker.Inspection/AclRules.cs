@@ -39,9 +39,12 @@ internal static class AclRules
     /// <summary>A rule like <c>allow User:shop: read on topic orders</c>.</summary>
     public static string TextOf(AccessRule rule)
     {
-        string what = rule.Resource == AccessResource.Cluster ? "the cluster"
-            : rule.Pattern == AccessPattern.Prefixed ? $"{Word(rule.Resource)}s that begin with {rule.Name}"
-            : $"{Word(rule.Resource)} {rule.Name}";
+        string what = rule switch
+        {
+            { Resource: AccessResource.Cluster } => "the cluster",
+            { Pattern: AccessPattern.Prefixed } => $"{Word(rule.Resource)}s that begin with {rule.Name}",
+            _ => $"{Word(rule.Resource)} {rule.Name}",
+        };
         string from = rule.Host == AccessRule.Any ? "" : $" from {rule.Host}";
         return ControlChars.Escape($"{Word(rule.Permission)} {rule.Principal}{from}: {Word(rule.Operation)} on {what}");
     }

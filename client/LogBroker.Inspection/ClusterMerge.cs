@@ -20,7 +20,11 @@ internal static class ClusterMerge
                 .OrderBy(r => r.NodeId),
         ];
         HashSet<int> removed = Removed(ours);
-        ours = ours.All(r => removed.Contains(r.NodeId)) ? ours : [.. ours.Where(r => !removed.Contains(r.NodeId))];
+        if (!ours.All(r => removed.Contains(r.NodeId)))
+        {
+            ours = [.. ours.Where(r => !removed.Contains(r.NodeId))];
+        }
+
         NodeReport[] members = [.. ours.Where(r => r.Nodes.ClusterId == clusterId)];
         PartitionView[] partitions = Partitions(members);
         int controller = Controller(members, partitions);
@@ -71,9 +75,14 @@ internal static class ClusterMerge
             yield return new NodeView
             {
                 NodeId = id,
-                Presence = self is not null ? (unreachableFrom.Length == 0 ? NodePresence.Online : NodePresence.Partial)
-                    : isReachable ? NodePresence.Unreachable
-                    : isUnstarted ? NodePresence.Admitted : NodePresence.Silent,
+                Presence = self switch
+                {
+                    not null when unreachableFrom.Length == 0 => NodePresence.Online,
+                    not null => NodePresence.Partial,
+                    null when isReachable => NodePresence.Unreachable,
+                    null when isUnstarted => NodePresence.Admitted,
+                    null => NodePresence.Silent,
+                },
                 Description = described with
                 {
                     // Prefer the controller's report, because it learns of a drain first.
@@ -139,11 +148,17 @@ internal static class ClusterMerge
             LeaderEpoch = (leader ?? indirect ?? newest).LeaderEpoch,
             ReplicaNodeIds = (leader ?? newest).ReplicaNodeIds,
             Progress = leader?.Replicas ?? [],
-            State = damaged.Length > 0 && (leaderId == 0 || damaged.Contains(leaderId)) ? PartitionState.Quarantined
-                : leaderId == 0 ? PartitionState.Leaderless : PartitionState.Online,
-            Detail = detail.Length > 0 ? detail
-                : leaderId == 0 && newest.LeaderNodeId != 0 ? $"node {newest.LeaderNodeId} was the leader and does not respond"
-                : indirect is not null ? $"node {leaderId} does not respond: replica progress is unknown" : "",
+            State = leaderId switch
+            {
+                0 => damaged.Length > 0 ? PartitionState.Quarantined : PartitionState.Leaderless,
+                _ => damaged.Contains(leaderId) ? PartitionState.Quarantined : PartitionState.Online,
+            },
+            Detail = detail switch
+            {
+                "" when leaderId == 0 && newest.LeaderNodeId != 0 => $"node {newest.LeaderNodeId} was the leader and does not respond",
+                "" when indirect is not null => $"node {leaderId} does not respond: replica progress is unknown",
+                _ => detail,
+            },
             QuarantinedOn = damaged,
             Claims = claims.Length > 1 ? [.. claims.Select(c => (c.Sender.NodeId, c.Reported.LeaderEpoch))] : [],
         };

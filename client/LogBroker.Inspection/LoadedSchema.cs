@@ -13,12 +13,9 @@ internal sealed class LoadedSchema
     public LoadedSchema(ResolvedSchema resolved)
     {
         Dictionary<SubjectReference, ParsedSchema> known = [];
-        ParsedSchema Parse(SchemaDefinition schema) => ParsedSchema.Parse(
-            Enum.TryParse(schema.Format.ToString(), out SchemaType type) && Enum.IsDefined(type)
-                ? type
-                : throw new FormatException($"its format {schema.Format} is unknown; upgrade this program"),
-            schema.Text,
-            [.. schema.References.Select(r => new SchemaReference(r.Name, known[r]))]);
+        ParsedSchema Parse(SchemaDefinition schema) => Enum.IsDefined(schema.Format)
+            ? ParsedSchema.Parse(schema, reference => known[reference])
+            : throw new FormatException($"its format {schema.Format} is unknown; upgrade this program");
         try
         {
             foreach (ReferencedSchema dependency in resolved.Dependencies)

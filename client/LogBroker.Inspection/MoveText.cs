@@ -13,10 +13,17 @@ internal static class MoveText
     public static string Rate(long bytesPerSecond) => HumanSize.Bytes(bytesPerSecond) + "/s";
 
     /// <summary>Parses a throttle like <c>50MiB/s</c>; 0 for <c>off</c>, and null if it is invalid.</summary>
-    public static long? ParseRate(string text) =>
-        text == "off" ? 0
-        : HumanUnits.TryParseBytes(text.EndsWith("/s", StringComparison.Ordinal) ? text[..^2] : text, out long bytes) && bytes > 0 ? bytes
-        : null;
+    public static long? ParseRate(string text)
+    {
+        if (text == "off")
+        {
+            return 0;
+        }
+
+        return HumanUnits.TryParseBytes(text.EndsWith("/s", StringComparison.Ordinal) ? text[..^2] : text, out long bytes) && bytes > 0
+            ? bytes
+            : null;
+    }
 
     /// <summary>Formats a plan's size like <c>3 partitions, 1.2 GiB to copy</c>.</summary>
     public static string Size(MovePlan plan) =>

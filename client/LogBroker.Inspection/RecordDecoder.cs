@@ -24,16 +24,28 @@ internal sealed class RecordDecoder(TimeProvider time)
     /// <exception cref="LogBrokerException">The broker could not say whether a schema exists.</exception>
     public async ValueTask<ShownRecord> DecodeAsync(LogBrokerClient client, ShownRecord record, CancellationToken ct)
     {
-        (ReadOnlyMemory<byte> keyHeader, ReadOnlyMemory<byte> valueHeader) = (default, default);
+        ReadOnlyMemory<byte> keyHeader = default;
+        ReadOnlyMemory<byte> valueHeader = default;
         foreach (RecordHeader header in record.Headers)
         {
-            keyHeader = header.Key == SchemaFrame.KeyHeader ? header.Value.GetValueOrDefault() : keyHeader;
-            valueHeader = header.Key == SchemaFrame.ValueHeader ? header.Value.GetValueOrDefault() : valueHeader;
+            if (header.Key == SchemaFrame.KeyHeader)
+            {
+                keyHeader = header.Value.GetValueOrDefault();
+            }
+
+            if (header.Key == SchemaFrame.ValueHeader)
+            {
+                valueHeader = header.Value.GetValueOrDefault();
+            }
         }
 
         Decoding? key = await DecodeAsync(client, record.Key, keyHeader, ct).ConfigureAwait(false);
         Decoding? value = await DecodeAsync(client, record.Value, valueHeader, ct).ConfigureAwait(false);
-        record = key is null ? record : record with { Key = key.Shown, KeyDecoding = key };
+        if (key is not null)
+        {
+            record = record with { Key = key.Shown, KeyDecoding = key };
+        }
+
         return value is null ? record : record with { Value = value.Shown, ValueDecoding = value };
     }
 

@@ -41,7 +41,10 @@ public static class SchemaLayout
         long spaces = 0;
         for (var reader = new Utf8JsonReader(Encoding.UTF8.GetBytes(json), new JsonReaderOptions { MaxDepth = DepthMax }); reader.Read();)
         {
-            spaces += reader.TokenType == JsonTokenType.PropertyName ? 0 : 2 * reader.CurrentDepth;
+            if (reader.TokenType != JsonTokenType.PropertyName)
+            {
+                spaces += 2 * reader.CurrentDepth;
+            }
         }
 
         return spaces;

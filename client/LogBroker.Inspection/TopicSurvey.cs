@@ -54,7 +54,6 @@ internal sealed class TopicSurvey : IAsyncDisposable
         }
     }
 
-    /// <inheritdoc/>
     public ValueTask DisposeAsync() => _quick.DisposeAsync();
 
     /// <summary>Replaces each partition's description with the one from the node that claims to lead it.</summary>

@@ -9,8 +9,15 @@ internal static class MirrorSourceId
     public static string ClusterOf(string id) => Uri.UnescapeDataString(id.Split('/')[0]);
 
     /// <summary>Explains why a mirror topic belongs to another source, or returns null. An upgraded source may gain topic ids.</summary>
-    public static string? FindMismatch(string id, string clusterId, Guid topicId) =>
-        ClusterOf(id) != clusterId ? $"it mirrors cluster {ClusterOf(id)}, but the source is cluster {clusterId}"
-        : id.Contains('/') && topicId != Guid.Empty && id != Of(clusterId, topicId) ? "the source's topic was deleted and created again"
-        : null;
+    public static string? FindMismatch(string id, string clusterId, Guid topicId)
+    {
+        if (ClusterOf(id) != clusterId)
+        {
+            return $"it mirrors cluster {ClusterOf(id)}, but the source is cluster {clusterId}";
+        }
+
+        return id.Contains('/') && topicId != Guid.Empty && id != Of(clusterId, topicId)
+            ? "the source's topic was deleted and created again"
+            : null;
+    }
 }

@@ -3,6 +3,7 @@ using LogBroker.Client;
 using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Server;
+using LogBroker.Server.Configuration;
 using LogBroker.Storage;
 
 namespace LogBroker.Testing;
@@ -268,7 +269,8 @@ public sealed class LogBrokerTestNode
         _disk?.Dispose();
         _state?.Disconnect();
         _state?.Dispose();
-        (_disk, _state) = (null, null);
+        _disk = null;
+        _state = null;
         _ended.TrySetResult();
     }
 

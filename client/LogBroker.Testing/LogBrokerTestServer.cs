@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using LogBroker.Client;
 using LogBroker.Protocol;
-using LogBroker.Server;
+using LogBroker.Server.Configuration;
 
 namespace LogBroker.Testing;
 
@@ -102,7 +102,10 @@ public sealed class LogBrokerTestServer : IAsyncDisposable
         ArgumentOutOfRangeException.ThrowIfLessThan(by, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(by, TimeSpan.FromDays(36_525));
         var ahead = new TimeSpan(Interlocked.Add(ref _queueClockAheadTicks, by.Ticks));
-        Array.ForEach(_nodes, node => node.SetQueueClockAhead(ahead));
+        foreach (var node in _nodes)
+        {
+            node.SetQueueClockAhead(ahead);
+        }
     }
 
     /// <summary>Waits until every running node takes part in the cluster and every partition has a leader.</summary>
@@ -162,7 +165,10 @@ public sealed class LogBrokerTestServer : IAsyncDisposable
     private static void SetBootstrapPeers(LogBrokerTestNode[] nodes)
     {
         string peers = string.Join(',', nodes.Select(n => $"{n.Id}@{n.PeerAddress}"));
-        Array.ForEach(nodes, n => n.Cluster = (ConfigTable.ClusterPeers, peers));
+        foreach (LogBrokerTestNode node in nodes)
+        {
+            node.Cluster = (ConfigTable.ClusterPeers, peers);
+        }
     }
 
     private LogBrokerTestNode[] NewNodes(int firstId, int count)

@@ -1,4 +1,4 @@
-using LogBroker.Server;
+using LogBroker.Server.Configuration;
 using LogBroker.Storage;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -42,7 +42,10 @@ internal sealed class NodeDisk(IDisk disk) : IDisk, IDisposable
             _held.Clear();
         }
 
-        Array.ForEach(held, h => h.Dispose());
+        foreach (var handle in held)
+        {
+            handle.Dispose();
+        }
     }
 
     public IDiskFile Open(string path, DiskAccess access)

@@ -11,7 +11,8 @@ namespace LogBroker.Kafka.Generator;
 /// </code>
 /// A type is <c>bool int8 int16 uint16 int32 int64 float64 uuid string bytes records</c> or the name of a struct, whose fields follow its
 /// first use, indented by four more spaces. Brackets make a type an array. <c>?</c> allows null, <c>?N</c> from version N on. A field
-/// without versions exists in every version of its struct. Tagged fields with their default are not written.
+/// without versions exists in every version of its struct. Tagged fields with their default are not written, so a tagged number with
+/// <c>?</c> is written whenever it is set. The type <c>flag</c> is a tagged field without content, which is true if it is present.
 /// </summary>
 internal sealed class MessageFile
 {
@@ -112,10 +113,20 @@ internal sealed class MessageFile
         match.Groups["name"].Value,
         match.Groups["type"].Value,
         match.Groups["array"].Success,
-        !match.Groups["null"].Success ? -1 : match.Groups["since"].Success ? Number(match.Groups["since"]) : 0,
+        NullableFrom(match),
         match.Groups["versions"].Success ? match.Groups["versions"].Value : "",
         match.Groups["tag"].Success ? Number(match.Groups["tag"]) : -1,
         match.Groups["default"].Success ? match.Groups["default"].Value : null);
+
+    private static int NullableFrom(Match match)
+    {
+        if (!match.Groups["null"].Success)
+        {
+            return -1;
+        }
+
+        return match.Groups["since"].Success ? Number(match.Groups["since"]) : 0;
+    }
 }
 
 /// <summary>A message, with its nested structs by name.</summary>
@@ -164,9 +175,12 @@ internal sealed class Field(string name, string type, bool isArray, int nullable
             }
 
             string[] bounds = versions.TrimEnd('+').Split('-');
-            return versions.EndsWith("+", StringComparison.Ordinal) ? $"version >= {bounds[0]}"
-                : bounds.Length == 1 ? $"version == {bounds[0]}"
-                : $"version is >= {bounds[0]} and <= {bounds[1]}";
+            if (versions.EndsWith("+", StringComparison.Ordinal))
+            {
+                return $"version >= {bounds[0]}";
+            }
+
+            return bounds.Length == 1 ? $"version == {bounds[0]}" : $"version is >= {bounds[0]} and <= {bounds[1]}";
         }
     }
 }

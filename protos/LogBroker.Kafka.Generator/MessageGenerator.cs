@@ -9,7 +9,6 @@ public sealed class MessageGenerator : IIncrementalGenerator
     private static readonly DiagnosticDescriptor InvalidFile = new(
         "KAFKA001", "A message file cannot be read", "{0}", "Messages", DiagnosticSeverity.Error, isEnabledByDefault: true);
 
-    /// <inheritdoc/>
     public void Initialize(IncrementalGeneratorInitializationContext context)
     {
         IncrementalValuesProvider<MessageFile> files = context.AdditionalTextsProvider

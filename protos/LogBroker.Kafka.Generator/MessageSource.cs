@@ -140,6 +140,12 @@ internal sealed class MessageSource
             case { IsStruct: true, IsTagged: false, IsNullable: true }:
                 Line($"value.{field.Name} = reader.Int8() < 0 ? null : {QualifiedTypeOf(field)}.Read(ref reader, version);");
                 break;
+            case { IsStruct: true, IsTagged: true, NullableFrom: >= 0 }:
+                Line($"value.{field.Name} = reader.Varint() == 0 ? null : {QualifiedTypeOf(field)}.Read(ref reader, version);");
+                break;
+            case { Type: "flag" }:
+                Line($"value.{field.Name} = true;");
+                break;
             case { IsStruct: true }:
                 Line($"value.{field.Name} = {QualifiedTypeOf(field)}.Read(ref reader, version);");
                 break;
@@ -197,7 +203,7 @@ internal sealed class MessageSource
         {
             { IsArray: true, IsNullable: false } => $"{field.Name}.Length > 0",
             { IsNullable: true } => $"{field.Name} is not null",
-            { Type: "bool" } => field.Name,
+            { Type: "bool" or "flag" } => field.Name,
             { Type: "uuid" } => $"{field.Name} != default",
             _ => $"{field.Name} != {field.Default ?? "0"}",
         });
@@ -227,11 +233,20 @@ internal sealed class MessageSource
                 Line($"{writer}.Int8({field.Name} is null ? (sbyte)-1 : (sbyte)1);");
                 Line($"{field.Name}?.Write(ref {writer}, version);");
                 break;
+            case { IsStruct: true, IsTagged: true, NullableFrom: >= 0 }:
+                Line($"{writer}.Varint(1);");
+                Line($"{field.Name}!.Write(ref {writer}, version);");
+                break;
+            case { Type: "flag" }:
+                break;
             case { IsStruct: true }:
                 Line($"{field.Name}!.Write(ref {writer}, version);");
                 break;
             case { Type: "string" or "bytes" or "records" }:
                 Line($"{writer}.{MethodOf(field.Type)}({value}, isFlexible);");
+                break;
+            case { IsNullable: true }:
+                Line($"{writer}.{MethodOf(field.Type)}({field.Name}!.Value);");
                 break;
             case { Type: "int16" } when field.Name.EndsWith("ErrorCode", StringComparison.Ordinal):
                 Line($"{writer}.ErrorCode({field.Name});");
@@ -262,6 +277,7 @@ internal sealed class MessageSource
     {
         string type = field.Type switch
         {
+            "flag" => "bool",
             "int8" => "sbyte",
             "int16" => "short",
             "uint16" => "ushort",

@@ -164,10 +164,20 @@ public ref struct KafkaReader
     public long[]? Int64Array(bool isFlexible)
     {
         int count = Count(isFlexible);
-        long[]? values = count < 0 ? null : count * 8L > _bytes.Remaining ? throw Truncated() : new long[count];
-        for (int i = 0; i < count; i++)
+        if (count < 0)
         {
-            values![i] = Int64();
+            return null;
+        }
+
+        if (count * 8L > _bytes.Remaining)
+        {
+            throw Truncated();
+        }
+
+        var values = new long[count];
+        for (int i = 0; i < values.Length; i++)
+        {
+            values[i] = Int64();
         }
 
         return values;

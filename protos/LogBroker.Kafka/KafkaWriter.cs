@@ -63,19 +63,7 @@ public readonly ref struct KafkaWriter(IBufferWriter<byte> output)
     }
 
     /// <summary>An unsigned varint.</summary>
-    public void Varint(uint value)
-    {
-        Span<byte> bytes = output.GetSpan(5);
-        int at = 0;
-        while (value >= 0x80)
-        {
-            bytes[at++] = (byte)(value | 0x80);
-            value >>= 7;
-        }
-
-        bytes[at++] = (byte)value;
-        output.Advance(at);
-    }
+    public void Varint(uint value) => output.Advance(Protocol.Varint.WriteUnsigned(output.GetSpan(Protocol.Varint.Int32BytesMax), value));
 
     /// <summary>A string or null.</summary>
     public void String(string? value, bool isFlexible)

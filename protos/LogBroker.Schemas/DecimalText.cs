@@ -88,7 +88,8 @@ internal static partial class DecimalText
     /// <summary>Reads a number with the scale that it is written in.</summary>
     public static bool TryParse(string text, out BigInteger unscaled, out int scale)
     {
-        (unscaled, scale) = (0, 0);
+        unscaled = 0;
+        scale = 0;
         Match parts = Number().Match(text);
         if (!parts.Success)
         {

@@ -30,7 +30,7 @@ internal ref struct JsonOutput
     public JsonOutput(IBufferWriter<byte> destination, int payloadBytes)
     {
         _destination = destination;
-        BytesMax = (int)Math.Min(SchemaLimits.DecodedBytesMax, (256 * 1024) + (1024L * payloadBytes));
+        BytesMax = SchemaLimits.DecodedBytesMaxOf(payloadBytes);
         _buffer = destination.GetSpan(256);
         _buffer = _buffer[..Math.Min(_buffer.Length, BytesMax)];
     }
@@ -46,7 +46,11 @@ internal ref struct JsonOutput
     /// <summary>Hands the JSON to the destination unless decoding failed. Returns the reason for a failure.</summary>
     public string? Finish(string? failure)
     {
-        failure = IsFull ? SchemaLimits.TooLarge : failure;
+        if (IsFull)
+        {
+            failure = SchemaLimits.TooLarge;
+        }
+
         if (_pooled is null)
         {
             _destination.Advance(failure is null ? _length : 0);

@@ -34,9 +34,12 @@ internal static class JsonScalars
     /// <summary>Reads a float or a double, and returns its bits.</summary>
     public static bool TryGetFloat(JsonElement value, bool isSingle, out ulong bits)
     {
-        string? text = value.ValueKind == JsonValueKind.Number ? value.GetRawText()
-            : value.ValueKind == JsonValueKind.String && value.GetString() is "NaN" or "Infinity" or "-Infinity" ? value.GetString()
-            : null;
+        string? text = value.ValueKind switch
+        {
+            JsonValueKind.Number => value.GetRawText(),
+            JsonValueKind.String when value.GetString() is "NaN" or "Infinity" or "-Infinity" => value.GetString(),
+            _ => null,
+        };
         bits = 0;
         if (text is null)
         {

@@ -12,7 +12,7 @@ public abstract class ParsedSchema
     private protected ParsedSchema(IReadOnlyList<SchemaReference> references) => References = references;
 
     /// <summary>The language of the schema.</summary>
-    public abstract SchemaType Type { get; }
+    public abstract SchemaFormat Type { get; }
 
     /// <summary>
     /// The text that a registry stores and returns: JSON without spaces, or a <c>.proto</c> file. It parses to an equal schema.
@@ -30,19 +30,26 @@ public abstract class ParsedSchema
     /// <param name="text">The schema; for Protobuf, a <c>.proto</c> file or a <c>FileDescriptorProto</c> in base64.</param>
     /// <param name="references">The schemas that it refers to directly.</param>
     /// <exception cref="InvalidSchemaException">The text is not valid, or exceeds a limit.</exception>
-    public static ParsedSchema Parse(SchemaType type, string text, IReadOnlyList<SchemaReference>? references = null)
+    public static ParsedSchema Parse(SchemaFormat type, string text, IReadOnlyList<SchemaReference>? references = null)
     {
         text = text.TrimStart('\ufeff');
         SchemaReference[] direct = [.. references ?? []];
         SchemaBounds.Check(type, text, direct);
         return type switch
         {
-            SchemaType.Avro => new AvroSchema(text, direct),
-            SchemaType.Protobuf => new ProtobufSchema(text, direct),
-            SchemaType.Json => new JsonSchema(text, direct),
+            SchemaFormat.Avro => new AvroSchema(text, direct),
+            SchemaFormat.Protobuf => new ProtobufSchema(text, direct),
+            SchemaFormat.Json => new JsonSchema(text, direct),
             _ => throw new ArgumentOutOfRangeException(nameof(type)),
         };
     }
+
+    /// <summary>Parses a registry's schema.</summary>
+    /// <param name="schema">The schema.</param>
+    /// <param name="parsedOf">Returns the parsed schema that one of its references names.</param>
+    /// <exception cref="InvalidSchemaException">The text is not valid, or exceeds a limit.</exception>
+    public static ParsedSchema Parse(SchemaDefinition schema, Func<SubjectReference, ParsedSchema> parsedOf) =>
+        Parse(schema.Format, schema.Text, [.. schema.References.Select(r => new SchemaReference(r.Name, parsedOf(r)))]);
 
     /// <summary>
     /// Returns 64 hex digits that are the same for equal schemas (G7, G8, G10). They cover the type but not the references, which the

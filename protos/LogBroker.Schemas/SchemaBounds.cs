@@ -1,11 +1,12 @@
 using System.Text;
+using LogBroker.Protocol;
 
 namespace LogBroker.Schemas;
 
 /// <summary>Checks the size and the references of a schema before a parser sees it (G16).</summary>
 internal static class SchemaBounds
 {
-    public static void Check(SchemaType type, string text, SchemaReference[] references)
+    public static void Check(SchemaFormat type, string text, SchemaReference[] references)
     {
         int bytes = Encoding.UTF8.GetByteCount(text);
         if (bytes > SchemaLimits.TextBytesMax)

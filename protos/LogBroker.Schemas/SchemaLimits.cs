@@ -32,4 +32,7 @@ public static class SchemaLimits
 
     /// <summary>The number of messages that a compatibility check returns.</summary>
     public const int MessagesMax = 50;
+
+    /// <summary>The size of JSON at which the decoding of a payload gives up with <see cref="TooLarge"/>.</summary>
+    public static int DecodedBytesMaxOf(int payloadBytes) => (int)Math.Min(DecodedBytesMax, (256 * 1024) + (1024L * payloadBytes));
 }

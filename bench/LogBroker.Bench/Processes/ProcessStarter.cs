@@ -38,7 +38,6 @@ public sealed class ProcessStarter : IProcessStarter, IAsyncDisposable
 
     internal ProcessGuard Guard => _guard;
 
-    /// <inheritdoc/>
     public IRunningProcess Start(
         string file,
         IReadOnlyList<string> arguments,
@@ -50,7 +49,6 @@ public sealed class ProcessStarter : IProcessStarter, IAsyncDisposable
         return Launch([file, .. arguments], environment, tail, tail, onLine);
     }
 
-    /// <inheritdoc/>
     public async Task<FinishedProcess> RunAsync(
         string file,
         IReadOnlyList<string> arguments,

@@ -19,7 +19,6 @@ internal sealed class RabbitQueueClient(string server) : IQueueClient
     private IConnection? _connection;
     private IChannel? _publisher;
 
-    /// <inheritdoc/>
     public async Task CreateAsync()
     {
         _connection = await _factory.CreateConnectionAsync();
@@ -29,7 +28,6 @@ internal sealed class RabbitQueueClient(string server) : IQueueClient
             Queue, durable: true, exclusive: false, autoDelete: false, new Dictionary<string, object?> { ["x-queue-type"] = "quorum" });
     }
 
-    /// <inheritdoc/>
     public async ValueTask SendAsync(byte[] job)
     {
         _unconfirmed.Enqueue(_publisher!.BasicPublishAsync("", Queue, mandatory: false, Persistent, job.ToArray()).AsTask());
@@ -39,10 +37,8 @@ internal sealed class RabbitQueueClient(string server) : IQueueClient
         }
     }
 
-    /// <inheritdoc/>
     public Task FlushAsync() => Task.WhenAll(_unconfirmed);
 
-    /// <inheritdoc/>
     public async Task WorkAsync(Action<ReadOnlySpan<byte>> handle, CancellationToken cancellation)
     {
         await using IConnection connection = await _factory.CreateConnectionAsync(cancellation);
@@ -58,6 +54,5 @@ internal sealed class RabbitQueueClient(string server) : IQueueClient
         await Task.Delay(Timeout.Infinite, cancellation);
     }
 
-    /// <inheritdoc/>
     public ValueTask DisposeAsync() => _connection?.DisposeAsync() ?? ValueTask.CompletedTask;
 }

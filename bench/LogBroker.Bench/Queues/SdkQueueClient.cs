@@ -20,20 +20,16 @@ internal sealed class SdkQueueClient : IQueueClient
 
     public Producer Producer { get; }
 
-    /// <inheritdoc/>
     public async Task CreateAsync()
     {
         await Client.Topics.EnsureAsync(Name, static topic => topic.Partitions = 1);
         await Client.Queues.CreateAsync(Name, [Name]);
     }
 
-    /// <inheritdoc/>
     public ValueTask SendAsync(byte[] job) => Producer.EnqueueAsync(Name, new ProducerRecord(job));
 
-    /// <inheritdoc/>
     public Task FlushAsync() => Producer.FlushAsync();
 
-    /// <inheritdoc/>
     public Task WorkAsync(Action<ReadOnlySpan<byte>> handle, CancellationToken cancellation) => WorkAsync(Name, handle, cancellation);
 
     /// <summary>Runs a worker of any queue.</summary>
@@ -51,7 +47,6 @@ internal sealed class SdkQueueClient : IQueueClient
             cancellationToken: cancellation);
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await Producer.DisposeAsync();

@@ -19,7 +19,6 @@ internal sealed class ConfluentTransactionClient : ITransactionClient
         _transactional.InitTransactions(CallTime);
     }
 
-    /// <inheritdoc/>
     public Task WriteAsync(int records, byte[] value, bool inTransaction)
     {
         IProducer<Null, byte[]> producer = inTransaction ? _transactional : _plain;
@@ -44,7 +43,6 @@ internal sealed class ConfluentTransactionClient : ITransactionClient
         return Task.CompletedTask;
     }
 
-    /// <inheritdoc/>
     public Task ReadAsync(Action onRecord, bool onlyCommitted, CancellationToken cancellation) => Task.Factory.StartNew(
         () =>
         {
@@ -66,7 +64,6 @@ internal sealed class ConfluentTransactionClient : ITransactionClient
         TaskCreationOptions.LongRunning,
         TaskScheduler.Default);
 
-    /// <inheritdoc/>
     public ValueTask DisposeAsync()
     {
         _plain.Dispose();

@@ -17,7 +17,6 @@ internal sealed class SdkTransactionClient : ITransactionClient
         _client.Topics.EnsureAsync(topic, static options => options.Partitions = 1).GetAwaiter().GetResult();
     }
 
-    /// <inheritdoc/>
     public async Task WriteAsync(int records, byte[] value, bool inTransaction)
     {
         await using Transaction? transaction = inTransaction ? await _transactional.BeginAsync() : null;
@@ -30,7 +29,6 @@ internal sealed class SdkTransactionClient : ITransactionClient
         await (transaction?.CommitAsync() ?? _plain.FlushAsync());
     }
 
-    /// <inheritdoc/>
     public async Task ReadAsync(Action onRecord, bool onlyCommitted, CancellationToken cancellation)
     {
         var options = new ReadOptions { Isolation = onlyCommitted ? ReadIsolation.Committed : ReadIsolation.Uncommitted };
@@ -40,7 +38,6 @@ internal sealed class SdkTransactionClient : ITransactionClient
         }
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await _transactional.DisposeAsync();

@@ -11,24 +11,19 @@ internal sealed class BackedUpPartition(ArchiveNode node, ChainReader reader, No
 {
     private LeaderWork? _work;
 
-    /// <inheritdoc/>
     public Offset? Applied => (_work as BackupLeader)?.KeepsTombstonesFrom;
 
     /// <summary>True for the topics that a restore needs, and that cannot be archived.</summary>
     public static bool HasBackups(TopicInfo topic) => topic.IsInternal
-        ? topic.Id == MetadataPartition.TopicId || topic.Name == OffsetsTopic.Name || topic.Name == Queues.QueueCoordinator.Kind.Topic
+        ? topic.Id == MetadataPartition.TopicId || topic.Name is InternalTopics.Offsets or InternalTopics.QueueState
         : topic.Config.IsCompacted;
 
-    /// <inheritdoc/>
     public void OnLeaderChanged() => Reconcile();
 
-    /// <inheritdoc/>
     public void OnConfigured() => Reconcile();
 
-    /// <inheritdoc/>
     public void Maintain() => Reconcile();
 
-    /// <inheritdoc/>
     public BrokerError? Validate(in ProduceEntry entry, Offset next) =>
         entry.Import is { IsRestore: true } || next >= BackupLoader.LoadedEnd(replica)
             ? null
@@ -36,17 +31,14 @@ internal sealed class BackedUpPartition(ArchiveNode node, ChainReader reader, No
                 replica.Name, ErrorCode.Busy,
                 $"partition {replica.Name} is being restored, and takes no records yet; see: logbroker archive status");
 
-    /// <inheritdoc/>
     public void Begin()
     {
     }
 
-    /// <inheritdoc/>
     public void OnAccepted(in ProduceEntry entry, in PendingAck ack)
     {
     }
 
-    /// <inheritdoc/>
     public void Forget()
     {
     }
@@ -61,7 +53,12 @@ internal sealed class BackedUpPartition(ArchiveNode node, ChainReader reader, No
         if (!isRight)
         {
             LeaderWork? ended = _work;
-            _work = loads ? new BackupLoader(node, reader, replica) : backsUp ? new BackupLeader(node, replica) : null;
+            _work = (loads, backsUp) switch
+            {
+                (true, _) => new BackupLoader(node, reader, replica),
+                (_, true) => new BackupLeader(node, replica),
+                _ => null,
+            };
             led.Replace(ended, _work);
         }
     }

@@ -44,17 +44,27 @@ internal sealed class BackupLeader : LeaderWork
     /// <summary>A backup of the metadata keeps the start that it began with: it may lack the snapshot at a later one (A18).</summary>
     private bool FollowsLogStart => !Replica.Context.IsMetadata;
 
-    private bool IsUploadDue => _uploader.AgeMs is var ageMs && _uploader.Limit > _uploader.From
-        && (ageMs >= IntervalMs || _state?.Target is not null);
+    private bool IsUploadDue
+    {
+        get
+        {
+            long ageMs = _uploader.AgeMs;
+            return _uploader.Limit > _uploader.From && (ageMs >= IntervalMs || _state?.Target is not null);
+        }
+    }
 
     public override PartitionArchive Status()
     {
         PartitionArchive status = base.Status();
-        (status.Kind, status.UnarchivedAgeMs) = (PartitionArchive.Types.Kind.Backup, _uploader.AgeMs);
+        status.Kind = PartitionArchive.Types.Kind.Backup;
+        status.UnarchivedAgeMs = _uploader.AgeMs;
         if (_state is { Chain: var chain } state)
         {
-            (status.IsListed, status.ArchivedEndOffset, status.ArchivedBytes) = (true, state.CompleteEnd.Value, chain.Bytes);
-            (status.Objects, status.UnarchivedBytes) = (chain.Ranges.Count, _uploader.Bytes);
+            status.IsListed = true;
+            status.ArchivedEndOffset = state.CompleteEnd.Value;
+            status.ArchivedBytes = chain.Bytes;
+            status.Objects = chain.Ranges.Count;
+            status.UnarchivedBytes = _uploader.Bytes;
         }
 
         return status;
@@ -128,7 +138,9 @@ internal sealed class BackupLeader : LeaderWork
         ObjectChain chain = newest?.Complete ?? ObjectChain.Empty;
         _state = new State(mayContinue ? newest!.Id : 0, chain, chain.End);
         await _uploader.ContinueAt(_state.Id > 0 ? Offset.Max(chain.End, Log.Bounds.LogStart) : Log.Bounds.LogStart);
-        (_listedMs, _completeId, _mustList) = (Node.NowMs, newest?.Id ?? 0, false);
+        _listedMs = Node.NowMs;
+        _completeId = newest?.Id ?? 0;
+        _mustList = false;
     }
 
     /// <summary>Returns why a backup is of another history than the log, or null (A7).</summary>
@@ -235,8 +247,11 @@ internal sealed class BackupLeader : LeaderWork
                 || state.Chain.Ranges.Count > ObjectsMin + (state.Chain.Bytes / Node.Settings.DownloadBytesMax)));
 
     /// <summary>True if compaction has removed a tombstone that the backup lacks, of a key that the backup may have.</summary>
-    private bool MayLackTombstones(State state) =>
-        Log.TombstonesDroppedUpTo is var dropped && dropped > state.Chain.End && dropped != state.TombstonesDropped;
+    private bool MayLackTombstones(State state)
+    {
+        Offset dropped = Log.TombstonesDroppedUpTo;
+        return dropped > state.Chain.End && dropped != state.TombstonesDropped;
+    }
 
     /// <summary>A backup that ended before a record would lack the record's key altogether, if compaction has removed older ones.</summary>
     private bool IsPart(State state, Offset next) => MayLackTombstones(state) || IsClosed || !Replica.View.Serves

@@ -23,9 +23,17 @@ internal sealed class BackupLoader(ArchiveNode node, ChainReader reader, Partiti
             ? replica.Topic.Archive.RestoredPartition(replica.Index)?.Next ?? 0
             : 0);
 
-    public static bool IsLoaded(PartitionReplica replica) => LoadedEnd(replica) is var end && (end == Offset.Zero
-        || (replica.Log.Bounds is var bounds && bounds.HighWatermark >= end
-            && bounds.LogStart.Value >= replica.Topic.Archive.RestoredPartition(replica.Index)!.Start));
+    public static bool IsLoaded(PartitionReplica replica)
+    {
+        Offset end = LoadedEnd(replica);
+        if (end == Offset.Zero)
+        {
+            return true;
+        }
+
+        LogBounds bounds = replica.Log.Bounds;
+        return bounds.HighWatermark >= end && bounds.LogStart.Value >= replica.Topic.Archive.RestoredPartition(replica.Index)!.Start;
+    }
 
     /// <summary>The cluster that has the backup of a restored partition.</summary>
     public static ByteString ClusterOf(TopicRestored topic, TopicRestored.Types.Partition partition) =>
@@ -34,7 +42,9 @@ internal sealed class BackupLoader(ArchiveNode node, ChainReader reader, Partiti
     public override PartitionArchive Status()
     {
         PartitionArchive status = base.Status();
-        (status.Kind, status.IsListed, status.ArchivedEndOffset) = (PartitionArchive.Types.Kind.Restoring, true, _restored.Next);
+        status.Kind = PartitionArchive.Types.Kind.Restoring;
+        status.IsListed = true;
+        status.ArchivedEndOffset = _restored.Next;
         return status;
     }
 
@@ -79,7 +89,13 @@ internal sealed class BackupLoader(ArchiveNode node, ChainReader reader, Partiti
         return true;
     }
 
-    protected override void OnPaused(Exception? failure) => _chain = failure is null ? _chain : null;
+    protected override void OnPaused(Exception? failure)
+    {
+        if (failure is not null)
+        {
+            _chain = null;
+        }
+    }
 
     private static void Require(BrokerError? error)
     {

@@ -68,7 +68,11 @@ internal abstract class LeaderWork(ArchiveNode node, PartitionReplica replica) :
             return deleted;
         }
 
-        _skipped = _skipped < keys.Count ? _skipped : 0;
+        if (_skipped >= keys.Count)
+        {
+            _skipped = 0;
+        }
+
         foreach (string[] some in keys.Skip(_skipped).Take(DeletionsPerStep).Chunk(ParallelDeletions))
         {
             Exception?[] failures = await Waiting.All([.. some.Select(Node.TryDelete)]);
@@ -76,13 +80,18 @@ internal abstract class LeaderWork(ArchiveNode node, PartitionReplica replica) :
             if (failures.OfType<Exception>().ToArray() is [var first, ..] failed)
             {
                 Volatile.Write(ref _deletesAtMs, Node.NowMs + DeletionPauseMs);
-                (_deletionFailure, _skipped) = (first, _skipped + failed.Length);
+                _deletionFailure = first;
+                _skipped += failed.Length;
                 Node.Report(replica.Name.ToString(), first);
                 return deleted;
             }
         }
 
-        _deletionFailure = _skipped > 0 ? _deletionFailure : null;
+        if (_skipped <= 0)
+        {
+            _deletionFailure = null;
+        }
+
         return deleted;
     }
 }

@@ -78,14 +78,20 @@ internal abstract class RepeatedWork(ArchiveNode node, string subject)
                 bool mayRun = _failure is null || node.NowMs - _failedMs >= FirstPauseMs;
                 while (mayRun && !_isClosed && await Step())
                 {
-                    (_failure, _failures) = (null, 0);
+                    _failure = null;
+                    _failures = 0;
                 }
 
-                (_failure, _failures) = mayRun ? (null, 0) : (_failure, _failures);
+                if (mayRun)
+                {
+                    _failure = null;
+                    _failures = 0;
+                }
             }
             catch (Exception e) when (node.IsExpected(e))
             {
-                (_failedMs, _failures) = (node.NowMs, _failures + 1);
+                _failedMs = node.NowMs;
+                _failures++;
                 _failure = failure = e;
                 if (_failures >= FailuresLogged && !_isClosed)
                 {
@@ -101,7 +107,8 @@ internal abstract class RepeatedWork(ArchiveNode node, string subject)
     {
         lock (_lock)
         {
-            (_isRunning, _isWoken) = (_isWoken, false);
+            _isRunning = _isWoken;
+            _isWoken = false;
             return _isRunning;
         }
     }

@@ -25,7 +25,14 @@ internal sealed class Uploader(ArchiveNode node, PartitionReplica replica, Actio
     /// <summary>The end of what can never change (A2).</summary>
     public Offset Limit => Offset.Min(replica.Context.LastStableOffset, replica.Log.Bounds.Flushed);
 
-    public long Bytes => Volatile.Read(ref _backlog) is var backlog ? backlog.Bytes + replica.Context.AppendedBytes - backlog.Appended : 0;
+    public long Bytes
+    {
+        get
+        {
+            Backlog backlog = Volatile.Read(ref _backlog);
+            return backlog.Bytes + replica.Context.AppendedBytes - backlog.Appended;
+        }
+    }
 
     /// <summary>The age of the oldest committed record that is not uploaded, to within a tick; 0 if there is none.</summary>
     public long AgeMs
@@ -46,10 +53,13 @@ internal sealed class Uploader(ArchiveNode node, PartitionReplica replica, Actio
     public bool IsWaiting => _lease is { Granted.IsCompleted: false };
 
     /// <summary>Reads committed batches from the local log, or throws.</summary>
-    public static LogSlice Read(PartitionReplica replica, Offset from, Offset limit, int bytesMax) =>
-        replica.Log.Read(from, limit, bytesMax) is var read && read.IsOk && read.Value.Length > 0
+    public static LogSlice Read(PartitionReplica replica, Offset from, Offset limit, int bytesMax)
+    {
+        Result<LogSlice> read = replica.Log.Read(from, limit, bytesMax);
+        return read.IsOk && read.Value.Length > 0
             ? read.Value
             : throw new ArchiveException($"offset {from} cannot be read from the local log: {read.Error?.Message ?? "it is closed"}");
+    }
 
     /// <summary>Sets the first offset that is not uploaded.</summary>
     public async Task ContinueAt(Offset from)
@@ -108,7 +118,11 @@ internal sealed class Uploader(ArchiveNode node, PartitionReplica replica, Actio
     private Lease Take(long bytes)
     {
         var lease = new Lease(bytes, node.Uploads.Take(bytes));
-        _ = lease.Granted.IsCompleted ? null : Announce(lease);
+        if (!lease.Granted.IsCompleted)
+        {
+            _ = Announce(lease);
+        }
+
         return lease;
     }
 

@@ -78,7 +78,10 @@ internal sealed class ClusterStore(
         await CheckMounted();
 
         // The directory may have been unmounted only between the two checks, such as while this process was paused.
-        _ = Store.CanBeUnmounted ? await ReadUnchecked(key, 0, new byte[1]) : 0;
+        if (Store.CanBeUnmounted)
+        {
+            await ReadUnchecked(key, 0, new byte[1]);
+        }
     }
 
     /// <summary>Fills the destination from a position, or throws. A missing object throws <see cref="ObjectNotFoundException"/>.</summary>
@@ -139,7 +142,8 @@ internal sealed class ClusterStore(
                 ArchiveLog.ArchiveConnected(self.Log, settings.Url);
             }
 
-            (_id, Problem) = (new StoreId(id), null);
+            _id = new StoreId(id);
+            Problem = null;
             result.SetResult(id);
         }
         catch (Exception e)
@@ -207,13 +211,19 @@ internal sealed class ClusterStore(
         Guid id = _id!.Value;
         try
         {
-            _ = Store.CanBeUnmounted ? await ReadUnchecked(KeyOf(id), 0, new byte[1]) : 0;
+            if (Store.CanBeUnmounted)
+            {
+                await ReadUnchecked(KeyOf(id), 0, new byte[1]);
+            }
         }
         catch (ObjectNotFoundException)
         {
             lock (_lock)
             {
-                _check = _check?.IsCompletedSuccessfully == true ? null : _check;
+                if (_check?.IsCompletedSuccessfully == true)
+                {
+                    _check = null;
+                }
             }
 
             throw NotThisStore(id);

@@ -18,7 +18,7 @@ internal readonly record struct ArchiveKeys(ClusterId Cluster)
 
     public string Root => $"{Cluster}/";
 
-    public static ArchiveKeys Of(Google.Protobuf.ByteString cluster) => new(new ClusterId(ArchiveCatalog.IdOf(cluster)));
+    public static ArchiveKeys Of(Google.Protobuf.ByteString cluster) => new(new ClusterId(cluster.ToIdOrEmpty()));
 
     /// <summary>The key of the object that marks an offset as the start.</summary>
     public static string Start(string prefix, Offset start) => prefix + StartName + Digits(start.Value);

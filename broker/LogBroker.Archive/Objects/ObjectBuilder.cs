@@ -14,7 +14,7 @@ namespace LogBroker.Archive;
 internal sealed class ObjectBuilder(PartitionId partition, int bytesMax, int blockBytes) : IDisposable
 {
     private readonly ObjectTrailer _trailer =
-        new() { TopicId = ArchiveCatalog.BytesOf(partition.Topic.Value), Partition = partition.Index };
+        new() { TopicId = partition.Topic.Value.ToBytes(), Partition = partition.Index };
 
     private byte[] _bytes = ArrayPool<byte>.Shared.Rent(bytesMax + (bytesMax / 16));
     private int _length;
@@ -42,7 +42,12 @@ internal sealed class ObjectBuilder(PartitionId partition, int bytesMax, int blo
 
         int at = _length;
         slice.CopyTo(0, Append(slice.Length));
-        (First, Next) = at == 0 ? (slice.BaseOffset, slice.BaseOffset) : (First, Next);
+        if (at == 0)
+        {
+            First = slice.BaseOffset;
+            Next = slice.BaseOffset;
+        }
+
         while (at < _length)
         {
             if (RecordBatch.TryParse(_bytes.AsSpan(at.._length), int.MaxValue, out RecordBatch batch) != BatchFault.None
@@ -57,7 +62,9 @@ internal sealed class ObjectBuilder(PartitionId partition, int bytesMax, int blo
                 EndBlock(at);
             }
 
-            (Next, _lastBatch, _blockTimestampMs) = (batch.NextOffset, at, Math.Max(_blockTimestampMs, batch.MaxTimestampMs));
+            Next = batch.NextOffset;
+            _lastBatch = at;
+            _blockTimestampMs = Math.Max(_blockTimestampMs, batch.MaxTimestampMs);
             at += batch.TotalBytes;
         }
 
@@ -68,7 +75,8 @@ internal sealed class ObjectBuilder(PartitionId partition, int bytesMax, int blo
     public ObjectName Finish(AbortedTransactions aborted, IReadOnlyList<BuiltIndexFile> indexFiles, long appendedMs)
     {
         var last = new RecordBatch(_bytes.AsSpan(_lastBatch));
-        (Epoch lastEpoch, uint lastCrc) = (last.LeaderEpoch, ObjectName.CrcOf(last));
+        Epoch lastEpoch = last.LeaderEpoch;
+        uint lastCrc = ObjectName.CrcOf(last);
         EndBlock(_length);
         foreach ((ProducerId producer, Offset first, Offset marker, Offset stableAfter) in aborted.Overlapping(First, Next) ?? [])
         {
@@ -110,7 +118,8 @@ internal sealed class ObjectBuilder(PartitionId partition, int bytesMax, int blo
         _trailer.BlockBytes.Add(end - _blockStart);
         _trailer.BlockTimestamps.Add(_blockTimestampMs);
         _trailer.BlockCrcs.Add(Crc32C.Compute(_bytes.AsSpan(_blockStart..end)));
-        (_blockStart, _blockTimestampMs) = (end, long.MinValue);
+        _blockStart = end;
+        _blockTimestampMs = long.MinValue;
     }
 
     private Span<byte> Append(int bytes)

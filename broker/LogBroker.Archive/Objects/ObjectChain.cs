@@ -92,7 +92,8 @@ internal sealed record ObjectChain
     /// <summary>Reads the listing of a backup, which gets no pages. Other names are ignored.</summary>
     public static ObjectChain Of(PartitionId partition, string prefix, IEnumerable<StoredObject> listing)
     {
-        (List<ArchiveObject> objects, List<(Offset, string)> starts) = ([], []);
+        List<ArchiveObject> objects = [];
+        List<(Offset, string)> starts = [];
         foreach ((string key, long bytes) in listing)
         {
             if (ObjectName.Parse(key.AsSpan(prefix.Length)) is { } name)
@@ -195,7 +196,11 @@ internal sealed record ObjectChain
     {
         Offset end = gap.Name.First;
         IEnumerable<ArchiveObject> inherited = earlier.Objects.Select(o => o with { IsInherited = true, IsReadOnly = isReadOnly });
-        inherited = gap.Until > end ? inherited.Append(gap) : inherited;
+        if (gap.Until > end)
+        {
+            inherited = inherited.Append(gap);
+        }
+
         return new(Offset.Max(StartMin, Offset.Min(earlier.Start, end)), Objects.Concat(inherited), Markers);
     }
 

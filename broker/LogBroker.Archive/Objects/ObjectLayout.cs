@@ -16,7 +16,10 @@ internal sealed class ObjectLayout
 
     private ObjectLayout(ArchiveObject stored, ObjectTrailer trailer, int trailerBytes)
     {
-        (Object, _trailer, _ends, TrailerBytes) = (stored, trailer, [.. trailer.BlockEnds], trailerBytes);
+        Object = stored;
+        _trailer = trailer;
+        _ends = [.. trailer.BlockEnds];
+        TrailerBytes = trailerBytes;
         _positions = new long[_ends.Length + 1];
         for (int i = 0; i < _ends.Length; i++)
         {
@@ -65,7 +68,7 @@ internal sealed class ObjectLayout
 
         ObjectTrailer trailer = ObjectTrailer.Parser.ParseFrom(bytes);
         int blocks = trailer.BlockEnds.Count;
-        bool fits = new PartitionId(new TopicId(ArchiveCatalog.IdOf(trailer.TopicId)), trailer.Partition) == stored.Partition
+        bool fits = new PartitionId(new TopicId(trailer.TopicId.ToIdOrEmpty()), trailer.Partition) == stored.Partition
             && blocks > 0 && trailer.BlockEnds[^1] == stored.Name.Next.Value
             && (trailer.BlockBytes.Count, trailer.BlockTimestamps.Count, trailer.BlockCrcs.Count) == (blocks, blocks, blocks)
             && trailer.BlockBytes.Sum(b => (long)b) + trailer.IndexFiles.Sum(f => (long)f.Bytes) + tailBytes == stored.Bytes;
@@ -75,7 +78,11 @@ internal sealed class ObjectLayout
     }
 
     /// <summary>The block that has an offset.</summary>
-    public int BlockOf(Offset offset) => Array.BinarySearch(_ends, offset.Value) is var at && at >= 0 ? at + 1 : ~at;
+    public int BlockOf(Offset offset)
+    {
+        int at = Array.BinarySearch(_ends, offset.Value);
+        return at >= 0 ? at + 1 : ~at;
+    }
 
     /// <summary>The first offset of a block; with <see cref="Blocks"/>, the offset after the last one.</summary>
     public Offset OffsetOf(int block) => block == 0 ? Object.Name.First : new Offset(_ends[block - 1]);
@@ -101,9 +108,10 @@ internal sealed class ObjectLayout
     public int FirstDamaged(int first, int end, ReadOnlySpan<byte> bytes)
     {
         int block = first;
-        for (; block < end && _trailer.BlockBytes[block] is var length && length <= bytes.Length; block++)
+        for (; block < end; block++)
         {
-            if (Crc32C.Compute(bytes[..length]) != _trailer.BlockCrcs[block])
+            int length = _trailer.BlockBytes[block];
+            if (length > bytes.Length || Crc32C.Compute(bytes[..length]) != _trailer.BlockCrcs[block])
             {
                 break;
             }

@@ -44,10 +44,10 @@ internal sealed class ChainReader(ArchiveNode node)
             return (GapOf(range, from), null, null);
         }
 
-        LayoutCache.Entry entry = _layouts.Get(range.Object);
-        if (!entry.Done.Task.IsCompleted || entry.Layout is not { } layout)
+        CacheEntry<ObjectLayout> entry = _layouts.Get(range.Object);
+        if (!entry.Done.IsCompleted || entry.Value is not { } layout)
         {
-            return entry.Failure is { } failure ? (null, failure, null) : (null, null, entry.Done.Task);
+            return entry.Failure is { } failure ? (null, failure, null) : (null, null, entry.Done);
         }
 
         int block = layout.BlockOf(from);
@@ -102,19 +102,14 @@ internal sealed class ChainReader(ArchiveNode node)
     /// <summary>Returns the objects of a page's range, or throws.</summary>
     public async Task<ObjectChain> Open(ArchiveRange page)
     {
-        PageCache.Entry? entry;
+        CacheEntry<ObjectChain>? entry;
         while ((entry = _pages.Get(page.Object)) is null)
         {
             await Retry();
         }
 
-        await entry.Done.Task;
-        if (entry.Failure is not null)
-        {
-            ExceptionDispatchInfo.Throw(entry.Failure);
-        }
-
-        return entry.Objects!.From(page.From);
+        await entry.Done;
+        return entry.ValueOrThrow().From(page.From);
     }
 
     /// <summary>Returns the range that has an offset, which is never that of a page; or null. Throws the store's failures.</summary>
@@ -127,14 +122,9 @@ internal sealed class ChainReader(ArchiveNode node)
     /// <summary>Returns an object's trailer, or throws.</summary>
     public async Task<ObjectLayout> LayoutOf(ArchiveObject stored)
     {
-        LayoutCache.Entry entry = _layouts.Get(stored);
-        await entry.Done.Task;
-        if (entry.Failure is not null)
-        {
-            ExceptionDispatchInfo.Throw(entry.Failure);
-        }
-
-        return entry.Layout!;
+        CacheEntry<ObjectLayout> entry = _layouts.Get(stored);
+        await entry.Done;
+        return entry.ValueOrThrow();
     }
 
     public void DropIdle()
@@ -171,7 +161,7 @@ internal sealed class ChainReader(ArchiveNode node)
             return (null, null, Retry());
         }
 
-        return entry.Done.Task.IsCompleted ? (entry.Objects, entry.Failure, null) : (null, null, entry.Done.Task);
+        return entry.Done.IsCompleted ? (entry.Value, entry.Failure, null) : (null, null, entry.Done);
     }
 
     /// <summary>Like <see cref="Find"/>, but null while the page is being listed.</summary>
@@ -184,7 +174,13 @@ internal sealed class ChainReader(ArchiveNode node)
     private void ReadAhead(ObjectChain chain, Download current, Offset readUpTo, Offset limit)
     {
         Offset first = current.Layout.OffsetOf(current.FirstBlock);
-        int count = current.ReadAhead > 0 ? current.ReadAhead : readUpTo - first > current.Until - readUpTo ? 1 : 0;
+        int count = current.ReadAhead;
+        if (count <= 0)
+        {
+            bool isHalfRead = readUpTo - first > current.Until - readUpTo;
+            count = isHalfRead ? 1 : 0;
+        }
+
         Offset at = current.Until;
 
         // A reader that has to wait for a trailer begins with one download again, so trailers are fetched further ahead.
@@ -201,7 +197,7 @@ internal sealed class ChainReader(ArchiveNode node)
 
         for (int i = 0; i < count && at < limit && TryFind(chain, at) is { Object.IsGap: false } range; i++)
         {
-            if (_layouts.Get(range.Object) is not { Done.Task.IsCompleted: true, Layout: { } layout })
+            if (_layouts.Get(range.Object) is not { Done.IsCompleted: true, Value: { } layout })
             {
                 return;
             }

@@ -81,17 +81,29 @@ internal sealed class Download(ObjectLayout layout, int firstBlock, int endBlock
     /// </summary>
     public LogSlice Slice(Offset from, Offset limit, int bytesMax)
     {
-        (int start, int length) = (PositionOf(layout.BlockOf(from)), PositionOf(EndBlock));
-        while (new RecordBatch(_bytes.AsSpan(start)) is var skipped && skipped.NextOffset <= from)
+        int start = PositionOf(layout.BlockOf(from));
+        int length = PositionOf(EndBlock);
+        var skipped = new RecordBatch(_bytes.AsSpan(start));
+        while (skipped.NextOffset <= from)
         {
             start += skipped.TotalBytes;
+            skipped = new RecordBatch(_bytes.AsSpan(start));
         }
 
-        (int end, Offset next, bool hasRecords) = (start, from, false);
-        while (end < length && new RecordBatch(_bytes.AsSpan(end)) is var batch
-            && (end == start || (batch.NextOffset <= limit && end + batch.TotalBytes - start <= bytesMax)))
+        int end = start;
+        Offset next = from;
+        bool hasRecords = false;
+        while (end < length)
         {
-            (end, next, hasRecords) = (end + batch.TotalBytes, batch.NextOffset, hasRecords || batch.RecordsCount > 0);
+            var batch = new RecordBatch(_bytes.AsSpan(end));
+            if (end > start && (batch.NextOffset > limit || end + batch.TotalBytes - start > bytesMax))
+            {
+                break;
+            }
+
+            end += batch.TotalBytes;
+            next = batch.NextOffset;
+            hasRecords = hasRecords || batch.RecordsCount > 0;
         }
 
         return new MemorySlice(_bytes.AsMemory(start..end), next, hasRecords, this);

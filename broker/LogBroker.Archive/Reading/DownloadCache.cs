@@ -69,7 +69,8 @@ internal sealed class DownloadCache(ArchiveNode node)
     {
         lock (_lock)
         {
-            (download.ReadUpTo, download.UsedMs) = (next, node.NowMs);
+            download.ReadUpTo = next;
+            download.UsedMs = node.NowMs;
         }
     }
 
@@ -79,23 +80,41 @@ internal sealed class DownloadCache(ArchiveNode node)
         lock (_lock)
         {
             long nowMs = node.NowMs;
-            _all.FindAll(d => d.Done.IsCompleted && nowMs - d.UsedMs >= IdleMs).ForEach(Remove);
+            foreach (Download idle in _all.FindAll(d => d.Done.IsCompleted && nowMs - d.UsedMs >= IdleMs))
+            {
+                Remove(idle);
+            }
         }
     }
 
-    private static bool IsNeeded(Download download, long nowMs) => !download.Done.IsCompleted || nowMs - download.UsedMs < (
-        download.Failure is not null ? FailureHoldMs
-        : download.ReadUpTo == Offset.None ? UnreadHoldMs
-        : download.ReadUpTo < download.Until ? PartlyReadHoldMs
-        : 0);
+    private static bool IsNeeded(Download download, long nowMs) =>
+        !download.Done.IsCompleted || nowMs - download.UsedMs < HoldMsOf(download);
+
+    private static long HoldMsOf(Download download) => download switch
+    {
+        { Failure: not null } => FailureHoldMs,
+        _ when download.ReadUpTo == Offset.None => UnreadHoldMs,
+        _ when download.ReadUpTo < download.Until => PartlyReadHoldMs,
+        _ => 0,
+    };
 
     private bool TryMakeRoom(long bytes, bool isUrgent)
     {
-        (long nowMs, long bytesMax, long neededBytes, int inFlight) = (node.NowMs, node.Settings.CacheBytesMax, 0, 0);
+        long nowMs = node.NowMs;
+        long bytesMax = node.Settings.CacheBytesMax;
+        long neededBytes = 0;
+        int inFlight = 0;
         foreach (Download download in _all)
         {
-            neededBytes += IsNeeded(download, nowMs) ? download.MemoryBytes : 0;
-            inFlight += download.Done.IsCompleted ? 0 : 1;
+            if (IsNeeded(download, nowMs))
+            {
+                neededBytes += download.MemoryBytes;
+            }
+
+            if (!download.Done.IsCompleted)
+            {
+                inFlight++;
+            }
         }
 
         // Reading ahead alone never makes a reader wait, even for a batch that is larger than the other half of the cache.

@@ -14,7 +14,7 @@ internal sealed class LayoutCache(ArchiveNode node)
     /// <summary>A trailer in memory is this many times its stored size.</summary>
     private const int MemoryFactor = 3;
 
-    private readonly Dictionary<string, Entry> _entries = [];
+    private readonly Dictionary<string, CacheEntry<ObjectLayout>> _entries = [];
 
     /// <summary>Downloads and checks an object's trailer, without the cache.</summary>
     public static async Task<ObjectLayout> Download(ClusterStore store, ArchiveObject stored)
@@ -33,21 +33,26 @@ internal sealed class LayoutCache(ArchiveNode node)
     }
 
     /// <summary>Returns an object's entry, and starts its download if there is none.</summary>
-    public Entry Get(ArchiveObject stored)
+    public CacheEntry<ObjectLayout> Get(ArchiveObject stored)
     {
-        Entry entry;
+        CacheEntry<ObjectLayout> entry;
         lock (_entries)
         {
-            if (_entries.TryGetValue(stored.Key, out Entry? known) && (known.Failure is null || node.NowMs - known.UsedMs < FailureHoldMs))
+            if (_entries.TryGetValue(stored.Key, out CacheEntry<ObjectLayout>? known)
+                && (known.Failure is null || node.NowMs - known.UsedMs < FailureHoldMs))
             {
-                known.UsedMs = known.Failure is null ? node.NowMs : known.UsedMs;
+                if (known.Failure is null)
+                {
+                    known.UsedMs = node.NowMs;
+                }
+
                 return known;
             }
 
-            entry = _entries[stored.Key] = new Entry();
+            entry = _entries[stored.Key] = new CacheEntry<ObjectLayout>();
         }
 
-        node.Env.Threads.Start(() => Fill(entry, stored));
+        node.Env.Threads.Start(() => entry.Fill(node, _entries, () => Download(node.Store, stored)));
         return entry;
     }
 
@@ -56,44 +61,15 @@ internal sealed class LayoutCache(ArchiveNode node)
     {
         lock (_entries)
         {
-            long bytes = _entries.Values.Sum(entry => (long)(entry.Layout?.TrailerBytes ?? 0) * MemoryFactor);
+            long bytes = _entries.Values.Sum(entry => (long)(entry.Value?.TrailerBytes ?? 0) * MemoryFactor);
             long idleSinceMs = node.NowMs - (bytes > node.Settings.CacheBytesMax / 8 ? HoldMs : IdleMs);
-            foreach ((string key, Entry entry) in _entries)
+            foreach ((string key, CacheEntry<ObjectLayout> entry) in _entries)
             {
-                _ = entry.Done.Task.IsCompleted && entry.UsedMs <= idleSinceMs && _entries.Remove(key);
+                if (entry.Done.IsCompleted && entry.UsedMs <= idleSinceMs)
+                {
+                    _entries.Remove(key);
+                }
             }
         }
-    }
-
-    private async Task Fill(Entry entry, ArchiveObject stored)
-    {
-        (ObjectLayout? layout, Exception? failure) = (null, null);
-        try
-        {
-            layout = await Download(node.Store, stored);
-        }
-        catch (Exception e) when (node.IsExpected(e))
-        {
-            failure = e;
-        }
-
-        lock (_entries)
-        {
-            (entry.Layout, entry.Failure, entry.UsedMs) = (layout, failure, node.NowMs);
-        }
-
-        entry.Done.SetResult();
-    }
-
-    /// <summary>Once it is done, it has either a layout or a failure.</summary>
-    internal sealed class Entry
-    {
-        public TaskCompletionSource Done { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        public ObjectLayout? Layout { get; set; }
-
-        public Exception? Failure { get; set; }
-
-        public long UsedMs { get; set; }
     }
 }

@@ -12,18 +12,18 @@ internal sealed class PageCache(ArchiveNode node)
     private const int FailureHoldMs = 1_000;
     private const int IdleMs = 60_000;
 
-    private readonly Dictionary<ArchiveObject, Entry> _entries = new(ReferenceEqualityComparer.Instance);
+    private readonly Dictionary<ArchiveObject, CacheEntry<ObjectChain>> _entries = new(ReferenceEqualityComparer.Instance);
 
     /// <summary>The pages take an eighth of the cache's size, in addition to it.</summary>
     private long PagesMax => Math.Max(PagesMin, node.Settings.CacheBytesMax / 8 / ObjectBytes / node.Settings.Paging.PageObjects);
 
     /// <summary>Returns a page's entry, and starts its listing if there is none. Null if the cache is full of running listings.</summary>
-    public Entry? Get(ArchiveObject page)
+    public CacheEntry<ObjectChain>? Get(ArchiveObject page)
     {
-        Entry entry;
+        CacheEntry<ObjectChain> entry;
         lock (_entries)
         {
-            if (_entries.TryGetValue(page, out Entry? known) && known.Failure is null)
+            if (_entries.TryGetValue(page, out CacheEntry<ObjectChain>? known) && known.Failure is null)
             {
                 known.UsedMs = node.NowMs;
                 return known;
@@ -39,10 +39,10 @@ internal sealed class PageCache(ArchiveNode node)
                 return null;
             }
 
-            entry = _entries[page] = new Entry();
+            entry = _entries[page] = new CacheEntry<ObjectChain>();
         }
 
-        node.Env.Threads.Start(() => Fill(entry, page));
+        node.Env.Threads.Start(() => entry.Fill(node, _entries, async () => ObjectChain.Of(await node.Store.List(page), [])));
         return entry;
     }
 
@@ -51,9 +51,9 @@ internal sealed class PageCache(ArchiveNode node)
     {
         lock (_entries)
         {
-            foreach ((ArchiveObject page, Entry entry) in _entries)
+            foreach ((ArchiveObject page, CacheEntry<ObjectChain> entry) in _entries)
             {
-                if (entry.Done.Task.IsCompleted && node.NowMs - entry.UsedMs >= IdleMs)
+                if (entry.Done.IsCompleted && node.NowMs - entry.UsedMs >= IdleMs)
                 {
                     _entries.Remove(page);
                 }
@@ -63,43 +63,8 @@ internal sealed class PageCache(ArchiveNode node)
 
     private bool TryEvict()
     {
-        ArchiveObject? oldest = _entries.Where(entry => entry.Value.Done.Task.IsCompleted).OrderBy(entry => entry.Value.UsedMs)
+        ArchiveObject? oldest = _entries.Where(entry => entry.Value.Done.IsCompleted).OrderBy(entry => entry.Value.UsedMs)
             .Select(entry => entry.Key).FirstOrDefault();
         return oldest is not null && _entries.Remove(oldest);
-    }
-
-    private async Task Fill(Entry entry, ArchiveObject page)
-    {
-        ObjectChain? objects = null;
-        Exception? failure = null;
-        try
-        {
-            objects = ObjectChain.Of(await node.Store.List(page), []);
-        }
-        catch (Exception e) when (node.IsExpected(e))
-        {
-            failure = e;
-        }
-
-        lock (_entries)
-        {
-            entry.Objects = objects;
-            entry.Failure = failure;
-            entry.UsedMs = node.NowMs;
-        }
-
-        entry.Done.SetResult();
-    }
-
-    /// <summary>Once it is done, it has either objects or a failure.</summary>
-    internal sealed class Entry
-    {
-        public TaskCompletionSource Done { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        public ObjectChain? Objects { get; set; }
-
-        public Exception? Failure { get; set; }
-
-        public long UsedMs { get; set; }
     }
 }

@@ -71,7 +71,8 @@ internal sealed class TimeSearch(ChainReader reader, ObjectChain chain, Offset l
 
             while (records.MoveNext())
             {
-                if (records.Current is var record && record.TimestampMs >= timestampMs && record.Offset >= from && record.Offset < until)
+                LogRecord record = records.Current;
+                if (record.TimestampMs >= timestampMs && record.Offset >= from && record.Offset < until)
                 {
                     return new TimestampHit(record.Offset, record.TimestampMs);
                 }
@@ -92,7 +93,8 @@ internal sealed class TimeSearch(ChainReader reader, ObjectChain chain, Offset l
         ObjectLayout layout = await reader.LayoutOf(range.Object);
         for (int block = layout.BlockOf(range.From); block < layout.Blocks && layout.OffsetOf(block) < end; block++)
         {
-            (Offset from, Offset until) = (Offset.Max(range.From, layout.OffsetOf(block)), Offset.Min(end, layout.OffsetOf(block + 1)));
+            Offset from = Offset.Max(range.From, layout.OffsetOf(block));
+            Offset until = Offset.Min(end, layout.OffsetOf(block + 1));
             if (layout.TimestampMsMaxOf(block) >= timestampMs)
             {
                 using LogSlice slice = await reader.Read(chain, from, until, int.MaxValue, skipsAborted: false);
@@ -108,7 +110,8 @@ internal sealed class TimeSearch(ChainReader reader, ObjectChain chain, Offset l
 
     private void RequireNoHole(Offset from, Offset until)
     {
-        if (chain.FirstMissing(from) is var missing && missing < until)
+        Offset missing = chain.FirstMissing(from);
+        if (missing < until)
         {
             throw ArchiveDamageException.Hole(missing, until);
         }

@@ -238,7 +238,11 @@ internal sealed class ArchivePurger(ArchiveNode node, Controller controller, Nod
         {
             Exception[] failures = [.. (await Waiting.All([.. some.Select(stored => Node.TryDelete(stored.Key))])).OfType<Exception>()];
             deleted += some.Length - failures.Length;
-            Array.ForEach(failures, failure => Node.Report(prefix, failure));
+            foreach (var failure in failures)
+            {
+                Node.Report(prefix, failure);
+            }
+
             if (failures.Length == ParallelDeletions)
             {
                 break;

@@ -20,9 +20,9 @@ internal sealed class ArchivedRecords(ArchiveNode node, Controller controller)
         foreach (LeaderWork work in led)
         {
             if (work is TieredLeader { StoreToRecord: { } store } leader && count < PartitionsMax
-                && (request ??= new() { StoreId = ArchiveCatalog.BytesOf(store) }).StoreId == ArchiveCatalog.BytesOf(store))
+                && (request ??= new() { StoreId = store.ToBytes() }).StoreId == store.ToBytes())
             {
-                var topic = ArchiveCatalog.BytesOf(leader.Replica.Topic.Id.Value);
+                var topic = leader.Replica.Topic.Id.Value.ToBytes();
                 if (request.Topics is not [.., var last] || (last.TopicId, last.Generation) != (topic, leader.Generation))
                 {
                     request.Topics.Add(new PartitionsArchived.Types.Topic { TopicId = topic, Generation = leader.Generation });
@@ -63,8 +63,8 @@ internal sealed class ArchivedRecords(ArchiveNode node, Controller controller)
     private async Task<BrokerError?> Commit(PartitionsArchived request)
     {
         MetadataState state = node.Cluster.Metadata.State;
-        Guid store = ArchiveCatalog.IdOf(request.StoreId);
-        bool addsAny = request.Topics.Any(named => state.Topic(new TopicId(ArchiveCatalog.IdOf(named.TopicId))) is { } topic
+        Guid store = request.StoreId.ToIdOrEmpty();
+        bool addsAny = request.Topics.Any(named => state.Topic(new TopicId(named.TopicId.ToIdOrEmpty())) is { } topic
             && topic.Archive.Generation == named.Generation && !topic.Archive.Partitions.IsSupersetOf(named.Partitions));
         return !addsAny || store != (state.Archive.StoreId ?? store)
             ? null

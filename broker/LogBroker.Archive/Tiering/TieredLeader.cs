@@ -75,8 +75,15 @@ internal sealed class TieredLeader : LeaderWork
         }
     }
 
-    private bool IsUploadDue => _uploader.AgeMs is var ageMs && !Config.IsUploadDisabled && _uploader.Limit > _uploader.From
-        && (_mustMakeRoom || _uploader.Bytes >= UsualObjectBytes || ageMs >= Node.Settings.UploadIntervalMs);
+    private bool IsUploadDue
+    {
+        get
+        {
+            long ageMs = _uploader.AgeMs;
+            return !Config.IsUploadDisabled && _uploader.Limit > _uploader.From
+                && (_mustMakeRoom || _uploader.Bytes >= UsualObjectBytes || ageMs >= Node.Settings.UploadIntervalMs);
+        }
+    }
 
     /// <summary>
     /// The first offset of the last object, if the archive is long and uploads change nothing before that object (A24); otherwise null.
@@ -136,12 +143,18 @@ internal sealed class TieredLeader : LeaderWork
         status.UnarchivedAgeMs = Config.IsUploadDisabled ? 0 : _uploader.AgeMs;
         if (Chain is { } chain)
         {
-            (status.IsListed, status.ArchivedEndOffset, status.ArchivedBytes) = (true, chain.End.Value, chain.Bytes);
-            (status.Objects, status.UnarchivedBytes) = (chain.Count, _uploader.Bytes);
+            status.IsListed = true;
+            status.ArchivedEndOffset = chain.End.Value;
+            status.ArchivedBytes = chain.Bytes;
+            status.Objects = chain.Count;
+            status.UnarchivedBytes = _uploader.Bytes;
             string? problem = !IsRecorded
                 ? Node.Features.Refusal(ClusterFeature.Archive)?.Message
                 : chain.Holes(LocalStart).Select(hole => ArchiveDamageException.Hole(hole.From, hole.Until).Message).FirstOrDefault();
-            status.Problem = status.Problem.Length > 0 ? status.Problem : problem ?? "";
+            if (status.Problem.Length <= 0)
+            {
+                status.Problem = problem ?? "";
+            }
         }
 
         return status;
@@ -201,7 +214,11 @@ internal sealed class TieredLeader : LeaderWork
         await AdvanceStart();
         await OpenPages();
         HashSet<string> deleted = await DeleteSome(_listing!.Chain.Garbage);
-        _listing = deleted.Count > 0 ? _listing with { Chain = _listing.Chain.Without(deleted) } : _listing;
+        if (deleted.Count > 0)
+        {
+            _listing = _listing with { Chain = _listing.Chain.Without(deleted) };
+        }
+
         return await TryUpload() || deleted.Count > 0;
     }
 
@@ -267,7 +284,8 @@ internal sealed class TieredLeader : LeaderWork
     /// <param name="isWhole">False if it takes the earlier ones from the last listing.</param>
     private async Task List(Func<Task<ObjectChain>> list, bool isWhole)
     {
-        (bool wasRecorded, Guid storeId) = (IsRecorded, await Node.Store.Connect());
+        bool wasRecorded = IsRecorded;
+        Guid storeId = await Node.Store.Connect();
         ObjectChain chain = await list();
         await ConfirmLeadership();
         if (storeId != await Node.Store.Connect() || IsClosed)
@@ -360,7 +378,8 @@ internal sealed class TieredLeader : LeaderWork
     private async Task<bool> TryUpload()
     {
         ObjectChain chain = _listing!.Chain;
-        if (chain.FirstMissing(LocalStart) is var missing && missing != _uploader.From)
+        Offset missing = chain.FirstMissing(LocalStart);
+        if (missing != _uploader.From)
         {
             await _uploader.ContinueAt(missing);
         }

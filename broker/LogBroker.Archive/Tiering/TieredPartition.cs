@@ -17,26 +17,36 @@ internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, Node
     private volatile TieredLeader? _leader;
     private volatile CatchUp? _catchUp;
 
-    /// <inheritdoc/>
     public Offset? KnownStart
     {
         get
         {
             Offset localStart = replica.Log.Bounds.LogStart; // first: the topic is recorded as archived before it moves
-            return localStart == Offset.Zero ? localStart
-                : !IsRecorded ? (IsMetadataCurrent && !IsRecorded ? localStart : null)
-                : _leader?.Chain is { } chain ? Offset.Min(chain.Start, localStart)
-                : null;
+            if (localStart == Offset.Zero)
+            {
+                return localStart;
+            }
+
+            if (!IsRecorded)
+            {
+                return IsMetadataCurrent && !IsRecorded ? localStart : null;
+            }
+
+            return _leader?.Chain is { } chain ? Offset.Min(chain.Start, localStart) : null;
         }
     }
 
-    /// <inheritdoc/>
-    public Offset Start => replica.Log.Bounds.LogStart is var localStart && !IsRecorded ? localStart : KnownStart ?? Offset.Zero;
+    public Offset Start
+    {
+        get
+        {
+            Offset localStart = replica.Log.Bounds.LogStart; // first, as in KnownStart
+            return IsRecorded ? KnownStart ?? Offset.Zero : localStart;
+        }
+    }
 
-    /// <inheritdoc/>
     public Offset? End => _leader?.Chain is { Ranges.Count: > 0 } chain ? chain.End : null;
 
-    /// <inheritdoc/>
     public long Bytes => _leader?.Chain?.Bytes ?? 0;
 
     private bool IsRecorded => replica.Topic.Archive.Partitions.Contains(replica.Index);
@@ -45,17 +55,14 @@ internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, Node
     private bool IsMetadataCurrent => !node.MayMissArchives
         || (_catchUp is { Done.Task.IsCompleted: true } done && replica.View is { Serves: true } view && view.ServesSince == done.Since);
 
-    /// <inheritdoc/>
     public void OnLeaderChanged() => Reconcile();
 
-    /// <inheritdoc/>
     public void OnConfigured()
     {
         _leader?.OnConfigured();
         Reconcile();
     }
 
-    /// <inheritdoc/>
     public void Maintain()
     {
         Reconcile();
@@ -65,10 +72,8 @@ internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, Node
         }
     }
 
-    /// <inheritdoc/>
     public long? LargestTimestampBefore(Offset localStart) => _timestamps.Before(localStart);
 
-    /// <inheritdoc/>
     public void OnLocalStartAdvancing(Offset to)
     {
         if (replica.Topic.Config.IsArchived)
@@ -77,7 +82,6 @@ internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, Node
         }
     }
 
-    /// <inheritdoc/>
     public async Task<Result<Offset>> FindStart()
     {
         Result<LogSlice> found = await ArchiveRead.Await(
@@ -85,10 +89,10 @@ internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, Node
         return found.IsOk ? found.Value.BaseOffset : found.Error;
     }
 
-    /// <inheritdoc/>
     public ArchiveRead Read(Offset from, Offset limit, int bytesMax, bool skipsAborted)
     {
-        (Offset localStart, TieredLeader? leader) = (replica.Log.Bounds.LogStart, _leader);
+        Offset localStart = replica.Log.Bounds.LogStart;
+        TieredLeader? leader = _leader;
         if (KnownStart is { } start && from < start)
         {
             return new(Error: PartitionErrors.OutOfRange(replica.Name, from.Value, start, replica.Log.Bounds.HighWatermark));
@@ -114,18 +118,17 @@ internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, Node
             : new(Error: node.ErrorOf(replica.Name, isMissing && listed is not null ? leader.Failure ?? failure : failure));
     }
 
-    /// <inheritdoc/>
     public Task<Result<TimestampHit?>> FindTimestamp(long? timestampMs, Offset limit) => Use(chain =>
     {
         var search = new TimeSearch(reader, chain, limit);
         return timestampMs is { } ms ? search.Find(ms) : search.FindLargest();
     });
 
-    /// <inheritdoc/>
     public long AppendedMsOf(Offset offset)
     {
         ObjectChain chain = (IsRecorded ? _leader?.Chain : null) ?? ObjectChain.Empty;
-        (IReadOnlyList<ArchiveRange> ranges, int at) = (chain.Ranges, chain.IndexAfter(offset));
+        IReadOnlyList<ArchiveRange> ranges = chain.Ranges;
+        int at = chain.IndexAfter(offset);
         while (at < ranges.Count && ranges[at].Object.IsGap)
         {
             at++;
@@ -137,17 +140,18 @@ internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, Node
         }
 
         // The records are taken to have arrived evenly since the end of the previous object or page.
-        (ArchiveRange range, long endMs) = (ranges[at], ranges[at].Object.Name.AppendedMs);
+        ArchiveRange range = ranges[at];
+        long endMs = ranges[at].Object.Name.AppendedMs;
         long startMs = at > 0 && !ranges[at - 1].Object.IsGap ? Math.Min(ranges[at - 1].Object.Name.AppendedMs, endMs) : endMs;
         return startMs + (long)((endMs - startMs) * ((double)Math.Max(0, offset - range.From) / (range.Until - range.From)));
     }
 
-    /// <inheritdoc/>
     public Task<Result<ArchivedIndexFile>> FindIndexFile(Offset offset) => Use(async chain =>
     {
         ArchiveRange range = await reader.Find(chain, offset) ?? throw new ArchiveException($"no object has offset {offset}");
         ObjectLayout? layout = range.Object.IsGap ? null : await reader.LayoutOf(range.Object);
-        (Offset from, long position) = (range.From, layout?.PositionOf(layout.Blocks) ?? 0);
+        Offset from = range.From;
+        long position = layout?.PositionOf(layout.Blocks) ?? 0;
         foreach (ObjectTrailer.Types.IndexFile file in layout?.IndexFiles ?? [])
         {
             if (offset.Value < file.End)
@@ -155,7 +159,8 @@ internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, Node
                 return new ArchivedIndexFile(from, Offset.Min(new(file.End), range.Until), file.Bytes, file.DirectoryBytes, Download);
             }
 
-            (from, position) = (Offset.Max(from, new(file.End)), position + file.Bytes);
+            from = Offset.Max(from, new(file.End));
+            position += file.Bytes;
         }
 
         return new ArchivedIndexFile(from, range.Until, 0, 0, Download);
@@ -167,18 +172,15 @@ internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, Node
         }
     });
 
-    /// <inheritdoc/>
     public Task<Result<Offset>> DeleteRecords(Offset before, bool validateOnly) =>
         node.Self.Settings.HasArchive || node.MayMissArchives || replica.Topic.Config.IsArchived
             ? DeleteFromBoth(before, validateOnly)
             : replica.LogStart.DeleteRecords(before, validateOnly);
 
-    /// <inheritdoc/>
     public Offset RetentionStart(Offset ofLocalLog) => _leader is not { } leader
         ? (IsMetadataCurrent && !replica.Topic.Config.IsArchived ? ofLocalLog : Offset.Zero)
         : Offset.Max(leader.RetentionStart(), ofLocalLog > replica.Log.Bounds.LogStart ? ofLocalLog : Offset.Zero);
 
-    /// <inheritdoc/>
     public Offset LocalStartFor(Offset start) =>
         _leader?.LocalStartFor(start) ?? (IsMetadataCurrent && !replica.Topic.Config.IsArchived ? start : Offset.Zero);
 
@@ -281,7 +283,11 @@ internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, Node
         }
         catch (Exception e) when (node.IsExpected(e))
         {
-            _ = e is ObjectNotFoundException or ArchiveDamageException ? leader.RequestListing() : null;
+            if (e is ObjectNotFoundException or ArchiveDamageException)
+            {
+                _ = leader.RequestListing();
+            }
+
             return node.ErrorOf(replica.Name, e);
         }
     }
@@ -298,7 +304,11 @@ internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, Node
         }
 
         Result<Offset> result = await replica.LogStart.DeleteRecords(wanted, validateOnly: true);
-        result = result.IsOk ? await FindStart() : result;
+        if (result.IsOk)
+        {
+            result = await FindStart();
+        }
+
         if (!result.IsOk || validateOnly)
         {
             return result.IsOk ? Offset.Max(wanted, result.Value) : result;

@@ -13,7 +13,8 @@ internal static class TieredRetention
     /// <param name="nowMs">The broker's clock.</param>
     public static Offset StartOf(ObjectChain chain, TopicConfig config, long unarchivedBytes, long nowMs)
     {
-        (Offset start, long bytes) = (chain.Start, chain.Bytes + unarchivedBytes);
+        Offset start = chain.Start;
+        long bytes = chain.Bytes + unarchivedBytes;
         foreach (ArchiveRange range in config.HasDeletePolicy ? chain.Ranges : [])
         {
             bool isExpired = config.RetentionMs >= 0 && nowMs - range.Object.Name.AppendedMs > config.RetentionMs;
@@ -22,7 +23,8 @@ internal static class TieredRetention
                 break;
             }
 
-            (start, bytes) = (range.Until, bytes - range.Bytes);
+            start = range.Until;
+            bytes -= range.Bytes;
         }
 
         return start;

@@ -22,21 +22,46 @@ internal sealed class ConditionTracker
     public bool IsStalled { get; private set; }
 
     /// <summary>Slow and unhealthy states linger briefly, because even a slow disk occasionally completes a sync.</summary>
-    public NodeCondition Condition => _nowMs < _unhealthyUntilMs ? NodeCondition.Unhealthy
-        : _nowMs < _slowUntilMs ? NodeCondition.Slow
-        : _nowMs < _recoveringUntilMs ? NodeCondition.Recovering
-        : NodeCondition.Healthy;
+    public NodeCondition Condition
+    {
+        get
+        {
+            if (_nowMs < _unhealthyUntilMs)
+            {
+                return NodeCondition.Unhealthy;
+            }
+
+            if (_nowMs < _slowUntilMs)
+            {
+                return NodeCondition.Slow;
+            }
+
+            return _nowMs < _recoveringUntilMs ? NodeCondition.Recovering : NodeCondition.Healthy;
+        }
+    }
 
     public void Tick(int tickMs, long stallMs, bool isFull, bool isNearlyFull)
     {
         bool wasUnhealthy = Condition == NodeCondition.Unhealthy;
         _nowMs += tickMs;
-        _episodes = _nowMs < _relapseUntilMs ? _episodes : 0;
+        if (_nowMs >= _relapseUntilMs)
+        {
+            _episodes = 0;
+        }
+
         IsStalled = stallMs >= (IsStalled ? StalledMs : StalledMs << Math.Max(0, _episodes - 1));
-        _slowUntilMs = stallMs >= SlowMs || isNearlyFull ? _nowMs + StalledMs : _slowUntilMs;
+        if (stallMs >= SlowMs || isNearlyFull)
+        {
+            _slowUntilMs = _nowMs + StalledMs;
+        }
+
         if (IsStalled || isFull)
         {
-            _episodes = wasUnhealthy ? _episodes : Math.Min(_episodes, RelapsesMax) + 1;
+            if (!wasUnhealthy)
+            {
+                _episodes = Math.Min(_episodes, RelapsesMax) + 1;
+            }
+
             long recoveryMs = RecoveryMs << (_episodes - 1);
             _unhealthyUntilMs = _nowMs + StalledMs;
             _recoveringUntilMs = _nowMs + recoveryMs;

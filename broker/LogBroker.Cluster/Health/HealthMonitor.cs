@@ -45,9 +45,14 @@ internal sealed class HealthMonitor(LocalNode self, LogEnvironment logs, PeerRou
         bool wasUnhealthy = _tracker.Condition == NodeCondition.Unhealthy;
         _tracker.Tick(elapsedMs, Math.Max(loopMs, syncMs), isFull, LacksSpaceToTakeOver());
         bool isUnhealthy = _tracker.Condition == NodeCondition.Unhealthy;
-        string? stall = !_tracker.IsStalled ? null
-            : syncMs >= loopMs ? $"the disk has finished no sync for {syncMs / 1000} s"
-            : $"a partition loop has been stuck for {loopMs / 1000} s";
+        string? stall = null;
+        if (_tracker.IsStalled)
+        {
+            stall = syncMs >= loopMs
+                ? $"the disk has finished no sync for {syncMs / 1000} s"
+                : $"a partition loop has been stuck for {loopMs / 1000} s";
+        }
+
         if (isUnhealthy && !wasUnhealthy)
         {
             HealthLog.Unhealthy(self.Log, stall ?? "the disk is full");

@@ -82,9 +82,16 @@ internal sealed class LeaderEvacuation(LocalNode self, PeerRouter peers, Cluster
     private ReplicaView? CorrectedViewOf(PartitionReplica replica, ReplicaView view, bool resigns)
     {
         LedBy led = Liveness.LeaderOf(replica.Id);
-        return led.Epoch > view.Epoch || (led.Node != NodeId.None && led.Epoch == view.Epoch && view.Leader == NodeId.None)
-            ? new ReplicaView(led.Node, led.Epoch, false, $"node {led.Node} leads it")
-            : resigns ? new ReplicaView(NodeId.None, view.Epoch, false, $"node {self.Id} cannot write, and another leader is elected")
-            : null;
+        if (led.Epoch > view.Epoch || (led.Node != NodeId.None && led.Epoch == view.Epoch && view.Leader == NodeId.None))
+        {
+            return new ReplicaView(led.Node, led.Epoch, false, $"node {led.Node} leads it");
+        }
+
+        if (resigns)
+        {
+            return new ReplicaView(NodeId.None, view.Epoch, false, $"node {self.Id} cannot write, and another leader is elected");
+        }
+
+        return null;
     }
 }

@@ -10,7 +10,6 @@ internal sealed class BrokerMirrors(LocalNode self, ClusterView cluster, Metadat
 {
     private readonly ConcurrentDictionary<TopicId, (MirrorLag Lag, long AtMs, string Source)> _reports = [];
 
-    /// <inheritdoc/>
     public void Attach(PartitionReplica replica)
     {
         if (!replica.Topic.IsInternal)
@@ -31,11 +30,9 @@ internal sealed class BrokerMirrors(LocalNode self, ClusterView cluster, Metadat
         }
     }
 
-    /// <inheritdoc/>
     public async ValueTask<BrokerError?> CheckSource(string topic, string source, CancellationToken cancellation) =>
         await barrier.Pass().WaitAsync(cancellation) ?? MirrorErrors.CheckSource(cluster, topic, source);
 
-    /// <inheritdoc/>
     public async ValueTask<Result<OffsetImport>> ImportOffsets(
         string group, IReadOnlyList<OffsetToStore> offsets, CancellationToken cancellation)
     {
@@ -53,7 +50,6 @@ internal sealed class BrokerMirrors(LocalNode self, ClusterView cluster, Metadat
         return error ?? await groups.Import(group, offsets, cancellation);
     }
 
-    /// <inheritdoc/>
     public void Report(MirrorLag lag)
     {
         if (cluster.Hosted.Catalog.Find(lag.Topic) is { Config.IsMirror: true } topic)
@@ -62,7 +58,6 @@ internal sealed class BrokerMirrors(LocalNode self, ClusterView cluster, Metadat
         }
     }
 
-    /// <inheritdoc/>
     public (MirrorLag Lag, long AgeMs)? LastReport(TopicId topic) =>
         _reports.TryGetValue(topic, out var report) ? (report.Lag, self.MonotonicMs - report.AtMs) : null;
 }

@@ -48,19 +48,12 @@ internal sealed class MetadataBarrier(LocalNode self, PeerRouter peers, ClusterV
         }
     }
 
-    /// <inheritdoc/>
     public void Attach(PartitionReplica replica)
     {
     }
 
-    /// <inheritdoc/>
-    public void OnMessage(NodeId from, PluginMessage message)
+    public void Receive(NodeId from, MetadataEndFrame frame)
     {
-        if (message is not MetadataEndMessage { Frame: var frame })
-        {
-            return;
-        }
-
         if (!frame.HasEnd)
         {
             Respond(from, frame.Id);
@@ -72,7 +65,6 @@ internal sealed class MetadataBarrier(LocalNode self, PeerRouter peers, ClusterV
         }
     }
 
-    /// <inheritdoc/>
     public void OnTopicsKnown()
     {
         if (_query is { } query && Interlocked.Read(ref query.End) <= cluster.AppliedOffset.Value)
@@ -118,7 +110,11 @@ internal sealed class MetadataBarrier(LocalNode self, PeerRouter peers, ClusterV
         Query query;
         lock (_lock)
         {
-            _query = _query == after ? null : _query;
+            if (_query == after)
+            {
+                _query = null;
+            }
+
             if (_query is not null || _waiting.Count == 0)
             {
                 return;
@@ -150,7 +146,11 @@ internal sealed class MetadataBarrier(LocalNode self, PeerRouter peers, ClusterV
     {
         if (Interlocked.Exchange(ref query.Requests, null) is { } requests)
         {
-            requests.ForEach(passed => passed(error));
+            foreach (var passed in requests)
+            {
+                passed(error);
+            }
+
             StartQuery(after: query);
         }
     }
@@ -172,7 +172,7 @@ internal sealed class MetadataBarrier(LocalNode self, PeerRouter peers, ClusterV
     {
         if (to == self.Id)
         {
-            OnMessage(to, new MetadataEndMessage(frame));
+            Receive(to, frame);
         }
         else
         {

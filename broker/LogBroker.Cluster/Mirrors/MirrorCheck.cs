@@ -9,23 +9,34 @@ namespace LogBroker.Cluster;
 internal sealed class MirrorCheck(PartitionReplica replica, ClusterView cluster) : IAppendCheck
 {
     /// <summary>Transaction markers pass, because they end transactions that were open when the topic became a mirror.</summary>
-    public BrokerError? Validate(in ProduceEntry entry, Offset next) =>
-        entry.Import is { IsRestore: true } ? null
-        : entry.Import is { } import ? MirrorErrors.CheckSource(cluster, replica.Topic.Name, import.Source)
-        : !replica.Topic.Config.IsMirror || new RecordBatch(entry.Buffer.Span).IsControl ? null
-        : MirrorErrors.CheckWritable(cluster, replica.Topic.Name);
+    public BrokerError? Validate(in ProduceEntry entry, Offset next)
+    {
+        if (entry.Import is { IsRestore: true })
+        {
+            return null;
+        }
 
-    /// <inheritdoc/>
+        if (entry.Import is { } import)
+        {
+            return MirrorErrors.CheckSource(cluster, replica.Topic.Name, import.Source);
+        }
+
+        if (!replica.Topic.Config.IsMirror || new RecordBatch(entry.Buffer.Span).IsControl)
+        {
+            return null;
+        }
+
+        return MirrorErrors.CheckWritable(cluster, replica.Topic.Name);
+    }
+
     public void Begin()
     {
     }
 
-    /// <inheritdoc/>
     public void OnAccepted(in ProduceEntry entry, in PendingAck ack)
     {
     }
 
-    /// <inheritdoc/>
     public void Forget()
     {
     }

@@ -61,11 +61,6 @@ internal static class RecoveryPlanner
         return !replica.ContradictsStore && StoredLog.IsAhead(storedEnd, replicaEnd);
     }
 
-    /// <summary>True if these nodes are a majority of each voter set, so that one of them has every committed record.</summary>
-    public static bool AreMajority<T>(IReadOnlyCollection<T> nodes, IReadOnlyCollection<T> voters, IReadOnlyCollection<T> nextVoters) =>
-        2 * voters.Count(nodes.Contains) > voters.Count
-        && (nextVoters.Count == 0 || 2 * nextVoters.Count(nodes.Contains) > nextVoters.Count);
-
     /// <param name="known">The partition, as the node with the most advanced metadata has reported it.</param>
     /// <param name="replicas">Its surviving replicas, the most advanced first.</param>
     /// <param name="metadataSource">That node.</param>
@@ -74,7 +69,7 @@ internal static class RecoveryPlanner
         (PartitionId partition, int source, Replica best) =
             replicas.FirstOrDefault(new Copy(known.Partition(), metadataSource, new Replica()));
         int[] withVote = [.. replicas.Where(copy => copy.Replica.HasVote).Select(copy => copy.Node)];
-        bool lostMajority = !AreMajority(withVote, best.Voters, best.NextVoters);
+        bool lostMajority = !OfflineRecovery.AreMajority(withVote, best.Voters, best.NextVoters);
         if (known.Stored is { } stored && ContinuesFromStore(stored, best))
         {
             // A store whose records were all deleted has no epoch.

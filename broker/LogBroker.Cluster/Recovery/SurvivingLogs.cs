@@ -29,7 +29,10 @@ internal sealed class SurvivingLogs
         LocalNode self, LogEnvironment logs, DataDirectory directory, PartitionOpener opener, Offset metadataLimit,
         IEnumerable<PartitionId> decided)
     {
-        (_self, _logs, _directory, _opener) = (self, logs, directory, opener);
+        _self = self;
+        _logs = logs;
+        _directory = directory;
+        _opener = opener;
         _replay = NewReplay();
         ReadMetadata(metadataLimit);
 
@@ -75,11 +78,8 @@ internal sealed class SurvivingLogs
     }
 
     /// <summary>Begins with the state before the first metadata record.</summary>
-    public MetadataReplay NewReplay()
-    {
-        TopicInfo topic = MetadataPartition.TopicWith(_self.Settings.MetadataSegmentBytes, _directory.Meta.FormedWith);
-        return new MetadataReplay(new MetadataState(_self.Settings.TopicDefaults, topic), ClusterFeatureName.All);
-    }
+    public MetadataReplay NewReplay() =>
+        MetadataReplay.Begin(_self.Settings.TopicDefaults, _self.Settings.MetadataSegmentBytes, _directory.Meta.FormedWith);
 
     public RecoveryReport Report(RecoveryRequest request, Epoch epochMin)
     {

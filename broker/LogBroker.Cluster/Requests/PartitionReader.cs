@@ -33,7 +33,11 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
 
         // A reader that does not wait for new records would take an empty response for the end of the partition.
         bool awaitsArchive = command.WaitMsMax == 0 && attempt is { Bytes: 0, IsDownloading: true };
-        command = awaitsArchive ? command with { BytesMin = 1, WaitMsMax = (int)ArchiveRead.WaitMax.TotalMilliseconds } : command;
+        if (awaitsArchive)
+        {
+            command = command with { BytesMin = 1, WaitMsMax = (int)ArchiveRead.WaitMax.TotalMilliseconds };
+        }
+
         long deadlineMs = self.MonotonicMs + command.WaitMsMax;
         while (!attempt.IsFinal && attempt.Bytes < command.BytesMin)
         {
@@ -110,9 +114,17 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
     public ValueTask<Result<FoundOffset>> FindOffset(TopicPartition partition, LogQuery query)
     {
         BrokerError? error = cluster.Find(partition, out HostedPartition hosted);
-        return error is not null ? ValueTask.FromResult<Result<FoundOffset>>(error)
-            : hosted.Replica!.Context.Stable.MarkersCommitted is { IsCompleted: false } markers ? FindAfter(markers, hosted.Replica, query)
-            : FindNow(hosted.Replica, query);
+        if (error is not null)
+        {
+            return ValueTask.FromResult<Result<FoundOffset>>(error);
+        }
+
+        if (hosted.Replica!.Context.Stable.MarkersCommitted is { IsCompleted: false } markers)
+        {
+            return FindAfter(markers, hosted.Replica, query);
+        }
+
+        return FindNow(hosted.Replica, query);
     }
 
     /// <summary>
@@ -131,7 +143,9 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
 
     private async ValueTask<Result<FoundOffset>> WithAge(PartitionReplica replica, FoundOffset response)
     {
-        (PartitionLog log, Offset end, StableLog stable) = (replica.Log, replica.Context.LastStableOffset, replica.Context.Stable);
+        PartitionLog log = replica.Log;
+        Offset end = replica.Context.LastStableOffset;
+        StableLog stable = replica.Context.Stable;
         FirstRecord ReadOnce() => FirstRecord.Find(replica, stable, response.Offset, end, withAge: true);
         ColdReads? cold = log.IsProbablyCold(response.Offset, FirstRecord.LookAheadBytes) ? threads.Cold : null;
         FirstRecord first = cold is null ? ReadOnce() : await cold.Run(ReadOnce);
@@ -257,7 +271,8 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
         IdlePartitions? idle = IdleOf(command, hosted);
         var items = new FetchedItem[command.Items.Count];
         long bytes = 0;
-        (bool isFinal, bool isDownloading) = (false, false);
+        bool isFinal = false;
+        bool isDownloading = false;
         int index = (int)((uint)command.FirstItem % (uint)items.Length);
         try
         {
@@ -280,7 +295,11 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
         }
         catch
         {
-            Array.ForEach(items, static taken => taken.Slice?.Dispose());
+            foreach (var taken in items)
+            {
+                taken.Slice?.Dispose();
+            }
+
             throw;
         }
 
@@ -398,7 +417,13 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
     private BrokerError? RedirectAtEnd(PartitionReplica replica, in FetchItem request)
     {
         bool getsNoRecords = IsUnhealthy || (MayMissLeaders && !replica.HasLeader);
-        return getsNoRecords && replica.View is var view && view.Leader != self.Id && request.Offset >= replica.Log.Bounds.HighWatermark
+        if (!getsNoRecords)
+        {
+            return null;
+        }
+
+        ReplicaView view = replica.View;
+        return view.Leader != self.Id && request.Offset >= replica.Log.Bounds.HighWatermark
             ? PartitionErrors.NotLeader(request.Partition, view, cluster.ClientAddressOf(view.Leader))
             : null;
     }

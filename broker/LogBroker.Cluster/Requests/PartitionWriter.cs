@@ -31,9 +31,17 @@ internal sealed class PartitionWriter(
                 ErrorCode.InvalidProducerIdMapping, $"producer id {header.ProducerId} is reserved for dead letters; request a new id");
         }
 
-        return header.IsTransactional ? Route(command with { Acks = RequiredAcks.Quorum }, batch, callback, error ?? CheckTransactions())
-            : command.Transactional is null ? Route(command, batch, callback, error)
-            : Route(command with { Transactional = null }, batch, callback, error);
+        if (header.IsTransactional)
+        {
+            return Route(command with { Acks = RequiredAcks.Quorum }, batch, callback, error ?? CheckTransactions());
+        }
+
+        if (command.Transactional is null)
+        {
+            return Route(command, batch, callback, error);
+        }
+
+        return Route(command with { Transactional = null }, batch, callback, error);
     }
 
     private void Import(in ProduceCommand command, BatchBuffer batches, IProduceCallback callback)

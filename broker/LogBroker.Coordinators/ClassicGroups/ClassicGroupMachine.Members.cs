@@ -8,7 +8,8 @@ public sealed partial class ClassicGroupMachine
     private void Join(ClassicEvent.Joined e)
     {
         ClassicJoin join = e.Join;
-        if (ValidateJoin(join) is not KafkaError.None and var error)
+        KafkaError error = ValidateJoin(join);
+        if (error != KafkaError.None)
         {
             Respond(e.RequestId, error);
             return;
@@ -118,7 +119,11 @@ public sealed partial class ClassicGroupMachine
         var member = new ClassicMember(e.NewId, earlier.InstanceId) { Assignment = earlier.Assignment, HasSynced = earlier.HasSynced };
         member.Update(e.Join);
         AddToIndexes(member);
-        _leaderId = wasLeader ? member.Id : _leaderId;
+        if (wasLeader)
+        {
+            _leaderId = member.Id;
+        }
+
         bool sameTopics = topicsBefore is null || (TopicsOf(member) is { } topics && topicsBefore.ToHashSet().SetEquals(topics));
         if (State != ClassicGroupState.Stable || ChooseProtocol() != _protocol || !sameTopics)
         {
@@ -160,16 +165,31 @@ public sealed partial class ClassicGroupMachine
             : [.. _members.Values.Select(m => (new ClassicIdentity(m.Id, m.InstanceId), m.MetadataFor(_protocol)))],
     };
 
+    private KafkaError ValidateSync(ClassicSync sync, out ClassicMember member)
+    {
+        KafkaError error = Find(sync.Member, out member);
+        if (error != KafkaError.None)
+        {
+            return error;
+        }
+
+        if (sync.Generation != _generation)
+        {
+            return KafkaError.IllegalGeneration;
+        }
+
+        if ((sync.ProtocolType is { } type && type != _protocolType) || (sync.Protocol is { } name && name != _protocol))
+        {
+            return KafkaError.InconsistentGroupProtocol;
+        }
+
+        return State == ClassicGroupState.PreparingRebalance ? KafkaError.RebalanceInProgress : KafkaError.None;
+    }
+
     private void Sync(ClassicEvent.Synced e)
     {
         ClassicSync sync = e.Sync;
-        KafkaError error = Find(sync.Member, out ClassicMember member);
-        bool isMismatch = (sync.ProtocolType is { } type && type != _protocolType) || (sync.Protocol is { } name && name != _protocol);
-        error = error != KafkaError.None ? error
-            : sync.Generation != _generation ? KafkaError.IllegalGeneration
-            : isMismatch ? KafkaError.InconsistentGroupProtocol
-            : State == ClassicGroupState.PreparingRebalance ? KafkaError.RebalanceInProgress
-            : KafkaError.None;
+        KafkaError error = ValidateSync(sync, out ClassicMember member);
         if (error != KafkaError.None)
         {
             Respond(e.RequestId, error);

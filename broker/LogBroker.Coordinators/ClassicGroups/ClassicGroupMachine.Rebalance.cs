@@ -82,7 +82,10 @@ public sealed partial class ClassicGroupMachine
         Rebalances++;
         if (_members.Count == 0)
         {
-            (State, _protocol, _leaderId, _phaseEndsMs) = (ClassicGroupState.Empty, null, null, long.MaxValue);
+            State = ClassicGroupState.Empty;
+            _protocol = null;
+            _leaderId = null;
+            _phaseEndsMs = long.MaxValue;
             _effects.MustWriteRecord = true;
             return;
         }
@@ -180,7 +183,11 @@ public sealed partial class ClassicGroupMachine
     private bool ExpirePendingIds()
     {
         string[] expired = [.. _pendingIds.Where(g => g.Value <= _nowMs).Select(g => g.Key)];
-        Array.ForEach(expired, id => _pendingIds.Remove(id));
+        foreach (var id in expired)
+        {
+            _pendingIds.Remove(id);
+        }
+
         return expired.Length > 0;
     }
 
@@ -189,7 +196,9 @@ public sealed partial class ClassicGroupMachine
         if (_inInitialDelay && _hasNewMember && _delayLeftMs > 0)
         {
             long delayMs = Math.Min(_limits.InitialDelayMs, _delayLeftMs);
-            (_hasNewMember, _delayLeftMs, _phaseEndsMs) = (false, _delayLeftMs - delayMs, _nowMs + delayMs);
+            _hasNewMember = false;
+            _delayLeftMs -= delayMs;
+            _phaseEndsMs = _nowMs + delayMs;
         }
         else if (State == ClassicGroupState.PreparingRebalance)
         {
@@ -199,7 +208,11 @@ public sealed partial class ClassicGroupMachine
         {
             _phaseEndsMs = long.MaxValue;
             ClassicMember[] expired = [.. _members.Values.Where(m => !m.HasSynced)];
-            Array.ForEach(expired, m => Remove(m, KafkaError.UnknownMemberId));
+            foreach (ClassicMember member in expired)
+            {
+                Remove(member, KafkaError.UnknownMemberId);
+            }
+
             if (expired.Length > 0)
             {
                 Rebalance();

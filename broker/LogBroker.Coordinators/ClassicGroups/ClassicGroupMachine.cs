@@ -60,7 +60,10 @@ public sealed partial class ClassicGroupMachine
     {
         _group = groupId;
         _limits = limits;
-        (_generation, _protocolType, _protocol, _leaderId) = (record.Generation, record.ProtocolType, record.Protocol, record.Leader);
+        _generation = record.Generation;
+        _protocolType = record.ProtocolType;
+        _protocol = record.Protocol;
+        _leaderId = record.Leader;
         foreach (GroupMetadataValue.MemberMetadata member in record.Members)
         {
             AddToIndexes(ClassicMember.Of(member, record.Protocol));
@@ -99,7 +102,8 @@ public sealed partial class ClassicGroupMachine
     /// <param name="effects">Where the effects go.</param>
     public void Apply(ClassicEvent e, long nowMs, ClassicEffects effects)
     {
-        (_nowMs, _effects) = (nowMs, effects);
+        _nowMs = nowMs;
+        _effects = effects;
         Start();
         switch (e)
         {
@@ -134,7 +138,8 @@ public sealed partial class ClassicGroupMachine
             return KafkaError.None;
         }
 
-        if (Find(member, out ClassicMember found) is not KafkaError.None and var error)
+        KafkaError error = Find(member, out ClassicMember found);
+        if (error != KafkaError.None)
         {
             return error;
         }
@@ -232,7 +237,10 @@ public sealed partial class ClassicGroupMachine
         }
 
         CountProtocols(member, -1);
-        _leaderId = _leaderId == member.Id ? null : _leaderId;
+        if (_leaderId == member.Id)
+        {
+            _leaderId = null;
+        }
     }
 
     /// <summary>Fails a member's pending requests.</summary>
@@ -249,7 +257,8 @@ public sealed partial class ClassicGroupMachine
             Respond(member.SyncRequest, error);
         }
 
-        (member.JoinRequest, member.SyncRequest) = (0, 0);
+        member.JoinRequest = 0;
+        member.SyncRequest = 0;
     }
 
     private void CountProtocols(ClassicMember member, int delta)

@@ -45,7 +45,9 @@ internal sealed class ClassicMember(string id, string? instanceId)
     /// <summary>Copies the member's metadata from a join request.</summary>
     public void Update(ClassicJoin join)
     {
-        (ClientId, Host, Protocols) = (join.ClientId, join.Host, join.Protocols);
+        ClientId = join.ClientId;
+        Host = join.Host;
+        Protocols = join.Protocols;
         SessionTimeoutMs = join.SessionTimeoutMs;
         RebalanceTimeoutMs = join.RebalanceTimeoutMs > 0 ? join.RebalanceTimeoutMs : join.SessionTimeoutMs;
     }

@@ -13,13 +13,7 @@ internal static class ClassicRecord
 
     private const short ValueVersion = 3;
 
-    public static byte[] Key(string group)
-    {
-        var to = new GroupFieldWriter();
-        to.Int16(KeyVersion);
-        to.PlainString(group);
-        return to.ToArray();
-    }
+    public static byte[] Key(string group) => Versioned.Write(new GroupKey { Group = group }, KeyVersion);
 
     public static byte[] Value(GroupMetadataValue value) => Versioned.Write(value, ValueVersion);
 

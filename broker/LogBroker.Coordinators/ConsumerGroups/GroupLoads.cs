@@ -86,7 +86,10 @@ internal sealed class GroupLoads
         {
             foreach (int classId in _classesOf[topic])
             {
-                least = _byRack.TryGetValue((classId, rack), out SortedSet<(int, int)>? members) ? Lower(least, members) : least;
+                if (_byRack.TryGetValue((classId, rack), out SortedSet<(int, int)>? members))
+                {
+                    least = Lower(least, members);
+                }
             }
         }
 

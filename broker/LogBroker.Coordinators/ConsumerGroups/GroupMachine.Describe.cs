@@ -79,7 +79,11 @@ public sealed partial class GroupMachine
     private void UpdateSettled()
     {
         bool isUnsettled = Phase is GroupPhase.Assigning or GroupPhase.Reconciling;
-        _unsettledSinceMs = isUnsettled && !_isUnsettled ? _nowMs : _unsettledSinceMs;
+        if (isUnsettled && !_isUnsettled)
+        {
+            _unsettledSinceMs = _nowMs;
+        }
+
         _isUnsettled = isUnsettled;
     }
 }

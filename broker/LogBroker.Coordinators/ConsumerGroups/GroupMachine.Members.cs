@@ -47,11 +47,14 @@ public sealed partial class GroupMachine
     {
         if (_instances.TryGetValue(facts.InstanceId, out GroupMember? holder) && !holder.HasLeftTemporarily)
         {
+            if (facts.Protocol == MemberProtocol.Consumer && !holder.IsClassic)
+            {
+                return InstanceInUse(holder);
+            }
+
             // A newly started member replaces its predecessor, which was presumably killed. A member that was in the group before is itself
             // the predecessor: letting it reclaim the instance id would make the two fence each other forever.
-            return facts.Protocol == MemberProtocol.Consumer && !holder.IsClassic ? InstanceInUse(holder)
-                : join.MemberEpoch > 0 || join.WasMember ? Replaced(join.MemberId, holder.Id, facts.InstanceId)
-                : null;
+            return join.MemberEpoch > 0 || join.WasMember ? Replaced(join.MemberId, holder.Id, facts.InstanceId) : null;
         }
 
         if (join.MemberEpoch > 0)
@@ -110,7 +113,11 @@ public sealed partial class GroupMachine
     private BrokerError? ValidateHeld(GroupMember member, GroupPartitionSet held)
     {
         GroupPartitionSet notOwned = held.Except(member.Assigned);
-        notOwned = notOwned.Count == 0 ? notOwned : notOwned.Except(member.PendingRevocation);
+        if (notOwned.Count != 0)
+        {
+            notOwned = notOwned.Except(member.PendingRevocation);
+        }
+
         return notOwned.Count == 0
             ? null
             : Error(
@@ -219,7 +226,8 @@ public sealed partial class GroupMachine
         member.AssignmentNumber = 0;
         member.Sent = null;
         member.HeldAtOpen = held;
-        (member.HasRequest, member.MustRejoin) = (true, false);
+        member.HasRequest = true;
+        member.MustRejoin = false;
         member.LastSeenMs = _nowMs;
         Schedule(member);
         ReleasePartitions(member, member.PendingRevocation.Except(held));
@@ -275,7 +283,11 @@ public sealed partial class GroupMachine
     {
         if (!member.MustRejoin && MustRejoin(member))
         {
-            member.RevokingSinceMs = member.PendingRevocation.Count > 0 ? member.RevokingSinceMs : _nowMs;
+            if (member.PendingRevocation.Count <= 0)
+            {
+                member.RevokingSinceMs = _nowMs;
+            }
+
             member.MustRejoin = true;
             Schedule(member);
         }

@@ -88,7 +88,10 @@ public sealed partial class GroupMachine
         _targetEpoch = _epoch;
         _effects.Append.Add(new GroupRecord.TargetEpochRecord(_group, _targetEpoch));
         _assignNotBeforeMs = _nowMs + _limits.AssignmentIntervalMs + (members.Length / 4);
-        Rebalances += targetChanged ? 1 : 0;
+        if (targetChanged)
+        {
+            Rebalances++;
+        }
     }
 
     private void ReconcileAll()
@@ -242,7 +245,11 @@ public sealed partial class GroupMachine
         // A polling member learns of partitions only from heartbeat responses, so it polls faster while it waits for some.
         bool pollsFast = member.Metadata.Protocol == MemberProtocol.Consumer && !IsAtTarget(member);
         int heartbeatMs = _limits.HeartbeatMsFor(member.Metadata.SessionTimeoutMs);
-        heartbeatMs = pollsFast ? Math.Min(heartbeatMs, _limits.HeartbeatMsWaiting + _members.Count) : heartbeatMs;
+        if (pollsFast)
+        {
+            heartbeatMs = Math.Min(heartbeatMs, _limits.HeartbeatMsWaiting + _members.Count);
+        }
+
         _effects.Send.Add(new MemberMessage.Assigned(
             member.Id, member.Stream, member.AssignmentNumber, member.Epoch, WithNames(member.Assigned), heartbeatMs)
         {

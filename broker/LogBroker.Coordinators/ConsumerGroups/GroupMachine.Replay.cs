@@ -31,7 +31,9 @@ public sealed partial class GroupMachine
             Schedule(member);
             if (!member.HasLeftTemporarily && streams.TryGetValue(member.Id, out (long Stream, int Number) open))
             {
-                (member.Stream, member.AssignmentNumber, member.HasRequest) = (open.Stream, open.Number, true);
+                member.Stream = open.Stream;
+                member.AssignmentNumber = open.Number;
+                member.HasRequest = true;
                 MarkDirty(member);
             }
         }
@@ -47,7 +49,8 @@ public sealed partial class GroupMachine
             switch (record)
             {
                 case GroupRecord.GroupEpochRecord set:
-                    (_epoch, _topicsHash) = (set.Epoch, set.TopicsHash);
+                    _epoch = set.Epoch;
+                    _topicsHash = set.TopicsHash;
                     break;
                 case GroupRecord.SubscribedTopicsRecord known:
                     _knownTopics = known.Topics;
@@ -84,9 +87,22 @@ public sealed partial class GroupMachine
 
     private bool ApplyGroupTombstone(short keyVersion)
     {
-        (_epoch, _topicsHash) = keyVersion == 3 ? (0, 0) : (_epoch, _topicsHash);
-        _targetEpoch = keyVersion == 6 ? 0 : _targetEpoch;
-        _knownTopics = keyVersion == 4 ? [] : _knownTopics;
+        if (keyVersion == 3)
+        {
+            _epoch = 0;
+            _topicsHash = 0;
+        }
+
+        if (keyVersion == 6)
+        {
+            _targetEpoch = 0;
+        }
+
+        if (keyVersion == 4)
+        {
+            _knownTopics = [];
+        }
+
         return true;
     }
 

@@ -97,8 +97,11 @@ public sealed partial class GroupMachine
     private long? NextWakeMs()
     {
         long? assignMs = _epoch > _targetEpoch ? _assignNotBeforeMs : null;
-        return !_schedule.TryPeek(out _, out long dueMs) ? assignMs
-            : assignMs < dueMs ? assignMs
-            : dueMs;
+        if (!_schedule.TryPeek(out _, out long dueMs))
+        {
+            return assignMs;
+        }
+
+        return Math.Min(assignMs ?? long.MaxValue, dueMs);
     }
 }

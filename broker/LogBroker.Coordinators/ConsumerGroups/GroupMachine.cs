@@ -84,11 +84,23 @@ public sealed partial class GroupMachine
     public long Rebalances { get; private set; }
 
     /// <summary>The state of the group.</summary>
-    public GroupPhase Phase =>
-        _members.Count == 0 ? GroupPhase.Empty
-        : _epoch > _targetEpoch ? GroupPhase.Assigning
-        : _members.Values.All(IsAtTarget) ? GroupPhase.Stable
-        : GroupPhase.Reconciling;
+    public GroupPhase Phase
+    {
+        get
+        {
+            if (_members.Count == 0)
+            {
+                return GroupPhase.Empty;
+            }
+
+            if (_epoch > _targetEpoch)
+            {
+                return GroupPhase.Assigning;
+            }
+
+            return _members.Values.All(IsAtTarget) ? GroupPhase.Stable : GroupPhase.Reconciling;
+        }
+    }
 
     /// <summary>Applies an event. Only appends to <paramref name="effects"/> and sets its error and wake-up time.</summary>
     /// <param name="e">The event.</param>

@@ -18,10 +18,8 @@ public sealed class GroupPartitionSet : IReadOnlyList<PartitionId>, IEquatable<G
     /// <summary>No partitions.</summary>
     public static GroupPartitionSet Empty { get; } = new([]);
 
-    /// <inheritdoc/>
     public int Count => _sorted.Length;
 
-    /// <inheritdoc/>
     public PartitionId this[int index] => _sorted[index];
 
     /// <summary>The set of these partitions, in any order; duplicates are dropped.</summary>
@@ -72,20 +70,15 @@ public sealed class GroupPartitionSet : IReadOnlyList<PartitionId>, IEquatable<G
         }
     }
 
-    /// <inheritdoc/>
     public bool Equals(GroupPartitionSet? other) =>
         ReferenceEquals(this, other) || (other is not null && _sorted.AsSpan().SequenceEqual(other._sorted));
 
-    /// <inheritdoc/>
     public override bool Equals(object? obj) => Equals(obj as GroupPartitionSet);
 
-    /// <inheritdoc/>
     public override int GetHashCode() => _sorted.Length == 0 ? 0 : HashCode.Combine(_sorted.Length, _sorted[0], _sorted[^1]);
 
-    /// <inheritdoc/>
     public IEnumerator<PartitionId> GetEnumerator() => ((IEnumerable<PartitionId>)_sorted).GetEnumerator();
 
-    /// <inheritdoc/>
     public override string ToString() => string.Join(", ", _sorted);
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
@@ -104,14 +97,32 @@ public sealed class GroupPartitionSet : IReadOnlyList<PartitionId>, IEquatable<G
         int here = 0, there = 0;
         while (here < Count || there < other.Count)
         {
-            int order = here == Count ? 1 : there == other.Count ? -1 : Compare(_sorted[here], other._sorted[there]);
-            if (order < 0 ? onlyHere : order == 0 ? both : onlyThere)
+            int order = (here == Count, there == other.Count) switch
+            {
+                (true, _) => 1,
+                (_, true) => -1,
+                _ => Compare(_sorted[here], other._sorted[there]),
+            };
+            bool isKept = order switch
+            {
+                < 0 => onlyHere,
+                0 => both,
+                > 0 => onlyThere,
+            };
+            if (isKept)
             {
                 merged.Add(order <= 0 ? _sorted[here] : other._sorted[there]);
             }
 
-            here += order <= 0 ? 1 : 0;
-            there += order >= 0 ? 1 : 0;
+            if (order <= 0)
+            {
+                here++;
+            }
+
+            if (order >= 0)
+            {
+                there++;
+            }
         }
 
         return merged.Count == Count && !onlyThere ? this : Wrap([.. merged]);

@@ -162,10 +162,12 @@ internal sealed class GroupRangeAssignor
             foreach ((string rack, int near) in _replicasByRack)
             {
                 int free = rackCapacity.GetValueOrDefault(rack);
-                bool isBetter = near != best.Near ? near > best.Near
-                    : free != best.Free ? free > best.Free
-                    : string.CompareOrdinal(rack, best.Rack) < 0;
-                best = free > 0 && isBetter ? (near, free, rack) : best;
+                int order = (near, free).CompareTo((best.Near, best.Free));
+                bool isBetter = order == 0 ? string.CompareOrdinal(rack, best.Rack) < 0 : order > 0;
+                if (free > 0 && isBetter)
+                {
+                    best = (near, free, rack);
+                }
             }
 
             if (best.Near > 0)
@@ -173,7 +175,10 @@ internal sealed class GroupRangeAssignor
                 int member = queues[best.Rack].Peek();
                 assign(unit, member);
                 rackCapacity[best.Rack]--;
-                _ = capacity[member] == 0 ? queues[best.Rack].Dequeue() : 0;
+                if (capacity[member] == 0)
+                {
+                    queues[best.Rack].Dequeue();
+                }
             }
         }
     }

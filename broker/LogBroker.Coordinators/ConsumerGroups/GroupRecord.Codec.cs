@@ -1,4 +1,9 @@
+using LogBroker.Kafka;
 using LogBroker.Protocol;
+using CurrentValue = LogBroker.Kafka.ConsumerGroupCurrentMemberAssignmentValue;
+using MemberValue = LogBroker.Kafka.ConsumerGroupMemberMetadataValue;
+using TargetValue = LogBroker.Kafka.ConsumerGroupTargetAssignmentMemberValue;
+using TopicsValue = LogBroker.Kafka.ConsumerGroupPartitionMetadataValue;
 
 namespace LogBroker.Coordinators;
 
@@ -11,16 +16,6 @@ public abstract partial record GroupRecord
     /// <summary>The highest key version of a group's own records.</summary>
     public const short KeyVersionMax = 8;
 
-    /// <summary>A LogBroker extension to the member record. In Kafka the session timeout is per group.</summary>
-    private const int SessionTimeoutTag = 100;
-
-    /// <summary>A LogBroker extension. Kafka has only two protocols, and tells them apart by the presence of classic metadata.</summary>
-    private const int ProtocolTag = 101;
-
-    /// <summary>Kafka's tag for classic member metadata.</summary>
-    private const int ClassicTag = 0;
-
-    private const int TopicsHashTag = 0;
     private const short ValueVersion = 0;
 
     /// <summary>The version of the key: 3 to 8.</summary>
@@ -49,64 +44,31 @@ public abstract partial record GroupRecord
     /// <summary>Returns a key's version, which identifies the record type, or -1 if the key is too short.</summary>
     public static short VersionOf(ReadOnlySpan<byte> key) => key.Length < 2 ? (short)-1 : (short)((key[0] << 8) | key[1]);
 
-    /// <summary>The key of the record.</summary>
-    public byte[] WriteKey()
-    {
-        var to = new GroupFieldWriter();
-        to.Int16(Version);
-        to.PlainString(Group);
-        if (HasMember(Version))
-        {
-            to.PlainString(Member);
-        }
-
-        return to.ToArray();
-    }
+    public byte[] WriteKey() => HasMember(Version)
+        ? Versioned.Write(new GroupMemberKey { Group = Group, MemberId = Member }, Version)
+        : Versioned.Write(new GroupKey { Group = Group }, Version);
 
     /// <summary>The value of the record; null for a tombstone.</summary>
     public byte[]? WriteValue()
     {
-        var to = new GroupFieldWriter();
-        to.Int16(ValueVersion);
-        switch (this)
+        IKafkaMessage? value = this switch
         {
-            case GroupEpochRecord set:
-                to.Int32(set.Epoch);
-                to.UnsignedVarint(set.TopicsHash == 0 ? 0 : 1);
-                if (set.TopicsHash != 0)
-                {
-                    to.Tag(TopicsHashTag, 8);
-                    to.Int64(set.TopicsHash);
-                }
-
-                break;
-            case SubscribedTopicsRecord known:
-                WriteTopics(to, known.Topics);
-                break;
-            case MemberMetadataRecord known:
-                WriteFacts(to, known.Metadata);
-                break;
-            case TargetEpochRecord set:
-                to.Int32(set.Epoch);
-                to.NoTags();
-                break;
-            case TargetAssignmentRecord target:
-                WritePartitions(to, target.Partitions);
-                to.NoTags();
-                break;
-            case CurrentAssignmentRecord current:
-                to.Int32(current.Epoch);
-                to.Int32(current.PreviousEpoch);
-                to.Int8((sbyte)current.State);
-                WritePartitions(to, current.Assigned);
-                WritePartitions(to, current.PendingRevocation);
-                to.NoTags();
-                break;
-            default:
-                return null;
-        }
-
-        return to.ToArray();
+            GroupEpochRecord set => new ConsumerGroupMetadataValue { Epoch = set.Epoch, TopicsHash = set.TopicsHash },
+            SubscribedTopicsRecord known => ValueOf(known.Topics),
+            MemberMetadataRecord known => ValueOf(known.Metadata),
+            TargetEpochRecord set => new ConsumerGroupTargetAssignmentMetadataValue { AssignmentEpoch = set.Epoch },
+            TargetAssignmentRecord target => new TargetValue { Topics = TargetTopics(target.Partitions) },
+            CurrentAssignmentRecord current => new CurrentValue
+            {
+                MemberEpoch = current.Epoch,
+                PreviousMemberEpoch = current.PreviousEpoch,
+                State = (sbyte)current.State,
+                Assigned = CurrentTopics(current.Assigned),
+                PendingRevocation = CurrentTopics(current.PendingRevocation),
+            },
+            _ => null,
+        };
+        return value is null ? null : Versioned.Write(value, ValueVersion);
     }
 
     /// <summary>Parses a record. For a tombstone, pass <paramref name="isNull"/> and an empty <paramref name="value"/>.</summary>
@@ -124,10 +86,7 @@ public abstract partial record GroupRecord
                 $"group record with key version {version}; this broker reads {KeyVersionMin} to {KeyVersionMax}");
         }
 
-        var keyReader = new GroupFieldReader(key[2..]);
-        string group = keyReader.PlainString();
-        string member = HasMember(version) ? keyReader.PlainString() : "";
-        if (!keyReader.IsComplete)
+        if (ReadKey(key, version) is not (string group, string member))
         {
             return new BrokerError(ErrorCode.CorruptBatch, $"group record with key version {version}: the key does not parse");
         }
@@ -137,215 +96,117 @@ public abstract partial record GroupRecord
             return new Tombstone(group, version, member);
         }
 
-        var reader = new GroupFieldReader(value);
-        short valueVersion = reader.Int16();
-        if (valueVersion != ValueVersion && !reader.IsMalformed)
+        if (value.Length >= sizeof(short) && VersionOf(value) != ValueVersion)
         {
             return new BrokerError(
                 ErrorCode.UnsupportedVersion,
-                $"group record with key version {version} and value version {valueVersion}; this broker reads {ValueVersion}");
+                $"group record with key version {version} and value version {VersionOf(value)}; this broker reads {ValueVersion}");
         }
 
-        GroupRecord record = ReadValue(ref reader, version, group, member);
-        return reader.IsComplete
+        return ReadValue(value, version, group, member) is { } record
             ? record
             : new BrokerError(ErrorCode.CorruptBatch, $"group record with key version {version}: the value does not parse");
     }
 
     private static bool HasMember(short version) => version is 5 or 7 or 8;
 
-    private static GroupRecord ReadValue(ref GroupFieldReader reader, short version, string group, string member)
+    private static (string Group, string Member)? ReadKey(ReadOnlySpan<byte> bytes, short version)
     {
-        switch (version)
+        if (HasMember(version))
         {
-            case 3:
-                int epoch = reader.Int32();
-                long hash = 0;
-                for (int left = reader.UnsignedVarint(); left > 0 && !reader.IsMalformed; left--)
-                {
-                    hash = reader.Tag(TopicsHashTag, 8) ? reader.Int64() : hash;
-                }
-
-                return new GroupEpochRecord(group, epoch, hash);
-            case 4:
-                return new SubscribedTopicsRecord(group, ReadTopics(ref reader));
-            case 5:
-                return new MemberMetadataRecord(group, member, ReadFacts(ref reader));
-            case 6:
-                var set = new TargetEpochRecord(group, reader.Int32());
-                reader.SkipTags();
-                return set;
-            case 7:
-                var target = new TargetAssignmentRecord(group, member, ReadPartitions(ref reader));
-                reader.SkipTags();
-                return target;
-            default:
-                var current = new CurrentAssignmentRecord(
-                    group,
-                    member,
-                    reader.Int32(),
-                    reader.Int32(),
-                    (GroupMemberState)reader.Int8(),
-                    ReadPartitions(ref reader),
-                    ReadPartitions(ref reader));
-                reader.SkipTags();
-                return current;
+            return Versioned.ReadWhole<GroupMemberKey>(bytes) is { } member ? (member.Group, member.MemberId) : null;
         }
+
+        return Versioned.ReadWhole<GroupKey>(bytes) is { } key ? (key.Group, "") : null;
     }
 
-    private static void WriteTopics(GroupFieldWriter to, IReadOnlyList<GroupTopic> topics)
+    private static GroupRecord? ReadValue(ReadOnlySpan<byte> bytes, short version, string group, string member) => version switch
     {
-        to.Count(topics.Count);
-        foreach (GroupTopic topic in topics)
-        {
-            to.Uuid(topic.Id.Value);
-            to.String(topic.Name);
-            to.Int32(topic.PartitionCount);
-            to.Count(0);
-            to.NoTags();
-        }
+        3 when Versioned.ReadWhole<ConsumerGroupMetadataValue>(bytes) is { } value =>
+            new GroupEpochRecord(group, value.Epoch, value.TopicsHash),
+        4 when Versioned.ReadWhole<TopicsValue>(bytes) is { } value => new SubscribedTopicsRecord(
+            group, [.. value.Topics.Select(static t => new GroupTopic(t.TopicName, new TopicId(t.TopicId), t.PartitionCount))]),
+        5 when Versioned.ReadWhole<MemberValue>(bytes) is { } value => new MemberMetadataRecord(group, member, MetadataOf(value)),
+        6 when Versioned.ReadWhole<ConsumerGroupTargetAssignmentMetadataValue>(bytes) is { } value =>
+            new TargetEpochRecord(group, value.AssignmentEpoch),
+        7 when Versioned.ReadWhole<TargetValue>(bytes) is { } value => new TargetAssignmentRecord(group, member, SetOf(value.Topics)),
+        8 when Versioned.ReadWhole<CurrentValue>(bytes) is { } value => new CurrentAssignmentRecord(
+            group,
+            member,
+            value.MemberEpoch,
+            value.PreviousMemberEpoch,
+            (GroupMemberState)value.State,
+            SetOf(value.Assigned),
+            SetOf(value.PendingRevocation)),
+        _ => null,
+    };
 
-        to.NoTags();
-    }
-
-    private static List<GroupTopic> ReadTopics(ref GroupFieldReader reader)
+    private static TopicsValue ValueOf(IReadOnlyList<GroupTopic> topics) => new()
     {
-        var topics = new List<GroupTopic>();
-        for (int left = reader.Count(); left > 0 && !reader.IsMalformed; left--)
-        {
-            var id = new TopicId(reader.Uuid());
-            topics.Add(new GroupTopic(reader.String() ?? "", id, reader.Int32()));
-            for (int racks = reader.Count(); racks > 0 && !reader.IsMalformed; racks--)
-            {
-                _ = reader.Int32();
-                for (int names = reader.Count(); names > 0 && !reader.IsMalformed; names--)
-                {
-                    _ = reader.String();
-                }
+        Topics =
+        [
+            .. topics.Select(static t =>
+                new TopicsValue.TopicMetadata { TopicId = t.Id.Value, TopicName = t.Name, PartitionCount = t.PartitionCount }),
+        ],
+    };
 
-                reader.SkipTags();
-            }
-
-            reader.SkipTags();
-        }
-
-        reader.SkipTags();
-        return topics;
-    }
-
-    private static void WriteFacts(GroupFieldWriter to, GroupMemberMetadata facts)
+    private static MemberValue ValueOf(GroupMemberMetadata member)
     {
-        to.OptionalString(facts.InstanceId);
-        to.OptionalString(facts.Rack);
-        to.String(facts.ClientId);
-        to.String(facts.Host);
-        to.Count(facts.Topics.Count);
-        foreach (string topic in facts.Topics)
+        var value = new MemberValue
         {
-            to.String(topic);
-        }
-
-        to.OptionalString(facts.TopicRegex);
-        to.Int32(facts.RebalanceTimeoutMs);
-        to.OptionalString(facts.Assignor);
-        bool hasProtocol = facts.Protocol is not (MemberProtocol.LogBroker or MemberProtocol.Classic);
-        to.UnsignedVarint(hasProtocol || facts.Protocol == MemberProtocol.Classic ? 2 : 1);
-        if (facts.Protocol == MemberProtocol.Classic)
-        {
-            byte[] classic = ClassicMemberField.Write(facts);
-            to.Tag(ClassicTag, classic.Length);
-            to.Raw(classic);
-        }
-
-        to.Tag(SessionTimeoutTag, 4);
-        to.Int32(facts.SessionTimeoutMs);
-        if (hasProtocol)
-        {
-            to.Tag(ProtocolTag, 1);
-            to.Int8((sbyte)facts.Protocol);
-        }
-    }
-
-    private static GroupMemberMetadata ReadFacts(ref GroupFieldReader reader)
-    {
-        string instanceId = reader.String() ?? "";
-        string rack = reader.String() ?? "";
-        string clientId = reader.String() ?? "";
-        string host = reader.String() ?? "";
-        var topics = new List<string>();
-        for (int left = reader.Count(); left > 0 && !reader.IsMalformed; left--)
-        {
-            topics.Add(reader.String() ?? "");
-        }
-
-        string regex = reader.String() ?? "";
-        int rebalanceTimeoutMs = reader.Int32();
-        string assignor = reader.String() ?? "";
-        int sessionTimeoutMs = new GroupLimits().SessionTimeoutMsDefault;
-        MemberProtocol protocol = MemberProtocol.LogBroker;
-        ClassicProtocol[] classic = [];
-        for (int left = reader.UnsignedVarint(); left > 0 && !reader.IsMalformed; left--)
-        {
-            switch (reader.TagHeader())
-            {
-                case (SessionTimeoutTag, 4):
-                    sessionTimeoutMs = reader.Int32();
-                    break;
-                case (ProtocolTag, 1):
-                    protocol = (MemberProtocol)reader.Int8();
-                    break;
-                case (ClassicTag, int length):
-                    if (ClassicMemberField.TryRead(reader.Raw(length), out classic))
-                    {
-                        protocol = MemberProtocol.Classic;
-                    }
-
-                    break;
-                case (_, int length):
-                    reader.Skip(length);
-                    break;
-            }
-        }
-
-        return new GroupMemberMetadata(
-            instanceId, rack, clientId, host, topics, regex, assignor, sessionTimeoutMs, rebalanceTimeoutMs)
-        {
-            Protocol = protocol,
-            ClassicProtocols = classic,
+            InstanceId = NullIfEmpty(member.InstanceId),
+            RackId = NullIfEmpty(member.Rack),
+            ClientId = member.ClientId,
+            ClientHost = member.Host,
+            SubscribedTopicNames = [.. member.Topics],
+            SubscribedTopicRegex = NullIfEmpty(member.TopicRegex),
+            RebalanceTimeoutMs = member.RebalanceTimeoutMs,
+            ServerAssignor = NullIfEmpty(member.Assignor),
+            SessionTimeoutMs = member.SessionTimeoutMs,
         };
-    }
-
-    private static void WritePartitions(GroupFieldWriter to, GroupPartitionSet partitions)
-    {
-        (TopicId Topic, IReadOnlyList<int> Partitions)[] topics = [.. partitions.ByTopic()];
-        to.Count(topics.Length);
-        foreach ((TopicId topic, IReadOnlyList<int> indexes) in topics)
+        if (member.Protocol == MemberProtocol.Classic)
         {
-            to.Uuid(topic.Value);
-            to.Count(indexes.Count);
-            foreach (int index in indexes)
+            value.Classic = new MemberValue.ClassicMetadata
             {
-                to.Int32(index);
-            }
-
-            to.NoTags();
+                SessionTimeoutMs = member.SessionTimeoutMs,
+                Protocols = Array.ConvertAll(
+                    member.ClassicProtocols, static p => new MemberValue.SupportedProtocol { Name = p.Name, Metadata = p.Metadata }),
+            };
         }
-    }
-
-    private static GroupPartitionSet ReadPartitions(ref GroupFieldReader reader)
-    {
-        var partitions = new List<PartitionId>();
-        for (int topics = reader.Count(); topics > 0 && !reader.IsMalformed; topics--)
+        else
         {
-            var topic = new TopicId(reader.Uuid());
-            for (int left = reader.Count(); left > 0 && !reader.IsMalformed; left--)
-            {
-                partitions.Add(new PartitionId(topic, reader.Int32()));
-            }
-
-            reader.SkipTags();
+            value.Protocol = (sbyte)member.Protocol;
         }
 
-        return GroupPartitionSet.Of(partitions);
+        return value;
     }
+
+    private static GroupMemberMetadata MetadataOf(MemberValue value) => new(
+        value.InstanceId ?? "",
+        value.RackId ?? "",
+        value.ClientId,
+        value.ClientHost,
+        value.SubscribedTopicNames,
+        value.SubscribedTopicRegex ?? "",
+        value.ServerAssignor ?? "",
+        value.SessionTimeoutMs ?? new GroupLimits().SessionTimeoutMsDefault,
+        value.RebalanceTimeoutMs)
+    {
+        Protocol = value.Classic is null ? (MemberProtocol)value.Protocol : MemberProtocol.Classic,
+        ClassicProtocols = [.. (value.Classic?.Protocols ?? []).Select(static p => new ClassicProtocol(p.Name, p.Metadata))],
+    };
+
+    private static string? NullIfEmpty(string text) => text.Length == 0 ? null : text;
+
+    private static TargetValue.TopicPartitions[] TargetTopics(GroupPartitionSet set) =>
+        [.. set.ByTopic().Select(static t => new TargetValue.TopicPartitions { TopicId = t.Topic.Value, Partitions = [.. t.Partitions] })];
+
+    private static CurrentValue.TopicPartitions[] CurrentTopics(GroupPartitionSet set) =>
+        [.. set.ByTopic().Select(static t => new CurrentValue.TopicPartitions { TopicId = t.Topic.Value, Partitions = [.. t.Partitions] })];
+
+    private static GroupPartitionSet SetOf(TargetValue.TopicPartitions[] topics) =>
+        GroupPartitionSet.Of(topics.SelectMany(static t => t.Partitions.Select(index => new PartitionId(new TopicId(t.TopicId), index))));
+
+    private static GroupPartitionSet SetOf(CurrentValue.TopicPartitions[] topics) =>
+        GroupPartitionSet.Of(topics.SelectMany(static t => t.Partitions.Select(index => new PartitionId(new TopicId(t.TopicId), index))));
 }

@@ -1,19 +1,8 @@
 namespace LogBroker.Coordinators;
 
 /// <summary>
-/// A group metadata record of <c>__consumer_offsets</c> in Kafka's layout (KIP-848). The latest record of each key wins. Keys are
-/// <c>i16 key version</c> and strings as i16 length and UTF-8; values are <c>i16 version = 0</c> and fields as below, where a string
-/// and an array are prefixed with an unsigned varint of length plus 1 (0 is null), and each struct ends with a tagged field count:
-/// <code>
-///   3 group                    i32 group epoch | tag 0: i64 hash of the subscribed topics
-///   4 group                    [uuid topic id, name, i32 partitions, [] racks (not written), tags]
-///   5 group, member            instance id?, rack?, client id, host, [topic], regex?, i32 rebalance timeout ms, assignor? |
-///                              tag 0: classic member metadata (<see cref="ClassicMemberField"/>),
-///                              tag 100: i32 session timeout ms, tag 101: i8 protocol (left out for 0 and for classic members)
-///   6 group                    i32 assignment epoch
-///   7 group, member            target: [uuid topic id, [i32 partition], tags]
-///   8 group, member            i32 epoch, i32 previous epoch, i8 state, assigned: as 7, pending revocation: as 7
-/// </code>
+/// A group metadata record of <c>__consumer_offsets</c> in Kafka's layout (KIP-848). The latest record of each key wins. Keys and values
+/// begin with their version, and their fields are in the files <c>Group…Key</c> and <c>ConsumerGroup…Value</c> of Kafka's messages.
 /// A null value is a tombstone. Unknown tags are skipped; another version of a value is refused. Immutable.
 /// </summary>
 /// <param name="Group">The group's id.</param>
@@ -86,6 +75,9 @@ public sealed record GroupMemberMetadata(
     /// <summary>A classic member's metadata for each protocol that it supports; else empty.</summary>
     public ClassicProtocol[] ClassicProtocols { get; init; } = [];
 }
+
+/// <summary>An assignment protocol that a member supports, with its metadata, which is opaque except for type "consumer".</summary>
+public readonly record struct ClassicProtocol(string Name, byte[] Metadata);
 
 /// <summary>A member's reconciliation state; the numbers are Kafka's.</summary>
 public enum GroupMemberState

@@ -17,14 +17,16 @@ internal static class GroupRegexSize
         }
 
         var enclosingTotals = new Stack<long>();
-        (long total, long last) = (0, 0);
+        long total = 0;
+        long last = 0;
         for (int at = 0; at < pattern.Length; at++)
         {
             switch (pattern[at])
             {
                 case '(':
                     enclosingTotals.Push(total);
-                    (total, last) = (0, 0);
+                    total = 0;
+                    last = 0;
                     break;
                 case ')' when enclosingTotals.Count > 0:
                     last = Math.Clamp(total, 1, int.MaxValue);
@@ -87,7 +89,10 @@ internal static class GroupRegexSize
         long product = 1;
         for (int at = 0; at < pattern.Length; at++)
         {
-            product = pattern[at] == '{' ? Math.Min(product * CountAt(pattern, at).Count, int.MaxValue) : product;
+            if (pattern[at] == '{')
+            {
+                product = Math.Min(product * CountAt(pattern, at).Count, int.MaxValue);
+            }
         }
 
         return product;
@@ -102,10 +107,15 @@ internal static class GroupRegexSize
         return isCount ? (numbers.Max(NumberOf), close) : (1, 0);
     }
 
-    private static long NumberOf(string digits) =>
-        digits.Length == 0 ? 1
-        : int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out int number) ? Math.Max(number, 1)
-        : int.MaxValue;
+    private static long NumberOf(string digits)
+    {
+        if (digits.Length == 0)
+        {
+            return 1;
+        }
+
+        return int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out int number) ? Math.Max(number, 1) : int.MaxValue;
+    }
 
     /// <summary>Returns the last index of the literal character or escape sequence that starts at this index.</summary>
     private static int EndOfPart(string pattern, int at)
@@ -116,15 +126,25 @@ internal static class GroupRegexSize
         }
 
         bool isCategory = at + 2 < pattern.Length && pattern[at + 1] is 'p' or 'P' && pattern[at + 2] == '{';
-        return isCategory && pattern.IndexOf('}', at) is var close and > 0 ? close : at + 1;
+        int close = isCategory ? pattern.IndexOf('}', at) : -1;
+        return close > 0 ? close : at + 1;
     }
 
     /// <summary>Returns the last index of a character class; -1 if it may contain a nested class.</summary>
     private static int EndOfClass(string pattern, int open)
     {
         int at = open + 1;
-        at += at < pattern.Length && pattern[at] == '^' ? 1 : 0;
-        at += at < pattern.Length && pattern[at] == ']' ? 1 : 0; // a leading ] is literal
+        if (at < pattern.Length && pattern[at] == '^')
+        {
+            at++;
+        }
+
+        // A leading ] is literal.
+        if (at < pattern.Length && pattern[at] == ']')
+        {
+            at++;
+        }
+
         while (at < pattern.Length && pattern[at] != ']')
         {
             if (pattern[at] == '[' && (pattern[at - 1] == '-' || pattern.AsSpan(at).StartsWith("[:")))

@@ -44,7 +44,8 @@ internal sealed class GroupSubscription
             return Invalid(pattern, $"is too long: {bytesCount} > {GroupLimits.RegexBytesMax} bytes");
         }
 
-        if (GroupRegexSize.PartsOf(pattern) is var parts and > GroupLimits.RegexPartsMax)
+        long parts = GroupRegexSize.PartsOf(pattern);
+        if (parts > GroupLimits.RegexPartsMax)
         {
             return Invalid(
                 pattern, $"is too large: with the counts in braces written out it has {parts} > {GroupLimits.RegexPartsMax} characters");

@@ -46,6 +46,5 @@ public sealed class GroupTopics
 /// <summary>Partitions of one topic, in order, as shown to members and operators.</summary>
 public sealed record GroupTopicPartitions(string Name, TopicId Id, IReadOnlyList<int> Partitions)
 {
-    /// <inheritdoc/>
     public override string ToString() => $"{Name}/{string.Join(',', Partitions)}";
 }

@@ -11,7 +11,11 @@ internal sealed class GroupTopicsHash
 
     public void Add(GroupTopic topic)
     {
-        _value = _value == 0 ? Offset : _value;
+        if (_value == 0)
+        {
+            _value = Offset;
+        }
+
         Mix(topic.Name);
         Span<byte> id = stackalloc byte[16];
         topic.Id.Value.TryWriteBytes(id);

@@ -6,7 +6,6 @@ namespace LogBroker.Coordinators;
 /// <summary>Routes classic-protocol requests to this node's coordinators. Thread-safe.</summary>
 internal sealed class BrokerClassicGroups(ClusterView cluster, ClusterFeatures features, GroupCoordinators coordinators) : IClassicGroups
 {
-    /// <inheritdoc/>
     public async ValueTask<ClassicJoinResponse> Join(ClassicJoin join, CancellationToken cancellation)
     {
         if (await features.Use(ClusterFeature.ClassicGroups, cancellation) is not null)
@@ -21,7 +20,6 @@ internal sealed class BrokerClassicGroups(ClusterView cluster, ClusterFeatures f
         return response is ClassicResponse.Joined joined ? joined.Value : new ClassicJoinResponse(CodeOf(response), join.Member.MemberId);
     }
 
-    /// <inheritdoc/>
     public async ValueTask<ClassicSyncResponse> Sync(ClassicSync sync, CancellationToken cancellation)
     {
         ClassicResponse response = coordinators.Find(sync.Group, out GroupCoordinator coordinator) is { } error
@@ -30,7 +28,6 @@ internal sealed class BrokerClassicGroups(ClusterView cluster, ClusterFeatures f
         return response is ClassicResponse.Synced synced ? synced.Value : new ClassicSyncResponse(CodeOf(response), null, null, []);
     }
 
-    /// <inheritdoc/>
     public async ValueTask<KafkaError> Heartbeat(
         string group, ClassicIdentity member, int generation, CancellationToken cancellation) => CodeOf(
         coordinators.Find(group, out GroupCoordinator coordinator) is { } error
@@ -38,7 +35,6 @@ internal sealed class BrokerClassicGroups(ClusterView cluster, ClusterFeatures f
             : await coordinators.Host.Call<ClassicResponse>(
                 completed => coordinator.Classic.Heartbeat(group, member, generation, completed), cancellation));
 
-    /// <inheritdoc/>
     public async ValueTask<(KafkaError Error, KafkaError[] Members)> Leave(
         string group, IReadOnlyList<ClassicIdentity> members, CancellationToken cancellation)
     {
@@ -49,7 +45,6 @@ internal sealed class BrokerClassicGroups(ClusterView cluster, ClusterFeatures f
         return response is ClassicResponse.Left left ? (KafkaError.None, left.Members) : (CodeOf(response), []);
     }
 
-    /// <inheritdoc/>
     public async ValueTask<(KafkaError Error, KafkaError[] Offsets)> Commit(ClassicCommit commit, CancellationToken cancellation)
     {
         if ((coordinators.FindAllowingEmptyId(commit.Group, out GroupCoordinator coordinator)
@@ -71,7 +66,6 @@ internal sealed class BrokerClassicGroups(ClusterView cluster, ClusterFeatures f
         return (refused, refused == KafkaError.None ? [.. errors.Select(CoordinatorErrors.OfCommit)] : []);
     }
 
-    /// <inheritdoc/>
     public async ValueTask<(KafkaError Error, KafkaError[] Partitions)> DeleteOffsets(
         string group, IReadOnlyList<TopicPartition> partitions, CancellationToken cancellation)
     {

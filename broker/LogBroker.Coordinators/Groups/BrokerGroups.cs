@@ -13,16 +13,13 @@ internal sealed class BrokerGroups(
 
     private const int OffsetsPerCommitMax = 10_000;
 
-    /// <inheritdoc/>
     public IClassicGroups Classic { get; } = new BrokerClassicGroups(cluster, features, coordinators);
 
-    /// <inheritdoc/>
     public ValueTask<Result<CoordinatorLocation>> FindCoordinator(string group, CancellationToken cancellation) =>
         GroupChecks.GroupIdLength(group) is { } error
             ? ValueTask.FromResult<Result<CoordinatorLocation>>(error)
             : offsetsTopic.FindCoordinator(group, cancellation);
 
-    /// <inheritdoc/>
     public IMembership Join(OpenMemberStreamRequest opening, IMemberSink sink)
     {
         if (coordinators.Find(opening.Group, out GroupCoordinator coordinator) is { } error)
@@ -34,7 +31,6 @@ internal sealed class BrokerGroups(
         return coordinator.Members.Join(opening, sink);
     }
 
-    /// <inheritdoc/>
     public async ValueTask<Result<MemberHeartbeatResult>> Heartbeat(MemberHeartbeat heartbeat, CancellationToken cancellation)
     {
         if (coordinators.Find(heartbeat.Group, out GroupCoordinator coordinator) is { } error)
@@ -49,7 +45,6 @@ internal sealed class BrokerGroups(
             : OffsetsTopic.Kind.OutcomeUnknown(heartbeat.Group, "is not yet replicated to a majority");
     }
 
-    /// <inheritdoc/>
     public async ValueTask<BrokerError?> Leave(
         string group, string member, int memberEpoch, bool temporarily, CancellationToken cancellation)
     {
@@ -62,7 +57,6 @@ internal sealed class BrokerGroups(
             response => coordinator.Members.Leave(group, member, memberEpoch, temporarily, response), cancellation);
     }
 
-    /// <inheritdoc/>
     public async ValueTask<Result<BrokerError?[]>> Commit(OffsetCommit commit, CancellationToken cancellation)
     {
         if ((coordinators.Find(commit.Group, out GroupCoordinator coordinator) ?? TooMany("offsets", commit.Offsets.Count)) is { } error)
@@ -89,7 +83,6 @@ internal sealed class BrokerGroups(
             response => coordinator.Offsets.Import(group, offsets, topics, response), cancellation);
     }
 
-    /// <inheritdoc/>
     public async ValueTask<Result<StoredOffset[]>> FetchCommitted(
         string group, IReadOnlyList<TopicPartition>? partitions, CancellationToken cancellation)
     {
@@ -102,7 +95,6 @@ internal sealed class BrokerGroups(
             : stored;
     }
 
-    /// <inheritdoc/>
     public async ValueTask<Result<StoredOffset[]>> FetchCommitted(OffsetFetch fetch, CancellationToken cancellation)
     {
         (string group, _, _, IReadOnlyList<TopicPartition>? partitions) = fetch;
@@ -121,7 +113,6 @@ internal sealed class BrokerGroups(
             : coordinator.Runtime.Redirect(group);
     }
 
-    /// <inheritdoc/>
     public async ValueTask<IReadOnlyList<GroupListing>> List(CancellationToken cancellation)
     {
         var all = new List<GroupListing>();
@@ -136,7 +127,6 @@ internal sealed class BrokerGroups(
         return [.. all.OrderBy(g => g.Group, StringComparer.Ordinal)];
     }
 
-    /// <inheritdoc/>
     public async ValueTask<Result<DescribedGroup>> Describe(string group, CancellationToken cancellation)
     {
         if (coordinators.FindAllowingEmptyId(group, out GroupCoordinator coordinator) is { } error)
@@ -148,7 +138,6 @@ internal sealed class BrokerGroups(
             response => coordinator.Descriptions.Describe(group, KnownEndOffset, response), cancellation);
     }
 
-    /// <inheritdoc/>
     public async ValueTask<Result<OffsetChange[]>> Alter(
         string group, IReadOnlyList<OffsetTarget> targets, bool validateOnly, CancellationToken cancellation)
     {
@@ -171,7 +160,6 @@ internal sealed class BrokerGroups(
             response => coordinator.Offsets.Alter(group, targets, topics, validateOnly, response), cancellation);
     }
 
-    /// <inheritdoc/>
     public async ValueTask<BrokerError?> Delete(string group, bool validateOnly, CancellationToken cancellation)
     {
         if (coordinators.FindAllowingEmptyId(group, out GroupCoordinator coordinator) is { } error)

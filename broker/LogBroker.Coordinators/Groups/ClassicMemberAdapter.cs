@@ -100,11 +100,18 @@ internal sealed class ClassicMemberAdapter(CoordinatorRuntime runtime, ServedGro
             GroupMember? member = leaving[i].InstanceId is { } instanceId
                 ? group.Machine.FindInstance(instanceId)
                 : group.Machine.Find(leaving[i].MemberId);
-            bool matches = member is not null && (leaving[i].MemberId.Length == 0 || leaving[i].MemberId == member.Id);
-            codes[i] = member is null ? KafkaError.UnknownMemberId : matches ? KafkaError.None : KafkaError.FencedInstanceId;
-            if (matches)
+            if (member is null)
             {
-                members.Dispatch(group, new GroupEvent.MemberLeft(member!.Id, Math.Max(member.Epoch, 0), IsTemporary: false));
+                codes[i] = KafkaError.UnknownMemberId;
+            }
+            else if (leaving[i].MemberId.Length > 0 && leaving[i].MemberId != member.Id)
+            {
+                codes[i] = KafkaError.FencedInstanceId;
+            }
+            else
+            {
+                codes[i] = KafkaError.None;
+                members.Dispatch(group, new GroupEvent.MemberLeft(member.Id, Math.Max(member.Epoch, 0), IsTemporary: false));
             }
         }
 
@@ -143,10 +150,12 @@ internal sealed class ClassicMemberAdapter(CoordinatorRuntime runtime, ServedGro
 
         if (join.Member.InstanceId is { } instanceId)
         {
-            GroupMember? holder = group.Machine.FindInstance(instanceId);
-            return holder is null ? KafkaError.UnknownMemberId
-                : holder.Id != id ? KafkaError.FencedInstanceId
-                : KafkaError.None;
+            if (group.Machine.FindInstance(instanceId) is not { } holder)
+            {
+                return KafkaError.UnknownMemberId;
+            }
+
+            return holder.Id == id ? KafkaError.None : KafkaError.FencedInstanceId;
         }
 
         // An unknown member that owns nothing may join with the id it was given. One that owns partitions was removed from the group.

@@ -20,9 +20,12 @@ internal sealed class CoordinatedGroup(string id) : CoordinatedEntity(id)
     public long Rebalances => Classic?.Rebalances ?? Machine.Rebalances;
 
     /// <summary>The group as Kafka's tools show it.</summary>
-    public KafkaGroupInfo Kafka => Classic is not null ? Classic.Kafka
-        : Machine.Epoch > 0 ? KafkaGroupInfo.Of(Machine.Phase)
-        : new KafkaGroupInfo(GroupKind.Classic, nameof(ClassicGroupState.Empty), "", "");
+    public KafkaGroupInfo Kafka => this switch
+    {
+        { Classic: { } classic } => classic.Kafka,
+        { Machine.Epoch: > 0 } => KafkaGroupInfo.Of(Machine.Phase),
+        _ => new KafkaGroupInfo(GroupKind.Classic, nameof(ClassicGroupState.Empty), "", ""),
+    };
 
     /// <summary>Committed offsets by topic name. The topic id is checked on read, in case the topic was recreated.</summary>
     public Dictionary<TopicPartition, CommittedEntry> Offsets { get; } = [];
@@ -70,10 +73,12 @@ internal sealed class CoordinatedGroup(string id) : CoordinatedEntity(id)
         return topic => topics is null || topics.Contains(topic);
     }
 
-    public GroupDescription DescribeAt(long nowMs, GroupTopics topics) =>
-        Classic is not null ? Classic.DescribeAt(nowMs, topics)
-        : Machine.Epoch > 0 ? Machine.DescribeAt(nowMs)
-        : Machine.DescribeAt(nowMs) with { Kafka = Kafka };
+    public GroupDescription DescribeAt(long nowMs, GroupTopics topics) => this switch
+    {
+        { Classic: { } classic } => classic.DescribeAt(nowMs, topics),
+        { Machine.Epoch: > 0 } => Machine.DescribeAt(nowMs),
+        _ => Machine.DescribeAt(nowMs) with { Kafka = Kafka },
+    };
 
     /// <summary>Validates a commit by Kafka's rules, which let any member commit for any partition.</summary>
     public KafkaError ValidateCommit(ClassicCommit commit, long nowMs)
@@ -83,10 +88,13 @@ internal sealed class CoordinatedGroup(string id) : CoordinatedEntity(id)
             return Classic.ValidateCommit(commit.Member, commit.Generation, nowMs);
         }
 
+        if (commit.Generation < 0 && Machine.MembersCount == 0)
+        {
+            return KafkaError.None;
+        }
+
         bool isTooOld = !commit.SupportsEpochs && Machine.Find(commit.Member.MemberId) is { Metadata.Protocol: MemberProtocol.Consumer };
-        return commit.Generation < 0 && Machine.MembersCount == 0 ? KafkaError.None
-            : isTooOld ? KafkaError.UnsupportedVersion
-            : Validate(commit.Member, commit.Generation, out _);
+        return isTooOld ? KafkaError.UnsupportedVersion : Validate(commit.Member, commit.Generation, out _);
     }
 
     /// <summary>
@@ -129,9 +137,12 @@ internal sealed class CoordinatedGroup(string id) : CoordinatedEntity(id)
         }
 
         // While its join is pending, the member's epoch may have advanced without its knowledge.
-        return found.HasRequest && (generation == found.Epoch || generation == found.PreviousEpoch) ? KafkaError.RebalanceInProgress
-            : generation == found.Epoch ? KafkaError.None
-            : KafkaError.IllegalGeneration;
+        if (found.HasRequest && (generation == found.Epoch || generation == found.PreviousEpoch))
+        {
+            return KafkaError.RebalanceInProgress;
+        }
+
+        return generation == found.Epoch ? KafkaError.None : KafkaError.IllegalGeneration;
     }
 
     public void CloseStreams(BrokerError error)

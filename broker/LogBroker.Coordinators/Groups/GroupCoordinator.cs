@@ -20,7 +20,11 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
         LocalNode self, GroupSettings settings, ClusterMetrics metrics, CoordinatorRuntime runtime, ServedGroups groups,
         TakeoverSummary takeovers, ITransactionRouter router)
     {
-        (_self, _settings, Runtime, _groups, _takeovers) = (self, settings, runtime, groups, takeovers);
+        _self = self;
+        _settings = settings;
+        Runtime = runtime;
+        _groups = groups;
+        _takeovers = takeovers;
         var kinds = new GroupProtocolConverter(self, runtime, groups);
         _classic = new ClassicMembers(self, runtime, groups, kinds);
         Members = new GroupMembers(self, settings, runtime, groups, _classic);
@@ -49,7 +53,6 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
     /// <summary>Group descriptions for operators and metrics. Thread-safe.</summary>
     public GroupDescriptions Descriptions { get; }
 
-    /// <inheritdoc/>
     public bool CanLoad => _groups.AreTopicsKnown && _settings.IsReachable();
 
     /// <summary>Handles a change of topics or partition counts. Thread-safe.</summary>
@@ -62,7 +65,6 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
         }
     });
 
-    /// <inheritdoc/>
     public BrokerError? Load(IEnumerable<LiveRecord> liveRecords)
     {
         var records = new Dictionary<CoordinatedGroup, List<GroupRecord>>();
@@ -83,7 +85,8 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
                     return GroupErrors.UnreadableClassic(group.Id);
                 }
 
-                (group.ClassicRecord, group.EmptySinceMs) = (classic, live.TimestampMs);
+                group.ClassicRecord = classic;
+                group.EmptySinceMs = live.TimestampMs;
                 group.Classic = new ClassicGroupMachine(group.Id, _groups.Limits, classic);
                 continue;
             }
@@ -100,7 +103,10 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
             }
 
             ofGroup.Add(record.Value);
-            group.EmptySinceMs = record.Value is GroupRecord.GroupEpochRecord ? live.TimestampMs : group.EmptySinceMs;
+            if (record.Value is GroupRecord.GroupEpochRecord)
+            {
+                group.EmptySinceMs = live.TimestampMs;
+            }
         }
 
         foreach (CoordinatedGroup group in _groups.All)
@@ -117,7 +123,6 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
         return null;
     }
 
-    /// <inheritdoc/>
     public void OnServing()
     {
         Members.StartTimers();
@@ -126,10 +131,8 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
         Offsets.DeleteOffsets(isExpiry: false);
     }
 
-    /// <inheritdoc/>
     public void OnLoadFailed(BrokerError error) => GroupLog.GroupsUnreadable(_self.Log, Runtime.Replica.Name.ToString(), error.Message);
 
-    /// <inheritdoc/>
     public void Unload()
     {
         foreach (CoordinatedGroup group in _groups.All)
@@ -144,7 +147,6 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
         Descriptions.Publish();
     }
 
-    /// <inheritdoc/>
     public void OnCommitted(CoordinatedEntity entity)
     {
         if (entity is CoordinatedGroup group)
@@ -153,10 +155,8 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
         }
     }
 
-    /// <inheritdoc/>
     public void Receive(NodeId from, TransactionMessage message) => _transactions.Receive(from, message);
 
-    /// <inheritdoc/>
     public void CheckTimers(long nowMs)
     {
         Members.CheckTimers(nowMs);
@@ -164,7 +164,6 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
         _offsetWriter.CheckTimers(nowMs);
     }
 
-    /// <inheritdoc/>
     public void Maintain() => Descriptions.Publish();
 
     /// <summary>Loads a committed or pending offset, and skips an unreadable one. False for other records.</summary>

@@ -23,7 +23,10 @@ internal sealed class GroupCoordinators : IReplicaPlugin
         LocalNode self, GroupSettings settings, ClusterMetrics metrics, IBrokerThreads threads, ClusterView cluster,
         ITransactionRouter router)
     {
-        (_self, _settings, _cluster, _takeovers) = (self, settings, cluster, new TakeoverSummary(self.Log));
+        _self = self;
+        _settings = settings;
+        _cluster = cluster;
+        _takeovers = new TakeoverSummary(self.Log);
         Host = new CoordinatorHost<GroupCoordinator>(
             self, threads, cluster, OffsetsTopic.Kind, settings.WaitingBytesMax,
             runtime => new GroupCoordinator(
@@ -46,7 +49,6 @@ internal sealed class GroupCoordinators : IReplicaPlugin
         return GroupChecks.GroupIdLength(group) ?? Host.Find(group, out coordinator);
     }
 
-    /// <inheritdoc/>
     public void Attach(PartitionReplica replica) => Host.Attach(replica);
 
     /// <summary>Wakes the coordinators that waited for the topics.</summary>
@@ -75,13 +77,19 @@ internal sealed class GroupCoordinators : IReplicaPlugin
         if (Topics() is { } topics && !ReferenceEquals(topics, _notifiedTopics))
         {
             _notifiedTopics = topics;
-            Host.All.ToList().ForEach(coordinator => coordinator.OnTopicsChanged());
+            foreach (var coordinator in Host.All.ToList())
+            {
+                coordinator.OnTopicsChanged();
+            }
         }
 
         if (nowMs - _lastExpiryCheckMs >= _settings.OffsetsCheckMs)
         {
             _lastExpiryCheckMs = nowMs;
-            Host.All.ToList().ForEach(coordinator => coordinator.Offsets.Expire());
+            foreach (var coordinator in Host.All.ToList())
+            {
+                coordinator.Offsets.Expire();
+            }
         }
 
         Host.Tick();

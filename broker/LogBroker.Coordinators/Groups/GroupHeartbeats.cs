@@ -103,13 +103,15 @@ internal sealed class GroupHeartbeats(CoordinatorRuntime runtime, ServedGroups g
         public void Await(Action<Result<MemberHeartbeatResult>> response, bool isFull, int? groupIntervalMs)
         {
             _respond?.Invoke(new BrokerError(ErrorCode.Timeout, "this heartbeat was superseded by a later one from the same member"));
-            (_respond, _wantsFullAssignment) = (response, isFull);
+            _respond = response;
+            _wantsFullAssignment = isFull;
             _groupIntervalMs = groupIntervalMs;
         }
 
         public void Assigned(MemberMessage.Assigned assignment)
         {
-            (_assignment, _isAssignmentUnsent) = (assignment, true);
+            _assignment = assignment;
+            _isAssignmentUnsent = true;
             Alive(assignment.Epoch);
         }
 

@@ -73,7 +73,11 @@ internal sealed class GroupLags(
         foreach (GroupPartitionLag lag in lags)
         {
             count++;
-            known += lag.IsKnown ? 1 : 0;
+            if (lag.IsKnown)
+            {
+                known++;
+            }
+
             greatest = Math.Max(greatest, value(lag));
         }
 
@@ -117,7 +121,8 @@ internal sealed class GroupLags(
         HostedTopics hosted = cluster.Hosted;
         foreach (StoredOffset stored in group.Partitions)
         {
-            (string topic, int index) = (stored.Partition.Topic, stored.Partition.Partition);
+            string topic = stored.Partition.Topic;
+            int index = stored.Partition.Partition;
             if (hosted.Find(topic) is { } found && (uint)index < (uint)found.Partitions.Length)
             {
                 long next = stored is { Offset: LogicalOffset.Latest, IsCommitted: true } ? long.MaxValue : Math.Max(stored.Offset, -1);

@@ -210,7 +210,8 @@ internal sealed class GroupMembers(
     {
         Action<BrokerError>? onRefused = refused;
         Action<BrokerError?>? completed = response;
-        (refused, response) = (null, null);
+        refused = null;
+        response = null;
         if (completed is not null)
         {
             completed(error);
@@ -233,7 +234,8 @@ internal sealed class GroupMembers(
         if (_effects.Refused is { } refusal)
         {
             refused?.Invoke(refusal);
-            (refused, response) = (null, null);
+            refused = null;
+            response = null;
         }
 
         MemberMessage[] messages = [.. _effects.Send];
@@ -264,7 +266,13 @@ internal sealed class GroupMembers(
         RecordToWrite[] records = [.. _effects.Append.Select(r => new RecordToWrite(r.WriteKey(), r.WriteValue()))];
         var change = new CoordinatorWrite(group, records)
         {
-            Apply = () => group.EmptySinceMs = writesEpoch ? self.WallClockMs : group.EmptySinceMs,
+            Apply = () =>
+            {
+                if (writesEpoch)
+                {
+                    group.EmptySinceMs = self.WallClockMs;
+                }
+            },
             Callback = response,
             DeadlineMs = response is null ? long.MaxValue : self.MonotonicMs + settings.CommitMsMax,
         };

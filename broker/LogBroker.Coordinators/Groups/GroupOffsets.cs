@@ -128,10 +128,13 @@ internal sealed class GroupOffsets(
         string id, IReadOnlyList<TopicPartition> partitions, Action<(KafkaError, KafkaError[])> response) => runtime.Post(() =>
     {
         CoordinatedGroup? group = groups.Find(id);
-        KafkaError refused = runtime.Refusal(id) is { } error ? CoordinatorErrors.Of(error)
-            : group is null ? KafkaError.GroupIdNotFound
-            : group.Classic is { MembersCount: > 0 } classic && classic.ProtocolType != ConsumerProtocol.Type ? KafkaError.NonEmptyGroup
-            : KafkaError.None;
+        KafkaError refused = group switch
+        {
+            _ when runtime.Refusal(id) is { } error => CoordinatorErrors.Of(error),
+            null => KafkaError.GroupIdNotFound,
+            { Classic: { MembersCount: > 0, ProtocolType: not ConsumerProtocol.Type } } => KafkaError.NonEmptyGroup,
+            _ => KafkaError.None,
+        };
         if (refused != KafkaError.None)
         {
             response((refused, []));
@@ -377,8 +380,16 @@ internal sealed class GroupOffsets(
             var tombstones = new List<(TopicPartition, CommittedEntry?)>();
             foreach ((TopicPartition partition, CommittedEntry entry) in group.Offsets)
             {
-                long unusedSinceMs = isEmpty ? Math.Max(group.EmptySinceMs, entry.CommittedAtMs)
-                    : isSubscribedTo(partition.Topic) ? long.MaxValue : entry.CommittedAtMs;
+                long unusedSinceMs = entry.CommittedAtMs;
+                if (isEmpty)
+                {
+                    unusedSinceMs = Math.Max(group.EmptySinceMs, entry.CommittedAtMs);
+                }
+                else if (isSubscribedTo(partition.Topic))
+                {
+                    unusedSinceMs = long.MaxValue;
+                }
+
                 if (groups.IsDeleted(entry.Topic) || (isExpiry && unusedSinceMs <= beforeMs))
                 {
                     tombstones.Add((partition, null));

@@ -16,7 +16,6 @@ internal sealed class GroupTransactions(
     private TransactionGate? _gate;
     private long _lastPosition;
 
-    /// <inheritdoc/>
     public long CommittedPosition { get; private set; }
 
     private TransactionGate Gate => _gate ??= new TransactionGate(self, runtime.Replica.Id, this, router);
@@ -27,9 +26,13 @@ internal sealed class GroupTransactions(
     /// </summary>
     public void Admit(string group, TransactionalWrite write, Action<BrokerError?> refuse, Action<Admission> then)
     {
-        Result<Admission?> admission = runtime.Refusal(group) is { } refusal ? refusal
-            : write.Producer.IsTransactional ? Gate.Check(write)
-            : TransactionErrors.NotTransactional(write.Producer);
+        BrokerError? refusal = runtime.Refusal(group);
+        if (refusal is null && !write.Producer.IsTransactional)
+        {
+            refusal = TransactionErrors.NotTransactional(write.Producer);
+        }
+
+        Result<Admission?> admission = refusal is null ? Gate.Check(write) : refusal;
         if (admission is { IsOk: true, Value: null })
         {
             Gate.Hold(new HeldWrite(write, 0, error => Resume(group, write, error, refuse, then)));
@@ -58,7 +61,11 @@ internal sealed class GroupTransactions(
         long position = _lastPosition + 1;
         if (offsets.TryWrite(group, [.. pending.Select(offset => offset.Record(group.Id))], Respond, () => OnCommitted(position)))
         {
-            Array.ForEach(pending, offset => Add(group, offset));
+            foreach (var offset in pending)
+            {
+                Add(group, offset);
+            }
+
             Gate.OnWritten(producer.Id, _lastPosition = position);
             runtime.WakeAt(Gate.WakeAtMs);
         }
@@ -102,12 +109,13 @@ internal sealed class GroupTransactions(
 
     public void Unload()
     {
-        (TransactionGate? gate, _gate, _markers) = (_gate, null, new CoordinatedEntity(""));
+        TransactionGate? gate = _gate;
+        _gate = null;
+        _markers = new CoordinatedEntity("");
         _groupsOf.Clear();
         gate?.Close();
     }
 
-    /// <inheritdoc/>
     public void AppendMarker(ProducerId producer, Marker marker, Action<long> appended)
     {
         _groupsOf.Remove(producer, out HashSet<string>? ids);

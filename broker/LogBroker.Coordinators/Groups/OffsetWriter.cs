@@ -29,7 +29,11 @@ internal sealed class OffsetWriter(LocalNode self, GroupSettings settings, Coord
         ];
         if (TryWrite(group, records, response, () => Apply(group, entries, removed.Length)))
         {
-            Array.ForEach(removed, group.PendingOffsets.Remove);
+            foreach (PendingOffset offset in removed)
+            {
+                group.PendingOffsets.Remove(offset);
+            }
+
             group.PendingOffsets.UncommittedRemovals += removed.Length;
         }
     }
@@ -67,13 +71,20 @@ internal sealed class OffsetWriter(LocalNode self, GroupSettings settings, Coord
             RetryFetches();
         }
 
-        _fetches.ForEach(fetch => runtime.WakeAt(fetch.DeadlineMs));
+        foreach (var fetch in _fetches)
+        {
+            runtime.WakeAt(fetch.DeadlineMs);
+        }
     }
 
     public void RetryFetches()
     {
-        (List<(long, Action Retry)> fetches, _fetches) = (_fetches, []);
-        fetches.ForEach(static fetch => fetch.Retry());
+        List<(long, Action Retry)> fetches = _fetches;
+        _fetches = [];
+        foreach (var fetch in fetches)
+        {
+            fetch.Retry();
+        }
     }
 
     private void Apply(CoordinatedGroup group, List<(TopicPartition Partition, CommittedEntry? Entry)> entries, int removed)

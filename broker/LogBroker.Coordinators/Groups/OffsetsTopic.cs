@@ -4,7 +4,7 @@ namespace LogBroker.Coordinators;
 internal static class OffsetsTopic
 {
     /// <summary>The same name as in Kafka.</summary>
-    public const string Name = "__consumer_offsets";
+    public const string Name = InternalTopics.Offsets;
 
     public static CoordinatorKind Kind { get; } = new("group", Name);
 

@@ -33,7 +33,8 @@ internal sealed class RemoteEndOffsets(LocalNode self, PeerRouter peers, long fi
                 return;
             }
 
-            (_requestedMs, _lastRequestId) = (nowMs, _lastRequestId + 1);
+            _requestedMs = nowMs;
+            _lastRequestId++;
             foreach (KeyValuePair<(string, PartitionId), Report> old in _reports.Where(t => nowMs - t.Value.AtMs > ExpiryMs).ToArray())
             {
                 _reports.Remove(old.Key);

@@ -68,7 +68,11 @@ internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoor
             for (int first = 0, end = 0; first < group.Partitions.Count; first = end)
             {
                 string name = group.Partitions[first].Partition.Topic;
-                end = group.Partitions[^1].Partition.Topic == name ? group.Partitions.Count : end;
+                if (group.Partitions[^1].Partition.Topic == name)
+                {
+                    end = group.Partitions.Count;
+                }
+
                 while (end < group.Partitions.Count && group.Partitions[end].Partition.Topic == name)
                 {
                     end++;
@@ -103,7 +107,12 @@ internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoor
             _readers[(group.Group, topic.Name)] = reader = new Reader();
         }
 
-        (long records, long small, long committed, int commits, bool isKnown, Backlog worst) = (0, 0, 0, 0, true, default);
+        long records = 0;
+        long small = 0;
+        long committed = 0;
+        int commits = 0;
+        bool isKnown = true;
+        Backlog worst = default;
         for (int i = first; i < end; i++)
         {
             StoredOffset stored = group.Partitions[i];
@@ -113,7 +122,12 @@ internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoor
                 continue;
             }
 
-            (committed, commits) = stored.Offset >= 0 ? (committed + stored.Offset, commits + 1) : (committed, commits);
+            if (stored.Offset >= 0)
+            {
+                committed += stored.Offset;
+                commits++;
+            }
+
             if (topic.Partitions[index] is not var (logStart, logEnd))
             {
                 isKnown = false;
@@ -124,12 +138,21 @@ internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoor
             long next = isAtEnd ? logEnd.Value : Math.Max(stored.Offset, logStart.Value);
             var backlog = new Backlog(index, next, topic.Info.GapsOf(index).RecordsBetween(next, logEnd.Value));
             records += backlog.Records;
-            small += backlog.Records <= MarkersMax ? backlog.Records : 0;
-            worst = backlog.Records > worst.Records ? backlog : worst;
+            if (backlog.Records <= MarkersMax)
+            {
+                small += backlog.Records;
+            }
+
+            if (backlog.Records > worst.Records)
+            {
+                worst = backlog;
+            }
         }
 
         reader.Lag = new GroupTopicLag(group.Group, topic.Name, group.Members, isKnown ? records : null, null, committed, commits);
-        (reader.Pass, reader.Worst, reader.SmallLags) = (_pass, worst, small);
+        reader.Pass = _pass;
+        reader.Worst = worst;
+        reader.SmallLags = small;
         TakeRemoteAge(reader, topic.Id);
         if (worst.Records == 0)
         {
@@ -198,7 +221,8 @@ internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoor
             }
 
             HostedPartition partition = topic.Partitions[reader.Worst.Partition];
-            (Lookup lookup, Offset next) = (new Lookup(reader.Worst, self.WallClockMs), new Offset(reader.Worst.Next));
+            Lookup lookup = new Lookup(reader.Worst, self.WallClockMs);
+            Offset next = new Offset(reader.Worst.Next);
             reader.LookupPass = _pass;
             if (partition.Replica is { View.Serves: true } replica)
             {

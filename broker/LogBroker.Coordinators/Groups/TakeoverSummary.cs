@@ -38,7 +38,10 @@ internal sealed class TakeoverSummary(ILogger log)
                 return;
             }
 
-            (groups, partitions, _groups, _partitions) = (_groups, _partitions, 0, 0);
+            groups = _groups;
+            partitions = _partitions;
+            _groups = 0;
+            _partitions = 0;
         }
 
         GroupLog.GroupsTakenOver(log, groups, partitions);

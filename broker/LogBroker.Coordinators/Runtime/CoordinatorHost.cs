@@ -24,7 +24,6 @@ internal sealed class CoordinatorHost<T>(
 
     private HostedPartition[] Partitions => cluster.Hosted.Find(kind.Topic)?.Partitions ?? [];
 
-    /// <inheritdoc/>
     public void Attach(PartitionReplica replica)
     {
         if (replica.Topic.Name == kind.Topic)
@@ -33,12 +32,15 @@ internal sealed class CoordinatorHost<T>(
         }
     }
 
-    /// <inheritdoc/>
     public void Tick()
     {
         long nowMs = self.MonotonicMs;
         bool refreshes = nowMs - _refreshedMs >= RefreshMs;
-        _refreshedMs = refreshes ? nowMs : _refreshedMs;
+        if (refreshes)
+        {
+            _refreshedMs = nowMs;
+        }
+
         foreach (HostedPartition partition in Partitions)
         {
             CoordinatorRuntime? runtime = RuntimeOf(partition);

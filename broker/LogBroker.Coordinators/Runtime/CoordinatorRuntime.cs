@@ -38,7 +38,8 @@ internal sealed class CoordinatorRuntime : IReplicaHook
     public CoordinatorRuntime(
         PartitionReplica replica, CoordinatorKind kind, long waitingBytesMax, Func<CoordinatorRuntime, ICoordinator> create)
     {
-        (_replica, Kind) = (replica, kind);
+        _replica = replica;
+        Kind = kind;
         Store = new CoordinatorStore(replica);
         Writer = new CoordinatorWriter(this, replica, waitingBytesMax);
         Coordinator = create(this);
@@ -54,7 +55,6 @@ internal sealed class CoordinatorRuntime : IReplicaHook
 
     public PartitionReplica Replica => _replica;
 
-    /// <inheritdoc/>
     public bool ReadsCommittedRecords => true;
 
     public CoordinatorStage Stage { get; private set; }
@@ -94,14 +94,16 @@ internal sealed class CoordinatorRuntime : IReplicaHook
     public BrokerError WhyNotServed(string id) => _loadError ?? Redirect(id);
 
     /// <summary>Returns the error that redirects the client or makes it wait. Thread-safe.</summary>
-    public BrokerError Redirect(string id) => _replica.View is var view && view.Leader == _replica.Self.Id
-        ? Kind.Loading(id, _replica.Name)
-        : Kind.NotCoordinator(id, _replica.Name, view, _replica.Context.Env.ClientAddressOf(view.Leader));
+    public BrokerError Redirect(string id)
+    {
+        ReplicaView view = _replica.View;
+        return view.Leader == _replica.Self.Id
+            ? Kind.Loading(id, _replica.Name)
+            : Kind.NotCoordinator(id, _replica.Name, view, _replica.Context.Env.ClientAddressOf(view.Leader));
+    }
 
-    /// <inheritdoc/>
     public void OnLeaderChanged() => _replica.Schedule();
 
-    /// <inheritdoc/>
     public void OnPoll()
     {
         ReplicaView view = _replica.View;
@@ -110,11 +112,17 @@ internal sealed class CoordinatorRuntime : IReplicaHook
             Unload();
         }
 
-        _loadError = view.Serves ? _loadError : null; // retry loading in the next leadership
+        // Retry loading in the next leadership.
+        if (!view.Serves)
+        {
+            _loadError = null;
+        }
+
         // Wait for the in-flight batch first: until it completes, it is unknown what there is to load.
         if (Stage == CoordinatorStage.Unloaded && view.Serves && _loadError is null && !Writer.IsWriting && NowMs >= _loadNotBeforeMs)
         {
-            (Stage, Epoch) = (CoordinatorStage.Loading, view.ServesSince);
+            Stage = CoordinatorStage.Loading;
+            Epoch = view.ServesSince;
         }
 
         if (Stage == CoordinatorStage.Loading)
@@ -155,7 +163,8 @@ internal sealed class CoordinatorRuntime : IReplicaHook
     /// <summary>Unloads the coordinator, because another node leads the partition or this one will reload it.</summary>
     public void Unload()
     {
-        (Stage, WakeAtMs) = (CoordinatorStage.Unloaded, long.MaxValue);
+        Stage = CoordinatorStage.Unloaded;
+        WakeAtMs = long.MaxValue;
         Writer.FailQueued();
         Coordinator.Unload();
     }
@@ -206,7 +215,9 @@ internal sealed class CoordinatorRuntime : IReplicaHook
         }
         else
         {
-            (Stage, WakeAtMs, HasUnpublishedChanges) = (CoordinatorStage.Serving, long.MaxValue, true);
+            Stage = CoordinatorStage.Serving;
+            WakeAtMs = long.MaxValue;
+            HasUnpublishedChanges = true;
             Coordinator.OnServing();
         }
     }

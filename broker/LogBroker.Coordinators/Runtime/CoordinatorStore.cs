@@ -112,7 +112,14 @@ internal sealed class CoordinatorStore(PartitionReplica replica)
     private IStateStore State => replica.Context.Env.Logs.State;
 
     /// <summary>Time since the view was last confirmed current. A timestamp in the future counts as infinitely old.</summary>
-    private long AgeMs => replica.Self.WallClockMs - _asOfMs is >= -ClockSlackMs and var ageMs ? ageMs : long.MaxValue;
+    private long AgeMs
+    {
+        get
+        {
+            long ageMs = replica.Self.WallClockMs - _asOfMs;
+            return ageMs >= -ClockSlackMs ? ageMs : long.MaxValue;
+        }
+    }
 
     private void Open(LogBounds bounds, bool isLeading)
     {

@@ -109,7 +109,11 @@ internal sealed class CoordinatorWriter(CoordinatorRuntime runtime, PartitionRep
             }
 
             change.Complete(null);
-            change.Notifications.ForEach(notify => notify());
+            foreach (var notify in change.Notifications)
+            {
+                notify();
+            }
+
             if (isServing)
             {
                 runtime.Coordinator.OnCommitted(change.Entity);

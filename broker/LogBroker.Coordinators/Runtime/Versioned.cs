@@ -33,4 +33,21 @@ internal static class Versioned
             return null;
         }
     }
+
+    /// <summary>Parses a struct whose version the caller has checked; null if it is malformed, or if bytes are left over.</summary>
+    public static T? ReadWhole<T>(ReadOnlySpan<byte> bytes)
+        where T : class, IKafkaMessage<T>
+    {
+        try
+        {
+            var reader = new KafkaReader(new ReadOnlySequence<byte>(bytes.ToArray()));
+            short version = reader.Int16();
+            T value = T.Read(ref reader, version);
+            return reader.Remaining == 0 ? value : null;
+        }
+        catch (KafkaFormatException)
+        {
+            return null;
+        }
+    }
 }

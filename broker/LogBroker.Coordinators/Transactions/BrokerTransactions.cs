@@ -11,23 +11,19 @@ internal sealed class BrokerTransactions(
     private const int AbortAttemptsMax = 50;
     private static readonly TimeSpan AbortInterval = TimeSpan.FromMilliseconds(100);
 
-    /// <inheritdoc/>
     public bool IsUnused => cluster.MayMissTopics is null && cluster.Hosted.Find(TransactionsTopic.Name) is null;
 
-    /// <inheritdoc/>
     public async ValueTask<Result<CoordinatorLocation>> FindCoordinator(string id, CancellationToken cancellation) =>
         (cluster.NotReady ?? await features.Use(ClusterFeature.Transactions, cancellation)) is { } error
             ? error
             : await topic.FindCoordinator(id, cancellation);
 
-    /// <inheritdoc/>
     public async ValueTask<Result<ProducerIdentity>> Init(TransactionInit init, CancellationToken cancellation) =>
         (TransactionCoordinatorErrors.CheckId(init.Id) ?? TransactionCoordinatorErrors.CheckTimeout(init.TimeoutMs, settings.TimeoutMsMax))
             is { } error
             ? error
             : await Call<ProducerIdentity>(init.Id, (coordinator, response) => coordinator.Init(init, response), cancellation);
 
-    /// <inheritdoc/>
     public async ValueTask<BrokerError?> Add(
         TransactionCaller caller, IReadOnlyList<PartitionId> partitions, CancellationToken cancellation)
     {
@@ -37,28 +33,23 @@ internal sealed class BrokerTransactions(
         return (await Call<bool>(caller.Id, Request, cancellation)).Error;
     }
 
-    /// <inheritdoc/>
     public async ValueTask<BrokerError?> AddGroup(TransactionCaller caller, string group, CancellationToken cancellation)
     {
         Result<PartitionId> partition = await offsetsTopic.PartitionOf(group, cancellation);
         return partition.IsOk ? await Add(caller, [partition.Value], cancellation) : partition.Error;
     }
 
-    /// <inheritdoc/>
     public ValueTask<Result<ProducerIdentity>> End(TransactionCaller caller, TransactionEnd how, CancellationToken cancellation) =>
         Call<ProducerIdentity>(caller.Id, (coordinator, response) => coordinator.End(caller, how, response), cancellation);
 
-    /// <inheritdoc/>
     public ValueTask<Result<TransactionDescription>> Abort(string id, CancellationToken cancellation) => IsUnused
         ? ValueTask.FromResult<Result<TransactionDescription>>(TransactionCoordinatorErrors.Unknown(id))
         : Call<TransactionDescription>(id, (coordinator, response) => coordinator.Abort(id, response), cancellation);
 
-    /// <inheritdoc/>
     public ValueTask<Result<TransactionDescription>> Describe(string id, CancellationToken cancellation) => IsUnused
         ? ValueTask.FromResult<Result<TransactionDescription>>(TransactionCoordinatorErrors.Unknown(id))
         : Call<TransactionDescription>(id, (coordinator, response) => coordinator.Describe(id, response), cancellation);
 
-    /// <inheritdoc/>
     public async ValueTask<Result<TransactionDescription[]>> List(CancellationToken cancellation)
     {
         if (cluster.NotReady is { } error)
@@ -82,7 +73,6 @@ internal sealed class BrokerTransactions(
         return all.OrderBy(static t => t.Id, StringComparer.Ordinal).ToArray();
     }
 
-    /// <inheritdoc/>
     public async ValueTask<BrokerError?> Abort(TopicPartition partition, ProducerIdentity producer, CancellationToken cancellation)
     {
         Offset? first = null;
@@ -109,7 +99,6 @@ internal sealed class BrokerTransactions(
             ErrorCode.OutcomeUnknown, $"the coordinator of producer id {producer.Id} has not ended its transaction in time");
     }
 
-    /// <inheritdoc/>
     public ValueTask<Result<ProducerDescription[]>> DescribeProducers(TopicPartition partition, CancellationToken cancellation) =>
         DescribeProducers(partition, allowsFollower: true, cancellation);
 

@@ -26,7 +26,11 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
         LocalNode self, TransactionSettings settings, CoordinatorRuntime runtime, ClusterView cluster, ITransactionRouter router,
         TransactionMetrics metrics)
     {
-        (_self, _settings, Runtime, _cluster, _router) = (self, settings, runtime, cluster, router);
+        _self = self;
+        _settings = settings;
+        Runtime = runtime;
+        _cluster = cluster;
+        _router = router;
         _store = new TransactionStore(self, runtime, cluster, router, metrics);
         _requests = new TransactionRequests(self, settings, runtime, _store, metrics);
     }
@@ -42,7 +46,11 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
         (entity, state) =>
         {
             // The new epoch fences every late request, so any connection may be used again.
-            entity.Connection = entity.State is { OpenPartitions.IsEmpty: true, Name.Number: 0 } ? 0 : entity.Connection;
+            if (entity.State is { OpenPartitions.IsEmpty: true, Name.Number: 0 })
+            {
+                entity.Connection = 0;
+            }
+
             _requests.AfterMarkers(entity, error => response(error is null ? state.Identity : error));
         },
         error => response(error)));
@@ -91,7 +99,6 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
 
     public Result<TransactionDescription[]> List() => Runtime.Refusal("") is { } error ? error : _store.All.Select(Describe).ToArray();
 
-    /// <inheritdoc/>
     public void Receive(NodeId from, TransactionMessage message)
     {
         switch (Runtime.IsServing ? message : null)
@@ -111,7 +118,6 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
         }
     }
 
-    /// <inheritdoc/>
     public BrokerError? Load(IEnumerable<LiveRecord> liveRecords)
     {
         long connection = TransactionCaller.NextConnection();
@@ -129,20 +135,16 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
         return null;
     }
 
-    /// <inheritdoc/>
     public void OnServing() => Runtime.WakeAt(0);
 
-    /// <inheritdoc/>
     public void OnLoadFailed(BrokerError error) => TransactionLog.Unreadable(_self.Log, Runtime.Replica.Name.ToString(), error.Message);
 
-    /// <inheritdoc/>
     public void Unload()
     {
         _store.Clear();
         OpenStartTimesMs = [];
     }
 
-    /// <inheritdoc/>
     public void CheckTimers(long nowMs)
     {
         foreach (TransactionalId entity in _store.Active.ToArray())
@@ -161,14 +163,17 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
         {
             _expireAtMs = nowMs + Math.Clamp(_settings.IdExpiryMs, ExpiryCheckMsMin, ExpiryCheckMsMax);
             long beforeMs = _self.DeletionClockMs - _settings.IdExpiryMs;
-            _store.All.Where(e => e is { WakeAtMs: long.MaxValue, Pending.Count: 0 } && e.State.UpdatedMs <= beforeMs).ToList()
-                .ForEach(_store.Remove);
+            TransactionalId[] expired =
+                [.. _store.All.Where(e => e is { WakeAtMs: long.MaxValue, Pending.Count: 0 } && e.State.UpdatedMs <= beforeMs)];
+            foreach (TransactionalId entity in expired)
+            {
+                _store.Remove(entity);
+            }
         }
 
         Runtime.WakeAt(_expireAtMs);
     }
 
-    /// <inheritdoc/>
     public void Maintain() =>
         OpenStartTimesMs = [.. _store.Active.Where(static e => !e.State.OpenPartitions.IsEmpty).Select(static e => e.State.StartMs)];
 

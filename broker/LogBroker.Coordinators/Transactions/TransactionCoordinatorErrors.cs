@@ -10,9 +10,17 @@ internal static class TransactionCoordinatorErrors
     /// <summary>The longest transactional id. As in Kafka, record keys store its length in 16 bits.</summary>
     private const int IdBytesMax = short.MaxValue;
 
-    public static BrokerError? CheckId(string id) => System.Text.Encoding.UTF8.GetByteCount(id) is var bytes and (0 or > IdBytesMax)
-        ? new BrokerError(ErrorCode.InvalidArgument, $"transactional id {ShownValue.Of(id)} has {bytes} bytes, but needs 1 to {IdBytesMax}")
-        : null;
+    public static BrokerError? CheckId(string id)
+    {
+        int bytes = System.Text.Encoding.UTF8.GetByteCount(id);
+        if (bytes is > 0 and <= IdBytesMax)
+        {
+            return null;
+        }
+
+        return new BrokerError(
+            ErrorCode.InvalidArgument, $"transactional id {ShownValue.Of(id)} has {bytes} bytes, but needs 1 to {IdBytesMax}");
+    }
 
     public static BrokerError? CheckTimeout(int timeoutMs, int timeoutMsMax) => timeoutMs >= 1 && timeoutMs <= timeoutMsMax
         ? null

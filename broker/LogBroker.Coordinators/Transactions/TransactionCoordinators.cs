@@ -14,7 +14,8 @@ internal sealed class TransactionCoordinators : IReplicaPlugin
         LocalNode self, TransactionSettings settings, Meter meter, IBrokerThreads threads, ClusterView cluster,
         TransactionParticipants participants)
     {
-        (_cluster, _participants) = (cluster, participants);
+        _cluster = cluster;
+        _participants = participants;
         var metrics = new TransactionMetrics(meter);
         Host = new CoordinatorHost<TransactionCoordinator>(
             self, threads, cluster, TransactionsTopic.Kind, WaitingBytesMax,
@@ -32,15 +33,19 @@ internal sealed class TransactionCoordinators : IReplicaPlugin
 
     public CoordinatorHost<TransactionCoordinator> Host { get; }
 
-    /// <inheritdoc/>
     public void Attach(PartitionReplica replica) => Host.Attach(replica);
 
     /// <summary>
     /// Raises the data directory's format version once the cluster has transactions. If the disk is full, that is left to the first
     /// transactional batch.
     /// </summary>
-    public void OnTopicsKnown() => _ = _cluster.Hosted.Find(TransactionsTopic.Name) is not null && _participants.TryRaiseFormat();
+    public void OnTopicsKnown()
+    {
+        if (_cluster.Hosted.Find(TransactionsTopic.Name) is not null)
+        {
+            _participants.TryRaiseFormat();
+        }
+    }
 
-    /// <inheritdoc/>
     public void Tick() => Host.Tick();
 }

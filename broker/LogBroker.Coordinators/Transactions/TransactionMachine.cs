@@ -89,17 +89,36 @@ internal readonly struct TransactionMachine(string id, TransactionState? state, 
         }
 
         ImmutableHashSet<PartitionId> open = state.OpenPartitions.Union(partitions);
-        return open.Count == state.OpenPartitions.Count ? state
-            : open.Count > PartitionsMax ? TransactionCoordinatorErrors.TooManyPartitions(id, PartitionsMax)
-            : state with { OpenPartitions = open, StartMs = state.OpenPartitions.IsEmpty ? nowMs : state.StartMs, Previous = null };
+        if (open.Count == state.OpenPartitions.Count)
+        {
+            return state;
+        }
+
+        if (open.Count > PartitionsMax)
+        {
+            return TransactionCoordinatorErrors.TooManyPartitions(id, PartitionsMax);
+        }
+
+        return state with { OpenPartitions = open, StartMs = state.OpenPartitions.IsEmpty ? nowMs : state.StartMs, Previous = null };
     }
 
     /// <summary>Checks that a producer may write to a partition. Some protocol versions add the partition implicitly (T9).</summary>
-    public Decision Admit(ProducerIdentity producer, PartitionId partition, bool addsPartition) =>
-        addsPartition ? Add(producer, [partition])
-        : CheckProducer(producer) is { } error ? error
-        : state!.OpenPartitions.Contains(partition) ? state
-        : TransactionCoordinatorErrors.InvalidState(id, "has no open transaction with this partition; add the partition first");
+    public Decision Admit(ProducerIdentity producer, PartitionId partition, bool addsPartition)
+    {
+        if (addsPartition)
+        {
+            return Add(producer, [partition]);
+        }
+
+        if (CheckProducer(producer) is { } error)
+        {
+            return error;
+        }
+
+        return state!.OpenPartitions.Contains(partition)
+            ? state
+            : TransactionCoordinatorErrors.InvalidState(id, "has no open transaction with this partition; add the partition first");
+    }
 
     /// <summary>Ends the open transaction. Repeating the last commit or abort gives the same result in any protocol version (T4).</summary>
     public Decision End(ProducerIdentity producer, TransactionEnd how)
@@ -121,9 +140,13 @@ internal readonly struct TransactionMachine(string id, TransactionState? state, 
 
         if (OwnsLastTransaction(producer) && (state!.Last!.By == EndedBy.Producer || (state.Last.By == EndedBy.Timeout && how.BumpsEpoch)))
         {
-            return state.Last.Marker.Commits == how.Commits ? state
-                : state.Last.By == EndedBy.Timeout
-                    ? TransactionCoordinatorErrors.InvalidState(id, "has a transaction that timed out, and was aborted")
+            if (state.Last.Marker.Commits == how.Commits)
+            {
+                return state;
+            }
+
+            return state.Last.By == EndedBy.Timeout
+                ? TransactionCoordinatorErrors.InvalidState(id, "has a transaction that timed out, and was aborted")
                 : TransactionCoordinatorErrors.InvalidState(id, $"has {(how.Commits ? "aborted" : "committed")} its last transaction");
         }
 
@@ -178,11 +201,17 @@ internal readonly struct TransactionMachine(string id, TransactionState? state, 
     private bool OwnsLastTransaction(ProducerIdentity producer) =>
         state?.Last is { } last && producer == new ProducerIdentity(last.Producer, last.Name.Epoch);
 
-    private BrokerError? CheckProducer(ProducerIdentity producer) =>
-        producer == state?.Identity ? null
-        : state is not null && (producer.Id == state.Producer || producer.Id == state.Last?.Producer)
+    private BrokerError? CheckProducer(ProducerIdentity producer)
+    {
+        if (producer == state?.Identity)
+        {
+            return null;
+        }
+
+        return state is not null && (producer.Id == state.Producer || producer.Id == state.Last?.Producer)
             ? TransactionCoordinatorErrors.Fenced(id, producer.Epoch, state)
-        : TransactionCoordinatorErrors.OtherProducer(id, producer.Id);
+            : TransactionCoordinatorErrors.OtherProducer(id, producer.Id);
+    }
 
     private TransactionState Decide(bool commits, EndedBy by, bool bumpsEpoch)
     {

@@ -114,7 +114,8 @@ internal sealed class TransactionRequests(
             return;
         }
 
-        (TransactionalId entity, TransactionState state) = (written.Value, written.Value.Written);
+        TransactionalId entity = written.Value;
+        TransactionState state = written.Value.Written;
         if (entity.Pending.Count > 0)
         {
             request.BeforeCommit?.Invoke(state);

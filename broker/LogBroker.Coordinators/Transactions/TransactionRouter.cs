@@ -7,7 +7,6 @@ namespace LogBroker.Coordinators;
 /// </summary>
 internal sealed class TransactionRouter(LocalNode self, PeerRouter peers, ClusterView cluster) : ITransactionRouter
 {
-    /// <inheritdoc/>
     public void Send(TransactionMessage message)
     {
         NodeId leader = ReceiverOf(message)?.Leader ?? NodeId.None;
@@ -17,7 +16,6 @@ internal sealed class TransactionRouter(LocalNode self, PeerRouter peers, Cluste
         }
     }
 
-    /// <inheritdoc/>
     public void Send(NodeId to, TransactionMessage message)
     {
         if (to == self.Id)

@@ -54,7 +54,8 @@ internal sealed class TransactionStore(
 
         if (!state.AreMarkersDone)
         {
-            (entity.AwaitingMarkerAppend, entity.ResendAtMs) = ([.. state.Last!.AwaitingMarker], 0);
+            entity.AwaitingMarkerAppend = [.. state.Last!.AwaitingMarker];
+            entity.ResendAtMs = 0;
         }
 
         UpdateTimers(entity);
@@ -80,11 +81,19 @@ internal sealed class TransactionStore(
         }
 
         Unindex(entity);
-        (entity.State, entity.Written, entity.StoreAtMs) = (next, next, long.MaxValue);
+        entity.State = next;
+        entity.Written = next;
+        entity.StoreAtMs = long.MaxValue;
         Index(entity);
-        entity.TimeoutAtMs = next.OpenPartitions.IsEmpty || next.IsAborting ? long.MaxValue
-            : before.OpenPartitions.IsEmpty ? self.MonotonicMs + next.TimeoutMs
-            : entity.TimeoutAtMs;
+        if (next.OpenPartitions.IsEmpty || next.IsAborting)
+        {
+            entity.TimeoutAtMs = long.MaxValue;
+        }
+        else if (before.OpenPartitions.IsEmpty)
+        {
+            entity.TimeoutAtMs = self.MonotonicMs + next.TimeoutMs;
+        }
+
         UpdateTimers(entity);
         return entity;
     }
@@ -138,7 +147,15 @@ internal sealed class TransactionStore(
     /// <summary>Call after a timer of the id has changed.</summary>
     public void UpdateTimers(TransactionalId entity)
     {
-        _ = entity.WakeAtMs == long.MaxValue ? _active.Remove(entity) : _active.Add(entity);
+        if (entity.WakeAtMs == long.MaxValue)
+        {
+            _active.Remove(entity);
+        }
+        else
+        {
+            _active.Add(entity);
+        }
+
         runtime.WakeAt(entity.WakeAtMs);
     }
 
@@ -148,7 +165,10 @@ internal sealed class TransactionStore(
         foreach (TransactionalId entity in _active)
         {
             ResumeEndRequests(entity);
-            entity.MarkerCommitWaiters.ForEach(waiter => waiter.Resume(runtime.WhyNotServed(entity.Id)));
+            foreach (var waiter in entity.MarkerCommitWaiters)
+            {
+                waiter.Resume(runtime.WhyNotServed(entity.Id));
+            }
         }
 
         _active.Clear();
@@ -158,8 +178,12 @@ internal sealed class TransactionStore(
 
     private static void ResumeEndRequests(TransactionalId entity)
     {
-        (List<MarkerWaiter> ends, entity.MarkerAppendWaiters) = (entity.MarkerAppendWaiters, []);
-        ends.ForEach(static end => end.Resume(null));
+        List<MarkerWaiter> ends = entity.MarkerAppendWaiters;
+        entity.MarkerAppendWaiters = [];
+        foreach (var end in ends)
+        {
+            end.Resume(null);
+        }
     }
 
     private void Index(TransactionalId entity)
@@ -211,17 +235,26 @@ internal sealed class TransactionStore(
             ResumeEndRequests(entity);
         }
 
-        entity.State = isCommitted ? entity.State.WithMarkerDone(partition) : entity.State;
+        if (isCommitted)
+        {
+            entity.State = entity.State.WithMarkerDone(partition);
+        }
+
         if (entity.State.AreMarkersDone)
         {
-            (entity.ResendAtMs, entity.StoreAtMs) = (long.MaxValue, self.MonotonicMs + StoreAfterMs);
+            entity.ResendAtMs = long.MaxValue;
+            entity.StoreAtMs = self.MonotonicMs + StoreAfterMs;
             if (isAborting)
             {
                 Write(entity.Id, entity.State.WithAbortDecided());
             }
 
-            (List<MarkerWaiter> waiters, entity.MarkerCommitWaiters) = (entity.MarkerCommitWaiters, []);
-            waiters.ForEach(static waiter => waiter.Resume(null));
+            List<MarkerWaiter> waiters = entity.MarkerCommitWaiters;
+            entity.MarkerCommitWaiters = [];
+            foreach (var waiter in waiters)
+            {
+                waiter.Resume(null);
+            }
         }
 
         UpdateTimers(entity);

@@ -10,14 +10,11 @@ internal sealed class AccessCommands(ClusterView cluster, Controller controller,
 
     private volatile bool _isKnown;
 
-    /// <inheritdoc/>
     public AccessState State => cluster.MetadataIfBootstrapped?.State.Access ?? AccessState.Empty;
 
-    /// <inheritdoc/>
     public bool HasMemberWithoutSecretOverTls => cluster.Nodes.Any(registered =>
         !registered.Supports(ClusterFeature.PeerSecretOverTls) && cluster.Members.Any(member => member.Node == registered.Node));
 
-    /// <inheritdoc/>
     public bool IsKnown
     {
         get
@@ -41,7 +38,6 @@ internal sealed class AccessCommands(ClusterView cluster, Controller controller,
         }
     }
 
-    /// <inheritdoc/>
     public async Task<Result<AccessChange[]>> Change(Func<AccessState, IEnumerable<AccessChange>> plan, CancellationToken cancellation)
     {
         if (!features.InUse.Contains(ClusterFeature.Access))

@@ -30,10 +30,17 @@ internal static class MovePlanner
         foreach (DraftPartition partition in held)
         {
             DraftNode leaving = partition.Nodes.First(n => n.Id == node);
-            _ = BestNode(draft, partition, leaving) is { } to ? draft.Move(partition, leaving, to) : draft.Remove(partition, leaving);
+            if (BestNode(draft, partition, leaving) is { } to)
+            {
+                draft.Move(partition, leaving, to);
+            }
+            else
+            {
+                draft.Remove(partition, leaving);
+            }
         }
 
-        LeaderBalance.Balance(draft, held.Where(p => p.Nodes.Count > 0));
+        BalanceLeaders(draft, held.Where(p => p.Nodes.Count > 0));
         return draft.Targets;
     }
 
@@ -69,7 +76,7 @@ internal static class MovePlanner
         }
 
         ByteBalance.Balance(draft);
-        LeaderBalance.Balance(draft, draft.Movable);
+        BalanceLeaders(draft, draft.Movable);
         return draft.Targets;
     }
 
@@ -95,6 +102,27 @@ internal static class MovePlanner
                 && BestNode(draft, partition, crowded) is { } to
                 && partition.RackMatesOf(to, leaving: crowded) < partition.RackMatesOf(crowded)
                 && draft.Move(partition, crowded, to);
+        }
+    }
+
+    /// <summary>
+    /// Moves leadership off nodes that may not lead, or that lead at least two more partitions than another replica. It changes only the
+    /// order of a partition's nodes, which copies nothing.
+    /// </summary>
+    private static void BalanceLeaders(PlanDraft draft, IEnumerable<DraftPartition> partitions)
+    {
+        // Partitions that move anyway come first, because they add no step to the plan.
+        DraftPartition[] inOrder = [.. partitions.OrderBy(p => p.IsChanged ? 0 : 1)];
+        for (bool hasChanged = true; hasChanged;)
+        {
+            hasChanged = false;
+            foreach (DraftPartition partition in inOrder)
+            {
+                DraftNode leader = partition.Nodes[0];
+                hasChanged |= partition.Nodes.Where(n => n.MayLead).MinBy(n => n.Leaders) is { } least
+                    && (!leader.MayLead || leader.Leaders - least.Leaders > 1)
+                    && draft.PreferLeader(partition, least);
+            }
         }
     }
 

@@ -138,10 +138,18 @@ internal sealed class DraftPartition(LayoutPartition original, long weight, int 
         foreach (DraftNode node in Nodes)
         {
             node.Weight += sign * weight;
-            node.Leaders += node == Nodes[0] ? sign : 0;
-            if (MayMove)
+            if (node == Nodes[0])
             {
-                _ = sign > 0 ? node.Movable.Add(this) : node.Movable.Remove(this);
+                node.Leaders += sign;
+            }
+
+            if (MayMove && sign > 0)
+            {
+                node.Movable.Add(this);
+            }
+            else if (MayMove)
+            {
+                node.Movable.Remove(this);
             }
         }
     }

@@ -27,17 +27,28 @@ internal sealed record HostedPartition(int Index, PartitionReplica? Replica, Log
     public static HostedPartition Remote(PartitionId id, PeerRouter peers, Func<NodeId, string?> clientAddressOf) =>
         new(id.Index, null, null, "") { RemoteState = new RemotePartition(id, peers, clientAddressOf) };
 
-    public PartitionState State => Damage is not null || Replica?.Log.Damage is not null
-        ? PartitionState.Quarantined
-        : Replica is { HasLeader: true } || RemoteState?.View.Leader is { Value: > 0 } ? PartitionState.Online : PartitionState.Leaderless;
+    public PartitionState State
+    {
+        get
+        {
+            if (Damage is not null || Replica?.Log.Damage is not null)
+            {
+                return PartitionState.Quarantined;
+            }
+
+            bool hasLeader = Replica is { HasLeader: true } || RemoteState?.View.Leader is { Value: > 0 };
+            return hasLeader ? PartitionState.Online : PartitionState.Leaderless;
+        }
+    }
 
     /// <summary>The error for requests to this partition, or null if it has a local replica.</summary>
-    public BrokerError? Refusal(TopicPartition name) => Replica is not null
-        ? null
-        : RemoteState is not null ? RemoteState.NotLeader(name)
-        : Damage is not null
-            ? PartitionErrors.Quarantined(name, Damage)
-            : PartitionErrors.NotLeader(name, ReplicaView.Starting with { Detail = Detail });
+    public BrokerError? Refusal(TopicPartition name) => this switch
+    {
+        { Replica: not null } => null,
+        { RemoteState: { } remote } => remote.NotLeader(name),
+        { Damage: { } damage } => PartitionErrors.Quarantined(name, damage),
+        _ => PartitionErrors.NotLeader(name, ReplicaView.Starting with { Detail = Detail }),
+    };
 
     public PartitionDescription Describe()
     {

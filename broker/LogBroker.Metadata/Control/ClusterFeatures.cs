@@ -72,9 +72,15 @@ internal sealed class ClusterFeatures(LocalNode self, PeerRouter peers, ClusterV
     }
 
     /// <summary>Null if a feature is in use or can be enabled now, else an error that names the blocking node.</summary>
-    public BrokerError? Refusal(ClusterFeature feature) => cluster.FeaturesInUse.Contains(feature) ? null
-        : feature == ClusterFeature.Membership ? CheckMembershipSupport()
-        : CheckSupport(feature, cluster.Nodes);
+    public BrokerError? Refusal(ClusterFeature feature)
+    {
+        if (cluster.FeaturesInUse.Contains(feature))
+        {
+            return null;
+        }
+
+        return feature == ClusterFeature.Membership ? CheckMembershipSupport() : CheckSupport(feature, cluster.Nodes);
+    }
 
     /// <summary>Makes the transport reject peers that lack a feature in use. Runs on the tick thread.</summary>
     public void Tick()

@@ -27,12 +27,10 @@ internal sealed class MetadataSnapshots(
 
     private long _nextRoundMs;
 
-    /// <inheritdoc/>
     public void Attach(PartitionReplica replica)
     {
     }
 
-    /// <inheritdoc/>
     public void Tick()
     {
         if (cluster.IsController && self.MonotonicMs >= Volatile.Read(ref _nextRoundMs) && (StartToTrimTo() is not null || IsSnapshotDue()))
@@ -42,14 +40,8 @@ internal sealed class MetadataSnapshots(
         }
     }
 
-    /// <inheritdoc/>
-    public void OnMessage(NodeId from, PluginMessage message)
+    public void Receive(NodeId from, MetadataAppliedFrame frame)
     {
-        if (message is not MetadataAppliedMessage { Frame: var frame })
-        {
-            return;
-        }
-
         if (frame.HasApplied)
         {
             _applied[from] = frame.Applied;

@@ -22,7 +22,9 @@ internal sealed class ProducerIdAllocator(ClusterView cluster, Controller contro
         {
             if (_blockSource != cluster.Metadata)
             {
-                (_blockSource, _next, _end) = (cluster.Metadata, 0, 0);
+                _blockSource = cluster.Metadata;
+                _next = 0;
+                _end = 0;
             }
 
             if (current is { } known)

@@ -14,7 +14,6 @@ internal sealed class MetadataFollower(
 {
     private int _applyDue;
 
-    /// <inheritdoc/>
     public bool ReadsCommittedRecords => true;
 
     /// <summary>Opens the metadata log and the partitions it lists. A single-node cluster waits until all are serving.</summary>
@@ -78,7 +77,6 @@ internal sealed class MetadataFollower(
         OnCommitted();
     }
 
-    /// <inheritdoc/>
     public void OnCommitted()
     {
         if (Interlocked.Exchange(ref _applyDue, 1) == 0)

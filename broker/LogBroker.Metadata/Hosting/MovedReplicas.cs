@@ -23,7 +23,8 @@ internal sealed class MovedReplicas(
     public HashSet<PartitionId> TakePostponed()
     {
         HashSet<PartitionId> postponed = _postponed;
-        (_postponed, _hasPostponed) = ([], false);
+        _postponed = [];
+        _hasPostponed = false;
         return postponed;
     }
 
@@ -66,12 +67,20 @@ internal sealed class MovedReplicas(
         PartitionReplica[] open = [.. toDelete.Select(p => hosted.Find(p)!.Replica).OfType<PartitionReplica>()];
         cluster.Hosted = hosted.With(
             [.. toDelete.GroupBy(p => p.Topic.Name, StringComparer.Ordinal).Select(t => Without(hosted.Find(t.Key)!, t))]);
-        Array.ForEach(open, peers.Remove);
+        foreach (PartitionReplica replica in open)
+        {
+            peers.Remove(replica);
+        }
+
         await threads.UntilAll([.. open.Select(r => r.Retire("the partition has moved to other nodes"))]);
         _identities.RevokeVotes(toDelete);
         foreach (PartitionInfo partition in toDelete)
         {
-            plugins.ForEach(plugin => plugin.OnDeleted(partition.Id));
+            foreach (var plugin in plugins)
+            {
+                plugin.OnDeleted(partition.Id);
+            }
+
             if (TryOrPostpone(
                 partition, () => directory.DeletePartition(partition.Topic.Name, partition.Topic.Id, partition.Index, logs.State)))
             {

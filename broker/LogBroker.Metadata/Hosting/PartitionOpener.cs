@@ -80,7 +80,11 @@ internal sealed class PartitionOpener(
         {
             ElectionsHeldUntilMs = long.MaxValue, // until StartElections
         };
-        plugins.ForEach(plugin => plugin.Attach(replica));
+        foreach (var plugin in plugins)
+        {
+            plugin.Attach(replica);
+        }
+
         env.Peers.Add(replica);
         return new HostedPartition(index, replica, null, "");
     }
@@ -150,7 +154,7 @@ internal sealed class PartitionOpener(
         {
             if (env.Self.IsStandalone)
             {
-                replica.Tick(isLeaderReachable: false);
+                replica.Inbox.Tick(isLeaderReachable: false);
             }
             else
             {

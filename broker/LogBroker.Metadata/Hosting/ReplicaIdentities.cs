@@ -30,8 +30,13 @@ internal sealed class ReplicaIdentities(LocalNode self, LogEnvironment logs, Dat
         foreach (PartitionInfo partition in partitions)
         {
             long moveId = HostingRule.RequiredMoveId(partition, self.Id);
-            if (moveId != VoterLists.NoChange && Of(partition) is var identity && identity.ReassignmentId < moveId
-                && !HasOnlyFiles(partition))
+            if (moveId == VoterLists.NoChange)
+            {
+                continue;
+            }
+
+            ReplicaIdentity identity = Of(partition);
+            if (identity.ReassignmentId < moveId && !HasOnlyFiles(partition))
             {
                 bool isNew = !partition.Nodes.Contains(self.Id) && ReplicaIdentityStore.Find(logs.State, partition.Id) is null;
                 ReplicaIdentityStore.Put(batch, partition.Id, isNew ? NewIdentity(moveId) : identity with { ReassignmentId = moveId });

@@ -38,7 +38,10 @@ internal sealed class TopicHosting(
     {
         cluster.Queues = cluster.Metadata.State.Queues;
         cluster.AppliedOffset = cluster.Metadata.Applied;
-        plugins.ForEach(plugin => plugin.OnTopicsKnown());
+        foreach (var plugin in plugins)
+        {
+            plugin.OnTopicsKnown();
+        }
     }
 
     /// <summary>Hosts the topics of the metadata and no others; returns the partitions for which something has changed.</summary>
@@ -167,7 +170,10 @@ internal sealed class TopicHosting(
         DeleteFiles(topic.Info.Name, topic.Info.Id);
         foreach (PartitionInfo partition in PartitionInfo.AllOf(topic.Info))
         {
-            plugins.ForEach(plugin => plugin.OnDeleted(partition.Id));
+            foreach (var plugin in plugins)
+            {
+                plugin.OnDeleted(partition.Id);
+            }
         }
 
         ControlLog.TopicDeleted(self.Log, topic.Info.Name, topic.Info.Id.ToString());

@@ -49,7 +49,10 @@ internal sealed class AutoBalance(LocalNode self, IBrokerThreads threads, Cluste
             {
                 // A rejection (for example because of an older node) changes nothing; retry after the next stable minute.
                 _lastMoved = step.Partition;
-                _stableSinceMs = (await moves.Reassign([step], validateOnly: false, CancellationToken.None)).IsOk ? _stableSinceMs : null;
+                if (!(await moves.Reassign([step], validateOnly: false, CancellationToken.None)).IsOk)
+                {
+                    _stableSinceMs = null;
+                }
             }
         }
         finally

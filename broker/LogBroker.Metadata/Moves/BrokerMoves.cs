@@ -13,37 +13,28 @@ internal sealed class BrokerMoves(
     MoveReports reports)
     : IMoves
 {
-    /// <inheritdoc/>
     public long BytesPerSecond => cluster.MoveBytesPerSecond;
 
-    /// <inheritdoc/>
     public Task<BrokerError?> AddNode(NodeId node, string peerAddress, CancellationToken cancellation) =>
         Change(map => self.IsStandalone ? MoveErrors.SingleNode(self.Id) : NodeChanges.Add(map, node, peerAddress), cancellation);
 
-    /// <inheritdoc/>
     public Task<Result<MovePlan>> RemoveNode(NodeId node, bool moveReplicas, bool validateOnly, CancellationToken cancellation) =>
         Move((map, layout) => NodeChanges.Remove(map, layout, node, moveReplicas), validateOnly, cancellation);
 
-    /// <inheritdoc/>
     public Task<Result<MovePlan>> ReplaceNode(NodeId node, NodeId by, bool validateOnly, CancellationToken cancellation) =>
         Move((map, layout) => NodeChanges.Replace(map, layout, node, by), validateOnly, cancellation);
 
-    /// <inheritdoc/>
     public Task<Result<MovePlan>> Reassign(IReadOnlyList<WantedNodes> wanted, bool validateOnly, CancellationToken cancellation) =>
         Move((map, _) => PartitionChanges.Reassign(map, wanted), validateOnly, cancellation);
 
-    /// <inheritdoc/>
     public Task<Result<MovePlan>> Cancel(IReadOnlyList<TopicPartition>? partitions, CancellationToken cancellation) =>
         Move((map, _) => PartitionChanges.Cancel(map, partitions), validateOnly: false, cancellation);
 
-    /// <inheritdoc/>
     public Task<BrokerError?> Throttle(long bytesPerSecond, CancellationToken cancellation) =>
         Change(_ => Throttled(bytesPerSecond), cancellation);
 
-    /// <inheritdoc/>
     public Task<Result<MovesReport>> List(CancellationToken cancellation) => reports.List(cancellation);
 
-    /// <inheritdoc/>
     public async Task<Result<MovePlan>> Plan(PlanRequest request, CancellationToken cancellation)
     {
         if (cluster.NotReady is { } notReady)

@@ -47,11 +47,17 @@ internal sealed record ClusterMap(TopicCatalog Topics, MemberList Members, IRead
 
     public MapNode? Find(NodeId node) => Nodes.FirstOrDefault(n => n.Node == node);
 
-    public Result<PartitionInfo> Find(TopicPartition name) => Topics.Find(name.Topic) is not { } topic
-        ? PartitionErrors.UnknownTopic(name.Topic)
-        : (uint)name.Partition < (uint)topic.PartitionCount
+    public Result<PartitionInfo> Find(TopicPartition name)
+    {
+        if (Topics.Find(name.Topic) is not { } topic)
+        {
+            return PartitionErrors.UnknownTopic(name.Topic);
+        }
+
+        return (uint)name.Partition < (uint)topic.PartitionCount
             ? new PartitionInfo(topic, name.Partition)
             : PartitionErrors.Unknown(name, isTopicKnown: true);
+    }
 
     /// <summary>A copy in which this node is marked as leaving.</summary>
     public ClusterMap WithLeaving(NodeId node) =>

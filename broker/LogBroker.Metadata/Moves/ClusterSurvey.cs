@@ -20,11 +20,14 @@ internal sealed class ClusterSurvey(LocalNode self, PeerRouter peers, ClusterVie
         .Concat(map.Partitions.Select(p => TroubleOf(p, responses)))
         .FirstOrDefault(t => t is not null);
 
-    private static string? TroubleOf(MapNode node, LoadResponses responses) => !node.IsReachable ? $"node {node.Node} is unreachable"
-        : node.IsLeaving ? $"node {node.Node} is being removed"
-        : node.IsDraining ? $"node {node.Node} is drained"
-        : !responses.Responded.Contains(node.Node) ? $"node {node.Node} has not reported the partitions it leads"
-        : null;
+    private static string? TroubleOf(MapNode node, LoadResponses responses) => node switch
+    {
+        { IsReachable: false } => $"node {node.Node} is unreachable",
+        { IsLeaving: true } => $"node {node.Node} is being removed",
+        { IsDraining: true } => $"node {node.Node} is drained",
+        _ when !responses.Responded.Contains(node.Node) => $"node {node.Node} has not reported the partitions it leads",
+        _ => null,
+    };
 
     private static string? TroubleOf(PartitionInfo partition, LoadResponses responses) => partition.Target is not null
         ? $"partition {partition.Name} is moving"

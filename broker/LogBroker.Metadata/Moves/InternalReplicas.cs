@@ -21,8 +21,13 @@ internal static class InternalReplicas
                 PartitionInfo.AllOf(topic).SelectMany(p => nodesOf(p) ?? p.FinalNodes).CountBy(n => n).ToDictionary();
             foreach (PartitionInfo partition in PartitionInfo.AllOf(topic))
             {
-                if (nodesOf(partition) is { } nodes && Fit(map, partition, nodes, replicaCounts) is var fit
-                    && !fit.SequenceEqual(partition.FinalNodes))
+                if (nodesOf(partition) is not { } nodes)
+                {
+                    continue;
+                }
+
+                var fit = Fit(map, partition, nodes, replicaCounts);
+                if (!fit.SequenceEqual(partition.FinalNodes))
                 {
                     wanted.Add(new WantedNodes(partition.Name, fit));
                 }
@@ -43,9 +48,12 @@ internal static class InternalReplicas
             return nodes;
         }
 
-        int count = partition.IsMetadata ? RoundDownToOdd(Math.Min(map.MetadataVoters, candidates.Length))
-            : nodes.Count > candidates.Length ? RoundDownToOdd(candidates.Length)
-            : Math.Max(nodes.Count, RoundDownToOdd(Math.Min(ReplicationFactors.Internal, candidates.Length)));
+        int count = partition switch
+        {
+            { IsMetadata: true } => RoundDownToOdd(Math.Min(map.MetadataVoters, candidates.Length)),
+            _ when nodes.Count > candidates.Length => RoundDownToOdd(candidates.Length),
+            _ => Math.Max(nodes.Count, RoundDownToOdd(Math.Min(ReplicationFactors.Internal, candidates.Length))),
+        };
         List<MapNode> chosen = [.. nodes.Select(n => Array.Find(candidates, s => s.Node == n)).OfType<MapNode>()];
 
         // An unreachable node that is only in an earlier target has no replica yet: keep it only if there is no better node.

@@ -21,8 +21,15 @@ internal sealed class MoveCompletions(LocalNode self, PeerRouter peers, IBrokerT
     private long _followedUpTo;
     private long _followedChangeAt = VoterLists.NoChange;
 
-    private bool IsFollowUpDue => cluster.MemberList is var members && (members.ChangedAt != Volatile.Read(ref _followedChangeAt)
-        || (members.Leaving.Count > 0 && cluster.AppliedOffset.Value != Volatile.Read(ref _followedUpTo)));
+    private bool IsFollowUpDue
+    {
+        get
+        {
+            var members = cluster.MemberList;
+            return members.ChangedAt != Volatile.Read(ref _followedChangeAt)
+                || (members.Leaving.Count > 0 && cluster.AppliedOffset.Value != Volatile.Read(ref _followedUpTo));
+        }
+    }
 
     /// <summary>Handles completions reported by a leader. Ignored unless this node is the controller.</summary>
     public void OnReported(IReadOnlyList<ReportedVoters> completions)
@@ -89,7 +96,8 @@ internal sealed class MoveCompletions(LocalNode self, PeerRouter peers, IBrokerT
         Dictionary<PartitionId, ReplicaAssignment> reported;
         lock (_lock)
         {
-            (reported, _reported) = (_reported, []);
+            reported = _reported;
+            _reported = [];
         }
 
         return Commit([.. reported.Select(t => RecordOf(cluster.Metadata.State, t.Key, t.Value)).OfType<MetadataRecord>()]);

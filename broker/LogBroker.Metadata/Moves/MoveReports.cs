@@ -55,7 +55,11 @@ internal sealed class MoveReports(LocalNode self, PeerRouter peers, ClusterView 
     {
         HostedPartition? hosted = cluster.Hosted.Find(partition);
         NodeId leader = hosted?.Leader ?? NodeId.None;
-        leader = leader != NodeId.None && peers.IsReachable(leader) ? leader : NodeId.None;
+        if (leader != NodeId.None && !peers.IsReachable(leader))
+        {
+            leader = NodeId.None;
+        }
+
         if (partition.Target is not { } target)
         {
             IReadOnlyList<NodeId> before = partition.Assignments.Before;
@@ -90,10 +94,18 @@ internal sealed class MoveReports(LocalNode self, PeerRouter peers, ClusterView 
                 : $"the partition has no leader, and {FormatNodes(unreachable)} {(unreachable.Length == 1 ? "is" : "are")} unreachable";
         }
 
-        return !responses.Responded.Contains(leader) ? $"its leader, node {leader}, has not reported its progress"
-            : !HasController ? $"its leader, node {leader}, has not received the reassignment, and no controller is available"
-            : WhyNodeNeverJoined(map, partition.Target!)
-                ?? $"its leader, node {leader}, has just taken over or has not read the reassignment yet";
+        if (!responses.Responded.Contains(leader))
+        {
+            return $"its leader, node {leader}, has not reported its progress";
+        }
+
+        if (!HasController)
+        {
+            return $"its leader, node {leader}, has not received the reassignment, and no controller is available";
+        }
+
+        return WhyNodeNeverJoined(map, partition.Target!)
+            ?? $"its leader, node {leader}, has just taken over or has not read the reassignment yet";
     }
 
     private static string? WhyNodeNeverJoined(ClusterMap map, ReplicaAssignment target)

@@ -70,7 +70,8 @@ internal static class NodeChanges
             return MoveErrors.HasReplicas(node, held.Length);
         }
 
-        if (!member.IsReachable && Array.FindIndex(held, p => p.Nodes.SequenceEqual([node])) is >= 0 and var only)
+        int only = Array.FindIndex(held, p => p.Nodes.SequenceEqual([node]));
+        if (!member.IsReachable && only >= 0)
         {
             return MoveErrors.Invalid(
                 $"node {node} is the last node of partition {held[only].Name} and is unreachable, so its records cannot be copied; "
@@ -93,9 +94,12 @@ internal static class NodeChanges
             return refusal;
         }
 
-        return map.Find(node) is { } member ? Leave(map, layout, member, by)
-            : map.Members.IsRemoved(node) ? MoveDecision.Nothing
-            : MoveErrors.NotAMember(map, node);
+        if (map.Find(node) is { } member)
+        {
+            return Leave(map, layout, member, by);
+        }
+
+        return map.Members.IsRemoved(node) ? MoveDecision.Nothing : MoveErrors.NotAMember(map, node);
     }
 
     /// <summary>
@@ -135,10 +139,12 @@ internal static class NodeChanges
             wanted.Add(new WantedNodes(partition.Name, nodes));
         }
 
-        MetadataRecord[] nodeRecords = HasNoReplicas(map, member) ? [Removal(map, member)]
-            : member.IsLeaving ? []
-            : [new MetadataRecord.NodeLeaving(node, IsLeaving: true)];
-        return new MoveDecision(nodeRecords, wanted);
+        if (HasNoReplicas(map, member))
+        {
+            return new MoveDecision([Removal(map, member)], wanted);
+        }
+
+        return new MoveDecision(member.IsLeaving ? [] : [new MetadataRecord.NodeLeaving(node, IsLeaving: true)], wanted);
     }
 
     private static bool HasNoReplicas(ClusterMap map, MapNode node) => !map.Partitions.Any(p => p.Includes(node.Node));

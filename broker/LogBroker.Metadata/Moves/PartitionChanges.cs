@@ -78,14 +78,22 @@ internal static class PartitionChanges
 
         // Unless named explicitly, internal topics keep their replication factor, and the metadata log keeps its voters.
         var topics = request.Topics.ToHashSet(StringComparer.Ordinal);
-        bool MayMove(TopicPartition name) => topics.Count > 0 ? topics.Contains(name.Topic)
-            : request.Replicas > 0 ? !TopicName.IsInternal(name.Topic)
-            : name.Topic != MetadataPartition.TopicName;
+        bool MayMove(TopicPartition name)
+        {
+            if (topics.Count > 0)
+            {
+                return topics.Contains(name.Topic);
+            }
+
+            return request.Replicas > 0 ? !TopicName.IsInternal(name.Topic) : name.Topic != MetadataPartition.TopicName;
+        }
+
         IReadOnlyList<WantedNodes> wanted = MovePlanner.Balance(layout, MayMove, request.Replicas);
         Dictionary<TopicPartition, int> counts = wanted.ToDictionary(w => w.Partition, w => w.Nodes.Count);
         foreach (LayoutPartition partition in layout.Partitions.Where(p => MayMove(p.Name)))
         {
-            if (counts.GetValueOrDefault(partition.Name, partition.Nodes.Count) is var count && count < request.Replicas)
+            int count = counts.GetValueOrDefault(partition.Name, partition.Nodes.Count);
+            if (count < request.Replicas)
             {
                 return MoveErrors.TooFewNodes(partition.Name, request.Replicas, count);
             }

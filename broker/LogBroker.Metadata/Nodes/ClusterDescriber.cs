@@ -24,10 +24,21 @@ internal sealed class ClusterDescriber(LocalNode self, LogEnvironment logs, Peer
             {
                 partitions++;
                 PartitionState state = partition.State;
-                leaderless += state == PartitionState.Leaderless ? 1 : 0;
-                quarantined += state == PartitionState.Quarantined ? 1 : 0;
+                if (state == PartitionState.Leaderless)
+                {
+                    leaderless++;
+                }
+
+                if (state == PartitionState.Quarantined)
+                {
+                    quarantined++;
+                }
+
                 bytes += partition.Replica?.Log.SizeBytes ?? 0;
-                underReplicated += partition.Replica?.Progress.Any(p => !p.IsInSync) == true ? 1 : 0;
+                if (partition.Replica?.Progress.Any(p => !p.IsInSync) == true)
+                {
+                    underReplicated++;
+                }
             }
 
             return new BrokerStatus(

@@ -26,7 +26,9 @@ internal sealed class ClusterDiscovery
 
     public ClusterDiscovery(LocalNode self, PeerRouter peers, ClusterView cluster)
     {
-        (_self, _peers, _cluster) = (self, peers, cluster);
+        _self = self;
+        _peers = peers;
+        _cluster = cluster;
         if (!self.IsStandalone)
         {
             cluster.NotServingReason = WhyNotServing();

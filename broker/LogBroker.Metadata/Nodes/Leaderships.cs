@@ -181,9 +181,14 @@ internal sealed class Leaderships(LocalNode self, PeerRouter peers, ClusterView 
     /// </summary>
     private NodeId SuccessorOfDraining(PartitionReplica replica)
     {
+        if (replica.VoterConfig.IsJoint)
+        {
+            return NodeId.None;
+        }
+
         IReadOnlyList<NodeId> wanted = replica.Topic.TargetOf(replica.Index)?.Nodes ?? replica.Voters;
-        IEnumerable<NodeId> successors = replica.VoterConfig.IsJoint ? []
-            : wanted.Contains(self.Id) ? replica.Voters.Intersect(wanted)
+        IEnumerable<NodeId> successors = wanted.Contains(self.Id)
+            ? replica.Voters.Intersect(wanted)
             : replica.Voters.OrderBy(v => !wanted.Contains(v));
         return successors.FirstOrDefault(v => !cluster.IsDraining(v) && MayLead(replica, v), NodeId.None);
     }

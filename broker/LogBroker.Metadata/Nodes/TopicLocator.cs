@@ -35,10 +35,13 @@ internal sealed class TopicLocator(LocalNode self, PeerRouter peers, ClusterView
 
         // The local replica may know of a newer leader, or that there is none, before that leader has announced itself.
         ReplicaView view = replica.AdvertisedView;
-        LedBy known = view.Leader == self.Id ? new LedBy(view.Leader, view.Epoch) { Lagging = replica.Lagging }
-            : view.Leader == leadership.Node && view.Epoch == leadership.Epoch ? leadership
-            : new LedBy(view.Leader, view.Epoch);
-        return LocationOf(topic, partition.Index, known);
+        if (view.Leader == self.Id)
+        {
+            return LocationOf(topic, partition.Index, new LedBy(view.Leader, view.Epoch) { Lagging = replica.Lagging });
+        }
+
+        bool isAnnounced = view.Leader == leadership.Node && view.Epoch == leadership.Epoch;
+        return LocationOf(topic, partition.Index, isAnnounced ? leadership : new LedBy(view.Leader, view.Epoch));
     }
 
     private PartitionLocation LocationOf(TopicInfo topic, int index, LedBy leadership)

@@ -63,7 +63,8 @@ public sealed partial record SchemaCatalog
     /// <summary>The settings of a subject, or of the registry for the empty name.</summary>
     public SubjectSettings SettingsOf(string subject)
     {
-        (SubjectInfo own, SubjectInfo all) = (Subject(subject), Subject(""));
+        SubjectInfo own = Subject(subject);
+        SubjectInfo all = Subject("");
         return new SubjectSettings(
             own.Compatibility ?? all.Compatibility ?? SchemaCompatibility.Backward,
             own.Mode ?? all.Mode ?? SchemaMode.ReadWrite,

@@ -114,7 +114,11 @@ internal static class SchemaRules
                 + $"has {subject.Versions.Length} up to {newest}; delete some permanently");
         }
 
-        stored.Version = stored.Version == 0 ? newest + 1 : stored.Version;
+        if (stored.Version == 0)
+        {
+            stored.Version = newest + 1;
+        }
+
         if (catalog.Find(stored.Id) is not null)
         {
             stored.Schema = null;
@@ -131,9 +135,11 @@ internal static class SchemaRules
 
     private static Result<SchemaPlan> Configure(SchemaCatalog catalog, SubjectInfo subject, RegistryCommand.Types.Configure command)
     {
-        (int oldLevel, int oldMode) = ((int)(subject.Compatibility ?? 0), (int)(subject.Mode ?? 0));
-        (int level, int mode) = (command.HasCompatibility ? command.Compatibility : oldLevel, command.HasMode ? command.Mode : oldMode);
-        if ((level, mode) == (oldLevel, oldMode))
+        int oldLevel = (int)(subject.Compatibility ?? 0);
+        int oldMode = (int)(subject.Mode ?? 0);
+        int level = command.HasCompatibility ? command.Compatibility : oldLevel;
+        int mode = command.HasMode ? command.Mode : oldMode;
+        if (level == oldLevel && mode == oldMode)
         {
             return new SchemaPlan(null, new());
         }
@@ -158,14 +164,26 @@ internal static class SchemaRules
     private static BrokerError? CheckSize(SchemaCatalog catalog, RegistryChange change)
     {
         SchemaCatalog next = catalog.With(change, offset: 0);
+        if (next.Bytes <= catalog.Bytes)
+        {
+            return null;
+        }
+
+        if (next.Bytes > RegistryLimits.BytesMax)
+        {
+            return TooLarge(
+                $"the registry would hold {next.Bytes} bytes, at most {RegistryLimits.BytesMax}; delete unused subjects permanently");
+        }
+
         long loggedBytes = next.LoggedBytes - next.ForgottenBytes;
-        return next.Bytes <= catalog.Bytes ? null
-            : next.Bytes > RegistryLimits.BytesMax ? TooLarge(
-                $"the registry would hold {next.Bytes} bytes, at most {RegistryLimits.BytesMax}; delete unused subjects permanently")
-            : loggedBytes > RegistryLimits.LoggedBytesMax ? TooLarge(
+        if (loggedBytes > RegistryLimits.LoggedBytesMax)
+        {
+            return TooLarge(
                 $"the registry would have written {loggedBytes} bytes of metadata, at most {RegistryLimits.LoggedBytesMax} without a "
-                    + "snapshot of the metadata; upgrade all nodes, or lower Storage:MetadataSnapshotBytes")
-            : null;
+                    + "snapshot of the metadata; upgrade all nodes, or lower Storage:MetadataSnapshotBytes");
+        }
+
+        return null;
     }
 
     private static SchemaPlan Unchanged(SchemaVersion version) => new(null, new() { Versions = { version.Version }, Id = version.Id });

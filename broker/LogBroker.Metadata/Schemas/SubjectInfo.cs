@@ -33,12 +33,19 @@ public sealed record SubjectInfo(string Name)
             return SchemaErrors.InvalidVersion($"{version}");
         }
 
-        return Visible(includeDeleted).LastOrDefault(v => version == SchemaVersion.Latest || v.Version == version) is { } found ? found
-            : Visible(includeDeleted).Any() ? SchemaErrors.UnknownVersion(this, version)
-            : SchemaErrors.UnknownSubject(this);
+        if (Visible(includeDeleted).LastOrDefault(v => version == SchemaVersion.Latest || v.Version == version) is { } found)
+        {
+            return found;
+        }
+
+        return Visible(includeDeleted).Any() ? SchemaErrors.UnknownVersion(this, version) : SchemaErrors.UnknownSubject(this);
     }
 
-    internal SchemaVersion? At(int version) => IndexOf(version) is >= 0 and var at ? Versions[at] : null;
+    internal SchemaVersion? At(int version)
+    {
+        int index = IndexOf(version);
+        return index >= 0 ? Versions[index] : null;
+    }
 
     internal SubjectInfo With(SchemaVersion version)
     {

@@ -22,7 +22,6 @@ public abstract record AccessChange
     /// <summary>Sets <see cref="AccessState.DecoyKey"/>; added to a cluster's first access change.</summary>
     public sealed record OfDecoyKey(byte[] Key) : AccessChange;
 
-    /// <inheritdoc/>
     public sealed override string ToString() => this switch
     {
         OfRule change => $"{(change.IsAdded ? "added" : "deleted")} rule: {change.Rule}",

@@ -106,8 +106,10 @@ internal static class AccessChangeCodec
         Quota => new AccessChange.OfQuota(
             new QuotaEntity(reader.NullableString(false), reader.NullableString(false), reader.NullableString(false)),
             reader.String(false),
-            reader.Float64() is > 0 and var value ? value : null),
+            PositiveOrNull(reader.Float64())),
         DecoyKey => new AccessChange.OfDecoyKey(reader.Bytes(false)),
         var kind => throw new KafkaFormatException($"its kind {kind} is not known"),
     };
+
+    private static double? PositiveOrNull(double value) => value > 0 ? value : null;
 }

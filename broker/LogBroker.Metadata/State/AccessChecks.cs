@@ -34,10 +34,15 @@ public static class AccessChecks
     });
 
     /// <summary>Validates a password; null if it is valid. The error never contains the password.</summary>
-    public static BrokerError? CheckPassword(string password) => Invalid(
-        Encoding.UTF8.GetByteCount(password) is < PasswordBytesMin or > PasswordBytesMax
-            ? $"password must have {PasswordBytesMin} to {PasswordBytesMax} bytes"
-            : password.Any(char.IsControl) ? "password has a control character, such as a line end" : null);
+    public static BrokerError? CheckPassword(string password)
+    {
+        if (Encoding.UTF8.GetByteCount(password) is < PasswordBytesMin or > PasswordBytesMax)
+        {
+            return Invalid($"password must have {PasswordBytesMin} to {PasswordBytesMax} bytes");
+        }
+
+        return password.Any(char.IsControl) ? Invalid("password has a control character, such as a line end") : null;
+    }
 
     /// <summary>Validates a user name from any kind of credential. Returns the problem, or null.</summary>
     public static string? ProblemOfUser(string user) =>
@@ -53,11 +58,20 @@ public static class AccessChecks
 
     private static BrokerError? Invalid(string? problem) => problem is null ? null : new BrokerError(ErrorCode.InvalidArgument, problem);
 
-    private static string? ProblemOfName(string field, string name) =>
-        Encoding.UTF8.GetByteCount(name) is 0 or > NameBytesMax ? $"{field} {ShownValue.Of(name)} must have 1 to {NameBytesMax} bytes"
-        : name.Any(char.IsControl) ? $"{field} {ShownValue.Of(name)} has a control character"
-        : name.Trim() != name ? $"{field} {ShownValue.Of(name)} begins or ends with white space"
-        : null;
+    private static string? ProblemOfName(string field, string name)
+    {
+        if (Encoding.UTF8.GetByteCount(name) is 0 or > NameBytesMax)
+        {
+            return $"{field} {ShownValue.Of(name)} must have 1 to {NameBytesMax} bytes";
+        }
+
+        if (name.Any(char.IsControl))
+        {
+            return $"{field} {ShownValue.Of(name)} has a control character";
+        }
+
+        return name.Trim() != name ? $"{field} {ShownValue.Of(name)} begins or ends with white space" : null;
+    }
 
     private static string? ProblemOfNumber<T>(string field, T value)
         where T : struct, Enum => Enum.IsDefined(value) ? null : $"{field} {value} is none of {string.Join(", ", Enum.GetNames<T>())}";

@@ -14,7 +14,11 @@ public sealed class AccessRules
 
     private readonly ImmutableDictionary<Key, ImmutableHashSet<AccessRule>> _rules;
 
-    private AccessRules(ImmutableDictionary<Key, ImmutableHashSet<AccessRule>> rules, int count) => (_rules, Count) = (rules, count);
+    private AccessRules(ImmutableDictionary<Key, ImmutableHashSet<AccessRule>> rules, int count)
+    {
+        _rules = rules;
+        Count = count;
+    }
 
     /// <summary>No rules: nothing is allowed.</summary>
     public static AccessRules Empty { get; } = new([], 0);
@@ -47,10 +51,16 @@ public sealed class AccessRules
     /// <summary>The operations a principal may perform on a resource: those that an ACL allows and none denies.</summary>
     public int OperationsOn(string principal, IPAddress host, AccessResource resource, string name)
     {
-        (int allowed, int denied) = (0, 0);
+        int allowed = 0;
+        int denied = 0;
         foreach (AccessRule rule in Covering(principal, resource, name).Concat(Covering(AnyUser, resource, name)))
         {
-            int operations = !IsFrom(rule, host) ? 0 : rule.Operation == AccessOperation.All ? ~0 : BitOf(rule.Operation);
+            if (!IsFrom(rule, host))
+            {
+                continue;
+            }
+
+            int operations = rule.Operation == AccessOperation.All ? ~0 : BitOf(rule.Operation);
             if (rule.Permission == AccessPermission.Deny)
             {
                 denied |= operations;

@@ -22,10 +22,6 @@ internal sealed record ArchiveCatalog
     /// <summary>The objects that are still to be deleted (A15), oldest first.</summary>
     public ImmutableList<ArchiveRemoval> Removals { get; init; } = [];
 
-    public static Guid IdOf(ByteString bytes) => bytes.Length == 16 ? new Guid(bytes.Span, bigEndian: true) : Guid.Empty;
-
-    public static ByteString BytesOf(Guid id) => ByteString.CopyFrom(id.ToByteArray(bigEndian: true));
-
     /// <summary>Gives a topic the archive that its configuration calls for, as of the metadata record at an offset.</summary>
     public static TopicInfo Configured(TopicInfo topic, long offset)
     {
@@ -84,19 +80,20 @@ internal sealed record ArchiveCatalog
     {
         switch (change)
         {
-            case { Archived: { } archived } when IdOf(archived.StoreId) == (StoreId ?? IdOf(archived.StoreId)):
+            case { Archived: { } archived } when archived.StoreId.ToIdOrEmpty() == (StoreId ?? archived.StoreId.ToIdOrEmpty()):
                 foreach (PartitionsArchived.Types.Topic named in archived.Topics)
                 {
-                    if (find(new TopicId(IdOf(named.TopicId))) is { Archive: var archive } topic && archive.Generation == named.Generation)
+                    if (find(new TopicId(named.TopicId.ToIdOrEmpty())) is { Archive: var archive } topic
+                        && archive.Generation == named.Generation)
                     {
                         put(topic with { Archive = archive with { Partitions = archive.Partitions.Union(named.Partitions) } });
                     }
                 }
 
-                return this with { StoreId = IdOf(archived.StoreId) };
+                return this with { StoreId = archived.StoreId.ToIdOrEmpty() };
             case { Restore: { } restore }:
-                return this with { StoreId = StoreId ?? IdOf(restore.StoreId), Restore = restore };
-            case { Topic: { } restored } when find(new TopicId(IdOf(restored.TopicId))) is { } topic:
+                return this with { StoreId = StoreId ?? restore.StoreId.ToIdOrEmpty(), Restore = restore };
+            case { Topic: { } restored } when find(new TopicId(restored.TopicId.ToIdOrEmpty())) is { } topic:
                 ImmutableHashSet<int> partitions = restored.Origins.Count > 0 ? [.. Enumerable.Range(0, restored.Partitions.Count)] : [];
                 TopicArchive inherited = topic.Archive with { Restored = restored, Origins = restored.Origins, Partitions = partitions };
                 put(topic.WithGaps(GapsOf(restored)) with { Archive = inherited });

@@ -2,6 +2,8 @@ using System.Buffers.Binary;
 using System.Text;
 using Google.Protobuf;
 using LogBroker.Protocol;
+using ArchiveChange = LogBroker.Protocol.Peer.V1.ArchiveChange;
+using RegistryChange = LogBroker.Protocol.Peer.V1.RegistryChange;
 
 namespace LogBroker.Metadata;
 
@@ -142,10 +144,10 @@ public abstract record MetadataRecord
     public sealed record QueueChanged(QueueInfo Queue) : MetadataRecord;
 
     /// <summary>Changes one subject of the schema registry.</summary>
-    public sealed record RegistryChanged(Protocol.Peer.V1.RegistryChange Change) : MetadataRecord;
+    public sealed record RegistryChanged(RegistryChange Change) : MetadataRecord;
 
     /// <summary>Changes what is known of the archive, or of the restore from one.</summary>
-    public sealed record ArchiveChanged(Protocol.Peer.V1.ArchiveChange Change) : MetadataRecord;
+    public sealed record ArchiveChanged(ArchiveChange Change) : MetadataRecord;
 
     /// <summary>Records the offsets that a forced promotion has skipped in some partitions of a topic.</summary>
     public sealed record GapsAdded(TopicId Id, IReadOnlyList<(int Partition, OffsetGap Gap)> Gaps) : MetadataRecord;
@@ -221,18 +223,6 @@ public abstract record MetadataRecord
                 bytes.WriteByte((byte)Kind.RecompressionEnabled);
                 WriteId(bytes, enabled.Id);
                 break;
-            default:
-                WriteOtherKinds(bytes);
-                break;
-        }
-
-        return bytes.ToArray();
-    }
-
-    private void WriteOtherKinds(MemoryStream bytes)
-    {
-        switch (this)
-        {
             case NodeAdmitted admitted:
                 bytes.WriteByte((byte)Kind.NodeAdmitted);
                 WriteInt32(bytes, admitted.Node.Value);
@@ -268,8 +258,8 @@ public abstract record MetadataRecord
                 bytes.WriteByte((byte)Kind.MovesThrottled);
                 WriteInt64(bytes, throttled.BytesPerSecond);
                 break;
-            case QueueChanged changed:
-                bytes.Write([(byte)Kind.QueueChanged, .. QueueInfoCodec.Write(changed.Queue)]);
+            case QueueChanged queue:
+                bytes.Write([(byte)Kind.QueueChanged, .. QueueInfoCodec.Write(queue.Queue)]);
                 break;
             case RegistryChanged registry:
                 bytes.Write([(byte)Kind.RegistryChanged, .. registry.Change.ToByteArray()]);
@@ -288,11 +278,11 @@ public abstract record MetadataRecord
                 bytes.WriteByte((byte)Kind.DeletionsForgotten);
                 WriteInt64(bytes, forgotten.Before);
                 break;
-            case GapsAdded added:
+            case GapsAdded gaps:
                 bytes.WriteByte((byte)Kind.GapsAdded);
-                WriteId(bytes, added.Id);
-                WriteInt16(bytes, added.Gaps.Count);
-                foreach ((int partition, OffsetGap gap) in added.Gaps)
+                WriteId(bytes, gaps.Id);
+                WriteInt16(bytes, gaps.Gaps.Count);
+                foreach ((int partition, OffsetGap gap) in gaps.Gaps)
                 {
                     WriteInt32(bytes, partition);
                     WriteInt64(bytes, gap.From);
@@ -301,6 +291,8 @@ public abstract record MetadataRecord
 
                 break;
         }
+
+        return bytes.ToArray();
     }
 
     /// <summary>Parses a record value, or returns an error.</summary>
@@ -320,8 +312,8 @@ public abstract record MetadataRecord
         {
             Kind.AccessChanged => AccessChangeCodec.Read(value[2..]),
             Kind.QueueChanged => QueueInfoCodec.Read(value[2..]),
-            Kind.RegistryChanged => ProtobufRecords.ReadRegistryChange(value[2..]),
-            Kind.ArchiveChanged => ProtobufRecords.ReadArchiveChange(value[2..]),
+            Kind.RegistryChanged => ReadRegistryChange(value[2..]),
+            Kind.ArchiveChanged => ReadArchiveChange(value[2..]),
             Kind.FeatureUsed => ReadFeature(ref reader, features),
             Kind kind => ReadFields(kind, ref reader),
         };
@@ -362,9 +354,38 @@ public abstract record MetadataRecord
             Kind.DeletionsForgotten => new DeletionsForgotten(reader.Int64()),
             _ => null,
         };
-        return record is null ? new BrokerError(ErrorCode.UnsupportedVersion, $"metadata record of unknown kind {(byte)kind}")
-            : reader.IsExact ? record
+        if (record is null)
+        {
+            return new BrokerError(ErrorCode.UnsupportedVersion, $"metadata record of unknown kind {(byte)kind}");
+        }
+
+        return reader.IsExact
+            ? record
             : new BrokerError(ErrorCode.CorruptBatch, $"metadata record of kind {(byte)kind} has a wrong length");
+    }
+
+    private static Result<MetadataRecord> ReadRegistryChange(ReadOnlySpan<byte> body) => ReadProtobuf(
+        body, RegistryChange.Parser, "the schema registry",
+        static change => change.ChangeCase == RegistryChange.ChangeOneofCase.None ? null : new RegistryChanged(change));
+
+    private static Result<MetadataRecord> ReadArchiveChange(ReadOnlySpan<byte> body) => ReadProtobuf(
+        body, ArchiveChange.Parser, "the archive",
+        static change => change.ChangeCase == ArchiveChange.ChangeOneofCase.None ? null : new ArchiveChanged(change));
+
+    private static Result<MetadataRecord> ReadProtobuf<T>(
+        ReadOnlySpan<byte> body, MessageParser<T> parser, string subject, Func<T, MetadataRecord?> recordOf)
+        where T : IMessage<T>
+    {
+        try
+        {
+            return recordOf(parser.ParseFrom(body)) is { } record
+                ? record
+                : new BrokerError(ErrorCode.UnsupportedVersion, $"a change of {subject} is of an unknown kind");
+        }
+        catch (InvalidProtocolBufferException e)
+        {
+            return new BrokerError(ErrorCode.CorruptBatch, $"a change of {subject} cannot be read: {e.Message}");
+        }
     }
 
     private static MetadataRecord ReadDeletion(ref Reader reader)

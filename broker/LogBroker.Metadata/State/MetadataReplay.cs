@@ -34,6 +34,10 @@ internal sealed class MetadataReplay(MetadataState state, IReadOnlyList<ClusterF
     /// <summary>The size of the applied records after <see cref="Snapshot"/>.</summary>
     public long BytesAfterSnapshot { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
+    /// <summary>Begins with the state before the first record, to read a log or a backup that no replica has open.</summary>
+    public static MetadataReplay Begin(TopicConfig topicDefaults, int segmentBytes, IReadOnlyList<FormedVoter> voters) =>
+        new(new MetadataState(topicDefaults, MetadataPartition.TopicWith(segmentBytes, voters)), ClusterFeatureName.All);
+
     /// <summary>Applies a log's records up to a limit. Returns an error if one is unreadable.</summary>
     public BrokerError? Apply(PartitionLog log, Offset limit)
     {

@@ -88,8 +88,11 @@ public sealed partial class MetadataState(TopicConfig topicDefaults, TopicInfo m
                 Members = Members.Registered(node, isFirst: !_nodes.ContainsKey(node.Node.Value), offset);
                 _nodes[node.Node.Value] = node;
                 break;
-            case MetadataRecord.NodeDraining draining:
-                _ = draining.IsDraining ? _draining.Add(draining.Node) : _draining.Remove(draining.Node);
+            case MetadataRecord.NodeDraining { IsDraining: true } draining:
+                _draining.Add(draining.Node);
+                break;
+            case MetadataRecord.NodeDraining resumed:
+                _draining.Remove(resumed.Node);
                 break;
             case MetadataRecord.NodeAdmitted admitted:
                 Members = Members.Admit(admitted.Node, admitted.PeerAddress);
@@ -125,7 +128,12 @@ public sealed partial class MetadataState(TopicConfig topicDefaults, TopicInfo m
                 break;
             case MetadataRecord.FeatureUsed used:
                 _featuresInUse.Add(used.Feature);
-                _schemas = used.Feature == ClusterFeature.Recovery ? Schemas.AfterRecovery() : _schemas; // each recovery rewrites it
+                // Each recovery rewrites it.
+                if (used.Feature == ClusterFeature.Recovery)
+                {
+                    _schemas = Schemas.AfterRecovery();
+                }
+
                 break;
             case MetadataRecord.RegistryChanged registry:
                 _schemas = Schemas.With(registry.Change, offset);

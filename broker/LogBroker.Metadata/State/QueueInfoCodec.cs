@@ -7,9 +7,9 @@ namespace LogBroker.Metadata;
 /// <summary>Encodes a queue's definition for the metadata log and for the controller. Pure.</summary>
 internal static class QueueInfoCodec
 {
-    public static ByteString BytesOf(TopicId id) => UnsafeByteOperations.UnsafeWrap(id.Value.ToByteArray(bigEndian: true));
+    public static ByteString BytesOf(TopicId id) => id.Value.ToBytes();
 
-    public static TopicId TopicIdOf(ByteString bytes) => bytes.Length == 16 ? new(new Guid(bytes.Span, bigEndian: true)) : default;
+    public static TopicId TopicIdOf(ByteString bytes) => new(bytes.ToIdOrEmpty());
 
     public static byte[] Write(QueueInfo queue) => ToWire(queue).ToByteArray();
 

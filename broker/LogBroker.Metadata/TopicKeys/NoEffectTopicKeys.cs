@@ -32,9 +32,12 @@ internal static class NoEffectTopicKeys
     /// <summary>The key and error message of a guarantee that the configuration cannot provide, or null.</summary>
     public static (string Key, string Message)? FindViolation(TopicConfig config)
     {
-        string? key = config.Durability == TopicDurability.Fsync ? null
-            : config.VerbatimSettings.ContainsKey(FlushCountKey) ? FlushCountKey
-            : config.VerbatimSettings.ContainsKey(FlushTimeKey) ? FlushTimeKey : null;
+        if (config.Durability == TopicDurability.Fsync)
+        {
+            return null;
+        }
+
+        string? key = Array.Find([FlushCountKey, FlushTimeKey], config.VerbatimSettings.ContainsKey);
         return key is null
             ? null
             : (key, $"{key}: with durability=memory records are not synced; durability=fsync syncs them before they are acknowledged");

@@ -30,8 +30,15 @@ internal static class Placement
                 if (candidateOf.TryGetValue(nodes[i], out NodeCandidate? candidate))
                 {
                     candidate.Replicas++;
-                    candidate.Leaders += i == 0 ? 1 : 0;
-                    candidate.SecondReplicas += i == 1 ? 1 : 0;
+                    if (i == 0)
+                    {
+                        candidate.Leaders++;
+                    }
+
+                    if (i == 1)
+                    {
+                        candidate.SecondReplicas++;
+                    }
                 }
             }
         }

@@ -40,7 +40,11 @@ internal static class TopicChecks
             return OutOfRange(ErrorCode.InvalidReplicationFactor, "replication_factor", replicas, 1, nodes, why);
         }
 
-        replicas = command.Replicas is null ? ReplicationFactors.RaiseToOdd(replicas, nodes) : replicas;
+        if (command.Replicas is null)
+        {
+            replicas = ReplicationFactors.RaiseToOdd(replicas, nodes);
+        }
+
         if (Encoding.UTF8.GetByteCount(command.RequestId) > RequestIdBytesMax)
         {
             return new BrokerError(

@@ -109,7 +109,11 @@ internal sealed class TopicCommands(
             return tooFew;
         }
 
-        topic = topic.Id == default ? topic with { Id = NewTopicId(topic.Name) } : topic;
+        if (topic.Id == default)
+        {
+            topic = topic with { Id = NewTopicId(topic.Name) };
+        }
+
         var record = new MetadataRecord.TopicCreated(
             topic.Id, topic.Name, topic.PartitionCount, topic.ReplicationFactor, topic.Overrides, topic.RequestId);
         Result<MetadataRecord[]> placed = PlacementRecords(topic, 0, topic.PartitionCount, replicas);
@@ -189,7 +193,11 @@ internal sealed class TopicCommands(
 
             HostedTopic topic = found.Value;
             Result<TopicInfo> planned = TopicChecks.PlanConfig(topic.Info, command, self.Settings.TopicDefaults);
-            planned = planned.IsOk ? await _settings.Admit(planned.Value, command.Set, command.ValidateOnly) : planned;
+            if (planned.IsOk)
+            {
+                planned = await _settings.Admit(planned.Value, command.Set, command.ValidateOnly);
+            }
+
             if (!planned.IsOk)
             {
                 return planned.Error;
@@ -346,8 +354,13 @@ internal sealed class TopicCommands(
         int candidates = state.EligibleNodes.Count;
         int staying = state.Members.CountStaying(state.Nodes);
         string needs = $"topic {ShownValue.Of(topic.Name)} needs {topic.ReplicationFactor} nodes";
-        return self.IsStandalone || topic.ReplicationFactor <= candidates ? null
-            : topic.ReplicationFactor <= staying ? new BrokerError(ErrorCode.NotLeader, $"{needs}; {candidates} have registered so far")
+        if (self.IsStandalone || topic.ReplicationFactor <= candidates)
+        {
+            return null;
+        }
+
+        return topic.ReplicationFactor <= staying
+            ? new BrokerError(ErrorCode.NotLeader, $"{needs}; {candidates} have registered so far")
             : new BrokerError(ErrorCode.InvalidReplicationFactor, $"{needs}; the cluster has {staying} that are not being removed");
     }
 

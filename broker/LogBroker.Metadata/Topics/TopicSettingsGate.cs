@@ -76,14 +76,26 @@ internal sealed class TopicSettingsGate(LocalNode self, ClusterFeatures features
         const string Key = ArchiveTopicKeys.Enable;
         bool isSwitchedOn = topic.Config.IsArchived && topic.Archive.Generation == TopicArchive.NoGeneration;
         BrokerError? unsupported = isSwitchedOn ? features.Refusal(ClusterFeature.Archive) : null;
-        string? problem = isSwitchedOn && !self.Settings.HasArchive
-            ? $"{Key}: \"true\" needs a store that all nodes share; start them with Archive:Url"
-            : unsupported?.Code == ErrorCode.UnsupportedVersion ? $"{Key}: \"true\": {unsupported.Message}"
-            : topic is { Config: { IsArchived: false, DeletesArchiveOnDisable: false }, Archive.Partitions.IsEmpty: false }
-                ? $"{Key}: \"false\" deletes the records that only the archive has; set {ArchiveTopicKeys.DeleteOnDisable}=true to allow "
-                    + "that, or remote.log.copy.disable=true to keep them and stop uploads"
-            : null;
-        return problem is null ? unsupported : TopicConfigKeys.InvalidConfig(new Dictionary<string, string> { [Key] = problem });
+        if (isSwitchedOn && !self.Settings.HasArchive)
+        {
+            return Invalid($"{Key}: \"true\" needs a store that all nodes share; start them with Archive:Url");
+        }
+
+        if (unsupported?.Code == ErrorCode.UnsupportedVersion)
+        {
+            return Invalid($"{Key}: \"true\": {unsupported.Message}");
+        }
+
+        if (topic is { Config: { IsArchived: false, DeletesArchiveOnDisable: false }, Archive.Partitions.IsEmpty: false })
+        {
+            return Invalid(
+                $"{Key}: \"false\" deletes the records that only the archive has; set {ArchiveTopicKeys.DeleteOnDisable}=true to allow "
+                + "that, or remote.log.copy.disable=true to keep them and stop uploads");
+        }
+
+        return unsupported;
+
+        static BrokerError Invalid(string problem) => TopicConfigKeys.InvalidConfig(new Dictionary<string, string> { [Key] = problem });
     }
 
     private async Task<BrokerError?> Enable(ClusterFeature feature, bool validateOnly) =>

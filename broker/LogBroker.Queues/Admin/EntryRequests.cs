@@ -55,16 +55,24 @@ internal sealed class EntryRequests(QueueNode node, QueueWorkers workers)
         // The caller may have read a dead letter whose acknowledgement has not arrived here. "Not finished" would make it skip the record.
         if (response.Outcomes.Count == 0 && machine.State.Head.Plan?.Offsets.Intersect(offsets).Any() == true)
         {
-            (response.ErrorCode, response.ErrorMessage) = ((int)ErrorCode.Busy, "these records' dead letters are being written; try again");
+            response.ErrorCode = (int)ErrorCode.Busy;
+            response.ErrorMessage = "these records' dead letters are being written; try again";
             return true;
         }
 
         foreach (long offset in offsets.Skip(response.Outcomes.Count).TakeWhile(_ => !machine.State.IsWriteFull))
         {
-            response.Outcomes.Add((int)(records.TryGetValue(offset, out ScannedRecord record)
-                ? machine.Cursor.Redrive(record, machine.NowMs)
-                : offset >= machine.State.Head.Cursor ? RedriveOutcome.NotFinished
-                : RedriveOutcome.Gone));
+            RedriveOutcome outcome;
+            if (records.TryGetValue(offset, out ScannedRecord record))
+            {
+                outcome = machine.Cursor.Redrive(record, machine.NowMs);
+            }
+            else
+            {
+                outcome = offset >= machine.State.Head.Cursor ? RedriveOutcome.NotFinished : RedriveOutcome.Gone;
+            }
+
+            response.Outcomes.Add((int)outcome);
         }
 
         return response.Outcomes.Count == offsets.Length;
@@ -112,9 +120,12 @@ internal sealed class EntryRequests(QueueNode node, QueueWorkers workers)
             Offset = offset,
             State = (int)entry.State,
             Failures = entry.Failures,
-            DueMs = entry.State is QueueEntryState.Scheduled or QueueEntryState.BackingOff ? entry.DueMs
-                : isHeld && held.IsStarted ? node.Self.WallClockMs + held.EndMs - node.Self.MonotonicMs
-                : 0,
+            DueMs = entry.State switch
+            {
+                QueueEntryState.Scheduled or QueueEntryState.BackingOff => entry.DueMs,
+                _ when isHeld && held.IsStarted => node.Self.WallClockMs + held.EndMs - node.Self.MonotonicMs,
+                _ => 0,
+            },
             Worker = isHeld ? workerIds.GetValueOrDefault(held.Holder, "") : "",
         };
     }

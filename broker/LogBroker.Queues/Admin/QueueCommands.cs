@@ -24,9 +24,17 @@ internal sealed class QueueCommands(
     /// <summary>Implements <see cref="IQueues.Delete"/>.</summary>
     public async Task<BrokerError?> Delete(string queue, bool keepsSettings)
     {
-        Result<QueueInfo> Plan(QueueInfo current) => !current.Exists ? QueueErrors.Unknown(queue)
-            : keepsSettings ? Absent(queue) with { Overrides = current.Overrides }
-            : Absent(queue) with { Overrides = current.Overrides.Where(o => ConsumerGroupConfig.HasKey(o.Key)).ToDictionary() };
+        Result<QueueInfo> Plan(QueueInfo current)
+        {
+            if (!current.Exists)
+            {
+                return QueueErrors.Unknown(queue);
+            }
+
+            var kept = keepsSettings ? current.Overrides : current.Overrides.Where(o => ConsumerGroupConfig.HasKey(o.Key)).ToDictionary();
+            return Absent(queue) with { Overrides = kept };
+        }
+
         return (await Run(queue, current => Task.FromResult(Plan(current)), validateOnly: false, createsDeadLetterTopic: false)).Error;
     }
 

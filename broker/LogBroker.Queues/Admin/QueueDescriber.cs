@@ -64,7 +64,10 @@ internal sealed class QueueDescriber(QueueNode node, AdminCalls calls, QueueWork
                 lock (report)
                 {
                     report.Partitions.Add(status);
-                    Array.ForEach(rows, worker => worker.Row.Held += partition.Machine?.State.Locks.CountOf(worker.Holder).Held ?? 0);
+                    foreach (var worker in rows)
+                    {
+                        worker.Row.Held += partition.Machine?.State.Locks.CountOf(worker.Holder).Held ?? 0;
+                    }
                 }
             }
 

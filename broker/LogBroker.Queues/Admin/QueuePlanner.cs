@@ -95,12 +95,20 @@ internal sealed class QueuePlanner(QueueNode node, AdminCalls calls)
     private BrokerError? CheckConfig(QueueInfo current, QueueConfig config, List<QueueTopic> kept, IReadOnlyList<string> added)
     {
         QueueConfig before = QueueConfig.Of(current);
-        string? problem = kept.Count > 0 && (config.Order, config.Schedules) != (before.Order, before.Schedules)
-            ? "cannot change queue.order or queue.schedule while it reads topics; remove its topics first, or create another queue"
-            : added.Contains(config.DeadLetterTopic) || IndexOf(kept, config.DeadLetterTopic) >= 0
-                ? $"cannot read its own dead-letter topic {ShownValue.Of(config.DeadLetterTopic)}; name another one"
-                : null;
-        return problem is null ? null : QueueErrors.About(ErrorCode.InvalidConfig, current.Name, problem);
+        if (kept.Count > 0 && (config.Order, config.Schedules) != (before.Order, before.Schedules))
+        {
+            return Invalid(
+                "cannot change queue.order or queue.schedule while it reads topics; remove its topics first, or create another queue");
+        }
+
+        if (added.Contains(config.DeadLetterTopic) || IndexOf(kept, config.DeadLetterTopic) >= 0)
+        {
+            return Invalid($"cannot read its own dead-letter topic {ShownValue.Of(config.DeadLetterTopic)}; name another one");
+        }
+
+        return null;
+
+        BrokerError Invalid(string problem) => QueueErrors.About(ErrorCode.InvalidConfig, current.Name, problem);
     }
 
     private int IndexOf(IReadOnlyList<QueueTopic> topics, string name) =>
@@ -133,7 +141,8 @@ internal sealed class QueuePlanner(QueueNode node, AdminCalls calls)
     private async Task<BrokerError?> Reset(List<QueueTopic> topics, string queue, QueueReset[] resets, QueueConfig config)
     {
         string name = resets[0].Partition.Topic;
-        if (IndexOf(topics, name) is not (>= 0 and var at))
+        int at = IndexOf(topics, name);
+        if (at < 0)
         {
             return QueueErrors.DoesNotRead(queue, name);
         }

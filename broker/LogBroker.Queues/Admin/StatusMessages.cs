@@ -23,44 +23,10 @@ internal static class StatusMessages
         Leader = status.Leader.Value,
         Blocker = (int)status.Blocker,
         Detail = status.Detail,
-        Counts = status.Counts is { } counts ? ToWire(counts) : null,
+        Counts = status.Counts,
     };
 
     public static QueuePartitionStatus FromWire(Wire.PartitionStatus status) => new(
         new TopicPartition(status.Topic, status.Partition), new NodeId(status.Leader), (QueueBlocker)status.Blocker, status.Detail,
-        status.Counts is { } counts ? FromWire(counts) : null);
-
-    private static Wire.Counts ToWire(QueueCounts counts) => new()
-    {
-        Start = counts.Start,
-        Cursor = counts.Cursor,
-        End = counts.End,
-        Ready = counts.Ready,
-        Held = counts.Held,
-        Waiting = counts.Waiting,
-        BlockedByKey = counts.BlockedByKey,
-        DeadLettering = counts.DeadLettering,
-        Accepted = counts.Accepted,
-        Dead = counts.Dead,
-        Expired = counts.Expired,
-        InvalidSchedules = counts.InvalidSchedules,
-        OldestReadyAgeMs = counts.OldestReadyAgeMs,
-    };
-
-    private static QueueCounts FromWire(Wire.Counts counts) => new()
-    {
-        Start = counts.Start,
-        Cursor = counts.Cursor,
-        End = counts.End,
-        Ready = counts.Ready,
-        Held = counts.Held,
-        Waiting = counts.Waiting,
-        BlockedByKey = counts.BlockedByKey,
-        DeadLettering = counts.DeadLettering,
-        Accepted = counts.Accepted,
-        Dead = counts.Dead,
-        Expired = counts.Expired,
-        InvalidSchedules = counts.InvalidSchedules,
-        OldestReadyAgeMs = counts.OldestReadyAgeMs,
-    };
+        status.Counts);
 }

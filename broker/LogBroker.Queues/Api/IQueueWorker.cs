@@ -79,6 +79,5 @@ public sealed record QueueDelivery(TopicPartition Partition, BrokerError? Error,
     /// <summary>The duration of the locks, which began just before this delivery.</summary>
     public int LockMs { get; init; }
 
-    /// <inheritdoc/>
     public void Dispose() => Batches.Dispose();
 }

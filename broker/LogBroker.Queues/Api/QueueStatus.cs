@@ -1,4 +1,5 @@
 using LogBroker.Protocol;
+using QueueCounts = LogBroker.Protocol.Peer.V1.QueuePeerResponse.Types.Counts;
 
 namespace LogBroker.Queues;
 
@@ -48,50 +49,14 @@ public enum QueueBlocker
 public sealed record QueuePartitionStatus(
     TopicPartition Partition, NodeId Leader, QueueBlocker Blocker, string Detail, QueueCounts? Counts);
 
-/// <summary>The counters of one partition in a queue. Totals count from the last reset.</summary>
-public sealed record QueueCounts
+/// <summary>The counters of one partition are the message that nodes exchange. <c>queues.proto</c> explains its fields.</summary>
+public static class QueueCountSums
 {
-    /// <summary>The lowest unfinished offset.</summary>
-    public long Start { get; init; }
-
-    /// <summary>The first offset that the queue has not examined. The cursor advances only while a worker wants records.</summary>
-    public long Cursor { get; init; }
-
-    /// <summary>The high watermark.</summary>
-    public long End { get; init; }
-
-    /// <summary>Records that a worker could get now, and all offsets from the cursor on.</summary>
-    public long Ready { get; init; }
-
-    /// <summary>Records that workers hold.</summary>
-    public long Held { get; init; }
-
-    /// <summary>Records that wait for their scheduled time or for a retry.</summary>
-    public long Waiting { get; init; }
-
-    /// <summary>Records that wait for an earlier record with the same key.</summary>
-    public long BlockedByKey { get; init; }
-
-    /// <summary>Records whose dead letter is not written yet.</summary>
-    public long DeadLettering { get; init; }
-
-    /// <summary>Total of accepted records.</summary>
-    public long Accepted { get; init; }
-
-    /// <summary>Total of records that were rejected or ran out of attempts, with or without a dead-letter topic.</summary>
-    public long Dead { get; init; }
-
-    /// <summary>Total of records that were deleted from the start of the log before they were finished.</summary>
-    public long Expired { get; init; }
-
-    /// <summary>Total of records whose <c>deliver-at</c> header could not be read.</summary>
-    public long InvalidSchedules { get; init; }
-
-    /// <summary>How long the next ready record has been due; 0 without one.</summary>
-    public long OldestReadyAgeMs { get; init; }
-
-    /// <summary>All unfinished records: Kafka's lag.</summary>
-    public long Unfinished => Ready + Held + Waiting + BlockedByKey + DeadLettering;
+    extension(QueueCounts counts)
+    {
+        /// <summary>All unfinished records: Kafka's lag.</summary>
+        public long Unfinished => counts.Ready + counts.Held + counts.Waiting + counts.BlockedByKey + counts.DeadLettering;
+    }
 }
 
 /// <summary>The state of an unfinished record.</summary>

@@ -24,6 +24,5 @@ internal sealed class DeadLetterAppend(Action<QueuePeerResponse> respond) : IPro
         _ = target.Produce(command, buffer, this, isInternal: false);
     }
 
-    /// <inheritdoc/>
     public void Completed(ulong correlationId, in ProduceOutcome outcome) => respond(QueueCalls.ResponseOf(outcome.Error));
 }

@@ -124,10 +124,13 @@ internal sealed class DeadLetterBatch(PartitionReplica replica, string queue, bo
 
     private bool TryAppend(BatchBuilder builder, DeadRecord dead, LogRecord? original, Content content)
     {
-        string? omitted = original is null ? "the record was no longer in the log"
-            : !copiesRecords ? "errors.deadletterqueue.copy.record.enable is false"
-            : content != Content.All ? $"the dead letter would have been larger than {_bytesMax} bytes"
-            : null;
+        string? omitted = original switch
+        {
+            null => "the record was no longer in the log",
+            _ when !copiesRecords => "errors.deadletterqueue.copy.record.enable is false",
+            _ when content != Content.All => $"the dead letter would have been larger than {_bytesMax} bytes",
+            _ => null,
+        };
         long timestampMs = Math.Clamp(original?.TimestampMs ?? _nowMs, 0, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds());
         List<RecordHeader> own = HeadersOf(dead, timestampMs, isBrief: content == Content.OnlyPosition);
         if (omitted is not null)

@@ -142,14 +142,20 @@ internal sealed class DeadLetterSender(
 
     private void Finish(long[] offsets, bool isDropped)
     {
-        Array.ForEach(offsets, offset => machine.FinishDead(offset, isDropped));
+        foreach (var offset in offsets)
+        {
+            machine.FinishDead(offset, isDropped);
+        }
+
         State.Head.Plan?.Offsets.Clear();
-        (_isBusy, Problem) = (false, null);
+        _isBusy = false;
+        Problem = null;
     }
 
     private void Fail(string topic, string why)
     {
         Problem = $"dead letters cannot be written to topic {ShownValue.Of(topic)}: {why}";
-        (_isBusy, _retryAtMs) = (false, node.Self.MonotonicMs + RetryMs);
+        _isBusy = false;
+        _retryAtMs = node.Self.MonotonicMs + RetryMs;
     }
 }

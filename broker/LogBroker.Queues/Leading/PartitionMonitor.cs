@@ -1,6 +1,7 @@
 using LogBroker.Protocol;
 using LogBroker.Protocol.Peer.V1;
 using static LogBroker.Queues.QueueEntryState;
+using QueueCounts = LogBroker.Protocol.Peer.V1.QueuePeerResponse.Types.Counts;
 
 namespace LogBroker.Queues;
 
@@ -32,7 +33,8 @@ internal sealed class PartitionMonitor(QueueNode node, QueuePartition partition)
 
     public void OnLoaded(QueueHead head)
     {
-        (_counted.Head, _logged.Expired) = (head, head.Expired);
+        _counted.Head = head;
+        _logged.Expired = head.Expired;
         OnCommitted(head); // creates the series, so that an alert sees their first increase
     }
 
@@ -53,12 +55,14 @@ internal sealed class PartitionMonitor(QueueNode node, QueuePartition partition)
             return false;
         }
 
-        (_publishedInterval, Published) = (nowMs / PublishIntervalMs, Describe());
+        Published = Describe();
+        _publishedInterval = nowMs / PublishIntervalMs;
         if (partition.Machine is { } machine)
         {
             node.Counters.Failures.Add(machine.Failures - _counted.Failures, _tag);
             node.Counters.Deliveries.Add(partition.Fetches.Delivered - _counted.Delivered, _tag);
-            (_counted.Failures, _counted.Delivered) = (machine.Failures, partition.Fetches.Delivered);
+            _counted.Failures = machine.Failures;
+            _counted.Delivered = partition.Fetches.Delivered;
             LogLosses(machine.Dropped - _logged.Dropped, machine.State.Head.Expired - _logged.Expired, nowMs);
         }
 

@@ -93,7 +93,8 @@ internal sealed class PendingFetch(Holder holder, QueueFetch fetch, Action<Pendi
             if (isTaken)
             {
                 _deliveries.Add(delivery);
-                (_canAcquire, _isWaiting) = (false, false);
+                _canAcquire = false;
+                _isWaiting = false;
                 if (bytes == 0 && _inFlight > 0)
                 {
                     SetTimer(OthersTimeout);
@@ -112,7 +113,8 @@ internal sealed class PendingFetch(Holder holder, QueueFetch fetch, Action<Pendi
         {
             _records = (int)Math.Min(fetch.RecordsMax, (long)_records + records);
             _bytes += (long)records * recordBytes;
-            (_inFlight, _unexamined) = (_inFlight - 1, _unexamined + 1);
+            _inFlight--;
+            _unexamined++;
             CompleteIfDone();
         }
     }
@@ -123,7 +125,11 @@ internal sealed class PendingFetch(Holder holder, QueueFetch fetch, Action<Pendi
         lock (_lock)
         {
             _deliveries.Add(new QueueDelivery(partition, error, [], LogSlice.Empty(Offset.Zero)));
-            _unexamined -= wasExamined ? 0 : 1;
+            if (!wasExamined)
+            {
+                _unexamined--;
+            }
+
             StopWaiting();
         }
     }
@@ -133,7 +139,8 @@ internal sealed class PendingFetch(Holder holder, QueueFetch fetch, Action<Pendi
     {
         lock (_lock)
         {
-            (_canAcquire, _isWaiting) = (false, false);
+            _canAcquire = false;
+            _isWaiting = false;
             if (_result.TrySetResult([.. _deliveries]))
             {
                 _timer?.Dispose();

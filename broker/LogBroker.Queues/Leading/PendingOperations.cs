@@ -41,7 +41,11 @@ internal sealed class PendingOperations
 
     public void OnCommitted()
     {
-        _inFlight.ForEach(static operation => operation.Done?.Invoke(null));
+        foreach (var operation in _inFlight)
+        {
+            operation.Done?.Invoke(null);
+        }
+
         _inFlight.Clear();
     }
 

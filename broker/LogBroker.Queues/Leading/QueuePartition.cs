@@ -33,7 +33,9 @@ internal sealed class QueuePartition
     public QueuePartition(QueueNode node, PartitionReplica replica, QueueInfo queue)
     {
         QueueStart start = queue.StartOf(replica.Id)!.Value;
-        (_node, Replica, _config) = (node, replica, QueueConfig.Of(queue));
+        _node = node;
+        Replica = replica;
+        _config = QueueConfig.Of(queue);
         Key = new QueueStateKey(queue.Name, replica.Id, start.Generation);
         Reader = new DeliveryReader(replica);
         Fetches = new WaitingFetches(replica, start.Generation, Reader, Wake);
@@ -96,7 +98,8 @@ internal sealed class QueuePartition
 
     public void Configure(QueueInfo queue)
     {
-        if (QueueConfig.Of(queue) is var config && !ReferenceEquals(config, _config))
+        QueueConfig config = QueueConfig.Of(queue);
+        if (!ReferenceEquals(config, _config))
         {
             _config = config;
             Machine?.Config = config;
@@ -136,7 +139,11 @@ internal sealed class QueuePartition
 
         if (Inspections.Count > 0 && (isStuck || Machine is not null))
         {
-            Inspections.ForEach(inspect => inspect(this));
+            foreach (var inspect in Inspections)
+            {
+                inspect(this);
+            }
+
             Inspections.Clear();
         }
 
@@ -152,8 +159,16 @@ internal sealed class QueuePartition
     {
         _isClosed = true;
         _operations.Fail(long.MaxValue, error);
-        Fetches.TakeAll().ForEach(waiting => waiting.Fetch.Fail(Replica.Name, error, waiting.IsExamined));
-        Inspections.ForEach(inspect => inspect(error));
+        foreach (var waiting in Fetches.TakeAll())
+        {
+            waiting.Fetch.Fail(Replica.Name, error, waiting.IsExamined);
+        }
+
+        foreach (var inspect in Inspections)
+        {
+            inspect(error);
+        }
+
         _node.OnMemoryChanged(_memoryBytes, 0);
     }
 

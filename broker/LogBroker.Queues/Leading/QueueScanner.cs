@@ -44,10 +44,15 @@ internal sealed class QueueScanner(QueueNode node, PartitionReplica replica, Que
 
     private bool TryStart(int missing)
     {
-        (long cursor, long end) = (State.Head.Cursor, RecordScan.EndOf(replica, machine.Config));
+        long cursor = State.Head.Cursor;
+        long end = RecordScan.EndOf(replica, machine.Config);
         long from = machine.Cursor.RescanFrom ?? cursor;
         _isRescan = from < cursor;
-        end = _isRescan ? Math.Min(end, cursor) : end;
+        if (_isRescan)
+        {
+            end = Math.Min(end, cursor);
+        }
+
         if (from >= end || (!_isRescan && (missing <= 0 || !HasBacklog)))
         {
             return false;
@@ -64,7 +69,8 @@ internal sealed class QueueScanner(QueueNode node, PartitionReplica replica, Que
 
     private void OnScanned(RecordScan scan)
     {
-        (_scanned, _isScanning) = (scan, false);
+        _scanned = scan;
+        _isScanning = false;
         onScanned();
     }
 

@@ -38,7 +38,6 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
         }
     });
 
-    /// <inheritdoc/>
     public void OnPoll()
     {
         Reconcile();
@@ -47,7 +46,8 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
             return;
         }
 
-        (long nowMs, long wakeAtMs) = (node.Self.MonotonicMs, long.MaxValue);
+        long nowMs = node.Self.MonotonicMs;
+        long wakeAtMs = long.MaxValue;
         foreach (QueuePartition partition in _partitions)
         {
             partition.Poll(nowMs);
@@ -67,7 +67,6 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
         }
     }
 
-    /// <inheritdoc/>
     public void OnCommitted()
     {
         if (Array.Exists(_partitions, static partition => partition.WaitsForRecords))
@@ -76,10 +75,8 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
         }
     }
 
-    /// <inheritdoc/>
     public void OnStable() => OnCommitted();
 
-    /// <inheritdoc/>
     public void OnLeaderChanged()
     {
         if (_partitions.Length > 0 || node.Cluster.Queues.Count > 0)
@@ -88,7 +85,6 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
         }
     }
 
-    /// <inheritdoc/>
     public Offset LimitRetention(Offset wanted)
     {
         if (!replica.Topic.Config.RetentionWaitsForQueues)
@@ -103,7 +99,6 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
         return new Offset(deletesAny ? _partitions.Select(partition => partition.AllowDeletion(limit)).Append(limit).Min() : limit);
     }
 
-    /// <inheritdoc/>
     public void OnClosed() => Reconcile();
 
     private void OnTimer() => replica.Post(() => _timerAtMs = long.MaxValue);
@@ -138,7 +133,8 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
         if (catalog != _catalog || view.ServesSince != _servesSince || Array.Exists(_partitions, static p => p.Coordinator.IsFenced))
         {
             bool isSameLeadership = view.ServesSince == _servesSince;
-            (_catalog, _servesSince) = (catalog, view.ServesSince);
+            _catalog = catalog;
+            _servesSince = view.ServesSince;
             Replace([.. catalog.Reading(replica.Topic.Id)], isSameLeadership);
         }
     }
@@ -152,12 +148,17 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
         }
 
         _byName.Clear();
-        Array.ForEach(partitions, partition => _byName.Add(partition.Key.Queue, partition));
+        foreach (var partition in partitions)
+        {
+            _byName.Add(partition.Key.Queue, partition);
+        }
+
         _partitions = partitions;
         if (partitions.Length == 0)
         {
             _timer?.Dispose();
-            (_timer, _timerAtMs) = (null, long.MaxValue);
+            _timer = null;
+            _timerAtMs = long.MaxValue;
         }
     }
 

@@ -103,7 +103,11 @@ internal sealed class WaitingFetches(PartitionReplica replica, long generation, 
     /// <summary>Drops all acquisitions, and returns every fetch that is still open, because the partition's state is dropped.</summary>
     public List<(PendingFetch Fetch, bool IsExamined)> TakeAll()
     {
-        Array.ForEach([.. _undelivered], WaitAgain);
+        foreach (Acquisition acquisition in _undelivered.ToArray())
+        {
+            WaitAgain(acquisition);
+        }
+
         List<(PendingFetch, bool)> all = [.. _waiting];
         _undelivered.Clear();
         _waiting.Clear();

@@ -45,7 +45,8 @@ internal sealed class AcquiredRanges
     /// <summary>The ranges that end at or after an offset.</summary>
     public ReadOnlySpan<AcquiredRange> From(long offset)
     {
-        (int low, int high) = (0, _ranges.Count);
+        int low = 0;
+        int high = _ranges.Count;
         while (low < high)
         {
             int middle = (low + high) / 2;
@@ -66,7 +67,8 @@ internal sealed class AcquiredRanges
                 break;
             }
 
-            (long first, long last) = (Math.Max(range.First, from), Math.Min(range.Last, next - 1));
+            long first = Math.Max(range.First, from);
+            long last = Math.Min(range.Last, next - 1);
             addTo?.Add(first, last, range.Attempt);
             count += (int)(last - first + 1);
         }

@@ -43,9 +43,12 @@ internal sealed class DeliveryOrder(EntryTable entries, Dictionary<ulong, Parked
             _ready.Pop();
         }
 
-        return includesSuspects && _suspects.Count > 0 && (_ready.Count == 0 || _suspects.Min < _ready.Min) ? _suspects.Min
-            : _ready.Count > 0 ? _ready.Min
-            : null;
+        if (includesSuspects && _suspects.Count > 0 && (_ready.Count == 0 || _suspects.Min < _ready.Min))
+        {
+            return _suspects.Min;
+        }
+
+        return _ready.Count > 0 ? _ready.Min : null;
     }
 
     /// <summary>Marks the entry that <see cref="Peek"/> has just returned as held.</summary>

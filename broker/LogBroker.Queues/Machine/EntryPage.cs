@@ -84,7 +84,8 @@ internal sealed class EntryPage(long number)
     /// <summary>The index of a slot, or the complement of the index at which it belongs.</summary>
     private int IndexOf(int slot)
     {
-        (int low, int high) = (0, _used - 1);
+        int low = 0;
+        int high = _used - 1;
         int at = _used == 0 ? 0 : Math.Clamp(slot - _entries[0].Slot, 0, high); // the first probe hits if the page has no gaps
         for (; low <= high; at = (low + high) / 2)
         {
@@ -116,6 +117,7 @@ internal sealed class EntryPage(long number)
             ArrayPool<QueueEntry>.Shared.Return(_entries);
         }
 
-        (_entries, _used) = (resized, kept);
+        _entries = resized;
+        _used = kept;
     }
 }

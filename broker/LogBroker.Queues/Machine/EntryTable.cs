@@ -107,7 +107,8 @@ internal sealed class EntryTable(int pageBits, int keyBytes)
         }
 
         _changed.Clear();
-        (_last, ChangedBytes) = (null, 0);
+        _last = null;
+        ChangedBytes = 0;
         return changed;
     }
 

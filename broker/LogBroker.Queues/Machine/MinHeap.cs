@@ -33,11 +33,16 @@ internal sealed class MinHeap<T>
 
     public T Pop()
     {
-        (T min, T last) = (_items[0], _items[--Count]);
+        T min = _items[0];
+        T last = _items[--Count];
         int at = 0;
         for (int child = 1; child < Count; child = (2 * at) + 1)
         {
-            child += child + 1 < Count && _items[child + 1].CompareTo(_items[child]) < 0 ? 1 : 0;
+            if (child + 1 < Count && _items[child + 1].CompareTo(_items[child]) < 0)
+            {
+                child++;
+            }
+
             if (last.CompareTo(_items[child]) <= 0)
             {
                 break;
@@ -56,5 +61,9 @@ internal sealed class MinHeap<T>
         return min;
     }
 
-    public void Clear() => (_items, Count) = ([], 0);
+    public void Clear()
+    {
+        _items = [];
+        Count = 0;
+    }
 }

@@ -27,7 +27,8 @@ internal static class PageCodec
         var bytes = (MemoryStream)output.BaseStream;
         bytes.SetLength(0);
         (int Flags, short Failures, Holder Holder, int NextSlot) run = default;
-        (long countAt, long dueMs) = (0, 0);
+        long countAt = 0;
+        long dueMs = 0;
         foreach (ref QueueEntry entry in page.Entries)
         {
             if (entry.State == 0)
@@ -77,7 +78,9 @@ internal static class PageCodec
         long dueMs = 0;
         while (input.BaseStream.Position < page.Length)
         {
-            (int first, int count, int flags) = (input.ReadByte(), input.ReadByte() + 1, input.ReadByte());
+            int first = input.ReadByte();
+            int count = input.ReadByte() + 1;
+            int flags = input.ReadByte();
             var entry = new QueueEntry
             {
                 State = (QueueEntryState)(flags & StateMask),
@@ -98,7 +101,8 @@ internal static class PageCodec
                     entry.DueMs = dueMs += (zigzag >>> 1) ^ -(zigzag & 1);
                 }
 
-                (entry.Slot, entry.Key) = ((byte)slot, (flags & KeyedBit) != 0 ? input.ReadUInt64() : 0);
+                entry.Slot = (byte)slot;
+                entry.Key = (flags & KeyedBit) != 0 ? input.ReadUInt64() : 0;
                 yield return (entry, holder);
             }
         }

@@ -35,7 +35,11 @@ internal sealed class QueueCursor(QueueState state)
     {
         foreach (ScannedRecord record in records)
         {
-            state.Head.InvalidSchedules += record.DueMs == ScannedRecord.InvalidSchedule ? 1 : 0;
+            if (record.DueMs == ScannedRecord.InvalidSchedule)
+            {
+                state.Head.InvalidSchedules++;
+            }
+
             if (record.DueMs > nowMs)
             {
                 state.Entries.Add(record.Offset, new() { State = QueueEntryState.Scheduled, Key = record.Key, DueMs = record.DueMs });
@@ -53,7 +57,8 @@ internal sealed class QueueCursor(QueueState state)
             }
         }
 
-        (state.Head.Cursor, state.Head.CursorEpoch) = (next, epoch.Value);
+        state.Head.Cursor = next;
+        state.Head.CursorEpoch = epoch.Value;
         state.RequestWrite();
     }
 
@@ -75,7 +80,8 @@ internal sealed class QueueCursor(QueueState state)
                     continue;
                 }
 
-                (parked.From, parked.Records) = (record.Offset + 1, parked.Records - 1);
+                parked.From = record.Offset + 1;
+                parked.Records--;
                 AddDue(record);
             }
         }
@@ -124,7 +130,8 @@ internal sealed class QueueCursor(QueueState state)
         if (state.Head.Cursor < logStart)
         {
             state.Head.Expired += gaps.RecordsBetween(state.Head.Cursor, logStart);
-            (state.Head.Cursor, state.Head.CursorEpoch) = (logStart, Epoch.None.Value);
+            state.Head.Cursor = logStart;
+            state.Head.CursorEpoch = Epoch.None.Value;
             state.RequestWrite();
         }
 
@@ -150,8 +157,13 @@ internal sealed class QueueCursor(QueueState state)
             return false;
         }
 
-        (state.Head.Cursor, state.Head.CursorEpoch) = (end, epoch.Value);
-        Array.ForEach([.. state.Parked.Values], parked => MoveParked(parked, parked.From));
+        state.Head.Cursor = end;
+        state.Head.CursorEpoch = epoch.Value;
+        foreach (var parked in state.Parked.Values.ToArray())
+        {
+            MoveParked(parked, parked.From);
+        }
+
         state.RequestWrite();
         return true;
     }
@@ -196,7 +208,11 @@ internal sealed class QueueCursor(QueueState state)
         parked.From = from;
         if (from >= state.Head.Cursor)
         {
-            state.Head.Expired += parked.LostRecords ? Math.Max(0, parked.Records) : 0;
+            if (parked.LostRecords)
+            {
+                state.Head.Expired += Math.Max(0, parked.Records);
+            }
+
             state.Parked.Remove(parked.Key);
         }
 

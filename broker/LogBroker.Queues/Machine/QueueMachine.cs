@@ -50,7 +50,8 @@ internal sealed class QueueMachine(QueueState state, QueueConfig config)
     /// <summary>Expires locks, and offers the entries that are due.</summary>
     public void AdvanceTime(long monotonicMs, long nowMs)
     {
-        (_monotonicMs, NowMs) = (monotonicMs, nowMs);
+        _monotonicMs = monotonicMs;
+        NowMs = nowMs;
         long[] expired = monotonicMs >= state.Locks.NextCheckMs && !state.IsWriteFull ? state.Locks.Expired(monotonicMs) : [];
         for (int i = 0; i < expired.Length && !state.IsWriteFull; i++)
         {
@@ -113,17 +114,28 @@ internal sealed class QueueMachine(QueueState state, QueueConfig config)
     }
 
     /// <summary>Returns what <see cref="Settle"/> would, and changes nothing (Q8).</summary>
-    public SettleOutcome Check(Holder holder, long offset, int attempt) =>
-        state.Locks.TryGet(offset, out RecordLock held) && held.Holder == holder && held.IsStarted
-            && (attempt == 0 || attempt == state.Entries[offset].Failures + 1) ? SettleOutcome.Done
-        : offset >= state.Head.Cursor ? SettleOutcome.NeverDelivered
-        : state.Entries.Contains(offset) && !state.DeadLettering.ContainsKey(offset) ? SettleOutcome.LockLost
-        : SettleOutcome.AlreadyFinished;
+    public SettleOutcome Check(Holder holder, long offset, int attempt)
+    {
+        bool isHolder = state.Locks.TryGet(offset, out RecordLock held) && held.Holder == holder && held.IsStarted;
+        if (isHolder && (attempt == 0 || attempt == state.Entries[offset].Failures + 1))
+        {
+            return SettleOutcome.Done;
+        }
+
+        if (offset >= state.Head.Cursor)
+        {
+            return SettleOutcome.NeverDelivered;
+        }
+
+        bool isUnfinished = state.Entries.Contains(offset) && !state.DeadLettering.ContainsKey(offset);
+        return isUnfinished ? SettleOutcome.LockLost : SettleOutcome.AlreadyFinished;
+    }
 
     /// <summary>Applies a settlement to one offset, if the worker holds it.</summary>
     public SettleOutcome Settle(Holder holder, long offset, in Settlement settlement)
     {
-        if (Check(holder, offset, settlement.Attempt) is not SettleOutcome.Done and var refusal)
+        SettleOutcome refusal = Check(holder, offset, settlement.Attempt);
+        if (refusal != SettleOutcome.Done)
         {
             return refusal;
         }
@@ -173,7 +185,10 @@ internal sealed class QueueMachine(QueueState state, QueueConfig config)
     {
         state.Remove(offset);
         state.Head.Dead++;
-        Dropped += isDropped ? 1 : 0;
+        if (isDropped)
+        {
+            Dropped++;
+        }
     }
 
     private static string Truncate(string text, int charsMax) => text.Length > charsMax ? text[..charsMax] : text;

@@ -21,7 +21,9 @@ internal sealed class QueueState
     /// <param name="keyBytes">The size of an item's key in the state topic.</param>
     public QueueState(QueueSettings settings, QueueHead head, int keyBytes)
     {
-        (Settings, Head, _keyBytes) = (settings, head.Clone(), keyBytes);
+        Settings = settings;
+        Head = head.Clone();
+        _keyBytes = keyBytes;
         Parked = Head.ParkedKeys.ToDictionary(parked => parked.Key);
         Head.ParkedKeys.Clear();
         Entries = new EntryTable(settings.PageBits, keyBytes);
@@ -84,7 +86,8 @@ internal sealed class QueueState
     {
         List<QueueStateItem> items = [.. Entries.TakeChanged().Select(ItemOf), .. _changedFailures.Select(ItemOfFailure)];
         _changedFailures.Clear();
-        (_changedFailureBytes, _isWriteRequested) = (0, false);
+        _changedFailureBytes = 0;
+        _isWriteRequested = false;
         QueueHead head = Head.Clone();
         head.ParkedKeys.Add(Parked.Values.Select(parked => parked.Clone()));
         return (head, items);

@@ -21,22 +21,27 @@ internal sealed class SettleOperation(Holder holder, PartitionSettlements reques
     /// <summary>Returns an error if the request is malformed.</summary>
     public static BrokerError? Validate(PartitionSettlements request)
     {
-        (long last, long offsets) = (-1, 0);
+        long last = -1;
+        long offsets = 0;
         foreach (Settlement range in request.Ranges)
         {
-            string? problem = range.First <= last || range.Last < range.First ? "ranges must ascend from offset 0, and must not overlap"
-                : range.Last - range.First >= OffsetsMax - offsets || range.Last == long.MaxValue
-                    ? $"one request may settle at most {OffsetsMax} offsets of a partition"
-                : range.DelayMs is < 0 or > DelayMsMax ? $"the delay is {range.DelayMs} ms, and must be 0 to {DelayMsMax}"
-                : !Enum.IsDefined(range.Action) ? $"the action {range.Action} is unknown"
-                : null;
+            string? problem = range switch
+            {
+                _ when range.First <= last || range.Last < range.First => "ranges must ascend from offset 0, and must not overlap",
+                _ when range.Last - range.First >= OffsetsMax - offsets || range.Last == long.MaxValue =>
+                    $"one request may settle at most {OffsetsMax} offsets of a partition",
+                { DelayMs: < 0 or > DelayMsMax } => $"the delay is {range.DelayMs} ms, and must be 0 to {DelayMsMax}",
+                _ when !Enum.IsDefined(range.Action) => $"the action {range.Action} is unknown",
+                _ => null,
+            };
             if (problem is not null)
             {
                 return new BrokerError(
                     ErrorCode.InvalidArgument, $"cannot settle offsets {range.First} to {range.Last} of {request.Partition}: {problem}");
             }
 
-            (last, offsets) = (range.Last, offsets + range.Last - range.First + 1);
+            last = range.Last;
+            offsets = offsets + range.Last - range.First + 1;
         }
 
         return null;
@@ -79,9 +84,14 @@ internal sealed class SettleOperation(Holder holder, PartitionSettlements reques
         _bounds = (machine.State.Start, machine.State.Head.Cursor);
         foreach ((int i, Settlement range) in request.Ranges.Index())
         {
-            Outcomes[i] = range.Last >= _bounds.Cursor ? SettleOutcome.NeverDelivered
-                : range.First < _bounds.Start && !holder.IsKafka ? SettleOutcome.AlreadyFinished
-                : SettleOutcome.Done;
+            if (range.Last >= _bounds.Cursor)
+            {
+                Outcomes[i] = SettleOutcome.NeverDelivered;
+            }
+            else
+            {
+                Outcomes[i] = range.First < _bounds.Start && !holder.IsKafka ? SettleOutcome.AlreadyFinished : SettleOutcome.Done;
+            }
         }
 
         return !holder.IsKafka || HoldsAll(machine);
@@ -135,5 +145,11 @@ internal sealed class SettleOperation(Holder holder, PartitionSettlements reques
 
     private long LastOf(Settlement range) => Math.Min(range.Last, _bounds.Cursor - 1);
 
-    private void Report(int range, SettleOutcome outcome) => Outcomes[range] = outcome > Outcomes[range] ? outcome : Outcomes[range];
+    private void Report(int range, SettleOutcome outcome)
+    {
+        if (outcome > Outcomes[range])
+        {
+            Outcomes[range] = outcome;
+        }
+    }
 }

@@ -14,9 +14,9 @@ internal sealed class QueueCalls(LocalNode self, PeerRouter peers, IBrokerThread
     /// <summary>Below the transport's limit, at which the receiver would close the link.</summary>
     public const int MessageBytesMax = 15 * 1024 * 1024;
 
-    private readonly Dictionary<ulong, (NodeId Node, long DeadlineMs, Action<QueuePeerResponse> Done)> _pending = [];
+    private readonly PendingRequests<ulong, QueuePeerResponse> _pending = new(self, node => IsReachable(self, peers, node));
+    private readonly Lock _idLock = new();
     private ulong? _lastId; // starts at random, so that a response from before a restart matches nothing
-    private volatile bool _isStopped;
 
     /// <summary>Serves a request, and calls back at most once. It must not block. Set before the broker starts.</summary>
     public Action<QueuePeerRequest, Action<QueuePeerResponse>>? Handler { get; set; }
@@ -34,25 +34,26 @@ internal sealed class QueueCalls(LocalNode self, PeerRouter peers, IBrokerThread
 
     public ulong RandomId() => System.IO.Hashing.XxHash3.HashToUInt64(self.Settings.NewId().ToByteArray());
 
-    public bool IsReachable(NodeId node) => node == self.Id || (node != NodeId.None && peers.IsReachable(node));
+    public bool IsReachable(NodeId node) => IsReachable(self, peers, node);
 
     /// <summary>Sends a request, which must not be changed afterwards. Calls back exactly once, on any thread.</summary>
     public void Send(NodeId node, QueuePeerRequest request, int timeoutMs, Action<QueuePeerResponse> done)
     {
         ulong id;
-        lock (_pending)
+        lock (_idLock)
         {
-            _lastId = id = (_lastId ?? RandomId()) + 1;
-            _pending.Add(id, (node, self.MonotonicMs + timeoutMs, done));
+            id = (_lastId ?? RandomId()) + 1;
+            _lastId = id;
         }
 
-        if (_isStopped || !IsReachable(node))
+        _pending.Add(id, node, timeoutMs, response => done(response ?? ResponseOf(QueueErrors.NoResponse(node))));
+        if (_pending.IsStopped || !IsReachable(node))
         {
-            Complete(id, ResponseOf(_isStopped ? QueueErrors.Stopping : QueueErrors.Unreachable(node)));
+            _pending.Complete(id, ResponseOf(_pending.IsStopped ? QueueErrors.Stopping : QueueErrors.Unreachable(node)));
         }
         else if (node == self.Id)
         {
-            Handler!(request, response => Complete(id, response));
+            Handler!(request, response => _pending.Complete(id, response));
         }
         else
         {
@@ -77,53 +78,26 @@ internal sealed class QueueCalls(LocalNode self, PeerRouter peers, IBrokerThread
         }
         else if (frame.Response is { } response)
         {
-            Complete(frame.Id, response);
+            _pending.Complete(frame.Id, response);
         }
     }
 
-    /// <summary>Fails the requests that have timed out, or whose receiver has become unreachable.</summary>
-    public void Tick()
-    {
-        KeyValuePair<ulong, (NodeId Node, long DeadlineMs, Action<QueuePeerResponse> Done)>[] pending;
-        lock (_pending)
-        {
-            pending = [.. _pending];
-        }
-
-        foreach ((ulong id, (NodeId node, long deadlineMs, _)) in pending)
-        {
-            if (_isStopped || self.MonotonicMs >= deadlineMs || !IsReachable(node))
-            {
-                Complete(id, ResponseOf(QueueErrors.NoResponse(node)));
-            }
-        }
-    }
+    public void Tick() => _pending.Tick();
 
     /// <summary>Fails all requests, and every later one.</summary>
-    public void Stop()
-    {
-        _isStopped = true;
-        Tick();
-    }
+    public void Stop() => _pending.Stop();
+
+    private static bool IsReachable(LocalNode self, PeerRouter peers, NodeId node) =>
+        node == self.Id || (node != NodeId.None && peers.IsReachable(node));
 
     private void Respond(NodeId to, ulong id, QueuePeerResponse response)
     {
-        if (response.CalculateSize() is > MessageBytesMax and var bytes)
+        int bytes = response.CalculateSize();
+        if (bytes > MessageBytesMax)
         {
             response = ResponseOf(new BrokerError(ErrorCode.LimitExceeded, $"the response has {bytes} bytes, at most {MessageBytesMax}"));
         }
 
         peers.Send(to, new QueueMessage(new QueueFrame { Id = id, Response = response }));
-    }
-
-    private void Complete(ulong id, QueuePeerResponse response)
-    {
-        (NodeId, long, Action<QueuePeerResponse> Done) pending;
-        lock (_pending)
-        {
-            _pending.Remove(id, out pending);
-        }
-
-        pending.Done?.Invoke(response);
     }
 }

@@ -35,7 +35,8 @@ internal sealed class DeliveryReader(PartitionReplica replica)
     {
         var found = new AcquiredRanges();
         var copy = new CopiedSlice(new Offset(acquired.First), new Offset(acquired.Last + 1));
-        (long next, BrokerError? error) = (acquired.First, null);
+        long next = acquired.First;
+        BrokerError? error = null;
         while (error is null && copy.Length < bytesMax && acquired.From(next) is [var range, ..])
         {
             next = Math.Max(next, range.First);
@@ -45,7 +46,10 @@ internal sealed class DeliveryReader(PartitionReplica replica)
             error = read.Error ?? SliceReads.Use(replica, read.Value, (slice, batches) =>
             {
                 inPlace = next == acquired.First ? TryInPlace(slice, batches.Span, acquired) : null;
-                next = inPlace is null ? Copy(batches.Span, acquired, found, copy, bytesMax) : next;
+                if (inPlace is null)
+                {
+                    next = Copy(batches.Span, acquired, found, copy, bytesMax);
+                }
             });
             if (inPlace is not null)
             {
@@ -55,7 +59,11 @@ internal sealed class DeliveryReader(PartitionReplica replica)
             (read.IsOk ? read.Value : null)?.Dispose();
         }
 
-        RecordBytes = found.Records > 0 ? Math.Max(1, copy.Length / found.Records) : RecordBytes;
+        if (found.Records > 0)
+        {
+            RecordBytes = Math.Max(1, copy.Length / found.Records);
+        }
+
         return new DeliveryRead(found, copy, next, error);
     }
 
@@ -86,12 +94,18 @@ internal sealed class DeliveryReader(PartitionReplica replica)
     /// <summary>Copies acquired records of an uncompressed batch under a new header. Returns the offset up to which it got.</summary>
     private static long CopyRecords(RecordBatch batch, AcquiredRanges acquired, AcquiredRanges found, CopiedSlice copy, int bytesMax)
     {
-        (int start, int records, long next) = (copy.Length, 0, batch.NextOffset.Value);
+        int start = copy.Length;
+        int records = 0;
+        long next = batch.NextOffset.Value;
         ReadOnlySpan<AcquiredRange> ranges = acquired.From(batch.BaseOffset.Value);
         for (var cursor = new RecordCursor(batch); !ranges.IsEmpty && cursor.MoveNext();)
         {
             long offset = cursor.Offset.Value;
-            ranges = offset > ranges[0].Last ? acquired.From(offset) : ranges;
+            if (offset > ranges[0].Last)
+            {
+                ranges = acquired.From(offset);
+            }
+
             if (ranges.IsEmpty || offset < ranges[0].First)
             {
                 continue;
@@ -158,10 +172,13 @@ internal sealed class DeliveryReader(PartitionReplica replica)
             return batch.Bytes;
         }
 
-        if (_decompressed.TryGetTarget(out byte[]? last) && new RecordBatch(last) is var cached
-            && (cached.BaseOffset, cached.RecordsCount) == (batch.BaseOffset, batch.RecordsCount))
+        if (_decompressed.TryGetTarget(out byte[]? last))
         {
-            return last;
+            var cached = new RecordBatch(last);
+            if (cached.BaseOffset == batch.BaseOffset && cached.RecordsCount == batch.RecordsCount)
+            {
+                return last;
+            }
         }
 
         using var memory = new RecordMemory();

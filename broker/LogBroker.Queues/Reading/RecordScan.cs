@@ -58,14 +58,24 @@ internal sealed class RecordScan(QueueConfig config, long from, int recordsMax) 
             Next = Math.Min(end, slice.NextOffset.Value);
             RecordBytes = (int)Math.Max(1, slice.Length / (slice.NextOffset - slice.BaseOffset));
             using var memory = new RecordMemory();
-            while (!batches.IsEmpty && new RecordBatch(batches.Span) is var batch && batch.BaseOffset.Value < Next)
+            while (!batches.IsEmpty)
             {
+                var batch = new RecordBatch(batches.Span);
+                if (batch.BaseOffset.Value >= Next)
+                {
+                    break;
+                }
+
                 if (batch.RecordsCount > 0 && !batch.IsControl && !aborted.Include(batch))
                 {
                     AddBatch(batches[..batch.TotalBytes], memory);
                 }
 
-                Next = HasDecompressedMuch ? Math.Min(Next, batch.NextOffset.Value) : Next;
+                if (HasDecompressedMuch)
+                {
+                    Next = Math.Min(Next, batch.NextOffset.Value);
+                }
+
                 batches = batches[batch.TotalBytes..];
             }
 
@@ -75,15 +85,21 @@ internal sealed class RecordScan(QueueConfig config, long from, int recordsMax) 
 
     public void Dispose() => ArrayPool<ScannedRecord>.Shared.Return(_records);
 
-    private static long DueMsOf(in LogRecord record) =>
-        !record.Headers.TryGet(DeliverAtHeader.KeyUtf8, out ReadOnlyMemory<byte>? text) ? 0
-        : DeliverAtHeader.TryParse(text.GetValueOrDefault().Span, out long ms) ? ms
-        : ScannedRecord.InvalidSchedule;
+    private static long DueMsOf(in LogRecord record)
+    {
+        if (!record.Headers.TryGet(DeliverAtHeader.KeyUtf8, out ReadOnlyMemory<byte>? text))
+        {
+            return 0;
+        }
+
+        return DeliverAtHeader.TryParse(text.GetValueOrDefault().Span, out long ms) ? ms : ScannedRecord.InvalidSchedule;
+    }
 
     private void AddBatch(ReadOnlyMemory<byte> bytes, RecordMemory memory)
     {
         var batch = new RecordBatch(bytes.Span);
-        (long first, long offset) = (batch.BaseOffset.Value, Math.Max(from, batch.BaseOffset.Value));
+        long first = batch.BaseOffset.Value;
+        long offset = Math.Max(from, batch.BaseOffset.Value);
         ulong sharedKey = config.Order == QueueOrder.Partition ? PartitionKey : 0;
         bool needsRecords = config.Order == QueueOrder.Key || config.Schedules || batch.RecordsCount <= batch.LastOffsetDelta;
         if (needsRecords && RecordReader.TryOpen(bytes, InflationBounds.BytesMax, memory, out RecordReader reader) is null)
@@ -95,7 +111,11 @@ internal sealed class RecordScan(QueueConfig config, long from, int recordsMax) 
                     LogRecord record = reader.Current;
                     ulong key = config.Order == QueueOrder.Key && record.Key is { } k ? HashOf(k.Span) : sharedKey;
                     offset = record.Offset.Value;
-                    _decompressedBytes += batch.Codec == CompressionCodec.None ? 0 : record.Value?.Length ?? 0;
+                    if (batch.Codec != CompressionCodec.None)
+                    {
+                        _decompressedBytes += record.Value?.Length ?? 0;
+                    }
+
                     Add(new ScannedRecord(offset, key, config.Schedules ? DueMsOf(record) : 0, offset++ > first));
                 }
             }
@@ -118,7 +138,10 @@ internal sealed class RecordScan(QueueConfig config, long from, int recordsMax) 
         if (record.Offset < Next)
         {
             _records[_count++] = record;
-            Next = _count == recordsMax ? record.Offset + 1 : Next;
+            if (_count == recordsMax)
+            {
+                Next = record.Offset + 1;
+            }
         }
     }
 }

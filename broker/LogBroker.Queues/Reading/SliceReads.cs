@@ -89,6 +89,7 @@ internal static class SliceReads
 
             foreach (long offset in some.Where(isNeeded))
             {
+                // Usually the batch is cached by now. If the others have evicted it, it is downloaded again.
                 BrokerError? error = await Download(replica, offset) ?? await RunCold(replica, () => read(offset));
                 if (error is not null)
                 {

@@ -103,7 +103,11 @@ public static class QueueConfigKeys
 
     private static QueueConfigKey Choice(string name, string[] choices, Func<QueueConfig, int, QueueConfig> set) => new(
         name, choices[0], TypeCode.String, string.Join(", ", choices),
-        (config, text) => Array.IndexOf(choices, text.Trim().ToLowerInvariant()) is >= 0 and var at ? set(config, at) : null);
+        (config, text) =>
+        {
+            int index = Array.IndexOf(choices, text.Trim().ToLowerInvariant());
+            return index >= 0 ? set(config, index) : null;
+        });
 
     private static QueueConfig? DeadLetterTo(QueueConfig config, string topic) =>
         topic.Length == 0 || (TopicName.Check(topic) is null && !TopicName.IsInternal(topic))

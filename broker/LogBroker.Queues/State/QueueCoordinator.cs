@@ -18,7 +18,7 @@ internal sealed class QueueCoordinator(CoordinatorRuntime runtime, ClusterView c
     private readonly Dictionary<QueueStateKey, StoredState> _states = [];
 
     /// <summary>The topic has the name of Kafka's, which clients already treat as internal. Its records are not Kafka's.</summary>
-    public static CoordinatorKind Kind { get; } = new("queue", "__share_group_state");
+    public static CoordinatorKind Kind { get; } = new("queue", InternalTopics.QueueState);
 
     /// <summary>The number of heads and items, for tests.</summary>
     public int RecordCount => _states.Values.Sum(state => 1 + state.Items.Count);
@@ -52,7 +52,6 @@ internal sealed class QueueCoordinator(CoordinatorRuntime runtime, ClusterView c
         }
     });
 
-    /// <inheritdoc/>
     public BrokerError? Load(IEnumerable<LiveRecord> liveRecords)
     {
         try
@@ -79,14 +78,11 @@ internal sealed class QueueCoordinator(CoordinatorRuntime runtime, ClusterView c
         }
     }
 
-    /// <inheritdoc/>
     public void OnServing() => runtime.WakeAt(runtime.Replica.Self.MonotonicMs + SweepIntervalMs);
 
-    /// <inheritdoc/>
     public void OnLoadFailed(BrokerError error) =>
         QueueLog.Unreadable(runtime.Replica.Self.Log, runtime.Replica.Name.ToString(), error.Message);
 
-    /// <inheritdoc/>
     public void Unload() => _states.Clear();
 
     /// <summary>Deletes obsolete state. The head goes first, so no leader can continue a state that has lost pages.</summary>
@@ -154,7 +150,8 @@ internal sealed class QueueCoordinator(CoordinatorRuntime runtime, ClusterView c
             return;
         }
 
-        (_states[key], state.Head) = (state, write.Head);
+        _states[key] = state;
+        state.Head = write.Head;
         foreach ((QueueStateItem item, RecordToWrite record) in write.Items.Zip(records))
         {
             if (record.Value is null)

@@ -36,7 +36,8 @@ internal sealed class QueueStateClient(QueueNode node, QueueStateKey key, Action
 
     public void Write(QueueHead head, List<QueueStateItem> items, Action committed)
     {
-        (head.Writer, head.WriteNumber) = (_writer, _stored.Number + 1);
+        head.Writer = _writer;
+        head.WriteNumber = _stored.Number + 1;
         QueuePeerRequest request = NewRequest();
         request.WriteState = new() { PreviousWriter = _stored.Writer, Head = head, Items = { items } };
         _stored = (head.Writer, head.WriteNumber);
@@ -81,7 +82,8 @@ internal sealed class QueueStateClient(QueueNode node, QueueStateKey key, Action
 
     private void Start(QueuePeerRequest request, Action<QueuePeerResponse> done)
     {
-        (_call, _lastError) = ((request, done, node.Self.MonotonicMs), null);
+        _call = (request, done, node.Self.MonotonicMs);
+        _lastError = null;
         Send();
     }
 
@@ -107,7 +109,8 @@ internal sealed class QueueStateClient(QueueNode node, QueueStateKey key, Action
         }
 
         long nowMs = node.Self.MonotonicMs;
-        (IsFenced, _lastError) = (error.Code == ErrorCode.FencedEpoch, error.Message);
+        IsFenced = error.Code == ErrorCode.FencedEpoch;
+        _lastError = error.Message;
         RetryAtMs = nowMs + Math.Clamp((nowMs - sinceMs) / 10, RetryMs, TimeoutMs);
     }
 }

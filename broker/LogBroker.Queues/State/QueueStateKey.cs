@@ -27,7 +27,8 @@ internal readonly record struct QueueStateKey(string Queue, PartitionId Partitio
     public static (QueueStateKey Key, long? Item) Read(byte[] bytes)
     {
         var reader = new KafkaReader(new ReadOnlySequence<byte>(bytes));
-        if (reader.Int16() is not Version and var version)
+        short version = reader.Int16();
+        if (version != Version)
         {
             throw new KafkaFormatException($"a key has version {version}; this broker reads {Version}");
         }

@@ -19,10 +19,8 @@ internal sealed class QueueWorker(LocalNode self, ClusterView cluster, WorkerIde
 
     public Holder Holder { get; } = Holder.Of(identity.Id, identity.Protocol);
 
-    /// <inheritdoc/>
     public bool IsClosed => _isClosed;
 
-    /// <inheritdoc/>
     public WorkerResponse Send(IReadOnlyList<PartitionSettlements> settlements, QueueFetch? fetch, CancellationToken stopWaiting)
     {
         var results = new SettleResults(settlements);
@@ -55,7 +53,6 @@ internal sealed class QueueWorker(LocalNode self, ClusterView cluster, WorkerIde
         }
     }
 
-    /// <inheritdoc/>
     public void Close()
     {
         End(releasesRecords: Holder.IsKafka);
@@ -79,7 +76,11 @@ internal sealed class QueueWorker(LocalNode self, ClusterView cluster, WorkerIde
                 fetches = [.. _fetches];
             }
 
-            Array.ForEach(fetches, fetch => fetch.Complete());
+            foreach (var fetch in fetches)
+            {
+                fetch.Complete();
+            }
+
             foreach ((_, HostedPartition partition) in releasesRecords ? cluster.PartitionsOf(cluster.Queues.Find(identity.Queue)) : [])
             {
                 if (partition.Replica is { View.Serves: true } replica)

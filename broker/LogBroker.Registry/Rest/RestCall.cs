@@ -26,9 +26,20 @@ internal sealed record RestCall(HttpContext Http, string[] Values, RegistryReade
     public string Subject => Values[0];
 
     /// <summary>The version that follows the subject in the path.</summary>
-    public int Version => Values[1].Equals("latest", StringComparison.OrdinalIgnoreCase) ? SchemaVersion.Latest
-        : int.TryParse(Values[1], NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out int number) ? number
-        : throw new RegistryException(SchemaErrors.InvalidVersion(Values[1]));
+    public int Version
+    {
+        get
+        {
+            if (Values[1].Equals("latest", StringComparison.OrdinalIgnoreCase))
+            {
+                return SchemaVersion.Latest;
+            }
+
+            return int.TryParse(Values[1], NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out int number)
+                ? number
+                : throw new RegistryException(SchemaErrors.InvalidVersion(Values[1]));
+        }
+    }
 
     /// <summary>The id in the path.</summary>
     public int Id => int.TryParse(Values[0], NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out int id)
@@ -49,8 +60,12 @@ internal sealed record RestCall(HttpContext Http, string[] Values, RegistryReade
     public bool Flag(string parameter) => Text(parameter).Equals("true", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Applies the parameters <c>offset</c> and <c>limit</c>; a negative limit is none.</summary>
-    public IEnumerable<T> Page<T>(IEnumerable<T> items) =>
-        items.Skip(Number("offset") ?? 0).Take(Number("limit") is >= 0 and var limit ? limit : int.MaxValue);
+    public IEnumerable<T> Page<T>(IEnumerable<T> items)
+    {
+        IEnumerable<T> rest = items.Skip(Number("offset") ?? 0);
+        int limit = Number("limit") ?? -1;
+        return limit >= 0 ? rest.Take(limit) : rest;
+    }
 
     /// <summary>Returns a schema's text in the form that the parameter <c>format</c> requests.</summary>
     public async Task<string> TextOf(SchemaCatalog catalog, SchemaEntry schema) =>
@@ -77,7 +92,15 @@ internal sealed record RestCall(HttpContext Http, string[] Values, RegistryReade
         }
     }
 
-    private int? Number(string parameter) => Text(parameter) is not { Length: > 0 } text ? null
-        : int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out int number) ? number
-        : throw RegistryException.Invalid(400, $"{parameter} {ShownValue.Of(text)} is not a whole number");
+    private int? Number(string parameter)
+    {
+        if (Text(parameter) is not { Length: > 0 } text)
+        {
+            return null;
+        }
+
+        return int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out int number)
+            ? number
+            : throw RegistryException.Invalid(400, $"{parameter} {ShownValue.Of(text)} is not a whole number");
+    }
 }

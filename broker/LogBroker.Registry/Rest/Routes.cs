@@ -50,7 +50,11 @@ internal static class Routes
         // A base address that ends with a slash makes some clients send two. An empty subject must not select the registry's settings.
         string[] segments = path.TrimStart('/').Split('/');
         bool isEmptyName = segments is ["config" or "mode", ""] && method != "GET";
-        segments = segments is [_, .., ""] && !isEmptyName ? segments[..^1] : segments;
+        if (segments is [_, .., ""] && !isEmptyName)
+        {
+            segments = segments[..^1];
+        }
+
         Route[] matches = Array.FindAll(All, route => route.Matches(segments));
         Route found = Array.Find(matches, route => route.Method == (method == "HEAD" ? "GET" : method)) ?? throw (matches.Length == 0
             ? RegistryException.Invalid(404, $"this registry has no route {ShownValue.Of(path)}")

@@ -58,7 +58,7 @@ internal static class SubjectRoutes
     {
         SchemaMode mode = (await call.Reader.GetSettings(call.Subject)).Mode;
         RegistryException.ThrowIf(mode == SchemaMode.Import ? null : SchemaErrors.WrongMode(call.Subject, mode, SchemaMode.Import));
-        var version = new SchemaVersion(call.Subject, request.Version is > 0 and var number ? number : 0, id);
+        var version = new SchemaVersion(call.Subject, Math.Max(request.Version ?? 0, 0), id);
         return (await call.Writer.Import(version, request.ToDefinition(), request.Guid)).Version;
     }
 

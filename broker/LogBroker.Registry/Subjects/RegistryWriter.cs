@@ -69,7 +69,11 @@ public sealed class RegistryWriter(ISchemas schemas, SchemaParser parser, IRegis
         return UntilChecked(async catalog =>
         {
             var (_, body) = await parser.Parse(catalog, schema, allowsDeletedReferences: true, cancellation);
-            body.Guid = guid is null ? body.Guid : ByteString.CopyFrom(guid.Value.ToByteArray(bigEndian: true));
+            if (guid is not null)
+            {
+                body.Guid = ByteString.CopyFrom(guid.Value.ToByteArray(bigEndian: true));
+            }
+
             var import = new RegistryCommand.Types.Import
             {
                 Schema = body,

@@ -43,8 +43,8 @@ public sealed class SchemaParser
         (SubjectReference Reference, int Id)[] references = Resolve(catalog, schema.References, allowsDeletedReferences);
         return Run(cancellation, () =>
         {
-            ParsedSchema parsed =
-                Parse(schema.Format, schema.Text, references, ParseDependencies(catalog, catalog.DependenciesOf(references)));
+            SchemaDefinition resolved = schema with { References = [.. references.Select(r => r.Reference)] };
+            ParsedSchema parsed = Parse(resolved, references, ParseDependencies(catalog, catalog.DependenciesOf(references)));
             CheckSize(parsed.Text, RegistryLimits.TextBytesMax);
             return (parsed, BodyOf(schema.Format, parsed, references));
         });
@@ -59,7 +59,7 @@ public sealed class SchemaParser
         CancellationToken cancellation)
     {
         SchemaVersion? equal = catalog.FindVersion(subject, schema.Body, normalize, includeDeleted);
-        if (equal is not null || schema.Parsed.Type == SchemaType.Json)
+        if (equal is not null || schema.Parsed.Type == SchemaFormat.Json)
         {
             return equal;
         }
@@ -83,15 +83,12 @@ public sealed class SchemaParser
     internal Task<IReadOnlyList<string>> Check(
         SchemaCatalog catalog, ParsedSchema schema, SchemaCompatibility level, SchemaVersion[] versions, CancellationToken cancellation)
     {
-        var rule = Enum.Parse<CompatibilityLevel>(level.ToString());
-        int count = rule == CompatibilityLevel.None ? 0 : rule.IsTransitive() ? versions.Length : 1;
-        return Run(cancellation, () => Enumerable.Reverse(versions).Take(count).DistinctBy(version => version.Id)
-            .Select(ProblemsWith).FirstOrDefault(problems => problems.Count > 0, []));
+        return Run(cancellation, () => level.Check(schema, Enumerable.Reverse(versions).DistinctBy(version => version.Id).Select(Parsed)));
 
-        IReadOnlyList<string> ProblemsWith(SchemaVersion version)
+        (int Version, ParsedSchema Schema) Parsed(SchemaVersion version)
         {
             cancellation.ThrowIfCancellationRequested();
-            return rule.Check(schema, [(version.Version, ParseStored(catalog, catalog.SchemaOf(version)))]);
+            return (version.Version, ParseStored(catalog, catalog.SchemaOf(version)));
         }
     }
 
@@ -113,7 +110,8 @@ public sealed class SchemaParser
 
     private static void CheckSize(string text, int bytesMax)
     {
-        if (Encoding.UTF8.GetByteCount(text) is var bytes && bytes > bytesMax)
+        int bytes = Encoding.UTF8.GetByteCount(text);
+        if (bytes > bytesMax)
         {
             throw new RegistryException(SchemaErrors.TooLarge(
                 $"the schema has {bytes} bytes, at most {RegistryLimits.TextBytesMax} are stored; split it with references"));
@@ -219,7 +217,7 @@ public sealed class SchemaParser
 
     private ParsedSchema Cached(SchemaEntry entry, Func<Dictionary<int, ParsedSchema>> dependencies)
     {
-        (int id, _, (SchemaFormat format, string text, IReadOnlyList<SubjectReference> references)) = entry.Schema;
+        (int id, _, SchemaDefinition schema) = entry.Schema;
         lock (_cache)
         {
             if (_cache.TryGetValue(id, out ParsedSchema? known))
@@ -228,13 +226,14 @@ public sealed class SchemaParser
             }
         }
 
-        ParsedSchema parsed = Parse(format, text, references.Zip(entry.ReferenceIds), dependencies());
+        ParsedSchema parsed = Parse(schema, schema.References.Zip(entry.ReferenceIds), dependencies());
         lock (_cache)
         {
-            if ((_cachedChars += text.Length) > CachedCharsMax || _cache.Count >= CachedSchemasMax)
+            _cachedChars += schema.Text.Length;
+            if (_cachedChars > CachedCharsMax || _cache.Count >= CachedSchemasMax)
             {
                 _cache.Clear();
-                _cachedChars = text.Length;
+                _cachedChars = schema.Text.Length;
             }
 
             return _cache[id] = parsed;
@@ -242,9 +241,9 @@ public sealed class SchemaParser
     }
 
     private static ParsedSchema Parse(
-        SchemaFormat format,
-        string text,
-        IEnumerable<(SubjectReference Reference, int Id)> references,
-        Dictionary<int, ParsedSchema> byId) =>
-        ParsedSchema.Parse((SchemaType)format, text, [.. references.Select(r => new SchemaReference(r.Reference.Name, byId[r.Id]))]);
+        SchemaDefinition schema, IEnumerable<(SubjectReference Reference, int Id)> references, Dictionary<int, ParsedSchema> byId)
+    {
+        Dictionary<SubjectReference, int> ids = references.ToDictionary();
+        return ParsedSchema.Parse(schema, reference => byId[ids[reference]]);
+    }
 }

@@ -16,7 +16,6 @@ internal sealed class Cleaning(
     private int _mayBeDue;
     private long _checkedMs = long.MinValue / 2;
 
-    /// <inheritdoc/>
     public void Attach(PartitionReplica replica)
     {
         replica.Hooks.Add(new ReplicaCompaction(replica, this));

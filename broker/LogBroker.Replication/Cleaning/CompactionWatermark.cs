@@ -29,7 +29,6 @@ internal sealed class CompactionWatermark(PartitionReplica replica, Func<bool> i
     private Offset _previousRoundMin = Offset.Zero;
     private Offset _watermark = Offset.Zero;
 
-    /// <inheritdoc/>
     public Offset? Applied => isSupported() && OtherReplicas.Any() ? _watermark : null;
 
     private IEnumerable<NodeId> OtherReplicas => replica.Voters
@@ -37,7 +36,6 @@ internal sealed class CompactionWatermark(PartitionReplica replica, Func<bool> i
         .Union(replica.Topic.TargetOf(replica.Index)?.Nodes ?? [])
         .Where(node => node != replica.Self.Id);
 
-    /// <inheritdoc/>
     public void Maintain()
     {
         if (replica.Topic.Config.IsCompacted && _watermark < replica.Log.CleanedUpto && isSupported())
@@ -61,7 +59,11 @@ internal sealed class CompactionWatermark(PartitionReplica replica, Func<bool> i
 
     private void Query()
     {
-        _round = _round == 0 ? (replica.Self.Settings.NewRandomNumber() >>> 2) + 1 : _round;
+        if (_round == 0)
+        {
+            _round = (replica.Self.Settings.NewRandomNumber() >>> 2) + 1;
+        }
+
         foreach (NodeId node in OtherReplicas.Except(_reports.Keys))
         {
             replica.Context.Env.Peers.Send(node, new CompactionQuery(replica.Id, _round));
@@ -79,7 +81,9 @@ internal sealed class CompactionWatermark(PartitionReplica replica, Func<bool> i
         if (OtherReplicas.All(_reports.ContainsKey))
         {
             Offset least = Offset.Min(replica.Log.CleanedUpto, _reports.Values.Min());
-            (_watermark, _previousRoundMin, _round) = (Offset.Max(_watermark, Offset.Min(least, _previousRoundMin)), least, 0);
+            _watermark = Offset.Max(_watermark, Offset.Min(least, _previousRoundMin));
+            _previousRoundMin = least;
+            _round = 0;
             _reports.Clear();
         }
     }

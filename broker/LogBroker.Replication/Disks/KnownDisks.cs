@@ -71,8 +71,14 @@ internal sealed class KnownDisks
                 _disks.Add(disk.Directory, known = new KnownDirectory());
             }
 
-            known.Stored = known.Boot == from.Boot ? known.Stored : 0;
-            (known.Node, known.Boot, known.Generation) = (from.Node, from.Boot, disk.Generation);
+            if (known.Boot != from.Boot)
+            {
+                known.Stored = 0;
+            }
+
+            known.Node = from.Node;
+            known.Boot = from.Boot;
+            known.Generation = disk.Generation;
             Store(disk.Directory, known);
         }
     }
@@ -114,12 +120,16 @@ internal sealed class KnownDisks
 
     private void Store(DirectoryId directory, KnownDirectory known)
     {
-        (BootId boot, long generation) = (known.Boot, known.Generation);
+        BootId boot = known.Boot;
+        long generation = known.Generation;
         _store.Request(KeyOf(directory), ValueOf(known), () =>
         {
             lock (_lock)
             {
-                known.Stored = known.Boot == boot ? Math.Max(known.Stored, generation) : known.Stored;
+                if (known.Boot == boot)
+                {
+                    known.Stored = Math.Max(known.Stored, generation);
+                }
             }
         });
     }

@@ -83,19 +83,22 @@ internal sealed class OwnDisk
     private bool IsCopied => _creationTime != 0 && _creationTime != _knownCreationTime;
 
     /// <summary>Handles a peer's heartbeat, which may confirm this directory or report it as stale.</summary>
-    public void OnHeartbeat(NodeId from, Heartbeat heartbeat)
+    /// <param name="from">The peer.</param>
+    /// <param name="peerDisk">The generation of its own directory.</param>
+    /// <param name="echoBoot">The run of this node that it last heard from.</param>
+    /// <param name="stored">What it has stored about this node's directory.</param>
+    public void OnHeartbeat(NodeId from, DiskGeneration peerDisk, BootId echoBoot, StoredGeneration stored)
     {
         lock (_lock)
         {
             _responded.Add(from);
-            StoredGeneration stored = heartbeat.EchoDisk;
-            bool isAboutThisRun = heartbeat.EchoBoot == _boot && stored.Disk.Directory == _generation.Directory;
+            bool isAboutThisRun = echoBoot == _boot && stored.Disk.Directory == _generation.Directory;
             if (isAboutThisRun && stored.IsStale)
             {
                 _staleReporter = from;
                 _mayParticipate = false;
             }
-            else if (heartbeat.Disk.Generation == 0 || (isAboutThisRun && stored.Disk.Generation >= _startGeneration))
+            else if (peerDisk.Generation == 0 || (isAboutThisRun && stored.Disk.Generation >= _startGeneration))
             {
                 _confirmed.Add(from); // an older version tracks no generations, so it cannot object
             }
@@ -110,7 +113,9 @@ internal sealed class OwnDisk
         {
             lock (_lock)
             {
-                (_generation, _startGeneration, _knownCreationTime) = (generation, generation.Generation, _creationTime);
+                _generation = generation;
+                _startGeneration = generation.Generation;
+                _knownCreationTime = _creationTime;
                 _staleReporter = NodeId.None;
                 _isNew = true;
             }

@@ -31,7 +31,19 @@ internal sealed class ReplicaHooks
     public T? Find<T>()
         where T : class, IReplicaHook => (T?)Array.Find(_hooks, static hook => hook is T);
 
-    public void Each(Action<IReplicaHook> call) => Array.ForEach(_hooks, call);
+    public void Each(Action<IReplicaHook> call)
+    {
+        foreach (IReplicaHook hook in _hooks)
+        {
+            call(hook);
+        }
+    }
 
-    public void EachCheck(Action<IAppendCheck> call) => Array.ForEach(_checks, call);
+    public void EachCheck(Action<IAppendCheck> call)
+    {
+        foreach (IAppendCheck check in _checks)
+        {
+            call(check);
+        }
+    }
 }

@@ -17,7 +17,8 @@ internal sealed class FilteredSlice : LogSlice
     /// <exception cref="IOException">The disk could not be read.</exception>
     public FilteredSlice(LogSlice slice, List<AbortedTransaction> aborted)
     {
-        (BaseOffset, NextOffset) = (slice.BaseOffset, slice.NextOffset);
+        BaseOffset = slice.BaseOffset;
+        NextOffset = slice.NextOffset;
         using SliceMemory batches = slice.Open();
         _bytes = ArrayPool<byte>.Shared.Rent(slice.Length);
         Copy(batches.Bytes.Span, aborted);
@@ -59,11 +60,17 @@ internal sealed class FilteredSlice : LogSlice
             if (!abortsByProducer.TryGetValue(batch.ProducerId, out Stack<AbortedTransaction>? aborts) || !IsAborted(batch, aborts))
             {
                 batch.Bytes.CopyTo(_bytes.AsSpan(_length));
-                (_length, _hasRecords, runFrom) = (_length + batch.TotalBytes, _hasRecords || batch.RecordsCount > 0, null);
+                _length += batch.TotalBytes;
+                _hasRecords = _hasRecords || batch.RecordsCount > 0;
+                runFrom = null;
                 continue;
             }
 
-            _length += runFrom is null ? EmptyBatch.Bytes : 0;
+            if (runFrom is null)
+            {
+                _length += EmptyBatch.Bytes;
+            }
+
             runFrom ??= batch.BaseOffset;
             EmptyBatch.Write(_bytes.AsSpan(_length - EmptyBatch.Bytes), batch.LeaderEpoch, runFrom.Value, batch.NextOffset);
         }

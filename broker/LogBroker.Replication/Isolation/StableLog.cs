@@ -33,7 +33,6 @@ internal sealed record StableLog(Offset StableLimit, Offset ReadableLimit, Abort
     /// <summary>Where read_committed fetches end: between the last stable offset and the high watermark.</summary>
     public Offset ReadableEnd(LogBounds bounds) => Offset.Max(bounds.LogStart, Offset.Min(bounds.HighWatermark, ReadableLimit));
 
-    /// <inheritdoc/>
     public bool IsAborted(RecordBatch batch) => Aborted.Include(batch);
 
     /// <summary>Returns the slice itself if no aborted transaction overlaps it. Else disposes it, and returns a filtered copy.</summary>

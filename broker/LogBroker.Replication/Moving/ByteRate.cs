@@ -27,6 +27,7 @@ internal sealed class ByteRate(long bytes, long sinceMs)
         long keptMs = Math.Min(_coveredMs, Math.Max(0, WindowMs - elapsedMs));
         _coveredMs = keptMs + elapsedMs;
         PerSecond = ((PerSecond * keptMs) + ((total - _bytes) * 1000)) / _coveredMs;
-        (_bytes, _atMs) = (total, nowMs);
+        _bytes = total;
+        _atMs = nowMs;
     }
 }

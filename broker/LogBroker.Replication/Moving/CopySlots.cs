@@ -29,7 +29,15 @@ internal sealed class CopySlots
         CopySlot[] woken;
         lock (_lock)
         {
-            _ = isWanted ? _requests.Add(slot) : _requests.Remove(slot);
+            if (isWanted)
+            {
+                _requests.Add(slot);
+            }
+            else
+            {
+                _requests.Remove(slot);
+            }
+
             CopySlot[] granted = [.. _requests.Take(CopiesMax)];
             woken = [.. granted.Where(t => !t.IsGranted)];
             foreach (CopySlot other in _granted.Concat(woken))

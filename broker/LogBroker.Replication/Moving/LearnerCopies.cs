@@ -128,7 +128,8 @@ internal sealed class LearnerCopies(ReplicaContext replica)
         }
 
         _sentBytes += bytes;
-        if (!replica.IsMetadata && replica.Env.MoveBytesPerSecond() is > 0 and var rate)
+        long rate = replica.IsMetadata ? 0 : replica.Env.MoveBytesPerSecond();
+        if (rate > 0)
         {
             CopyOf(peer.Node).Ticket = replica.Env.Learners.Sent.Charge(bytes, rate, replica.Self.MonotonicMs);
         }
@@ -185,7 +186,11 @@ internal sealed class LearnerCopies(ReplicaContext replica)
         {
             bool hasMoved = learner.Position != _position || learner.IsKeepingUp;
             _position = learner.Position;
-            ProgressAtMs = hasMoved || !isServed ? nowMs : ProgressAtMs;
+            if (hasMoved || !isServed)
+            {
+                ProgressAtMs = nowMs;
+            }
+
             IsStalled = !hasMoved && (IsStalled || nowMs - ProgressAtMs >= StalledMs);
         }
     }

@@ -71,11 +71,17 @@ internal sealed class MoveReport(ReplicaContext replica, LearnerCopies copies)
         long bytesLeft = state == MoveState.Changing ? 0 : copies.BytesLeft;
         long rate = state == MoveState.Copying ? SustainedRate : 0;
         long netBytesPerSecond = ThrottleTooLow() is null ? rate - copies.WrittenBytesPerSecond : 0;
-        long timeLeftMs = state == MoveState.Changing ? 0 : netBytesPerSecond > 0 ? (long)(bytesLeft * 1000.0 / netBytesPerSecond) : -1;
+        long timeLeftMs = state switch
+        {
+            MoveState.Changing => 0,
+            _ when netBytesPerSecond > 0 => (long)(bytesLeft * 1000.0 / netBytesPerSecond),
+            _ => -1,
+        };
         bool isSameState = before?.Progress.State == state && _publishedFor.Change == target.ReassignmentId;
         var progress = new MoveProgress(state, ReasonOf(cause, node, target), 0, bytesLeft, rate, timeLeftMs);
         _published = new PublishedProgress(progress, isSameState ? before!.SinceMs : nowMs);
-        (_publishedFor, _publishedMs) = ((cause, node, target.ReassignmentId), nowMs);
+        _publishedFor = (cause, node, target.ReassignmentId);
+        _publishedMs = nowMs;
     }
 
     private string ReasonOf(MoveCause cause, NodeId node, ReplicaAssignment target) => cause switch
@@ -105,7 +111,11 @@ internal sealed class MoveReport(ReplicaContext replica, LearnerCopies copies)
                 + "so the copy never ends; raise it with: logbroker cluster throttle RATE";
     }
 
-    private string ThrottleSuffix() => Throttle is > 0 and var rate ? $", within the throttle of {Rate(rate)}" : "";
+    private string ThrottleSuffix()
+    {
+        long rate = Throttle;
+        return rate > 0 ? $", within the throttle of {Rate(rate)}" : "";
+    }
 
     private string Learners(ReplicaAssignment target)
     {

@@ -27,7 +27,10 @@ internal static class NextLeader
                 return node;
             }
 
-            first = first == NodeId.None ? node : first;
+            if (first == NodeId.None)
+            {
+                first = node;
+            }
         }
 
         return first;

@@ -75,7 +75,8 @@ internal sealed class TargetReadiness(ReplicaContext replica, LearnerCopies copi
     {
         if (nowMs >= _nextSampleMs)
         {
-            (_sampledWatermark, _nextSampleMs) = (replica.Core.HighWatermark, nowMs + SampleIntervalMs);
+            _sampledWatermark = replica.Core.HighWatermark;
+            _nextSampleMs = nowMs + SampleIntervalMs;
         }
 
         if (!VoterSets.HasMajority(voterSets.Voters, IsInSync))

@@ -58,7 +58,8 @@ internal sealed class VoterChange
             return false;
         }
 
-        (_seenTopic, _seenLeaderState) = (topic, leaderState);
+        _seenTopic = topic;
+        _seenLeaderState = leaderState;
         ReplicaAssignment? target = core.HoldsLeadership && _replica.Lifecycle == ReplicaLifecycle.Running
             ? LatestTarget(topic, core.VoterConfig) : null;
         if (target is null)
@@ -97,10 +98,15 @@ internal sealed class VoterChange
     }
 
     /// <summary>The target with the highest reassignment id, including the one in a joint configuration's marker.</summary>
-    private ReplicaAssignment? LatestTarget(TopicInfo topic, VoterLists sets) =>
-        topic.TargetOf(_replica.Index) is { } target && target.ReassignmentId >= sets.Change ? target
-        : sets.IsJoint ? new ReplicaAssignment(sets.Next, sets.Change)
-        : null;
+    private ReplicaAssignment? LatestTarget(TopicInfo topic, VoterLists sets)
+    {
+        if (topic.TargetOf(_replica.Index) is { } target && target.ReassignmentId >= sets.Change)
+        {
+            return target;
+        }
+
+        return sets.IsJoint ? new ReplicaAssignment(sets.Next, sets.Change) : null;
+    }
 
     /// <summary>
     /// The epoch marker must carry the target's reassignment id, even if the nodes stay the same. Otherwise a later leader that has not
@@ -141,9 +147,12 @@ internal sealed class VoterChange
             return (sets.IsJoint || keepsNodes || _replica.HasServed ? MoveCause.Changing : MoveCause.NoMajority, NodeId.None);
         }
 
-        return keepsNodes ? Renew(VoterLists.Of(target.Nodes, target.ReassignmentId))
-            : sets.IsJoint ? LeaveJoint(sets, target, nowMs)
-            : EnterJoint(sets, target, nowMs);
+        if (keepsNodes)
+        {
+            return Renew(VoterLists.Of(target.Nodes, target.ReassignmentId));
+        }
+
+        return sets.IsJoint ? LeaveJoint(sets, target, nowMs) : EnterJoint(sets, target, nowMs);
     }
 
     /// <summary>Starts the change from a single voter set. A departing leader first transfers to a voter that stays, if any.</summary>

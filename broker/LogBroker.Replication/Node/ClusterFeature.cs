@@ -91,5 +91,9 @@ public static class ClusterFeatureName
     public static string Of(ClusterFeature feature) => Names[(int)feature];
 
     /// <summary>The feature of a name, or null for one that this version does not know.</summary>
-    public static ClusterFeature? Find(string name) => Array.IndexOf(Names, name) is >= 0 and var at ? (ClusterFeature)at : null;
+    public static ClusterFeature? Find(string name)
+    {
+        int index = Array.IndexOf(Names, name);
+        return index >= 0 ? (ClusterFeature)index : null;
+    }
 }

@@ -78,6 +78,5 @@ public sealed class ClusterMetrics : IDisposable
 
     internal Meter Meter { get; } = new(MeterName);
 
-    /// <inheritdoc/>
     public void Dispose() => Meter.Dispose();
 }

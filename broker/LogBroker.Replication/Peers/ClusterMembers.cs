@@ -51,14 +51,22 @@ public sealed record ClusterMembers(
         Removed.Any(r => r.Node == node && (r.Directory == directory || !Has(node)));
 
     /// <summary>The reason why a node is rejected, and the remedy; null if it is accepted.</summary>
-    public string? RefusalOf(NodeId node, DirectoryId directory) =>
-        IsRemoved(node, directory)
-            ? $"node {node} was removed from the cluster: it must be started with an empty data directory, and added again with "
-                + $"`logbroker cluster add-node {node} HOST:PORT`"
-        : !Has(node)
-            ? $"node {node} is not a member of the cluster: add it with `logbroker cluster add-node {node} HOST:PORT`, "
-                + "where HOST:PORT is the address at which it will accept the other nodes"
-        : null;
+    public string? RefusalOf(NodeId node, DirectoryId directory)
+    {
+        if (IsRemoved(node, directory))
+        {
+            return $"node {node} was removed from the cluster: it must be started with an empty data directory, and added again with "
+                + $"`logbroker cluster add-node {node} HOST:PORT`";
+        }
+
+        if (!Has(node))
+        {
+            return $"node {node} is not a member of the cluster: add it with `logbroker cluster add-node {node} HOST:PORT`, "
+                + "where HOST:PORT is the address at which it will accept the other nodes";
+        }
+
+        return null;
+    }
 
     /// <summary>The error and remedy for a peer whose member list has a different restore count; null otherwise.</summary>
     public string? ConflictWith(ClusterMembers theirs, NodeId self, NodeId peer)

@@ -199,7 +199,11 @@ internal sealed class KnownNodes
         // While the membership is unchanged, bootstrap nodes join by R27, which compares their configurations.
         if (!offered.HasDynamicMembership && _settings.Join.Count == 0)
         {
-            _bootstrapMembers = offered.Restores is null ? _bootstrapMembers : offered;
+            if (offered.Restores is not null)
+            {
+                _bootstrapMembers = offered;
+            }
+
             return;
         }
 

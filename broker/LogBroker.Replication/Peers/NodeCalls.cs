@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using LogBroker.Protocol;
 
 namespace LogBroker.Replication;
@@ -12,11 +11,11 @@ internal sealed class NodeCalls(LocalNode self, PeerRouter peers, ChangeLock cha
     private const int WaitMsMax = 15_000;
     private const int InFlightMax = 64;
 
-    private readonly ConcurrentDictionary<Guid, TaskCompletionSource<ReadOnlyMemory<byte>>> _waiting = [];
+    // The receiver may execute a request although its link breaks for a while, so only the timeout ends the wait.
+    private readonly PendingRequests<Guid, ForwardedResponse> _pending = new(self, mayRespond: static _ => true);
     private Func<ReadOnlyMemory<byte>, CancellationToken, Task<ReadOnlyMemory<byte>>>? _handler;
     private int _inFlight;
 
-    /// <inheritdoc/>
     public async ValueTask<Result<ReadOnlyMemory<byte>>> Forward(NodeId node, ReadOnlyMemory<byte> request, CancellationToken cancellation)
     {
         if (request.Length > INodeCalls.RequestBytesMax)
@@ -33,26 +32,18 @@ internal sealed class NodeCalls(LocalNode self, PeerRouter peers, ChangeLock cha
         }
 
         Guid id = self.Settings.NewId();
-        var response = new TaskCompletionSource<ReadOnlyMemory<byte>>(TaskCreationOptions.RunContinuationsAsynchronously);
-        _waiting[id] = response;
-        try
-        {
-            peers.Send(node, new ForwardedRequest(id, request));
-            return await response.Task.WaitAsync(TimeSpan.FromMilliseconds(WaitMsMax), self.Time, cancellation);
-        }
-        catch (TimeoutException)
+        ForwardedResponse? response =
+            await _pending.Call(id, node, WaitMsMax, () => peers.Send(node, new ForwardedRequest(id, request)), cancellation);
+        if (response is null)
         {
             return new BrokerError(
                 ErrorCode.OutcomeUnknown,
                 $"node {node} did not respond within {WaitMsMax / 1000} s; the outcome of the request is unknown");
         }
-        finally
-        {
-            _ = _waiting.TryRemove(id, out _);
-        }
+
+        return response.Payload;
     }
 
-    /// <inheritdoc/>
     public void SetHandler(Func<ReadOnlyMemory<byte>, CancellationToken, Task<ReadOnlyMemory<byte>>> response) =>
         Volatile.Write(ref _handler, response);
 
@@ -69,14 +60,11 @@ internal sealed class NodeCalls(LocalNode self, PeerRouter peers, ChangeLock cha
         }
     }
 
-    /// <summary>Completes a pending request. A late response is dropped.</summary>
-    public void Handle(ForwardedResponse completed)
-    {
-        if (_waiting.TryRemove(completed.Id, out TaskCompletionSource<ReadOnlyMemory<byte>>? waiting))
-        {
-            _ = waiting.TrySetResult(completed.Payload);
-        }
-    }
+    public void Handle(ForwardedResponse response) => _pending.Complete(response.Id, response);
+
+    public void Tick() => _pending.Tick();
+
+    public void Stop() => _pending.Stop();
 
     private async Task Respond(
         NodeId from, ForwardedRequest forwarded, Func<ReadOnlyMemory<byte>, CancellationToken, Task<ReadOnlyMemory<byte>>> response)

@@ -64,7 +64,11 @@ internal sealed class NodeLiveness
         {
             HashSet<NodeId> wanted = [.. nodes];
             NodeId[] dropped = [.. _peers.Values.Select(p => p.Node).Where(n => !wanted.Contains(n))];
-            Array.ForEach(dropped, n => _peers.Remove(n.Value));
+            foreach (NodeId node in dropped)
+            {
+                _peers.Remove(node.Value);
+            }
+
             foreach (NodeId node in wanted)
             {
                 // Start above every sequence sent to an earlier peer with this id, because its process may still echo one.
@@ -160,7 +164,11 @@ internal sealed class NodeLiveness
             bool isLedListCurrent = heartbeat.LedDigest == peer.LedDigest
                 && heartbeat.LedCount == peer.Led.Count
                 && heartbeat.LaggingDigest == peer.LaggingDigest;
-            peer.Reports += isLedListCurrent ? 1 : 0;
+            if (isLedListCurrent)
+            {
+                peer.Reports++;
+            }
+
             bool isListDue = !isLedListCurrent && peer.ListRequestedTick + (heartbeat.LedCount / ListedPartitionsPerTick) < _tick;
             if (isListDue)
             {
@@ -286,7 +294,10 @@ internal sealed class NodeLiveness
         int reachable = 0;
         for (int i = 0; i < nodes.Count; i++)
         {
-            reachable += IsReachable(nodes[i]) ? 1 : 0;
+            if (IsReachable(nodes[i]))
+            {
+                reachable++;
+            }
         }
 
         return reachable;
@@ -310,10 +321,16 @@ internal sealed class NodeLiveness
                 int votersInContact = 0;
                 for (int j = 0; j < voters.Count; j++)
                 {
-                    votersInContact += EchoedSendMs(voters[j], nowMs) >= candidate ? 1 : 0;
+                    if (EchoedSendMs(voters[j], nowMs) >= candidate)
+                    {
+                        votersInContact++;
+                    }
                 }
 
-                latest = votersInContact >= Quorum.Majority(voters.Count) ? Math.Max(latest, candidate) : latest;
+                if (votersInContact >= Quorum.Majority(voters.Count))
+                {
+                    latest = Math.Max(latest, candidate);
+                }
             }
 
             long ageMs = nowMs - latest;
@@ -347,8 +364,7 @@ internal sealed class NodeLiveness
         }
     }
 
-    private long EchoedSendMs(NodeId node, long nowMs) =>
-        node == _self ? nowMs : _peers.TryGetValue(node.Value, out Peer? peer) ? peer.EchoedSendMs : 0;
+    private long EchoedSendMs(NodeId node, long nowMs) => node == _self ? nowMs : _peers.GetValueOrDefault(node.Value)?.EchoedSendMs ?? 0;
 
     private List<(NodeId To, Heartbeat Heartbeat)> BuildHeartbeats()
     {

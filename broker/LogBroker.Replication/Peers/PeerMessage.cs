@@ -4,12 +4,6 @@ using LogBroker.Storage;
 
 namespace LogBroker.Replication;
 
-/// <summary>The identity of a peer, authenticated when the connection was established.</summary>
-/// <param name="Node">The node.</param>
-/// <param name="Directory">Its data directory.</param>
-/// <param name="Boot">Identifies the current run of its process.</param>
-public sealed record PeerIdentity(NodeId Node, DirectoryId Directory, BootId Boot);
-
 /// <summary>A message between two nodes. May be lost, duplicated, delayed or reordered, even within a stream. Immutable.</summary>
 /// <remarks>Rule numbers refer to docs/internals/replication.md.</remarks>
 public abstract record PeerMessage;
@@ -97,23 +91,20 @@ public sealed record OffsetsTopicRequest : PeerMessage;
 /// </summary>
 public sealed record TransactionsTopicRequest : PeerMessage;
 
-/// <summary>A message that a plugin sends to its counterpart on another node.</summary>
-public abstract record PluginMessage : PeerMessage;
-
 /// <summary>A request or response about work queues. Sent only if all nodes support <see cref="ClusterFeature.Queues"/>.</summary>
-public sealed record QueueMessage(Protocol.Peer.V1.QueueFrame Frame) : PluginMessage;
+public sealed record QueueMessage(Protocol.Peer.V1.QueueFrame Frame) : PeerMessage;
 
 /// <summary>Requests the metadata log's high watermark, or responds. Sent only to nodes with <see cref="ClusterFeature.Mirror"/>.</summary>
-public sealed record MetadataEndMessage(Protocol.Peer.V1.MetadataEndFrame Frame) : PluginMessage;
+public sealed record MetadataEndMessage(Protocol.Peer.V1.MetadataEndFrame Frame) : PeerMessage;
 
 /// <summary>Asks how far the metadata is applied, or responds. Sent once <see cref="ClusterFeature.Snapshots"/> is in use.</summary>
-public sealed record MetadataAppliedMessage(Protocol.Peer.V1.MetadataAppliedFrame Frame) : PluginMessage;
+public sealed record MetadataAppliedMessage(Protocol.Peer.V1.MetadataAppliedFrame Frame) : PeerMessage;
 
 /// <summary>A change of the schema registry, or the response. Sent only to nodes with <see cref="ClusterFeature.Schemas"/>.</summary>
-public sealed record RegistryMessage(Protocol.Peer.V1.RegistryFrame Frame) : PluginMessage;
+public sealed record RegistryMessage(Protocol.Peer.V1.RegistryFrame Frame) : PeerMessage;
 
 /// <summary>Asks the controller to commit this record. Sent only to nodes with <see cref="ClusterFeature.Archive"/>.</summary>
-public sealed record ArchiveMessage(Protocol.Peer.V1.PartitionsArchived Frame) : PluginMessage;
+public sealed record ArchiveMessage(Protocol.Peer.V1.PartitionsArchived Frame) : PeerMessage;
 
 /// <summary>Asks the controller to mark a feature as in use; repeated until it is. Sent only to nodes known to support it.</summary>
 public sealed record FeatureRequest(ClusterFeature Feature) : PeerMessage;

@@ -37,8 +37,4 @@ public static class RecoveryMessages
     internal static long Change(this RecoveryDecision decision) => decision.Partitions[0].End;
 
     internal static bool IsFor(this RecoveryDecision decision, ByteString request) => decision.Survivors.Any(s => s.RequestId == request);
-
-    internal static Guid ToId(this ByteString bytes) => new(bytes.Span, bigEndian: true);
-
-    internal static ByteString ToBytes(this Guid id) => ByteString.CopyFrom(id.ToByteArray(bigEndian: true));
 }

@@ -33,9 +33,13 @@ internal sealed record RecoveryState(RecoveryRequest? Request, RecoveryDecision?
             return new BrokerError(ErrorCode.InvalidConfig, $"{directory.Path}: {FencedMessage(directory.Meta.NodeId)}");
         }
 
-        if (members.Recovery == default && RecoveryMark.Load(state, RecoveryMark.NodeKey) is var stored && stored != default)
+        if (members.Recovery == default)
         {
-            members = members with { Recovery = stored, Version = 1 };
+            RecoveryMark stored = RecoveryMark.Load(state, RecoveryMark.NodeKey);
+            if (stored != default)
+            {
+                members = members with { Recovery = stored, Version = 1 };
+            }
         }
 
         if (loaded != None)
@@ -68,9 +72,13 @@ internal sealed record RecoveryState(RecoveryRequest? Request, RecoveryDecision?
     {
         if (Request is not null)
         {
-            return !Request.Survivors.Contains(peer.Value) ? WaitingMessage(self)
-                : handshake.RecoveryRequest is not null || handshake.Members?.Recovery.Epoch > own.Recovery.Epoch ? null
-                : NotRequested(self, peer);
+            if (!Request.Survivors.Contains(peer.Value))
+            {
+                return WaitingMessage(self);
+            }
+
+            bool takesPart = handshake.RecoveryRequest is not null || handshake.Members?.Recovery.Epoch > own.Recovery.Epoch;
+            return takesPart ? null : NotRequested(self, peer);
         }
 
         if (handshake.RecoveryRequest is { } request)
@@ -78,8 +86,13 @@ internal sealed record RecoveryState(RecoveryRequest? Request, RecoveryDecision?
             return Decision?.IsFor(request.ToBytes()) == true ? null : NotRequested(peer, self);
         }
 
-        return handshake.Members is not { } theirs || theirs.Recovery == own.Recovery ? null
-            : theirs.Recovery.Epoch != own.Recovery.Epoch ? FencedMessage(theirs.Recovery.Epoch < own.Recovery.Epoch ? peer : self)
+        if (handshake.Members is not { } theirs || theirs.Recovery == own.Recovery)
+        {
+            return null;
+        }
+
+        return theirs.Recovery.Epoch != own.Recovery.Epoch
+            ? FencedMessage(theirs.Recovery.Epoch < own.Recovery.Epoch ? peer : self)
             : $"nodes {self} and {peer} were recovered without each other: keep one, and start the other with an empty data directory";
     }
 

@@ -40,8 +40,16 @@ internal sealed class EarlierRefusals(LocalNode self)
             if (stream.Refused.TryGetValue(key, out Refusals known) && known.Epoch == batch.Epoch)
             {
                 bool isSentAgain = !IsBefore(known.Newest, first);
-                first = isSentAgain || IsBefore(first, known.First) ? first : known.First;
-                last = IsBefore(known.Last, last) ? last : known.Last;
+                if (!isSentAgain && !IsBefore(first, known.First))
+                {
+                    first = known.First;
+                }
+
+                if (!IsBefore(known.Last, last))
+                {
+                    last = known.Last;
+                }
+
                 if (known.Earliest.Precedes(batch, nowMs))
                 {
                     earliest = known.Earliest;

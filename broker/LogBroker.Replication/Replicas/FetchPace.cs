@@ -42,7 +42,8 @@ internal sealed class FetchPace(ReplicaContext replica, LearnerPace throttle)
             return true;
         }
 
-        (_chunkEnd, _chunkBytes) = (core.AppendedPosition, 0);
+        _chunkEnd = core.AppendedPosition;
+        _chunkBytes = 0;
         return false;
     }
 }

@@ -14,7 +14,14 @@ internal sealed class FollowerLag(ReplicaContext replica)
     private long _firstCommittedEnd = -1;
 
     /// <summary>The high watermark when this replica first had everything that was ever committed (R29); null until then.</summary>
-    public Offset? FirstCommittedEnd => Volatile.Read(ref _firstCommittedEnd) is >= 0 and var end ? new Offset(end) : null;
+    public Offset? FirstCommittedEnd
+    {
+        get
+        {
+            long end = Volatile.Read(ref _firstCommittedEnd);
+            return end >= 0 ? new Offset(end) : null;
+        }
+    }
 
     /// <summary>True if this replica has reached a leader's high watermark at least once since its log was last reset.</summary>
     public bool HasReachedEnd => Volatile.Read(ref _hasReachedEnd);
@@ -23,10 +30,19 @@ internal sealed class FollowerLag(ReplicaContext replica)
     /// Milliseconds since this replica last knew that it had reached its leader's high watermark; 0 while it has. A leader may have been
     /// deposed without knowing it, so it counts from its last confirmed contact with a majority (R7).
     /// </summary>
-    public long BehindMs => replica.View.Leader == replica.Self.Id
-        ? MajorityContactAgeMs(replica.VoterConfig, replica.Self.MonotonicMs)
-        : Volatile.Read(ref _isAtEnd) && replica.HasLeader ? 0
-        : Math.Max(1, replica.Self.MonotonicMs - Volatile.Read(ref _lastAtEndMs));
+    public long BehindMs
+    {
+        get
+        {
+            if (replica.View.Leader == replica.Self.Id)
+            {
+                return MajorityContactAgeMs(replica.VoterConfig, replica.Self.MonotonicMs);
+            }
+
+            bool isCaughtUp = Volatile.Read(ref _isAtEnd) && replica.HasLeader;
+            return isCaughtUp ? 0 : Math.Max(1, replica.Self.MonotonicMs - Volatile.Read(ref _lastAtEndMs));
+        }
+    }
 
     /// <summary>Records the high watermark of a fetch response.</summary>
     public void OnResponse(Offset highWatermark)

@@ -14,9 +14,6 @@ internal interface IReplicaPlugin
     /// <summary>Called after a partition's files were deleted from this node.</summary>
     void OnDeleted(PartitionId partition) { }
 
-    /// <summary>Called on a transport thread with a message for any plugin; must not block.</summary>
-    void OnMessage(NodeId from, PluginMessage message) { }
-
     /// <summary>Called on the tick thread; must not block.</summary>
     void Tick() { }
 }

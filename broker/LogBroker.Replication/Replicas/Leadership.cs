@@ -86,9 +86,12 @@ internal sealed class Leadership(
             Transfer.HoldUntilServing();
         }
 
-        string detail = core.IsLeader ? "its leader has not reached the start of its epoch yet"
-            : core.Leader != NodeId.None ? $"node {core.Leader} leads it"
-            : "no leader is known";
+        string detail = core switch
+        {
+            { IsLeader: true } => "its leader has not reached the start of its epoch yet",
+            _ when core.Leader != NodeId.None => $"node {core.Leader} leads it",
+            _ => "no leader is known",
+        };
         replica.Publish(new ReplicaView(core.Leader, core.Epoch, false, detail));
         reads.Waiters.WakeAll();
     }

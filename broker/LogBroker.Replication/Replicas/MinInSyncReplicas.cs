@@ -29,7 +29,10 @@ internal static class MinInSyncReplicas
         int count = 0;
         for (int i = 0; i < voters.Count; i++)
         {
-            count += (next is { } offset ? HasReached(replica, voters[i], offset) : IsAvailable(replica, voters[i])) ? 1 : 0;
+            if ((next is { } offset ? HasReached(replica, voters[i], offset) : IsAvailable(replica, voters[i])))
+            {
+                count++;
+            }
         }
 
         return count >= required;

@@ -90,7 +90,10 @@ internal sealed class OffsetLookup(ReplicaContext replica)
         {
             Result<TimestampHit?> local =
                 timestampMs is { } ms ? replica.Log.FindTimestamp(ms, end) : replica.Log.FindLargestTimestamp(end);
-            found = !local.IsOk || found.Value is not { } archived || local.Value?.TimestampMs > archived.TimestampMs ? local : found;
+            if (!local.IsOk || found.Value is not { } archived || local.Value?.TimestampMs > archived.TimestampMs)
+            {
+                found = local;
+            }
         }
 
         if (!found.IsOk)
@@ -103,9 +106,12 @@ internal sealed class OffsetLookup(ReplicaContext replica)
             return At(hit.Offset, hit.TimestampMs);
         }
 
+        if (timestampMs is null)
+        {
+            return At(Offset.None);
+        }
+
         // A log that was closed meanwhile also finds nothing, so check that this replica still serves.
-        return timestampMs is null ? At(Offset.None)
-            : replica.CheckServesAsLeader(replica.View, Epoch.None) is { } error ? error
-            : At(end);
+        return replica.CheckServesAsLeader(replica.View, Epoch.None) is { } error ? error : At(end);
     }
 }

@@ -26,7 +26,9 @@ internal sealed class PartitionReplica
     private readonly Leadership _leadership;
     private readonly ReplicaVote _vote;
     private readonly ReplicaMaintenance _maintenance;
-    private readonly ReplicaMove _move;
+    private readonly LearnerCopies _learnerCopies;
+    private readonly LearnerPace _learnerPace;
+    private readonly VoterChange _voterChange;
     private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool _needsTick = true;
     private volatile bool _isQuiet;
@@ -63,10 +65,12 @@ internal sealed class PartitionReplica
         LogStart = new ReplicaLogStart(_replica, _producers);
         _appends = new ReplicaAppends(_replica, _producers, Reads, _acks);
         _leadership = new Leadership(_replica, _producers, Reads, _acks, Consistency, LogStart, Lag);
-        _move = new ReplicaMove(_replica, _leadership.Transfer);
-        _pace = new FetchPace(_replica, _move.Pace);
+        _learnerCopies = new LearnerCopies(_replica);
+        _voterChange = new VoterChange(_replica, _learnerCopies, _leadership.Transfer);
+        _learnerPace = new LearnerPace(_replica);
+        _pace = new FetchPace(_replica, _learnerPace);
         _appender = new FollowerAppender(_replica, _producers, _snapshotTransfer, Reads, Consistency, Lag, LogStart, Faults, _pace);
-        Outbox = new ReplicaOutbox(_replica, _snapshotTransfer, _move.Copies);
+        Outbox = new ReplicaOutbox(_replica, _snapshotTransfer, _learnerCopies);
         _vote = new ReplicaVote(_replica, _producers, _snapshotTransfer);
         _maintenance = new ReplicaMaintenance(_replica, _producers, LogStart);
         log.FlushListener = Inbox;
@@ -99,13 +103,13 @@ internal sealed class PartitionReplica
     /// <summary>
     /// The completed assignment to report (R39); set while this replica leads and has committed the target voters. Any thread.
     /// </summary>
-    public SettledVoters? Settled => _move.Change.Settled;
+    public SettledVoters? Settled => _voterChange.Settled;
 
     /// <summary>Progress of the pending reassignment, while this replica leads. Any thread.</summary>
-    public MoveProgress? Move => _move.Change.Progress;
+    public MoveProgress? Move => _voterChange.Progress;
 
     /// <summary>True when <see cref="Move"/> is not null. Any thread.</summary>
-    public bool IsMoving => _move.Change.IsMoving;
+    public bool IsMoving => _voterChange.IsMoving;
 
     /// <summary>True once it has released its log. Any thread.</summary>
     public bool IsStopped => _replica.Lifecycle == ReplicaLifecycle.Stopped;
@@ -199,6 +203,9 @@ internal sealed class PartitionReplica
     /// <summary>Number of idempotent producers with state. Any thread.</summary>
     public int ProducersRemembered => _producers.Table.Count;
 
+    /// <summary>True while a reassignment depends on time. One that waits for a copy slot or a node is woken instead.</summary>
+    private bool MoveNeedsTick => _learnerCopies.HasSlot || _learnerCopies.IsThrottled || _learnerPace.IsWaiting;
+
     /// <summary>Accepts a batch; the result goes to the callback. Completes when the queue has capacity for more. Any thread.</summary>
     public ValueTask Produce(in ProduceCommand command, BatchBuffer batch, IProduceCallback callback, bool isInternal) =>
         _appends.Produce(command, batch, callback, isInternal);
@@ -206,9 +213,6 @@ internal sealed class PartitionReplica
     /// <summary>Accepts batches that <see cref="BatchImport"/> has converted; the result goes to the callback. Any thread.</summary>
     public void Import(in ProduceCommand command, BatchBuffer batches, int records, IProduceCallback callback) =>
         _appends.Import(command, batches, records, callback);
-
-    /// <summary>An election tick. Any thread.</summary>
-    public void Tick(bool isLeaderReachable) => Inbox.Tick(isLeaderReachable);
 
     /// <summary>Durably stores the id of a later reassignment that includes this replica (R39). Any thread.</summary>
     public Task StoreReassignmentId(long change) => _vote.StoreReassignmentId(change);
@@ -274,7 +278,11 @@ internal sealed class PartitionReplica
     {
         Scheduler.Post(() =>
         {
-            _replica.Lifecycle = _replica.Lifecycle == ReplicaLifecycle.Running ? ReplicaLifecycle.Stopping : _replica.Lifecycle;
+            if (_replica.Lifecycle == ReplicaLifecycle.Running)
+            {
+                _replica.Lifecycle = ReplicaLifecycle.Stopping;
+            }
+
             if (IsStopped)
             {
                 _drained.TrySetResult();
@@ -325,7 +333,7 @@ internal sealed class PartitionReplica
 
             Scheduler.Close();
             _drained.TrySetResult();
-            _replica.Env.Threads.HardStates.AfterWritten(this, done.SetResult); // a later write would outlive the deletion of its state
+            _replica.Env.Threads.HardStates.AfterWritten(Inbox, done.SetResult); // a later write would outlive the deletion of its state
         });
         return done.Task;
     }
@@ -362,7 +370,7 @@ internal sealed class PartitionReplica
                 ApplyReady(); // reports the new log start, and resets followers that are before it
             }
 
-            if (_move.Change.Step())
+            if (_voterChange.Step())
             {
                 ApplyReady();
             }
@@ -370,12 +378,12 @@ internal sealed class PartitionReplica
             if (_leadership.Transfer.IsInProgress)
             {
                 _leadership.AdvanceTransfer(() => ApplyReady());
-                _move.Change.ResetIfDeposed();
+                _voterChange.ResetIfDeposed();
             }
 
             Outbox.ServeFollowers();
             _leadership.Progress.OnPollEnded();
-            _needsTick = Core.NeedsTick || _leadership.NeedsTick || _move.NeedsTick;
+            _needsTick = Core.NeedsTick || _leadership.NeedsTick || MoveNeedsTick;
             _isQuiet = Core.IsQuiet;
         }
 
@@ -452,7 +460,7 @@ internal sealed class PartitionReplica
 
             if (ready.Persist is { } state && !isClosing)
             {
-                _replica.Env.Threads.HardStates.Request(this, state);
+                _replica.Env.Threads.HardStates.Request(Inbox, state);
             }
 
             if (ready.Truncate is { } truncation)
@@ -505,7 +513,7 @@ internal sealed class PartitionReplica
         LogStart.Stop();
         _checks.CompleteReady();
         _leadership.Stop();
-        _move.Change.Reset();
+        _voterChange.Reset();
         Reads.Waiters.WakeAll();
     }
 }

@@ -31,7 +31,8 @@ internal sealed class PeerFaults(ReplicaContext replica)
         }
 
         bool isImplausible = core.ImplausibleEpochs != _implausibleEpochs;
-        (_implausibleEpochs, _violations) = (core.ImplausibleEpochs, core.Violations);
+        _implausibleEpochs = core.ImplausibleEpochs;
+        _violations = core.Violations;
         replica.Env.Metrics.PeerViolations.Add(1);
         if (replica.Self.MonotonicMs < _nextViolationLogMs)
         {

@@ -98,7 +98,8 @@ internal sealed class ProduceQueue(long bytesMax, int batchesMax, ProduceBudget 
 
             if (_capacity is not null && HasCapacity)
             {
-                (capacity, _capacity) = (_capacity, null);
+                capacity = _capacity;
+                _capacity = null;
             }
         }
 

@@ -72,7 +72,8 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
         ProduceEntry entry = EntryOf(command, callback);
         if (_queue.TryReserve(batches.Length))
         {
-            (entry.Buffer, entry.RecordsCount) = (batches, records);
+            entry.Buffer = batches;
+            entry.RecordsCount = records;
         }
         else
         {
@@ -426,7 +427,11 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
     {
         if (replica.Voters.Count > 1)
         {
-            _groupLeadershipCheck = _groupLeadershipCheck > 0 ? _groupLeadershipCheck : replica.Core.BeginLeadershipCheck();
+            if (_groupLeadershipCheck <= 0)
+            {
+                _groupLeadershipCheck = replica.Core.BeginLeadershipCheck();
+            }
+
             ack.LeadershipCheck = _groupLeadershipCheck;
         }
     }
@@ -479,7 +484,11 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
 
             if (!isRefused && ack.NextOffset <= end)
             {
-                producersInLog += !ack.IsDuplicate && _dequeued[i].Producer.Id.IsSome ? 1 : 0;
+                if (!ack.IsDuplicate && _dequeued[i].Producer.Id.IsSome)
+                {
+                    producersInLog++;
+                }
+
                 if (!ack.IsDuplicate)
                 {
                     reads.OnAppended(ack.NextOffset, _dequeued[i].Buffer.Length);

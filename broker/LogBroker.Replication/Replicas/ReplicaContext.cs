@@ -120,8 +120,14 @@ internal sealed class ReplicaContext(
     public bool HasServed { get; set; }
 
     /// <summary>True when this replica serves, or follows a reachable leader.</summary>
-    public bool HasLeader => View is var view
-        && (view.Serves || (view.Leader != NodeId.None && view.Leader != env.Self.Id && env.Peers.IsReachable(view.Leader)));
+    public bool HasLeader
+    {
+        get
+        {
+            ReplicaView view = View;
+            return view.Serves || (view.Leader != NodeId.None && view.Leader != env.Self.Id && env.Peers.IsReachable(view.Leader));
+        }
+    }
 
     /// <summary>
     /// Publishes a new leader state. Peers learn from it what this node leads, so every change must be published (R28). An unchanged state

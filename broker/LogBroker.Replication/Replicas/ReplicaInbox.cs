@@ -8,7 +8,7 @@ namespace LogBroker.Replication;
 /// Input from other threads for one replica's Raft core: peer messages, persisted hard states, completed flushes, ticks and node events.
 /// Any thread enqueues and schedules the replica; its poll dequeues. Thread-safe.
 /// </summary>
-internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener
+internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener, IHardStateListener
 {
     /// <summary>Maximum queued messages. Further ones are dropped; senders retry those that matter.</summary>
     private const int MessagesMax = 10_000;
@@ -19,6 +19,8 @@ internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener
     private FlushMark? _flushed;
     private int _tickIsDue;
     private bool _isLeaderReachable;
+
+    public PartitionId Partition => replica.Id;
 
     /// <summary>Queues a peer message, and takes ownership of its buffer.</summary>
     public void Deliver(PeerIdentity from, PartitionMessage message)
@@ -33,7 +35,6 @@ internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener
         replica.Scheduler.ScheduleSubmitted();
     }
 
-    /// <summary>Reports that a hard state of this replica is durable. Called on the thread that wrote it.</summary>
     public void HardStateWritten(HardState state)
     {
         _written.Enqueue(state);
@@ -93,7 +94,8 @@ internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener
     {
         lock (_flushedLock)
         {
-            (FlushMark? mark, _flushed) = (_flushed, null);
+            FlushMark? mark = _flushed;
+            _flushed = null;
             return mark;
         }
     }

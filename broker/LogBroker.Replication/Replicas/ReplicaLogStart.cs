@@ -178,10 +178,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
             }
             else if (replica.Self.MonotonicMs >= deadlineMs)
             {
-                done.SetResult(isAppliedLocally
-                    ? PartitionErrors.DeletionOutcomeUnknown(replica.Name, before, "a majority did not have it in time")
-                    : before > replica.LastStableOffset ? PartitionErrors.DeletionBlocked(replica.Name, before, replica.LastStableOffset)
-                    : PartitionErrors.DeletionTimedOut(replica.Name, before));
+                done.SetResult(TimeoutError(before, isAppliedLocally));
             }
             else
             {
@@ -190,6 +187,18 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
 
             _deletions.RemoveAt(i--);
         }
+    }
+
+    private BrokerError TimeoutError(Offset before, bool isAppliedLocally)
+    {
+        if (isAppliedLocally)
+        {
+            return PartitionErrors.DeletionOutcomeUnknown(replica.Name, before, "a majority did not have it in time");
+        }
+
+        return before > replica.LastStableOffset
+            ? PartitionErrors.DeletionBlocked(replica.Name, before, replica.LastStableOffset)
+            : PartitionErrors.DeletionTimedOut(replica.Name, before);
     }
 
     /// <summary>Returns false until the offset is committed, locally durable, and covered by a stored producer snapshot.</summary>

@@ -58,10 +58,12 @@ internal sealed class ReplicaReads(ReplicaContext replica)
             return fetched with { Slice = LogSlice.Empty(item.Offset) };
         }
 
-        Result<LogSlice> read = command.SkipsEmptied ? replica.Log.ReadRecords(item.Offset, end, bytesMax)
-            : item.Until is { } until && until < end ? ReadUntil(item.Offset, until, end, bytesMax)
-            : replica.Log.Read(item.Offset, end, bytesMax);
-        read = read.IsOk && !command.ReadsUncommitted ? WithoutAborted(read.Value, stable) : read;
+        Result<LogSlice> read = command.SkipsEmptied ? replica.Log.ReadRecords(item.Offset, end, bytesMax) : Read(item, end, bytesMax);
+        if (read.IsOk && !command.ReadsUncommitted)
+        {
+            read = WithoutAborted(read.Value, stable);
+        }
+
         return read.Error?.Code == ErrorCode.OffsetOutOfRange
             ? FetchArchived(item, bytesMax, command, fetched)
             : fetched with { Error = read.Error, Slice = read.IsOk ? read.Value : LogSlice.Empty(item.Offset), LogStart = replica.Start };
@@ -125,10 +127,16 @@ internal sealed class ReplicaReads(ReplicaContext replica)
     /// <summary>Fetches an offset that the local log does not have.</summary>
     private FetchedItem FetchArchived(in FetchItem item, int bytesMax, FetchCommand command, in FetchedItem fetched)
     {
-        ArchiveRead read = !MayBeArchived(item.Offset)
-            ? new(Error: PartitionErrors.OutOfRange(replica.Name, item.Offset.Value, replica.Start, fetched.HighWatermark))
-            : bytesMax <= 0 ? default
-            : replica.Archive!.Read(item.Offset, item.Until ?? fetched.End, bytesMax, skipsAborted: !command.ReadsUncommitted);
+        ArchiveRead read = default;
+        if (!MayBeArchived(item.Offset))
+        {
+            read = new(Error: PartitionErrors.OutOfRange(replica.Name, item.Offset.Value, replica.Start, fetched.HighWatermark));
+        }
+        else if (bytesMax > 0)
+        {
+            read = replica.Archive!.Read(item.Offset, item.Until ?? fetched.End, bytesMax, skipsAborted: !command.ReadsUncommitted);
+        }
+
         return fetched with
         {
             Error = read.Error,
@@ -139,8 +147,17 @@ internal sealed class ReplicaReads(ReplicaContext replica)
         };
     }
 
-    private Result<LogSlice> ReadUntil(Offset from, Offset until, Offset end, int bytesMax) =>
-        replica.Log.Read(from, until, bytesMax) is var read && read.IsOk && read.Value.Length == 0 ? replica.Log.Read(from, end, 1) : read;
+    /// <summary>Reads up to the item's own limit, if it has one, but at least one batch.</summary>
+    private Result<LogSlice> Read(in FetchItem item, Offset end, int bytesMax)
+    {
+        if (item.Until is not { } until || until >= end)
+        {
+            return replica.Log.Read(item.Offset, end, bytesMax);
+        }
+
+        Result<LogSlice> read = replica.Log.Read(item.Offset, until, bytesMax);
+        return read.IsOk && read.Value.Length == 0 ? replica.Log.Read(item.Offset, end, 1) : read;
+    }
 
     private Result<LogSlice> WithoutAborted(LogSlice slice, StableLog stable)
     {

@@ -69,7 +69,6 @@ public sealed class FetchedSlices(FetchedItem[] items) : IDisposable
     /// <summary>The bytes of all slices.</summary>
     public long Bytes => items.Sum(static item => (long)item.Slice.Length);
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         foreach (ref readonly FetchedItem item in items.AsSpan())

@@ -61,7 +61,10 @@ internal sealed class ColdReads(string name = "cold-reads") : IDisposable
             if (_threads.Length == 0)
             {
                 _threads = [.. Enumerable.Range(1, Threads).Select(ThreadOf)];
-                Array.ForEach(_threads, static t => t.Start());
+                foreach (Thread thread in _threads)
+                {
+                    thread.Start();
+                }
             }
 
             _work.Add(work);

@@ -1,3 +1,4 @@
+using LogBroker.Protocol;
 using LogBroker.Raft;
 using LogBroker.Storage;
 
@@ -17,8 +18,8 @@ internal sealed class HardStateQueue : IWorker, IDisposable
     private readonly AutoResetEvent _wake = new(false);
     private readonly Thread? _thread;
     private readonly StateBatch _batch = new();
-    private List<(PartitionReplica Replica, HardState State)> _queued = [];
-    private List<(PartitionReplica Replica, HardState State)> _writing = [];
+    private List<(IHardStateListener Replica, HardState State)> _queued = [];
+    private List<(IHardStateListener Replica, HardState State)> _writing = [];
     private List<(byte[]? Key, byte[] Value, Action Written)> _queuedValues = [];
     private List<(byte[]? Key, byte[] Value, Action Written)> _writingValues = [];
     private volatile bool _isStopping;
@@ -39,7 +40,6 @@ internal sealed class HardStateQueue : IWorker, IDisposable
     /// <summary>Hard states written so far.</summary>
     public long Written => Volatile.Read(ref _written);
 
-    /// <inheritdoc/>
     public bool HasWork
     {
         get
@@ -51,11 +51,10 @@ internal sealed class HardStateQueue : IWorker, IDisposable
         }
     }
 
-    /// <inheritdoc/>
     public long StepsDone => Volatile.Read(ref _commits);
 
-    /// <summary>Queues a hard state for writing; the replica is notified through <see cref="ReplicaInbox.HardStateWritten"/>.</summary>
-    public void Request(PartitionReplica replica, HardState state)
+    /// <summary>Queues a hard state for writing; the replica is notified once it is durable.</summary>
+    public void Request(IHardStateListener replica, HardState state)
     {
         lock (_gate)
         {
@@ -75,7 +74,7 @@ internal sealed class HardStateQueue : IWorker, IDisposable
     public void RequestSync(Action written) => Add(null, [], written);
 
     /// <summary>Calls back once no hard state of a replica waits to be written: usually at once.</summary>
-    public void AfterWritten(PartitionReplica replica, Action written)
+    public void AfterWritten(IHardStateListener replica, Action written)
     {
         bool isWaiting;
         lock (_gate)
@@ -122,9 +121,9 @@ internal sealed class HardStateQueue : IWorker, IDisposable
         }
 
         _batch.Clear();
-        foreach ((PartitionReplica replica, HardState state) in _writing)
+        foreach ((IHardStateListener replica, HardState state) in _writing)
         {
-            HardStateStore.Put(_batch, replica.Id, state);
+            HardStateStore.Put(_batch, replica.Partition, state);
         }
 
         foreach ((byte[]? key, byte[] value, _) in _writingValues.Where(v => v.Key is not null))
@@ -143,9 +142,9 @@ internal sealed class HardStateQueue : IWorker, IDisposable
             throw;
         }
 
-        foreach ((PartitionReplica replica, HardState state) in _writing)
+        foreach ((IHardStateListener replica, HardState state) in _writing)
         {
-            replica.Inbox.HardStateWritten(state);
+            replica.HardStateWritten(state);
         }
 
         foreach ((_, _, Action written) in _writingValues)
@@ -196,4 +195,13 @@ internal sealed class HardStateQueue : IWorker, IDisposable
             _env.Fatal.Fail("hard state thread", e);
         }
     }
+}
+
+/// <summary>A replica, as <see cref="HardStateQueue"/> knows it.</summary>
+internal interface IHardStateListener
+{
+    PartitionId Partition { get; }
+
+    /// <summary>Reports that a hard state is durable. Called on the thread that wrote it.</summary>
+    void HardStateWritten(HardState state);
 }

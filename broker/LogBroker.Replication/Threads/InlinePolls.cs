@@ -17,10 +17,8 @@ internal sealed class InlinePolls(IFatalFailure fatal) : IWorker
     /// <summary>Incremented when an inline poll starts and when it ends.</summary>
     private long _steps;
 
-    /// <inheritdoc/>
     public bool HasWork => long.IsOddInteger(StepsDone);
 
-    /// <inheritdoc/>
     public long StepsDone => Volatile.Read(ref _steps);
 
     /// <summary>Polls a replica once. False if another inline poll runs or the replica is busy; its loop must poll it then.</summary>

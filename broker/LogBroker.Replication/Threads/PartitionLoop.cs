@@ -36,7 +36,6 @@ internal sealed class PartitionLoop : IPartitionScheduler, IWorker, IDisposable
         _thread.Start();
     }
 
-    /// <inheritdoc/>
     public bool HasWork
     {
         get
@@ -48,7 +47,6 @@ internal sealed class PartitionLoop : IPartitionScheduler, IWorker, IDisposable
         }
     }
 
-    /// <inheritdoc/>
     public long StepsDone => Volatile.Read(ref _polls);
 
     public void Schedule(ReplicaScheduler replica)

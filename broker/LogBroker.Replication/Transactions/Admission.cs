@@ -31,7 +31,6 @@ internal sealed class Admission(AdmissionRequest request, TransactionName name) 
         }
     }
 
-    /// <inheritdoc/>
     public void Complete(IProduceCallback callback, ulong correlationId, in ProduceOutcome outcome)
     {
         ProduceOutcome result = outcome;
@@ -54,7 +53,15 @@ internal sealed class Admission(AdmissionRequest request, TransactionName name) 
 
     private void Release()
     {
-        (List<Action<BrokerError?>>? waiting, _waiting) = (_waiting, null);
-        waiting?.ForEach(then => then(_error));
+        if (_waiting is not { } waiting)
+        {
+            return;
+        }
+
+        _waiting = null;
+        foreach (Action<BrokerError?> then in waiting)
+        {
+            then(_error);
+        }
     }
 }

@@ -12,7 +12,6 @@ internal sealed class LeaderMarkers(PartitionReplica replica, Func<long> committ
     private readonly List<Pending> _unwritten = [];
     private readonly List<Pending> _uncommitted = [];
 
-    /// <inheritdoc/>
     public long CommittedPosition => committedPosition();
 
     public bool IsEmpty => _uncommitted.Count == 0;
@@ -20,7 +19,6 @@ internal sealed class LeaderMarkers(PartitionReplica replica, Func<long> committ
     /// <summary>Completes when all markers appended so far are committed, or on <see cref="Close"/>.</summary>
     public Task AllCommitted => _uncommitted is [.., var last] ? last.Committed.Task : Task.CompletedTask;
 
-    /// <inheritdoc/>
     public void AppendMarker(ProducerId producer, Marker marker, Action<long> appended) =>
         _unwritten.Add(new Pending(producer, marker, appended));
 
@@ -79,7 +77,8 @@ internal sealed class LeaderMarkers(PartitionReplica replica, Func<long> committ
     /// </summary>
     public Action? OnIndexed(Offset covered)
     {
-        int count = _uncommitted.FindIndex(m => m.Next > covered) is >= 0 and var first ? first : _uncommitted.Count;
+        int firstUncovered = _uncommitted.FindIndex(m => m.Next > covered);
+        int count = firstUncovered >= 0 ? firstUncovered : _uncommitted.Count;
         if (count == 0)
         {
             return null;
@@ -87,7 +86,13 @@ internal sealed class LeaderMarkers(PartitionReplica replica, Func<long> committ
 
         List<Pending> committed = _uncommitted[..count];
         _uncommitted.RemoveRange(0, count);
-        return () => committed.ForEach(static marker => marker.Committed.SetResult());
+        return () =>
+        {
+            foreach (Pending marker in committed)
+            {
+                marker.Committed.SetResult();
+            }
+        };
     }
 
     /// <summary>The first offset of the oldest of these transactions whose commit marker is not appended; null if there is none.</summary>
@@ -104,7 +109,13 @@ internal sealed class LeaderMarkers(PartitionReplica replica, Func<long> committ
         return null;
     }
 
-    public void Close() => _uncommitted.ForEach(static marker => marker.Committed.SetResult());
+    public void Close()
+    {
+        foreach (var marker in _uncommitted)
+        {
+            marker.Committed.SetResult();
+        }
+    }
 
     /// <summary>
     /// One queued marker. A rejected append needs no handling: whatever caused it also closes the gate, and the coordinator resends it.
@@ -121,7 +132,6 @@ internal sealed class LeaderMarkers(PartitionReplica replica, Func<long> committ
 
         public TaskCompletionSource Committed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        /// <inheritdoc/>
         public void Completed(ulong correlationId, in ProduceOutcome outcome)
         {
         }

@@ -20,7 +20,8 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
 
     public PartitionTransactions(PartitionReplica replica, TransactionParticipants participants)
     {
-        (_replica, _participants) = (replica, participants);
+        _replica = replica;
+        _participants = participants;
         _index = new ReplicaTransactionIndex(replica.Context, () => participants.FormatHasTransactions);
         Publish();
     }
@@ -36,10 +37,8 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
 
     public static PartitionTransactions? Of(PartitionReplica replica) => replica.Hooks.Find<PartitionTransactions>();
 
-    /// <inheritdoc/>
     public void Receive(NodeId from, TransactionMessage message) => Gate?.Receive(from, message);
 
-    /// <inheritdoc/>
     public void OnPoll()
     {
         if (_index.Index.Covered < _replica.Log.Bounds.HighWatermark && !_replica.IsStopped)
@@ -47,9 +46,13 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
             OnCommitted();
         }
 
-        if ((_gate ?? (Open.Count > 0 ? Gate : null)) is { } gate && _replica.Self.MonotonicMs is var nowMs && nowMs >= gate.WakeAtMs)
+        if ((_gate is not null || Open.Count > 0) && Gate is { } gate)
         {
-            gate.CheckTimers(nowMs);
+            long nowMs = _replica.Self.MonotonicMs;
+            if (nowMs >= gate.WakeAtMs)
+            {
+                gate.CheckTimers(nowMs);
+            }
         }
 
         if (_isStoreDue && !_replica.IsStopped)
@@ -58,7 +61,6 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         }
     }
 
-    /// <inheritdoc/>
     public void OnCommitted()
     {
         if (!_index.Advance())
@@ -78,7 +80,6 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         _gate?.OnCommitted();
     }
 
-    /// <inheritdoc/>
     public void AfterTruncate(Offset end)
     {
         if (end < _index.Index.Covered)
@@ -88,7 +89,6 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         }
     }
 
-    /// <inheritdoc/>
     public void OnLeaderChanged()
     {
         if (!_replica.View.Serves)
@@ -101,7 +101,6 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         }
     }
 
-    /// <inheritdoc/>
     public void Maintain()
     {
         if (_participants.FormatHasTransactions && _replica.Log.Damage is null)
@@ -111,16 +110,12 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         }
     }
 
-    /// <inheritdoc/>
     public void OnClosed() => Maintain();
 
-    /// <inheritdoc/>
     public void Begin() => Forget();
 
-    /// <inheritdoc/>
     public BrokerError? Validate(in ProduceEntry entry, Offset next) => null;
 
-    /// <inheritdoc/>
     public void OnAccepted(in ProduceEntry entry, in PendingAck ack)
     {
         if (entry.Transactional is not null)
@@ -136,7 +131,6 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         }
     }
 
-    /// <inheritdoc/>
     public void Forget()
     {
         _gateFrom = _replica.Log.Bounds.End;
@@ -145,7 +139,8 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         if (_gate is { } gate)
         {
             LeaderMarkers markers = _markers!;
-            (_gate, _markers) = (null, null);
+            _gate = null;
+            _markers = null;
             _participants.StopTicking(this);
             gate.Close();
             Publish();
@@ -153,7 +148,6 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         }
     }
 
-    /// <inheritdoc/>
     public bool TryHold(ref ProduceEntry entry)
     {
         var write = new TransactionalWrite(entry.Producer.Id, entry.Producer.Epoch, entry.Transactional!);
@@ -181,7 +175,6 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         return false;
     }
 
-    /// <inheritdoc/>
     public void TakeReady(List<ProduceEntry> into)
     {
         if (_markers?.TryTake(into) != true && _resumed.Count > 0)
@@ -191,13 +184,16 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         }
     }
 
-    /// <inheritdoc/>
     public bool TryBeginReplicating(ReadOnlySpan<byte> entries)
     {
         Offset until = Offset.None;
         while (RecordBatch.TryParse(entries, Limits.BatchBytesMax, out RecordBatch batch) == BatchFault.None)
         {
-            until = batch.IsTransactional ? batch.NextOffset : until;
+            if (batch.IsTransactional)
+            {
+                until = batch.NextOffset;
+            }
+
             entries = entries[batch.TotalBytes..];
         }
 
@@ -209,7 +205,6 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         return until == Offset.None || _participants.TryRaiseFormat();
     }
 
-    /// <inheritdoc/>
     public bool IsInTransaction(ProducerId producer) => _index.Index.IsOpen(producer) || _gate?.IsOpen(producer) == true;
 
     private TransactionGate? OpenGate()

@@ -22,7 +22,9 @@ internal sealed class ReplicaTransactionIndex
     {
         bool mayHaveTransactions = hasFormat();
         LogBounds bounds = replica.Log.Bounds;
-        (_replica, _formatHasTransactions, _readUntil) = (replica, hasFormat, mayHaveTransactions ? bounds.End : Offset.Zero);
+        _replica = replica;
+        _formatHasTransactions = hasFormat;
+        _readUntil = mayHaveTransactions ? bounds.End : Offset.Zero;
         _store = new StoredTransactionIndex(replica.Env.Logs.State, replica.Id);
         TransactionIndex? stored = mayHaveTransactions ? _store.Load() : null;
         Index = stored ?? new TransactionIndex(mayHaveTransactions ? bounds.LogStart : bounds.HighWatermark);
@@ -77,7 +79,8 @@ internal sealed class ReplicaTransactionIndex
             _replica.WriteState(batch, sync: true);
         }
 
-        (Index, _storedUpTo) = (new TransactionIndex(_replica.Log.Bounds.LogStart), Offset.None);
+        Index = new TransactionIndex(_replica.Log.Bounds.LogStart);
+        _storedUpTo = Offset.None;
     }
 
     /// <summary>

@@ -20,7 +20,11 @@ internal sealed partial class TransactionGate
     {
         bool isUrgent = producer.IsNumberUnknown || producer.Held.Count > 0;
         producer.AskOutcomeAtMs = WakeAt(self.MonotonicMs + (isUrgent ? ResendMs : OutcomeIntervalMs));
-        producer.OutcomeRequestId = producer.OutcomeRequestId == 0 ? ++_lastRequestId : producer.OutcomeRequestId;
+        if (producer.OutcomeRequestId == 0)
+        {
+            producer.OutcomeRequestId = ++_lastRequestId;
+        }
+
         router.Send(new OutcomeRequest(producer.Id, partition, producer.OutcomeRequestId, producer.Floor.Epoch));
     }
 
@@ -33,7 +37,8 @@ internal sealed partial class TransactionGate
         }
         else if (producer.IsNumberUnknown)
         {
-            (producer.Floor, producer.IsNumberUnknown) = (response.Name, false);
+            producer.Floor = response.Name;
+            producer.IsNumberUnknown = false;
         }
     }
 
@@ -63,12 +68,19 @@ internal sealed partial class TransactionGate
     private void AppendMarker(GateProducer producer, Marker marker)
     {
         bool hasWritten = producer.IsOpen;
-        (producer.Floor, producer.FloorPosition) = (marker.Next, long.MaxValue);
-        (producer.IsOpen, producer.IsNumberUnknown, producer.OutcomeRequestId) = (false, false, 0);
+        producer.Floor = marker.Next;
+        producer.FloorPosition = long.MaxValue;
+        producer.IsOpen = false;
+        producer.IsNumberUnknown = false;
+        producer.OutcomeRequestId = 0;
         if (producer.Admission is { } admission && admission.Name.IsBefore(marker.Next))
         {
             producer.Admission = null;
-            producer.Request = producer.Request == admission.Request ? null : producer.Request;
+            if (producer.Request == admission.Request)
+            {
+                producer.Request = null;
+            }
+
             admission.Revoke();
         }
 

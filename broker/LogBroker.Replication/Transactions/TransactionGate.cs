@@ -47,7 +47,9 @@ internal sealed partial class TransactionGate(LocalNode self, PartitionId partit
     public void AddOpen(ProducerId id, short epoch)
     {
         GateProducer producer = GetOrAddProducer(id);
-        (producer.Floor, producer.IsOpen, producer.IsNumberUnknown) = (new TransactionName(epoch, 0), true, true);
+        producer.Floor = new TransactionName(epoch, 0);
+        producer.IsOpen = true;
+        producer.IsNumberUnknown = true;
         AskOutcome(producer);
     }
 
@@ -106,7 +108,8 @@ internal sealed partial class TransactionGate(LocalNode self, PartitionId partit
         GateProducer producer = _producers[id];
         if (producer.Floor != producer.Admission!.Name)
         {
-            (producer.Floor, producer.FloorPosition) = (producer.Admission.Name, position);
+            producer.Floor = producer.Admission.Name;
+            producer.FloorPosition = position;
         }
 
         if (!producer.IsOpen)
@@ -114,7 +117,8 @@ internal sealed partial class TransactionGate(LocalNode self, PartitionId partit
             producer.AskOutcomeAtMs = WakeAt(self.MonotonicMs + OutcomeIntervalMs);
         }
 
-        (producer.IsOpen, producer.IsNumberUnknown) = (true, false);
+        producer.IsOpen = true;
+        producer.IsNumberUnknown = false;
     }
 
     public void Receive(NodeId from, TransactionMessage message)
@@ -265,7 +269,10 @@ internal sealed partial class TransactionGate(LocalNode self, PartitionId partit
         {
             producer.Held = [];
             _heldBytes -= held.Sum(static h => (long)h.Bytes + HeldOverheadBytes);
-            held.ForEach(h => h.Resume(errorOf(h.Write)));
+            foreach (HeldWrite write in held)
+            {
+                write.Resume(errorOf(write.Write));
+            }
         }
     }
 }

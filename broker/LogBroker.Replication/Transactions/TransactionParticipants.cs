@@ -23,7 +23,6 @@ internal sealed class TransactionParticipants(
     /// <summary>True once the data directory may hold transactions.</summary>
     public bool FormatHasTransactions => directory.Meta.FormatVersion >= MetaFile.TransactionsFormatVersion;
 
-    /// <inheritdoc/>
     public void Attach(PartitionReplica replica)
     {
         if (!replica.Topic.IsInternal)
@@ -35,7 +34,6 @@ internal sealed class TransactionParticipants(
         }
     }
 
-    /// <inheritdoc/>
     public void Tick()
     {
         long nowMs = self.MonotonicMs;
@@ -90,7 +88,8 @@ internal sealed class TransactionParticipants(
         foreach (PartitionReplica replica in replicas().Where(static r => !r.Topic.IsInternal && !r.IsStopped))
         {
             LogBounds bounds = replica.Log.Bounds;
-            if (Offset.Min(bounds.HighWatermark, bounds.Flushed) is var covered && covered > bounds.LogStart)
+            Offset covered = Offset.Min(bounds.HighWatermark, bounds.Flushed);
+            if (covered > bounds.LogStart)
             {
                 StoredTransactionIndex.PutEmpty(batch, replica.Id, covered);
             }

@@ -34,23 +34,18 @@ public sealed class AcceptedConnection : ConnectionContext
     /// <summary>True once <see cref="Transport"/> was used, as TLS does.</summary>
     public bool HasPipes => _piped is not null;
 
-    /// <inheritdoc/>
     public override string ConnectionId { get; set; } = Guid.NewGuid().ToString("N");
 
-    /// <inheritdoc/>
     public override IFeatureCollection Features { get; } = new FeatureCollection();
 
-    /// <inheritdoc/>
     public override IDictionary<object, object?> Items { get; set; } = new Dictionary<object, object?>();
 
-    /// <inheritdoc/>
     public override IDuplexPipe Transport
     {
         get => (_piped ?? StartPipes()).Transport;
         set => (_piped ?? StartPipes()).Transport = value;
     }
 
-    /// <inheritdoc/>
     public override void Abort(ConnectionAbortedException abortReason)
     {
         lock (_lock)
@@ -68,7 +63,6 @@ public sealed class AcceptedConnection : ConnectionContext
         _closed.Cancel();
     }
 
-    /// <inheritdoc/>
     public override ValueTask DisposeAsync()
     {
         if (_piped is { } piped)

@@ -29,12 +29,14 @@ internal sealed class DirectConnection
         {
             // These pipes receive and send on the thread of their caller, and a flush ends when the socket has all bytes.
             var stream = new PingPongStream(socket);
-            (Input, Output) = (PipeReader.Create(stream, ReaderOptions), PipeWriter.Create(stream, WriterOptions));
+            Input = PipeReader.Create(stream, ReaderOptions);
+            Output = PipeWriter.Create(stream, WriterOptions);
             PlainSocket = socket.SafeHandle;
         }
         else
         {
-            (Input, Output) = (connection.Transport.Input, connection.Transport.Output);
+            Input = connection.Transport.Input;
+            Output = connection.Transport.Output;
         }
     }
 

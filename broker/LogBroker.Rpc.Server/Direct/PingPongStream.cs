@@ -28,7 +28,8 @@ internal sealed class PingPongStream(Socket socket) : NetworkStream(socket)
         long now = Stopwatch.GetTimestamp();
         bool expectsRequest =
             _lastWriterThread == Environment.CurrentManagedThreadId && Stopwatch.GetElapsedTime(_lastReadAt, now) < PollTime;
-        (_lastWriterThread, _lastReadAt) = (0, now);
+        _lastWriterThread = 0;
+        _lastReadAt = now;
         if (expectsRequest && Environment.ProcessorCount > 1 && ThreadPool.PendingWorkItemCount == 0 && Polling.TryEnter())
         {
             try

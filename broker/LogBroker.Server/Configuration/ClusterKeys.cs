@@ -1,6 +1,6 @@
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Configuration;
 
 /// <summary>The configuration keys for membership changes; a part of <see cref="ConfigTable"/>.</summary>
 internal static class ClusterKeys

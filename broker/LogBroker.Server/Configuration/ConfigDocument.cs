@@ -1,6 +1,7 @@
 using System.Text;
+using LogBroker.Server.Process;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Configuration;
 
 /// <summary>Writes docs/reference/configuration.md from <see cref="ConfigTable"/>.</summary>
 internal static class ConfigDocument

@@ -1,7 +1,8 @@
 using System.Globalization;
+using LogBroker.Cluster;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Configuration;
 
 /// <summary>How the text of a configuration value is read.</summary>
 internal enum ConfigType
@@ -38,8 +39,8 @@ internal enum ConfigType
 }
 
 /// <summary>
-/// One configuration key, declared once in <see cref="ConfigTable"/>. The help, <c>config explain</c>, validation, the ListConfig call and
-/// docs/reference/configuration.md are all derived from this declaration. Immutable.
+/// One configuration key, declared once in <see cref="ConfigTable"/>. The help, <c>config explain</c>, validation, the ListConfig call, the
+/// broker's setting and docs/reference/configuration.md are all derived from this declaration. Immutable.
 /// </summary>
 /// <param name="Name">Section:Key, in the spelling of the documentation; matched without regard to case.</param>
 /// <param name="Type">How the text is read.</param>
@@ -67,6 +68,9 @@ internal sealed record ConfigKey(string Name, ConfigType Type, string Default, s
 
     /// <summary>The per-topic setting whose default this key sets, such as <c>retention.ms</c>; or null.</summary>
     public string? TopicKey { get; init; }
+
+    /// <summary>Puts the key's number into the broker's settings; null for a key that is read elsewhere.</summary>
+    public Func<BrokerSettings, long, BrokerSettings>? Sets { get; init; }
 
     /// <summary><c>--section:key</c>, lower case.</summary>
     public string Flag => "--" + Name.ToLowerInvariant();

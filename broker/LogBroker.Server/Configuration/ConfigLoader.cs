@@ -3,7 +3,7 @@ using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Storage;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Configuration;
 
 /// <summary>The value of every key. Immutable, thread-safe.</summary>
 internal sealed class EffectiveConfig
@@ -24,7 +24,6 @@ internal sealed class EffectiveConfig
 
     public ConfigValue this[ConfigKey key] => _values[key];
 
-    /// <summary>As text.</summary>
     public string Text(ConfigKey key) => _values[key].Text;
 
     /// <summary>As a number in the unit of the key.</summary>
@@ -32,6 +31,10 @@ internal sealed class EffectiveConfig
 
     /// <summary>As a length of time.</summary>
     public TimeSpan Duration(ConfigKey key) => TimeSpan.FromMilliseconds(Math.Min(_values[key].Number, 1L << 50));
+
+    /// <summary>As a list that commas or semicolons separate.</summary>
+    public string[] List(ConfigKey key) =>
+        Text(key).Split([',', ';'], StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 
     /// <summary>Creates an error for the value of a key.</summary>
     public ConfigError Error(ConfigKey key, string problem, string remedy) => new(this[key].Source, key.Name, Text(key), problem, remedy);
@@ -91,11 +94,12 @@ internal static class ConfigLoader
     private static void FitToMemory(Dictionary<ConfigKey, ConfigValue> values)
     {
         ConfigKey[] budgets =
-            [ConfigTable.MaxBytesInFlightTotal, ConfigTable.CleanerMemory, ArchiveKeys.UploadMemory, ArchiveKeys.CacheMemory];
+            [ConfigTable.MaxBytesInFlightTotal, ConfigTable.CleanerMemory, ArchiveConfigKeys.UploadMemory, ArchiveConfigKeys.CacheMemory];
         foreach (var key in budgets)
         {
-            if (values[key] is { Origin: ConfigOrigin.Default } unscaled
-                && MemoryBudget.Scale(unscaled.Number) is var bytes && bytes < unscaled.Number)
+            ConfigValue unscaled = values[key];
+            long bytes = unscaled.Origin == ConfigOrigin.Default ? MemoryBudget.Scale(unscaled.Number) : unscaled.Number;
+            if (bytes < unscaled.Number)
             {
                 values[key] = unscaled with { Number = bytes, Text = HumanUnits.OfBytes(bytes), Source = "the memory limit" };
             }

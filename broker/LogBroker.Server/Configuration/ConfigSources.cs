@@ -2,7 +2,7 @@ using System.Collections;
 using System.Text.Json;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Configuration;
 
 /// <summary>A raw value from one source. Its key name may be unknown.</summary>
 internal readonly record struct RawConfigValue(string Name, string Text, ConfigOrigin Origin, string Source);

@@ -3,7 +3,7 @@ using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Storage;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Configuration;
 
 /// <summary>Every configuration key of the broker, declared once. Order is the order of the documentation.</summary>
 internal static class ConfigTable
@@ -13,7 +13,7 @@ internal static class ConfigTable
 
     public static readonly ConfigKey NodeId = new("Node:Id", ConfigType.Integer, "1",
         "The id of this node in its cluster. It is written into the data directory at the first start and must not change.")
-    { Min = 1, Max = int.MaxValue, ShortFlag = "--node-id" };
+    { Min = 1, Max = int.MaxValue, ShortFlag = "--node-id", Sets = (s, n) => s with { NodeId = new NodeId((int)n) } };
 
     public static readonly ConfigKey NodeRack = new("Node:Rack", ConfigType.Text, "",
         "The rack of this node, reported to clients. Kafka calls this broker.rack.")
@@ -93,12 +93,12 @@ internal static class ConfigTable
     public static readonly ConfigKey MaxMappings = new("Storage:MaxMappings", ConfigType.Integer, "16384",
         "The maximum number of memory-mapped segments. The broker maps fewer if vm.max_map_count is low. While all mappings are in use, "
         + "reads of other segments are copied.")
-    { Min = 1, Max = 16_384 };
+    { Min = 1, Max = 16_384, Sets = (s, n) => s with { MappingsMax = (int)n } };
 
     public static readonly ConfigKey StalledReadTimeout = new("Storage:StalledReadTimeout", ConfigType.Duration, "1m",
         "How long a response that its client does not read may pin the disk space of a deleted segment. The next retention check "
         + "after that frees the space, and the response fails.")
-    { Min = 1000, Max = int.MaxValue };
+    { Min = 1000, Max = int.MaxValue, Sets = (s, n) => s with { StalledReadMsMax = (int)n } };
 
     public static readonly ConfigKey SegmentBytes = Topic("Storage:SegmentBytes", ConfigType.Bytes, "segment.bytes");
     public static readonly ConfigKey SegmentAge = Topic("Storage:SegmentAge", ConfigType.Duration, "segment.ms");
@@ -107,25 +107,25 @@ internal static class ConfigTable
     public static readonly ConfigKey ClockJumpHold = new("Storage:ClockJumpHold", ConfigType.Duration, "1h",
         "After the system clock jumps forward by more than ten minutes, retention, compaction and the expiry of committed offsets "
         + "delete nothing based on the new time for this long. 0: the new time applies immediately.")
-    { Min = 0 };
+    { Min = 0, Sets = (s, n) => s with { ClockJumpHoldMs = n } };
 
     public static readonly ConfigKey CleanerInterval = new("Storage:CleanerInterval", ConfigType.Duration, "15s",
         "How often the broker looks for partitions to compact, and for new records to add to search indexes.")
-    { Min = 1, Max = int.MaxValue };
+    { Min = 1, Max = int.MaxValue, Sets = (s, n) => s with { CleanerIntervalMs = (int)n } };
 
     public static readonly ConfigKey CleanerMemory = new("Storage:CleanerMemory", ConfigType.Bytes, "128MiB",
         "Memory for the keys of one compaction, 24 bytes per key. A partition with more keys is compacted in several passes. The "
         + "default shrinks in a container with less than 2GiB.")
-    { Min = 1024, Max = 1L << 34 };
+    { Min = 1024, Max = 1L << 34, Sets = (s, n) => s with { CleanerMapBytes = n } };
 
     public static readonly ConfigKey MetadataSnapshotBytes = new("Storage:MetadataSnapshotBytes", ConfigType.Bytes, "32MiB",
         "The size of changes to the cluster's metadata after which the controller replaces them by a snapshot. After the first snapshot, "
         + "versions without this setting can no longer run.")
-    { Min = 1024 };
+    { Min = 1024, Sets = (s, n) => s with { MetadataSnapshotBytes = n } };
 
     public static readonly ConfigKey CleanerRate = new("Storage:CleanerBytesPerSecond", ConfigType.Bytes, "0",
         "The maximum bytes per second that compaction reads and writes. 0: no limit.")
-    { Min = 0 };
+    { Min = 0, Sets = (s, n) => s with { CleanerBytesPerSecond = n } };
 
     public static readonly ConfigKey JournalSize = new("Storage:JournalSize", ConfigType.Bytes, "256MiB",
         "The most disk space for the journal, with which one fsync makes small writes to many partitions durable. It grows in steps of "
@@ -135,15 +135,15 @@ internal static class ConfigTable
     public static readonly ConfigKey DiskHeadroom = new("Storage:DiskHeadroom", ConfigType.Bytes, "0",
         "Disk space that is kept free. When only this much is left, producers get DISK_FULL while reads and retention continue; "
         + "writes resume automatically. 0: a sixteenth of the disk, at most 1GiB.")
-    { Min = 0 };
+    { Min = 0, Sets = (s, n) => s with { DiskHeadroomBytes = n > 0 ? n : null } };
 
     public static readonly ConfigKey RetentionCheckInterval = new("Storage:RetentionCheckInterval", ConfigType.Duration, "1m",
         "How often the broker applies retention and checks the age of segments.")
-    { Min = 1, Max = int.MaxValue };
+    { Min = 1, Max = int.MaxValue, Sets = (s, n) => s with { RetentionCheckMs = (int)n } };
 
     public static readonly ConfigKey PartitionLoops = new("Storage:PartitionLoops", ConfigType.Integer, "0",
         "Threads that run partitions; 0 means one per core.")
-    { Max = 1024 };
+    { Max = 1024, Sets = (s, n) => s with { PartitionLoops = (int)n } };
 
     public static readonly ConfigKey FailureBackoff = new("Storage:FailureBackoff", ConfigType.Duration, "10s",
         "How long the broker waits before it exits after a disk error at startup, so that a supervisor does not restart it in a loop.")
@@ -155,7 +155,7 @@ internal static class ConfigTable
 
     public static readonly ConfigKey TopicPartitions = new("TopicDefaults:Partitions", ConfigType.Integer, "3",
         "The default partition count of a new topic.")
-    { Min = 1, Max = Limits.PartitionsPerTopicMax };
+    { Min = 1, Max = Limits.PartitionsPerTopicMax, Sets = (s, n) => s with { PartitionsDefault = (int)n } };
 
     public static readonly ConfigKey TopicRetentionTime = Topic("TopicDefaults:RetentionTime", ConfigType.Duration, "retention.ms");
     public static readonly ConfigKey TopicRetentionBytes = Topic("TopicDefaults:RetentionBytes", ConfigType.Bytes, "retention.bytes");
@@ -192,38 +192,38 @@ internal static class ConfigTable
     public static readonly ConfigKey GroupsOffsetsPartitions = new("Groups:OffsetsPartitions", ConfigType.Integer, "50",
         "The number of partitions of __consumer_offsets, which spread consumer groups over coordinators. It applies only when the topic "
         + "is created, on first use by a group.")
-    { Min = 1, Max = Limits.PartitionsPerTopicMax };
+    { Min = 1, Max = Limits.PartitionsPerTopicMax, Sets = (s, n) => s with { Groups = s.Groups with { OffsetsPartitions = (int)n } } };
 
     public static readonly ConfigKey GroupsOffsetsRetention = new("Groups:OffsetsRetention", ConfigType.Duration, "7d",
         "How long committed offsets are kept after their group lost its last member, or, without members, after the commit.")
-    { Min = 60_000 };
+    { Min = 60_000, Sets = (s, n) => s with { Groups = s.Groups with { OffsetsRetentionMs = n } } };
 
     public static readonly ConfigKey GroupsMaxMembers = new("Groups:MaxMembers", ConfigType.Integer, "5000",
         "The maximum number of members in a group; further members get GROUP_FULL.")
-    { Min = 1, Max = 100_000 };
+    { Min = 1, Max = 100_000, Sets = (s, n) => s with { Groups = s.Groups with { MembersMax = (int)n } } };
 
     public static readonly ConfigKey GroupsMinTimeout = new("Groups:MinTimeout", ConfigType.Duration, "6s",
         "The shortest session and rebalance timeout that a member may request; a shorter one gets INVALID_SESSION_TIMEOUT.")
-    { Min = 100, Max = TimeoutMsMax };
+    { Min = 100, Max = TimeoutMsMax, Sets = (s, n) => s with { Groups = s.Groups with { TimeoutMsMin = (int)n } } };
 
     public static readonly ConfigKey GroupsMaxTimeout = new("Groups:MaxTimeout", ConfigType.Duration, "30m",
         "The longest session and rebalance timeout that a member may request.")
-    { Min = 100, Max = TimeoutMsMax };
+    { Min = 100, Max = TimeoutMsMax, Sets = (s, n) => s with { Groups = s.Groups with { TimeoutMsMax = (int)n } } };
 
     public static readonly ConfigKey GroupsSessionTimeout = new("Groups:SessionTimeout", ConfigType.Duration, "45s",
         "The default session timeout: a member that sends no heartbeat for this long is considered dead. LogBroker's clients always "
         + "set their own.")
-    { Min = 100, Max = TimeoutMsMax };
+    { Min = 100, Max = TimeoutMsMax, Sets = (s, n) => s with { Groups = s.Groups with { SessionTimeoutMsDefault = (int)n } } };
 
     public static readonly ConfigKey GroupsRebalanceTimeout = new("Groups:RebalanceTimeout", ConfigType.Duration, "5m",
         "The default rebalance timeout: how long a member may take to release revoked partitions. LogBroker's clients always "
         + "set their own.")
-    { Min = 100, Max = TimeoutMsMax };
+    { Min = 100, Max = TimeoutMsMax, Sets = (s, n) => s with { Groups = s.Groups with { RebalanceTimeoutMsDefault = (int)n } } };
 
     public static readonly ConfigKey GroupsInitialRebalanceDelay = new("Groups:InitialRebalanceDelay", ConfigType.Duration, "3s",
         "How long the first Kafka client of an empty group waits for others, so that clients which start together cause only one "
         + "rebalance. Only the classic protocol waits. Kafka calls this group.initial.rebalance.delay.ms.")
-    { Min = 0, Max = 300_000 };
+    { Min = 0, Max = 300_000, Sets = (s, n) => s with { Groups = s.Groups with { InitialRebalanceDelayMs = (int)n } } };
 
     public static readonly ConfigKey MaxConnections = new("Limits:MaxConnections", ConfigType.Integer, "4096",
         "The maximum number of gRPC connections, and separately of Kafka connections. Further ones are closed immediately, as are those "
@@ -257,15 +257,15 @@ internal static class ConfigTable
     public static readonly ConfigKey MaxBytesInFlightTotal = new("Limits:MaxBytesInFlightTotal", ConfigType.Bytes, "256MiB",
         "The maximum bytes waiting to be appended, over all producers; further batches get BUSY. While Kafka requests hold this much "
         + "memory, the broker pauses reading further ones. The default shrinks in a container with less than 2GiB.")
-    { Min = Limits.BatchBytesMax };
+    { Min = Limits.BatchBytesMax, Sets = (s, n) => s with { ProduceBytesMax = n } };
 
     public static readonly ConfigKey MaxFetchWaiters = new("Limits:MaxFetchWaiters", ConfigType.Integer, "100000",
         "The maximum number of fetches waiting for records; further ones get BUSY.")
-    { Min = 1, Max = int.MaxValue };
+    { Min = 1, Max = int.MaxValue, Sets = (s, n) => s with { FetchWaitersMax = (int)n } };
 
     public static readonly ConfigKey ProducerExpiry = new("Limits:ProducerExpiry", ConfigType.Duration, "1d",
         "How long the broker keeps the state of an idle idempotent producer.")
-    { Min = 1 };
+    { Min = 1, Sets = (s, n) => s with { ProducerExpiryMs = n } };
 
     public static readonly ConfigKey HandshakeTimeout = new("Limits:HandshakeTimeout", ConfigType.Duration, "5s",
         "How long a new connection may take to show that it uses the protocol of its port.")
@@ -318,7 +318,7 @@ internal static class ConfigTable
         DataDirectory, Disk, Reads, MaxMappings, StalledReadTimeout,
         SegmentBytes, SegmentAge, IndexIntervalBytes, JournalSize, DiskHeadroom, DiskLowWatermark, FailureBackoff,
         RetentionCheckInterval, ClockJumpHold, CleanerInterval, CleanerMemory, CleanerRate, MetadataSnapshotBytes, PartitionLoops,
-        .. ArchiveKeys.All,
+        .. ArchiveConfigKeys.All,
         TopicPartitions, TopicRetentionTime, TopicRetentionBytes, TopicCleanupPolicy, TopicDeleteRetention, TopicMinDirtyRatio,
         TopicMinCompactionLag, TopicMaxCompactionLag, TopicTableTtl, TopicMaxBatchBytes, TopicTimestampType, TopicDurability,
         KafkaAutoCreateTopics,

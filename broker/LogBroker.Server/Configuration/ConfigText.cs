@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Configuration;
 
 /// <summary>Prints the configuration as text or JSON.</summary>
 internal static class ConfigText

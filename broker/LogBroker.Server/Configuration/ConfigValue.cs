@@ -3,7 +3,7 @@ using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Storage;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Configuration;
 
 /// <summary>The source of a value. Later members take precedence over earlier ones.</summary>
 internal enum ConfigOrigin
@@ -35,9 +35,16 @@ internal sealed record ConfigValue(ConfigKey Key, string Text, long Number, Conf
         value = null;
         text = text.Trim();
         long number = 0;
-        string? problem = text.Length == 0 && key.Type is not ConfigType.Text
-            ? key.AllowsEmpty ? null : "is empty"
-            : ProblemOf(key, text, out number);
+        string? problem = null;
+        if (text.Length > 0 || key.Type is ConfigType.Text)
+        {
+            problem = ProblemOf(key, text, out number);
+        }
+        else if (!key.AllowsEmpty)
+        {
+            problem = "is empty";
+        }
+
         if (problem is not null)
         {
             return new ConfigError(source, key.Name, text, problem, key.TopicKey is null ? $"give {key.Range}" : "correct it");

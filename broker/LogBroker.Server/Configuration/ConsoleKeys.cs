@@ -1,7 +1,6 @@
-using System.Net;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Configuration;
 
 /// <summary>The configuration keys of the web console.</summary>
 internal static class ConsoleKeys
@@ -19,17 +18,8 @@ internal static class ConsoleKeys
         "How often the node samples rates, lag and sizes for the console. It keeps 720 intervals in memory. Use the same on all nodes.")
     { Min = 100, Max = 60_000 };
 
-    /// <summary>
-    /// Whether the console is served. On an unauthenticated port that other machines can reach, it must be enabled explicitly: the console
-    /// can change anything, so an upgrade must not expose it on a port that was opened only for metrics.
-    /// </summary>
-    public static bool IsOn(BrokerOptions options) => options.Config.Number(Enabled) != 0
-        && (options.Config[Enabled].Origin != ConfigOrigin.Default
-            || !options.Security.DefaultListener.Security.AllowsAnonymous
-            || options.HttpEndPoints.All(at => IPAddress.IsLoopback(at.Address)));
-
     /// <summary>Returns an error for each entry of <see cref="AllowedHosts"/> that is not a plain host name.</summary>
-    public static IEnumerable<ConfigError> Validate(EffectiveConfig config) => SecurityOptions.ListOf(config, AllowedHosts)
+    public static IEnumerable<ConfigError> Validate(EffectiveConfig config) => config.List(AllowedHosts)
         .Where(host => Uri.CheckHostName(host) == UriHostNameType.Unknown)
         .Select(host => config.Error(
             AllowedHosts, $"has {ShownValue.Of(host)}, which is not a host name", "give names without scheme, port or wildcard"));

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Configuration;
 
 /// <summary>HOST:PORT as written in the configuration; an IPv6 address is in brackets. Immutable.</summary>
 /// <param name="Host">A name or an address, without brackets.</param>
@@ -81,7 +81,6 @@ internal readonly record struct HostPort(string Host, int Port)
         }
     }
 
-    /// <inheritdoc/>
     public override string ToString() =>
         (Host.Contains(':', StringComparison.Ordinal) ? $"[{Host}]" : Host) + ":" + Port.ToString(CultureInfo.InvariantCulture);
 }

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Configuration;
 
 /// <summary>The settings for exporting one OpenTelemetry signal (traces or metrics) to a collector. Immutable.</summary>
 /// <param name="Endpoint">The whole address, with the path of the signal for HTTP.</param>

@@ -1,4 +1,4 @@
-namespace LogBroker.Server;
+namespace LogBroker.Server.Configuration;
 
 /// <summary>The part of <see cref="ConfigTable"/> for TLS and identities. No key holds a secret: those are in files.</summary>
 internal static class SecurityKeys
@@ -76,7 +76,7 @@ internal static class SecurityKeys
         "How far the provider's clock may differ from this node's.")
     { Min = 0, Max = 3_600_000 };
 
-    public static readonly ConfigKey AuditFile = new("Auth:AuditFile", ConfigType.Path, "",
+    public static readonly ConfigKey AuditLog = new("Auth:AuditFile", ConfigType.Path, "",
         "The audit log of authentications, denials and changes. Empty: audit.jsonl in the data directory, or none without authentication.")
     { AllowsEmpty = true, HelpName = "FILE" };
 
@@ -85,6 +85,6 @@ internal static class SecurityKeys
     [
         TlsDirectory, TlsCertificate, TlsKey, TlsAuthority, TlsPeerDirectory, TlsRevocations, TlsClients,
         Methods, SuperUsers, PrincipalRules,
-        TokenIssuer, TokenKeys, TokenAuthority, TokenAudience, TokenUserClaim, TokenClockSkew, AuditFile,
+        TokenIssuer, TokenKeys, TokenAuthority, TokenAudience, TokenUserClaim, TokenClockSkew, AuditLog,
     ];
 }

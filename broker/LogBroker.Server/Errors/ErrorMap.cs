@@ -1,29 +1,19 @@
+using System.Globalization;
 using Grpc.Core;
 using LogBroker.Protocol;
 using LogBroker.Rpc.Server;
 using RpcStatus = Google.Rpc.Status;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Errors;
 
 /// <summary>Converts the broker's errors to gRPC statuses. Pure.</summary>
 internal static class ErrorMap
 {
     /// <summary>
     /// Converts an error to a status with code, message and details. For an error that contains a node's address, use
-    /// <see cref="GrpcAddresses"/>, which picks the address for the client's listener.
+    /// <c>GrpcAddresses</c>, which picks the address for the client's listener.
     /// </summary>
     public static RpcStatus ToStatus(BrokerError error) => Protocol.StatusDetails.ToStatus(error);
-
-    /// <summary>Fails a call by setting its status and returning an empty response, which avoids an exception.</summary>
-    public static T Refuse<T>(ServerCallContext context, BrokerError error)
-        where T : new()
-    {
-        Refuse(context, error);
-        return new T();
-    }
-
-    /// <summary>Ends a stream with an error, when its handler returns.</summary>
-    public static void Refuse(ServerCallContext context, BrokerError error) => context.SetStatus(context.Addresses.ToStatus(error));
 
     /// <summary>Creates an exception that fails the call, for code that cannot simply return from the handler.</summary>
     public static RpcException Exception(BrokerError error) => ToStatus(error).ToException();
@@ -42,9 +32,9 @@ internal static class ErrorMap
             Metadata = new Dictionary<string, string>
             {
                 ["field"] = field,
-                ["value"] = value.ToString(System.Globalization.CultureInfo.InvariantCulture),
-                ["min"] = min.ToString(System.Globalization.CultureInfo.InvariantCulture),
-                ["max"] = max.ToString(System.Globalization.CultureInfo.InvariantCulture),
+                ["value"] = value.ToString(CultureInfo.InvariantCulture),
+                ["min"] = min.ToString(CultureInfo.InvariantCulture),
+                ["max"] = max.ToString(CultureInfo.InvariantCulture),
             },
         };
 
@@ -55,8 +45,8 @@ internal static class ErrorMap
             Metadata = new Dictionary<string, string>
             {
                 ["field"] = field,
-                ["count"] = count.ToString(System.Globalization.CultureInfo.InvariantCulture),
-                ["max"] = max.ToString(System.Globalization.CultureInfo.InvariantCulture),
+                ["count"] = count.ToString(CultureInfo.InvariantCulture),
+                ["max"] = max.ToString(CultureInfo.InvariantCulture),
             },
         };
 }

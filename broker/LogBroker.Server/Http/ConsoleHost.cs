@@ -2,12 +2,16 @@ using System.Net;
 using System.Runtime.CompilerServices;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Process;
+using LogBroker.Server.Security;
+using LogBroker.Server.Settings;
 using LogBroker.WebConsole;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Http;
 
 /// <summary>The node as the web console sees it. Thread-safe.</summary>
 internal sealed class ConsoleHost(BrokerOptions options, Authenticator auth, Func<Tuple<string, IPEndPoint, string>?> grpc) : IConsoleHost
@@ -69,7 +73,8 @@ internal sealed class ConsoleHost(BrokerOptions options, Authenticator auth, Fun
     /// <summary>The trust anchor for the node's certificate: the CA file, or else the certificate itself.</summary>
     private string OwnAuthority()
     {
-        var (files, material) = (options.Security.Tls!.Value.Files, auth.Certificates!.Current);
+        var files = options.Security.Tls!.Value.Files;
+        var material = auth.Certificates!.Current;
         return material.Path.IsTrusted ? files.CaFile : files.Certificate;
     }
 

@@ -1,11 +1,14 @@
 using System.Net;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Security;
+using LogBroker.Server.Settings;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Http;
 
 /// <summary>
 /// Routes requests to the web console and rejects cross-site ones. It references no console type, so the console assembly is loaded only
@@ -15,19 +18,36 @@ internal sealed class ConsoleRouter(BrokerOptions options, Authenticator auth, I
 {
     private const string Root = "/console";
 
-    private readonly bool _isEnabled = ConsoleKeys.IsOn(options);
+    private readonly bool _isEnabled = IsOn(options);
     private readonly Lock _lock = new();
     private (RequestDelegate Serve, IAsyncDisposable End)? _console;
     private volatile Tuple<string, IPEndPoint, string>? _grpc;
+
+    /// <summary>
+    /// Whether the console is served. On an unauthenticated port that other machines can reach, it must be enabled explicitly: the console
+    /// can change anything, so an upgrade must not expose it on a port that was opened only for metrics.
+    /// </summary>
+    public static bool IsOn(BrokerOptions options) => options.Config.Number(ConsoleKeys.Enabled) != 0
+        && (options.Config[ConsoleKeys.Enabled].Origin != ConfigOrigin.Default
+            || !options.Security.DefaultListener.Security.AllowsAnonymous
+            || options.HttpEndPoints.All(at => IPAddress.IsLoopback(at.Address)));
 
     /// <summary>Returns "at URL" or "off", for the startup log. The advertised host replaces a wildcard in the URL.</summary>
     public static string DescribeUrl(BrokerOptions options, string advertised, IPEndPoint http)
     {
         string address = HostPort.IsEveryInterface(http.Address) ? $"{new HostPort(HostPort.HostOf(advertised), http.Port)}" : $"{http}";
         string scheme = options.Security.EncryptsClients ? Uri.UriSchemeHttps : Uri.UriSchemeHttp;
-        return ConsoleKeys.IsOn(options) ? $"at {scheme}://{address}"
-            : options.Config.Number(ConsoleKeys.Enabled) == 0 ? "off"
-            : $"off, because any client of that port could change everything; set {ConsoleKeys.Enabled.Name} to true to allow that";
+        if (IsOn(options))
+        {
+            return $"at {scheme}://{address}";
+        }
+
+        if (options.Config.Number(ConsoleKeys.Enabled) == 0)
+        {
+            return "off";
+        }
+
+        return $"off, because any client of that port could change everything; set {ConsoleKeys.Enabled.Name} to true to allow that";
     }
 
     /// <summary>
@@ -93,7 +113,6 @@ internal sealed class ConsoleRouter(BrokerOptions options, Authenticator auth, I
         return serve(new DefaultHttpContext(request));
     }
 
-    /// <inheritdoc/>
     public ValueTask DisposeAsync()
     {
         lock (_lock)

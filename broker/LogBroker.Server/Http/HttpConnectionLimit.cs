@@ -1,7 +1,7 @@
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Http;
 
 /// <summary>
 /// Limits connections to the HTTP port without locking out health probes. A connection over the limit gets one of a few spare slots and may

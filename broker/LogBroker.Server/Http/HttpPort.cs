@@ -1,8 +1,11 @@
 using System.Net;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Security;
+using LogBroker.Server.Settings;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Http;
 
 /// <summary>The settings that the node's HTTP/1.1 ports share. Every Kestrel limit is set explicitly.</summary>
 internal static class HttpPort
@@ -41,7 +44,7 @@ internal static class HttpPort
     public static bool IsKnownHost(BrokerOptions options, string name) =>
         IPAddress.TryParse(name, out _) || KnownHosts(options).Contains(name, StringComparer.OrdinalIgnoreCase);
 
-    private static IEnumerable<string> KnownHosts(BrokerOptions options) => SecurityOptions.ListOf(options.Config, ConsoleKeys.AllowedHosts)
+    private static IEnumerable<string> KnownHosts(BrokerOptions options) => options.Config.List(ConsoleKeys.AllowedHosts)
         .Concat(["localhost", options.Config.Text(ConfigTable.NodeHost)])
         .Concat(((ConfigKey[])
                 [ConfigTable.ListenHttp, ConfigTable.ListenRegistry, ConfigTable.NodeAdvertisedGrpc, ConfigTable.NodeAdvertisedKafka])

@@ -2,6 +2,11 @@ using System.Net;
 using System.Text;
 using LogBroker.Protocol;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Process;
+using LogBroker.Server.Security;
+using LogBroker.Server.Settings;
+using LogBroker.Server.Stopping;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -9,7 +14,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Http;
 
 /// <summary>One response of the HTTP port.</summary>
 internal readonly record struct HttpPage(int Status, string ContentType, string Body);
@@ -33,7 +38,7 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
     /// <summary>Prepares a server; nothing listens yet.</summary>
     public HttpServer(BrokerOptions options, Authenticator auth, ILoggerFactory loggers)
     {
-        _logger = loggers.CreateLogger<HttpServer>();
+        _logger = loggers.CreateLogger("LogBroker.Server.HttpServer");
         ConsoleRouter = new ConsoleRouter(options, auth, loggers);
         _limit = new HttpConnectionLimit(options.Config.Number(ConfigTable.MaxHttpConnections));
         var kestrel = HttpPort.OptionsOf(options);
@@ -80,7 +85,6 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
         BoundEndPoints = [.. _listens.Select(listen => listen.IPEndPoint!)];
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await ConsoleRouter.DisposeAsync();
@@ -192,7 +196,7 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {
-            Log.HttpFailed(_logger, request.Path, e);
+            ServerLog.HttpFailed(_logger, request.Path, e);
             return new HttpPage(StatusCodes.Status500InternalServerError, PlainText, "request failed; see the broker's log\n");
         }
     }

@@ -1,6 +1,8 @@
 using System.Text;
+using LogBroker.Server.Metrics;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Http;
 
 /// <summary>/metrics with few series, and /metrics/detail with those of every partition.</summary>
 internal sealed class MetricsPages(MetricsCollector collector)

@@ -1,7 +1,7 @@
 using System.Buffers;
 using LogBroker.Kafka;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Handles the requests of one Kafka API. Thread-safe: connections share it.</summary>
 internal interface IKafkaHandler
@@ -30,19 +30,15 @@ internal abstract class KafkaHandler<TRequest, TResponse>(KafkaApi api, short ve
     where TRequest : IKafkaMessage<TRequest>
     where TResponse : class, IKafkaMessage
 {
-    /// <inheritdoc/>
     public KafkaApi Api { get; } = api;
 
-    /// <inheritdoc/>
     public short VersionMin => versionMin;
 
-    /// <inheritdoc/>
     public short VersionMax => versionMax;
 
     /// <summary>The ACL operations that this API requires.</summary>
     protected KafkaPermissions Permissions { get; } = KafkaPermissions.Of(api);
 
-    /// <inheritdoc/>
     public ValueTask<IKafkaMessage?> HandleAsync(in ReadOnlySequence<byte> body, KafkaCall call)
     {
         var reader = new KafkaReader(body, call.Client.Names);

@@ -1,8 +1,10 @@
 using System.Threading.Tasks.Sources;
 using LogBroker.Kafka;
 using LogBroker.Replication;
+using LogBroker.Server.Security;
+using LogBroker.Server.Traffic;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>The context of one Kafka request: its header, client and connection controls. Used by one handler at a time.</summary>
 /// <param name="header">The request's header.</param>

@@ -1,7 +1,8 @@
 using LogBroker.Coordinators;
 using LogBroker.Protocol;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>The state of the client of one connection.</summary>
 /// <param name="connection">The connection.</param>

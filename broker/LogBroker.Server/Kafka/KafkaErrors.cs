@@ -2,7 +2,7 @@ using LogBroker.Coordinators;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Maps broker errors to Kafka error codes.</summary>
 internal static class KafkaErrors

@@ -1,6 +1,8 @@
 using LogBroker.Cluster;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>The dependencies of the Kafka request handlers. Immutable.</summary>
 internal sealed record KafkaHandlerSettings

@@ -1,6 +1,6 @@
 using LogBroker.Replication;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>All Kafka request handlers. An API without one is not advertised to clients.</summary>
 internal static class KafkaHandlers

@@ -3,7 +3,7 @@ using System.Diagnostics.Metrics;
 using LogBroker.Kafka;
 using LogBroker.Storage;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Metrics of Kafka requests, by API. Thread-safe; no allocation per request once a label has been seen.</summary>
 internal sealed class KafkaMetrics
@@ -24,7 +24,6 @@ internal sealed class KafkaMetrics
     private readonly ConcurrentDictionary<short, string> _codes = [];
     private readonly ConcurrentDictionary<string, string> _software = new(StringComparer.Ordinal);
 
-    /// <summary>Creates the instruments.</summary>
     public KafkaMetrics(Meter meter)
     {
         _requestSeconds = meter.CreateHistogram(
@@ -36,7 +35,6 @@ internal sealed class KafkaMetrics
         _connections = meter.CreateUpDownCounter<long>("logbroker_kafka_connections", null, "Connections of Kafka clients.");
     }
 
-    /// <summary>A request was served.</summary>
     public void Served(short api, TimeSpan duration, int bytes)
     {
         var tag = TagOf(api);
@@ -65,11 +63,7 @@ internal sealed class KafkaMetrics
     /// <summary>Moves a connection to the label of the software name that its client reported, if any. Returns the label.</summary>
     public string RelabelConnection(string before, KafkaClient client)
     {
-        string reported = client.Software;
-        string name = reported.Length == 0 ? NoSoftware
-            : _software.TryGetValue(reported, out string? known) ? known
-            : _software.Count < SoftwareMax && reported.Length <= SoftwareCharsMax ? _software.GetOrAdd(reported, reported)
-            : "other";
+        string name = LabelOf(client.Software);
         if (name != before)
         {
             Disconnected(before);
@@ -81,4 +75,24 @@ internal sealed class KafkaMetrics
 
     private KeyValuePair<string, object?> TagOf(short api) =>
         new("api", _apis.GetOrAdd(api, static key => ((KafkaApi)key).ToString()));
+
+    private string LabelOf(string reported)
+    {
+        if (reported.Length == 0)
+        {
+            return NoSoftware;
+        }
+
+        if (_software.TryGetValue(reported, out string? known))
+        {
+            return known;
+        }
+
+        if (_software.Count < SoftwareMax && reported.Length <= SoftwareCharsMax)
+        {
+            return _software.GetOrAdd(reported, reported);
+        }
+
+        return "other";
+    }
 }

@@ -1,8 +1,9 @@
 using LogBroker.Kafka;
 using LogBroker.Protocol;
+using LogBroker.Server.Security;
 using static LogBroker.Protocol.AccessOperation;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// The ACL operation that a Kafka API requires on each resource type. Each Check method returns null if the caller has the permission, and
@@ -78,8 +79,13 @@ internal readonly record struct KafkaPermissions(
     public bool AllowsTopic(Caller caller, string topic) => caller.May(Topic!.Value, AccessResource.Topic, topic);
 
     /// <summary>Checks the permission that fits a config resource's type. Node configs need the cluster permission.</summary>
-    public BrokerError? CheckConfig(Caller caller, sbyte resource, string name) =>
-        resource == (sbyte)KafkaResource.Topic ? CheckTopic(caller, name)
-        : resource == (sbyte)KafkaResource.Group ? CheckGroup(caller, name)
-        : CheckCluster(caller);
+    public BrokerError? CheckConfig(Caller caller, sbyte resource, string name)
+    {
+        if (resource == (sbyte)KafkaResource.Topic)
+        {
+            return CheckTopic(caller, name);
+        }
+
+        return resource == (sbyte)KafkaResource.Group ? CheckGroup(caller, name) : CheckCluster(caller);
+    }
 }

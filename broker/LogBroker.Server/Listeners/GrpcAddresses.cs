@@ -2,8 +2,10 @@ using System.Globalization;
 using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Replication;
+using LogBroker.Server.Errors;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Listeners;
 
 /// <summary>
 /// Translates node addresses for a gRPC client, so that it gets the addresses of the listener that it connected to. The broker itself

@@ -1,19 +1,20 @@
 using System.Net;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Security;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Listeners;
 
 /// <summary>
 /// The ports of a node's gRPC server, and the listener that each belongs to. One server serves all ports, so they share its limits. A
 /// restarted server gets the same ports. Used by one caller at a time, except for <see cref="Named"/>.
 /// </summary>
-internal sealed class GrpcPorts(BrokerOptions options, Authenticator auth)
+internal sealed class GrpcPorts(IReadOnlyList<IPEndPoint> endPoints, IReadOnlyList<ListenerPort> named, Authenticator auth)
 {
-    private volatile ListenerPort[] _named = [.. options.ListenerPorts.Where(port => port.Kind == ListenerKind.Grpc)];
+    private volatile ListenerPort[] _named = [.. named.Where(port => port.Kind == ListenerKind.Grpc)];
 
     /// <summary>Where the default listener listens.</summary>
-    public IReadOnlyList<IPEndPoint> Default { get; private set; } = options.GrpcEndPoints;
+    public IReadOnlyList<IPEndPoint> Default { get; private set; } = endPoints;
 
     /// <summary>The ports of the named listeners.</summary>
     public IReadOnlyList<ListenerPort> Named => _named;
@@ -24,7 +25,7 @@ internal sealed class GrpcPorts(BrokerOptions options, Authenticator auth)
     /// <summary>Secures one of <see cref="EndPoints"/>. Endpoints are compared by reference, because several may use port 0.</summary>
     public void SecurePort(ListenOptions listen)
     {
-        bool ContainsPort(IReadOnlyList<IPEndPoint> endPoints) => endPoints.Any(at => ReferenceEquals(at, listen.EndPoint));
+        bool ContainsPort(IReadOnlyList<IPEndPoint> some) => some.Any(at => ReferenceEquals(at, listen.EndPoint));
         auth.SecurePort(
             listen, ListenerKind.Grpc, ContainsPort(Default) ? null : _named.Single(port => ContainsPort(port.EndPoints)).Listener);
     }

@@ -1,8 +1,10 @@
 using System.Net;
 using LogBroker.Protocol;
 using LogBroker.Replication;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Listeners;
 
 /// <summary>The gRPC or Kafka port of a named listener, as configured and checked. Immutable.</summary>
 /// <param name="Kind">The API that it serves.</param>
@@ -11,6 +13,9 @@ namespace LogBroker.Server;
 /// <param name="Advertised">The address for clients. Port 0 stands for the port that will be bound.</param>
 internal sealed record ListenerPort(ListenerKind Kind, Listener Listener, IReadOnlyList<IPEndPoint> EndPoints, HostPort Advertised)
 {
+    /// <summary>The longest text in a node's registration, which holds the addresses of its listeners.</summary>
+    public const int RegisteredCharsMax = 512;
+
     private const int NameCharsMax = 32;
 
     /// <summary>The key that configures it.</summary>
@@ -51,7 +56,7 @@ internal sealed record ListenerPort(ListenerKind Kind, Listener Listener, IReadO
     public static IEnumerable<ConfigError> CheckSize(EffectiveConfig config, ListenerPort[] ports, string kafkaHost)
     {
         // 128 characters are reserved for the version and the feature names, which share the field and grow with each release.
-        const int CharsMax = PeerChecks.TextCharsMax - 128;
+        const int CharsMax = RegisteredCharsMax - 128;
         IPEndPoint[] longest = [new(IPAddress.Any, IPEndPoint.MaxPort)];
         int chars = kafkaHost.Length + (AddressesOf(ports.Select(port => port.BoundTo(longest))).Words?.Length ?? 0);
         if (ports.Length > 0 && chars > CharsMax)
@@ -60,6 +65,29 @@ internal sealed record ListenerPort(ListenerKind Kind, Listener Listener, IReadO
                 $"makes the names and advertised addresses of the listeners {chars} characters long, and a cluster stores {CharsMax}",
                 "use shorter names or fewer listeners");
         }
+    }
+
+    /// <summary>Resolves an address of a listener, and checks that it is not open to other machines by mistake.</summary>
+    public static IReadOnlyList<IPEndPoint> Resolve(
+        EffectiveConfig config, ConfigKey key, string listener, HostPort at, List<ConfigError> errors)
+    {
+        var endPoints = at.Resolve();
+        if (endPoints.Count == 0)
+        {
+            ConfigError error = config.Error(key, "names a host that this machine cannot resolve", "give an address of this machine");
+            errors.Add(error with { IsUnresolvedName = true });
+            return [];
+        }
+
+        bool isLoopback = endPoints.All(endPoint => IPAddress.IsLoopback(endPoint.Address));
+        if (!isLoopback && ListenerSecurity.Of(config, listener).Security.AllowsAnonymous && config.Number(ConfigTable.ListenInsecure) == 0)
+        {
+            errors.Add(config.Error(key, "is reachable from other machines, and there is no authentication",
+                $"{ListenerSecurity.HowToSecure(config, listener)}, listen on 127.0.0.1, "
+                + "or pass --insecure to accept any client"));
+        }
+
+        return endPoints;
     }
 
     private static bool Overlap(IPEndPoint a, IPEndPoint b) =>
@@ -88,7 +116,7 @@ internal sealed record ListenerPort(ListenerKind Kind, Listener Listener, IReadO
                 yield return new ListenerPort(
                     kind,
                     ListenerSecurity.Of(config, name),
-                    BrokerOptions.Listen(config, key, name, at, errors),
+                    Resolve(config, key, name, at, errors),
                     AdvertisedOf(config, advertisedKey, name, at, errors));
             }
         }

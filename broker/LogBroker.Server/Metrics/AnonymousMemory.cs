@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Metrics;
 
 /// <summary>Measures the resident memory of this process without the pages of mapped files, which belong to the page cache.</summary>
 internal static class AnonymousMemory

@@ -4,7 +4,7 @@ using System.Globalization;
 using System.Text;
 using LogBroker.Storage;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Metrics;
 
 /// <summary>The Prometheus metric type.</summary>
 internal enum MetricType
@@ -39,7 +39,6 @@ internal sealed class MetricFamily(Instrument instrument, MetricType type, bool 
     /// <summary>Creates the unlabeled series at 0, so that the first event shows as an increase. For instruments without tags.</summary>
     public void StartAtZero() => Add(default, []);
 
-    /// <summary>Takes one measurement.</summary>
     public void Record(double value, ReadOnlySpan<KeyValuePair<string, object?>> tags)
     {
         var key = new TagValues(
@@ -134,8 +133,18 @@ internal sealed class MetricFamily(Instrument instrument, MetricType type, bool 
         _cleansUpAt = Math.Max(CleanUpMin, 2 * _series.Count);
     }
 
-    private static string? Find(ReadOnlySpan<KeyValuePair<string, object?>> tags, string name) =>
-        tags.IsEmpty ? null : tags[0].Key == name ? tags[0].Value as string : Find(tags[1..], name);
+    private static string? Find(ReadOnlySpan<KeyValuePair<string, object?>> tags, string name)
+    {
+        foreach ((string key, object? value) in tags)
+        {
+            if (key == name)
+            {
+                return value as string;
+            }
+        }
+
+        return null;
+    }
 
     private double[] Bounds() => type is not MetricType.Histogram ? []
         : [.. (instrument as Histogram<double>)?.Advice?.HistogramBucketBoundaries ?? SecondsBuckets.Latency.HistogramBucketBoundaries!];

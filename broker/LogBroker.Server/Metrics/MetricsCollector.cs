@@ -3,7 +3,7 @@ using System.Diagnostics.Metrics;
 using System.Text;
 using LogBroker.Storage;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Metrics;
 
 /// <summary>
 /// Aggregates the instruments of all "LogBroker.…" meters and of the runtime's meter for Prometheus scrapes. Instruments already carry
@@ -97,14 +97,16 @@ internal sealed class MetricsCollector : IDisposable
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose() => _listener.Dispose();
 
     private static MetricType TypeOf(Instrument instrument)
     {
         var kind = instrument.GetType().GetGenericTypeDefinition();
-        return kind == typeof(Histogram<>) ? MetricType.Histogram
-            : kind == typeof(Counter<>) || kind == typeof(ObservableCounter<>) ? MetricType.Counter
-            : MetricType.Gauge;
+        if (kind == typeof(Histogram<>))
+        {
+            return MetricType.Histogram;
+        }
+
+        return kind == typeof(Counter<>) || kind == typeof(ObservableCounter<>) ? MetricType.Counter : MetricType.Gauge;
     }
 }

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Metrics;
 
 /// <summary>The text exposition format 0.0.4 of Prometheus, as far as it is needed. Pure.</summary>
 internal static class PrometheusText

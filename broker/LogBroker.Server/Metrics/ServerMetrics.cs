@@ -4,9 +4,10 @@ using System.Diagnostics.Metrics;
 using Grpc.Core;
 using LogBroker.Cluster;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Process;
 using LogBroker.Storage;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Metrics;
 
 /// <summary>
 /// The server's metrics, on the meter <see cref="MeterName"/>, under their documented names. Labels have low cardinality: methods, codes
@@ -18,7 +19,6 @@ internal sealed class ServerMetrics : IServerCallObserver, IDisposable
 
     private static readonly ConcurrentDictionary<IMethod, string> Names = [];
 
-    private readonly Meter _meter = new(MeterName, ServerVersion.Text);
     private readonly Histogram<double> _requestSeconds;
     private readonly UpDownCounter<long> _inFlight;
     private readonly UpDownCounter<long> _direct;
@@ -31,25 +31,22 @@ internal sealed class ServerMetrics : IServerCallObserver, IDisposable
     {
         _time = time;
         _startedAt = time.GetTimestamp();
-        Kafka = new KafkaMetrics(_meter);
-        Registry = new RegistryMetrics(_meter);
-        _requestSeconds = _meter.CreateHistogram(
+        _requestSeconds = Meter.CreateHistogram(
             "logbroker_request_duration_seconds", "s", "Calls from arrival to status; streams count as one call.",
             tags: null, SecondsBuckets.LatencyToHours);
-        _inFlight = _meter.CreateUpDownCounter<long>("logbroker_requests_in_flight", null, "Calls whose handlers run now.");
-        _direct = _meter.CreateUpDownCounter<long>("logbroker_direct_connections", null, "Open direct connections of gRPC streams.");
-        _directRejected = _meter.CreateCounter<long>(
+        _inFlight = Meter.CreateUpDownCounter<long>("logbroker_requests_in_flight", null, "Calls whose handlers run now.");
+        _direct = Meter.CreateUpDownCounter<long>("logbroker_direct_connections", null, "Open direct connections of gRPC streams.");
+        _directRejected = Meter.CreateCounter<long>(
             "logbroker_direct_connections_rejected_total", null, "Direct connections without a valid ticket, or beyond their limit.");
-        _meter.CreateObservableGauge("logbroker_build_info", () => new Measurement<long>(1,
+        Meter.CreateObservableGauge("logbroker_build_info", () => new Measurement<long>(1,
             new KeyValuePair<string, object?>("version", ServerVersion.Text),
             new KeyValuePair<string, object?>("commit", ServerVersion.Commit)), null, "The build; the value is always 1.");
-        _meter.CreateObservableGauge("logbroker_uptime_seconds", () => Uptime.TotalSeconds, "s", "Time since the process started.");
+        Meter.CreateObservableGauge("logbroker_uptime_seconds", () => Uptime.TotalSeconds, "s", "Time since the process started.");
         Gauge("logbroker_anonymous_memory_bytes", "Resident memory without the pages of mapped files.", AnonymousMemory.ReadBytes);
     }
 
-    public KafkaMetrics Kafka { get; }
-
-    public RegistryMetrics Registry { get; }
+    /// <summary>The listeners add their own instruments to it.</summary>
+    public Meter Meter { get; } = new(MeterName, ServerVersion.Text);
 
     /// <summary>Time since the process started.</summary>
     public TimeSpan Uptime => _time.GetElapsedTime(_startedAt);
@@ -66,27 +63,21 @@ internal sealed class ServerMetrics : IServerCallObserver, IDisposable
         Gauge("logbroker_registry_bytes", "The size of the schema registry, of at most 64 MiB.", () => broker.Schemas.Catalog.Bytes);
     }
 
-    /// <inheritdoc/>
     public void CallStarted(IMethod method) => _inFlight.Add(1, new KeyValuePair<string, object?>("method", NameOf(method)));
 
-    /// <inheritdoc/>
     public void CallEnded(IMethod method, StatusCode status, TimeSpan duration)
     {
         _inFlight.Add(-1, new KeyValuePair<string, object?>("method", NameOf(method)));
         Record(method, status, duration);
     }
 
-    /// <inheritdoc/>
     public void CallRefused(IMethod? method, StatusCode status) => Record(method, status, TimeSpan.Zero);
 
-    /// <inheritdoc/>
     public void DirectConnectionsChanged(int change) => _direct.Add(change);
 
-    /// <inheritdoc/>
     public void DirectConnectionRejected() => _directRejected.Add(1);
 
-    /// <inheritdoc/>
-    public void Dispose() => _meter.Dispose();
+    public void Dispose() => Meter.Dispose();
 
     private static string NameOf(IMethod? method) =>
         method is null ? "unknown" : Names.GetOrAdd(method, static m => m.FullName.TrimStart('/'));
@@ -98,5 +89,5 @@ internal sealed class ServerMetrics : IServerCallObserver, IDisposable
     }
 
     private void Gauge(string name, string description, Func<long> read, params KeyValuePair<string, object?>[] tags) =>
-        _meter.CreateObservableGauge(name, () => new Measurement<long>(read(), tags), null, description);
+        Meter.CreateObservableGauge(name, () => new Measurement<long>(read(), tags), null, description);
 }

@@ -1,4 +1,6 @@
 using System.Globalization;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Process;
 using Microsoft.Extensions.Logging;
 using OpenTelemetry;
 using OpenTelemetry.Exporter;
@@ -6,7 +8,7 @@ using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;
 using OpenTelemetry.Trace;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Metrics;
 
 /// <summary>Exports traces and metrics by OTLP until it is disposed. Does nothing without an endpoint.</summary>
 internal sealed class Telemetry : IDisposable
@@ -16,16 +18,13 @@ internal sealed class Telemetry : IDisposable
     private readonly TracerProvider? _traces;
     private readonly MeterProvider? _metrics;
 
-    /// <summary>Starts the exporters.</summary>
-    public Telemetry(BrokerOptions options, ILogger logger)
+    public Telemetry(OtlpSettings otlp, int node, ILogger logger)
     {
-        var otlp = options.Otlp;
         foreach (string warning in otlp.Warnings)
         {
-            Log.ConfigWarning(logger, warning);
+            ServerLog.ConfigWarning(logger, warning);
         }
 
-        int node = (int)options.Config.Number(ConfigTable.NodeId);
         // OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES come last and win.
         var resource = ResourceBuilder.CreateEmpty()
             .AddService("logbrokerd", serviceVersion: ServerVersion.Text, serviceInstanceId: node.ToString(CultureInfo.InvariantCulture))
@@ -38,7 +37,7 @@ internal sealed class Telemetry : IDisposable
                 .AddSource("LogBroker.*")
                 .AddOtlpExporter(exporter => Configure(exporter, traces))
                 .Build();
-            Log.Exporting(logger, "traces", traces.SafeUrl, traces.IsHttp ? "HTTP" : "gRPC");
+            ServerLog.Exporting(logger, "traces", traces.SafeUrl, traces.IsHttp ? "HTTP" : "gRPC");
         }
 
         if (otlp.Metrics is { } metrics)
@@ -52,7 +51,7 @@ internal sealed class Telemetry : IDisposable
                     reader.PeriodicExportingMetricReaderOptions.ExportIntervalMilliseconds = otlp.MetricsIntervalMs;
                 })
                 .Build();
-            Log.Exporting(logger, "metrics", metrics.SafeUrl, metrics.IsHttp ? "HTTP" : "gRPC");
+            ServerLog.Exporting(logger, "metrics", metrics.SafeUrl, metrics.IsHttp ? "HTTP" : "gRPC");
         }
     }
 

@@ -3,7 +3,7 @@ using LogBroker.Rpc;
 using LogBroker.Rpc.Server;
 using ServerCallContext = Grpc.Core.ServerCallContext;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Peers;
 
 /// <summary>Adapts an accepted stream to the client-side interfaces, so that dialer and acceptor run the same code.</summary>
 internal sealed class AcceptedStream(
@@ -12,10 +12,8 @@ internal sealed class AcceptedStream(
 {
     private readonly BufferedResponses<PeerFrame> _responses = new(responses, context);
 
-    /// <inheritdoc/>
     public PeerFrame Current => requests.Current;
 
-    /// <inheritdoc/>
     public async ValueTask<bool> MoveNext(CancellationToken cancellationToken = default)
     {
         try
@@ -29,7 +27,6 @@ internal sealed class AcceptedStream(
         }
     }
 
-    /// <inheritdoc/>
     public bool TryRead([MaybeNullWhen(false)] out PeerFrame message)
     {
         // gRPC has no non-blocking read, so callers fall back to MoveNext.
@@ -37,7 +34,6 @@ internal sealed class AcceptedStream(
         return false;
     }
 
-    /// <inheritdoc/>
     public async ValueTask WriteAsync(PeerFrame message, WriteHint hint = WriteHint.Flush, CancellationToken cancellationToken = default)
     {
         try
@@ -50,6 +46,5 @@ internal sealed class AcceptedStream(
         }
     }
 
-    /// <inheritdoc/>
     public ValueTask FlushAsync(CancellationToken cancellationToken = default) => _responses.FlushAsync(cancellationToken);
 }

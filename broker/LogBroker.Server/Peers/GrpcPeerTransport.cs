@@ -2,9 +2,10 @@ using System.Net;
 using LogBroker.Protocol;
 using LogBroker.Replication;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Security;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Peers;
 
 /// <summary>
 /// The peer transport: gRPC on a dedicated port. Each node dials every other node, so two nodes share two links (authenticated streams). A
@@ -55,7 +56,6 @@ internal sealed class GrpcPeerTransport : IPeerTransport
     /// <exception cref="IOException">The address cannot be bound.</exception>
     public Task ListenAsync(CancellationToken cancellationToken = default) => _port.ListenAsync(cancellationToken);
 
-    /// <inheritdoc/>
     public void Start(PeerIdentity self, ClusterId? cluster, IPeerReceiver receiver)
     {
         lock (_lock)
@@ -77,7 +77,6 @@ internal sealed class GrpcPeerTransport : IPeerTransport
         }
     }
 
-    /// <inheritdoc/>
     public void SetPeers(PeerList peers)
     {
         lock (_lock)
@@ -91,7 +90,6 @@ internal sealed class GrpcPeerTransport : IPeerTransport
         }
     }
 
-    /// <inheritdoc/>
     public void Probe(string address)
     {
         lock (_lock)
@@ -103,13 +101,10 @@ internal sealed class GrpcPeerTransport : IPeerTransport
         }
     }
 
-    /// <inheritdoc/>
     public void Joined(ClusterId cluster) => _connections?.Joined(cluster);
 
-    /// <inheritdoc/>
     public void Require(ClusterFeature feature) => _connections?.RequireFeature(feature);
 
-    /// <inheritdoc/>
     public void Send(NodeId to, PeerMessage message)
     {
         var frame = PeerFrame.Of(message);
@@ -137,10 +132,8 @@ internal sealed class GrpcPeerTransport : IPeerTransport
         }
     }
 
-    /// <inheritdoc/>
     public long QueuedBytes(NodeId to) => _connections?.NodeOf(to)?.LinkOf(LinkSide.Accepted)?.EntryBytes ?? 0;
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         Task[] running;

@@ -4,7 +4,7 @@ using LogBroker.Replication;
 using Wire = LogBroker.Protocol.Peer.V1;
 using WireVoter = LogBroker.Protocol.Peer.V1.ClusterOffered.Types.Voter;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Peers;
 
 /// <summary>
 /// Converts member lists (<c>Roster</c> on the wire) and cards to and from protobuf, and validates what it reads. A card is what a node

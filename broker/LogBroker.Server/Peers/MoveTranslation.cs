@@ -4,7 +4,7 @@ using LogBroker.Replication;
 using Wire = LogBroker.Protocol.Peer.V1;
 using WireMove = LogBroker.Protocol.Peer.V1.LoadsTold.Types.Move;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Peers;
 
 /// <summary>
 /// Converts reassignment messages to and from protobuf, and validates what it reads. On the wire, <c>VotersTold</c> is a leader's report of

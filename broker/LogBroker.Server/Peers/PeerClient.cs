@@ -2,7 +2,7 @@ using System.Security.Authentication;
 using LogBroker.Rpc;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Peers;
 
 /// <summary>
 /// Keeps an outbound link (an authenticated stream) to one peer while the peer is a member. After losing the link it redials immediately,

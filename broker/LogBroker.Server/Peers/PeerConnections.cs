@@ -5,7 +5,7 @@ using LogBroker.Rpc.Server;
 using Microsoft.Extensions.Logging;
 using Wire = LogBroker.Protocol.Peer.V1;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Peers;
 
 /// <summary>
 /// The state of a started peer transport: this node's identity, the peers with their links (authenticated streams), and the receiver of

@@ -1,8 +1,9 @@
 using System.Net.Sockets;
 using LogBroker.Protocol;
 using LogBroker.Rpc;
+using LogBroker.Server.Configuration;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Peers;
 
 /// <summary>
 /// Dials another node: opens the connection, starts the call and runs the handshake. Used for lasting peer links, and for the one-off
@@ -11,11 +12,20 @@ namespace LogBroker.Server;
 internal sealed class PeerDialer(PeerTransportSettings settings, PeerHandshake handshake, Method<PeerFrame, PeerFrame> method)
 {
     /// <summary>Returns why an address must not be dialed, or null. Addresses learned from the cluster bypass config validation.</summary>
-    public string? RefusalOf(string address) =>
-        !HostPort.TryParse(address, out _) ? "that is not HOST:PORT"
-        : settings.IsLoopbackOnly && !HostPort.IsLoopback(address)
-            ? "it is on another machine, and peers are not authenticated: give every node --peer-secret-file or --tls-dir"
-        : null;
+    public string? RefusalOf(string address)
+    {
+        if (!HostPort.TryParse(address, out _))
+        {
+            return "that is not HOST:PORT";
+        }
+
+        if (settings.IsLoopbackOnly && !HostPort.IsLoopback(address))
+        {
+            return "it is on another machine, and peers are not authenticated: give every node --peer-secret-file or --tls-dir";
+        }
+
+        return null;
+    }
 
     /// <summary>Creates a dedicated channel, so that a new link never reuses the connection of a lost one.</summary>
     public GrpcChannel ChannelTo(NodeId node, string address) =>

@@ -5,7 +5,7 @@ using LogBroker.Rpc;
 using LogBroker.Rpc.Server;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Peers;
 
 /// <summary>
 /// Runs discovery handshakes, in which a node learns about its cluster from a member without keeping a connection. At most one runs per

@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 using LogBroker.Raft;
 using LogBroker.Replication;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Peers;
 
 /// <summary>
 /// One frame on a peer stream: a broker message or a transport message. Hot-path messages use hand-written codecs, the rest generated ones.

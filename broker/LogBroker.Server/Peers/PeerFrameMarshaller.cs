@@ -5,9 +5,10 @@ using LogBroker.Protocol;
 using LogBroker.Raft;
 using LogBroker.Replication;
 using LogBroker.Rpc;
+using LogBroker.Server.Listeners;
 using Wire = LogBroker.Protocol.Peer.V1;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Peers;
 
 /// <summary>
 /// Serializes and parses peer frames. Log entries are copied once on each side: from the log slice into the fetch response, and from the
@@ -19,7 +20,6 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
     /// <summary>Called when a message's log entries cannot be read. The frame is then flagged, and the receiver drops it.</summary>
     public Action<PartitionMessage, Exception>? EntriesUnreadable { get; init; }
 
-    /// <inheritdoc/>
     public override int GetSize(PeerFrame frame) => frame.Kind switch
     {
         PeerFrameKind.Fetch => PeerFetchCodec.SizeOf(FetchOf(frame)),
@@ -28,7 +28,6 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
         _ => PeerFrameCodec.SizeOf(frame.Kind, frame.Body!.CalculateSize()),
     };
 
-    /// <inheritdoc/>
     public override void Serialize(PeerFrame frame, IBufferWriter<byte> output)
     {
         if (frame.EntryBytes == 0)
@@ -44,7 +43,6 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
         WriteResponseTail(frame, isIntact: true, output);
     }
 
-    /// <inheritdoc/>
     public override ValueTask SerializeAsync(PeerFrame frame, PipeWriter output, CancellationToken cancellationToken)
     {
         if (frame.EntryBytes > 0)
@@ -56,7 +54,6 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
         return ValueTask.CompletedTask;
     }
 
-    /// <inheritdoc/>
     public override PeerFrame Deserialize(in ReadOnlySequence<byte> body)
     {
         if (!PeerFrameCodec.TryOpen(body, out var kind, out var member))
@@ -103,7 +100,6 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
         };
     }
 
-    /// <inheritdoc/>
     public override void Release(PeerFrame frame) => frame.Release();
 
     private static void WriteWithoutEntries(PeerFrame frame, IBufferWriter<byte> output)

@@ -3,9 +3,10 @@ using Google.Protobuf;
 using LogBroker.Protocol;
 using LogBroker.Replication;
 using LogBroker.Rpc;
+using LogBroker.Server.Security;
 using Wire = LogBroker.Protocol.Peer.V1;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Peers;
 
 /// <summary>
 /// Runs the handshake that opens a peer stream. Its frames are Hello, Challenge, Proof, one Card (a node's address and member list) in each

@@ -3,7 +3,7 @@ using LogBroker.Replication;
 using LogBroker.Rpc;
 using Wire = LogBroker.Protocol.Peer.V1;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Peers;
 
 /// <summary>Whether this node dialed or accepted a stream.</summary>
 internal enum LinkSide

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Peers;
 
 /// <summary>The log lines of peer connections; event ids 1050 to 1069 never change their meaning.</summary>
 internal static partial class PeerLog

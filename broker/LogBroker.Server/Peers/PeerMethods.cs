@@ -1,7 +1,7 @@
 using LogBroker.Protocol;
 using LogBroker.Rpc;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Peers;
 
 /// <summary>The only method of the peer port.</summary>
 internal static class PeerMethods

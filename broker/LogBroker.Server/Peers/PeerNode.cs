@@ -3,7 +3,7 @@ using LogBroker.Replication;
 using LogBroker.Rpc;
 using LogBroker.Rpc.Server;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Peers;
 
 /// <summary>
 /// One peer and its two links: the stream that this node dialed, and the one that it accepted. Notifies the receiver of link changes in

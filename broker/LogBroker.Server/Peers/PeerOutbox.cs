@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Peers;
 
 /// <summary>
 /// The send queue of one stream. Log entries and the state of work queues have a lower priority, so that a vote does not wait for
@@ -36,7 +36,8 @@ internal sealed class PeerOutbox(int messagesMax)
                 isAdded = true;
                 _entryBytes += bytes;
                 (bytes > 0 || frame.Kind is PeerFrameKind.Queue or PeerFrameKind.Registry ? _entries : _control).Enqueue(frame);
-                (waiter, _waiter) = (_waiter, null);
+                waiter = _waiter;
+                _waiter = null;
             }
         }
 
@@ -127,7 +128,8 @@ internal sealed class PeerOutbox(int messagesMax)
             _entries.Clear();
             hadEntries = _entryBytes > 0;
             _entryBytes = 0;
-            (waiter, _waiter) = (_waiter, null);
+            waiter = _waiter;
+            _waiter = null;
         }
 
         waiter?.SetResult();

@@ -1,8 +1,10 @@
 using System.Net;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Settings;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Peers;
 
 /// <summary>
 /// The peer listener. A configured address is bound before the broker opens and never changes. Otherwise it binds this node's address in

@@ -1,7 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
+using LogBroker.Server.Configuration;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Peers;
 
 /// <summary>
 /// Detects that a process has exited: its port refuses connections. A refusal is immediate, whereas a dead or partitioned host times out,

@@ -1,7 +1,7 @@
 using LogBroker.Protocol;
 using LogBroker.Rpc;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Peers;
 
 /// <summary>
 /// Creates the gRPC statuses that reject a peer. For a mismatch, the message names the values of both nodes. See rows 44 and 45 of

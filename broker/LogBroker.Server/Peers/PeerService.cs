@@ -1,9 +1,10 @@
 using LogBroker.Rpc;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Security;
 using Microsoft.Extensions.Logging;
 using ServerCallContext = Grpc.Core.ServerCallContext;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Peers;
 
 /// <summary>
 /// logbroker.peer.v1.Peer: accepts the streams that peers dial. Failure policy: a stream that fails authentication or violates the protocol
@@ -14,7 +15,6 @@ internal sealed class PeerService(PeerTransportSettings settings, PeerFrameMarsh
     private readonly LogRateLimiter _refused = new(settings.LogPeriod, settings.Time);
     private volatile PeerConnections? _connections;
 
-    /// <summary>Registers the method.</summary>
     public void AddTo(GrpcServices services) => services.Duplex(PeerMethods.Link(marshaller), ServeStreamAsync);
 
     /// <summary>Starts accepting peer streams. Each becomes a <see cref="PeerLink"/> after its handshake.</summary>

@@ -2,21 +2,10 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using LogBroker.Protocol;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
-
-/// <summary>The steps by which a running cluster migrates to mutual TLS.</summary>
-internal enum PeerTlsMode
-{
-    /// <summary>Dials in plaintext, and accepts both.</summary>
-    Accept,
-
-    /// <summary>Dials with TLS, and accepts both.</summary>
-    Prefer,
-
-    /// <summary>TLS only.</summary>
-    Require,
-}
+namespace LogBroker.Server.Peers;
 
 /// <summary>Mutual TLS between nodes: each node is identified by its certificate. Thread-safe.</summary>
 internal sealed record PeerTls(TlsCertificates Certificates, PeerTlsMode Mode)
@@ -28,11 +17,20 @@ internal sealed record PeerTls(TlsCertificates Certificates, PeerTlsMode Mode)
     public Func<bool> HasMemberWithoutSecretOverTls { get; init; } = () => false;
 
     /// <summary>Returns why the certificate does not identify the node, or null. Without an address, any host is accepted.</summary>
-    public static string? ProblemOf(TlsPeer peer, NodeId node, string? address) =>
-        peer.Certificate is not { } certificate ? peer.Problem ?? $"node {node} presented no certificate"
-        : NodeCertificate.ProblemOf(certificate, node, address is null ? null : HostPort.HostOf(address)) is { } problem
-            ? $"the certificate {ShownValue.Of(certificate.Subject)} {problem}"
-        : null;
+    public static string? ProblemOf(TlsPeer peer, NodeId node, string? address)
+    {
+        if (peer.Certificate is not { } certificate)
+        {
+            return peer.Problem ?? $"node {node} presented no certificate";
+        }
+
+        if (NodeCertificate.ProblemOf(certificate, node, address is null ? null : HostPort.HostOf(address)) is { } problem)
+        {
+            return $"the certificate {ShownValue.Of(certificate.Subject)} {problem}";
+        }
+
+        return null;
+    }
 
     /// <summary>TLS options, with the current certificates, for dialing a node, or any node at the address if none is given.</summary>
     public SslClientAuthenticationOptions OptionsFor(NodeId node, string address)

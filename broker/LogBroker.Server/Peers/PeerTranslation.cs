@@ -5,7 +5,7 @@ using LogBroker.Raft;
 using LogBroker.Replication;
 using Wire = LogBroker.Protocol.Peer.V1;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Peers;
 
 /// <summary>
 /// Converts the peer messages that are not on the hot path to and from protobuf, and validates what it reads. The wire names are released

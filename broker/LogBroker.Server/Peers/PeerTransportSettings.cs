@@ -1,8 +1,9 @@
 using System.Net;
 using LogBroker.Protocol;
 using LogBroker.Replication;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Peers;
 
 /// <summary>The settings and limits of a <see cref="GrpcPeerTransport"/>. Immutable.</summary>
 internal sealed record PeerTransportSettings

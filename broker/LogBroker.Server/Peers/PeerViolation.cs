@@ -1,6 +1,6 @@
 using LogBroker.Rpc;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Peers;
 
 /// <summary>
 /// A protocol violation by a peer, which closes its stream. It is the inner exception of an <see cref="RpcException"/>, which distinguishes

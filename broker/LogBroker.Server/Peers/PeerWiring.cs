@@ -1,8 +1,12 @@
 using LogBroker.Protocol;
 using LogBroker.Replication;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Process;
+using LogBroker.Server.Security;
+using LogBroker.Server.Settings;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Peers;
 
 /// <summary>Builds the broker's cluster settings and the peer transport from the configuration, at startup.</summary>
 internal static class PeerWiring
@@ -49,7 +53,7 @@ internal static class PeerWiring
 
         foreach (string warning in cluster.Warnings)
         {
-            Log.ConfigWarning(log, warning);
+            ServerLog.ConfigWarning(log, warning);
         }
 
         var transport = new GrpcPeerTransport(

@@ -1,19 +1,16 @@
 using LogBroker.Protocol;
 using LogBroker.Replication;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Peers;
 
 /// <summary>Forwards to the receiver until the transport stops; later messages are released. Thread-safe.</summary>
 internal sealed class ReceiverGate(IPeerReceiver receiver, CancellationToken stop) : IPeerReceiver
 {
-    /// <inheritdoc/>
     public HandshakeData Handshake => receiver.Handshake;
 
-    /// <inheritdoc/>
     public string? OnHandshake(PeerIdentity peer, HandshakeData card) =>
         stop.IsCancellationRequested ? null : receiver.OnHandshake(peer, card);
 
-    /// <inheritdoc/>
     public void Received(PeerIdentity from, PeerMessage message)
     {
         if (stop.IsCancellationRequested)
@@ -26,7 +23,6 @@ internal sealed class ReceiverGate(IPeerReceiver receiver, CancellationToken sto
         }
     }
 
-    /// <inheritdoc/>
     public void LinkUp(PeerIdentity peer)
     {
         if (!stop.IsCancellationRequested)
@@ -35,7 +31,6 @@ internal sealed class ReceiverGate(IPeerReceiver receiver, CancellationToken sto
         }
     }
 
-    /// <inheritdoc/>
     public void LinkDown(NodeId peer, bool isGone)
     {
         if (!stop.IsCancellationRequested)
@@ -44,7 +39,6 @@ internal sealed class ReceiverGate(IPeerReceiver receiver, CancellationToken sto
         }
     }
 
-    /// <inheritdoc/>
     public void Drained(NodeId to)
     {
         if (!stop.IsCancellationRequested)

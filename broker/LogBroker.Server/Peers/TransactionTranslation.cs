@@ -3,7 +3,7 @@ using LogBroker.Replication;
 using Kind = LogBroker.Protocol.Peer.V1.TransactionFrame.Types.Kind;
 using Wire = LogBroker.Protocol.Peer.V1;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Peers;
 
 /// <summary>Converts the peer messages of transactions to and from protobuf, and validates what it reads. Pure.</summary>
 internal static class TransactionTranslation
@@ -36,7 +36,8 @@ internal static class TransactionTranslation
             _ => new() { Kind = Kind.AbortRequest, Epoch = ((AbortRequest)message).Epoch },
         };
         frame.ProducerId = message.Producer.Value;
-        (frame.TopicId, frame.Partition) = (PeerTranslation.ToWire(message.Partition.Topic.Value), message.Partition.Index);
+        frame.TopicId = PeerTranslation.ToWire(message.Partition.Topic.Value);
+        frame.Partition = message.Partition.Index;
         return frame;
     }
 
@@ -95,7 +96,8 @@ internal static class TransactionTranslation
 
     private static Wire.TransactionFrame WithName(TransactionName name, Wire.TransactionFrame frame)
     {
-        (frame.Epoch, frame.Number) = (name.Epoch, name.Number);
+        frame.Epoch = name.Epoch;
+        frame.Number = name.Number;
         return frame;
     }
 

@@ -1,4 +1,4 @@
-namespace LogBroker.Server;
+namespace LogBroker.Server.Process;
 
 /// <summary>The exit codes of logbrokerd. 74 and 78 have the numbers of sysexits.h: EX_IOERR and EX_CONFIG.</summary>
 internal static class ServerExit

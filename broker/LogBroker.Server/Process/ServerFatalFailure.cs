@@ -1,7 +1,7 @@
 using LogBroker.Storage;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Process;
 
 /// <summary>
 /// Exits the process when a write or fsync fails. During startup it waits first: the disk was probably bad at the last stop too, and a
@@ -15,12 +15,11 @@ internal sealed class ServerFatalFailure(TimeSpan backoff, CancellationToken sto
     /// <summary>Marks startup as complete: later failures exit immediately.</summary>
     public void OnStartupComplete() => _isStarted = true;
 
-    /// <inheritdoc/>
     public void Fail(string what, Exception cause)
     {
         if (!_isStarted && backoff > TimeSpan.Zero)
         {
-            Log.BackingOff(logger, backoff.TotalSeconds);
+            ServerLog.BackingOff(logger, backoff.TotalSeconds);
             stopRequested.WaitHandle.WaitOne(backoff);
         }
 

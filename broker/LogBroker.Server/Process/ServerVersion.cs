@@ -1,6 +1,6 @@
 using System.Reflection;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Process;
 
 /// <summary>The version of this build.</summary>
 internal static class ServerVersion

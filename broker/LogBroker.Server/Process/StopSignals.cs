@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using LogBroker.Storage;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Process;
 
 /// <summary>
 /// SIGTERM, SIGINT (Ctrl-C), SIGQUIT and SIGHUP (a closed terminal; ignored under nohup) request a shutdown. A second signal exits
@@ -13,7 +13,6 @@ internal sealed class StopSignals : IDisposable
     private readonly List<PosixSignalRegistration> _registrations = [];
     private int _count;
 
-    /// <summary>Registers the signal handlers.</summary>
     public StopSignals()
     {
         foreach (var signal in (PosixSignal[])[PosixSignal.SIGTERM, PosixSignal.SIGINT, PosixSignal.SIGQUIT, PosixSignal.SIGHUP])
@@ -28,7 +27,6 @@ internal sealed class StopSignals : IDisposable
     /// <summary>The first signal's name.</summary>
     public string Name { get; private set; } = "";
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         foreach (var registration in _registrations)

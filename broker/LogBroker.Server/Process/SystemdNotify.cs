@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Net.Sockets;
 using System.Text;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Process;
 
 /// <summary>
 /// Reports the service's state to systemd, by the datagrams of <c>sd_notify(3)</c> to the socket in <c>NOTIFY_SOCKET</c>; a unit

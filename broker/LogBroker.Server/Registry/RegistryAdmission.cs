@@ -3,10 +3,14 @@ using System.Runtime.CompilerServices;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Registry;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Http;
+using LogBroker.Server.Security;
+using LogBroker.Server.Settings;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Registry;
 
 /// <summary>Authenticates requests to the schema registry's REST API, and rejects those of web pages. Thread-safe.</summary>
 internal sealed class RegistryAdmission(BrokerOptions options)

@@ -1,7 +1,8 @@
 using LogBroker.Protocol;
 using LogBroker.Registry;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Registry;
 
 /// <summary>A caller as the schema registry sees it.</summary>
 internal sealed class RegistryCaller(Caller caller) : IRegistryCaller

@@ -1,6 +1,12 @@
 using System.Net;
 using LogBroker.Metadata;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Http;
+using LogBroker.Server.Metrics;
+using LogBroker.Server.Process;
+using LogBroker.Server.Security;
+using LogBroker.Server.Settings;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -8,15 +14,16 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Registry;
 
 /// <summary>
 /// The port of the schema registry's REST API, if Listen:Registry is set. It names no type of the registry's assembly, which is loaded with
 /// the first request. Open and close it from one thread at a time.
 /// </summary>
-internal sealed class RegistryListener(BrokerOptions options, Authenticator auth, RegistryMetrics metrics, ILoggerFactory loggers)
+internal sealed class RegistryListener(BrokerOptions options, Authenticator auth, ServerMetrics metrics, ILoggerFactory loggers)
     : IAsyncDisposable
 {
+    private readonly RegistryMetrics _metrics = new(metrics.Meter);
     private KestrelServer? _kestrel;
 
     /// <summary>The bound addresses; empty if the API is off.</summary>
@@ -35,7 +42,6 @@ internal sealed class RegistryListener(BrokerOptions options, Authenticator auth
         await (kestrel?.StopAsync(timeout.Token) ?? Task.CompletedTask);
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync() => await CloseAsync(TimeSpan.Zero);
 
     private async Task<string?> ListenAsync(ISchemas schemas)
@@ -57,7 +63,7 @@ internal sealed class RegistryListener(BrokerOptions options, Authenticator auth
         _kestrel = new KestrelServer(Options.Create(kestrel), transport, loggers);
         try
         {
-            var application = new Application(new(() => RegistryAdmission.Start(options, schemas, metrics, log)));
+            var application = new Application(new(() => RegistryAdmission.Start(options, schemas, _metrics, log)));
             await _kestrel.StartAsync(application, CancellationToken.None);
         }
         catch (IOException e)
@@ -67,7 +73,7 @@ internal sealed class RegistryListener(BrokerOptions options, Authenticator auth
         }
 
         BoundEndPoints = [.. listens.Select(listen => listen.IPEndPoint!)];
-        Log.ServingRegistry(log, string.Join(", ", BoundEndPoints));
+        ServerLog.ServingRegistry(log, string.Join(", ", BoundEndPoints));
         return null;
     }
 

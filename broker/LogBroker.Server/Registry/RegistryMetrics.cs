@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 using System.Globalization;
 using LogBroker.Storage;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Registry;
 
 /// <summary>Metrics of the schema registry's REST API, by route. Calls over gRPC count with the other gRPC methods. Thread-safe.</summary>
 internal sealed class RegistryMetrics
@@ -10,7 +10,6 @@ internal sealed class RegistryMetrics
     private readonly Histogram<double> _requestSeconds;
     private readonly Counter<long> _errors;
 
-    /// <summary>Creates the instruments.</summary>
     public RegistryMetrics(Meter meter)
     {
         _requestSeconds = meter.CreateHistogram(

@@ -2,9 +2,11 @@ using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Registry;
+using LogBroker.Server.Errors;
+using LogBroker.Server.Security;
 using static LogBroker.Protocol.SchemaMessages;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Registry;
 
 /// <summary>Translates between the messages of logbroker.v1.Schemas and the registry, which checks the permissions. Thread-safe.</summary>
 internal sealed class SchemaCalls(ISchemas schemas)

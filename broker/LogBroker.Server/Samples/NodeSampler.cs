@@ -2,9 +2,11 @@ using LogBroker.Cluster;
 using LogBroker.Coordinators;
 using LogBroker.Protocol.V1;
 using LogBroker.Queues;
+using LogBroker.Server.Traffic;
 using Microsoft.Extensions.Logging;
+using QueueCounts = LogBroker.Protocol.Peer.V1.QueuePeerResponse.Types.Counts;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Samples;
 
 /// <summary>
 /// Samples the node's rates, lag and sizes on a thread of its own, because a lookup may wait for the disk. It samples at multiples of the
@@ -82,7 +84,8 @@ internal sealed partial class NodeSampler(Broker broker, NodeTraffic traffic, Ti
 
     private void Sample(NodeCounts counts)
     {
-        (long slot, long now) = (WallClockMs / _intervalMs, traffic.Time.GetTimestamp());
+        long slot = WallClockMs / _intervalMs;
+        long now = traffic.Time.GetTimestamp();
         counts.Read();
         lock (Store.Lock)
         {
@@ -94,8 +97,16 @@ internal sealed partial class NodeSampler(Broker broker, NodeTraffic traffic, Ti
             double seconds = traffic.Time.GetElapsedTime(_sampledAt, now).TotalSeconds;
             _sampledAt = now;
             AddTopicsAndNode(counts, seconds);
-            counts.Queues.ForEach(queue => AddQueue(queue, seconds));
-            counts.Groups.ForEach(group => AddGroup(group, seconds));
+            foreach (var queue in counts.Queues)
+            {
+                AddQueue(queue, seconds);
+            }
+
+            foreach (var group in counts.Groups)
+            {
+                AddGroup(group, seconds);
+            }
+
             Store.End();
         }
     }
@@ -103,7 +114,10 @@ internal sealed partial class NodeSampler(Broker broker, NodeTraffic traffic, Ti
     private void AddTopicsAndNode(NodeCounts counts, double seconds)
     {
         Dictionary<string, TrafficChange> changes = traffic.TakeChanges();
-        (double allRecords, double allBytes, long allLogBytes, TrafficChange all) = (0, 0, 0, default);
+        double allRecords = 0;
+        double allBytes = 0;
+        long allLogBytes = 0;
+        TrafficChange all = default;
         foreach (TopicCounts topic in counts.Topics)
         {
             SampleSubject subject = Store.Find(SampleKind.Topic, topic.Topic.Name, topic.Topic.Name, topic.Topic.Id.GetHashCode());
@@ -118,7 +132,12 @@ internal sealed partial class NodeSampler(Broker broker, NodeTraffic traffic, Ti
             allLogBytes += topic.LogBytes;
             if (!topic.Topic.IsInternal)
             {
-                (allRecords, allBytes) = double.IsNaN(records) ? (allRecords, allBytes) : (allRecords + records, allBytes + bytes);
+                if (!double.IsNaN(records))
+                {
+                    allRecords += records;
+                    allBytes += bytes;
+                }
+
                 all = all.Plus(change);
             }
         }

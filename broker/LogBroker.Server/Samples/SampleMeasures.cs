@@ -1,7 +1,7 @@
 using LogBroker.Protocol.V1;
 using static LogBroker.Protocol.V1.SampleMeasure;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Samples;
 
 /// <summary>How several samples of a measure become one value.</summary>
 internal enum SampleSummary

@@ -1,4 +1,4 @@
-namespace LogBroker.Server;
+namespace LogBroker.Server.Samples;
 
 /// <summary>
 /// The history of one measure: the last 60 samples, and 60 coarse points of 12 samples each. A slot is the number of a sample since 1970.
@@ -36,7 +36,12 @@ internal struct SampleRing
             Allocate(last);
         }
 
-        (Latest, _changedSlot) = (value, hasChanged ? first : _changedSlot);
+        Latest = value;
+        if (hasChanged)
+        {
+            _changedSlot = first;
+        }
+
         if (_points is null)
         {
             return;
@@ -61,9 +66,17 @@ internal struct SampleRing
     public readonly float At(long number, bool isCoarse, long last)
     {
         int slots = isCoarse ? SlotsPerCoarsePoint : 1;
-        return number > last / slots || number <= (last / slots) - Points ? float.NaN
-            : _points is not null ? _points[(isCoarse ? Points : 0) + (number % Points)]
-            : number >= _changedSlot / slots ? (float)Latest : float.NaN;
+        if (number > last / slots || number <= (last / slots) - Points)
+        {
+            return float.NaN;
+        }
+
+        if (_points is not null)
+        {
+            return _points[(isCoarse ? Points : 0) + (number % Points)];
+        }
+
+        return number >= _changedSlot / slots ? (float)Latest : float.NaN;
     }
 
     /// <summary>Returns the current value: a rate or maximum over the last 12 samples, or else the last sample.</summary>
@@ -78,13 +91,21 @@ internal struct SampleRing
             return last - _changedSlot >= 2 && !double.IsNaN(Latest) ? 0 : double.NaN;
         }
 
-        (double count, double sumX, double sumY, double sumXx, double sumXy) = (0, 0, 0, 0, 0);
+        double count = 0;
+        double sumX = 0;
+        double sumY = 0;
+        double sumXx = 0;
+        double sumXy = 0;
         for (int x = 0; x > -SlotsPerCoarsePoint; x--)
         {
             double y = (double)_points[(last + x) % Points] - (float)Latest;
             if (!double.IsNaN(y))
             {
-                (count, sumX, sumY, sumXx, sumXy) = (count + 1, sumX + x, sumY + y, sumXx + (x * x), sumXy + (x * y));
+                count++;
+                sumX += x;
+                sumY += y;
+                sumXx += (x * x);
+                sumXy += (x * y);
             }
         }
 
@@ -106,7 +127,8 @@ internal struct SampleRing
 
     private readonly double Summarize(SampleSummary summary, long from, long to)
     {
-        (double result, int count) = (0, 0);
+        double result = 0;
+        int count = 0;
         for (long at = to; at >= from; at--)
         {
             float value = _points![at % Points];
@@ -120,7 +142,8 @@ internal struct SampleRing
                 return value;
             }
 
-            (result, count) = (summary == SampleSummary.Max ? Math.Max(result, value) : result + value, count + 1);
+            result = summary == SampleSummary.Max ? Math.Max(result, value) : result + value;
+            count++;
         }
 
         return count == 0 ? double.NaN : summary == SampleSummary.Mean ? result / count : result;

@@ -1,7 +1,7 @@
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Samples;
 
 /// <summary>
 /// This node's samples, in memory. A group or queue that moves to another node keeps its history here until that has aged out, so that the
@@ -38,7 +38,9 @@ internal sealed class SampleStore(long intervalMs)
         if (slot < _slot - LateSlotsMax)
         {
             _subjects.Clear();
-            (_arraysLeft, _slot, _wasCleared) = (ArraysMax, 0, true);
+            _arraysLeft = ArraysMax;
+            _slot = 0;
+            _wasCleared = true;
         }
 
         if (slot <= _slot)
@@ -46,7 +48,9 @@ internal sealed class SampleStore(long intervalMs)
             return false;
         }
 
-        (_firstSlot, _previousSlot, _slot) = (slot - _slot <= LateSlotsMax ? _slot + 1 : slot, _slot, slot);
+        _firstSlot = slot - _slot <= LateSlotsMax ? _slot + 1 : slot;
+        _previousSlot = _slot;
+        _slot = slot;
         return true;
     }
 
@@ -116,7 +120,8 @@ internal sealed class SampleStore(long intervalMs)
             response.Topics.AddRange(Array.ConvertAll(subjects, s => s.Topic));
             foreach (SampleMeasure measure in request.Measures)
             {
-                (int ring, SampleSummary summary) = (RingOf(request.Kind, measure), SampleMeasures.SummaryOf(measure));
+                int ring = RingOf(request.Kind, measure);
+                SampleSummary summary = SampleMeasures.SummaryOf(measure);
                 bool isHidden = IsHidden(request.Kind, measure, isVisible);
                 response.Columns.Add(new LatestSampleColumn
                 {
@@ -168,7 +173,8 @@ internal sealed class SampleStore(long intervalMs)
     private SampleSeries Combine(
         IEnumerable<SampleSubject> subjects, GetSampleHistoryRequest request, SampleMeasure measure, long firstPoint)
     {
-        (int ring, bool isMax) = (RingOf(request.Kind, measure), SampleMeasures.SummaryOf(measure) == SampleSummary.Max);
+        int ring = RingOf(request.Kind, measure);
+        bool isMax = SampleMeasures.SummaryOf(measure) == SampleSummary.Max;
         float[]? points = null;
         foreach (SampleSubject subject in subjects)
         {

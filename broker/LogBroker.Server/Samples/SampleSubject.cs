@@ -1,6 +1,6 @@
 using LogBroker.Protocol.V1;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Samples;
 
 /// <summary>The samples of the node, of a topic, or of a group or queue in one topic. Guarded by the lock of its store.</summary>
 internal sealed class SampleSubject(SampleKind kind, string name, string topic)

@@ -1,6 +1,6 @@
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>
 /// Chooses where each step of a backward search begins (I6). A log can be read only forwards, and a step must reach the offset where the

@@ -1,6 +1,6 @@
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>
 /// Matches as another matcher does, and finds out which fields of a search no record has (I14). A field costs nothing once it was seen.

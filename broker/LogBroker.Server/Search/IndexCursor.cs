@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Views;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>Looks up a search's words in a partition's index, a file at a time, and reports why it scans (I7). Not thread-safe.</summary>
 internal sealed class IndexCursor(IBroker broker, TopicPartition partition, SearchPlan plan)
@@ -56,7 +56,11 @@ internal sealed class IndexCursor(IBroker broker, TopicPartition partition, Sear
     /// <summary>Adds the reasons for scanning these bytes to a response, unless they were sent before.</summary>
     public void Explain(IndexRunKind kind, int bytes, SearchResponse response)
     {
-        _unindexedBytes += kind == IndexRunKind.NotIndexed ? bytes : 0;
+        if (kind == IndexRunKind.NotIndexed)
+        {
+            _unindexedBytes += bytes;
+        }
+
         string? reason = kind switch
         {
             _ when plan.Words is null => null,

@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using LogBroker.Protocol.V1;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>Counts the matches of one partition by their timestamps, between two responses. Not thread-safe.</summary>
 internal sealed class IntervalCounts(long intervalMs)

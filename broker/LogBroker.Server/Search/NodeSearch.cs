@@ -1,13 +1,15 @@
 using LogBroker.Cluster;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>The state that all searches of a node share. Creating it starts the node's indexing. Thread-safe.</summary>
 internal sealed class NodeSearch
 {
     public NodeSearch(IBroker broker, TimeProvider time)
     {
-        (Broker, Time, Schemas) = (broker, time, new SchemaDecoders(broker));
+        Broker = broker;
+        Time = time;
+        Schemas = new SchemaDecoders(broker);
         broker.SearchIndexes.Start(new RecordWords(Schemas));
     }
 

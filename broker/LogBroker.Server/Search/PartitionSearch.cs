@@ -3,10 +3,11 @@ using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Replication;
+using LogBroker.Server.Listeners;
 using LogBroker.Storage;
 using LogBroker.Views;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>
 /// Searches one partition in steps, from either end of its range, and skips what its index rules out. Between steps it holds only offsets,
@@ -60,7 +61,8 @@ internal sealed class PartitionSearch(
         if (_backward is not null)
         {
             int bytes = (int)Math.Min(bytesMax, requested.PauseAfterBytes > 0 ? requested.PauseAfterBytes : bytesMax);
-            (_step, bytesMax) = (_step with { From = Offset.Max(lowest, _backward.From(_until, bytes)) }, 2 * bytes);
+            _step = _step with { From = Offset.Max(lowest, _backward.From(_until, bytes)) };
+            bytesMax = 2 * bytes;
         }
 
         var item = new FetchItem(_partition, _step.From, bytesMax, Epoch.None) { Until = _step.Until };
@@ -97,7 +99,8 @@ internal sealed class PartitionSearch(
             Pending.Batches = UnsafeByteOperations.UnsafeWrap(filter.Kept);
             Pending.RecordsSearched += filter.Records;
             Pending.BytesSearched += filter.Bytes;
-            (_bytesSearched, _hasMatches) = (_bytesSearched + filter.Bytes, _hasMatches || !filter.Kept.IsEmpty);
+            _bytesSearched += filter.Bytes;
+            _hasMatches = _hasMatches || !filter.Kept.IsEmpty;
             var first = new RecordBatch(batches.Bytes.Span);
             _oldestTimestampMs = Math.Min(first.BaseTimestampMs, first.MaxTimestampMs);
             _index.Explain(_step.Kind, filter.Bytes, Pending);
@@ -147,7 +150,8 @@ internal sealed class PartitionSearch(
             boundMs = Math.Min(later.Value.TimestampMs, BoundMax) + marginMs;
         }
 
-        (Pending.Paused, Pending.RemainingTimestampMsMax) = (true, boundMs < BoundMax ? boundMs : long.MaxValue);
+        Pending.Paused = true;
+        Pending.RemainingTimestampMsMax = boundMs < BoundMax ? boundMs : long.MaxValue;
     }
 
     /// <summary>Ends the search with a retriable error: another replica may soon lead, or the disk may recover.</summary>
@@ -196,7 +200,8 @@ internal sealed class PartitionSearch(
         IndexRun? found = _from < _until ? await _index.FindAsync(NextOffset()) : IndexRun.Everything;
         for (; found is { Kind: IndexRunKind.RuledOut } run && IsSameTopic(); found = IsFinished ? null : _index.Known(NextOffset()))
         {
-            (Offset from, Offset until) = (Offset.Max(run.From, _from), Offset.Min(run.Until, _until));
+            Offset from = Offset.Max(run.From, _from);
+            Offset until = Offset.Min(run.Until, _until);
             Pending.OffsetsSkipped += until - from;
             Pending.BytesSkipped += (long)(run.Bytes * ((double)(until - from) / (run.Until - run.From)));
             MoveTo(_backward is null ? until : from);
@@ -262,7 +267,11 @@ internal sealed class PartitionSearch(
         }
 
         Offset start = Offset.Max(item.Slice.BaseOffset, Offset.Max(lowest, item.LogStart));
-        _step = window.IsNarrowed ? _step : _step with { From = Offset.Min(_step.From, start) };
+        if (!window.IsNarrowed)
+        {
+            _step = _step with { From = Offset.Min(_step.From, start) };
+        }
+
         return true;
     }
 

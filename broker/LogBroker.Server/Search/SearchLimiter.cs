@@ -1,7 +1,7 @@
 using System.Threading.Channels;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>
 /// Limits a node's concurrent searches, and the cores they use, to protect producers and consumers. Each search step waits for a slot in

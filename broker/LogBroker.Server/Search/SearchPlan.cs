@@ -1,9 +1,10 @@
 using System.Text;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
+using LogBroker.Server.Errors;
 using LogBroker.Views;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>The query, the text and the conditions of a search, prepared to test records and to look up words. Immutable.</summary>
 /// <param name="Matcher">Decides which records match.</param>

@@ -4,7 +4,7 @@ using System.Text.Json;
 using LogBroker.Protocol;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>
 /// The audit log of authentications, denials and changes: one JSON object per line. Denials also go to the broker's log. Every change is

@@ -1,7 +1,7 @@
 using LogBroker.Rpc.Server;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>
 /// The audit log file, readable only by its owner. It is opened for each line, so it can be moved at any time. A full file rotates to

@@ -3,12 +3,13 @@ using LogBroker.Coordinators;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Queues;
+using LogBroker.Server.Errors;
 using RestoreClusterRequest = LogBroker.Protocol.V1.RestoreClusterRequest;
 using RestoreClusterResponse = LogBroker.Protocol.V1.RestoreClusterResponse;
 using SetAsideHistoryRequest = LogBroker.Protocol.V1.SetAsideHistoryRequest;
 using SetAsideHistoryResponse = LogBroker.Protocol.V1.SetAsideHistoryResponse;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>Applies and audits admin changes in the same way for every API. The calling API checks permissions.</summary>
 internal readonly struct AuditedChanges(IBroker broker, Caller caller, CancellationToken cancellation)

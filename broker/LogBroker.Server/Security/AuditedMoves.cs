@@ -1,7 +1,9 @@
 using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Errors;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>Applies and audits node and replica changes in the same way for every API. The calling API checks permissions.</summary>
 internal readonly struct AuditedMoves(IMoves moves, Caller caller, CancellationToken cancellation)

@@ -1,10 +1,12 @@
 using System.Net;
 using LogBroker.Metadata;
+using LogBroker.Server.Process;
+using LogBroker.Server.Traffic;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>
 /// The security state that all listeners of a node share: certificates, passwords, tokens, ACLs, quotas and the audit log. It gives each
@@ -18,7 +20,8 @@ internal sealed class Authenticator : IDisposable
 
     public Authenticator(SecurityOptions options, TimeProvider time, ILoggerFactory loggers)
     {
-        (Options, Time) = (options, time);
+        Options = options;
+        Time = time;
         _log = loggers.CreateLogger("LogBroker.Security");
         _revocations = options.Revocations is { } list ? new RevocationFile(list, time, _log) : null;
         Certificates = Watch(options.Tls);
@@ -77,7 +80,7 @@ internal sealed class Authenticator : IDisposable
         _access = access;
         foreach (string warning in Options.Warnings)
         {
-            Log.ConfigWarning(_log, warning);
+            ServerLog.ConfigWarning(_log, warning);
         }
 
         if (Options.Authenticates)
@@ -104,7 +107,6 @@ internal sealed class Authenticator : IDisposable
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         Certificates?.Dispose();
@@ -143,7 +145,7 @@ internal sealed class Authenticator : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            Log.ConfigWarning(
+            ServerLog.ConfigWarning(
                 _log, $"{directory} is open to all accounts of this machine, and that cannot be changed ({e.Message}): chmod o= it");
         }
     }

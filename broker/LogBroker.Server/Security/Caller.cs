@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>
 /// An authenticated client and its permissions. Decisions are cached until the next check finds that the ACLs have changed. A denial never
@@ -24,12 +24,24 @@ internal sealed class Caller(ClientConnection connection, Identity identity)
         || connection.Authenticator.Options.SuperUsers.Contains(identity.User);
 
     /// <summary>Why the identity is no longer valid, or null.</summary>
-    public string? InvalidReason =>
-        identity.ExpiresAt is { } end && _auth.Time.GetUtcNow() >= end ? "the token has expired"
-        : identity.Password is var (mechanism, credential)
-            && !credential.IsSameAs(_auth.State.Credentials.GetValueOrDefault((identity.User, mechanism)))
-            ? "the user was deleted, or has another password"
-        : null;
+    public string? InvalidReason
+    {
+        get
+        {
+            if (identity.ExpiresAt is { } end && _auth.Time.GetUtcNow() >= end)
+            {
+                return "the token has expired";
+            }
+
+            if (identity.Password is var (mechanism, credential)
+                && !credential.IsSameAs(_auth.State.Credentials.GetValueOrDefault((identity.User, mechanism))))
+            {
+                return "the user was deleted, or has another password";
+            }
+
+            return null;
+        }
+    }
 
     /// <summary>
     /// Returns <see cref="InvalidReason"/>, and audits it as a disconnect. Call it only if you then end the call or connection.

@@ -1,7 +1,8 @@
 using System.Net;
 using LogBroker.Protocol;
+using LogBroker.Server.Traffic;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>One client connection: its origin and the quotas it counts against. Admits authenticated callers. Thread-safe.</summary>
 internal sealed class ClientConnection(Authenticator auth, ListenerKind listener, IPAddress host, int port = 0) : IDisposable
@@ -96,14 +97,17 @@ internal sealed class ClientConnection(Authenticator auth, ListenerKind listener
         return IsSet(QuotaKeys.MaxConnections) || IsSet(QuotaKeys.ConnectionCreationRate);
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         Traffic.Dispose();
         lock (_lock)
         {
             _isDisposed = true;
-            _counted.ForEach(auth.Quotas.Disconnect);
+            foreach (var counted in _counted)
+            {
+                auth.Quotas.Disconnect(counted);
+            }
+
             _counted.Clear();
         }
     }

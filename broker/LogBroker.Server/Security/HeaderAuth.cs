@@ -5,7 +5,7 @@ using System.Text;
 using LogBroker.Protocol;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>An <c>authorization</c> header, or "" for none, and the caller that it authenticated. Immutable.</summary>
 internal sealed class AcceptedHeader(string header, Caller caller)

@@ -1,4 +1,4 @@
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>A kind of listener (gRPC, Kafka, HTTP, schema registry or peer), as logs name it.</summary>
 /// <param name="Name">Its name.</param>

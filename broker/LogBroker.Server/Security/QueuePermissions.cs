@@ -3,7 +3,7 @@ using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Queues;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>The permissions of queue changes that depend on the queue's present definition.</summary>
 internal static class QueuePermissions

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>The log lines about TLS, identities and permissions; event ids 1070 to 1089 never change their meaning.</summary>
 internal static partial class SecurityLog

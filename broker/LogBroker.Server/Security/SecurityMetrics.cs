@@ -1,6 +1,8 @@
 using System.Diagnostics.Metrics;
+using LogBroker.Server.Metrics;
+using LogBroker.Server.Process;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>Audit, quota and certificate metrics. No label names a user. Thread-safe.</summary>
 internal sealed class SecurityMetrics : IDisposable
@@ -27,6 +29,5 @@ internal sealed class SecurityMetrics : IDisposable
 
     public void Throttled(string quota, TimeSpan wait) => _throttled.Add(wait.TotalSeconds, tag: new("quota", quota));
 
-    /// <inheritdoc/>
     public void Dispose() => _meter.Dispose();
 }

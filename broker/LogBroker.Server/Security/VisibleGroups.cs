@@ -1,7 +1,7 @@
 using LogBroker.Coordinators;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>Removes from group descriptions the topics that the caller may not describe.</summary>
 internal static class VisibleGroups

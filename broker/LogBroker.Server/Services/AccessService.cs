@@ -4,25 +4,25 @@ using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>The gRPC service logbroker.v1.Access. Only translates between messages and broker calls.</summary>
 internal sealed class AccessService(IBroker broker)
 {
-    /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
-        var table = new ServiceTable(services, ServiceNames.Access);
-        table.Unary<WhoAmIRequest, WhoAmIResponse>(nameof(WhoAmI), WhoAmI);
-        table.Unary<SetUserRequest, SetUserResponse>(nameof(SetUser), SetUser);
-        table.Unary<DeleteUserRequest, DeleteUserResponse>(nameof(DeleteUser), DeleteUser);
-        table.Unary<ListUsersRequest, ListUsersResponse>(nameof(ListUsers), ListUsers);
-        table.Unary<CreateAclsRequest, CreateAclsResponse>(nameof(CreateAcls), CreateAcls);
-        table.Unary<DeleteAclsRequest, DeleteAclsResponse>(nameof(DeleteAcls), DeleteAcls);
-        table.Unary<ListAclsRequest, ListAclsResponse>(nameof(ListAcls), ListAcls);
-        table.Unary<AlterQuotaRequest, AlterQuotaResponse>(nameof(AlterQuota), AlterQuota);
-        table.Unary<ListQuotasRequest, ListQuotasResponse>(nameof(ListQuotas), ListQuotas);
+        var table = new ServiceTable(services);
+        table.Unary(AccessMethods.WhoAmI, WhoAmI);
+        table.Unary(AccessMethods.SetUser, SetUser);
+        table.Unary(AccessMethods.DeleteUser, DeleteUser);
+        table.Unary(AccessMethods.ListUsers, ListUsers);
+        table.Unary(AccessMethods.CreateAcls, CreateAcls);
+        table.Unary(AccessMethods.DeleteAcls, DeleteAcls);
+        table.Unary(AccessMethods.ListAcls, ListAcls);
+        table.Unary(AccessMethods.AlterQuota, AlterQuota);
+        table.Unary(AccessMethods.ListQuotas, ListQuotas);
     }
 
     private Task<WhoAmIResponse> WhoAmI(WhoAmIRequest request, ServerCallContext context) => Task.FromResult(new WhoAmIResponse
@@ -34,7 +34,7 @@ internal sealed class AccessService(IBroker broker)
 
     private Task<SetUserResponse> SetUser(SetUserRequest request, ServerCallContext context) =>
         AccessChecks.CheckPassword(request.Password) is { } error
-            ? Task.FromResult(ErrorMap.Refuse<SetUserResponse>(context, error))
+            ? Task.FromResult(context.Refuse<SetUserResponse>(error))
             : Change<SetUserResponse>(
                 context, [.. ScramMechanism.All.Select(m => new AccessChange.OfUser(request.Name, m, m.CredentialOf(request.Password)))]);
 
@@ -42,8 +42,8 @@ internal sealed class AccessService(IBroker broker)
     {
         Result<AccessChange[]> applied = await context.ChangesOf(broker).ChangeAccess(
             state => state.MechanismsOf(request.Name).Select(mechanism => new AccessChange.OfUser(request.Name, mechanism, null)));
-        return applied.IsOk && applied.Value.Length > 0 ? new DeleteUserResponse() : ErrorMap.Refuse<DeleteUserResponse>(
-            context, applied.Error ?? new BrokerError(ErrorCode.UnknownUser, $"user {ShownValue.Of(request.Name)} does not exist"));
+        return applied.IsOk && applied.Value.Length > 0 ? new DeleteUserResponse() : context.Refuse<DeleteUserResponse>(
+            applied.Error ?? new BrokerError(ErrorCode.UnknownUser, $"user {ShownValue.Of(request.Name)} does not exist"));
     }
 
     private Task<ListUsersResponse> ListUsers(ListUsersRequest request, ServerCallContext context) =>
@@ -58,7 +58,7 @@ internal sealed class AccessService(IBroker broker)
         Result<AccessRule[]> deleted = await context.ChangesOf(broker).DeleteRules([.. request.Filters.Select(AccessMessages.FilterOf)]);
         return deleted.IsOk
             ? new DeleteAclsResponse { Deleted = { deleted.Value.Select(AccessMessages.ToMessage) } }
-            : ErrorMap.Refuse<DeleteAclsResponse>(context, deleted.Error);
+            : context.Refuse<DeleteAclsResponse>(deleted.Error);
     }
 
     private Task<ListAclsResponse> ListAcls(ListAclsRequest request, ServerCallContext context) =>
@@ -82,7 +82,7 @@ internal sealed class AccessService(IBroker broker)
 
     private async Task<T> Change<T>(ServerCallContext context, AccessChange[] changes)
         where T : new() =>
-        (await context.ChangesOf(broker).ChangeAccess(_ => changes)).Error is { } error ? ErrorMap.Refuse<T>(context, error) : new T();
+        (await context.ChangesOf(broker).ChangeAccess(_ => changes)).Error is { } error ? context.Refuse<T>(error) : new T();
 
     private Task<T> List<T>(ServerCallContext context, Action<AccessState, T> fill)
         where T : new()

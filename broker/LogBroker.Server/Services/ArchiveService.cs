@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Rpc.Server;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>The gRPC service logbroker.v1.Archive. Only translates between messages and broker calls.</summary>
 internal sealed class ArchiveService(IBroker broker)
@@ -14,15 +14,14 @@ internal sealed class ArchiveService(IBroker broker)
 
     private const int PartBytes = 1024 * 1024;
 
-    /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
-        var table = new ServiceTable(services, ServiceNames.Archive);
-        table.Unary<GetArchiveStatusRequest, GetArchiveStatusResponse>(nameof(GetArchiveStatus), GetArchiveStatus);
-        table.Unary<VerifyArchiveRequest, VerifyArchiveResponse>(nameof(VerifyArchive), VerifyArchive);
-        table.Unary<ListUnknownObjectsRequest, ListUnknownObjectsResponse>(nameof(ListUnknownObjects), ListUnknownObjects);
-        table.Unary<SetAsideHistoryRequest, SetAsideHistoryResponse>(nameof(SetAsideHistory), SetAsideHistory);
-        table.ServerStreaming<RestoreClusterRequest, RestoreClusterResponse>(nameof(RestoreCluster), RestoreCluster);
+        var table = new ServiceTable(services);
+        table.Unary(ArchiveMethods.GetArchiveStatus, GetArchiveStatus);
+        table.Unary(ArchiveMethods.VerifyArchive, VerifyArchive);
+        table.Unary(ArchiveMethods.ListUnknownObjects, ListUnknownObjects);
+        table.Unary(ArchiveMethods.SetAsideHistory, SetAsideHistory);
+        table.ServerStreaming(ArchiveMethods.RestoreCluster, RestoreCluster);
     }
 
     /// <summary>Splits a report into responses of about a mebibyte. A large group appears in several.</summary>
@@ -33,13 +32,15 @@ internal sealed class ArchiveService(IBroker broker)
             from g in report.Groups
             from offsets in g.Offsets.Chunk(OffsetsPerPartMax)
             select new RestoreClusterResponse { Groups = { new RestoredGroup { Group = g.Group, Offsets = { offsets } } } });
-        (RestoreClusterResponse part, int bytes) = (new(), 0);
+        RestoreClusterResponse part = new();
+        int bytes = 0;
         foreach (RestoreClusterResponse item in items)
         {
             if (bytes >= PartBytes)
             {
                 yield return part;
-                (part, bytes) = (new(), 0);
+                part = new();
+                bytes = 0;
             }
 
             part.MergeFrom(item);
@@ -50,7 +51,7 @@ internal sealed class ArchiveService(IBroker broker)
     }
 
     private static T Respond<T>(Result<T> result, ServerCallContext context)
-        where T : new() => result.IsOk ? result.Value : ErrorMap.Refuse<T>(context, result.Error);
+        where T : new() => result.IsOk ? result.Value : context.Refuse<T>(result.Error);
 
     private Task<GetArchiveStatusResponse> GetArchiveStatus(GetArchiveStatusRequest request, ServerCallContext context)
     {
@@ -76,7 +77,7 @@ internal sealed class ArchiveService(IBroker broker)
         Result<RestoreClusterResponse> report = await context.ChangesOf(broker).RestoreCluster(request);
         if (!report.IsOk)
         {
-            ErrorMap.Refuse(context, report.Error);
+            context.Refuse(report.Error);
             return;
         }
 

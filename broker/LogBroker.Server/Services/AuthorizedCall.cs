@@ -3,10 +3,14 @@ using LogBroker.Cluster;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Errors;
+using LogBroker.Server.Listeners;
+using LogBroker.Server.Security;
+using LogBroker.Server.Traffic;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>The caller of a gRPC call and its authorized request. Both are rechecked while the call runs. Thread-safe.</summary>
 internal sealed class AuthorizedCall(Caller caller, string clientId) : IAuthorizedCall
@@ -28,7 +32,6 @@ internal sealed class AuthorizedCall(Caller caller, string clientId) : IAuthoriz
     /// <summary>Counts the batches that the call writes and reads.</summary>
     public ClientTraffic Traffic { get; } = caller.Connection.Traffic.Of(caller.Identity.User, clientId);
 
-    /// <inheritdoc/>
     public bool MayConnectDirectly => !caller.Connection.HasConnectionQuota(caller.Identity.User, clientId);
 
     /// <summary>Returns the authorization of a running call.</summary>
@@ -79,7 +82,6 @@ internal sealed class AuthorizedCall(Caller caller, string clientId) : IAuthoriz
         return denied;
     }
 
-    /// <inheritdoc/>
     public string? Recheck() => caller.Revalidate() ?? CheckAgain()?.Message;
 
     /// <summary>Ends the call now if the next <see cref="Recheck"/> would. Streams call it before they send records.</summary>
@@ -118,7 +120,7 @@ internal sealed class AuthorizedCall(Caller caller, string clientId) : IAuthoriz
     }
 }
 
-/// <summary>Gives services access to the caller of their call.</summary>
+/// <summary>Gives services the caller of their call, and a way to refuse it.</summary>
 internal static class AuthorizedCalls
 {
     extension(ServerCallContext context)
@@ -131,5 +133,16 @@ internal static class AuthorizedCalls
 
         /// <summary>Makes changes on the caller's behalf.</summary>
         public AuditedChanges ChangesOf(IBroker broker) => new(broker, context.Caller, context.CancellationToken);
+
+        /// <summary>Fails the call by setting its status and returning an empty response, which avoids an exception.</summary>
+        public T Refuse<T>(BrokerError error)
+            where T : new()
+        {
+            context.Refuse(error);
+            return new T();
+        }
+
+        /// <summary>Ends a stream with an error, when its handler returns.</summary>
+        public void Refuse(BrokerError error) => context.SetStatus(context.Addresses.ToStatus(error));
     }
 }

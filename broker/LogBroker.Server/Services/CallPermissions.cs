@@ -1,8 +1,9 @@
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
+using LogBroker.Server.Security;
 using static LogBroker.Protocol.AccessOperation;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>The permissions that each gRPC request needs, as in docs/reference/permissions.md. An unlisted request always fails.</summary>
 internal static class CallPermissions

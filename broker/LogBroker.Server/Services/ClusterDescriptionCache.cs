@@ -2,7 +2,7 @@ using LogBroker.Cluster;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>
 /// Caches the cluster description for 100 ms: after a failover all clients request metadata together, and a description visits every

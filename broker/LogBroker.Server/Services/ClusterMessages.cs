@@ -2,8 +2,9 @@ using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Replication;
+using LogBroker.Server.Listeners;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>Descriptions of the cluster as messages of the public API. Pure.</summary>
 internal static class ClusterMessages

@@ -3,7 +3,7 @@ using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>Lists the problems that this node sees, each as a sentence with a command that shows details. Pure.</summary>
 internal static class ClusterProblems

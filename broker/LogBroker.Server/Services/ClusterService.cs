@@ -6,8 +6,14 @@ using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Replication;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Errors;
+using LogBroker.Server.Listeners;
+using LogBroker.Server.Process;
+using LogBroker.Server.Security;
+using LogBroker.Server.Settings;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>The gRPC service logbroker.v1.Cluster. Only translates between messages and broker calls.</summary>
 internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
@@ -18,17 +24,16 @@ internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
 
     private readonly ClusterDescriptionCache _recent = new(broker, TimeProvider.System);
 
-    /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
-        var table = new ServiceTable(services, ServiceNames.Cluster);
-        table.Unary<GetMetadataRequest, GetMetadataResponse>(nameof(GetMetadata), GetMetadata);
-        table.Unary<GetStatusRequest, GetStatusResponse>(nameof(GetStatus), GetStatus);
-        table.Unary<ListConfigRequest, ListConfigResponse>(nameof(ListConfig), ListConfig);
-        table.Unary<ListNodesRequest, ListNodesResponse>(nameof(ListNodes), ListNodes);
-        table.Unary<ListClusterPartitionsRequest, ListClusterPartitionsResponse>(nameof(ListClusterPartitions), ListClusterPartitions);
-        table.Unary<TransferLeaderRequest, TransferLeaderResponse>(nameof(TransferLeader), TransferLeader);
-        table.Unary<SetNodeDrainingRequest, SetNodeDrainingResponse>(nameof(SetNodeDraining), SetNodeDraining);
+        var table = new ServiceTable(services);
+        table.Unary(ClusterMethods.GetMetadata, GetMetadata);
+        table.Unary(ClusterMethods.GetStatus, GetStatus);
+        table.Unary(ClusterMethods.ListConfig, ListConfig);
+        table.Unary(ClusterMethods.ListNodes, ListNodes);
+        table.Unary(ClusterMethods.ListClusterPartitions, ListClusterPartitions);
+        table.Unary(ClusterMethods.TransferLeader, TransferLeader);
+        table.Unary(ClusterMethods.SetNodeDraining, SetNodeDraining);
         new ReassignmentMethods(broker, _recent).AddTo(table);
     }
 
@@ -36,7 +41,7 @@ internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
     {
         if (ErrorMap.TooMany("topics", request.Topics.Count, TopicsPerRequestMax) is { } error)
         {
-            return Task.FromResult(ErrorMap.Refuse<GetMetadataResponse>(context, error));
+            return Task.FromResult(context.Refuse<GetMetadataResponse>(error));
         }
 
         var response = new GetMetadataResponse
@@ -56,7 +61,7 @@ internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
             }
             else if (staleError is not null)
             {
-                return Task.FromResult(ErrorMap.Refuse<GetMetadataResponse>(context, staleError));
+                return Task.FromResult(context.Refuse<GetMetadataResponse>(staleError));
             }
         }
 
@@ -116,7 +121,7 @@ internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
             status, cluster, facts.DiskLowPercent, context.Caller.Connection.Authenticator.CertificateProblem);
         problems.InsertRange(0, ClusterProblems.OfNode(broker)); // these may explain the others
         problems.AddRange(ClusterProblems.OfArchive(
-            broker.Archive.Status(), facts.Config.Number(ArchiveKeys.UploadInterval), broker.Supports(ClusterFeature.Archive)));
+            broker.Archive.Status(), facts.Config.Number(ArchiveConfigKeys.UploadInterval), broker.Supports(ClusterFeature.Archive)));
         var response = new GetStatusResponse
         {
             ClusterId = cluster.Cluster?.ToString() ?? "",
@@ -173,7 +178,7 @@ internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
         error ??= request.Topic.Length > 0 ? broker.NotReady : context.Caller.CheckAllTopics(broker.Topics);
         if (error is not null)
         {
-            return Task.FromResult(ErrorMap.Refuse<ListClusterPartitionsResponse>(context, error));
+            return Task.FromResult(context.Refuse<ListClusterPartitionsResponse>(error));
         }
 
         int size = request.PageSize == 0 ? PageSizeDefault : Math.Min(request.PageSize, PageSizeMax);
@@ -211,14 +216,14 @@ internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
         var result = await context.ChangesOf(broker).TransferLeader(partition, new NodeId(request.ToNodeId));
         return result.IsOk
             ? new TransferLeaderResponse { LeaderNodeId = result.Value.Value }
-            : ErrorMap.Refuse<TransferLeaderResponse>(context, result.Error);
+            : context.Refuse<TransferLeaderResponse>(result.Error);
     }
 
     private async Task<SetNodeDrainingResponse> SetNodeDraining(SetNodeDrainingRequest request, ServerCallContext context)
     {
         var error = ErrorMap.OutOfRange("node_id", request.NodeId, 1, int.MaxValue)
             ?? await context.ChangesOf(broker).SetDraining(new NodeId(request.NodeId), request.Draining);
-        return error is null ? new SetNodeDrainingResponse() : ErrorMap.Refuse<SetNodeDrainingResponse>(context, error);
+        return error is null ? new SetNodeDrainingResponse() : context.Refuse<SetNodeDrainingResponse>(error);
     }
 
     private Task<ListConfigResponse> ListConfig(ListConfigRequest request, ServerCallContext context)

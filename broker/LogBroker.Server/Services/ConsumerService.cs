@@ -4,29 +4,30 @@ using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Replication;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Errors;
+using LogBroker.Server.Listeners;
+using LogBroker.Server.Search;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>The gRPC service logbroker.v1.Consumer. Only translates between messages and broker calls.</summary>
 internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
 {
-    /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
-        var table = new ServiceTable(services, ServiceNames.Consumer);
-        table.Unary<FetchRequest, FetchOut>(nameof(Fetch), new FetchOutMarshaller(), Fetch);
+        var table = new ServiceTable(services);
+        table.Unary(ConsumerMethods.Fetch.WithResponses(new FetchOutMarshaller()), Fetch);
         table.Duplex(
-            "StreamFetch",
-            Rpc.Marshaller.Protobuf(StreamFetchRequest.Parser),
-            new FetchOutMarshaller(),
+            ConsumerMethods.StreamFetch.WithResponses(new FetchOutMarshaller()),
             (requests, responses, context) => new FetchStream(broker, context).RunAsync(requests, responses));
-        table.ServerStreaming<ReadRequest, ReadOut>("Read", new ReadOutMarshaller(), (request, responses, context) =>
+        table.ServerStreaming(ConsumerMethods.Read.WithResponses(new ReadOutMarshaller()), (request, responses, context) =>
             new ReadStream(broker, limits, request, responses, context).RunAsync());
-        table.Unary<ListOffsetsRequest, ListOffsetsResponse>(nameof(ListOffsets), ListOffsets);
+        table.Unary(ConsumerMethods.ListOffsets, ListOffsets);
         var search = new NodeSearch(broker, limits.Time);
-        table.ServerStreaming<SearchRequest, SearchResponse>("Search", (request, responses, context) =>
+        table.ServerStreaming(ConsumerMethods.Search, (request, responses, context) =>
             SearchStream.RunAsync(search, request, isQuery: false, responses, context));
-        table.ServerStreaming<SearchRequest, SearchResponse>("Query", (request, responses, context) =>
+        table.ServerStreaming(ConsumerMethods.Query, (request, responses, context) =>
             SearchStream.RunAsync(search, request, isQuery: true, responses, context));
     }
 
@@ -61,7 +62,7 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
     {
         if (FetchRequests.Check(request) is { } error)
         {
-            return ErrorMap.Refuse<FetchOut>(context, error);
+            return context.Refuse<FetchOut>(error);
         }
 
         using var abort = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, context.Stopping);
@@ -73,7 +74,7 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
             var result = await broker.Fetch(command, abort.Token);
             if (!result.IsOk)
             {
-                return ErrorMap.Refuse<FetchOut>(context, result.Error);
+                return context.Refuse<FetchOut>(result.Error);
             }
 
             context.DisposeAtEnd(result.Value);
@@ -83,7 +84,7 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
         }
         catch (OperationCanceledException) when (context.Stopping.IsCancellationRequested)
         {
-            return ErrorMap.Refuse<FetchOut>(context, new BrokerError(ErrorCode.ShuttingDown, "the node is stopping"));
+            return context.Refuse<FetchOut>(new BrokerError(ErrorCode.ShuttingDown, "the node is stopping"));
         }
     }
 
@@ -102,7 +103,7 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
     {
         if (ErrorMap.TooMany("partitions", request.Partitions.Count, Limits.PartitionsPerFetchMax) is { } error)
         {
-            return ErrorMap.Refuse<ListOffsetsResponse>(context, error);
+            return context.Refuse<ListOffsetsResponse>(error);
         }
 
         var response = new ListOffsetsResponse();

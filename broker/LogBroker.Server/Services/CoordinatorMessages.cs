@@ -4,7 +4,7 @@ using LogBroker.Coordinators;
 using LogBroker.Protocol;
 using Wire = LogBroker.Protocol.V1;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>Builds the FindCoordinator response, for groups and for transactions.</summary>
 internal static class CoordinatorMessages
@@ -14,7 +14,7 @@ internal static class CoordinatorMessages
     {
         if (!location.IsOk)
         {
-            return ErrorMap.Refuse<Wire.FindCoordinatorResponse>(context, location.Error);
+            return context.Refuse<Wire.FindCoordinatorResponse>(location.Error);
         }
 
         return new Wire.FindCoordinatorResponse

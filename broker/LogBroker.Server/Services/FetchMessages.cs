@@ -5,9 +5,10 @@ using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Replication;
 using LogBroker.Rpc;
+using LogBroker.Server.Listeners;
 using LogBroker.Storage;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>
 /// A fetch response: for each partition its header fields, and the log slice that follows them. It does not own the slices.

@@ -1,9 +1,10 @@
 using LogBroker.Coordinators;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Server.Errors;
 using Wire = LogBroker.Protocol.V1;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>Converts the broker's group types to and from protobuf. Pure.</summary>
 internal static class GroupMessages
@@ -52,7 +53,6 @@ internal static class GroupMessages
         return held;
     }
 
-    /// <summary>Converts an assignment.</summary>
     public static Wire.JoinResponse ToMessage(MemberMessage.Assigned assigned)
     {
         var message = new Wire.Assignment
@@ -65,7 +65,6 @@ internal static class GroupMessages
         return new Wire.JoinResponse { Assignment = message };
     }
 
-    /// <summary>Converts a committed offset.</summary>
     public static Wire.CommittedOffset ToMessage(StoredOffset stored) => new()
     {
         Topic = stored.Partition.Topic,
@@ -88,7 +87,6 @@ internal static class GroupMessages
         ProtocolType = listing.Kafka.ProtocolType,
     };
 
-    /// <summary>Converts a group's description.</summary>
     public static Wire.DescribeGroupResponse ToMessage(DescribedGroup described, TopicCatalog topics)
     {
         var group = described.Group;

@@ -3,9 +3,11 @@ using LogBroker.Cluster;
 using LogBroker.Coordinators;
 using LogBroker.Protocol;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Errors;
+using LogBroker.Server.Security;
 using Wire = LogBroker.Protocol.V1;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>The gRPC service logbroker.v1.Groups. Only translates between messages and broker calls.</summary>
 internal sealed class GroupsService(IBroker broker, LocalNodeInfo facts)
@@ -13,19 +15,18 @@ internal sealed class GroupsService(IBroker broker, LocalNodeInfo facts)
     private const int DescribeConcurrency = 64;
     private const int PageBytes = 1024 * 1024;
 
-    /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
-        var table = new ServiceTable(services, ServiceNames.Groups);
-        table.Unary<Wire.FindCoordinatorRequest, Wire.FindCoordinatorResponse>(nameof(FindCoordinator), FindCoordinator);
-        table.Duplex<Wire.JoinRequest, Wire.JoinResponse>(nameof(Join), Join);
-        table.Unary<Wire.LeaveGroupRequest, Wire.LeaveGroupResponse>(nameof(LeaveGroup), LeaveGroup);
-        table.Unary<Wire.CommitOffsetsRequest, Wire.CommitOffsetsResponse>(nameof(CommitOffsets), CommitOffsets);
-        table.Unary<Wire.FetchCommittedRequest, Wire.FetchCommittedResponse>(nameof(FetchCommitted), FetchCommitted);
-        table.Unary<Wire.ListGroupsRequest, Wire.ListGroupsResponse>(nameof(ListGroups), ListGroups);
-        table.Unary<Wire.DescribeGroupRequest, Wire.DescribeGroupResponse>(nameof(DescribeGroup), DescribeGroup);
-        table.Unary<Wire.AlterOffsetsRequest, Wire.AlterOffsetsResponse>(nameof(AlterOffsets), AlterOffsets);
-        table.Unary<Wire.DeleteGroupRequest, Wire.DeleteGroupResponse>(nameof(DeleteGroup), DeleteGroup);
+        var table = new ServiceTable(services);
+        table.Unary(Wire.GroupMethods.FindCoordinator, FindCoordinator);
+        table.Duplex(Wire.GroupMethods.Join, Join);
+        table.Unary(Wire.GroupMethods.LeaveGroup, LeaveGroup);
+        table.Unary(Wire.GroupMethods.CommitOffsets, CommitOffsets);
+        table.Unary(Wire.GroupMethods.FetchCommitted, FetchCommitted);
+        table.Unary(Wire.GroupMethods.ListGroups, ListGroups);
+        table.Unary(Wire.GroupMethods.DescribeGroup, DescribeGroup);
+        table.Unary(Wire.GroupMethods.AlterOffsets, AlterOffsets);
+        table.Unary(Wire.GroupMethods.DeleteGroup, DeleteGroup);
     }
 
     private async Task<Wire.FindCoordinatorResponse> FindCoordinator(
@@ -45,14 +46,14 @@ internal sealed class GroupsService(IBroker broker, LocalNodeInfo facts)
 
         if (requests.Current.Open is not { } open)
         {
-            ErrorMap.Refuse(context, ErrorMap.Invalid("message", "(none)", "must be `open` in the first message of the stream"));
+            context.Refuse(ErrorMap.Invalid("message", "(none)", "must be `open` in the first message of the stream"));
             return;
         }
 
         var opening = GroupMessages.OpeningOf(open, HostAndPort(context.Peer));
         if ((AuthorizedCall.Of(context).Check(open) ?? opening.Error) is { } refusal)
         {
-            ErrorMap.Refuse(context, refusal);
+            context.Refuse(refusal);
             return;
         }
 
@@ -64,7 +65,7 @@ internal sealed class GroupsService(IBroker broker, LocalNodeInfo facts)
     {
         var error = await broker.Groups.Leave(
             request.Group, request.MemberId, request.MemberEpoch, request.Temporarily, context.CancellationToken);
-        return error is null ? new Wire.LeaveGroupResponse() : ErrorMap.Refuse<Wire.LeaveGroupResponse>(context, error);
+        return error is null ? new Wire.LeaveGroupResponse() : context.Refuse<Wire.LeaveGroupResponse>(error);
     }
 
     private async Task<Wire.CommitOffsetsResponse> CommitOffsets(Wire.CommitOffsetsRequest request, ServerCallContext context)
@@ -82,7 +83,7 @@ internal sealed class GroupsService(IBroker broker, LocalNodeInfo facts)
             context.CancellationToken);
         if (!stored.IsOk)
         {
-            return ErrorMap.Refuse<Wire.CommitOffsetsResponse>(context, stored.Error);
+            return context.Refuse<Wire.CommitOffsetsResponse>(stored.Error);
         }
 
         var response = new Wire.CommitOffsetsResponse();
@@ -110,7 +111,7 @@ internal sealed class GroupsService(IBroker broker, LocalNodeInfo facts)
             ?? await broker.Groups.FetchCommitted(request.Group, requested, context.CancellationToken);
         if (!stored.IsOk)
         {
-            return ErrorMap.Refuse<Wire.FetchCommittedResponse>(context, stored.Error);
+            return context.Refuse<Wire.FetchCommittedResponse>(stored.Error);
         }
 
         var response = new Wire.FetchCommittedResponse();
@@ -122,7 +123,7 @@ internal sealed class GroupsService(IBroker broker, LocalNodeInfo facts)
     {
         if (broker.NotReady is { } notReady)
         {
-            return ErrorMap.Refuse<Wire.ListGroupsResponse>(context, notReady);
+            return context.Refuse<Wire.ListGroupsResponse>(notReady);
         }
 
         var response = new Wire.ListGroupsResponse();
@@ -163,7 +164,7 @@ internal sealed class GroupsService(IBroker broker, LocalNodeInfo facts)
             ?? await broker.Groups.DescribeFor(context.Caller, request.Group, context.CancellationToken);
         return described.IsOk
             ? GroupMessages.ToMessage(described.Value, broker.Topics)
-            : ErrorMap.Refuse<Wire.DescribeGroupResponse>(context, described.Error);
+            : context.Refuse<Wire.DescribeGroupResponse>(described.Error);
     }
 
     private async Task<Wire.AlterOffsetsResponse> AlterOffsets(Wire.AlterOffsetsRequest request, ServerCallContext context)
@@ -173,7 +174,7 @@ internal sealed class GroupsService(IBroker broker, LocalNodeInfo facts)
         var changes = await context.ChangesOf(broker).AlterOffsets(request.Group, targets, request.ValidateOnly);
         if (!changes.IsOk)
         {
-            return ErrorMap.Refuse<Wire.AlterOffsetsResponse>(context, changes.Error);
+            return context.Refuse<Wire.AlterOffsetsResponse>(changes.Error);
         }
 
         var response = new Wire.AlterOffsetsResponse();
@@ -190,7 +191,7 @@ internal sealed class GroupsService(IBroker broker, LocalNodeInfo facts)
     private async Task<Wire.DeleteGroupResponse> DeleteGroup(Wire.DeleteGroupRequest request, ServerCallContext context)
     {
         var error = GroupChecks.GroupId(request.Group) ?? await context.ChangesOf(broker).DeleteGroup(request.Group, request.ValidateOnly);
-        return error is null ? new Wire.DeleteGroupResponse() : ErrorMap.Refuse<Wire.DeleteGroupResponse>(context, error);
+        return error is null ? new Wire.DeleteGroupResponse() : context.Refuse<Wire.DeleteGroupResponse>(error);
     }
 
     // Strip gRPC's "ipv4:" or "ipv6:" prefix, so that the address matches what netstat shows.

@@ -1,4 +1,4 @@
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>A batch that a produce stream tracks until its acknowledgement is written.</summary>
 internal readonly record struct InFlightBatch(ulong CorrelationId, int Bytes, string Topic, long Records, long SubmittedAt);

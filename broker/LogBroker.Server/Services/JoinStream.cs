@@ -2,9 +2,10 @@ using System.Threading.Channels;
 using Grpc.Core;
 using LogBroker.Coordinators;
 using LogBroker.Protocol;
+using LogBroker.Server.Errors;
 using Wire = LogBroker.Protocol.V1;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>
 /// The Join stream of one group member. Only the newest assignment and the newest heartbeat response are kept, so a client that does not
@@ -52,7 +53,6 @@ internal sealed class JoinStream(
         }
     }
 
-    /// <inheritdoc/>
     public void Assigned(MemberMessage.Assigned assignment)
     {
         lock (_lock)
@@ -65,7 +65,6 @@ internal sealed class JoinStream(
         _responded.Writer.TryWrite(true);
     }
 
-    /// <inheritdoc/>
     public void Alive(int memberEpoch)
     {
         lock (_lock)
@@ -77,7 +76,6 @@ internal sealed class JoinStream(
         _responded.Writer.TryWrite(true);
     }
 
-    /// <inheritdoc/>
     public void Ended(BrokerError? error)
     {
         lock (_lock)
@@ -142,8 +140,11 @@ internal sealed class JoinStream(
             bool hasEnded;
             lock (_lock)
             {
-                (assignment, heartbeatEpoch, hasEnded) = (_assignment, _heartbeatEpoch, _hasEnded);
-                (_assignment, _heartbeatEpoch) = (null, null);
+                assignment = _assignment;
+                heartbeatEpoch = _heartbeatEpoch;
+                hasEnded = _hasEnded;
+                _assignment = null;
+                _heartbeatEpoch = null;
             }
 
             if (assignment is not null)
@@ -164,7 +165,7 @@ internal sealed class JoinStream(
 
             if (_error is not null)
             {
-                ErrorMap.Refuse(context, _error);
+                context.Refuse(_error);
             }
 
             return;

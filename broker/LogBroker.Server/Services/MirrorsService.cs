@@ -4,8 +4,9 @@ using LogBroker.Coordinators;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Errors;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>The gRPC service logbroker.v1.Mirrors. Only translates between messages and broker calls.</summary>
 internal sealed class MirrorsService(IBroker broker, StreamLimits limits)
@@ -13,13 +14,12 @@ internal sealed class MirrorsService(IBroker broker, StreamLimits limits)
     private const int ProblemCharsMax = 1_000;
     private const long TimeMsMax = long.MaxValue / TimeSpan.TicksPerMillisecond;
 
-    /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
-        var table = new ServiceTable(services, ServiceNames.Mirrors);
-        new ProducerService(broker, limits).AddStream(table, "Import", isImport: true);
-        table.Unary<ImportOffsetsRequest, ImportOffsetsResponse>(nameof(ImportOffsets), ImportOffsets);
-        table.Unary<ReportLagRequest, ReportLagResponse>(nameof(ReportLag), ReportLag);
+        var table = new ServiceTable(services);
+        new ProducerService(broker, limits).AddStream(table, MirrorMethods.Import, isImport: true);
+        table.Unary(MirrorMethods.ImportOffsets, ImportOffsets);
+        table.Unary(MirrorMethods.ReportLag, ReportLag);
     }
 
     private async Task<ImportOffsetsResponse> ImportOffsets(ImportOffsetsRequest request, ServerCallContext context)
@@ -28,14 +28,14 @@ internal sealed class MirrorsService(IBroker broker, StreamLimits limits)
         Result<OffsetImport> result = await broker.Mirrors.ImportOffsets(request.Group, offsets, context.CancellationToken);
         return result.IsOk
             ? new ImportOffsetsResponse { Result = (ImportOffsetsResponse.Types.Result)result.Value }
-            : ErrorMap.Refuse<ImportOffsetsResponse>(context, result.Error);
+            : context.Refuse<ImportOffsetsResponse>(result.Error);
     }
 
     private Task<ReportLagResponse> ReportLag(ReportLagRequest request, ServerCallContext context)
     {
         if (request.Topics.Select(Check).FirstOrDefault(e => e is not null) is { } error)
         {
-            return Task.FromResult(ErrorMap.Refuse<ReportLagResponse>(context, error));
+            return Task.FromResult(context.Refuse<ReportLagResponse>(error));
         }
 
         foreach (MirrorLag lag in request.Topics)

@@ -1,8 +1,9 @@
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>Converts reassignment plans and reassignments (moves) to messages of the public API. Pure.</summary>
 internal static class MoveMessages

@@ -6,7 +6,7 @@ using LogBroker.Protocol.V1;
 using LogBroker.Replication;
 using LogBroker.Rpc;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>
 /// A produce request. A batch's records are in a pooled buffer that the reader passes to the broker or returns, exactly once.

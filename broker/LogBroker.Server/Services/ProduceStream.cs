@@ -4,9 +4,11 @@ using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Replication;
 using LogBroker.Rpc;
+using LogBroker.Server.Errors;
+using LogBroker.Server.Traffic;
 using RequiredAcks = LogBroker.Replication.RequiredAcks;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>
 /// One produce stream. Its reader submits batches to the broker in order. Results arrive on the broker's threads and are queued for the
@@ -100,7 +102,6 @@ internal sealed class ProduceStream : IProduceCallback, IDisposable
         await Produce(command, message.Records);
     }
 
-    /// <inheritdoc/>
     public void Completed(ulong correlationId, in ProduceOutcome outcome)
     {
         int slot = (int)correlationId;
@@ -139,7 +140,8 @@ internal sealed class ProduceStream : IProduceCallback, IDisposable
             _isIdle = false;
             while (_responses.TryDequeue(out var response))
             {
-                (message.Ack, message.Other) = (response.Ack, response.ControlMessage);
+                message.Ack = response.Ack;
+                message.Other = response.ControlMessage;
                 await responses.WriteAsync(message, WriteHint.Buffer, cancellationToken);
 
                 // Free the slot only now, so that a client that does not read its acks gets backpressure instead of filling memory.
@@ -153,7 +155,6 @@ internal sealed class ProduceStream : IProduceCallback, IDisposable
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         _heartbeats.Dispose();

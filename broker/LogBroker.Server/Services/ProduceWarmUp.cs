@@ -1,7 +1,8 @@
 using System.Buffers;
 using LogBroker.Protocol;
+using LogBroker.Server.Errors;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>
 /// JIT warm-up: parses and validates one batch and serializes an error response, in memory. A cluster node otherwise first runs this code

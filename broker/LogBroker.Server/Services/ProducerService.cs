@@ -5,23 +5,23 @@ using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Replication;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Errors;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>The gRPC service logbroker.v1.Producer. Only translates between messages and broker calls.</summary>
 internal sealed class ProducerService(IBroker broker, StreamLimits limits)
 {
-    /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
-        var table = new ServiceTable(services, ServiceNames.Producer);
-        AddStream(table, nameof(Produce), isImport: false);
-        table.Unary<InitProducerRequest, InitProducerResponse>(nameof(InitProducer), InitProducer);
+        var table = new ServiceTable(services);
+        AddStream(table, ProducerMethods.Produce, isImport: false);
+        table.Unary(ProducerMethods.InitProducer, InitProducer);
     }
 
     /// <summary>Registers a stream of batches: those of a producer, or imports into mirror topics.</summary>
-    public void AddStream(ServiceTable table, string name, bool isImport) => table.Duplex(
-        name, new ProduceInMarshaller(), new ProduceOutMarshaller(),
+    public void AddStream(ServiceTable table, Rpc.Method method, bool isImport) => table.Duplex(
+        method.WithCodecs(new ProduceInMarshaller(), new ProduceOutMarshaller()),
         (requests, responses, context) => Produce(requests, responses, isImport, context));
 
     private async Task Produce(
@@ -110,7 +110,7 @@ internal sealed class ProducerService(IBroker broker, StreamLimits limits)
         if ((ErrorMap.OutOfRange("producer_id", request.ProducerId, 0, long.MaxValue)
             ?? ErrorMap.OutOfRange("producer_epoch", request.ProducerEpoch, 0, short.MaxValue)) is { } error)
         {
-            return ErrorMap.Refuse<InitProducerResponse>(context, error);
+            return context.Refuse<InitProducerResponse>(error);
         }
 
         ProducerIdentity? current = request.ProducerId == 0
@@ -119,6 +119,6 @@ internal sealed class ProducerService(IBroker broker, StreamLimits limits)
         var result = await broker.InitProducer(current, context.CancellationToken);
         return result.IsOk
             ? new InitProducerResponse { ProducerId = result.Value.Id.Value, ProducerEpoch = result.Value.Epoch }
-            : ErrorMap.Refuse<InitProducerResponse>(context, result.Error);
+            : context.Refuse<InitProducerResponse>(result.Error);
     }
 }

@@ -4,8 +4,11 @@ using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Replication;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Errors;
+using LogBroker.Server.Security;
+using LogBroker.Server.Traffic;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>One Read call: a long poll in a loop, with control events between the frames that carry batches. Not thread-safe.</summary>
 internal sealed class ReadStream(
@@ -34,7 +37,7 @@ internal sealed class ReadStream(
     {
         if (await OpenAsync() is { } error)
         {
-            ErrorMap.Refuse(context, error);
+            context.Refuse(error);
             return;
         }
 
@@ -48,7 +51,7 @@ internal sealed class ReadStream(
                     continue;
                 }
 
-                ErrorMap.Refuse(context, failed);
+                context.Refuse(failed);
                 return;
             }
             catch (OperationCanceledException) when (context.Stopping.IsCancellationRequested)

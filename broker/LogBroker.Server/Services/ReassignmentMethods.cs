@@ -3,27 +3,28 @@ using LogBroker.Cluster;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
+using LogBroker.Server.Errors;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>The methods of logbroker.v1.Cluster that add or remove nodes and move replicas. Only translates to broker calls.</summary>
 internal sealed class ReassignmentMethods(IBroker broker, ClusterDescriptionCache recent)
 {
-    /// <summary>Registers the methods.</summary>
     public void AddTo(ServiceTable table)
     {
-        table.Unary<AddNodeRequest, AddNodeResponse>(nameof(AddNode), AddNode);
-        table.Unary<RemoveNodeRequest, MovePlanInfo>(nameof(RemoveNode), RemoveNode);
-        table.Unary<ReplaceNodeRequest, MovePlanInfo>(nameof(ReplaceNode), ReplaceNode);
-        table.Unary<PlanMovesRequest, MovePlanInfo>(nameof(PlanMoves), PlanMoves);
-        table.Unary<ReassignRequest, MovePlanInfo>(nameof(Reassign), Reassign);
-        table.Unary<CancelMovesRequest, MovePlanInfo>(nameof(CancelMoves), CancelMoves);
-        table.Unary<ThrottleMovesRequest, ThrottleMovesResponse>(nameof(ThrottleMoves), ThrottleMoves);
-        table.Unary<ListMovesRequest, ListMovesResponse>(nameof(ListMoves), ListMoves);
+        table.Unary(ClusterMethods.AddNode, AddNode);
+        table.Unary(ClusterMethods.RemoveNode, RemoveNode);
+        table.Unary(ClusterMethods.ReplaceNode, ReplaceNode);
+        table.Unary(ClusterMethods.PlanMoves, PlanMoves);
+        table.Unary(ClusterMethods.Reassign, Reassign);
+        table.Unary(ClusterMethods.CancelMoves, CancelMoves);
+        table.Unary(ClusterMethods.ThrottleMoves, ThrottleMoves);
+        table.Unary(ClusterMethods.ListMoves, ListMoves);
     }
 
     private static MovePlanInfo Respond(ServerCallContext context, Result<MovePlan> plan) =>
-        plan.IsOk ? MoveMessages.ToInfo(plan.Value, context.Caller) : ErrorMap.Refuse<MovePlanInfo>(context, plan.Error);
+        plan.IsOk ? MoveMessages.ToInfo(plan.Value, context.Caller) : context.Refuse<MovePlanInfo>(plan.Error);
 
     private static BrokerError? CheckId(string field, int id) => ErrorMap.OutOfRange(field, id, 1, int.MaxValue);
 
@@ -32,7 +33,7 @@ internal sealed class ReassignmentMethods(IBroker broker, ClusterDescriptionCach
     private async Task<AddNodeResponse> AddNode(AddNodeRequest request, ServerCallContext context)
     {
         var error = CheckId("node_id", request.NodeId) ?? await MovesOf(context).AddNode(new NodeId(request.NodeId), request.PeerAddress);
-        return error is null ? new AddNodeResponse() : ErrorMap.Refuse<AddNodeResponse>(context, error);
+        return error is null ? new AddNodeResponse() : context.Refuse<AddNodeResponse>(error);
     }
 
     private async Task<MovePlanInfo> RemoveNode(RemoveNodeRequest request, ServerCallContext context) =>
@@ -75,7 +76,7 @@ internal sealed class ReassignmentMethods(IBroker broker, ClusterDescriptionCach
     {
         var error = ErrorMap.OutOfRange("bytes_per_second", request.BytesPerSecond, 0, long.MaxValue)
             ?? await MovesOf(context).Throttle(request.BytesPerSecond);
-        return error is null ? new ThrottleMovesResponse() : ErrorMap.Refuse<ThrottleMovesResponse>(context, error);
+        return error is null ? new ThrottleMovesResponse() : context.Refuse<ThrottleMovesResponse>(error);
     }
 
     private async Task<ListMovesResponse> ListMoves(ListMovesRequest request, ServerCallContext context)
@@ -85,7 +86,7 @@ internal sealed class ReassignmentMethods(IBroker broker, ClusterDescriptionCach
         Result<MovesReport> report = await broker.Moves.List(context.CancellationToken);
         if (!report.IsOk)
         {
-            return ErrorMap.Refuse<ListMovesResponse>(context, report.Error);
+            return context.Refuse<ListMovesResponse>(report.Error);
         }
 
         Caller caller = context.Caller;

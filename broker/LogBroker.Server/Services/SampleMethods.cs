@@ -3,21 +3,23 @@ using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Errors;
+using LogBroker.Server.Samples;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>The methods of logbroker.v1.Cluster that report this node's samples and connections, filtered for the caller.</summary>
 internal sealed class SampleMethods(IBroker broker, NodeSampler sampler)
 {
     private const int NamesMax = 1_000;
 
-    /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
-        var table = new ServiceTable(services, ServiceNames.Cluster);
-        table.Unary<ListLatestSamplesRequest, ListLatestSamplesResponse>(nameof(ListLatestSamples), ListLatestSamples);
-        table.Unary<GetSampleHistoryRequest, GetSampleHistoryResponse>(nameof(GetSampleHistory), GetSampleHistory);
-        table.Unary<ListConnectionsRequest, ListConnectionsResponse>(nameof(ListConnections), ListConnections);
+        var table = new ServiceTable(services);
+        table.Unary(ClusterMethods.ListLatestSamples, ListLatestSamples);
+        table.Unary(ClusterMethods.GetSampleHistory, GetSampleHistory);
+        table.Unary(ClusterMethods.ListConnections, ListConnections);
     }
 
     private static Func<SampleSubject, bool> VisibleTo(Caller caller) => subject => subject.Kind switch
@@ -31,16 +33,24 @@ internal sealed class SampleMethods(IBroker broker, NodeSampler sampler)
     {
         SampleMeasure[] offered =
             [.. SampleMeasures.Of(kind).Where(measure => !needsHistory || SampleMeasures.SummaryOf(measure) != SampleSummary.NoHistory)];
-        return offered.Length == 0 ? ErrorMap.Invalid("kind", $"{(int)kind}", "must be a node, topic, group or queue")
-            : requested.Intersect(offered).Count() == requested.Count ? null
-            : ErrorMap.Invalid(
-                "measures", ShownValue.Of(string.Join(", ", requested.Take(offered.Length + 1))),
-                $"may only have these, each once: {string.Join(", ", offered)}");
+        if (offered.Length == 0)
+        {
+            return ErrorMap.Invalid("kind", $"{(int)kind}", "must be a node, topic, group or queue");
+        }
+
+        if (requested.Intersect(offered).Count() == requested.Count)
+        {
+            return null;
+        }
+
+        return ErrorMap.Invalid(
+            "measures", ShownValue.Of(string.Join(", ", requested.Take(offered.Length + 1))),
+            $"may only have these, each once: {string.Join(", ", offered)}");
     }
 
     private Task<ListLatestSamplesResponse> ListLatestSamples(ListLatestSamplesRequest request, ServerCallContext context) =>
         Task.FromResult((CheckMeasures(request.Kind, request.Measures, needsHistory: false) ?? Admit(request.Kind, context)) is { } error
-            ? ErrorMap.Refuse<ListLatestSamplesResponse>(context, error)
+            ? context.Refuse<ListLatestSamplesResponse>(error)
             : sampler.Store.Latest(request, VisibleTo(context.Caller)));
 
     private Task<GetSampleHistoryResponse> GetSampleHistory(GetSampleHistoryRequest request, ServerCallContext context)
@@ -50,13 +60,14 @@ internal sealed class SampleMethods(IBroker broker, NodeSampler sampler)
             ?? Admit(request.Kind, context);
         return Task.FromResult(error is null
             ? sampler.Store.History(request, VisibleTo(context.Caller))
-            : ErrorMap.Refuse<GetSampleHistoryResponse>(context, error));
+            : context.Refuse<GetSampleHistoryResponse>(error));
     }
 
     private Task<ListConnectionsResponse> ListConnections(ListConnectionsRequest request, ServerCallContext context)
     {
         sampler.Start();
-        (Caller caller, bool isOfTopic) = (context.Caller, request.Topic.Length > 0);
+        Caller caller = context.Caller;
+        bool isOfTopic = request.Topic.Length > 0;
         bool seesAll = caller.May(AccessOperation.Describe, AccessResource.Cluster, AccessRule.ClusterName);
         bool IsShown(string topic) =>
             (!isOfTopic || topic == request.Topic) && caller.MayDescribeTopic(topic) && broker.Topics.Find(topic) is not null;

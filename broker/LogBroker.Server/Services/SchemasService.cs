@@ -4,8 +4,9 @@ using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Registry;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>
 /// The gRPC service logbroker.v1.Schemas. It names no type of the registry's assembly, which is loaded with the first call.
@@ -14,29 +15,28 @@ internal sealed class SchemasService(IBroker broker)
 {
     private SchemaCalls Calls => LazyInitializer.EnsureInitialized(ref field, () => new SchemaCalls(broker.Schemas));
 
-    /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
-        var table = new ServiceTable(services, ServiceNames.Schemas);
-        Add<GetSchemaRequest, GetSchemaResponse>(table, "GetSchema");
-        Add<ListSubjectsRequest, ListSubjectsResponse>(table, "ListSubjects");
-        Add<ListSchemaVersionsRequest, ListSchemaVersionsResponse>(table, "ListSchemaVersions");
-        Add<GetSchemaVersionRequest, GetSchemaVersionResponse>(table, "GetSchemaVersion");
-        Add<RegisterSchemaRequest, RegisterSchemaResponse>(table, "RegisterSchema");
-        Add<ImportSchemaRequest, RegisterSchemaResponse>(table, "ImportSchema");
-        Add<FindSchemaRequest, FindSchemaResponse>(table, "FindSchema");
-        Add<CheckSchemaRequest, CheckSchemaResponse>(table, "CheckSchema");
-        Add<DeleteSchemasRequest, DeleteSchemasResponse>(table, "DeleteSchemas");
-        Add<GetSubjectConfigRequest, GetSubjectConfigResponse>(table, "GetSubjectConfig");
-        Add<UpdateSubjectConfigRequest, UpdateSubjectConfigResponse>(table, "UpdateSubjectConfig");
+        var table = new ServiceTable(services);
+        Add(table, SchemaMethods.GetSchema);
+        Add(table, SchemaMethods.ListSubjects);
+        Add(table, SchemaMethods.ListSchemaVersions);
+        Add(table, SchemaMethods.GetSchemaVersion);
+        Add(table, SchemaMethods.RegisterSchema);
+        Add(table, SchemaMethods.ImportSchema);
+        Add(table, SchemaMethods.FindSchema);
+        Add(table, SchemaMethods.CheckSchema);
+        Add(table, SchemaMethods.DeleteSchemas);
+        Add(table, SchemaMethods.GetSubjectConfig);
+        Add(table, SchemaMethods.UpdateSubjectConfig);
     }
 
-    private void Add<TRequest, TResponse>(ServiceTable table, string name)
-        where TRequest : class, IMessage<TRequest>, new()
+    private void Add<TRequest, TResponse>(ServiceTable table, Rpc.Method<TRequest, TResponse> method)
+        where TRequest : class, IMessage<TRequest>
         where TResponse : class, IMessage<TResponse>, new() =>
-        table.Unary<TRequest, TResponse>(name, async (TRequest request, ServerCallContext context) =>
+        table.Unary(method, async (request, context) =>
         {
             Result<object> response = await Calls.Serve(request, context.Caller, context.CancellationToken);
-            return response.IsOk ? (TResponse)response.Value : ErrorMap.Refuse<TResponse>(context, response.Error);
+            return response.IsOk ? (TResponse)response.Value : context.Refuse<TResponse>(response.Error);
         });
 }

@@ -3,9 +3,12 @@ using Grpc.Core;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Errors;
+using LogBroker.Server.Search;
+using LogBroker.Server.Security;
 using LogBroker.Storage;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>
 /// One Search or Query call. A few workers take its partitions from a queue, search one step of each, and requeue them. A worker releases
@@ -32,7 +35,10 @@ internal sealed class SearchStream : IDisposable
     {
         _waiting = new(request.Partitions.Select(
             part => new PartitionSearch(node.Broker, request, plan, part, context.Addresses) { SentAt = node.Time.GetTimestamp() }));
-        (_limiter, _time, _schemas, _plan) = (node.Limiter, node.Time, node.Schemas, plan);
+        _limiter = node.Limiter;
+        _time = node.Time;
+        _schemas = node.Schemas;
+        _plan = plan;
         _fields = new FieldWatch(plan.Matcher, plan.Fields);
         _responses = responses;
         _throttle = AuthorizedCall.Of(context).Throttle;
@@ -47,7 +53,7 @@ internal sealed class SearchStream : IDisposable
         Result<SearchPlan> plan = SearchPlan.Of(request);
         if ((plan.Error ?? Check(request) ?? CheckMode(request, isQuery) ?? node.Limiter.Enter()) is { } error)
         {
-            ErrorMap.Refuse(context, error);
+            context.Refuse(error);
             return;
         }
 
@@ -60,7 +66,7 @@ internal sealed class SearchStream : IDisposable
         }
         catch (OperationCanceledException) when (context.Stopping.IsCancellationRequested)
         {
-            ErrorMap.Refuse(context, new BrokerError(ErrorCode.ShuttingDown, "the node is stopping"));
+            context.Refuse(new BrokerError(ErrorCode.ShuttingDown, "the node is stopping"));
         }
         finally
         {
@@ -97,13 +103,21 @@ internal sealed class SearchStream : IDisposable
 
     private static BrokerError? CheckMode(SearchRequest request, bool isQuery)
     {
-        string? field = request.NewestFirst ? "newest_first" : request.CountByMs != 0 ? "count_by_ms" : null;
-        if (!isQuery && (field ?? (request.Query.Length > 0 ? "query" : request.Decode ? "decode" : null)) is { } queryOnly)
+        string? queryOnly = request switch
+        {
+            { NewestFirst: true } => "newest_first",
+            { CountByMs: not 0 } => "count_by_ms",
+            { Query.Length: > 0 } => "query",
+            { Decode: true } => "decode",
+            _ => null,
+        };
+        if (!isQuery && queryOnly is not null)
         {
             return ErrorMap.Invalid(queryOnly, "(set)", "needs the call Query; an older broker would ignore it in Search");
         }
 
-        return field is not null && request.Limit != 0 ? ErrorMap.Invalid("limit", $"{request.Limit}", $"must be 0 with {field}")
+        return (request.NewestFirst || request.CountByMs != 0) && request.Limit != 0
+            ? ErrorMap.Invalid("limit", $"{request.Limit}", $"must be 0 with {queryOnly}")
             : ErrorMap.OutOfRange("count_by_ms", request.CountByMs, 0, request.NewestFirst ? 0 : long.MaxValue);
     }
 

@@ -4,27 +4,28 @@ using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Errors;
+using LogBroker.Server.Security;
 using LogBroker.Views;
 using WireFreshness = LogBroker.Protocol.V1.TableFreshness;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>The gRPC service logbroker.v1.Tables, which reads compacted topics by key. Only translates to broker calls.</summary>
 internal sealed class TablesService(IBroker broker)
 {
-    /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
-        var table = new ServiceTable(services, ServiceNames.Tables);
-        table.Unary<TableGetRequest, TableGetResponse>(nameof(Get), Get);
-        table.Duplex<TableGetRequest, TableStreamGetResponse>(nameof(StreamGet), StreamGet);
-        table.ServerStreaming<TableScanRequest, TableScanResponse>(nameof(Scan), Scan);
+        var table = new ServiceTable(services);
+        table.Unary(TableMethods.Get, Get);
+        table.Duplex(TableMethods.StreamGet, StreamGet);
+        table.ServerStreaming(TableMethods.Scan, Scan);
     }
 
     private async Task<TableGetResponse> Get(TableGetRequest request, ServerCallContext context)
     {
         Result<TableGetResponse> found = await FindAsync(request, AuthorizedCall.Of(context).Throttle, context.CancellationToken);
-        return found.IsOk ? found.Value : ErrorMap.Refuse<TableGetResponse>(context, found.Error);
+        return found.IsOk ? found.Value : context.Refuse<TableGetResponse>(found.Error);
     }
 
     private async Task StreamGet(

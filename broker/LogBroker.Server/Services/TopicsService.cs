@@ -5,9 +5,11 @@ using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Errors;
+using LogBroker.Server.Security;
 using LogBroker.Storage;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>The gRPC service logbroker.v1.Topics. Only translates between messages and broker calls.</summary>
 internal sealed class TopicsService(IBroker broker)
@@ -22,17 +24,16 @@ internal sealed class TopicsService(IBroker broker)
 
     private readonly ClusterDescriptionCache _cluster = new(broker, TimeProvider.System);
 
-    /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
-        var table = new ServiceTable(services, ServiceNames.Topics);
-        table.Unary<CreateTopicRequest, Topic>(nameof(CreateTopic), CreateTopic);
-        table.Unary<GetTopicRequest, Topic>(nameof(GetTopic), GetTopic);
-        table.Unary<ListTopicsRequest, ListTopicsResponse>(nameof(ListTopics), ListTopics);
-        table.Unary<UpdateTopicRequest, Topic>(nameof(UpdateTopic), UpdateTopic);
-        table.Unary<DeleteTopicRequest, DeleteTopicResponse>(nameof(DeleteTopic), DeleteTopic);
-        table.Unary<AddPartitionsRequest, Topic>(nameof(AddPartitions), AddPartitions);
-        table.Unary<DeleteRecordsRequest, DeleteRecordsResponse>(nameof(DeleteRecords), DeleteRecords);
+        var table = new ServiceTable(services);
+        table.Unary(TopicMethods.CreateTopic, CreateTopic);
+        table.Unary(TopicMethods.GetTopic, GetTopic);
+        table.Unary(TopicMethods.ListTopics, ListTopics);
+        table.Unary(TopicMethods.UpdateTopic, UpdateTopic);
+        table.Unary(TopicMethods.DeleteTopic, DeleteTopic);
+        table.Unary(TopicMethods.AddPartitions, AddPartitions);
+        table.Unary(TopicMethods.DeleteRecords, DeleteRecords);
     }
 
     private async Task<Topic> CreateTopic(CreateTopicRequest request, ServerCallContext context)
@@ -40,7 +41,7 @@ internal sealed class TopicsService(IBroker broker)
         if ((ErrorMap.TooMany("config", request.Config.Count, ConfigEntriesMax)
             ?? ErrorMap.OutOfRange("request_id bytes", Encoding.UTF8.GetByteCount(request.RequestId), 0, RequestIdBytesMax)) is { } error)
         {
-            return ErrorMap.Refuse<Topic>(context, error);
+            return context.Refuse<Topic>(error);
         }
 
         var command = new CreateTopicCommand(
@@ -55,7 +56,7 @@ internal sealed class TopicsService(IBroker broker)
     {
         if ((ErrorMap.OutOfRange("page_size", request.PageSize, 0, int.MaxValue) ?? broker.NotReady) is { } error)
         {
-            return Task.FromResult(ErrorMap.Refuse<ListTopicsResponse>(context, error));
+            return Task.FromResult(context.Refuse<ListTopicsResponse>(error));
         }
 
         int size = request.PageSize == 0 ? PageSizeDefault : Math.Min(request.PageSize, PageSizeMax);
@@ -85,12 +86,12 @@ internal sealed class TopicsService(IBroker broker)
     {
         if (ErrorMap.TooMany("set", request.Set.Count, ConfigEntriesMax) is { } error)
         {
-            return ErrorMap.Refuse<Topic>(context, error);
+            return context.Refuse<Topic>(error);
         }
 
         if (request.Set.Keys.FirstOrDefault(request.Unset.Contains) is { } conflictingKey)
         {
-            return ErrorMap.Refuse<Topic>(context, ErrorMap.Invalid("unset", ShownValue.Of(conflictingKey), "is in `set` as well"));
+            return context.Refuse<Topic>(ErrorMap.Invalid("unset", ShownValue.Of(conflictingKey), "is in `set` as well"));
         }
 
         var command = new AlterTopicCommand(request.Name, request.Set, request.Unset, request.ValidateOnly)
@@ -107,8 +108,8 @@ internal sealed class TopicsService(IBroker broker)
         {
             if (!Guid.TryParseExact(request.TopicId, "N", out var guid))
             {
-                return ErrorMap.Refuse<DeleteTopicResponse>(
-                    context, ErrorMap.Invalid("topic_id", ShownValue.Of(request.TopicId), "is not 32 hex digits"));
+                return context.Refuse<DeleteTopicResponse>(
+                    ErrorMap.Invalid("topic_id", ShownValue.Of(request.TopicId), "is not 32 hex digits"));
             }
 
             id = new TopicId(guid);
@@ -117,7 +118,7 @@ internal sealed class TopicsService(IBroker broker)
         var result = await context.ChangesOf(broker).DeleteTopic(request.Name, id, request.ValidateOnly);
         return result.IsOk
             ? new DeleteTopicResponse { TopicId = result.Value.ToString() }
-            : ErrorMap.Refuse<DeleteTopicResponse>(context, result.Error);
+            : context.Refuse<DeleteTopicResponse>(result.Error);
     }
 
     private async Task<Topic> AddPartitions(AddPartitionsRequest request, ServerCallContext context) =>
@@ -129,7 +130,7 @@ internal sealed class TopicsService(IBroker broker)
     {
         if (request.Partitions.Count == 0)
         {
-            return ErrorMap.Refuse<DeleteRecordsResponse>(context, ErrorMap.Invalid("partitions", "(empty)", "must name at least one"));
+            return context.Refuse<DeleteRecordsResponse>(ErrorMap.Invalid("partitions", "(empty)", "must name at least one"));
         }
 
         var error = ErrorMap.TooMany("partitions", request.Partitions.Count, Limits.PartitionsPerFetchMax);
@@ -162,11 +163,11 @@ internal sealed class TopicsService(IBroker broker)
             }
         }
 
-        return ErrorMap.Refuse<DeleteRecordsResponse>(context, error!);
+        return context.Refuse<DeleteRecordsResponse>(error!);
     }
 
     private Topic Respond(Result<TopicDescription> result, ServerCallContext context) =>
-        result.IsOk ? ToMessage(result.Value, context.Caller) : ErrorMap.Refuse<Topic>(context, result.Error);
+        result.IsOk ? ToMessage(result.Value, context.Caller) : context.Refuse<Topic>(result.Error);
 
     private Topic ToMessage(TopicDescription topic, Caller caller, bool isBrief = false)
     {

@@ -5,9 +5,10 @@ using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Replication;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Security;
 using Wire = LogBroker.Protocol.V1;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>The gRPC service logbroker.v1.Transactions. Only translates between messages and broker calls.</summary>
 internal sealed class TransactionsService(IBroker broker, LocalNodeInfo facts)
@@ -15,16 +16,15 @@ internal sealed class TransactionsService(IBroker broker, LocalNodeInfo facts)
     private const int TimeoutMsDefault = 60_000;
     private const int PageBytes = 1024 * 1024;
 
-    /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
-        var table = new ServiceTable(services, ServiceNames.Transactions);
-        table.Unary<Wire.FindTransactionCoordinatorRequest, Wire.FindCoordinatorResponse>(nameof(FindCoordinator), FindCoordinator);
-        table.Unary<Wire.InitTransactionsRequest, Wire.TransactionalProducer>(nameof(Init), Init);
-        table.Unary<Wire.EndTransactionRequest, Wire.TransactionalProducer>(nameof(End), End);
-        table.Unary<Wire.ListTransactionsRequest, Wire.ListTransactionsResponse>(nameof(List), List);
-        table.Unary<Wire.DescribeTransactionRequest, Wire.TransactionInfo>(nameof(Describe), Describe);
-        table.Unary<Wire.AbortTransactionRequest, Wire.TransactionInfo>(nameof(Abort), Abort);
+        var table = new ServiceTable(services);
+        table.Unary(Wire.TransactionMethods.FindCoordinator, FindCoordinator);
+        table.Unary(Wire.TransactionMethods.Init, Init);
+        table.Unary(Wire.TransactionMethods.End, End);
+        table.Unary(Wire.TransactionMethods.List, List);
+        table.Unary(Wire.TransactionMethods.Describe, Describe);
+        table.Unary(Wire.TransactionMethods.Abort, Abort);
     }
 
     /// <summary>The transaction that a commit of offsets names, or null.</summary>
@@ -38,10 +38,10 @@ internal sealed class TransactionsService(IBroker broker, LocalNodeInfo facts)
         new() { TransactionalId = id, ProducerId = identity.Id.Value, ProducerEpoch = identity.Epoch };
 
     private static Wire.TransactionalProducer Respond(string id, Result<ProducerIdentity> identity, ServerCallContext context) =>
-        identity.IsOk ? ProducerOf(id, identity.Value) : ErrorMap.Refuse<Wire.TransactionalProducer>(context, identity.Error);
+        identity.IsOk ? ProducerOf(id, identity.Value) : context.Refuse<Wire.TransactionalProducer>(identity.Error);
 
     private static Wire.TransactionInfo Respond(Result<TransactionDescription> found, ServerCallContext context) =>
-        found.IsOk ? InfoOf(found.Value, context.Caller) : ErrorMap.Refuse<Wire.TransactionInfo>(context, found.Error);
+        found.IsOk ? InfoOf(found.Value, context.Caller) : context.Refuse<Wire.TransactionInfo>(found.Error);
 
     private static Wire.TransactionInfo InfoOf(TransactionDescription transaction, Caller caller) => new()
     {
@@ -91,7 +91,7 @@ internal sealed class TransactionsService(IBroker broker, LocalNodeInfo facts)
         Result<TransactionDescription[]> all = await broker.Transactions.List(context.CancellationToken);
         if (!all.IsOk)
         {
-            return ErrorMap.Refuse<Wire.ListTransactionsResponse>(context, all.Error);
+            return context.Refuse<Wire.ListTransactionsResponse>(all.Error);
         }
 
         var response = new Wire.ListTransactionsResponse();

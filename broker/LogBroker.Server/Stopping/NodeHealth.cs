@@ -2,7 +2,7 @@ using Grpc.HealthCheck;
 using LogBroker.Cluster;
 using ServingStatus = Grpc.Health.V1.HealthCheckResponse.Types.ServingStatus;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Stopping;
 
 /// <summary>The lifecycle phase of the node.</summary>
 internal enum NodePhase

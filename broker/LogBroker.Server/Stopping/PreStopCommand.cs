@@ -1,8 +1,10 @@
 using System.CommandLine;
 using System.Net;
 using System.Net.Sockets;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Process;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Stopping;
 
 /// <summary><c>logbrokerd pre-stop</c>: Kubernetes' preStop hook, which delays SIGTERM until the node is safe to stop.</summary>
 internal static class PreStopCommand

@@ -1,7 +1,10 @@
 using System.CommandLine;
 using System.Net;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Process;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Stopping;
 
 /// <summary>
 /// <c>logbrokerd probe</c>: requests a <c>/healthz</c> page from the broker that runs with the same configuration. It is the health check
@@ -36,7 +39,10 @@ internal static class ProbeCommand
     public static async Task<(bool? IsOk, string Text)> RequestAsync(EffectiveConfig config, string page)
     {
         HostPort.TryParse(config.Text(ConfigTable.ListenHttp), out var at);
-        at = at.IsWildcard ? at with { Host = IPAddress.Loopback.ToString() } : at;
+        if (at.IsWildcard)
+        {
+            at = at with { Host = IPAddress.Loopback.ToString() };
+        }
 
         // The certificate is not checked: nothing secret is sent, and it need not name this address.
         using var handler = new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false };

@@ -2,7 +2,7 @@ using LogBroker.Cluster;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Stopping;
 
 /// <summary>The probe <c>/healthz/safe-to-stop</c>. It needs no authentication, so it names no topic.</summary>
 internal static class SafeToStop

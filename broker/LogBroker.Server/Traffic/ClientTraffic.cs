@@ -7,7 +7,7 @@ using LogBroker.Queues;
 using LogBroker.Replication;
 using LogBroker.Storage;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Traffic;
 
 /// <summary>
 /// The traffic of one user and client id on one connection, by topic. Listeners report each batch that they acknowledge or send.
@@ -60,7 +60,11 @@ internal sealed class ClientTraffic(NodeTraffic node, string protocol, EndPoint?
     /// <summary>Limits a name that the client chose.</summary>
     public static string Shortened(string text) => text.Length <= ShownCharsMax ? text : text[..ShownCharsMax] + "…";
 
-    public void SetSoftware(string name, string version) => (Software, SoftwareVersion) = (Shortened(name), Shortened(version));
+    public void SetSoftware(string name, string version)
+    {
+        Software = Shortened(name);
+        SoftwareVersion = Shortened(version);
+    }
 
     /// <summary>Takes the software from the first product of a user-agent header, such as <c>grpc-go/1.64.0</c>.</summary>
     public void SetUserAgent(string header)

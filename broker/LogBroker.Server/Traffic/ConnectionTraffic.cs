@@ -1,6 +1,6 @@
 using System.Net;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Traffic;
 
 /// <summary>The users and client ids of one connection. Usually it has one, but a proxy may share it among clients. Thread-safe.</summary>
 internal sealed class ConnectionTraffic(NodeTraffic node, string protocol, EndPoint? address) : IDisposable
@@ -23,7 +23,12 @@ internal sealed class ConnectionTraffic(NodeTraffic node, string protocol, EndPo
 
         lock (_lock)
         {
-            (user, clientId) = _clients.Length < ClientsMax ? (user, clientId) : ("", "");
+            if (_clients.Length >= ClientsMax)
+            {
+                user = "";
+                clientId = "";
+            }
+
             if (Find(user, clientId) is not { } client)
             {
                 client = new ClientTraffic(node, protocol, address, user, clientId);
@@ -38,13 +43,15 @@ internal sealed class ConnectionTraffic(NodeTraffic node, string protocol, EndPo
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         lock (_lock)
         {
             _isClosed = true;
-            Array.ForEach(_clients, node.Close);
+            foreach (ClientTraffic client in _clients)
+            {
+                node.Close(client);
+            }
         }
     }
 

@@ -1,6 +1,6 @@
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Traffic;
 
 /// <summary>
 /// The clients of this node: those that are connected, and recently closed ones that had traffic. It limits their counters, of which a
@@ -65,7 +65,8 @@ internal sealed class NodeTraffic
         client.IsClosed = true;
         lock (_lock)
         {
-            if (_open.Remove(client) && client.TopicCount is > 0 and var topics)
+            int topics = client.TopicCount;
+            if (_open.Remove(client) && topics > 0)
             {
                 _closed.Enqueue((client, topics));
                 _closedTopics += topics;

@@ -1,6 +1,6 @@
 using LogBroker.Protocol.V1;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Traffic;
 
 /// <summary>Records and bytes that a client has written and read.</summary>
 internal readonly record struct TrafficTotals(long RecordsIn, long BytesIn, long RecordsOut, long BytesOut);
@@ -66,11 +66,17 @@ internal sealed class TopicTraffic(long startedMs)
         {
             if (nowMs - _newer.AtMs >= WindowMs)
             {
-                (_older, _newer) = (_newer, (_totals, nowMs));
+                _older = _newer;
+                _newer = (_totals, nowMs);
             }
 
-            (TrafficChange change, _change) = (_change, default);
-            ActiveMs = change == default ? ActiveMs : nowMs;
+            TrafficChange change = _change;
+            _change = default;
+            if (change != default)
+            {
+                ActiveMs = nowMs;
+            }
+
             return change;
         }
     }
@@ -79,7 +85,8 @@ internal sealed class TopicTraffic(long startedMs)
     {
         lock (_lock)
         {
-            (TrafficTotals before, double seconds) = (_older.Totals, Math.Max(nowMs - _older.AtMs, ElapsedMsMin) / 1000.0);
+            TrafficTotals before = _older.Totals;
+            double seconds = Math.Max(nowMs - _older.AtMs, ElapsedMsMin) / 1000.0;
             return new TopicRates
             {
                 Topic = topic,

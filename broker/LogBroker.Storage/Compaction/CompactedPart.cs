@@ -20,9 +20,15 @@ internal sealed class CompactedPart
         IStateStore state = log.Env.State;
         _tombstonesDroppedUpTo = RecoveryCheckpoint.LoadTombstonesDropped(state, log.Id).Value;
         _cleanedUpto = RecoveryCheckpoint.LoadCleanedUpto(state, log.Id).Value;
-        _tombstonesExpireMs = RecoveryCheckpoint.LoadTombstonesExpiry(state, log.Id) is { } known && known.CleanedUpto == CleanedUpto
-            ? known.EndMs
-            : CleanedUpto > Offset.Zero ? TombstonesEndUnknownMs : 0;
+        if (RecoveryCheckpoint.LoadTombstonesExpiry(state, log.Id) is { } known && known.CleanedUpto == CleanedUpto)
+        {
+            _tombstonesExpireMs = known.EndMs;
+        }
+        else
+        {
+            _tombstonesExpireMs = CleanedUpto > Offset.Zero ? TombstonesEndUnknownMs : 0;
+        }
+
         _supersededUpto = Math.Max(_cleanedUpto, RecoveryCheckpoint.LoadSupersededUpto(state, log.Id).Value);
     }
 

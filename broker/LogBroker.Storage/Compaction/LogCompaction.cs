@@ -48,7 +48,10 @@ internal sealed class LogCompaction(
             }
 
             dirty += segment.Bytes;
-            oldestMs = oldestMs < 0 ? segment.FirstAppendMs : oldestMs;
+            if (oldestMs < 0)
+            {
+                oldestMs = segment.FirstAppendMs;
+            }
         }
 
         bool isOld = oldestMs >= 0 && nowMs - oldestMs > log.Config.CompactionLagMsMax;

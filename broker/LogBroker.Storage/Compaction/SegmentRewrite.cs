@@ -241,7 +241,8 @@ internal sealed class SegmentRewrite : IDisposable
         if (!extendsEmptyRange)
         {
             FlushEmpty();
-            (_emptyEpoch, _emptyFrom) = (batch.LeaderEpoch, batch.BaseOffset);
+            _emptyEpoch = batch.LeaderEpoch;
+            _emptyFrom = batch.BaseOffset;
         }
         else
         {

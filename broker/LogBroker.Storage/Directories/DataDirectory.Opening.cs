@@ -148,7 +148,17 @@ public sealed partial class DataDirectory
 
     private static string? ParentOf(string path)
     {
+        if (path is "/" or ".")
+        {
+            return null;
+        }
+
         int end = path.LastIndexOf('/');
-        return path is "/" or "." ? null : end < 0 ? "." : end == 0 ? "/" : path[..end];
+        return end switch
+        {
+            < 0 => ".",
+            0 => "/",
+            _ => path[..end],
+        };
     }
 }

@@ -128,7 +128,11 @@ public sealed partial class DataDirectory : IDisposable
     /// <returns>The directory, or an error that says file, reason and remedy.</returns>
     public static Result<DataDirectory> Open(IDisk disk, string path, DataDirectoryOptions options)
     {
-        path = path.Length > 1 ? path.TrimEnd('/') : path;
+        if (path.Length > 1)
+        {
+            path = path.TrimEnd('/');
+        }
+
         try
         {
             CreateWithParents(disk, path);

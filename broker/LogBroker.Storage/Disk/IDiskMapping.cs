@@ -6,10 +6,12 @@ namespace LogBroker.Storage;
 public readonly record struct MappingLimit(int Count, string Reason)
 {
     /// <summary>Lowers the limit of the system to the configured one.</summary>
-    public MappingLimit AtMost(int configured) =>
-        configured == 0 ? new(0, "Storage:Reads is copied")
-        : configured < Count ? new(configured, $"Storage:MaxMappings is {configured}")
-        : this;
+    public MappingLimit AtMost(int configured) => configured switch
+    {
+        0 => new(0, "Storage:Reads is copied"),
+        _ when configured < Count => new(configured, $"Storage:MaxMappings is {configured}"),
+        _ => this,
+    };
 }
 
 /// <summary>

@@ -16,7 +16,6 @@ public sealed class ProcessExit : IFatalFailure
     /// <summary>EX_IOERR of sysexits: an input or output error.</summary>
     public const int ExitCode = 74;
 
-    /// <inheritdoc/>
     public void Fail(string what, Exception cause)
     {
         string line = $"LogBroker stopped: {what}: {cause.Message}. Nothing was acknowledged after this. "

@@ -114,7 +114,11 @@ internal sealed class OpenFiles(IDisk disk, IFatalFailure fatal, int filesMax)
         int skips = 0;
         for (int probes = 2 * _open.Count; probes > 0 && skips < UnsyncedSkipsMax; probes--)
         {
-            _clockHand = _clockHand < _open.Count ? _clockHand : 0;
+            if (_clockHand >= _open.Count)
+            {
+                _clockHand = 0;
+            }
+
             SegmentFile file = _open[_clockHand];
             if (!file.ClearRecentlyUsed() && TryClose(file, evenUnsynced))
             {
@@ -122,7 +126,11 @@ internal sealed class OpenFiles(IDisk disk, IFatalFailure fatal, int filesMax)
                 return true;
             }
 
-            skips += !evenUnsynced && file.IsUnsynced ? 1 : 0;
+            if (!evenUnsynced && file.IsUnsynced)
+            {
+                skips++;
+            }
+
             _clockHand++;
         }
 

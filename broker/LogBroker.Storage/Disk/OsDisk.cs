@@ -14,7 +14,6 @@ public sealed class OsDisk : IDisk
     private const int ModeFile = 0b110_100_000;
     private const int ModeDirectory = 0b111_101_000;
 
-    /// <inheritdoc/>
     public IDiskFile Open(string path, DiskAccess access)
     {
         int flags = access switch
@@ -30,13 +29,10 @@ public sealed class OsDisk : IDisk
         return new OsDiskFile(path, handle);
     }
 
-    /// <inheritdoc/>
     public bool FileExists(string path) => File.Exists(path);
 
-    /// <inheritdoc/>
     public bool DirectoryExists(string path) => Directory.Exists(path);
 
-    /// <inheritdoc/>
     public IReadOnlyList<DiskEntry> List(string directory)
     {
         var entries = new List<DiskEntry>();
@@ -45,7 +41,6 @@ public sealed class OsDisk : IDisk
         return entries;
     }
 
-    /// <inheritdoc/>
     public void Scan(string directory, Action<DiskEntry> add)
     {
         try
@@ -65,7 +60,6 @@ public sealed class OsDisk : IDisk
         }
     }
 
-    /// <inheritdoc/>
     public void CreateDirectory(string path)
     {
         if (Posix.MkDir(path, ModeDirectory) != 0)
@@ -78,10 +72,8 @@ public sealed class OsDisk : IDisk
         }
     }
 
-    /// <inheritdoc/>
     public void DeleteDirectory(string path) => Require(Posix.RmDir(path), "rmdir", path);
 
-    /// <inheritdoc/>
     public void DeleteFile(string path)
     {
         if (Posix.Unlink(path) != 0)
@@ -94,10 +86,8 @@ public sealed class OsDisk : IDisk
         }
     }
 
-    /// <inheritdoc/>
     public void Rename(string from, string to) => Require(Posix.Rename(from, to), "rename", from);
 
-    /// <inheritdoc/>
     public void SyncDirectory(string path)
     {
         int handle = OpenHandle(path, Posix.OpenReadOnly, "open");
@@ -110,24 +100,20 @@ public sealed class OsDisk : IDisk
         }
     }
 
-    /// <inheritdoc/>
     public DiskSpace Space(string path)
     {
         var drive = new DriveInfo(path);
         return new DiskSpace(drive.AvailableFreeSpace, drive.TotalSize);
     }
 
-    /// <inheritdoc/>
     public long CreationTimeOf(string path) =>
         Posix.StatX(Posix.AtWorkingDirectory, path, 0, Posix.StatBirth, out Posix.FileStatus status) == 0
             && (status.Mask & Posix.StatBirth) != 0
             ? (status.BirthSeconds * 1_000_000_000) + status.BirthNanoseconds
             : 0;
 
-    /// <inheritdoc/>
     public MappingLimit MappingLimitOf(string directory) => OsMappingLimit.Of(directory);
 
-    /// <inheritdoc/>
     public IDisposable? TryLock(string path)
     {
         int handle = OpenHandle(path, Posix.OpenReadWrite | Posix.OpenCreate, "open");

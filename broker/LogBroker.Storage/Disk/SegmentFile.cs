@@ -270,7 +270,8 @@ internal sealed class SegmentFile : IDiskFile
             {
                 Invariant.Require(_callsInFlight <= 0);
                 _isPinned = true;
-                (open, _file) = (_file, null);
+                open = _file;
+                _file = null;
                 Volatile.Write(ref _callsInFlight, NotOpen);
             }
         }

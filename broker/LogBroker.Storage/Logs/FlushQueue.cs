@@ -52,7 +52,6 @@ public sealed class FlushQueue : IWorker, IDisposable
     /// <summary>The number of group commits that synced something.</summary>
     public long FlushCount => Volatile.Read(ref _flushes);
 
-    /// <inheritdoc/>
     public bool HasWork
     {
         get
@@ -64,7 +63,6 @@ public sealed class FlushQueue : IWorker, IDisposable
         }
     }
 
-    /// <inheritdoc/>
     public long StepsDone => FlushCount + Volatile.Read(ref _syncs);
 
     /// <summary>Creates a disk's queue. With a thread, it starts immediately.</summary>

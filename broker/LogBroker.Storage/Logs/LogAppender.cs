@@ -77,7 +77,12 @@ internal sealed class LogAppender(
                 log.RaiseFormat();
             }
 
-            tail = log.Map.Tail is not { } active ? roller.StartSegment() : active.IsClosed ? roller.Roll() : active;
+            tail = log.Map.Tail switch
+            {
+                null => roller.StartSegment(),
+                { IsClosed: true } => roller.Roll(),
+                { } active => active,
+            };
             tailWriter.Write(tail, bytes);
         }
         catch (DiskFullException)

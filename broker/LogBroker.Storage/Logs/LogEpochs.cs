@@ -68,7 +68,12 @@ public sealed class LogEpochs
     public Offset? EndOf(Epoch epoch, Offset logEnd)
     {
         int at = IndexOf(epoch);
-        return at < 0 ? null : at == _markers.Length - 1 ? logEnd : _markers[at + 1].Start;
+        if (at < 0)
+        {
+            return null;
+        }
+
+        return at == _markers.Length - 1 ? logEnd : _markers[at + 1].Start;
     }
 
     /// <summary>The greatest known epoch below the given one, which need not be known; else <see cref="Epoch.None"/>.</summary>

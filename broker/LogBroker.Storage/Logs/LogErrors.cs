@@ -65,7 +65,6 @@ public sealed record LogDamage(string File, long Position, string Reason)
     /// </summary>
     public bool IsTailAbandoned { get; init; }
 
-    /// <inheritdoc/>
     public override string ToString() => $"{File} at byte {Position}: {Reason}";
 }
 

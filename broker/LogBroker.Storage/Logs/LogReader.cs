@@ -121,11 +121,13 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
         Result<LogSlice> read = Read(offset > log.Bounds.LogStart ? offset - 1 : log.Bounds.LogStart, log.Bounds.End, bytesMax: 1);
         using LogSlice? slice = read.IsOk ? read.Value : null;
         SegmentMap map = log.Map;
-        return slice is SegmentSlice found
-            ? map.Segments.Where(segment => segment.Base >= found.Segment.Base).Sum(static segment => segment.Bytes)
-                - found.Start - (found.NextOffset <= offset ? found.Length : 0)
-            : offset >= log.Bounds.End ? 0
-            : map.Segments.Skip(map.IndexOf(offset)).Sum(static segment => segment.Bytes);
+        if (slice is SegmentSlice found)
+        {
+            long bytes = map.Segments.Where(segment => segment.Base >= found.Segment.Base).Sum(static segment => segment.Bytes);
+            return bytes - found.Start - (found.NextOffset <= offset ? found.Length : 0);
+        }
+
+        return offset >= log.Bounds.End ? 0 : map.Segments.Skip(map.IndexOf(offset)).Sum(static segment => segment.Bytes);
     }
 
     public bool IsProbablyCold(Offset from, int bytesMax)

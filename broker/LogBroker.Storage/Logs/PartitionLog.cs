@@ -269,8 +269,18 @@ public sealed class PartitionLog : IDisposable
     public long AppendedMsOf(Offset offset, long timestampMs) => _appendTimes.Find(offset, timestampMs) ?? Math.Max(0, timestampMs);
 
     /// <summary>A time by which a record had been appended: the last append to its segment. Null if unknown. Any thread.</summary>
-    public long? AppendedByMs(Offset offset) =>
-        _log.Map is var map && map.IndexOf(offset) is >= 0 and var at && map.Segments[at].LastAppendMs is >= 0 and var ms ? ms : null;
+    public long? AppendedByMs(Offset offset)
+    {
+        SegmentMap map = _log.Map;
+        int index = map.IndexOf(offset);
+        if (index < 0)
+        {
+            return null;
+        }
+
+        long appendedMs = map.Segments[index].LastAppendMs;
+        return appendedMs >= 0 ? appendedMs : null;
+    }
 
     /// <summary>The bytes from a committed offset to the end; whole segments if it cannot be read. May block. Any thread.</summary>
     public long BytesFrom(Offset offset) => _reader.BytesFrom(offset);

@@ -57,7 +57,8 @@ internal struct MappedRange(Segment segment)
 
         if (!extendsRange)
         {
-            (_start, _populatedAt) = (at, _segment.Env.Time.GetTimestamp());
+            _start = at;
+            _populatedAt = _segment.Env.Time.GetTimestamp();
         }
 
         _end = end;

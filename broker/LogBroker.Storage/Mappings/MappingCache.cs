@@ -26,7 +26,11 @@ public sealed class MappingCache
 
     private int _hasLoggedExhaustion;
 
-    internal MappingCache(LogEnvironment env, int countMax) => (_env, _countMax) = (env, countMax);
+    internal MappingCache(LogEnvironment env, int countMax)
+    {
+        _env = env;
+        _countMax = countMax;
+    }
 
     /// <summary>The number of mappings.</summary>
     public int Count => _count;

@@ -154,7 +154,8 @@ internal sealed class BlockingCall(TimeProvider time, Action<BlockingCall> work)
     {
         lock (_gate)
         {
-            (Buffer, _progressAt) = (buffer, time.GetTimestamp());
+            Buffer = buffer;
+            _progressAt = time.GetTimestamp();
         }
 
         work(this);

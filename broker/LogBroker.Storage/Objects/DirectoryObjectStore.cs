@@ -41,17 +41,13 @@ public sealed class DirectoryObjectStore(IDisk disk, DirectoryStoreSettings sett
 
     private readonly BlockingCalls _calls = new(settings.Path, settings.StallTimeout, time);
 
-    /// <inheritdoc/>
     public string Url => settings.Path;
 
-    /// <inheritdoc/>
     public bool CanBeUnmounted => true;
 
-    /// <inheritdoc/>
     public Task Put(string key, ReadOnlyMemory<byte> content, CancellationToken cancellation) =>
         Run("write", key, (call, path) => Write(call, path, content), cancellation);
 
-    /// <inheritdoc/>
     public Task<int> Read(string key, long position, Memory<byte> destination, CancellationToken cancellation) =>
         Run("read", key, (call, path) =>
         {
@@ -66,11 +62,9 @@ public sealed class DirectoryObjectStore(IDisk disk, DirectoryStoreSettings sett
             return done;
         }, cancellation);
 
-    /// <inheritdoc/>
     public Task List(string prefix, KeyRange range, Func<StoredObject, bool> take, CancellationToken cancellation) =>
         Run("list", prefix.TrimEnd('/'), (call, path) => Collect(call, path, range, take), cancellation);
 
-    /// <inheritdoc/>
     public Task Delete(string key, CancellationToken cancellation) => Run("delete", key, (_, path) =>
     {
         RequireRoot();
@@ -88,7 +82,6 @@ public sealed class DirectoryObjectStore(IDisk disk, DirectoryStoreSettings sett
         return true;
     }, cancellation);
 
-    /// <inheritdoc/>
     public void Dispose() => _calls.Dispose();
 
     private static string ParentOf(string path) => path[..Math.Max(1, path.LastIndexOfAny(['/', Path.DirectorySeparatorChar]))];
@@ -159,8 +152,13 @@ public sealed class DirectoryObjectStore(IDisk disk, DirectoryStoreSettings sett
 
     private void RequireSpace(int bytes)
     {
-        if (settings.Headroom is { } guard && bytes > MarkerBytesMax && guard.Space is var space
-            && space.FreeBytes - bytes < guard.HeadroomBytes(space.TotalBytes))
+        if (settings.Headroom is not { } guard || bytes <= MarkerBytesMax)
+        {
+            return;
+        }
+
+        var space = guard.Space;
+        if (space.FreeBytes - bytes < guard.HeadroomBytes(space.TotalBytes))
         {
             throw new ObjectStoreException(
                 $"{Url} is on the data disk, where another {bytes} bytes would use the space that Storage:DiskHeadroom keeps free; "

@@ -28,20 +28,16 @@ public sealed class PortableDisk : IDisk
     /// <summary>Uses Windows rename and delete semantics on any system.</summary>
     internal PortableDisk(WindowsNames? windows) => _windows = windows;
 
-    /// <inheritdoc/>
     public IDiskFile Open(string path, DiskAccess access) => Change("open", path, at => new PortableFile(path, File.OpenHandle(
         at,
         access == DiskAccess.CreateNew ? FileMode.CreateNew : FileMode.Open,
         access == DiskAccess.ReadOnly ? FileAccess.Read : FileAccess.ReadWrite,
         Shared)));
 
-    /// <inheritdoc/>
     public bool FileExists(string path) => File.Exists(SystemPath(path));
 
-    /// <inheritdoc/>
     public bool DirectoryExists(string path) => Directory.Exists(SystemPath(path));
 
-    /// <inheritdoc/>
     public IReadOnlyList<DiskEntry> List(string directory)
     {
         try
@@ -60,14 +56,11 @@ public sealed class PortableDisk : IDisk
         }
     }
 
-    /// <inheritdoc/>
     public void CreateDirectory(string path) => Change(
         "mkdir", path, at => OperatingSystem.IsWindows() ? Directory.CreateDirectory(at) : Directory.CreateDirectory(at, DirectoryMode));
 
-    /// <inheritdoc/>
     public void DeleteDirectory(string path) => Change("rmdir", path, at => Directory.Delete(at));
 
-    /// <inheritdoc/>
     public void DeleteFile(string path)
     {
         if (FileExists(path))
@@ -76,14 +69,12 @@ public sealed class PortableDisk : IDisk
         }
     }
 
-    /// <inheritdoc/>
     public void Rename(string from, string to)
     {
         Action<string, string> rename = _windows is null ? Move : _windows.Rename;
         Change("rename", from, at => rename(at, SystemPath(to)));
     }
 
-    /// <inheritdoc/>
     public void SyncDirectory(string path)
     {
         if (!OperatingSystem.IsWindows())
@@ -102,7 +93,6 @@ public sealed class PortableDisk : IDisk
         }
     }
 
-    /// <inheritdoc/>
     public DiskSpace Space(string path)
     {
         string full = Path.GetFullPath(path);
@@ -115,13 +105,11 @@ public sealed class PortableDisk : IDisk
         return new DiskSpace(drive.AvailableFreeSpace, drive.TotalSize);
     }
 
-    /// <inheritdoc/>
     /// <remarks>On Linux, .NET returns the time of the last change instead.</remarks>
     public long CreationTimeOf(string path) => !OperatingSystem.IsLinux() && DirectoryExists(path)
         ? (Directory.GetCreationTimeUtc(SystemPath(path)) - DateTime.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick
         : 0;
 
-    /// <inheritdoc/>
     /// <remarks>Also repairs renames that a crash interrupted, because the lock gives exclusive use of the directory.</remarks>
     public IDisposable? TryLock(string path) => Change("flock", path, at =>
     {

@@ -149,7 +149,8 @@ internal sealed class PortableFile(string path, SafeFileHandle handle) : IDiskFi
         {
             for (int count; (count = ReadStored(from, buffer)) > 0; from += count)
             {
-                if (buffer.AsSpan(0, count).IndexOfAnyExcept((byte)0) is >= 0 and var first)
+                int first = buffer.AsSpan(0, count).IndexOfAnyExcept((byte)0);
+                if (first >= 0)
                 {
                     return from + first;
                 }
@@ -170,8 +171,14 @@ internal sealed class PortableFile(string path, SafeFileHandle handle) : IDiskFi
         try
         {
             int done = 0;
-            while (done < destination.Length && RandomAccess.Read(handle, destination[done..], at + done) is > 0 and var count)
+            while (done < destination.Length)
             {
+                int count = RandomAccess.Read(handle, destination[done..], at + done);
+                if (count == 0)
+                {
+                    break;
+                }
+
                 done += count;
             }
 

@@ -66,7 +66,11 @@ internal sealed class LogScan(RecoveringLog log, TailTruncation truncation, LogO
             }
 
             segment.OnRecovered(scanner.NextPosition, log.End, endsWithRecord: !batch.IsEpochRow);
-            records = batch.IsEpochRow ? records : (scanner.NextPosition, log.Epochs);
+            if (!batch.IsEpochRow)
+            {
+                records = (scanner.NextPosition, log.Epochs);
+            }
+
             CheckAgainstCheckpoint(segment, scanner.NextPosition);
             ReportProgress(segment, scanner.NextPosition, at, bases.Count);
         }

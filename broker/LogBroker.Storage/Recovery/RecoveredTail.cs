@@ -19,9 +19,12 @@ internal sealed class RecoveredTail(RecoveringLog log)
     {
         foreach (Segment segment in log.Segments)
         {
-            long from = log.Checkpoint is null || segment.Base > log.Checkpoint.FileBase ? 0
-                : segment.Base == log.Checkpoint.FileBase ? log.Checkpoint.FileBytes
-                : segment.Bytes;
+            long from = 0;
+            if (log.Checkpoint is { } checkpoint && segment.Base <= checkpoint.FileBase)
+            {
+                from = segment.Base == checkpoint.FileBase ? checkpoint.FileBytes : segment.Bytes;
+            }
+
             if (from >= segment.Bytes)
             {
                 continue;

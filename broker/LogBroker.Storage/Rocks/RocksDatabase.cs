@@ -129,7 +129,6 @@ internal sealed class RocksDatabase : SafeHandleZeroOrMinusOneIsInvalid
     public RocksIterator NewIterator(bool fillsCache = true) =>
         new(new Reference(this), _database.NewIterator(readOptions: fillsCache ? _read : _readUncached));
 
-    /// <inheritdoc/>
     protected override bool ReleaseHandle()
     {
         _database.Dispose();

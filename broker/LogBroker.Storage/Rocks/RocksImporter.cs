@@ -21,8 +21,11 @@ internal sealed class RocksImporter : INativeLibImporter
 
     public nint GetProcAddress(nint lib, string entryPoint) => NativeLibrary.TryGetExport(lib, entryPoint, out nint address) ? address : 0;
 
-    public object? GetDelegate(nint lib, string entryPoint, Type delegateType) =>
-        GetProcAddress(lib, entryPoint) is not 0 and var address ? Marshal.GetDelegateForFunctionPointer(address, delegateType) : null;
+    public object? GetDelegate(nint lib, string entryPoint, Type delegateType)
+    {
+        nint address = GetProcAddress(lib, entryPoint);
+        return address == 0 ? null : Marshal.GetDelegateForFunctionPointer(address, delegateType);
+    }
 
     public void FreeLibrary(nint lib) => NativeLibrary.Free(lib);
 }

@@ -20,7 +20,15 @@ internal sealed class RocksIterator(RocksDatabase.Reference database, Iterator i
     /// <summary>Moves to a key, or to the first one after it.</summary>
     public void Seek(ReadOnlySpan<byte> key)
     {
-        _ = key.IsEmpty ? iterator.SeekToFirst() : iterator.Seek(key);
+        if (key.IsEmpty)
+        {
+            iterator.SeekToFirst();
+        }
+        else
+        {
+            iterator.Seek(key);
+        }
+
         UpdateValid();
     }
 

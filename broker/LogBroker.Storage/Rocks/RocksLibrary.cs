@@ -9,11 +9,25 @@ public static class RocksLibrary
     private static readonly Lazy<Exception?> LoadError = new(TryLoad);
 
     /// <summary>The message for a native library that cannot be loaded.</summary>
-    public static string Missing =>
-        OperatingSystem.IsWindows() ? MissingMessage("rocksdb.dll", "Windows on x64; on Arm, run the x64 version of .NET")
-        : OperatingSystem.IsMacOS() ? MissingMessage("librocksdb.dylib", "macOS on x64 or arm64")
-        : RocksImporter.LibraryName == "rocksdb" ? MissingMessage("librocksdb.so", "Linux with glibc 2.34 or newer")
-        : MissingMessage("librocksdb-musl.so", "Linux with musl on x64 or arm64");
+    public static string Missing
+    {
+        get
+        {
+            if (OperatingSystem.IsWindows())
+            {
+                return MissingMessage("rocksdb.dll", "Windows on x64; on Arm, run the x64 version of .NET");
+            }
+
+            if (OperatingSystem.IsMacOS())
+            {
+                return MissingMessage("librocksdb.dylib", "macOS on x64 or arm64");
+            }
+
+            return RocksImporter.LibraryName == "rocksdb"
+                ? MissingMessage("librocksdb.so", "Linux with glibc 2.34 or newer")
+                : MissingMessage("librocksdb-musl.so", "Linux with musl on x64 or arm64");
+        }
+    }
 
     /// <summary>Starts loading on another thread. Opening a store waits for that thread, and reports its failure.</summary>
     public static void LoadInBackground() => new Thread(() => _ = LoadError.Value) { IsBackground = true, Name = "rocksdb-load" }.Start();

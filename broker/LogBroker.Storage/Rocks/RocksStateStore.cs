@@ -44,7 +44,6 @@ public sealed class RocksStateStore : IStateStore
     /// <exception cref="DiskFailedException">A file operation failed.</exception>
     public static RocksStateStore Open(string directory) => new(directory, OpenState.In(directory));
 
-    /// <inheritdoc/>
     public byte[]? Get(ReadOnlySpan<byte> key)
     {
         _inUse.EnterReadLock();
@@ -58,7 +57,6 @@ public sealed class RocksStateStore : IStateStore
         }
     }
 
-    /// <inheritdoc/>
     public void Write(StateBatch batch, bool sync)
     {
         long number = 0;
@@ -93,7 +91,6 @@ public sealed class RocksStateStore : IStateStore
         }
     }
 
-    /// <inheritdoc/>
     public IReadOnlyList<KeyValuePair<byte[], byte[]>> Scan(ReadOnlySpan<byte> prefix)
     {
         _inUse.EnterReadLock();
@@ -118,7 +115,6 @@ public sealed class RocksStateStore : IStateStore
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         _open.Dispose();

@@ -17,10 +17,8 @@ public sealed class RocksTableStore : ITableStore
     /// <exception cref="DiskFailedException">A file operation failed.</exception>
     public static RocksTableStore Open(string directory) => new(RocksStore.Open(directory, servesLookups: true));
 
-    /// <inheritdoc/>
     public byte[]? Get(ReadOnlySpan<byte> key) => _store.Get(key);
 
-    /// <inheritdoc/>
     public bool Has(ReadOnlySpan<byte> key)
     {
         try
@@ -33,10 +31,8 @@ public sealed class RocksTableStore : ITableStore
         }
     }
 
-    /// <inheritdoc/>
     public void Write(StateBatch batch) => _store.Write(batch, isLogged: false);
 
-    /// <inheritdoc/>
     public void Clear(ReadOnlySpan<byte> prefix)
     {
         try
@@ -52,7 +48,6 @@ public sealed class RocksTableStore : ITableStore
         }
     }
 
-    /// <inheritdoc/>
     public IReadOnlyList<KeyValuePair<byte[], byte[]>> Scan(
         ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, int entriesMax, long bytesMax)
     {
@@ -82,7 +77,6 @@ public sealed class RocksTableStore : ITableStore
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose() => _store.Dispose();
 
     /// <summary>The first key after all keys with this prefix.</summary>

@@ -185,7 +185,8 @@ internal sealed class AppendTimes
             double ratio = (_marks[i + 1].Ms - _marks[i - 1].Ms) / (double)(nowMs - _marks[i - 1].Ms + StepMs);
             if (ratio < smallestRatio)
             {
-                (bestIndex, smallestRatio) = (i, ratio);
+                bestIndex = i;
+                smallestRatio = ratio;
             }
         }
 

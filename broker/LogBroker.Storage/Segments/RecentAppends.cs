@@ -16,7 +16,8 @@ internal struct RecentAppends
         long now = time.GetTimestamp();
         if (now >= _expiresAt)
         {
-            (_from, _expiresAt) = (at, now + time.TimestampFrequency);
+            _from = at;
+            _expiresAt = now + time.TimestampFrequency;
         }
     }
 

@@ -56,7 +56,10 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
                 next = batchEnd;
                 position += totalBytes;
                 hasRecords |= !isEmpty;
-                position = hasRecords ? SkipVerified(ref window, start, position, limit, bytesMax, ref next) : position;
+                if (hasRecords)
+                {
+                    position = SkipVerified(ref window, start, position, limit, bytesMax, ref next);
+                }
             }
 
             if (position == start)
@@ -112,7 +115,11 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
 
                 Offset batchEnd = batch.NextOffset;
                 CheckBytes(ref window, batch.Crc, position, totalBytes);
-                next = isMarker ? next : batchEnd;
+                if (!isMarker)
+                {
+                    next = batchEnd;
+                }
+
                 position += totalBytes;
             }
 

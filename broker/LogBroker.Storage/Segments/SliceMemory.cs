@@ -8,9 +8,17 @@ public readonly ref struct SliceMemory
     private readonly SegmentSlice? _slice;
     private readonly byte[]? _rented;
 
-    internal SliceMemory(SegmentSlice slice, ReadOnlyMemory<byte> mapped) => (_slice, Bytes) = (slice, mapped);
+    internal SliceMemory(SegmentSlice slice, ReadOnlyMemory<byte> mapped)
+    {
+        _slice = slice;
+        Bytes = mapped;
+    }
 
-    internal SliceMemory(byte[] rented, int length) => (_rented, Bytes) = (rented, rented.AsMemory(0, length));
+    internal SliceMemory(byte[] rented, int length)
+    {
+        _rented = rented;
+        Bytes = rented.AsMemory(0, length);
+    }
 
     /// <summary>The batches. No reference to them may outlive the disposal.</summary>
     public ReadOnlyMemory<byte> Bytes { get; }

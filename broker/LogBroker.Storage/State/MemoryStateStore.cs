@@ -6,7 +6,6 @@ public sealed class MemoryStateStore : IStateStore
     private readonly Lock _gate = new();
     private readonly SortedDictionary<byte[], byte[]> _values = new(StateKeyOrder.Instance);
 
-    /// <inheritdoc/>
     public byte[]? Get(ReadOnlySpan<byte> key)
     {
         byte[] wanted = key.ToArray();
@@ -16,7 +15,6 @@ public sealed class MemoryStateStore : IStateStore
         }
     }
 
-    /// <inheritdoc/>
     public void Write(StateBatch batch, bool sync)
     {
         lock (_gate)
@@ -25,7 +23,6 @@ public sealed class MemoryStateStore : IStateStore
         }
     }
 
-    /// <inheritdoc/>
     public IReadOnlyList<KeyValuePair<byte[], byte[]>> Scan(ReadOnlySpan<byte> prefix)
     {
         byte[] wanted = prefix.ToArray();
@@ -39,7 +36,6 @@ public sealed class MemoryStateStore : IStateStore
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
     }
@@ -51,6 +47,5 @@ public sealed class StateKeyOrder : IComparer<byte[]>
     /// <summary>The only instance.</summary>
     public static StateKeyOrder Instance { get; } = new();
 
-    /// <inheritdoc/>
     public int Compare(byte[]? x, byte[]? y) => x.AsSpan().SequenceCompareTo(y);
 }

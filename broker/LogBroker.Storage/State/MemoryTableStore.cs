@@ -6,7 +6,6 @@ public sealed class MemoryTableStore : ITableStore
     private readonly Lock _gate = new();
     private readonly SortedList<byte[], byte[]> _values = new(StateKeyOrder.Instance);
 
-    /// <inheritdoc/>
     public byte[]? Get(ReadOnlySpan<byte> key)
     {
         lock (_gate)
@@ -16,7 +15,6 @@ public sealed class MemoryTableStore : ITableStore
         }
     }
 
-    /// <inheritdoc/>
     public bool Has(ReadOnlySpan<byte> key)
     {
         lock (_gate)
@@ -26,7 +24,6 @@ public sealed class MemoryTableStore : ITableStore
         }
     }
 
-    /// <inheritdoc/>
     public void Write(StateBatch batch)
     {
         lock (_gate)
@@ -35,7 +32,6 @@ public sealed class MemoryTableStore : ITableStore
         }
     }
 
-    /// <inheritdoc/>
     public void Clear(ReadOnlySpan<byte> prefix)
     {
         lock (_gate)
@@ -48,7 +44,6 @@ public sealed class MemoryTableStore : ITableStore
         }
     }
 
-    /// <inheritdoc/>
     public IReadOnlyList<KeyValuePair<byte[], byte[]>> Scan(
         ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, int entriesMax, long bytesMax)
     {
@@ -79,7 +74,6 @@ public sealed class MemoryTableStore : ITableStore
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
     }

@@ -107,7 +107,6 @@ public sealed class StorageMetrics : IDisposable
     /// <summary>Bytes that <see cref="LogSlice.Send"/> sent.</summary>
     public Counter<long> ZeroCopyBytes { get; }
 
-    /// <inheritdoc/>
     public void Dispose() => _meter.Dispose();
 
     private Histogram<double> Seconds(string name, string description, InstrumentAdvice<double> buckets) =>

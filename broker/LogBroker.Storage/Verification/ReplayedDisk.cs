@@ -39,34 +39,24 @@ public sealed class ReplayedDisk : IDisk, IDisposable
         return pieces.Length == 0 ? file : new ReplayedFile(file, pieces);
     }
 
-    /// <inheritdoc/>
     public bool FileExists(string path) => _disk.FileExists(path);
 
-    /// <inheritdoc/>
     public bool DirectoryExists(string path) => _disk.DirectoryExists(path);
 
-    /// <inheritdoc/>
     public IReadOnlyList<DiskEntry> List(string directory) => _disk.List(directory);
 
-    /// <inheritdoc/>
     public void CreateDirectory(string path) => _disk.CreateDirectory(path);
 
-    /// <inheritdoc/>
     public void DeleteDirectory(string path) => _disk.DeleteDirectory(path);
 
-    /// <inheritdoc/>
     public void DeleteFile(string path) => _disk.DeleteFile(path);
 
-    /// <inheritdoc/>
     public void Rename(string from, string to) => _disk.Rename(from, to);
 
-    /// <inheritdoc/>
     public void SyncDirectory(string path) => _disk.SyncDirectory(path);
 
-    /// <inheritdoc/>
     public DiskSpace Space(string path) => _disk.Space(path);
 
-    /// <inheritdoc/>
     public IDisposable? TryLock(string path) => _disk.TryLock(path);
 
     /// <summary>Closes the journal's files.</summary>

@@ -19,7 +19,6 @@ public enum VerifySeverity
 /// <param name="Reason">What is wrong, in words.</param>
 public sealed record VerifyFinding(VerifySeverity Severity, string File, long Position, string Reason)
 {
-    /// <inheritdoc/>
     public override string ToString() => $"{File} at byte {Position}: {Reason}";
 }
 

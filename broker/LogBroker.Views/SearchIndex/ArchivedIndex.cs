@@ -12,7 +12,8 @@ internal static class ArchivedIndex
     /// <summary>Indexes whole batches. If the words of a record cannot be found, the rest stays without an index.</summary>
     public static List<BuiltIndexFile> Build(PartitionReplica replica, ReadOnlySpan<byte> batches, IRecordWords words)
     {
-        (var files, var builder) = (new List<BuiltIndexFile>(), new IndexBuilder());
+        var files = new List<BuiltIndexFile>();
+        var builder = new IndexBuilder();
         try
         {
             while (!batches.IsEmpty)
@@ -42,7 +43,8 @@ internal static class ArchivedIndex
         ArchivedIndexFile stored = found.Value;
         try
         {
-            if (stored.Bytes > 0 && await Open(stored, filter) is var file && file.Header.WordsVersion == words.Version)
+            IndexFile? file = stored.Bytes > 0 ? await Open(stored, filter) : null;
+            if (file is not null && file.Header.WordsVersion == words.Version)
             {
                 ReplicaIndex.RequireCurrent(file, file.Header, decodes ? words : null);
                 return
@@ -65,14 +67,20 @@ internal static class ArchivedIndex
     {
         int blockBytes = IndexSizes.Of(replica.Topic.Config).BlockBytes;
         var last = new RecordBatch(batches);
-        (Offset from, int bytesBefore) = (last.BaseOffset, batches.Length);
+        Offset from = last.BaseOffset;
+        int bytesBefore = batches.Length;
         builder.Clear();
         while (!batches.IsEmpty && !builder.IsFull)
         {
             int bytes = 0;
-            while (bytes < batches.Length && new RecordBatch(batches[bytes..]) is var batch
-                && (bytes == 0 || bytes + batch.TotalBytes <= blockBytes))
+            while (bytes < batches.Length)
             {
+                var batch = new RecordBatch(batches[bytes..]);
+                if (bytes > 0 && bytes + batch.TotalBytes > blockBytes)
+                {
+                    break;
+                }
+
                 last = batch;
                 bytes += batch.TotalBytes;
             }

@@ -80,7 +80,8 @@ public sealed class IndexBuilder
     internal void Clear()
     {
         Array.Fill(_recent, ulong.MaxValue);
-        (_count, _flags) = (0, BlockFlags.None);
+        _count = 0;
+        _flags = BlockFlags.None;
         Blocks.Clear();
         Schemas.Clear();
     }

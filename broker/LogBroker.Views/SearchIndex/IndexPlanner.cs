@@ -43,7 +43,9 @@ internal static class IndexPlanner
     /// <summary>Returns adjacent small files that the file after them cannot join, so that no record is indexed more than twice.</summary>
     public static IndexJob? FindMerge(IEnumerable<IndexHeader> files, IndexSizes sizes)
     {
-        (IndexJob merge, int count, long bytes) = (default, 0, 0);
+        IndexJob merge = default;
+        int count = 0;
+        long bytes = 0;
         foreach (IndexHeader file in files)
         {
             if (file.IsFinal || bytes + file.LogBytes > sizes.FileBytes)
@@ -53,7 +55,8 @@ internal static class IndexPlanner
                     return merge;
                 }
 
-                (count, bytes) = (0, 0);
+                count = 0;
+                bytes = 0;
             }
 
             if (!file.IsFinal)

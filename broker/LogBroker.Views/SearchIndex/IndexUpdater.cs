@@ -68,7 +68,8 @@ internal sealed class IndexUpdater(ReplicaIndex index, LogEnvironment logs)
             }
 
             index.MarkUnlisted();
-            (_isFailing, _failedRound) = (true, round);
+            _isFailing = true;
+            _failedRound = round;
             return false;
         }
     }
@@ -138,9 +139,12 @@ internal sealed class IndexUpdater(ReplicaIndex index, LogEnvironment logs)
         {
             using IDiskFile opened = logs.Disk.Open(PathOf(name), DiskAccess.ReadOnly);
             IndexHeader header = new IndexFile(opened).Header;
-            return header.Partition != Log.Id || header.FileName != name ? throw new InvalidDataException("it was built from another log")
-                : header.WordsVersion != words.Version ? throw new InvalidDataException("another version has built it")
-                : header;
+            if (header.Partition != Log.Id || header.FileName != name)
+            {
+                throw new InvalidDataException("it was built from another log");
+            }
+
+            return header.WordsVersion == words.Version ? header : throw new InvalidDataException("another version has built it");
         }
         catch (Exception e) when (e is InvalidDataException or DiskReadException)
         {
@@ -197,7 +201,8 @@ internal sealed class IndexUpdater(ReplicaIndex index, LogEnvironment logs)
         for (Offset at = range.From; bytes > 0 && at < range.Until;)
         {
             using LogSlice? slice = Read(at, range.Until, bytes);
-            (at, bytes) = (slice?.NextOffset ?? range.Until, bytes - (slice?.Length ?? 0));
+            at = slice?.NextOffset ?? range.Until;
+            bytes -= (slice?.Length ?? 0);
         }
 
         return bytes <= 0;
@@ -222,7 +227,8 @@ internal sealed class IndexUpdater(ReplicaIndex index, LogEnvironment logs)
 
             using SliceMemory batches = slice.Open();
             words.Add(batches.Bytes.Span, builder);
-            (until, bytes) = (Offset.Min(slice.NextOffset, job.Until), bytes + slice.Length);
+            until = Offset.Min(slice.NextOffset, job.Until);
+            bytes += slice.Length;
             builder.EndBlock(until, slice.Length);
         }
 
@@ -235,7 +241,11 @@ internal sealed class IndexUpdater(ReplicaIndex index, LogEnvironment logs)
         var header = new IndexHeader(Log.Id, from, until, Log.Epochs.At(until - 1), crc, words.Version, bytes, isFinal);
         Write(header, IndexFile.Encode(header, builder));
         index.Add(header, truncations);
-        _idleRound = isFinal ? _idleRound : round;
+        if (!isFinal)
+        {
+            _idleRound = round;
+        }
+
         return true;
     }
 

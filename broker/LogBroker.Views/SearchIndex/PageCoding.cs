@@ -29,7 +29,10 @@ internal readonly record struct PageCoding(int HashBits, int RiceBits, int Block
         int hashes = 1;
         for (int i = 1; i < entries.Length; i++)
         {
-            hashes += entries[i] >> 32 == entries[i - 1] >> 32 ? 0 : 1;
+            if (entries[i] >> 32 != entries[i - 1] >> 32)
+            {
+                hashes++;
+            }
         }
 
         return new PageCoding(hashBits, Math.Max(0, hashBits - BitsFor(hashes)), BitsFor(blocks));
@@ -100,7 +103,11 @@ internal readonly record struct PageCoding(int HashBits, int RiceBits, int Block
                 unary++;
             }
 
-            hash += isNew ? (((uint)unary << RiceBits) | Take(page, ref at, RiceBits)) + 1 : 0;
+            if (isNew)
+            {
+                hash += (((uint)unary << RiceBits) | Take(page, ref at, RiceBits)) + 1;
+            }
+
             block = isNew ? Take(page, ref at, BlockBits) : block + ((1u << unary) | Take(page, ref at, unary));
         }
     }

@@ -38,7 +38,6 @@ internal sealed class ReplicaIndex(PartitionReplica replica, Action<ReplicaIndex
 
     private IDisk Disk => replica.Context.Env.Logs.Disk;
 
-    /// <inheritdoc/>
     public void OnConfigured()
     {
         if (IsEnabled || !_files.IsEmpty)
@@ -47,7 +46,6 @@ internal sealed class ReplicaIndex(PartitionReplica replica, Action<ReplicaIndex
         }
     }
 
-    /// <inheritdoc/>
     public void OnCommitted()
     {
         if (_awaitsCommit)
@@ -57,19 +55,19 @@ internal sealed class ReplicaIndex(PartitionReplica replica, Action<ReplicaIndex
         }
     }
 
-    /// <inheritdoc/>
     public void BeforeTruncate(Offset end) => OnTruncating(end);
 
-    /// <inheritdoc/>
     public void AfterTruncate(Offset end) => OnTruncating(end);
 
     /// <summary>Requests work at the next rise of the high watermark.</summary>
     public void AwaitCommit() => _awaitsCommit = true;
 
     /// <summary>True while the log has the last offset of a file, in the same epoch, and therefore all records before it (I10).</summary>
-    public bool Fits(IndexHeader file) =>
-        Log.Bounds is var bounds && file.Until > bounds.LogStart && file.Until <= bounds.End
-        && Log.Epochs.At(file.Until - 1) == file.LastEpoch;
+    public bool Fits(IndexHeader file)
+    {
+        LogBounds bounds = Log.Bounds;
+        return file.Until > bounds.LogStart && file.Until <= bounds.End && Log.Epochs.At(file.Until - 1) == file.LastEpoch;
+    }
 
     /// <summary>Lists a file instead of those that it overlaps, unless the log was truncated since the caller read it.</summary>
     public void Add(IndexHeader file, int truncations)
@@ -195,10 +193,12 @@ internal sealed class ReplicaIndex(PartitionReplica replica, Action<ReplicaIndex
                 continue;
             }
 
-            IndexRunKind kind = flags.HasFlag(BlockFlags.Incomplete) ? IndexRunKind.Incomplete
-                : flags.HasFlag(BlockFlags.Decoded) && !decodes ? IndexRunKind.Decoded
-                : candidates[i] ? IndexRunKind.Candidate
-                : IndexRunKind.RuledOut;
+            IndexRunKind kind = flags switch
+            {
+                _ when flags.HasFlag(BlockFlags.Incomplete) => IndexRunKind.Incomplete,
+                _ when flags.HasFlag(BlockFlags.Decoded) && !decodes => IndexRunKind.Decoded,
+                _ => candidates[i] ? IndexRunKind.Candidate : IndexRunKind.RuledOut,
+            };
             if (runs is [.., var last] && last.Kind == kind)
             {
                 runs[^1] = last with { Until = until, Bytes = last.Bytes + bytes };

@@ -26,7 +26,6 @@ internal sealed class SearchIndexes(LocalNode self, LogEnvironment logs, Cluster
     private long _round;
     private long _roundBeganMs;
 
-    /// <inheritdoc/>
     public void Attach(PartitionReplica replica)
     {
         var index = new ReplicaIndex(replica, Wake);
@@ -45,7 +44,6 @@ internal sealed class SearchIndexes(LocalNode self, LogEnvironment logs, Cluster
         }
     }
 
-    /// <inheritdoc/>
     public void Start(IRecordWords words)
     {
         _words = words;
@@ -57,14 +55,19 @@ internal sealed class SearchIndexes(LocalNode self, LogEnvironment logs, Cluster
         StartThreadIfNeeded();
     }
 
-    /// <inheritdoc/>
     public bool IsIndexed(TopicPartition partition) => IndexOf(partition) is not null;
 
-    /// <inheritdoc/>
-    public async ValueTask<IReadOnlyList<IndexRun>> Find(TopicPartition partition, Offset offset, WordFilter filter, bool decodes) =>
-        _words is not { } words || IndexOf(partition) is not { } index ? [IndexRun.Everything]
-        : index.Replica.Reads.MayBeArchived(offset) ? await ArchivedIndex.Find(index.Replica, offset, filter, words, decodes)
-        : index.Find(offset, filter, words, decodes);
+    public async ValueTask<IReadOnlyList<IndexRun>> Find(TopicPartition partition, Offset offset, WordFilter filter, bool decodes)
+    {
+        if (_words is not { } words || IndexOf(partition) is not { } index)
+        {
+            return [IndexRun.Everything];
+        }
+
+        return index.Replica.Reads.MayBeArchived(offset)
+            ? await ArchivedIndex.Find(index.Replica, offset, filter, words, decodes)
+            : index.Find(offset, filter, words, decodes);
+    }
 
     /// <summary>Indexes the batches of an object, on the caller's thread. Returns no file if the topic has no index.</summary>
     public IReadOnlyList<BuiltIndexFile> BuildForArchive(PartitionReplica replica, ReadOnlyMemory<byte> batches) =>

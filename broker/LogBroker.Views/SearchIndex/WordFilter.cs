@@ -9,7 +9,12 @@ public sealed class WordFilter
     private readonly bool _needsAll;
     private readonly WordFilter[] _parts;
 
-    private WordFilter(uint hash, bool needsAll, WordFilter[] parts) => (_hash, _needsAll, _parts) = (hash, needsAll, parts);
+    private WordFilter(uint hash, bool needsAll, WordFilter[] parts)
+    {
+        _hash = hash;
+        _needsAll = needsAll;
+        _parts = parts;
+    }
 
     /// <summary>The hashes of all its words.</summary>
     internal IEnumerable<uint> Hashes => _parts.Length == 0 ? [_hash] : _parts.SelectMany(static part => part.Hashes);

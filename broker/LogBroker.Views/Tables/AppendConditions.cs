@@ -13,7 +13,6 @@ internal sealed class AppendConditions(PartitionReplica replica, ReplicaTable ta
     private TailKeys? _tail; // the keys that this leader has appended since the first key condition
     private bool _checksKeys;
 
-    /// <inheritdoc/>
     public BrokerError? Validate(in ProduceEntry entry, Offset next) =>
         entry.ExpectedKeyVersion is { } version ? CheckKeyVersion(entry, version, next) : null;
 

@@ -14,10 +14,8 @@ internal sealed class ReplicaTable(PartitionReplica replica, TableHost host) : I
     /// <summary>The view, if the partition was read by key since it was opened; else null.</summary>
     public TableView? ViewIfUsed => Volatile.Read(ref _view);
 
-    /// <inheritdoc/>
     public Offset? Applied => ViewIfUsed?.Applied;
 
-    /// <inheritdoc/>
     public bool ReadsCommittedRecords => replica.Topic.Config.IsCompacted;
 
     /// <summary>The view, created on demand. It may still be lagging.</summary>
@@ -86,28 +84,21 @@ internal sealed class ReplicaTable(PartitionReplica replica, TableHost host) : I
             : TableErrors.TableLagging(replica.Name, View);
     }
 
-    /// <inheritdoc/>
     public void OnCommitted() => ViewIfUsed?.Advance();
 
-    /// <inheritdoc/>
     public void OnStable() => ViewIfUsed?.Advance();
 
-    /// <inheritdoc/>
     public void OnCaughtUp() => ViewIfUsed?.Advance();
 
-    /// <inheritdoc/>
     public void OnConfigured() => ViewIfUsed?.Advance();
 
-    /// <inheritdoc/>
     public void Maintain() => ViewIfUsed?.SweepIfDue();
 
-    /// <inheritdoc/>
     public void BeforeTruncate(Offset end)
     {
         _suspended = ViewIfUsed is { } view && (view.Applied < Offset.Zero || view.Applied > end) ? view : null;
         _suspended?.Suspend();
     }
 
-    /// <inheritdoc/>
     public void AfterTruncate(Offset end) => (end == Offset.None ? ViewIfUsed : _suspended)?.Rebuild();
 }

@@ -11,11 +11,12 @@ internal static class TableErrors
         Named(
             partition,
             ErrorCode.KeyVersionMismatch,
-            actual < 0
-                ? $"partition {partition} has no record of the key, and one at offset {expected} was expected; nothing was written"
-                : expected < 0
-                    ? $"partition {partition} has a record of the key at offset {actual}, and none was expected; nothing was written"
-                    : $"the key's newest record in partition {partition} has offset {actual}, not {expected}; nothing was written"),
+            (actual, expected) switch
+            {
+                ( < 0, _) => $"partition {partition} has no record of the key, and one at offset {expected} was expected",
+                (_, < 0) => $"partition {partition} has a record of the key at offset {actual}, and none was expected",
+                _ => $"the key's newest record in partition {partition} has offset {actual}, not {expected}",
+            } + "; nothing was written"),
         ("expected", expected.ToString(CultureInfo.InvariantCulture)),
         ("actual", actual.ToString(CultureInfo.InvariantCulture)));
 

@@ -55,7 +55,10 @@ internal sealed class TableFold
             error = reader.Error;
         }
 
-        Unreadable += error is null ? 0 : 1;
+        if (error is not null)
+        {
+            Unreadable++;
+        }
     }
 }
 

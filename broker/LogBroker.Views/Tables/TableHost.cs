@@ -31,7 +31,6 @@ internal sealed class TableHost(Func<ITableStore> open, IBrokerThreads threads, 
         return Task.CompletedTask;
     });
 
-    /// <inheritdoc/>
     public void Attach(PartitionReplica replica)
     {
         var table = new ReplicaTable(replica, this);

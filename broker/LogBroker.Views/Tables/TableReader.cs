@@ -22,8 +22,13 @@ internal sealed class TableReader(LocalNode self, TableHost host, ChangeLock cha
         }
 
         BrokerError? error = Find(query.Partition, query.AllowsFollower && !query.Linearizable, out PartitionReplica replica);
-        return error is not null ? ValueTask.FromResult<Result<TableGetResult>>(error)
-            : MustWait(replica, query.Linearizable) ? new ValueTask<Result<TableGetResult>>(GetLater(replica, query, cancellation))
+        if (error is not null)
+        {
+            return ValueTask.FromResult<Result<TableGetResult>>(error);
+        }
+
+        return MustWait(replica, query.Linearizable)
+            ? new ValueTask<Result<TableGetResult>>(GetLater(replica, query, cancellation))
             : ValueTask.FromResult(GetNow(replica, query));
     }
 
@@ -37,8 +42,13 @@ internal sealed class TableReader(LocalNode self, TableHost host, ChangeLock cha
         }
 
         BrokerError? error = Find(query.Partition, query.AllowsFollower && !query.Linearizable, out PartitionReplica replica);
-        return error is not null ? ValueTask.FromResult<Result<TablePage>>(error)
-            : MustWait(replica, query.Linearizable) ? new ValueTask<Result<TablePage>>(ScanLater(replica, query, cancellation))
+        if (error is not null)
+        {
+            return ValueTask.FromResult<Result<TablePage>>(error);
+        }
+
+        return MustWait(replica, query.Linearizable)
+            ? new ValueTask<Result<TablePage>>(ScanLater(replica, query, cancellation))
             : ValueTask.FromResult(ScanNow(replica, query));
     }
 

@@ -64,7 +64,10 @@ internal sealed partial class TableView
             if (isExpired || IsBeforeStart(record.Offset))
             {
                 changes.Delete(entryKey);
-                clearedBelowMs = isExpired ? Math.Max(clearedBelowMs, record.TimestampMs + 1) : clearedBelowMs;
+                if (isExpired)
+                {
+                    clearedBelowMs = Math.Max(clearedBelowMs, record.TimestampMs + 1);
+                }
             }
         }
 

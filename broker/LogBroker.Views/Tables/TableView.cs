@@ -44,7 +44,14 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
 
     private bool IsConsistent => Applied >= replica.Consistency.From || IsLogEmpty;
 
-    private bool IsLogEmpty => replica.Log.Bounds is var bounds && bounds.End <= bounds.LogStart;
+    private bool IsLogEmpty
+    {
+        get
+        {
+            LogBounds bounds = replica.Log.Bounds;
+            return bounds.End <= bounds.LogStart;
+        }
+    }
 
     private Offset StableEnd => replica.Context.LastStableOffset;
 
@@ -308,7 +315,8 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
         if (applied < bounds.LogStart)
         {
             // The records in between were deleted, and the view's older entries are hidden from readers.
-            (applied, _epoch) = (bounds.LogStart, bounds.Start.Epoch);
+            applied = bounds.LogStart;
+            _epoch = bounds.Start.Epoch;
             Volatile.Write(ref _applied, applied.Value);
         }
 
@@ -326,7 +334,8 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
             {
                 lock (_waiters)
                 {
-                    (_mustRebuild, _isReady) = (true, false);
+                    _mustRebuild = true;
+                    _isReady = false;
                 }
 
                 return null;
@@ -363,7 +372,10 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
             if (record.Value is { } value)
             {
                 changes.Put(entryKey, TableKeys.EntryValue(record.Offset.Value, record.TimestampMs, value.Span));
-                entries += exists ? 0 : 1;
+                if (!exists)
+                {
+                    entries++;
+                }
             }
             else if (exists)
             {

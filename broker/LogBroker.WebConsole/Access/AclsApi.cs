@@ -40,17 +40,26 @@ internal static class AclsApi
         return new { Added = added.Length, Deleted = count };
     }
 
-    private static async Task<Change> ReadAsync(ApiCall call) =>
-        await call.Exchange.ReadAsync<Change>(ChangeBytesMax) is var change
-        && change.Add.Concat(change.Delete).All(rule => rule is { Pattern: AccessPattern.Literal or AccessPattern.Prefixed })
+    private static async Task<Change> ReadAsync(ApiCall call)
+    {
+        Change change = await call.Exchange.ReadAsync<Change>(ChangeBytesMax);
+        return change.Add.Concat(change.Delete).All(rule => rule is { Pattern: AccessPattern.Literal or AccessPattern.Prefixed })
             ? change
             : throw new ArgumentException("an ACL is null, or its pattern is neither literal nor prefixed");
+    }
 
-    private static AccessRule Checked(AccessRule rule) =>
-        rule.Resource == AccessResource.Cluster ? Normalized(rule with { Name = AccessRule.ClusterName, Pattern = AccessPattern.Literal })
-        : AclRules.HasMisplacedWildcard(rule) ? throw new ArgumentException(
-            $"the name {ShownValue.Of(rule.Name)} would match nothing: write * alone, or choose a prefix and leave out the *")
-        : Normalized(rule);
+    private static AccessRule Checked(AccessRule rule)
+    {
+        if (rule.Resource == AccessResource.Cluster)
+        {
+            return Normalized(rule with { Name = AccessRule.ClusterName, Pattern = AccessPattern.Literal });
+        }
+
+        return AclRules.HasMisplacedWildcard(rule)
+            ? throw new ArgumentException(
+                $"the name {ShownValue.Of(rule.Name)} would match nothing: write * alone, or choose a prefix and leave out the *")
+            : Normalized(rule);
+    }
 
     private static AccessRule Normalized(AccessRule rule) =>
         rule with { Principal = AccessRule.UserPrefix + AclRules.UserOf(rule.Principal) };

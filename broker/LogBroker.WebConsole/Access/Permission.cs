@@ -55,9 +55,21 @@ internal sealed record Permission(AccessOperation Operation, Verdict Verdict, Ac
 
         AccessRule[] denying = [.. rules.Where(rule => rule.Permission == AccessPermission.Deny && Names(rule))];
         AccessRule[] allowing = [.. rules.Where(rule => rule.Permission == AccessPermission.Allow && (Names(rule) || Implies(rule)))];
-        return denying.Any(IsForAnyHost) ? new(operation, Verdict.Denied, denying)
-            : allowing.Length == 0 ? new(operation, Verdict.NotAllowed, [])
-            : denying.Length == 0 && allowing.Any(IsForAnyHost) ? new(operation, Verdict.Allowed, allowing)
-            : new(operation, Verdict.DependsOnHost, [.. allowing, .. denying]);
+        if (denying.Any(IsForAnyHost))
+        {
+            return new(operation, Verdict.Denied, denying);
+        }
+
+        if (allowing.Length == 0)
+        {
+            return new(operation, Verdict.NotAllowed, []);
+        }
+
+        if (denying.Length == 0 && allowing.Any(IsForAnyHost))
+        {
+            return new(operation, Verdict.Allowed, allowing);
+        }
+
+        return new(operation, Verdict.DependsOnHost, [.. allowing, .. denying]);
     }
 }

@@ -20,8 +20,11 @@ internal sealed record RecordLoss(long Records, long Expired, long? RetentionMs,
     public static async Task<RecordLoss?> EstimateAsync(
         LogBrokerClient client, TopicDescription current, TopicDescription planned, CancellationToken cancellation)
     {
-        long? LoweredLimit(string policy, string key) =>
-            LimitOf(planned, policy, key) is var limit && limit < LimitOf(current, policy, key) ? limit : null;
+        long? LoweredLimit(string policy, string key)
+        {
+            var limit = LimitOf(planned, policy, key);
+            return limit < LimitOf(current, policy, key) ? limit : null;
+        }
 
         long? ageMs = LoweredLimit("delete", "retention.ms");
         long? bytes = LoweredLimit("delete", "retention.bytes");
@@ -73,9 +76,18 @@ internal sealed record RecordLoss(long Records, long Expired, long? RetentionMs,
                 [.. open.Select(i => (new TopicPartition(topic, partitions[i].Partition), Position.At(Middle(i))))], cancellation);
             foreach ((int i, ListedOffset? middle) in open.Zip(found))
             {
-                (low[i], high[i]) = middle?.Age is not { } age ? (high[i], high[i])
-                    : age.TotalMilliseconds >= ageMs ? (Middle(i) + 1, high[i])
-                    : (low[i], Middle(i));
+                if (middle?.Age is not { } age)
+                {
+                    low[i] = high[i];
+                }
+                else if (age.TotalMilliseconds >= ageMs)
+                {
+                    low[i] = Middle(i) + 1;
+                }
+                else
+                {
+                    high[i] = Middle(i);
+                }
             }
         }
 

@@ -59,7 +59,8 @@ internal static class TopicsApi
         NewTopic request = await call.Exchange.ReadAsync<NewTopic>();
         void Configure(TopicSpec spec)
         {
-            (spec.Partitions, spec.ReplicationFactor) = (request.Partitions, request.Replicas);
+            spec.Partitions = request.Partitions;
+            spec.ReplicationFactor = request.Replicas;
             if (request.IsTable)
             {
                 spec.Config["cleanup.policy"] = "compact";

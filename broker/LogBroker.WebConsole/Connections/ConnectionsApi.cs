@@ -64,7 +64,7 @@ internal static class ConnectionsApi
 
     public static Task<NodeResponses<ListConnectionsResponse>> QueryAsync(
         ApiCall call, ListConnectionsRequest request, long? node = null) =>
-        EveryNode.QueryAsync(call, (client, server) => client.Samples.ConnectionsAsync(server, request, call.Cancellation), node);
+        EveryNode.QueryAsync(call, ClusterMethods.ListConnections, request, node);
 
     private static string SoftwareOf(ConnectionInfo connection) => $"{connection.Software} {connection.SoftwareVersion}".Trim();
 }

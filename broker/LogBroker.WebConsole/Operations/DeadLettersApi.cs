@@ -20,13 +20,15 @@ internal static class DeadLettersApi
     public static async Task<object> OfGroupAsync(ApiCall call)
     {
         string group = call.Required("group");
-        var (rows, found) = (new RecordRows(call), new List<object>());
+        var rows = new RecordRows(call);
+        var found = new List<object>();
         using var timeout = new CancellationTokenSource(ScanTimeMax, call.Time);
         using var scan = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, call.Cancellation);
         IReadOnlyList<GroupOffset> committed = await call.Client.Groups.GetCommittedAsync(group, call.Cancellation);
         foreach (string topic in committed.Select(o => o.Topic).Distinct().Where(t => TopicName.Check(t + ".dead") is null).Take(TopicsMax))
         {
-            (List<object> letters, bool isCutShort) = ([], false);
+            List<object> letters = [];
+            bool isCutShort = false;
             try
             {
                 await foreach (ConsumedRecord dead in call.Client.ReadDeadLettersAsync(topic, group, null, scan.Token).Take(LettersMax + 1))

@@ -52,7 +52,8 @@ internal static class FilteredTail
     private static async Task<(List<RecordRow> Matches, long Unsearched)> SearchAsync(
         ApiCall call, SearchQuery query, RecordRows rows, CancellationToken cancellation)
     {
-        (List<RecordRow> matches, long unsearched) = ([], 0);
+        List<RecordRow> matches = [];
+        long unsearched = 0;
         await foreach (SearchEvent found in call.Client.SearchEventsAsync(call.Topic, query, cancellation))
         {
             if (found.Match is { } record)

@@ -54,7 +54,9 @@ internal static class LiveTail
 
     private static async Task SendUntilBusyAsync(ApiCall call, IAsyncEnumerable<ConsumedRecord> tail, Dictionary<int, long> next)
     {
-        (long startedAt, int records, long bytes) = (call.Time.GetTimestamp(), 0, 0);
+        long startedAt = call.Time.GetTimestamp();
+        int records = 0;
+        long bytes = 0;
         var rows = new RecordRows(call);
         var resumed = new HashSet<int>(); // only a partition's first gap is skipped records; later ones are transaction markers or aborts
         await foreach (ConsumedRecord record in tail)
@@ -70,7 +72,9 @@ internal static class LiveTail
             await call.Exchange.SendAsync(new { Row = await rows.OfAsync(record), Skipped = skipped }, call.Cancellation);
             if (call.Time.GetElapsedTime(startedAt) > Period)
             {
-                (startedAt, records, bytes) = (call.Time.GetTimestamp(), 0, 0);
+                startedAt = call.Time.GetTimestamp();
+                records = 0;
+                bytes = 0;
             }
 
             bytes += record.Value?.Length ?? 0;

@@ -59,9 +59,15 @@ internal sealed class PartitionPager(ApiCall call, int partition, long from, lon
     }
 
     /// <summary>Reads up to <paramref name="count"/> records, unless some are still buffered.</summary>
-    public Task FillAsync(int count) => Head is not null || !HasMore ? Task.CompletedTask
-        : isBackward ? FillBackwardAsync(count)
-        : FillForwardAsync(count);
+    public Task FillAsync(int count)
+    {
+        if (Head is not null || !HasMore)
+        {
+            return Task.CompletedTask;
+        }
+
+        return isBackward ? FillBackwardAsync(count) : FillForwardAsync(count);
+    }
 
     private async Task FillForwardAsync(int count)
     {
@@ -95,7 +101,8 @@ internal sealed class PartitionPager(ApiCall call, int partition, long from, lon
                 continue;
             }
 
-            (_nextRead, span) = (found.Count > count ? found[^count].Offset : first, 2 * span);
+            _nextRead = found.Count > count ? found[^count].Offset : first;
+            span *= 2;
             foreach (PageCandidate record in found.TakeLast(count).Reverse())
             {
                 _records.Enqueue(record);

@@ -57,7 +57,11 @@ internal sealed class RecordFields(ShownRecord record) : IDisposable
     private static JsonDocument? Parse(ReadOnlyMemory<byte>? content)
     {
         ReadOnlyMemory<byte> bytes = content.GetValueOrDefault();
-        bytes = bytes.Span.StartsWith(Encoding.UTF8.Preamble) ? bytes[Encoding.UTF8.Preamble.Length..] : bytes;
+        if (bytes.Span.StartsWith(Encoding.UTF8.Preamble))
+        {
+            bytes = bytes[Encoding.UTF8.Preamble.Length..];
+        }
+
         try
         {
             return bytes.Span.TrimStart(" \t\r\n"u8) is [(byte)'{' or (byte)'[', ..] ? JsonDocument.Parse(bytes, Options) : null;
@@ -77,7 +81,11 @@ internal sealed class RecordFields(ShownRecord record) : IDisposable
         }
 
         (string? name, int? index) = path[depth];
-        index = int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out int number) ? number : index;
+        if (int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out int number))
+        {
+            index = number;
+        }
+
         return json.ValueKind switch
         {
             JsonValueKind.Object => json.EnumerateObject().Where(p => NameOf(p) == name).SelectMany(p => Select(p.Value, path, depth + 1)),

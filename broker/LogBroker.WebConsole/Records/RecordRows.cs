@@ -23,8 +23,10 @@ internal sealed class RecordRows
     public RecordRows(ApiCall call)
     {
         SearchExpression? query = SearchExpression.Parse(call.Text("query") ?? "");
-        (_call, _keyType) = (call, TypedKeys.TypeOf(call));
-        (_columns, _term) = (RecordColumn.AllOf(call.Text("columns"), query), call.Text("q") ?? QueryParts.FirstTermOf(query));
+        _call = call;
+        _keyType = TypedKeys.TypeOf(call);
+        _columns = RecordColumn.AllOf(call.Text("columns"), query);
+        _term = call.Text("q") ?? QueryParts.FirstTermOf(query);
     }
 
     /// <summary>Why the call has stopped decoding, or null.</summary>

@@ -11,7 +11,8 @@ internal static class TableLookup
     public static async Task<object> FindAsync(ApiCall call)
     {
         await using var table = call.Client.OpenTable(call.Topic, Serde.Bytes, Serde.Bytes);
-        (KeyType chosen, string? text) = (TypedKeys.TypeOf(call), call.Text("key"));
+        KeyType chosen = TypedKeys.TypeOf(call);
+        string? text = call.Text("key");
         (KeyType Type, byte[] Bytes)[] keys = text is null ? [(KeyType.Text, [])] : TypedKeys.Parse(text, chosen);
         bool isExact = text is not null && call.Text("exact") is not null;
         var decoded = new RecordRows(call);

@@ -46,7 +46,9 @@ internal sealed record Lag(double? Records, double? Seconds, double? Slope, doub
         _ when (Seconds ?? (Records / Rate)) < KeepingUpSeconds => LagTrend.KeepingUp,
         { Rate: 0, Seconds: not null } => LagTrend.Stalled,
         { Rate: null or 0 } or { Slope: null } => LagTrend.Unknown,
-        _ => Slope > SteadyShare * Rate ? LagTrend.Growing : Slope < -SteadyShare * Rate ? LagTrend.Shrinking : LagTrend.Steady,
+        _ when Slope > SteadyShare * Rate => LagTrend.Growing,
+        _ when Slope < -SteadyShare * Rate => LagTrend.Shrinking,
+        _ => LagTrend.Steady,
     };
 
     /// <summary>The seconds until a shrinking lag is gone.</summary>

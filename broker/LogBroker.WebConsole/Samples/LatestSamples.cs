@@ -60,7 +60,7 @@ internal static class LatestSamples
         topics.Aggregate((Lag?)null, static (sum, topic) => sum?.Plus(topic.Lag) ?? topic.Lag);
 
     private static Task<NodeResponses<ListLatestSamplesResponse>> QueryAsync(ApiCall call, ListLatestSamplesRequest request) =>
-        EveryNode.QueryAsync(call, (client, server) => client.Samples.LatestAsync(server, request, call.Cancellation));
+        EveryNode.QueryAsync(call, ClusterMethods.ListLatestSamples, request);
 
     private static double? ValueOf(ListLatestSamplesResponse table, int column, int row) => Rounded(table.Columns[column].Values[row]);
 

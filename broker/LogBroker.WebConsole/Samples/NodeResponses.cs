@@ -1,5 +1,6 @@
 using LogBroker.Client;
 using LogBroker.Protocol;
+using LogBroker.Rpc;
 
 namespace LogBroker.WebConsole;
 
@@ -17,6 +18,11 @@ internal sealed record NodeResponses<T>((int NodeId, T Response)[] Responses, (i
 /// <summary>Sends a request to all nodes in parallel, with a short timeout.</summary>
 internal static class EveryNode
 {
+    /// <summary>Calls a method at all nodes, or only at one, without retries.</summary>
+    public static Task<NodeResponses<TResponse>> QueryAsync<TRequest, TResponse>(
+        ApiCall call, Method<TRequest, TResponse> method, TRequest request, long? only = null) =>
+        QueryAsync(call, (client, server) => client.Calls.CallServerAsync(server, method, request, call.Cancellation), only);
+
     /// <summary>Queries all nodes, or only one.</summary>
     /// <exception cref="LogBrokerException">The caller lacks a permission, or the request is invalid.</exception>
     public static async Task<NodeResponses<T>> QueryAsync<T>(ApiCall call, Func<LogBrokerClient, string, Task<T>> query, long? only = null)

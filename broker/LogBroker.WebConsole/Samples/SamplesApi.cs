@@ -28,8 +28,7 @@ internal static class SamplesApi
             Coarse = wanted.IsCoarse,
             Topic = wanted.Topic,
         };
-        var nodes = await EveryNode.QueryAsync(
-            call, (client, server) => client.Samples.HistoryAsync(server, request, call.Cancellation), wanted.Node);
+        var nodes = await EveryNode.QueryAsync(call, ClusterMethods.GetSampleHistory, request, wanted.Node);
         GetSampleHistoryResponse[] sampled = [.. nodes.Responses.Select(node => node.Response).Where(response => response.EndMs > 0)];
         long stepMs = nodes.Responses.Select(node => node.Response.StepMs).DefaultIfEmpty(1_000).First();
 
@@ -73,7 +72,8 @@ internal static class SamplesApi
             {
                 long atMs = endMs - ((Points - 1 - i) * stepMs);
                 long index = values.Count - 1 - ((node.EndMs / node.StepMs) - (atMs / node.StepMs));
-                if (index >= 0 && index < values.Count && values[(int)index] is var value && float.IsFinite(value))
+                float value = index >= 0 && index < values.Count ? values[(int)index] : float.NaN;
+                if (float.IsFinite(value))
                 {
                     float sum = points[i] ?? 0;
                     points[i] = measure == SampleMeasure.ProduceSecondsMax ? Math.Max(sum, value) : sum + value;

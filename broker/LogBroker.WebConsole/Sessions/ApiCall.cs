@@ -25,17 +25,31 @@ internal sealed record ApiCall(Exchange Exchange, Session Session, RecordDecoder
     public string Required(string name) => Text(name) ?? throw new ArgumentException($"the parameter {name} is missing");
 
     /// <summary>A parameter that is a non-negative number.</summary>
-    public long? Number(string name, long max = long.MaxValue - 1) =>
-        Text(name) is not { } text ? null
-        : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number) && number <= max ? number
-        : throw new ArgumentException($"{name} is {ShownValue.Of(text)}; it must be a whole number from 0 to {max}");
+    public long? Number(string name, long max = long.MaxValue - 1)
+    {
+        if (Text(name) is not { } text)
+        {
+            return null;
+        }
+
+        return long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number) && number <= max
+            ? number
+            : throw new ArgumentException($"{name} is {ShownValue.Of(text)}; it must be a whole number from 0 to {max}");
+    }
 
     /// <summary>A parameter that is the name of an enum's value.</summary>
     public T? Choice<T>(string name)
-        where T : struct, Enum =>
-        Text(name) is not { } text ? null
-        : text.All(char.IsAsciiLetter) && Enum.TryParse(text, ignoreCase: true, out T value) ? value
-        : throw new ArgumentException($"{name} is {ShownValue.Of(text)}; it must be one of {string.Join(", ", Enum.GetNames<T>())}");
+        where T : struct, Enum
+    {
+        if (Text(name) is not { } text)
+        {
+            return null;
+        }
+
+        return text.All(char.IsAsciiLetter) && Enum.TryParse(text, ignoreCase: true, out T value)
+            ? value
+            : throw new ArgumentException($"{name} is {ShownValue.Of(text)}; it must be one of {string.Join(", ", Enum.GetNames<T>())}");
+    }
 
     /// <summary>The requested partition, or null for all.</summary>
     public int[]? Partitions => Number("partition", int.MaxValue) is { } one ? [(int)one] : null;

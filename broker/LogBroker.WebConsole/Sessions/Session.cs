@@ -9,7 +9,8 @@ internal sealed class Session : IAsyncDisposable
 
     public Session(NodeEndpoint node, IConsoleUser? user, Credentials? credentials)
     {
-        (Node, User) = (node, user);
+        Node = node;
+        User = user;
         Client = new LogBrokerClient(new LogBrokerClientOptions
         {
             Servers = node.Advertised,
@@ -47,7 +48,6 @@ internal sealed class Session : IAsyncDisposable
 
     public CancellationToken Ended => _ended.Token;
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await _ended.CancelAsync();

@@ -24,7 +24,8 @@ internal sealed class SessionStore : IAsyncDisposable
 
     public SessionStore(IConsoleHost host, TimeProvider time)
     {
-        (_host, _time) = (host, time);
+        _host = host;
+        _time = time;
         _sweeper = time.CreateTimer(_ => EndAll(entry => EndReason(entry) is not null), null, SweepPeriod, SweepPeriod);
     }
 
@@ -86,7 +87,6 @@ internal sealed class SessionStore : IAsyncDisposable
         request.Response.Cookies.Delete(CookieName(request), CookieOptions());
     }
 
-    /// <inheritdoc/>
     public ValueTask DisposeAsync()
     {
         EndAll(_ => true);
@@ -100,10 +100,17 @@ internal sealed class SessionStore : IAsyncDisposable
 
     private static CookieOptions CookieOptions() => new() { HttpOnly = true, Secure = true, SameSite = SameSiteMode.Strict, Path = "/" };
 
-    private string? EndReason(Entry entry) =>
-        entry.Session.User is not { } user ? null
-        : _time.GetElapsedTime(entry.UsedAt) > IdleTimeout || _time.GetElapsedTime(entry.BegunAt) > LifeTime ? "the session has expired"
-        : user.Revalidate()?.Message;
+    private string? EndReason(Entry entry)
+    {
+        if (entry.Session.User is not { } user)
+        {
+            return null;
+        }
+
+        return _time.GetElapsedTime(entry.UsedAt) > IdleTimeout || _time.GetElapsedTime(entry.BegunAt) > LifeTime
+            ? "the session has expired"
+            : user.Revalidate()?.Message;
+    }
 
     private Session Add(string id, IConsoleUser? user, Credentials? credentials)
     {
@@ -117,7 +124,10 @@ internal sealed class SessionStore : IAsyncDisposable
     {
         lock (_lock)
         {
-            _entries.Where(entry => which(entry.Value)).ToList().ForEach(entry => End(entry.Key));
+            foreach (var entry in _entries.Where(entry => which(entry.Value)).ToList())
+            {
+                End(entry.Key);
+            }
         }
     }
 

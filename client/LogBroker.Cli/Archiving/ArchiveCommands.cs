@@ -65,9 +65,20 @@ internal static class ArchiveCommands
         };
     }
 
-    private static string StateOf(ArchiveNode node, ArchiveStatus status) => !node.HasResponded ? "unknown"
-        : node.Problem.Length > 0 || status.Partitions.Any(p => p.LeaderNodeId == node.NodeId && p.Problem.Length > 0) ? "failing"
-        : node.Url.Length == 0 ? "no-store" : "ok";
+    private static string StateOf(ArchiveNode node, ArchiveStatus status)
+    {
+        if (!node.HasResponded)
+        {
+            return "unknown";
+        }
+
+        if (node.Problem.Length > 0 || status.Partitions.Any(p => p.LeaderNodeId == node.NodeId && p.Problem.Length > 0))
+        {
+            return "failing";
+        }
+
+        return node.Url.Length == 0 ? "no-store" : "ok";
+    }
 
     private static OutputRecord Node(ArchiveNode node, ArchiveStatus status) => new()
     {
@@ -106,7 +117,8 @@ internal static class ArchiveCommands
     private static OutputRecord WithSizes(OutputRecord record, ArchivedPartition[] partitions, bool areAllInTable = true)
     {
         bool isKnown = partitions.All(p => p.IsListed);
-        (long archived, long unarchived) = (partitions.Sum(p => p.ArchivedBytes), partitions.Sum(p => p.UnarchivedBytes));
+        long archived = partitions.Sum(p => p.ArchivedBytes);
+        long unarchived = partitions.Sum(p => p.UnarchivedBytes);
         TimeSpan age = partitions.Max(p => p.UnarchivedAge);
         record.Add("objects", isKnown ? partitions.Sum(p => (long)p.Objects) : null, isKnown ? null : "?", areAllInTable);
         record.Add("archivedBytes", isKnown ? archived : null, isKnown ? HumanSize.Bytes(archived) : "?");

@@ -78,16 +78,26 @@ internal sealed class ArchiveVerifyCommand(CommandContext context, LogBrokerClie
             .OrderBy(f => f.Kind == FindingKind.Unknown).ThenBy(f => f.Partition?.Topic, StringComparer.Ordinal)
             .ThenBy(f => f.Partition?.Partition).Select(RecordOf));
         int Count(FindingKind kind) => _findings.Count(f => f.Kind == kind);
-        (int holes, int damaged, int failed) = (Count(FindingKind.Hole), Count(FindingKind.Damaged), Count(FindingKind.Unchecked));
+        int holes = Count(FindingKind.Hole);
+        int damaged = Count(FindingKind.Damaged);
+        int failed = Count(FindingKind.Unchecked);
         context.Info(
             $"checked {HumanSize.Counted(_checked.Objects, "object")} ({HumanSize.Bytes(_checked.Bytes)}) of "
             + $"{HumanSize.Counted(_checked.Partitions, "partition")}: "
             + $"{HumanSize.Counted(holes, "hole")}, {HumanSize.Count(damaged)} damaged"
             + (unknown is { } count ? $", {HumanSize.Count(count)} unknown" : "")
             + (failed > 0 ? $"; {HumanSize.Counted(failed, "check")} could not be made" : ""));
-        return holes + damaged > 0 ? ExitCode.Corruption
-            : failed > 0 ? ExitCode.Partial
-            : unknown > 0 ? ExitCode.CheckWarning : ExitCode.Ok;
+        if (holes + damaged > 0)
+        {
+            return ExitCode.Corruption;
+        }
+
+        if (failed > 0)
+        {
+            return ExitCode.Partial;
+        }
+
+        return unknown > 0 ? ExitCode.CheckWarning : ExitCode.Ok;
     }
 
     /// <summary>All partitions of the topics in the store, including those that no leader has reported.</summary>
@@ -129,7 +139,11 @@ internal sealed class ArchiveVerifyCommand(CommandContext context, LogBrokerClie
         {
             lock (_lock)
             {
-                _failuresInARow += e.Reason == ErrorCode.OffsetNotAvailable ? 1 : 0;
+                if (e.Reason == ErrorCode.OffsetNotAvailable)
+                {
+                    _failuresInARow++;
+                }
+
                 _findings.Add(new Finding(FindingKind.Unchecked, e.Message, Partition: partition));
             }
         }

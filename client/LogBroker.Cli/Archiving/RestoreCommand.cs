@@ -61,7 +61,8 @@ internal static class RestoreCommand
             context.Info("new records skip a billion offsets (--gap); Kafka's tools count them as lag until readers have passed them");
         }
 
-        if (report.Groups.Count(group => group.Problem.Length > 0) is > 0 and var failed)
+        int failed = report.Groups.Count(group => group.Problem.Length > 0);
+        if (failed > 0)
         {
             context.Error(
                 $"offsets of {HumanSize.Counted(failed, "group")} were not stored", "stop their members, and repeat the command");

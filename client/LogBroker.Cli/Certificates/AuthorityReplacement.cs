@@ -83,14 +83,24 @@ internal sealed class AuthorityReplacement(CertificateDirectory directory)
     private string[] TrustFiles() =>
         [directory.AuthorityFile, .. directory.Names().Select(name => directory.PathOf(name, PemFiles.AuthorityName))];
 
-    private (X509Certificate2 Next, X509Certificate2 Old) ReadState() =>
-        !File.Exists(StateFile) ? throw MissingStepError($"no replacement of the CA is in progress in {directory.Root}", "prepare")
-        : PemFiles.ReadCertificates(StateFile) is [_, var old] ? (PemFiles.ReadIdentity(StateFile, StateFile).TargetCertificate, old)
-        : throw new InvalidDataException($"{StateFile} must have two certificates");
+    private (X509Certificate2 Next, X509Certificate2 Old) ReadState()
+    {
+        if (!File.Exists(StateFile))
+        {
+            throw MissingStepError($"no replacement of the CA is in progress in {directory.Root}", "prepare");
+        }
+
+        return PemFiles.ReadCertificates(StateFile) is [_, var old]
+            ? (PemFiles.ReadIdentity(StateFile, StateFile).TargetCertificate, old)
+            : throw new InvalidDataException($"{StateFile} must have two certificates");
+    }
 
     private void WriteTrustFiles(IEnumerable<X509Certificate2> authorities)
     {
         string pem = PemOf(authorities);
-        Array.ForEach(TrustFiles(), file => Write(file, pem, isSecret: false));
+        foreach (var file in TrustFiles())
+        {
+            Write(file, pem, isSecret: false);
+        }
     }
 }

@@ -17,12 +17,21 @@ internal sealed partial record CertificateHolder(string Name, int? Node, IReadOn
         new($"node-{node}", node, [.. hosts.Union(["localhost", "127.0.0.1"])]);
 
     /// <exception cref="CliException">The name is not a valid directory name, or is reserved for a node or the CA.</exception>
-    public static CertificateHolder OfClient(string name) =>
-        !ClientName().IsMatch(name) ? throw CliException.Usage(
-            $"--clients: {ShownValue.Of(name)} is not 1 to 64 letters, digits and . _ @ - that begin with a letter or digit")
-        : ReservedName().IsMatch(name) ? throw CliException.Usage(
-            $"--clients: {ShownValue.Of(name)} is reserved for a node or the CA; choose another name")
-        : new(name, null, []);
+    public static CertificateHolder OfClient(string name)
+    {
+        if (!ClientName().IsMatch(name))
+        {
+            throw CliException.Usage(
+                $"--clients: {ShownValue.Of(name)} is not 1 to 64 letters, digits and . _ @ - that begin with a letter or digit");
+        }
+
+        if (ReservedName().IsMatch(name))
+        {
+            throw CliException.Usage($"--clients: {ShownValue.Of(name)} is reserved for a node or the CA; choose another name");
+        }
+
+        return new(name, null, []);
+    }
 
     [GeneratedRegex(@"^[A-Za-z0-9][A-Za-z0-9._@-]{0,63}\z")]
     private static partial Regex ClientName();

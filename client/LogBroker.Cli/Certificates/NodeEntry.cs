@@ -16,7 +16,6 @@ internal sealed partial record NodeEntry(int Id, string Host, int? Port)
             .Select((text, index) => ParseOne(text, option, requiresIds || list.Contains('@') ? 0 : index + 1)),
     ];
 
-    /// <inheritdoc/>
     public override string ToString() => $"{Id}@{UriHost}{(Port is null ? "" : $":{Port}")}";
 
     /// <summary>The host, in brackets if it is an IPv6 address.</summary>

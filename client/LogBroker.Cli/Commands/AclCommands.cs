@@ -33,11 +33,19 @@ internal static class AclCommands
             Run = async (context, ct) =>
             {
                 AccessRule[] rules = options.Rules(context.Arguments, permission);
-                Array.ForEach(rules, RequireNoWildcard);
+                foreach (AccessRule rule in rules)
+                {
+                    RequireNoWildcard(rule);
+                }
+
                 await using LogBrokerClient client = await UserCommands.ConnectAsync(context, ct);
                 await client.Access.CreateRulesAsync(rules, ct);
                 UserNames.WarnIfUnmatchable(context, rules[0].Principal[AccessRule.UserPrefix.Length..]);
-                Array.ForEach(rules, rule => ChangeConfirmation.DiffLine(context, '+', AclRules.TextOf(rule)));
+                foreach (var rule in rules)
+                {
+                    ChangeConfirmation.DiffLine(context, '+', AclRules.TextOf(rule));
+                }
+
                 return Report(context, rules, $"added {HumanSize.Counted(rules.Length, "rule")}");
             },
         };
@@ -94,7 +102,11 @@ internal static class AclCommands
                     throw new CliException(ExitCode.NotFound, "no rule matches", "a prefix needs --prefix; see: logbroker acl list");
                 }
 
-                Array.ForEach(found, rule => ChangeConfirmation.DiffLine(context, '-', AclRules.TextOf(rule)));
+                foreach (var rule in found)
+                {
+                    ChangeConfirmation.DiffLine(context, '-', AclRules.TextOf(rule));
+                }
+
                 if (context.Arguments.GetValue(dryRun))
                 {
                     return Report(context, found, "nothing was deleted (dry run)");

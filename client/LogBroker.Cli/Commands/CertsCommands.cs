@@ -48,7 +48,8 @@ internal static class CertsCommands
             {
                 string[] known = directory.Names();
                 string[] chosen = context.Arguments.GetValue(names) is { Length: > 0 } some ? [.. some.Distinct()] : known;
-                if (chosen.Except(known).FirstOrDefault() is var unknown && (unknown is not null || known.Length == 0))
+                string? unknown = chosen.Except(known).FirstOrDefault();
+                if (unknown is not null || known.Length == 0)
                 {
                     throw new CliException(
                         ExitCode.NotFound,

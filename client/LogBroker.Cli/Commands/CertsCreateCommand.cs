@@ -41,7 +41,11 @@ internal static class CertsCreateCommand
                 string verb = isNew ? "made" : "kept";
                 context.Info($"{verb} {directory.AuthorityKeyFile}: issues certificates; keep it safe, and never copy it to a node");
                 context.Info($"{verb} {directory.AuthorityFile}: not secret; for clients with a password or token");
-                Array.ForEach(wanted, holder => PrintDestination(context, directory, holder, missing.Any(m => m.Name == holder.Name)));
+                foreach (var holder in wanted)
+                {
+                    PrintDestination(context, directory, holder, missing.Any(m => m.Name == holder.Name));
+                }
+
                 PrintStartCommands(context, directory, cluster);
                 if (context.HasOutputFormat)
                 {

@@ -16,7 +16,12 @@ internal sealed class ChangeConfirmation
     {
         bool hasColor = context.Host.StderrIsTerminal && CliHost.AllowsColor(context.Host.Environment) && context.WantsColor;
         string line = $"{sign} {text}";
-        context.Info(!hasColor ? line : sign == '-' ? $"\e[31m{line}\e[0m" : sign == '+' ? $"\e[32m{line}\e[0m" : line);
+        context.Info(sign switch
+        {
+            '-' when hasColor => $"\e[31m{line}\e[0m",
+            '+' when hasColor => $"\e[32m{line}\e[0m",
+            _ => line,
+        });
     }
 
     /// <summary>Writes the configuration diff. Returns whether anything differs.</summary>

@@ -30,7 +30,8 @@ internal static class CompletionCommand
                 + "If it does not respond within a second, none are offered.",
             Run = (context, _) =>
             {
-                string name = context.Arguments.GetRequiredValue(shell) is var typed and not "pwsh" ? typed : "powershell";
+                string typed = context.Arguments.GetRequiredValue(shell);
+                string name = typed == "pwsh" ? "powershell" : typed;
                 context.Host.Stdout.Write(Encoding.UTF8.GetBytes(Shells.Contains(name)
                     ? CompletionScripts.Of(name)
                     : throw CliException.Usage($"SHELL: {ShownValue.Of(name)} is none of {string.Join(", ", Shells)}")));

@@ -51,7 +51,11 @@ internal static class ConsumeCommand
             Details = Help,
             Run = (context, ct) => RunAsync(context, args, ct),
         };
-        Array.ForEach(args.Csv.All, command.Options.Add);
+        foreach (Option option in args.Csv.All)
+        {
+            command.Options.Add(option);
+        }
+
         return command;
     }
 

@@ -112,7 +112,11 @@ internal sealed class ProduceCommand
             Details = Help,
             Run = it.RunAsync,
         };
-        Array.ForEach([.. it._schemas.All, .. it._schedule.All, .. it._csv.All, .. it._follow.All], command.Options.Add);
+        foreach (Option option in (Option[])[.. it._schemas.All, .. it._schedule.All, .. it._csv.All, .. it._follow.All])
+        {
+            command.Options.Add(option);
+        }
+
         return command;
     }
 
@@ -166,11 +170,14 @@ internal sealed class ProduceCommand
 
         Compression codec = CompressionOf(arguments.GetValue(_compression));
         string name = codec.ToString().ToLowerInvariant();
-        return CompressionLevels.Of((CompressionCodec)codec) is not var (min, max)
-            ? throw CliException.Usage($"--compression-level needs a codec with levels, and {name} has none", "add -z zstd, lz4 or gzip")
-            : level >= min && level <= max
-                ? (int)level
-                : throw CliException.Usage($"--compression-level {level} is not valid for {name}", $"use {min} to {max}");
+        if (CompressionLevels.Of((CompressionCodec)codec) is not var (min, max))
+        {
+            throw CliException.Usage($"--compression-level needs a codec with levels, and {name} has none", "add -z zstd, lz4 or gzip");
+        }
+
+        return level >= min && level <= max
+            ? (int)level
+            : throw CliException.Usage($"--compression-level {level} is not valid for {name}", $"use {min} to {max}");
     }
 
     private RecordTemplate Template(ParseResult arguments) => new()

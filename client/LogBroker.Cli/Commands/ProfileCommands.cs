@@ -39,7 +39,11 @@ internal static class ProfileCommands
 
                 ClientProfile profile = await BuildProfileAsync(context, password, ConnectionResolver.PathOf(context, token), ct);
                 ProfileFile file = Load(context);
-                file.Current = file.Profiles.Count == 0 ? chosen : file.Current;
+                if (file.Profiles.Count == 0)
+                {
+                    file.Current = chosen;
+                }
+
                 file.Profiles[chosen] = profile;
                 Save(file);
                 string use = file.Current == chosen
@@ -130,7 +134,11 @@ internal static class ProfileCommands
                 string chosen = RequireExisting(file, context.Arguments.GetRequiredValue(name));
                 OutputRecord record = RecordOf(file, chosen);
                 file.Profiles.Remove(chosen);
-                file.Current = file.Current == chosen ? null : file.Current;
+                if (file.Current == chosen)
+                {
+                    file.Current = null;
+                }
+
                 Save(file);
                 context.ReportResult(record, $"deleted profile {chosen}" + (file.Current is null ? "; none is current" : ""));
                 return Task.FromResult(ExitCode.Ok);

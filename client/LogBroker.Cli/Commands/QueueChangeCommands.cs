@@ -37,7 +37,11 @@ internal static class QueueChangeCommands
                     : AlterAsync(context, args.NameIn(context), update, change, ct);
             },
         };
-        Array.ForEach([.. settings.All, unset, add, remove, change.Yes, change.DryRun], command.Options.Add);
+        foreach (Option option in (Option[])[.. settings.All, unset, add, remove, change.Yes, change.DryRun])
+        {
+            command.Options.Add(option);
+        }
+
         return command;
     }
 
@@ -60,12 +64,13 @@ internal static class QueueChangeCommands
             Run = async (context, ct) =>
             {
                 string text = context.Arguments.GetValue(to) ?? throw CliException.Usage("--to is missing", "for example --to start");
-                Position position = ConsumePlan.ParsePosition(text, "--to", context.Host.Time);
-                TimeZoneNotice.Write(context, "--to", text);
+                Position position = ConsumePlan.ParsePosition(text, to.Name, context.Host.Time);
+                TimeZoneNotice.Write(context, to.Name, text);
                 await using LogBrokerClient client = context.CreateClient();
                 QueueDescription queue = await client.Queues.DescribeAsync(args.NameIn(context), ct);
                 QueuePartitionDescription[] chosen = args.Choose(context, queue);
-                (bool isAll, bool applies) = (chosen.Length == queue.Partitions.Count, context.Arguments.GetValue(apply));
+                bool isAll = chosen.Length == queue.Partitions.Count;
+                bool applies = context.Arguments.GetValue(apply);
                 int[]? numbers = isAll ? null : [.. chosen.Select(p => p.Partition)];
                 IReadOnlyList<QueueStartOffset> starts =
                     await client.Queues.ResetAsync(queue.Name, position, isAll ? null : chosen[0].Topic, numbers, !applies, ct);
@@ -148,8 +153,16 @@ internal static class QueueChangeCommands
         QueueDefinition before = await client.Queues.GetAsync(name, ct);
         QueueDefinition planned = await client.Queues.UpdateAsync(name, update, validateOnly: true, ct);
         List<string> removed = [.. Lines(before).Except(Lines(planned))], added = [.. Lines(planned).Except(Lines(before))];
-        removed.ForEach(line => ChangeConfirmation.DiffLine(context, '-', line));
-        added.ForEach(line => ChangeConfirmation.DiffLine(context, '+', line));
+        foreach (var line in removed)
+        {
+            ChangeConfirmation.DiffLine(context, '-', line);
+        }
+
+        foreach (var line in added)
+        {
+            ChangeConfirmation.DiffLine(context, '+', line);
+        }
+
         await QueueRetention.WarnAsync(context, client, planned.Topics.Except(before.Topics), ct);
         bool differs = removed.Count + added.Count > 0;
         if (!differs || context.Arguments.GetValue(change.DryRun))

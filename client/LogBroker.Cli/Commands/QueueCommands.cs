@@ -97,7 +97,8 @@ internal static class QueueCommands
             {
                 await using LogBrokerClient client = context.CreateClient();
                 QueueDescription queue = await client.Queues.DescribeAsync(args.NameIn(context), ct);
-                (bool isDead, int max) = (context.Arguments.GetValue(dead), (int)(context.Arguments.GetValue(count) ?? 20));
+                bool isDead = context.Arguments.GetValue(dead);
+                int max = (int)(context.Arguments.GetValue(count) ?? 20);
                 QueuePartitionDescription[] chosen = isDead ? [] : args.Choose(context, queue);
                 var peek = new QueuePeek(client, queue.Definition, context.Host.Time, DecodeOption.Read(context, decode));
                 IAsyncEnumerable<OutputRecord> all = isDead

@@ -41,7 +41,11 @@ internal sealed class QueueCreateCommand
                 + "A topic that is created gets retention.queues=wait, so that retention keeps its unfinished records.",
             Run = it.RunAsync,
         };
-        Array.ForEach([.. it._settings.All, it._ifNotExists, it._dryRun], command.Options.Add);
+        foreach (Option option in (Option[])[.. it._settings.All, it._ifNotExists, it._dryRun])
+        {
+            command.Options.Add(option);
+        }
+
         return command;
     }
 

@@ -49,7 +49,7 @@ internal sealed class ReassignCommand
         ParseResult given = context.Arguments;
         string[] topics = [.. given.GetRequiredValue(_topics).Distinct()];
         int[]? partitions = ConsumePlan.ParsePartitions(given.GetRequiredValue(_partitions));
-        int[]? to = given.GetValue(_to) is { } list ? NodeIdArguments.ParseList(list, "--to") : null;
+        int[]? to = given.GetValue(_to) is { } list ? NodeIdArguments.ParseList(list, _to.Name) : null;
         int replicas = (int)(given.GetValue(_replicas) ?? 0);
         bool isApplied = given.GetValue(_apply);
         Check(topics, partitions, to, replicas, waitsWithoutApply: given.GetValue(_wait) && !isApplied);

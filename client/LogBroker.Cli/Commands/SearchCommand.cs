@@ -49,7 +49,11 @@ internal static class SearchCommand
             Details = Help + ConsumeCommand.Help,
             Run = (context, ct) => RunAsync(context, args, ct),
         };
-        Array.ForEach(args.Csv.All, command.Options.Add);
+        foreach (Option option in args.Csv.All)
+        {
+            command.Options.Add(option);
+        }
+
         return command;
     }
 
@@ -61,7 +65,7 @@ internal static class SearchCommand
         string[] where = arguments.GetRequiredValue(args.Where);
         string words = arguments.GetValue(args.Query) ?? "";
         string? countBy = arguments.GetValue(args.CountBy);
-        bool hasQuery = Parse("--query", words, SearchExpression.Parse) is not null;
+        bool hasQuery = Parse(args.Query.Name, words, SearchExpression.Parse) is not null;
         CheckQuery(topic, text, where, needsFilter: !hasQuery && countBy is null && !arguments.GetValue(args.Newest));
 
         ConsumePlan plan = args.Range.Read(context, follows: false);
@@ -85,7 +89,7 @@ internal static class SearchCommand
         {
             Option[] forRecords = [args.Newest, args.Count, args.Format, args.Delimiter, args.KeyDelimiter, .. args.Csv.All];
             Options.RejectIfGiven(arguments, forRecords, "does not apply to --count-by, which shows no records");
-            return new SearchRun(context, topic, query).CountAsync(DurationText.Parse(countBy, "--count-by"), ct);
+            return new SearchRun(context, topic, query).CountAsync(DurationText.Parse(countBy, args.CountBy.Name), ct);
         }
 
         RecordSink sink = ConsumeCommand.Sink(

@@ -166,12 +166,25 @@ internal static class StorageDumpCommand
         };
     }
 
-    private static string KindOf(RecordBatch batch) =>
-        batch.IsEpochRow ? "epoch"
-        : TransactionMarker.Is(batch) ? (TransactionMarker.Commits(batch) ? "commit" : "abort")
-        : batch.IsControl ? "control"
-        : batch.IsEmpty ? "empty"
-        : "data";
+    private static string KindOf(RecordBatch batch)
+    {
+        if (batch.IsEpochRow)
+        {
+            return "epoch";
+        }
+
+        if (TransactionMarker.Is(batch))
+        {
+            return TransactionMarker.Commits(batch) ? "commit" : "abort";
+        }
+
+        if (batch.IsControl)
+        {
+            return "control";
+        }
+
+        return batch.IsEmpty ? "empty" : "data";
+    }
 
     private static int[] Numbers(IReadOnlyList<NodeId>? nodes) => [.. (nodes ?? []).Select(n => n.Value)];
 

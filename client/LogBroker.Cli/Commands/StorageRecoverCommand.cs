@@ -1,5 +1,5 @@
 using System.CommandLine;
-using LogBroker.Cluster;
+using LogBroker.Archive;
 using LogBroker.Protocol;
 using LogBroker.Storage;
 
@@ -136,7 +136,7 @@ internal sealed class StorageRecoverCommand
         StoreUse use = withoutArchive ? StoreUse.Ignored : StoreUse.NotRead;
         if (store is not null)
         {
-            plan = Require(await recovery.WithStore(plan, store, ct));
+            plan = Require(await plan.WithStore(store, ct));
             use = StoreUse.Read;
         }
 

@@ -73,9 +73,12 @@ internal static class TableCommands
                 string name = context.Arguments.GetRequiredValue(topic);
                 await using Table<ReadOnlyMemory<byte>, byte[]?> table = client.OpenTable(name, Serde.Memory, Serde.Bytes, options);
                 var decoder = DecodeOption.Read(context, decode);
-                IReadOnlyList<TableEntry<ReadOnlyMemory<byte>, byte[]?>> found = context.Arguments.GetValue(keySchema) is { } subject
-                    ? await GetEncodedAsync(context, table, wanted, await KeyEncodings.FetchAsync(client, subject, ct), ct)
-                    : await table.GetManyAsync(wanted, cancellationToken: ct);
+                KeyEncodings? encodings = context.Arguments.GetValue(keySchema) is { } subject
+                    ? await KeyEncodings.FetchAsync(client, subject, ct)
+                    : null;
+                IReadOnlyList<TableEntry<ReadOnlyMemory<byte>, byte[]?>> found = encodings is null
+                    ? await table.GetManyAsync(wanted, cancellationToken: ct)
+                    : await encodings.GetNewestAsync(context, table, wanted, ct);
                 List<OutputRecord> entries = [];
                 foreach (TableEntry<ReadOnlyMemory<byte>, byte[]?> entry in found.Where(e => e.HasValue))
                 {
@@ -152,35 +155,15 @@ internal static class TableCommands
             : options;
     }
 
-    /// <summary>Returns for each key the entry that was written last, whichever version of the schema it has.</summary>
-    private static async Task<IReadOnlyList<TableEntry<ReadOnlyMemory<byte>, byte[]?>>> GetEncodedAsync(
-        CommandContext context, Table<ReadOnlyMemory<byte>, byte[]?> table, ReadOnlyMemory<byte>[] keys, KeyEncodings encodings,
-        CancellationToken ct)
-    {
-        var encoded = keys.Select((key, i) => encodings.Of(key, i + 1)).ToList();
-        Queue<TableEntry<ReadOnlyMemory<byte>, byte[]?>> all =
-            new(await table.GetManyAsync([.. encoded.SelectMany(forms => forms).Select(form => form.Bytes)], cancellationToken: ct));
-        List<TableEntry<ReadOnlyMemory<byte>, byte[]?>> newest = [];
-        foreach (var forms in encoded)
-        {
-            var entries = forms.Select(form => (form.Version, Entry: all.Dequeue())).ToList();
-            var stored = entries.Where(form => form.Entry.HasValue).OrderByDescending(form => form.Entry.Timestamp).ToList();
-            newest.Add(stored.Count > 0 ? stored[0].Entry : entries[0].Entry);
-            if (stored.Exists(form => form.Version != encodings.LatestVersion))
-            {
-                context.Info($"key {newest.Count} is stored with version {string.Join(" and ", stored.Select(form => form.Version))} of "
-                    + $"its schema, and the latest is {encodings.LatestVersion}; to the table, each version is another key");
-            }
-        }
-
-        return newest;
-    }
-
     private static async ValueTask<OutputRecord> EntryAsync(
         LogBrokerClient client, string topic, TableEntry<ReadOnlyMemory<byte>, byte[]?> entry, DecodeOption? decoder, CancellationToken ct)
     {
         var shown = new ShownRecord(topic, entry.Partition, entry.Offset, 0) { Key = entry.Key, Value = entry.Value ?? [] };
-        shown = decoder is null ? shown : await decoder.DecodeAsync(client, shown, ct);
+        if (decoder is not null)
+        {
+            shown = await decoder.DecodeAsync(client, shown, ct);
+        }
+
         var record = new OutputRecord();
         record.AddDecoded("key", shown.Key, shown.KeyDecoding);
         record.AddDecoded("value", shown.Value, shown.ValueDecoding);

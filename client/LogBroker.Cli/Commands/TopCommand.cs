@@ -28,14 +28,18 @@ internal static class TopCommand
             Examples = [("top", "until q"), ("top -o jsonl -d 10s -n 6", "a minute of rates, for a program")],
             Details = Help,
             Run = (context, ct) =>
-                RunAsync(context, IntervalOf(context.Arguments.GetValue(interval)), context.Arguments.GetValue(count), ct),
+                RunAsync(context, IntervalOf(context, interval), context.Arguments.GetValue(count), ct),
         };
     }
 
-    private static TimeSpan IntervalOf(string? text) =>
-        DurationText.Parse(text ?? "2s", "--interval") is var interval && interval >= IntervalMin && interval <= IntervalMax
+    private static TimeSpan IntervalOf(CommandContext context, Option<string?> option)
+    {
+        string? text = context.Arguments.GetValue(option);
+        TimeSpan interval = DurationText.Parse(text ?? "2s", option.Name);
+        return interval >= IntervalMin && interval <= IntervalMax
             ? interval
-            : throw CliException.Usage($"--interval: {text} is not from 100ms to 1h");
+            : throw CliException.Usage($"{option.Name}: {text} is not from 100ms to 1h");
+    }
 
     private static async Task<ExitCode> RunAsync(CommandContext context, TimeSpan interval, long? count, CancellationToken ct)
     {
@@ -106,11 +110,13 @@ internal static class TopCommand
 
                 if (next.IsCompleted)
                 {
-                    (sample, drawnSize) = (await next, null);
+                    sample = await next;
+                    drawnSize = null;
                     next = NextAsync(context, sampler, interval, stop.Token);
                 }
 
-                if (terminal.Size is var size && size != drawnSize)
+                (int Width, int Height) size = terminal.Size;
+                if (size != drawnSize)
                 {
                     terminal.Show(screen.Lines(sample, size.Width, size.Height));
                     drawnSize = size;

@@ -27,7 +27,7 @@ internal static class TopicAlterCommands
             Run = async (context, ct) =>
             {
                 string topic = context.Arguments.GetRequiredValue(name);
-                Dictionary<string, string> values = KeyValuePairs.Parse(context.Arguments.GetRequiredValue(set), "--set");
+                Dictionary<string, string> values = KeyValuePairs.Parse(context.Arguments.GetRequiredValue(set), set.Name);
                 string[] keys = context.Arguments.GetRequiredValue(unset);
                 if (values.Count == 0 && keys.Length == 0)
                 {

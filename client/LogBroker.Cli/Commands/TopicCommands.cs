@@ -45,7 +45,7 @@ internal static class TopicCommands
             Run = async (context, ct) =>
             {
                 string topic = context.Arguments.GetRequiredValue(name);
-                Dictionary<string, string> pairs = KeyValuePairs.Parse(context.Arguments.GetRequiredValue(config), "--config");
+                Dictionary<string, string> pairs = KeyValuePairs.Parse(context.Arguments.GetRequiredValue(config), config.Name);
                 bool isDry = context.Arguments.GetValue(dryRun);
                 await using LogBrokerClient client = context.CreateClient();
                 TopicDescription created;

@@ -29,8 +29,8 @@ internal static class TopicDeleteCommands
             Run = async (context, ct) =>
             {
                 string topic = context.Arguments.GetRequiredValue(name);
-                Position position = ConsumePlan.ParsePosition(context.Arguments.GetValue(before)!, "--before", context.Host.Time);
-                TimeZoneNotice.Write(context, "--before", context.Arguments.GetValue(before));
+                Position position = ConsumePlan.ParsePosition(context.Arguments.GetValue(before)!, before.Name, context.Host.Time);
+                TimeZoneNotice.Write(context, before.Name, context.Arguments.GetValue(before));
                 int[]? chosen = ConsumePlan.ParsePartitions(context.Arguments.GetRequiredValue(partitions));
                 await using LogBrokerClient client = context.CreateClient();
                 await using var survey = new TopicSurvey(client, context.CreateQuickClient());

@@ -38,7 +38,8 @@ internal static class TopicRecords
         };
         if (IsArchived(topic))
         {
-            (long local, long archived) = (topic.Partitions.Sum(p => p.SizeBytes), topic.Partitions.Sum(p => p.ArchivedBytes));
+            long local = topic.Partitions.Sum(p => p.SizeBytes);
+            long archived = topic.Partitions.Sum(p => p.ArchivedBytes);
             details.Add("localBytes", local, HumanSize.Bytes(local), inJson: false);
             details.Add("archivedBytes", archived, HumanSize.Bytes(archived), inJson: false);
         }

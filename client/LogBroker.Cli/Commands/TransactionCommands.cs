@@ -13,9 +13,13 @@ internal static class TransactionCommands
 
     /// <summary>Validates a transactional id by the broker's rules.</summary>
     /// <exception cref="CliException">The id is invalid.</exception>
-    public static string CheckedId(string id) => Encoding.UTF8.GetByteCount(id) is var bytes and (0 or > short.MaxValue)
-        ? throw CliException.Usage($"the transactional id has {bytes} bytes, but needs 1 to {short.MaxValue}")
-        : id;
+    public static string CheckedId(string id)
+    {
+        int bytes = Encoding.UTF8.GetByteCount(id);
+        return bytes is 0 or > short.MaxValue
+            ? throw CliException.Usage($"the transactional id has {bytes} bytes, but needs 1 to {short.MaxValue}")
+            : id;
+    }
 
     /// <summary>Reports on stderr the open transactions that block a group's read-committed consumers.</summary>
     public static async Task ReportBlockingTransactionsAsync(

@@ -24,7 +24,8 @@ internal sealed class Completer(CommandTree tree, CliHost host)
         string head = "";
         if (_pendingOption is null && IsOption(current) && current.Split('=', 2) is [var name, _])
         {
-            (_pendingOption, head) = (Find(name), name + "=");
+            _pendingOption = Find(name);
+            head = name + "=";
         }
 
         CompletionResponse offer = _pendingOption is { } option ? await Values().OfAsync(option, option.HelpName, ct)

@@ -150,7 +150,10 @@ internal sealed class ConsumeRun(
         lock (_lock)
         {
             _partitionCounts[topic] = known + added.Length;
-            Array.ForEach(added, partition => _nextOffsets[(topic, partition)] = 0);
+            foreach (var partition in added)
+            {
+                _nextOffsets[(topic, partition)] = 0;
+            }
         }
 
         await Task.WhenAll(

@@ -19,8 +19,8 @@ internal sealed class RangeOptions(string untilDefault = "the end as it is now")
         string? from = context.Arguments.GetValue(From);
         string? until = context.Arguments.GetValue(Until);
         var plan = ConsumePlan.Parse(from, until, context.Arguments.GetRequiredValue(Partitions), follows, context.Host.Time);
-        TimeZoneNotice.Write(context, "--from", from);
-        TimeZoneNotice.Write(context, "--until", until);
+        TimeZoneNotice.Write(context, From.Name, from);
+        TimeZoneNotice.Write(context, Until.Name, until);
         return plan;
     }
 }

@@ -53,7 +53,10 @@ internal sealed class CopyProgress
         lock (_lock)
         {
             PendingCopy record = _free.TryPop(out PendingCopy? used) ? used : new PendingCopy();
-            (record.Partition, record.Offset, record.Bytes, record.IsWritten) = (partition, offset, bytes, null);
+            record.Partition = partition;
+            record.Offset = offset;
+            record.Bytes = bytes;
+            record.IsWritten = null;
             _pending[partition].Enqueue(record);
             return record;
         }
@@ -65,8 +68,16 @@ internal sealed class CopyProgress
         lock (_lock)
         {
             record.IsWritten = isWritten;
-            Records += isWritten ? 1 : 0;
-            Bytes += isWritten ? record.Bytes : 0;
+            if (isWritten)
+            {
+                Records++;
+            }
+
+            if (isWritten)
+            {
+                Bytes += record.Bytes;
+            }
+
             Queue<PendingCopy> pending = _pending[record.Partition];
             while (pending.TryPeek(out PendingCopy? first) && first.IsWritten == true)
             {

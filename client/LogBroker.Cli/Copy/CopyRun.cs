@@ -50,7 +50,8 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
     public async Task PlanAsync(CancellationToken ct)
     {
         int count = source.Partitions.Count;
-        if (plan.Offsets.Keys.Concat(plan.Partitions ?? []).DefaultIfEmpty().Max() is var highest && highest >= count)
+        int highest = plan.Offsets.Keys.Concat(plan.Partitions ?? []).DefaultIfEmpty().Max();
+        if (highest >= count)
         {
             throw new CliException(ExitCode.NotFound, ErrorText.NoPartition(Topic, highest, count));
         }
@@ -69,7 +70,8 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
         Dictionary<int, long> ends = await OffsetsAt(Position.End);
         foreach (int partition in read)
         {
-            (long first, long end) = (plan.Offsets.GetValueOrDefault(partition, firsts[partition]), ends[partition]);
+            long first = plan.Offsets.GetValueOrDefault(partition, firsts[partition]);
+            long end = ends[partition];
             if (first < starts[partition])
             {
                 context.Info(ConsumeRun.DeletedWarning(Topic, partition, first, starts[partition]));
@@ -164,7 +166,11 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
     {
         int[] added = await PartitionWatch.AddedAsync(context, client, Topic, known, stop.Token);
         await target.GrowAsync(Topic, known + added.Length, stop.Token);
-        Array.ForEach(added, partition => _progress.AddPartition(partition, 0));
+        foreach (var partition in added)
+        {
+            _progress.AddPartition(partition, 0);
+        }
+
         var options = new ReadOptions { PrefetchBytes = PrefetchBytes };
         IAsyncEnumerable<ReadEvent> reader = client.ReadEventsAsync([Topic], Position.Start, null, added, options, stop.Token);
         await Task.WhenAll(
@@ -233,7 +239,8 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
     {
         TimeSpan elapsed = context.Host.Time.GetElapsedTime(_startedAt);
         ((int, long)[] offsets, bool isExact) = _progress.ResumePoint();
-        (string from, long copied) = (FromOf(offsets), _progress.Records);
+        string from = FromOf(offsets);
+        long copied = _progress.Records;
         var outcome = new OutputRecord
         {
             { "source", Topic },
@@ -248,7 +255,11 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
 
         context.ReportResult(
             outcome, $"copied {HumanSize.Counted(copied, "record")} ({HumanSize.Bytes(_progress.Bytes)}) in {HumanSize.Duration(elapsed)}");
-        Array.ForEach(failures, failure => context.Error(failure.Message, failure.Hint));
+        foreach (var failure in failures)
+        {
+            context.Error(failure.Message, failure.Hint);
+        }
+
         if (failures.Length > 0 || isInterrupted)
         {
             from += IsBetweenTimes ? $",{plan.From}" : plan.Until is null && CopiesAll ? ",start" : "";
@@ -264,7 +275,17 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
             context.Info($"the later records begin at --from {ShellCommandLine.Quoted($"{plan.Until}")}");
         }
 
-        return isInterrupted ? ExitCode.Interrupted : failures.Length == 0 ? ExitCode.Ok : copied > 0 ? ExitCode.Partial : failures[0].Exit;
+        if (isInterrupted)
+        {
+            return ExitCode.Interrupted;
+        }
+
+        if (failures.Length == 0)
+        {
+            return ExitCode.Ok;
+        }
+
+        return copied > 0 ? ExitCode.Partial : failures[0].Exit;
     }
 
     private (double? Share, string Text) ProgressState()

@@ -73,11 +73,15 @@ internal sealed class CopyTarget(CommandContext context, LogBrokerClient client,
     {
         try
         {
-            if (KeepsPartitions && (await client.Topics.GetAsync(name, ct)).Partitions.Count is var actual && actual < partitions)
+            int actual = KeepsPartitions ? (await client.Topics.GetAsync(name, ct)).Partitions.Count : partitions;
+            if (actual < partitions)
             {
-                _ = MayAlter
-                    ? await client.Topics.AddPartitionsAsync(name, partitions, validateOnly: false, ct)
-                    : throw PartitionMismatch(source, partitions, actual);
+                if (!MayAlter)
+                {
+                    throw PartitionMismatch(source, partitions, actual);
+                }
+
+                await client.Topics.AddPartitionsAsync(name, partitions, validateOnly: false, ct);
                 context.Info($"added {HumanSize.Counted(partitions - actual, "partition")} to topic {name}");
             }
         }

@@ -41,7 +41,8 @@ internal sealed class TargetLimits(CommandContext context, LogBrokerClient clien
     {
         _config = target.Config.ToDictionary(c => c.Key);
         _needsKeys = ValueOf(PolicyKey).Contains("compact", StringComparison.Ordinal);
-        (_beforeMs, _afterMs) = (WindowMs(BeforeKey), WindowMs(AfterKey));
+        _beforeMs = WindowMs(BeforeKey);
+        _afterMs = WindowMs(AfterKey);
     }
 
     /// <summary>True when the broker will probably refuse a record for its key or its time. The producer checks the size itself.</summary>

@@ -31,10 +31,8 @@ internal sealed class CsvRecordSource(
     private bool _hasRows;
     private bool _hasWarnedOfTotals;
 
-    /// <inheritdoc/>
     public long BytesRead => text.BytesRead;
 
-    /// <inheritdoc/>
     public async ValueTask<ProducerRecord?> ReadAsync(CancellationToken ct)
     {
         text.Cancellation = ct;
@@ -132,8 +130,15 @@ internal sealed class CsvRecordSource(
     /// <summary>Skips title rows above the header. Returns the header, and some rows below it.</summary>
     private async ValueTask<(string Header, string[] Below)> SkipTitleAsync(string first, CsvTitleDetector title)
     {
-        int? Find(List<string> next) =>
-            dialect.HeaderLine is null ? title.FindHeader([first, .. next]) : next.TrueForAll(CsvTitleDetector.IsEmptyOrComment) ? null : 0;
+        int? Find(List<string> next)
+        {
+            if (dialect.HeaderLine is null)
+            {
+                return title.FindHeader([first, .. next]);
+            }
+
+            return next.TrueForAll(CsvTitleDetector.IsEmptyOrComment) ? null : 0;
+        }
 
         // In a rotated file the first row may be a record, which must be sent without waiting for another row.
         CsvHeader? inherited = followed?.Header;
@@ -241,9 +246,17 @@ internal sealed class CsvRecordSource(
     }
 
     /// <summary>Databases export tab- and pipe-separated cells unquoted, so a cell's leading quote may be part of its text.</summary>
-    private bool IsRowInEachLine(CsvParser parser) => parser.Delimiter is [not (',' or ';') and var separator] && _header.Length > 1
-        && parser.RawRecord.Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries) is [_, _, ..] lines
-        && Array.TrueForAll(lines, line => line.AsSpan().Count(separator) == _header.Length - 1);
+    private bool IsRowInEachLine(CsvParser parser)
+    {
+        if (parser.Delimiter is not [not (',' or ';')] || _header.Length <= 1)
+        {
+            return false;
+        }
+
+        char separator = parser.Delimiter[0];
+        string[] lines = parser.RawRecord.Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries);
+        return lines.Length > 1 && Array.TrueForAll(lines, line => line.AsSpan().Count(separator) == _header.Length - 1);
+    }
 
     /// <summary>Warns of a row of totals or units, as exported reports have. It could be data, so it is still produced.</summary>
     private void WarnOfReportRow(string[] cells)
@@ -270,14 +283,17 @@ internal sealed class CsvRecordSource(
 
     private void CheckWidth(string[] cells, CsvParser parser)
     {
-        if (_isSeparatorUnknown && !_hasRows && parser.RawRecord is [not '"', ..] row && row.AsSpan().IndexOfAny(";\t|") is >= 0 and var at)
+        bool mayHaveOtherSeparator = _isSeparatorUnknown && !_hasRows && parser.RawRecord is [not '"', ..];
+        int at = mayHaveOtherSeparator ? parser.RawRecord.AsSpan().IndexOfAny(";\t|") : -1;
+        if (at >= 0)
         {
-            string other = CsvSeparator.Shown(row[at]);
+            string other = CsvSeparator.Shown(parser.RawRecord[at]);
             throw InputError($"the header has one column, but line {_line} has {other}", TitleHint + "; for one column add --separator ,");
         }
 
         // One unnamed column is common: it holds the row numbers.
-        if (!_hasRows && cells.Zip(_header).Count(c => c.First.Length > 0 && c.Second.Length == 0) is > 1 and var unnamed)
+        int unnamed = _hasRows ? 0 : cells.Zip(_header).Count(c => c.First.Length > 0 && c.Second.Length == 0);
+        if (unnamed > 1)
         {
             throw InputError($"line {_line} has values in {unnamed} columns that the header does not name", TitleHint);
         }

@@ -37,8 +37,13 @@ internal static class CsvSeparator
         }
 
         char[] found = [.. CommonSeparators.Where(c => Width(header, c) > 1).OrderByDescending(Rank)];
-        return found.Length == 0 ? null
-            : found.Length == 1 || Rank(found[0]) != Rank(found[1]) ? found[0]
+        if (found.Length == 0)
+        {
+            return null;
+        }
+
+        return found.Length == 1 || Rank(found[0]) != Rank(found[1])
+            ? found[0]
             : throw CliException.Usage(
                 $"the first rows fit both {Shown(found[0])} and {Shown(found[1])}", "choose one with --separator");
     }

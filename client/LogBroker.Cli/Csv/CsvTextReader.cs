@@ -71,9 +71,12 @@ internal sealed class CsvTextReader(Stream input, CsvDecoder decoder, int rowCha
     }
 
     /// <summary>Pushes rows back, so that a new parser reads them first.</summary>
-    public void PushBack(string rows) => (_pushedBack, _charsDelivered) = ((rows + "\n").AsMemory(), 0);
+    public void PushBack(string rows)
+    {
+        _pushedBack = (rows + "\n").AsMemory();
+        _charsDelivered = 0;
+    }
 
-    /// <inheritdoc/>
     /// <exception cref="InvalidDataException">The row is too long. The next read begins in the next line.</exception>
     public override async Task<int> ReadAsync(char[] buffer, int index, int count)
     {
@@ -98,7 +101,11 @@ internal sealed class CsvTextReader(Stream input, CsvDecoder decoder, int rowCha
             if (!isQuoted && text[at] is '\r' or '\n')
             {
                 rows.Add(text[start..at]);
-                at += text.AsSpan(at).StartsWith("\r\n") ? 1 : 0;
+                if (text.AsSpan(at).StartsWith("\r\n"))
+                {
+                    at++;
+                }
+
                 start = at + 1;
             }
         }
@@ -130,14 +137,18 @@ internal sealed class CsvTextReader(Stream input, CsvDecoder decoder, int rowCha
             if (_isInLongRow)
             {
                 int end = _pending.Span.IndexOfAny('\r', '\n');
-                (_isInLongRow, _isAfterCr) = (end < 0, end >= 0 && _pending.Span[end] == '\r');
+                _isInLongRow = end < 0;
+                _isAfterCr = end >= 0 && _pending.Span[end] == '\r';
                 _pending = end < 0 ? default : _pending[(end + 1)..];
             }
 
             if (_isAfterCr && !_pending.IsEmpty)
             {
                 _isAfterCr = false;
-                _pending = _pending.Span[0] == '\n' ? _pending[1..] : _pending;
+                if (_pending.Span[0] == '\n')
+                {
+                    _pending = _pending[1..];
+                }
             }
 
             if (!_pending.IsEmpty || _isAtEnd)

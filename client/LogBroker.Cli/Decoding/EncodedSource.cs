@@ -8,10 +8,8 @@ internal sealed class EncodedSource(IRecordSource source, SchemaEncoder? keys, S
 {
     private long _number;
 
-    /// <inheritdoc/>
     public long BytesRead => source.BytesRead;
 
-    /// <inheritdoc/>
     public async ValueTask<ProducerRecord?> ReadAsync(CancellationToken ct)
     {
         while (await source.ReadAsync(ct).ConfigureAwait(false) is { } record)

@@ -1,5 +1,6 @@
 using LogBroker.Client;
 using LogBroker.Protocol;
+using Entry = LogBroker.Client.TableEntry<System.ReadOnlyMemory<byte>, byte[]?>;
 
 namespace LogBroker.Cli;
 
@@ -8,8 +9,6 @@ namespace LogBroker.Cli;
 /// </summary>
 internal sealed class KeyEncodings(IReadOnlyList<SchemaEncoder> newestFirst)
 {
-    public int LatestVersion => newestFirst[0].Version;
-
     /// <summary>Includes the soft-deleted versions, because their records remain.</summary>
     /// <exception cref="CliException">There is no such subject.</exception>
     public static async Task<KeyEncodings> FetchAsync(LogBrokerClient client, string subject, CancellationToken ct)
@@ -24,9 +23,38 @@ internal sealed class KeyEncodings(IReadOnlyList<SchemaEncoder> newestFirst)
         return new KeyEncodings(encoders);
     }
 
+    /// <summary>Returns for each key the entry that was written last, whichever version of the schema it has.</summary>
+    public async Task<IReadOnlyList<Entry>> GetNewestAsync(
+        CommandContext context, Table<ReadOnlyMemory<byte>, byte[]?> table, ReadOnlyMemory<byte>[] keys, CancellationToken ct)
+    {
+        var formsOfKeys = keys.Select((key, i) => Of(key, i + 1)).ToList();
+        ReadOnlyMemory<byte>[] allForms = [.. formsOfKeys.SelectMany(forms => forms).Select(form => form.Bytes)];
+        var responses = new Queue<Entry>(await table.GetManyAsync(allForms, cancellationToken: ct));
+        int latest = newestFirst[0].Version;
+        List<Entry> newest = [];
+        foreach (var forms in formsOfKeys)
+        {
+            List<(int Version, Entry Entry)> entries = [];
+            foreach (var form in forms)
+            {
+                entries.Add((form.Version, responses.Dequeue()));
+            }
+
+            var stored = entries.Where(form => form.Entry.HasValue).OrderByDescending(form => form.Entry.Timestamp).ToList();
+            newest.Add(stored.Count > 0 ? stored[0].Entry : entries[0].Entry);
+            if (stored.Exists(form => form.Version != latest))
+            {
+                context.Info($"key {newest.Count} is stored with version {string.Join(" and ", stored.Select(form => form.Version))} of "
+                    + $"its schema, and the latest is {latest}; to the table, each version is another key");
+            }
+        }
+
+        return newest;
+    }
+
     /// <summary>Returns the different encodings of a key, each with the newest version that gives it.</summary>
     /// <exception cref="CliException">The key fits no version.</exception>
-    public List<(int Version, ReadOnlyMemory<byte> Bytes)> Of(ReadOnlyMemory<byte> key, int number)
+    private List<(int Version, ReadOnlyMemory<byte> Bytes)> Of(ReadOnlyMemory<byte> key, int number)
     {
         List<(int Version, ReadOnlyMemory<byte> Bytes)> encodings = [];
         foreach (SchemaEncoder encoder in newestFirst)

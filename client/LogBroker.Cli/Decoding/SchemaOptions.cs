@@ -27,7 +27,8 @@ internal sealed class SchemaOptions
     public async Task<Func<IRecordSource, IRecordSource>> ReadAsync(CommandContext context, CancellationToken ct)
     {
         ParseResult arguments = context.Arguments;
-        (string? valueSubject, string? keySubject) = (arguments.GetValue(Values), arguments.GetValue(Keys));
+        string? valueSubject = arguments.GetValue(Values);
+        string? keySubject = arguments.GetValue(Keys);
         Options.RejectIfGiven(arguments, valueSubject is null ? [_version, _message] : [], "needs --schema");
         if (valueSubject is null && keySubject is null)
         {

@@ -220,7 +220,6 @@ internal sealed class DevCluster : IDisposable
         return [.. lines];
     }
 
-    /// <inheritdoc/>
     public void Dispose() => _lock.Dispose();
 
     private static string SecretFile(string directory) => Path.Combine(directory, "peer-secret");

@@ -70,14 +70,28 @@ internal sealed partial record DevProcess(int ProcessId, long StartTicks, string
         Read(processId) is { } stat ? new DevProcess(processId, stat.StartTicks, CurrentBootId()) : null;
 
     /// <summary>The process's current state.</summary>
-    public ProcessCondition Condition => !UsesProcFs ? PortableProcess.ConditionOf(this)
-        : Read(ProcessId) is not { } stat || stat.StartTicks != StartTicks || BootId != CurrentBootId() ? ProcessCondition.Gone
-        : stat.State switch
+    public ProcessCondition Condition
+    {
+        get
         {
-            'Z' or 'X' when !HasOtherThreads => ProcessCondition.Gone,
-            'T' => ProcessCondition.Paused,
-            _ => ProcessCondition.Running,
-        };
+            if (!UsesProcFs)
+            {
+                return PortableProcess.ConditionOf(this);
+            }
+
+            if (Read(ProcessId) is not { } stat || stat.StartTicks != StartTicks || BootId != CurrentBootId())
+            {
+                return ProcessCondition.Gone;
+            }
+
+            return stat.State switch
+            {
+                'Z' or 'X' when !HasOtherThreads => ProcessCondition.Gone,
+                'T' => ProcessCondition.Paused,
+                _ => ProcessCondition.Running,
+            };
+        }
+    }
 
     [SupportedOSPlatformGuard("linux")]
     private bool UsesProcFs => OperatingSystem.IsLinux() && BootId != PortableProcess.NoBootId;

@@ -33,8 +33,13 @@ internal static class PortableProcess
     public static ProcessCondition ConditionOf(DevProcess known)
     {
         using Process? process = Find(known);
-        return process is null ? ProcessCondition.Gone
-            : OperatingSystem.IsWindows() ? ProcessCondition.Running
+        if (process is null)
+        {
+            return ProcessCondition.Gone;
+        }
+
+        return OperatingSystem.IsWindows()
+            ? ProcessCondition.Running
             : Shell("ps -o state= -p \"$0\"", known).Output switch
             {
                 "" or ['Z', ..] => ProcessCondition.Gone,

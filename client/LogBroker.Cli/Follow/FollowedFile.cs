@@ -100,14 +100,15 @@ internal sealed class FollowedFile : InputStream
     ];
 
     /// <summary>True for app.log.1 and app.log-20260214. False for app2.log, which may be another writer's.</summary>
-    public static bool IsSurelyRotated(string name, string path) =>
-        IsNumbered(name, path) && Path.GetFileName(path) is var own && name.StartsWith(own, StringComparison.Ordinal)
-        && name[own.Length] is '.' or '-';
+    public static bool IsSurelyRotated(string name, string path)
+    {
+        string own = Path.GetFileName(path);
+        return IsNumbered(name, path) && name.StartsWith(own, StringComparison.Ordinal) && name[own.Length] is '.' or '-';
+    }
 
     /// <summary>Waits one poll interval.</summary>
     public static Task PauseAsync(CommandContext context, CancellationToken ct) => Task.Delay(PollInterval, context.Host.Time, ct);
 
-    /// <inheritdoc/>
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
         for (int polls = 0; !_hasEnded;)
@@ -147,7 +148,6 @@ internal sealed class FollowedFile : InputStream
         return 0;
     }
 
-    /// <inheritdoc/>
     protected override void Dispose(bool disposing)
     {
         _file.Dispose();
@@ -170,7 +170,8 @@ internal sealed class FollowedFile : InputStream
     private int LeadingZeros(ReadOnlySpan<byte> bytes)
     {
         _isInLeadingZeros &= Fingerprint.Bytes > 0 || bytes is [0, 0, 0, 0, ..];
-        int zeros = !_isInLeadingZeros ? 0 : bytes.IndexOfAnyExcept((byte)0) is >= 0 and var first ? first : bytes.Length;
+        int firstData = _isInLeadingZeros ? bytes.IndexOfAnyExcept((byte)0) : 0;
+        int zeros = firstData >= 0 ? firstData : bytes.Length;
         _isInLeadingZeros &= zeros == bytes.Length;
         return zeros;
     }
@@ -227,7 +228,8 @@ internal sealed class FollowedFile : InputStream
         {
             _context.Info($"{_path} was truncated; its rest is read from {name}");
             _file.Dispose();
-            (_file, _isCopy) = (copy, true);
+            _file = copy;
+            _isCopy = true;
         }
         else
         {
@@ -244,7 +246,13 @@ internal sealed class FollowedFile : InputStream
         try
         {
             using SafeFileHandle? atPath = Open(_path);
-            return atPath is not null && RandomAccess.GetLength(atPath) is > 0 and var length
+            if (atPath is null)
+            {
+                return false;
+            }
+
+            long length = RandomAccess.GetLength(atPath);
+            return length > 0
                 && (length != Fingerprint.Bytes || !Fingerprint.Matches(atPath)
                     || File.GetLastWriteTimeUtc(atPath) != File.GetLastWriteTimeUtc(_file));
         }

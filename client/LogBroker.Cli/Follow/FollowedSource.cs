@@ -19,7 +19,6 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
     private (FollowedFile? File, FileFingerprint Mark, long Records, CsvHeader? Header) _enqueued;
     private FollowState? _saved;
 
-    /// <inheritdoc/>
     public long BytesRead => _records?.BytesRead ?? 0;
 
     /// <summary>The settings of the run.</summary>
@@ -60,7 +59,6 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
         }
     }
 
-    /// <inheritdoc/>
     public async ValueTask<ProducerRecord?> ReadAsync(CancellationToken ct)
     {
         try
@@ -88,7 +86,6 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose() => _file?.Dispose();
 
     /// <summary>Returns null for a skipped record, and between two files.</summary>
@@ -163,12 +160,18 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
 
         // With no records, the fingerprint covers nothing or only a header, so it matches the next file too.
         bool isAmbiguous = state.Records == 0 && (isSame || state.Mark.Bytes == 0);
-        if ((isAmbiguous ? OpenRotatedSince(state.Mark) : isSame ? null : FollowedFile.OpenRotated(plan.Path, state.Mark))
-            is var (rotated, name))
+        var rest = isAmbiguous ? OpenRotatedSince(state.Mark) : null;
+        if (!isAmbiguous && !isSame)
+        {
+            rest = FollowedFile.OpenRotated(plan.Path, state.Mark);
+        }
+
+        if (rest is var (rotated, name))
         {
             context.Info($"{plan.Path} was rotated meanwhile; its rest is read from {name} first");
             file?.Dispose();
-            (file, isSame) = (rotated, true);
+            file = rotated;
+            isSame = true;
         }
 
         if (isSame)

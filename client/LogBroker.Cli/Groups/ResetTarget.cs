@@ -49,13 +49,13 @@ internal sealed class ResetTarget
 
         if (to is not null && to.Contains('='))
         {
-            return await PlanOffsetsAsync(client, group, topics, ConsumePlan.ParseOffsets(new(), to, "--to", context.Host.Time), ct);
+            return await PlanOffsetsAsync(client, group, topics, ConsumePlan.ParseOffsets(new(), to, To.Name, context.Host.Time), ct);
         }
 
         if (to is not null)
         {
-            TimeZoneNotice.Write(context, "--to", to);
-            return await client.Groups.PlanResetAsync(group, ConsumePlan.ParsePosition(to, "--to", context.Host.Time), topics, ct);
+            TimeZoneNotice.Write(context, To.Name, to);
+            return await client.Groups.PlanResetAsync(group, ConsumePlan.ParsePosition(to, To.Name, context.Host.Time), topics, ct);
         }
 
         if (toGroup is not null)

@@ -11,7 +11,6 @@ internal sealed class DelimitedRecordSource(
 {
     private static readonly TimeSpan MatchTimeout = TimeSpan.FromSeconds(1);
 
-    /// <inheritdoc/>
     public long BytesRead => chunks.BytesRead;
 
     /// <summary>Compiles <c>--key-regex</c>: ^ and $ match per line.</summary>
@@ -28,7 +27,6 @@ internal sealed class DelimitedRecordSource(
         }
     }
 
-    /// <inheritdoc/>
     public async ValueTask<ProducerRecord?> ReadAsync(CancellationToken ct)
     {
         if (await chunks.ReadAsync(ct).ConfigureAwait(false) is not { } piece)
@@ -106,10 +104,8 @@ internal sealed class SingleRecordSource(ProducerRecord record) : IRecordSource
 {
     private bool _isRead;
 
-    /// <inheritdoc/>
     public long BytesRead => 0;
 
-    /// <inheritdoc/>
     public ValueTask<ProducerRecord?> ReadAsync(CancellationToken ct)
     {
         bool wasRead = _isRead;

@@ -36,7 +36,6 @@ internal sealed class GzipInput : InputStream
         return file.CanSeek && RandomAccess.Read(file.SafeFileHandle, start, 0) == start.Length && start.SequenceEqual(Magic);
     }
 
-    /// <inheritdoc/>
     /// <exception cref="CliException">The file is damaged.</exception>
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
@@ -54,7 +53,6 @@ internal sealed class GzipInput : InputStream
         }
     }
 
-    /// <inheritdoc/>
     protected override void Dispose(bool disposing)
     {
         _content.Dispose();

@@ -30,16 +30,12 @@ internal sealed class JsonlRecordSource(ChunkReader chunks, RecordTemplate templ
     /// <summary>True with <c>--schema</c>, which a value that <c>consume --decode</c> wrote needs.</summary>
     public bool EncodesValues { get; init; }
 
-    /// <inheritdoc/>
     public long BytesRead => chunks.BytesRead;
 
-    /// <inheritdoc/>
     public TypeNames KeyTypes { get; private set; }
 
-    /// <inheritdoc/>
     public TypeNames ValueTypes { get; private set; }
 
-    /// <inheritdoc/>
     public async ValueTask<ProducerRecord?> ReadAsync(CancellationToken ct)
     {
         while (await chunks.ReadAsync(ct).ConfigureAwait(false) is { } read)
@@ -114,7 +110,8 @@ internal sealed class JsonlRecordSource(ChunkReader chunks, RecordTemplate templ
         ReadOnlyMemory<byte>? value = null;
         int? partition = template.Partition;
         long? timestampMs = null;
-        (bool isKeyDecoded, bool isValueDecoded) = (false, false);
+        bool isKeyDecoded = false;
+        bool isValueDecoded = false;
         KeyTypes = ValueTypes = default;
         List<RecordHeader>? headers = template.Headers is { } fixedHeaders ? [.. fixedHeaders] : null;
         while (json.Read() && json.TokenType == JsonTokenType.PropertyName)

@@ -13,13 +13,10 @@ internal sealed class KeyFieldSource(IRecordSource source, string path, bool isT
     private readonly JsonFields _fields = FieldsOf(path);
     private long _number;
 
-    /// <inheritdoc/>
     public long BytesRead => source.BytesRead;
 
-    /// <inheritdoc/>
     public TypeNames ValueTypes => source.ValueTypes;
 
-    /// <inheritdoc/>
     public async ValueTask<ProducerRecord?> ReadAsync(CancellationToken ct)
     {
         while (await source.ReadAsync(ct).ConfigureAwait(false) is { } record)

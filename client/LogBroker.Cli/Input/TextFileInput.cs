@@ -25,7 +25,6 @@ internal sealed class TextFileInput(Stream input, bool isJson, bool keepsCr) : I
     /// <summary>The detected text encoding, worded for the user; null for bytes.</summary>
     public string? DetectedEncoding { get; private set; }
 
-    /// <inheritdoc/>
     /// <exception cref="CliException">The input stops being valid UTF-16.</exception>
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {

@@ -82,7 +82,8 @@ internal sealed class CliHost
     {
         try
         {
-            return Console.WindowWidth is var columns and > 0 ? columns : 120;
+            int columns = Console.WindowWidth;
+            return columns > 0 ? columns : 120;
         }
         catch (IOException)
         {

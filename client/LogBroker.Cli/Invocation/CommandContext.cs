@@ -31,7 +31,7 @@ internal sealed class CommandContext
             "csv" => OutputFormat.Csv,
             _ => host.StdoutIsTerminal ? OutputFormat.Table : OutputFormat.Tsv,
         };
-        Timeout = arguments.GetValue(globals.Timeout) is { } text ? DurationText.Parse(text, "--timeout")
+        Timeout = arguments.GetValue(globals.Timeout) is { } text ? DurationText.Parse(text, globals.Timeout.Name)
             : FromEnvironment(globals.Timeout) is { } variable ? DurationText.Parse(variable, TimeoutVariable)
             : null;
         if (Format != OutputFormat.Csv)

@@ -49,7 +49,6 @@ internal sealed class ProgressLine : IDisposable
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         _timer.Dispose();

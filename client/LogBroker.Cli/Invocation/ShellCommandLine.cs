@@ -66,10 +66,12 @@ internal static class ShellCommandLine
         var escaped = new StringBuilder("$'");
         foreach (char c in word)
         {
-            escaped.Append(
-                char.IsControl(c) ? "\\u" + ((int)c).ToString("x4", CultureInfo.InvariantCulture)
-                : c is '\'' or '\\' ? "\\" + c
-                : c.ToString());
+            escaped.Append(c switch
+            {
+                _ when char.IsControl(c) => "\\u" + ((int)c).ToString("x4", CultureInfo.InvariantCulture),
+                '\'' or '\\' => "\\" + c,
+                _ => c.ToString(),
+            });
         }
 
         return escaped.Append('\'').ToString();

@@ -9,19 +9,21 @@ namespace LogBroker.Cli;
 internal sealed class StderrLogger(TextWriter stderr) : ILogger
 {
     /// <summary>Creates the logger factory for one command. Without <c>-v</c>, events go only to <paramref name="notice"/>.</summary>
-    public static ILoggerFactory Factory(CliHost host, bool isVerbose, OutageNotice? notice) =>
-        isVerbose ? new SingleLoggerFactory(new StderrLogger(host.Stderr))
-            : notice is not null ? new SingleLoggerFactory(notice)
-            : NullLoggerFactory.Instance;
+    public static ILoggerFactory Factory(CliHost host, bool isVerbose, OutageNotice? notice)
+    {
+        if (isVerbose)
+        {
+            return new SingleLoggerFactory(new StderrLogger(host.Stderr));
+        }
 
-    /// <inheritdoc/>
+        return notice is not null ? new SingleLoggerFactory(notice) : NullLoggerFactory.Instance;
+    }
+
     public IDisposable? BeginScope<TState>(TState state)
         where TState : notnull => null;
 
-    /// <inheritdoc/>
     public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Debug;
 
-    /// <inheritdoc/>
     public void Log<TState>(
         LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
     {

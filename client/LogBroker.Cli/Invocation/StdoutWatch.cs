@@ -26,6 +26,5 @@ internal sealed class StdoutWatch : IAsyncDisposable
     /// <summary>True when the run was ended because stdout was closed.</summary>
     public bool IsClosed => _isClosed;
 
-    /// <inheritdoc/>
     public ValueTask DisposeAsync() => _timer.DisposeAsync();
 }

@@ -7,6 +7,9 @@ namespace LogBroker.Cli;
 internal static class TrailingWords
 {
     /// <summary>Returns their number, or null if the line has no <c>--</c>.</summary>
-    public static int? CountIn(ParseResult parsed) =>
-        parsed.Tokens.SkipWhile(t => t.Type != TokenType.DoubleDash).Count() is > 0 and var withDashes ? withDashes - 1 : null;
+    public static int? CountIn(ParseResult parsed)
+    {
+        int withDashes = parsed.Tokens.SkipWhile(t => t.Type != TokenType.DoubleDash).Count();
+        return withDashes > 0 ? withDashes - 1 : null;
+    }
 }

@@ -71,7 +71,9 @@ internal sealed class MirrorArguments
     public MirrorOptions Read(CommandContext context)
     {
         ParseResult given = context.Arguments;
-        (Regex? topics, Regex? excluded, Regex? groups) = (Pattern(given, Topics), Pattern(given, ExcludedTopics), Pattern(given, Groups));
+        Regex? topics = Pattern(given, Topics);
+        Regex? excluded = Pattern(given, ExcludedTopics);
+        Regex? groups = Pattern(given, Groups);
         return new MirrorOptions
         {
             IncludesTopic = name => topics?.IsMatch(name) != false && excluded?.IsMatch(name) != true,

@@ -101,7 +101,8 @@ internal static class MirrorCommands
 
         string equal = $"no difference in {HumanSize.Counted(partitions.Sum(p => p.Records), "record")} of "
             + HumanSize.Counted(partitions.Length, "partition");
-        if (partitions.Sum(p => p.Lag) is > 0 and var lag)
+        var lag = partitions.Sum(p => p.Lag);
+        if (lag > 0)
         {
             throw new CliException(
                 ExitCode.Partial, $"{equal}, but the copy is {HumanSize.Counted(lag, "offset")} behind", "let 'mirror run' catch up");

@@ -27,7 +27,10 @@ internal sealed class MirrorProgress : IDisposable
 
     public MirrorProgress(CommandContext context, Func<RunStatus> status)
     {
-        (_context, _status, _bytes, _lag) = (context, status, new(context.Host.Time), new(context.Host.Time));
+        _context = context;
+        _status = status;
+        _bytes = new(context.Host.Time);
+        _lag = new(context.Host.Time);
         _bytes.PerSecond(0);
         _line = ProgressLine.Start(context, () => _state.ToValueTuple());
         _timer = context.Host.Time.CreateTimer(_ => Update(), null, Tick, Tick);
@@ -62,7 +65,8 @@ internal sealed class MirrorProgress : IDisposable
 
             // A leader election passes in silence. A longer wait is named, and again every minute.
             string? reason = ReasonOf(status, isCaughtUp);
-            (_wasCaughtUp, _ticksWithReason) = (isCaughtUp, reason is null ? 0 : _ticksWithReason + 1);
+            _wasCaughtUp = isCaughtUp;
+            _ticksWithReason = reason is null ? 0 : _ticksWithReason + 1;
             if (_ticksWithReason % 60 == 3)
             {
                 _context.Info(OutputText.EscapeControlChars(reason!));

@@ -52,7 +52,8 @@ internal sealed class MirrorRunCommand
     private static MetricsEndpoint ServeMetrics(CommandContext context, string text, MirrorRun run)
     {
         int colon = text.LastIndexOf(':');
-        string host = text[..Math.Max(0, colon)] is not ("" or "localhost") and var named ? named : "127.0.0.1";
+        string named = text[..Math.Max(0, colon)];
+        string host = named is "" or "localhost" ? "127.0.0.1" : named;
         if (!IPAddress.TryParse(host, out IPAddress? ip) || !ushort.TryParse(text[(colon + 1)..], out ushort port))
         {
             throw CliException.Usage($"--metrics: {ShownValue.Of(text)} is neither a port nor IP:PORT, such as 9404 or 10.0.0.5:9404");

@@ -9,7 +9,6 @@ internal sealed class CsvOutputWriter(CliHost host, bool isForSpreadsheet) : Out
     private readonly ArrayBufferWriter<byte> _bytes = new();
     private string[] _header = [];
 
-    /// <inheritdoc/>
     public override void Single(OutputRecord record)
     {
         Item(record);
@@ -19,12 +18,10 @@ internal sealed class CsvOutputWriter(CliHost host, bool isForSpreadsheet) : Out
         }
     }
 
-    /// <inheritdoc/>
     public override void BeginList(string name)
     {
     }
 
-    /// <inheritdoc/>
     public override void Item(OutputRecord record)
     {
         OutputField[] fields = [.. record.Scalars.Where(f => f.InTable)];
@@ -39,7 +36,6 @@ internal sealed class CsvOutputWriter(CliHost host, bool isForSpreadsheet) : Out
         _bytes.ResetWrittenCount();
     }
 
-    /// <inheritdoc/>
     public override void EndList()
     {
     }

@@ -55,7 +55,6 @@ internal sealed partial class CsvRecordSink : RecordSink
         _paths = _unseen.ToDictionary(path => path, path => _fields.AddPath(path, "--columns"));
     }
 
-    /// <inheritdoc/>
     protected override void Append(in ShownRecord record)
     {
         ShownRecord shown = record;
@@ -73,7 +72,6 @@ internal sealed partial class CsvRecordSink : RecordSink
         _rows.Write(_columns.Select(c => c.Cell(shown)), Pending);
     }
 
-    /// <inheritdoc/>
     protected override void AppendEnd()
     {
         if (Count == 0)
@@ -90,8 +88,15 @@ internal sealed partial class CsvRecordSink : RecordSink
     [GeneratedRegex("""(?<=^|,)(?:(?<=^|[,.\[ ])(?:"(?:\\.|[^"\\])*"|'[^']*')(?=$|[,.\[\] ])|[^,])*""")]
     private static partial Regex Column();
 
-    private static string Text(ReadOnlyMemory<byte>? bytes) =>
-        bytes is not { } some ? "" : OutputText.IsText(some.Span) ? Encoding.UTF8.GetString(some.Span) : OutputText.Hex(some.Span);
+    private static string Text(ReadOnlyMemory<byte>? bytes)
+    {
+        if (bytes is not { } some)
+        {
+            return "";
+        }
+
+        return OutputText.IsText(some.Span) ? Encoding.UTF8.GetString(some.Span) : OutputText.Hex(some.Span);
+    }
 
     private void WriteHeader(IEnumerable<string> fields)
     {

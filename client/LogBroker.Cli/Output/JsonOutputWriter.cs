@@ -10,21 +10,18 @@ internal sealed class JsonOutputWriter(Stream stdout) : OutputWriter
 
     private readonly Utf8JsonWriter _json = new(stdout, Options);
 
-    /// <inheritdoc/>
     public override void Single(OutputRecord record)
     {
         JsonValues.Write(_json, record);
         End();
     }
 
-    /// <inheritdoc/>
     public override void BeginList(string name)
     {
         _json.WriteStartObject();
         _json.WriteStartArray(name);
     }
 
-    /// <inheritdoc/>
     public override void Item(OutputRecord record)
     {
         JsonValues.Write(_json, record);
@@ -34,7 +31,6 @@ internal sealed class JsonOutputWriter(Stream stdout) : OutputWriter
         }
     }
 
-    /// <inheritdoc/>
     public override void EndList()
     {
         _json.WriteEndArray();
@@ -56,15 +52,12 @@ internal sealed class JsonlOutputWriter(Stream stdout) : OutputWriter
 
     private readonly Utf8JsonWriter _json = new(stdout, Options);
 
-    /// <inheritdoc/>
     public override void Single(OutputRecord record) => Item(record);
 
-    /// <inheritdoc/>
     public override void BeginList(string name)
     {
     }
 
-    /// <inheritdoc/>
     public override void Item(OutputRecord record)
     {
         JsonValues.Write(_json, record);
@@ -73,7 +66,6 @@ internal sealed class JsonlOutputWriter(Stream stdout) : OutputWriter
         stdout.WriteByte((byte)'\n');
     }
 
-    /// <inheritdoc/>
     public override void EndList()
     {
     }

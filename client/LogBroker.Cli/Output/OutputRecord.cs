@@ -72,7 +72,6 @@ internal sealed class OutputRecord : IEnumerable<OutputField>
     public IEnumerable<(string Name, IReadOnlyList<OutputRecord> Items)> Lists =>
         _fields.Where(f => f.Value is IReadOnlyList<OutputRecord>).Select(f => (f.Name, (IReadOnlyList<OutputRecord>)f.Value!));
 
-    /// <inheritdoc/>
     public IEnumerator<OutputField> GetEnumerator() => _fields.GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();

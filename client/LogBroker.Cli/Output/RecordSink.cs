@@ -74,7 +74,6 @@ internal abstract class RecordSink(Stream stdout)
 /// <summary>Writes each record in a <c>-f</c> format.</summary>
 internal sealed class FormattedRecordSink(Stream stdout, RecordFormat format) : RecordSink(stdout)
 {
-    /// <inheritdoc/>
     protected override void Append(in ShownRecord record) => format.Write(Pending, record, Count);
 }
 
@@ -83,7 +82,6 @@ internal sealed class FormattedRecordSink(Stream stdout, RecordFormat format) : 
 /// </summary>
 internal sealed class DelimitedRecordSink(Stream stdout, byte[] recordDelimiter, byte[]? keyDelimiter) : RecordSink(stdout)
 {
-    /// <inheritdoc/>
     protected override void Append(in ShownRecord record)
     {
         if (keyDelimiter is not null)
@@ -114,7 +112,6 @@ internal sealed class JsonRecordSink : RecordSink
         }
     }
 
-    /// <inheritdoc/>
     protected override void Append(in ShownRecord record)
     {
         if (_isDocument)
@@ -131,7 +128,6 @@ internal sealed class JsonRecordSink : RecordSink
         }
     }
 
-    /// <inheritdoc/>
     protected override void AppendEnd()
     {
         if (_isDocument)
@@ -147,7 +143,6 @@ internal sealed class TableRecordSink(CliHost host, bool showsTopic) : RecordSin
     private const int KeyColumns = 20;
     private bool _hasHeader;
 
-    /// <inheritdoc/>
     protected override void Append(in ShownRecord record)
     {
         if (!_hasHeader)
@@ -196,7 +191,6 @@ internal sealed class TableRecordSink(CliHost host, bool showsTopic) : RecordSin
 /// <summary>Topic, partition, offset, time in milliseconds, key and value between tabs, escaped so that a record is one line.</summary>
 internal sealed class TsvRecordSink(Stream stdout) : RecordSink(stdout)
 {
-    /// <inheritdoc/>
     protected override void Append(in ShownRecord record)
     {
         string line =

@@ -14,7 +14,6 @@ internal sealed class TableOutputWriter(CliHost host) : OutputWriter
 
     private readonly List<OutputRecord> _items = [];
 
-    /// <inheritdoc/>
     public override void Single(OutputRecord record)
     {
         var facts = new Table().NoBorder().HideHeaders().AddColumn(Column()).AddColumn(Column());
@@ -35,13 +34,10 @@ internal sealed class TableOutputWriter(CliHost host) : OutputWriter
         }
     }
 
-    /// <inheritdoc/>
     public override void BeginList(string name) => _items.Clear();
 
-    /// <inheritdoc/>
     public override void Item(OutputRecord record) => _items.Add(record);
 
-    /// <inheritdoc/>
     public override void EndList()
     {
         if (_items.Count > 0)

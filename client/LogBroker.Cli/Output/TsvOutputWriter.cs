@@ -8,7 +8,6 @@ namespace LogBroker.Cli;
 /// </summary>
 internal sealed class TsvOutputWriter(Stream stdout) : OutputWriter
 {
-    /// <inheritdoc/>
     public override void Single(OutputRecord record)
     {
         foreach (OutputField field in record.Scalars)
@@ -25,15 +24,12 @@ internal sealed class TsvOutputWriter(Stream stdout) : OutputWriter
         }
     }
 
-    /// <inheritdoc/>
     public override void BeginList(string name)
     {
     }
 
-    /// <inheritdoc/>
     public override void Item(OutputRecord record) => Line(Values(record));
 
-    /// <inheritdoc/>
     public override void EndList()
     {
     }

@@ -65,7 +65,8 @@ internal sealed class AtomicProduceRun(CommandContext context, string topic, IRe
                 }
 
                 await transaction.EnqueueAsync(topic, record, ct);
-                (_records, _bytes) = (_records + 1, _bytes + (record.Key?.Length ?? 0) + (record.Value?.Length ?? 0));
+                _records++;
+                _bytes = _bytes + (record.Key?.Length ?? 0) + (record.Value?.Length ?? 0);
             }
         }
     }

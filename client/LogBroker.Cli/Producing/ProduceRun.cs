@@ -204,9 +204,17 @@ internal sealed class ProduceRun(
         }
 
         bool isGood = summary.Failure is null && badInput is null;
-        return isGood ? ExitCode.Ok
-            : summary.Acknowledged > 0 ? ExitCode.Partial
-            : summary.Failure is not null ? ErrorText.ExitOf(summary.Failure) : badInput!.Exit;
+        if (isGood)
+        {
+            return ExitCode.Ok;
+        }
+
+        if (summary.Acknowledged > 0)
+        {
+            return ExitCode.Partial;
+        }
+
+        return summary.Failure is not null ? ErrorText.ExitOf(summary.Failure) : badInput!.Exit;
     }
 
     private void WriteResumeHint(ProduceSummary summary)

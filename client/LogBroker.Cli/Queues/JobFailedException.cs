@@ -12,6 +12,5 @@ internal sealed class JobFailedException(string outcome, string errorTail)
 
     private string ErrorTail { get; } = errorTail;
 
-    /// <inheritdoc/>
     public override string ToString() => ErrorTail;
 }

@@ -17,9 +17,13 @@ internal sealed class QueueArguments
     public string NameIn(CommandContext context) => Checked(context.Arguments.GetRequiredValue(Queue));
 
     /// <exception cref="CliException">The name is empty or too long.</exception>
-    public static string Checked(string name) => Encoding.UTF8.GetByteCount(name) is (0 or > Limits.GroupNameBytesMax) and var bytes
-        ? throw CliException.Usage($"the queue's name has {bytes} bytes; allowed: 1 to {Limits.GroupNameBytesMax}")
-        : name;
+    public static string Checked(string name)
+    {
+        int bytes = Encoding.UTF8.GetByteCount(name);
+        return bytes is 0 or > Limits.GroupNameBytesMax
+            ? throw CliException.Usage($"the queue's name has {bytes} bytes; allowed: 1 to {Limits.GroupNameBytesMax}")
+            : name;
+    }
 
     /// <summary>Returns the partitions that <c>--topic</c> and <c>--partition</c> choose; without them all.</summary>
     /// <exception cref="CliException">The queue does not read one of them, or the topic is ambiguous.</exception>

@@ -90,8 +90,15 @@ internal sealed class QueuePeek(LogBrokerClient client, QueueDefinition queue, T
         record.Copy(),
         ct);
 
-    private string TimeUntil(DateTimeOffset? due) =>
-        due - time.GetUtcNow() is not { } left ? "-" : left > TimeSpan.Zero ? $"in {HumanSize.Duration(left)}" : "now";
+    private string TimeUntil(DateTimeOffset? due)
+    {
+        if (due - time.GetUtcNow() is not { } left)
+        {
+            return "-";
+        }
+
+        return left > TimeSpan.Zero ? $"in {HumanSize.Duration(left)}" : "now";
+    }
 
     private async ValueTask<OutputRecord> WithContentAsync(OutputRecord line, ConsumedRecord record, CancellationToken ct)
     {

@@ -41,7 +41,8 @@ internal static class SchemaChangeCommands
     {
         const string Resets = $"'{SchemaArguments.Default}' removes the setting.";
         Argument<string?> subject = SchemaArguments.Optional("SUBJECT", "The subject. Default: the settings that all subjects inherit.");
-        (Option<string?> level, Option<string?> mode) = (SchemaArguments.Level(Resets), SchemaArguments.Mode(Resets));
+        Option<string?> level = SchemaArguments.Level(Resets);
+        Option<string?> mode = SchemaArguments.Mode(Resets);
         return new CliCommand("config", "Show or change the compatibility level and the mode.")
         {
             Arguments = { subject },
@@ -55,7 +56,8 @@ internal static class SchemaChangeCommands
             Run = async (context, ct) =>
             {
                 string? name = context.Arguments.GetValue(subject);
-                (string? levelText, string? modeText) = (context.Arguments.GetValue(level), context.Arguments.GetValue(mode));
+                string? levelText = context.Arguments.GetValue(level);
+                string? modeText = context.Arguments.GetValue(mode);
                 SchemaCompatibility? newLevel = SchemaArguments.LevelOf(levelText);
                 SchemaMode? newMode = SchemaArguments.ModeOf(modeText);
                 if (name is "" || (levelText is not null && modeText is not null))
@@ -96,7 +98,8 @@ internal static class SchemaChangeCommands
             ],
             Run = async (context, ct) =>
             {
-                (string name, int? number) = (context.Arguments.GetRequiredValue(subject), (int?)context.Arguments.GetValue(version));
+                string name = context.Arguments.GetRequiredValue(subject);
+                int? number = (int?)context.Arguments.GetValue(version);
                 bool isPermanent = context.Arguments.GetValue(permanent);
                 await using LogBrokerClient client = context.CreateClient();
 

@@ -81,7 +81,8 @@ internal static class SchemaCommands
             ],
             Run = async (context, ct) =>
             {
-                (string? name, long? number) = (context.Arguments.GetValue(subject), context.Arguments.GetValue(id));
+                string? name = context.Arguments.GetValue(subject);
+                long? number = context.Arguments.GetValue(id);
                 if ((name is null) == (number is null))
                 {
                     throw CliException.Usage("give either a SUBJECT or --id", "see the subjects with: logbroker schema list");
@@ -110,7 +111,11 @@ internal static class SchemaCommands
         }
 
         string text = SchemaLayout.Indented(schema.Definition);
-        text = context.Host.StdoutIsTerminal ? string.Join('\n', text.Split('\n').Select(OutputText.EscapeControlChars)) : text;
+        if (context.Host.StdoutIsTerminal)
+        {
+            text = string.Join('\n', text.Split('\n').Select(OutputText.EscapeControlChars));
+        }
+
         context.Host.Stdout.Write(Encoding.UTF8.GetBytes(text + "\n"));
     }
 

@@ -49,7 +49,8 @@ internal sealed class SchemaImportCommand
             }
         }
 
-        (int subjects, int unchanged) = (missing.DistinctBy(v => v.Version.Subject).Count(), plan.Versions.Count - missing.Length);
+        int subjects = missing.DistinctBy(v => v.Version.Subject).Count();
+        int unchanged = plan.Versions.Count - missing.Length;
         context.ReportResult(
             new OutputRecord
             {

@@ -120,15 +120,15 @@ internal sealed class SchemaImportPlan
 
     private ParsedSchema Parse(SourceVersion version, int depth)
     {
-        SchemaReference Resolve(SubjectReference reference) => new(reference.Name, Add(
+        ParsedSchema Resolve(SubjectReference reference) => Add(
             _source.Subjects.GetValueOrDefault(reference.Subject)?.GetValueOrDefault(reference.Version) ?? throw Unusable(
                 version, $"refers to {ShownValue.Of(reference.Subject)} version {reference.Version}, which is missing or excluded"),
-            depth + 1));
+            depth + 1);
 
         try
         {
             return depth <= ChainMax
-                ? ParsedSchema.Parse((SchemaType)version.Schema.Format, version.Schema.Text, [.. version.Schema.References.Select(Resolve)])
+                ? ParsedSchema.Parse(version.Schema, Resolve)
                 : throw Unusable(version, $"is in a cycle of references, or in a chain of more than {ChainMax}");
         }
         catch (InvalidSchemaException e)

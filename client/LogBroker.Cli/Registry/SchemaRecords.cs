@@ -33,7 +33,8 @@ internal static class SchemaRecords
 
     public static OutputRecord Of(SubjectSettings settings)
     {
-        (string level, string mode) = (RegistryNames.Of(settings.Compatibility), RegistryNames.Of(settings.Mode));
+        string level = RegistryNames.Of(settings.Compatibility);
+        string mode = RegistryNames.Of(settings.Mode);
         return new OutputRecord
         {
             { "compatibility", level, settings.OwnCompatibility is null ? level + " (default)" : null },

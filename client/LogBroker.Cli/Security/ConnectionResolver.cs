@@ -13,7 +13,7 @@ internal static class ConnectionResolver
         Tls = context.Arguments.GetValue(context.Globals.Tls) ? true : null,
         TlsDirectory = PathOf(context, context.Globals.TlsDirectory),
         AuthorityFile = PathOf(context, context.Globals.TlsAuthority),
-        User = context.Arguments.GetValue(context.Globals.User) is { } user ? UserNames.Of(user, "--user") : null,
+        User = context.Arguments.GetValue(context.Globals.User) is { } user ? UserNames.Of(user, context.Globals.User.Name) : null,
     };
 
     /// <summary>Builds the client options, and prompts for a missing password.</summary>

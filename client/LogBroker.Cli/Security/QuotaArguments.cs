@@ -34,10 +34,22 @@ internal sealed record QuotaArguments(QuotaEntity Entity, IReadOnlyDictionary<st
             ? new QuotaArguments(entity, pairs)
             : throw CliException.Usage("no entity is named; add user=NAME, client-id=NAME or ip=ADDRESS");
 
-        string? Take(string kind) => !pairs.Remove(kind.Replace('-', '_'), out string? name) ? null
-            : name is Default or "<default>" ? QuotaEntity.Default
-            : !string.IsNullOrEmpty(name) ? name
-            : throw CliException.Usage($"{kind} has no name; write {kind}=NAME, or '{kind}={Default}' for the default");
+        string? Take(string kind)
+        {
+            if (!pairs.Remove(kind.Replace('-', '_'), out string? name))
+            {
+                return null;
+            }
+
+            if (name is Default or "<default>")
+            {
+                return QuotaEntity.Default;
+            }
+
+            return !string.IsNullOrEmpty(name)
+                ? name
+                : throw CliException.Usage($"{kind} has no name; write {kind}=NAME, or '{kind}={Default}' for the default");
+        }
     }
 
     /// <summary>The limits as numbers.</summary>

@@ -91,7 +91,8 @@ internal sealed class RuleOptions
     private List<AccessRuleFilter> WithOperations(ParseResult given, List<AccessRuleFilter> resources)
     {
         AccessOperation[] named = [.. given.GetRequiredValue(_operations).SelectMany(o => o.Split(',')).Select(OperationOf)];
-        (bool isProducer, bool isConsumer) = (given.GetValue(_producer), given.GetValue(_consumer));
+        bool isProducer = given.GetValue(_producer);
+        bool isConsumer = given.GetValue(_consumer);
         if (named.Length == 0 && !isProducer && !isConsumer)
         {
             return resources;

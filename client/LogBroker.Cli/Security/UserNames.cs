@@ -6,9 +6,13 @@ namespace LogBroker.Cli;
 internal static class UserNames
 {
     /// <summary>Parses the name of a password user. A name with a colon is rejected but not echoed: it may be NAME:PASSWORD.</summary>
-    public static string Of(string text, string field) => WithoutPrefix(text, field) is var name && name.Contains(':')
-        ? throw CliException.Usage($"{field} has a colon; give the name alone: a password is never taken from the command line")
-        : name;
+    public static string Of(string text, string field)
+    {
+        string name = WithoutPrefix(text, field);
+        return name.Contains(':')
+            ? throw CliException.Usage($"{field} has a colon; give the name alone: a password is never taken from the command line")
+            : name;
+    }
 
     /// <summary>Warns of a name that the broker has accepted, but that may match no user.</summary>
     public static void WarnIfUnmatchable(CommandContext context, string? user)

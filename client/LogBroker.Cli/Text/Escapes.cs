@@ -27,7 +27,8 @@ internal static class Escapes
             }
             else
             {
-                int end = text.IndexOf('\\', i) is var found and >= 0 ? found : text.Length;
+                int backslash = text.IndexOf('\\', i);
+                int end = backslash >= 0 ? backslash : text.Length;
                 bytes.AddRange(Encoding.UTF8.GetBytes(text[i..end]));
                 i = end;
             }

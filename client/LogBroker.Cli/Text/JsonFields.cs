@@ -170,7 +170,8 @@ internal sealed class JsonFields
                 json.Read();
             }
 
-            (JsonTokenType kind, int start) = (json.TokenType, (int)json.TokenStartIndex);
+            JsonTokenType kind = json.TokenType;
+            int start = (int)json.TokenStartIndex;
             if (child is { HasChildren: true } && kind is JsonTokenType.StartObject or JsonTokenType.StartArray)
             {
                 VisitChildren(ref json, document, child);

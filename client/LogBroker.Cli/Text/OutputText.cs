@@ -39,10 +39,15 @@ internal static class OutputText
     }
 
     /// <summary>Formats record bytes for TSV: as text if <see cref="IsText"/>, else as <see cref="Hex"/>. Null is <c>\N</c>.</summary>
-    public static string Tsv(ReadOnlyMemory<byte>? bytes) =>
-        bytes is not { } some ? "\\N"
-        : IsText(some.Span) ? Tsv((object)Encoding.UTF8.GetString(some.Span))
-        : Hex(some.Span);
+    public static string Tsv(ReadOnlyMemory<byte>? bytes)
+    {
+        if (bytes is not { } some)
+        {
+            return "\\N";
+        }
+
+        return IsText(some.Span) ? Tsv((object)Encoding.UTF8.GetString(some.Span)) : Hex(some.Span);
+    }
 
     /// <summary>True for UTF-8 without zero bytes. Zeros mean binary: small integers are valid UTF-8, and shells drop zero bytes.</summary>
     public static bool IsText(ReadOnlySpan<byte> bytes) => RecordJson.IsText(bytes) && !bytes.Contains((byte)0);

@@ -31,16 +31,12 @@ internal sealed class FullScreen : IFullScreen
         Write("\e[?1049h\e[?25l\e[?7l");
     }
 
-    /// <inheritdoc/>
     public (int Width, int Height) Size => Console.WindowWidth is > 0 and var width ? (width, Math.Max(1, Console.WindowHeight)) : (80, 24);
 
-    /// <inheritdoc/>
     public ConsoleKeyInfo? ReadKey() => Console.KeyAvailable ? Console.ReadKey(intercept: true) : null;
 
-    /// <inheritdoc/>
     public void Show(IReadOnlyList<string> lines) => Write("\e[H\e[K" + string.Join("\r\n\e[K", lines));
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         try

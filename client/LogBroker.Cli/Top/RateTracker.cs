@@ -19,7 +19,9 @@ internal sealed class RateTracker(TimeProvider time, bool mayShrink)
     {
         lock (_lock)
         {
-            (_last, _current, _sampledAt) = (_current, [], time.GetTimestamp());
+            _last = _current;
+            _current = [];
+            _sampledAt = time.GetTimestamp();
         }
     }
 
@@ -34,7 +36,10 @@ internal sealed class RateTracker(TimeProvider time, bool mayShrink)
             {
                 bool isKnown = _last.TryGetValue(key, out (long Value, long At) last) && now > last.At;
                 _current[key] = isKnown && value < last.Value && !mayShrink ? last : (value, now);
-                sum = isKnown ? (sum ?? 0) + (Math.Max(0, value - last.Value) / time.GetElapsedTime(last.At, now).TotalSeconds) : sum;
+                if (isKnown)
+                {
+                    sum = (sum ?? 0) + (Math.Max(0, value - last.Value) / time.GetElapsedTime(last.At, now).TotalSeconds);
+                }
             }
         }
 

@@ -23,9 +23,12 @@ internal sealed class TopPane(string noun, string[] titles, int sortedBy)
     /// <summary>Handles the sort and scroll keys, and ignores others.</summary>
     public void Press(ConsoleKeyInfo key)
     {
-        int step = key.Key == ConsoleKey.RightArrow || key.KeyChar is 's' or '>' ? 1
-            : key.Key == ConsoleKey.LeftArrow || key.KeyChar == '<' ? titles.Length - 1
-            : 0;
+        int step = key switch
+        {
+            { Key: ConsoleKey.RightArrow } or { KeyChar: 's' or '>' } => 1,
+            { Key: ConsoleKey.LeftArrow } or { KeyChar: '<' } => titles.Length - 1,
+            _ => 0,
+        };
         _sortedBy = (_sortedBy + step) % titles.Length;
         _isReversed = step == 0 && _isReversed != (key.KeyChar == 'r');
         _firstRow = key.Key switch

@@ -37,7 +37,9 @@ internal sealed class TopSampler : IAsyncDisposable
     public async Task<TopSample> TakeAsync(CancellationToken ct)
     {
         ClusterHealth? health = null;
-        Array.ForEach([_records, _bytes, _commits], tracker => tracker.BeginSample());
+        _records.BeginSample();
+        _bytes.BeginSample();
+        _commits.BeginSample();
         TopList[] lists = await Task.WhenAll(
             ListAsync(() => TopicsAsync(ct)),
             ListAsync(() => GroupsAsync(ct)),
@@ -50,7 +52,6 @@ internal sealed class TopSampler : IAsyncDisposable
         return new TopSample(_context.Host.Time.GetLocalNow(), health, lists[0], lists[1], lists[2]);
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await _survey.DisposeAsync();

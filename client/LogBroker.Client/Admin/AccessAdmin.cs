@@ -122,7 +122,13 @@ public sealed class AccessAdmin
     private static Acl MessageOf(AccessRuleFilter filter)
     {
         ArgumentNullException.ThrowIfNull(filter);
-        string? empty = filter.Principal is "" ? "Principal" : filter.Name is "" ? "Name" : filter.Host is "" ? "Host" : null;
+        string? empty = filter switch
+        {
+            { Principal: "" } => "Principal",
+            { Name: "" } => "Name",
+            { Host: "" } => "Host",
+            _ => null,
+        };
         return empty is null
             ? AccessMessages.ToMessage(filter)
             : throw new ArgumentException($"the {empty} of the filter is empty; give one, or null to match all", nameof(filter));

@@ -1,4 +1,6 @@
 using LogBroker.Protocol;
+using LogBroker.Protocol.V1;
+using LogBroker.Rpc;
 
 namespace LogBroker.Client;
 
@@ -8,6 +10,9 @@ namespace LogBroker.Client;
 /// </summary>
 public sealed partial class ClusterAdmin
 {
+    /// <summary>Caps the estimate, because a very slow move can overflow a <see cref="TimeSpan"/>.</summary>
+    private const long TimeLeftMsMax = long.MaxValue / TimeSpan.TicksPerMillisecond;
+
     /// <summary>
     /// Adds a node to the cluster, so that it can join with an empty data directory. No partitions move to it automatically.
     /// </summary>
@@ -18,7 +23,8 @@ public sealed partial class ClusterAdmin
     {
         Check.Range(nodeId, 1, int.MaxValue, nameof(nodeId));
         ArgumentNullException.ThrowIfNull(peerAddress);
-        return _calls.Moves.AddNodeAsync(nodeId, peerAddress, cancellationToken);
+        var request = new AddNodeRequest { NodeId = nodeId, PeerAddress = peerAddress };
+        return _calls.CallAsync(ClusterMethods.AddNode, request, ControllerRules(isChange: true), cancellationToken);
     }
 
     /// <summary>Removes a node permanently, as soon as it has no replicas.</summary>
@@ -32,7 +38,8 @@ public sealed partial class ClusterAdmin
         int nodeId, bool moveReplicas = false, bool validateOnly = false, CancellationToken cancellationToken = default)
     {
         Check.Range(nodeId, 1, int.MaxValue, nameof(nodeId));
-        return _calls.Moves.RemoveNodeAsync(nodeId, moveReplicas, validateOnly, cancellationToken);
+        var request = new RemoveNodeRequest { NodeId = nodeId, MoveReplicas = moveReplicas, ValidateOnly = validateOnly };
+        return RetireAsync(ClusterMethods.RemoveNode, request, isChange: !validateOnly, cancellationToken);
     }
 
     /// <summary>Moves all replicas of a node to another node, then removes the emptied node.</summary>
@@ -45,7 +52,8 @@ public sealed partial class ClusterAdmin
     {
         Check.Range(nodeId, 1, int.MaxValue, nameof(nodeId));
         Check.Range(byNodeId, 1, int.MaxValue, nameof(byNodeId));
-        return _calls.Moves.ReplaceNodeAsync(nodeId, byNodeId, validateOnly, cancellationToken);
+        var request = new ReplaceNodeRequest { NodeId = nodeId, ByNodeId = byNodeId, ValidateOnly = validateOnly };
+        return RetireAsync(ClusterMethods.ReplaceNode, request, isChange: !validateOnly, cancellationToken);
     }
 
     /// <summary>Plans the fewest moves that balance racks, bytes and leaders. Changes nothing.</summary>
@@ -56,7 +64,8 @@ public sealed partial class ClusterAdmin
         IReadOnlyCollection<string>? topics = null, int replicas = 0, CancellationToken cancellationToken = default)
     {
         Check.Range(replicas, 0, int.MaxValue, nameof(replicas));
-        return _calls.Moves.PlanAsync(topics ?? [], replicas, cancellationToken);
+        var request = new PlanMovesRequest { Topics = { topics ?? [] }, Replicas = replicas };
+        return PlanOfAsync(ClusterMethods.PlanMoves, request, isChange: false, cancellationToken);
     }
 
     /// <summary>Starts reassigning partitions, all or none. A partition's new target assignment replaces an earlier one.</summary>
@@ -67,14 +76,22 @@ public sealed partial class ClusterAdmin
         IEnumerable<WantedNodes> wanted, bool validateOnly = false, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(wanted);
-        return _calls.Moves.ReassignAsync(wanted, validateOnly, cancellationToken);
+        var request = new ReassignRequest { ValidateOnly = validateOnly };
+        request.Partitions.Add(
+            wanted.Select(w => new ReassignRequest.Types.Wanted { Topic = w.Topic, Partition = w.Partition, NodeIds = { w.NodeIds } }));
+        return PlanOfAsync(ClusterMethods.Reassign, request, isChange: !validateOnly, cancellationToken);
     }
 
     /// <summary>Reverts moving partitions to their original nodes, even if the new nodes are down. Returns the cancelled moves.</summary>
     /// <param name="partitions">The partitions; null for all. Those that are not moving are skipped.</param>
     /// <param name="cancellationToken">Ends the wait; the change may still be made.</param>
-    public Task<MovePlan> CancelMovesAsync(IEnumerable<TopicPartition>? partitions = null, CancellationToken cancellationToken = default) =>
-        _calls.Moves.CancelAsync(partitions, cancellationToken);
+    public Task<MovePlan> CancelMovesAsync(IEnumerable<TopicPartition>? partitions = null, CancellationToken cancellationToken = default)
+    {
+        var request = new CancelMovesRequest { All = partitions is null };
+        request.Partitions.Add(
+            (partitions ?? []).Select(p => new CancelMovesRequest.Types.Named { Topic = p.Topic, Partition = p.Partition }));
+        return PlanOfAsync(ClusterMethods.CancelMoves, request, isChange: true, cancellationToken);
+    }
 
     /// <summary>Limits the copy rate on each node: both what it sends to new replicas, and what its own new replicas fetch.</summary>
     /// <param name="bytesPerSecond">The rate; 0 for no limit.</param>
@@ -82,9 +99,97 @@ public sealed partial class ClusterAdmin
     public Task ThrottleMovesAsync(long bytesPerSecond, CancellationToken cancellationToken = default)
     {
         Check.Range(bytesPerSecond, 0, long.MaxValue, nameof(bytesPerSecond));
-        return _calls.Moves.ThrottleAsync(bytesPerSecond, cancellationToken);
+        var request = new ThrottleMovesRequest { BytesPerSecond = bytesPerSecond };
+        return _calls.CallAsync(ClusterMethods.ThrottleMoves, request, ControllerRules(isChange: true), cancellationToken);
     }
 
     /// <summary>Lists running and recently finished moves. The controller responds, or another node if it is unavailable.</summary>
-    public Task<MovesReport> ListMovesAsync(CancellationToken cancellationToken = default) => _calls.Moves.ListAsync(cancellationToken);
+    public async Task<MovesReport> ListMovesAsync(CancellationToken cancellationToken = default)
+    {
+        var rules = new CallRules(null, IsRepeatable: true, AttemptTimeout: CallRules.WorkTimeout);
+        (ListMovesResponse response, string server) =
+            await _calls.CallAsync(ClusterMethods.ListMoves, new ListMovesRequest(), rules, cancellationToken).ConfigureAwait(false);
+        if (response.ControllerNodeId == 0)
+        {
+            // The node may be isolated or removed, so the next request goes to another one.
+            _calls.Servers.Suspect(server);
+        }
+        else if (response.ControllerNodeId != response.NodeId)
+        {
+            response = await ListAtControllerAsync(response, cancellationToken).ConfigureAwait(false) ?? response;
+        }
+
+        if (response.RemovingNodeIds.Count > 0)
+        {
+            await NodeRefresh.RefreshNodesAsync(_calls, cancellationToken).ConfigureAwait(false);
+        }
+
+        return new MovesReport(
+            [.. response.Moves.Select(Describe)],
+            [.. response.RemovingNodeIds],
+            response.ThrottleBytesPerSecond,
+            IsFromController: response.ControllerNodeId == response.NodeId);
+    }
+
+    /// <summary>Queries the controller that another node named, once; null if it does not respond.</summary>
+    private async Task<ListMovesResponse?> ListAtControllerAsync(ListMovesResponse other, CancellationToken cancellation)
+    {
+        _calls.Servers.Learn(other.ControllerNodeId, other.ControllerAddress);
+        if (_calls.Servers.AddressOf(other.ControllerNodeId) is not { } controller || _calls.Servers.IsInBackoff(controller))
+        {
+            return null;
+        }
+
+        try
+        {
+            ListMovesResponse response = await _calls.OnceAsync(
+                controller, ClusterMethods.ListMoves, new ListMovesRequest(), CallRules.WorkTimeout, cancellation).ConfigureAwait(false);
+            _calls.Servers.OnResponse(controller);
+            return response;
+        }
+        catch (RpcException)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            _calls.Servers.MarkUnreachable(controller);
+            return null;
+        }
+    }
+
+    /// <summary>Removes or replaces a node. It may be the only one that this client knows, so the others are discovered first.</summary>
+    private async Task<MovePlan> RetireAsync<TRequest>(
+        Method<TRequest, MovePlanInfo> method, TRequest request, bool isChange, CancellationToken cancellation)
+    {
+        await _calls.GetMetadataAsync([], cancellation).ConfigureAwait(false);
+        return await PlanOfAsync(method, request, isChange, cancellation).ConfigureAwait(false);
+    }
+
+    private async Task<MovePlan> PlanOfAsync<TRequest>(
+        Method<TRequest, MovePlanInfo> method, TRequest request, bool isChange, CancellationToken cancellation)
+    {
+        (MovePlanInfo plan, _) = await _calls.CallAsync(method, request, ControllerRules(isChange), cancellation).ConfigureAwait(false);
+        return new MovePlan(
+            [.. plan.Moves.Select(m => new PlannedMove(m.Topic, m.Partition, [.. m.FromNodeIds], [.. m.ToNodeIds], m.SizeBytes))],
+            [.. plan.Nodes.Select(n => new NodeShare(n.NodeId, n.Rack, Describe(n.Before), Describe(n.After)))]);
+    }
+
+    private static CallRules ControllerRules(bool isChange) =>
+        new(null, IsRepeatable: true, NeedsController: true, AttemptTimeout: CallRules.WorkTimeout, IsChange: isChange);
+
+    private static NodeLoad Describe(MovePlanInfo.Types.Load? load) =>
+        load is null ? default : new NodeLoad(load.Replicas, load.Leaders, load.SizeBytes);
+
+    private static PartitionMove Describe(MoveInfo move) => new()
+    {
+        Topic = move.Topic,
+        Partition = move.Partition,
+        FromNodeIds = [.. move.FromNodeIds],
+        ToNodeIds = [.. move.ToNodeIds],
+        LeaderNodeId = move.LeaderNodeId,
+        State = (MoveState)move.State,
+        Reason = move.Reason,
+        TimeInState = TimeSpan.FromMilliseconds(move.StateMs),
+        BytesLeft = move.BytesLeft,
+        BytesPerSecond = move.BytesPerSecond,
+        TimeLeft = move.TimeLeftMs < 0 ? null : TimeSpan.FromMilliseconds(Math.Min(move.TimeLeftMs, TimeLeftMsMax)),
+    };
 }

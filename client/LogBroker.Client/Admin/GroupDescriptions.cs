@@ -212,9 +212,18 @@ public sealed record GroupLag(string Group, IReadOnlyList<PartitionLag> Partitio
     public long? Records => Partitions.Any(static p => p.Records is null) ? null : Partitions.Sum(static p => p.Records);
 
     /// <summary>The largest time lag of any partition; zero without lag, null if one is unknown or times were not requested.</summary>
-    public TimeSpan? Time => Partitions.Count == 0 ? TimeSpan.Zero
-        : Partitions.Any(static p => p.Time is null) ? null
-        : Partitions.Max(static p => p.Time);
+    public TimeSpan? Time
+    {
+        get
+        {
+            if (Partitions.Count == 0)
+            {
+                return TimeSpan.Zero;
+            }
+
+            return Partitions.Any(static p => p.Time is null) ? null : Partitions.Max(static p => p.Time);
+        }
+    }
 }
 
 /// <summary>The lag of a group in one partition.</summary>

@@ -1,4 +1,8 @@
 using LogBroker.Protocol;
+using LogBroker.Protocol.V1;
+using LogBroker.Rpc;
+using WireMember = LogBroker.Protocol.V1.GroupMember;
+using WirePartition = LogBroker.Protocol.V1.GroupPartition;
 
 namespace LogBroker.Client;
 
@@ -6,105 +10,59 @@ namespace LogBroker.Client;
 /// Lists, describes and changes consumer groups; from <see cref="LogBrokerClient.Groups"/>. Thread-safe. All methods throw
 /// <see cref="LogBrokerException"/>.
 /// </summary>
-public sealed class GroupsAdmin
+public sealed partial class GroupsAdmin
 {
-    private readonly GroupsCalls _calls;
+    private readonly BrokerCalls _calls;
+    private readonly MetadataCache _metadata;
+    private readonly GroupListing _listing;
 
-    internal GroupsAdmin(GroupsCalls calls)
+    internal GroupsAdmin(BrokerCalls calls, MetadataCache metadata)
     {
         _calls = calls;
+        _metadata = metadata;
+        _listing = new GroupListing(calls);
     }
 
     /// <summary>Lists all groups, ordered by id. Groups whose coordinator does not respond are missing.</summary>
-    public Task<IReadOnlyList<GroupSummary>> ListAsync(CancellationToken cancellationToken = default) =>
-        _calls.ListAsync(cancellationToken);
-
-    /// <summary>As <see cref="ListAsync"/>, with the lag of each group. It takes a few calls per node, and none per group.</summary>
-    /// <param name="withTime">See <see cref="GetLagAsync"/>.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    public Task<IReadOnlyList<GroupWithLag>> ListWithLagAsync(bool withTime = true, CancellationToken cancellationToken = default) =>
-        _calls.ListWithLagAsync(withTime, cancellationToken);
+    public async Task<IReadOnlyList<GroupSummary>> ListAsync(CancellationToken cancellationToken = default) =>
+        [.. (await _listing.ListAsync(withDescriptions: false, cancellationToken).ConfigureAwait(false)).Select(static g => g.Summary)];
 
     /// <summary>Describes a group: its members, their partitions, what it is waiting for, and its committed offsets.</summary>
     /// <exception cref="LogBrokerException">With <see cref="ErrorCode.UnknownGroup"/> if the group does not exist.</exception>
     public Task<GroupDescription> DescribeAsync(string group, CancellationToken cancellationToken = default)
     {
         Check.Group(group);
-        return _calls.DescribeAsync(group, cancellationToken);
-    }
+        return SendAsync();
 
-    /// <summary>
-    /// Returns a group's lag in records and in time. Times that are not found within
-    /// <see cref="LogBrokerClientOptions.RequestTimeout"/> are null.
-    /// </summary>
-    /// <param name="group">The group.</param>
-    /// <param name="withTime">
-    /// False leaves out times, which cost one read per partition: <see cref="PartitionLag.Time"/> is then null where there is lag.
-    /// </param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <exception cref="LogBrokerException">With <see cref="ErrorCode.UnknownGroup"/> if the group does not exist.</exception>
-    public Task<GroupLag> GetLagAsync(string group, bool withTime = true, CancellationToken cancellationToken = default)
-    {
-        Check.Group(group);
-        return _calls.GetLagAsync(group, withTime, cancellationToken);
+        async Task<GroupDescription> SendAsync()
+        {
+            DescribeGroupResponse reply = await GetDescriptionAsync(group, cancellationToken).ConfigureAwait(false);
+            GroupPartition[] partitions = await AddBoundsAsync(PartitionsOf(reply), cancellationToken).ConfigureAwait(false);
+            var reasons = new WaitReasons(reply);
+            return new GroupDescription
+            {
+                Group = reply.Group,
+                State = (GroupState)reply.State,
+                Epoch = reply.GroupEpoch,
+                AssignmentEpoch = reply.AssignmentEpoch,
+                Assignor = reply.Assignor,
+                CoordinatorNodeId = reply.CoordinatorNodeId,
+                Members = [.. reply.Members.Select(m => Describe(m, reasons)).OrderBy(static m => m.MemberId, StringComparer.Ordinal)],
+                Partitions = partitions,
+                WaitingFor = reply.WaitingFor,
+                Waiting = TimeSpan.FromMilliseconds(reply.WaitingMs),
+                Rebalances = reply.Rebalances,
+                Kind = (GroupKind)reply.Kind,
+                ProtocolType = reply.ProtocolType,
+            };
+        }
     }
 
     /// <summary>Returns a group's committed offsets, by topic and partition; empty if the group does not exist.</summary>
     public Task<IReadOnlyList<GroupOffset>> GetCommittedAsync(string group, CancellationToken cancellationToken = default)
     {
         Check.Group(group);
-        return _calls.GetCommittedAsync(group, cancellationToken);
-    }
-
-    /// <summary>Plans an offset reset to a position, such as <see cref="Position.Start"/> or a time; nothing changes yet.</summary>
-    /// <param name="group">The group; it need not exist.</param>
-    /// <param name="to">The position, in every partition. A position outside a partition is clamped to its start or end.</param>
-    /// <param name="topics">The topics; null means those for which the group has committed something.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    public Task<OffsetPlan> PlanResetAsync(
-        string group, Position to, IReadOnlyCollection<string>? topics = null, CancellationToken cancellationToken = default) =>
-        PlanResetAsync(group, to, topics, partitions: null, cancellationToken);
-
-    /// <summary>Plans a reset of only some partitions, so that the others need not be online.</summary>
-    internal Task<OffsetPlan> PlanResetAsync(
-        string group, Position to, IReadOnlyCollection<string>? topics, int[]? partitions, CancellationToken cancellationToken)
-    {
-        Check.Group(group);
-        CheckTopics(topics);
-        return _calls.PlanAsync(group, to, topics, partitions, cancellationToken);
-    }
-
-    /// <summary>Plans an offset reset to a time: the first record with that time or a later one.</summary>
-    public Task<OffsetPlan> PlanResetAsync(
-        string group, DateTimeOffset to, IReadOnlyCollection<string>? topics = null, CancellationToken cancellationToken = default) =>
-        PlanResetAsync(group, Position.At(to), topics, cancellationToken);
-
-    /// <summary>Plans an offset reset to the committed offsets of another group.</summary>
-    /// <param name="group">The group; it need not exist.</param>
-    /// <param name="otherGroup">The group whose offsets are copied.</param>
-    /// <param name="topics">The topics; null means all for which the other one has committed something.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    public Task<OffsetPlan> PlanResetToGroupAsync(
-        string group, string otherGroup, IReadOnlyCollection<string>? topics = null, CancellationToken cancellationToken = default)
-    {
-        Check.Group(group);
-        Check.Group(otherGroup);
-        CheckTopics(topics);
-        return _calls.PlanAsync(group, otherGroup, topics, cancellationToken);
-    }
-
-    /// <summary>
-    /// Plans an offset reset to a given offset per partition; -1 deletes the committed offset. If the records at an offset have been
-    /// deleted, the log start is used instead: see <see cref="OffsetChange.DeletedOffset"/>.
-    /// </summary>
-    /// <exception cref="LogBrokerException">A topic or partition does not exist, or an offset is after its partition's end.</exception>
-    public Task<OffsetPlan> PlanResetAsync(
-        string group, IReadOnlyDictionary<TopicPartition, long> to, CancellationToken cancellationToken = default)
-    {
-        Check.Group(group);
-        ArgumentNullException.ThrowIfNull(to);
-        CheckTopics([.. to.Keys.Select(static p => p.Topic).Distinct()]);
-        return _calls.PlanAsync(group, to, cancellationToken);
+        return FetchCommittedAsync(group, cancellationToken);
     }
 
     /// <summary>Deletes a group without members, and its committed offsets.</summary>
@@ -117,14 +75,134 @@ public sealed class GroupsAdmin
     public Task DeleteAsync(string group, bool validateOnly = false, CancellationToken cancellationToken = default)
     {
         Check.Group(group);
-        return _calls.DeleteAsync(group, validateOnly, cancellationToken);
+        var request = new DeleteGroupRequest { Group = group, ValidateOnly = validateOnly };
+        return CallAsync(group, GroupMethods.DeleteGroup, request, cancellationToken);
     }
 
-    private static void CheckTopics(IReadOnlyCollection<string>? topics)
+    private async Task<IReadOnlyList<GroupOffset>> FetchCommittedAsync(string group, CancellationToken cancellation)
     {
-        foreach (string topic in topics ?? [])
+        try
         {
-            Check.Topic(topic);
+            FetchCommittedResponse reply = await CallAsync(
+                group, GroupMethods.FetchCommitted, new FetchCommittedRequest { Group = group }, cancellation).ConfigureAwait(false);
+            var lookup = new OffsetLookup(_calls, _metadata);
+            CommittedOffset[] offsets = await CommittedPositions.ResolveAsync(reply.Offsets, lookup, cancellation).ConfigureAwait(false);
+            return
+            [
+                .. offsets
+                    .Select(static o => new GroupOffset(
+                        o.Topic, o.Partition, o.Offset, DateTimeOffset.FromUnixTimeMilliseconds(o.CommittedAtMs), o.Metadata))
+                    .OrderBy(static o => o.Topic, StringComparer.Ordinal).ThenBy(static o => o.Partition),
+            ];
+        }
+        catch (LogBrokerException e) when (e.Reason == ErrorCode.UnknownGroup)
+        {
+            return [];
         }
     }
+
+    private Task<DescribeGroupResponse> GetDescriptionAsync(string group, CancellationToken cancellation) =>
+        CallAsync(group, GroupMethods.DescribeGroup, new DescribeGroupRequest { Group = group }, cancellation);
+
+    private Task<TResponse> CallAsync<TRequest, TResponse>(
+        string group, Method<TRequest, TResponse> method, TRequest request, CancellationToken cancellation) =>
+        new CoordinatorCalls(_calls, group).CallAsync(method, () => request, _calls.Options.RequestTimeout, cancellation);
+
+    private static GroupPartition[] PartitionsOf(DescribeGroupResponse reply) =>
+    [
+        .. reply.Partitions.Select(Describe).Concat(UnownedPartitions(reply))
+            .OrderBy(static p => p.Topic, StringComparer.Ordinal).ThenBy(static p => p.Partition),
+    ];
+
+    /// <summary>Assigned partitions that have no owner yet and no committed offset. The coordinator does not list them.</summary>
+    private static IEnumerable<GroupPartition> UnownedPartitions(DescribeGroupResponse reply) => reply.Members
+        .SelectMany(static m => Flatten(m.Target))
+        .Except(reply.Partitions.Select(static p => new TopicPartition(p.Topic, p.Partition)))
+        .Select(static p => new GroupPartition(p.Topic, p.Partition, string.Empty, -1, -1, null, string.Empty));
+
+    /// <summary>Adds the log start and the end of each partition, if its leader is available.</summary>
+    private async Task<GroupPartition[]> AddBoundsAsync(GroupPartition[] partitions, CancellationToken cancellation)
+    {
+        Dictionary<TopicPartition, ListedOffset>[] bounds = await Task.WhenAll(
+            BoundsAsync(partitions, Position.Start, cancellation),
+            BoundsAsync(partitions.Where(static p => p.HighWatermark < 0), Position.End, cancellation)).ConfigureAwait(false);
+        return
+        [
+            .. partitions.Select(p => p with
+            {
+                HighWatermark = p.HighWatermark >= 0 ? p.HighWatermark : bounds[1].GetValueOrDefault(p.Id)?.Offset ?? -1,
+                LogStart = bounds[0].GetValueOrDefault(p.Id)?.Offset ?? -1,
+                Gaps = bounds[0].GetValueOrDefault(p.Id)?.Gaps ?? [],
+            }).Select(CommittedPositions.Resolve),
+        ];
+    }
+
+    /// <summary>The start or end offsets of the partitions whose leaders are available.</summary>
+    private async Task<Dictionary<TopicPartition, ListedOffset>> BoundsAsync(
+        IEnumerable<GroupPartition> partitions, Position position, CancellationToken cancellation)
+    {
+        TopicPartition[][] existing = await Task.WhenAll(partitions
+            .GroupBy(static p => p.Topic, static p => p.Id, StringComparer.Ordinal)
+            .Select(t => ExistingAsync(t.Key, [.. t.Distinct()], cancellation))).ConfigureAwait(false);
+        IReadOnlyList<ListedOffset?> listed = await new OffsetLookup(_calls, _metadata).ListKnownAsync(
+            [.. existing.SelectMany(static t => t).Select(p => (p, position))], cancellation).ConfigureAwait(false);
+        return listed.OfType<ListedOffset>().ToDictionary(static o => new TopicPartition(o.Topic, o.Partition));
+    }
+
+    private async Task<TopicPartition[]> ExistingAsync(string topic, TopicPartition[] partitions, CancellationToken cancellation)
+    {
+        try
+        {
+            TopicMetadata known = await _metadata.GetAsync(topic, cancellation).ConfigureAwait(false);
+            if (partitions.Max(static p => p.Partition) >= known.Partitions.Count)
+            {
+                known = await _metadata.RefreshAsync(topic, cancellation, useOtherServer: true).ConfigureAwait(false);
+            }
+
+            return [.. partitions.Where(p => p.Partition < known.Partitions.Count)];
+        }
+        catch (LogBrokerException e)
+        {
+            // The topic may be gone; then there is neither start nor end.
+            LogEvents.MetadataNotRefreshed(_calls.Log, topic, e.Message);
+            return [];
+        }
+    }
+
+    private static GroupPartition Describe(WirePartition p) => new(
+        p.Topic,
+        p.Partition,
+        p.MemberId,
+        p.Committed,
+        p.HighWatermark,
+        p.Committed >= 0 || LogicalOffset.IsCommitted(p.Committed, p.CommittedAtMs)
+            ? DateTimeOffset.FromUnixTimeMilliseconds(p.CommittedAtMs)
+            : null,
+        p.Metadata);
+
+    private static GroupMember Describe(WireMember m, WaitReasons reasons) => new()
+    {
+        MemberId = m.MemberId,
+        InstanceId = m.InstanceId,
+        ClientId = m.ClientId,
+        Rack = m.Rack,
+        Address = m.Address,
+        Epoch = m.MemberEpoch,
+        State = (GroupMemberState)m.State,
+        Topics = [.. m.Topics],
+        TopicRegex = m.TopicRegex,
+        Held = Flatten(m.Held),
+        Target = Flatten(m.Target),
+        Revoking = Flatten(m.Revoking),
+        Silence = TimeSpan.FromMilliseconds(m.SilentMs),
+        SessionTimeout = TimeSpan.FromMilliseconds(m.SessionTimeoutMs),
+        Protocol = (GroupMemberProtocol)m.Protocol,
+        WaitReason = reasons.Of(m),
+    };
+
+    private static TopicPartition[] Flatten(IEnumerable<AssignedPartitions> partitions) =>
+    [
+        .. partitions.SelectMany(static t => t.Partitions.Select(p => new TopicPartition(t.Topic, p)))
+            .OrderBy(static p => p.Topic, StringComparer.Ordinal).ThenBy(static p => p.Partition),
+    ];
 }

@@ -3,11 +3,11 @@ namespace LogBroker.Client;
 /// <summary>An immutable offset reset plan from <see cref="GroupsAdmin"/>. Nothing changes until <see cref="ApplyAsync"/>.</summary>
 public sealed class OffsetPlan
 {
-    private readonly GroupsCalls _calls;
+    private readonly GroupsAdmin _groups;
 
-    internal OffsetPlan(GroupsCalls calls, string group, IReadOnlyList<OffsetChange> changes)
+    internal OffsetPlan(GroupsAdmin groups, string group, IReadOnlyList<OffsetChange> changes)
     {
-        _calls = calls;
+        _groups = groups;
         Group = group;
         Changes = changes;
     }
@@ -19,7 +19,7 @@ public sealed class OffsetPlan
     public IReadOnlyList<OffsetChange> Changes { get; }
 
     /// <summary>Returns a plan with only some of the changes, such as those of one partition.</summary>
-    public OffsetPlan Where(Func<OffsetChange, bool> predicate) => new(_calls, Group, [.. Changes.Where(predicate)]);
+    public OffsetPlan Where(Func<OffsetChange, bool> predicate) => new(_groups, Group, [.. Changes.Where(predicate)]);
 
     /// <summary>
     /// Durably sets the offsets and returns the changes. Up to 10,000 are set in one request. Larger plans are validated as a whole and
@@ -31,7 +31,7 @@ public sealed class OffsetPlan
     /// With <see cref="Protocol.ErrorCode.GroupNotEmpty"/> while the group has members, which the message names.
     /// </exception>
     public Task<IReadOnlyList<OffsetChange>> ApplyAsync(bool validateOnly = false, CancellationToken cancellationToken = default) =>
-        _calls.AlterAsync(Group, Changes, validateOnly, cancellationToken);
+        _groups.AlterAsync(Group, Changes, validateOnly, cancellationToken);
 }
 
 /// <summary>The change of one committed offset.</summary>

@@ -1,16 +1,22 @@
+using System.Runtime.CompilerServices;
+using LogBroker.Protocol.V1;
+using LogBroker.Rpc;
+
 namespace LogBroker.Client;
 
 /// <summary>
 /// Creates, describes and changes topics; from <see cref="LogBrokerClient.Topics"/>. Every change is durable when its task
 /// completes. Thread-safe. All methods throw <see cref="LogBrokerException"/>.
 /// </summary>
-public sealed partial class TopicsAdmin
+public sealed class TopicsAdmin
 {
-    private readonly TopicsCalls _calls;
+    private readonly BrokerCalls _calls;
+    private readonly MetadataCache _metadata;
 
-    internal TopicsAdmin(TopicsCalls calls)
+    internal TopicsAdmin(BrokerCalls calls, MetadataCache metadata)
     {
         _calls = calls;
+        _metadata = metadata;
     }
 
     /// <summary>Creates a topic.</summary>
@@ -27,7 +33,17 @@ public sealed partial class TopicsAdmin
         Check.Topic(name);
         var spec = new TopicSpec();
         configure?.Invoke(spec);
-        return _calls.CreateAsync(name, spec, validateOnly, cancellationToken);
+        var request = new CreateTopicRequest
+        {
+            Name = name,
+            Partitions = spec.Partitions,
+            ReplicationFactor = spec.ReplicationFactor,
+            RequestId = Guid.NewGuid().ToString("N"),
+            ValidateOnly = validateOnly,
+        };
+        request.Config.Add(spec.Config);
+        return DescribeAsync(
+            CallAsync(TopicMethods.CreateTopic, request, name, isRepeatable: true, cancellationToken, isChange: !validateOnly));
     }
 
     /// <summary>Creates a topic unless it exists, and returns it. An existing topic is never changed.</summary>
@@ -61,12 +77,39 @@ public sealed partial class TopicsAdmin
     public Task<TopicDescription> GetAsync(string name, CancellationToken cancellationToken = default)
     {
         Check.Topic(name);
-        return _calls.GetAsync(name, cancellationToken);
+        var request = new GetTopicRequest { Name = name };
+        return DescribeAsync(CallAsync(TopicMethods.GetTopic, request, name, isRepeatable: true, cancellationToken));
+    }
+
+    /// <summary>Describes one topic as one server sees it, without retries. Only a leader's data on a partition is current.</summary>
+    /// <param name="name">The topic.</param>
+    /// <param name="server">The server, as <c>host:port</c>.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    public Task<TopicDescription> GetAsync(string name, string server, CancellationToken cancellationToken = default)
+    {
+        Check.Topic(name);
+        ArgumentNullException.ThrowIfNull(server);
+        return DescribeAsync(_calls.CallServerAsync(server, TopicMethods.GetTopic, new() { Name = name }, cancellationToken));
     }
 
     /// <summary>Lists all topics by name, page by page. The broker's internal topics are included only on request.</summary>
     public IAsyncEnumerable<TopicDescription> ListAsync(bool includeInternal = false, CancellationToken cancellationToken = default) =>
-        _calls.ListAsync(includeInternal, cancellationToken);
+        ListPagesAsync(server: null, includeInternal, isBrief: false, cancellationToken);
+
+    /// <summary>Lists all topics by name as one server sees them, page by page and without retries.</summary>
+    /// <param name="server">The server, as <c>host:port</c>.</param>
+    /// <param name="includeInternal">True to include the broker's internal topics.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    public IAsyncEnumerable<TopicDescription> ListAsync(
+        string server, bool includeInternal = false, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(server);
+        return ListPagesAsync(server, includeInternal, isBrief: false, cancellationToken);
+    }
+
+    /// <summary>The same without replicas, and with only <c>cleanup.policy</c> of the configuration.</summary>
+    internal IAsyncEnumerable<TopicDescription> ListBrieflyAsync(string server, bool includeInternal, CancellationToken cancellation) =>
+        ListPagesAsync(server, includeInternal, isBrief: true, cancellation);
 
     /// <summary>Changes configuration; keys that are not named keep their value.</summary>
     /// <param name="name">The topic.</param>
@@ -83,15 +126,25 @@ public sealed partial class TopicsAdmin
     {
         Check.Topic(name);
         ArgumentNullException.ThrowIfNull(set);
-        return _calls.UpdateAsync(name, set, unset ?? [], validateOnly, cancellationToken);
+        var request = new UpdateTopicRequest { Name = name, ValidateOnly = validateOnly, Unset = { unset ?? [] } };
+        foreach ((string key, string value) in set)
+        {
+            request.Set.Add(key, value);
+        }
+
+        return UpdateAsync(request, cancellationToken);
     }
+
+    internal Task<TopicDescription> UpdateAsync(UpdateTopicRequest request, CancellationToken cancellation) => DescribeAsync(
+        CallAsync(TopicMethods.UpdateTopic, request, request.Name, isRepeatable: true, cancellation, isChange: !request.ValidateOnly));
 
     /// <summary>Increases the partition count to <paramref name="partitions"/>. Keys may then map to other partitions.</summary>
     public Task<TopicDescription> AddPartitionsAsync(
         string name, int partitions, bool validateOnly = false, CancellationToken cancellationToken = default)
     {
         Check.Topic(name);
-        return _calls.AddPartitionsAsync(name, partitions, validateOnly, cancellationToken);
+        var request = new AddPartitionsRequest { Name = name, Partitions = partitions, ValidateOnly = validateOnly };
+        return DescribeAsync(CallAsync(TopicMethods.AddPartitions, request, name, isRepeatable: false, cancellationToken));
     }
 
     /// <summary>Deletes a topic and its records, and returns its id. With an id it deletes the topic only if it has that id.</summary>
@@ -99,7 +152,15 @@ public sealed partial class TopicsAdmin
         string name, string? topicId = null, bool validateOnly = false, CancellationToken cancellationToken = default)
     {
         Check.Topic(name);
-        return _calls.DeleteAsync(name, topicId, validateOnly, cancellationToken);
+        return SendAsync();
+
+        async Task<string> SendAsync()
+        {
+            var request = new DeleteTopicRequest { Name = name, TopicId = topicId ?? string.Empty, ValidateOnly = validateOnly };
+            DeleteTopicResponse response = await CallAsync(
+                TopicMethods.DeleteTopic, request, name, isRepeatable: false, cancellationToken).ConfigureAwait(false);
+            return response.TopicId;
+        }
     }
 
     /// <summary>
@@ -118,6 +179,67 @@ public sealed partial class TopicsAdmin
     {
         Check.Topic(name);
         ArgumentNullException.ThrowIfNull(beforeOffsets);
-        return _calls.DeleteRecordsAsync(name, beforeOffsets, validateOnly, cancellationToken);
+        return new RecordsDeletion(_calls, _metadata, name, beforeOffsets, validateOnly).RunAsync(cancellationToken);
     }
+
+    private async IAsyncEnumerable<TopicDescription> ListPagesAsync(
+        string? server, bool includeInternal, bool isBrief, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var request = new ListTopicsRequest { IncludeInternal = includeInternal, Brief = isBrief };
+        do
+        {
+            ListTopicsResponse page = server is null
+                ? await CallAsync(TopicMethods.ListTopics, request, null, isRepeatable: true, cancellation).ConfigureAwait(false)
+                : await _calls.CallServerAsync(server, TopicMethods.ListTopics, request, cancellation).ConfigureAwait(false);
+            foreach (Topic topic in page.Topics)
+            {
+                yield return Describe(topic);
+            }
+
+            request.PageToken = page.NextPageToken;
+        }
+        while (request.PageToken.Length > 0);
+    }
+
+    private async Task<TResponse> CallAsync<TRequest, TResponse>(
+        Method<TRequest, TResponse> method, TRequest request, string? topic, bool isRepeatable, CancellationToken cancellation,
+        bool isChange = false)
+    {
+        // Reads go to the controller too, because other nodes may not have its latest changes yet.
+        var rules = new CallRules(topic, isRepeatable, NeedsController: true, AttemptTimeout: CallRules.WorkTimeout, IsChange: isChange);
+        (TResponse response, _) = await _calls.CallAsync(method, request, rules, cancellation).ConfigureAwait(false);
+        return response;
+    }
+
+    private static async Task<TopicDescription> DescribeAsync(Task<Topic> call) => Describe(await call.ConfigureAwait(false));
+
+    private static TopicDescription Describe(Topic topic) => new(
+        topic.Name,
+        topic.TopicId,
+        [.. topic.Partitions.OrderBy(p => p.Partition_).Select(Describe)],
+        [.. topic.Config.Select(c => new TopicConfigEntry(c.Key, c.Value, (ConfigOrigin)c.Origin, c.Documentation))],
+        topic.Internal,
+        topic.ReplicationFactor)
+    {
+        Mirror = topic.Mirror is { } m ? new(m.Source, Describe(m.LastReport), TimeSpan.FromMilliseconds(m.ReportAgeMs)) : null,
+    };
+
+    private static MirrorReport? Describe(MirrorLag? lag) =>
+        lag is null ? null : new(lag.Topic, lag.Records, lag.HasTimeMs ? TimeSpan.FromMilliseconds(lag.TimeMs) : null, lag.Problem);
+
+    private static PartitionDescription Describe(Partition p) => new(
+        p.Partition_,
+        p.LeaderNodeId,
+        p.LeaderEpoch,
+        [.. p.ReplicaNodeIds],
+        p.LogStartOffset,
+        p.HighWatermark,
+        p.SizeBytes,
+        (PartitionState)p.State,
+        p.Detail)
+    {
+        ArchivedBytes = p.ArchivedBytes,
+        Gaps = OffsetLookup.GapsOf(p.Gaps),
+        LocalStartOffset = p.LocalStartOffset,
+    };
 }

@@ -1,5 +1,6 @@
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
+using LogBroker.Rpc;
 
 namespace LogBroker.Client;
 
@@ -14,15 +15,35 @@ public sealed class ArchiveAdmin
 
     private readonly BrokerCalls _calls;
     private readonly MetadataCache _metadata;
-    private readonly ArchiveCalls _archive;
 
-    internal ArchiveAdmin(BrokerCalls calls, MetadataCache metadata, ClusterCalls cluster)
+    internal ArchiveAdmin(BrokerCalls calls, MetadataCache metadata)
     {
-        (_calls, _metadata, _archive) = (calls, metadata, new ArchiveCalls(calls, metadata, cluster));
+        _calls = calls;
+        _metadata = metadata;
     }
 
     /// <summary>Queries all nodes. Fails only if none responds.</summary>
-    public Task<ArchiveStatus> GetStatusAsync(CancellationToken cancellationToken = default) => _archive.GetStatusAsync(cancellationToken);
+    public async Task<ArchiveStatus> GetStatusAsync(CancellationToken cancellationToken = default)
+    {
+        ClusterMetadata known = await _calls.GetMetadataAsync([], cancellationToken).ConfigureAwait(false);
+        (GetArchiveStatusResponse Status, LogBrokerException? Failure)[] reports = await Task.WhenAll(
+            known.Nodes.OrderBy(static node => node.NodeId).Select(node => StatusOfAsync(node.NodeId, cancellationToken)))
+            .ConfigureAwait(false);
+        if (Array.TrueForAll(reports, static report => report.Failure is not null))
+        {
+            throw reports[0].Failure!;
+        }
+
+        // A leader that has not noticed its successor yet is behind it.
+        return new ArchiveStatus(
+            [.. reports.Select(static r => new ArchiveNode(
+                r.Status.NodeId, r.Failure is null, r.Status.Url, r.Status.StoresBackups, r.Failure?.Message ?? r.Status.Problem))],
+            [
+                .. reports.SelectMany(static r => r.Status.Partitions.Select(p => Describe(p, r.Status.NodeId)))
+                    .OrderBy(static p => p.Topic, StringComparer.Ordinal).ThenBy(static p => p.Partition)
+                    .ThenByDescending(static p => p.HighWatermark).DistinctBy(static p => (p.Topic, p.Partition)),
+            ]);
+    }
 
     /// <summary>Lets a partition's leader look for holes and damaged objects.</summary>
     /// <param name="partition">A partition that <see cref="GetStatusAsync"/> lists.</param>
@@ -33,7 +54,7 @@ public sealed class ArchiveAdmin
     {
         Check.Topic(partition.Topic);
         var request = new VerifyArchiveRequest { Topic = partition.Topic, Partition = partition.Partition, ReadRecords = readRecords };
-        VerifyArchiveResponse found = await _archive.VerifyAsync(request, cancellationToken).ConfigureAwait(false);
+        VerifyArchiveResponse found = await VerifyAtLeaderAsync(request, cancellationToken).ConfigureAwait(false);
         UnreadableRange[] faults = [.. found.Faults.Select(static f => new UnreadableRange(f.FromOffset, f.UntilOffset, f.Key, f.Problem))];
         return new ArchiveVerification(found.Objects, found.Bytes, faults);
     }
@@ -41,7 +62,11 @@ public sealed class ArchiveAdmin
     /// <summary>Lists the objects below the cluster's prefix that belong to none of its partitions.</summary>
     public async Task<UnknownObjects> ListUnknownObjectsAsync(CancellationToken cancellationToken = default)
     {
-        ListUnknownObjectsResponse found = await _archive.ListUnknownObjectsAsync(cancellationToken).ConfigureAwait(false);
+        ListUnknownObjectsResponse found = await CallAsync(
+            async attempt => (await _calls.LoadMetadataAsync([], cancellationToken, attempt > 1).ConfigureAwait(false)).Server,
+            channel => UnaryAsync(channel, ArchiveMethods.ListUnknownObjects, new ListUnknownObjectsRequest(), cancellationToken),
+            default,
+            cancellationToken).ConfigureAwait(false);
         return new UnknownObjects([.. found.Keys], found.Count, found.Bytes);
     }
 
@@ -53,7 +78,7 @@ public sealed class ArchiveAdmin
     public async Task<SetAsideHistory> SetAsideHistoryAsync(CancellationToken cancellationToken = default)
     {
         // The metadata comes last, so that a repeated run still finds the backup that describes the other history.
-        ArchiveStatus status = await _archive.GetStatusAsync(cancellationToken).ConfigureAwait(false);
+        ArchiveStatus status = await GetStatusAsync(cancellationToken).ConfigureAwait(false);
         ArchivedPartition[] partitions =
             [.. status.Partitions.Where(static p => p.HasOtherHistory).OrderBy(static p => p.Topic == TopicName.ClusterMetadata)];
         if (partitions.Length == 0)
@@ -62,7 +87,7 @@ public sealed class ArchiveAdmin
         }
 
         string id = Guid.NewGuid().ToString("N");
-        Task<SetAsideHistoryResponse> SendAsync(ArchivedPartition p, bool copiesMetadata) => _archive.SetAsideAsync(
+        Task<SetAsideHistoryResponse> SendAsync(ArchivedPartition p, bool copiesMetadata) => SetAsideAsync(
             new SetAsideHistoryRequest { Topic = p.Topic, Partition = p.Partition, KeptClusterId = id, CopiesMetadata = copiesMetadata },
             p.LeaderNodeId,
             cancellationToken);
@@ -98,8 +123,8 @@ public sealed class ArchiveAdmin
             request.Gap = gap;
         }
 
-        RestoreClusterResponse report = await _archive.RestoreAsync(request, cancellationToken).ConfigureAwait(false);
-        var completion = new RestoreCompletion(_calls, _metadata, _archive, report);
+        RestoreClusterResponse report = await RestoreAtControllerAsync(request, cancellationToken).ConfigureAwait(false);
+        var completion = new RestoreCompletion(_calls, _metadata, this, report);
         GroupRestore[] groups = await completion.RunAsync(options, cancellationToken).ConfigureAwait(false);
         RestoreSource source = report.Source;
         return new RestoreReport(
@@ -123,4 +148,159 @@ public sealed class ArchiveAdmin
         p.EndOffset,
         p.NextOffset,
         p.LastRecordMs > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(p.LastRecordMs) : null);
+
+    private Task<VerifyArchiveResponse> VerifyAtLeaderAsync(VerifyArchiveRequest request, CancellationToken cancellation) => CallAsync(
+        async attempt =>
+        {
+            if (attempt > 1 || _metadata.LeaderOf(request.Topic, request.Partition) is null)
+            {
+                TopicMetadata topic = await _metadata.RefreshAsync(request.Topic, cancellation, attempt > 1).ConfigureAwait(false);
+                OffsetLookup.CheckPartition(topic, request.Partition);
+            }
+
+            return _metadata.LeaderOf(request.Topic, request.Partition)?.Server
+                ?? throw _metadata.NoLeader(new TopicPartition(request.Topic, request.Partition));
+        },
+        channel => UnaryAsync(channel, ArchiveMethods.VerifyArchive, request, cancellation),
+        new CallInfo(Topic: request.Topic, Partition: request.Partition),
+        cancellation);
+
+    /// <summary>Repeats a request until no objects are left. It goes to this node, or after a failure to the new leader.</summary>
+    private async Task<SetAsideHistoryResponse> SetAsideAsync(SetAsideHistoryRequest request, int node, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            SetAsideHistoryResponse response = await CallAsync(
+                FindServerAsync,
+                channel => UnaryAsync(channel, ArchiveMethods.SetAsideHistory, request, cancellation),
+                new CallInfo(Topic: request.Topic, Partition: request.Partition),
+                cancellation).ConfigureAwait(false);
+            if (response.ObjectsLeft == 0)
+            {
+                return response;
+            }
+        }
+
+        async Task<string> FindServerAsync(int attempt)
+        {
+            if (attempt > 1)
+            {
+                ArchiveStatus status = await GetStatusAsync(cancellation).ConfigureAwait(false);
+                node = status.Partitions.FirstOrDefault(p => (p.Topic, p.Partition) == (request.Topic, request.Partition))?.LeaderNodeId
+                    ?? node;
+            }
+
+            return _calls.Servers.AddressOf(node) ?? throw new ServerUnreachableException($"the address of node {node} is not known");
+        }
+    }
+
+    /// <summary>Restores at the controller, and returns all parts of its report as one.</summary>
+    private Task<RestoreClusterResponse> RestoreAtControllerAsync(
+        RestoreClusterRequest request, CancellationToken cancellation) => CallAsync(
+        async _ => _calls.Servers.AddressOf(
+                (await _calls.LearnNodesAsync(cancellation).ConfigureAwait(false)).Nodes.ControllerNodeId)
+            ?? throw new LogBrokerException(ErrorCode.NotLeader, "the cluster has no controller"),
+        async channel =>
+        {
+            using AsyncServerStreamingCall<RestoreClusterResponse> call =
+                channel.ServerStreaming(ArchiveMethods.RestoreCluster, request, new CallOptions(cancellationToken: cancellation));
+            var report = new RestoreClusterResponse();
+            while (await call.ResponseStream.MoveNext(cancellation).ConfigureAwait(false))
+            {
+                report.MergeFrom(call.ResponseStream.Current);
+            }
+
+            return report;
+        },
+        default,
+        cancellation);
+
+    private static ArchivedPartition Describe(PartitionArchive p, int leader) => new(p.Topic, p.Partition, leader, (ArchiveKind)p.Kind)
+    {
+        IsListed = p.IsListed,
+        StartOffset = p.StartOffset,
+        LocalStartOffset = p.LocalStartOffset,
+        ArchivedEndOffset = p.ArchivedEndOffset,
+        HighWatermark = p.HighWatermark,
+        ArchivedBytes = p.ArchivedBytes,
+        Objects = p.Objects,
+        UnarchivedBytes = p.UnarchivedBytes,
+        UnarchivedAge = TimeSpan.FromMilliseconds(p.UnarchivedAgeMs),
+        Problem = p.Problem,
+        HasOtherHistory = p.HasOtherHistory,
+    };
+
+    private static async Task<TResponse> UnaryAsync<TRequest, TResponse>(
+        GrpcChannel channel, Method<TRequest, TResponse> method, TRequest request, CancellationToken cancellation)
+    {
+        using AsyncUnaryCall<TResponse> call = channel.Unary(method, request, new CallOptions(cancellationToken: cancellation));
+        return await call.ResponseAsync.ConfigureAwait(false);
+    }
+
+    private static LogBrokerException FailureOf(RpcException e, CallInfo call) => CallErrors.IsMethodUnavailable(e)
+        ? new LogBrokerException(ErrorCode.UnsupportedVersion, $"the node at {call.Endpoint} runs a version without an archive", e)
+        {
+            Endpoint = call.Endpoint,
+        }
+        : CallErrors.ToException(e, call);
+
+    private async Task<(GetArchiveStatusResponse, LogBrokerException?)> StatusOfAsync(int node, CancellationToken cancellation)
+    {
+        var none = new GetArchiveStatusResponse { NodeId = node };
+        if (_calls.Servers.AddressOf(node) is not { } server)
+        {
+            return (none, new ServerUnreachableException($"the address of node {node} is not known"));
+        }
+
+        try
+        {
+            return (await _calls.OnceAsync(server, ArchiveMethods.GetArchiveStatus, new(), _calls.Options.RequestTimeout, cancellation)
+                .ConfigureAwait(false), null);
+        }
+        catch (RpcException e)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            return (none, FailureOf(e, new CallInfo(server)));
+        }
+    }
+
+    /// <summary>Calls the server that <paramref name="find"/> names, and retries for the request timeout after the first failure.</summary>
+    private async Task<T> CallAsync<T>(
+        Func<int, Task<string>> find, Func<GrpcChannel, Task<T>> call, CallInfo info, CancellationToken cancellation)
+    {
+        long? failedAt = null;
+        for (int attempt = 1; ; attempt++)
+        {
+            LogBrokerException failure;
+            string? server = null;
+            try
+            {
+                server = await find(attempt).ConfigureAwait(false);
+                return await call(_calls.Channels.For(server, ChannelUse.Control)).ConfigureAwait(false);
+            }
+            catch (RpcException e)
+            {
+                cancellation.ThrowIfCancellationRequested();
+                failure = FailureOf(e, info with { Endpoint = server, Attempts = attempt });
+            }
+            catch (LogBrokerException e) when (e is not ServerUnreachableException)
+            {
+                failure = e;
+            }
+
+            if (!failure.IsRetriable && failure is not OutcomeUnknownException)
+            {
+                throw failure;
+            }
+
+            failedAt ??= _calls.Options.TimeProvider.GetTimestamp();
+            TimeSpan wait = _calls.Retry.Wait(attempt, failure.RetryAfter);
+            if (_calls.Options.TimeProvider.GetElapsedTime(failedAt.Value) + wait >= _calls.Options.RequestTimeout)
+            {
+                throw failure;
+            }
+
+            await Task.Delay(wait, _calls.Options.TimeProvider, cancellation).ConfigureAwait(false);
+        }
+    }
 }

@@ -7,7 +7,7 @@ namespace LogBroker.Client;
 /// The client's part of a restore. It waits until the leaders have reached the partitions' next offsets, because a coordinator refuses a
 /// commit beyond the end, and then stores the groups' offsets.
 /// </summary>
-internal sealed class RestoreCompletion(BrokerCalls calls, MetadataCache metadata, ArchiveCalls archive, RestoreClusterResponse report)
+internal sealed class RestoreCompletion(BrokerCalls calls, MetadataCache metadata, ArchiveAdmin archive, RestoreClusterResponse report)
 {
     private const int GroupsAtATimeMax = 16;
 

@@ -60,7 +60,11 @@ internal sealed class BrokerCalls : IDisposable
                     TimeSpan timeout = TimeoutOf(rules, attempt, callInfo.Elapsed);
                     TResponse response = await OnceAsync(server, method, request, timeout, cancellation).ConfigureAwait(false);
                     Servers.OnResponse(server);
-                    _controller = rules.NeedsController ? server : _controller;
+                    if (rules.NeedsController)
+                    {
+                        _controller = server;
+                    }
+
                     return (response, server);
                 }
                 catch (RpcException e)
@@ -82,7 +86,11 @@ internal sealed class BrokerCalls : IDisposable
                 why = lastError;
             }
 
-            lastError = why is ServerUnreachableException && lastError is not (null or ServerUnreachableException) ? lastError : why;
+            if (why is not ServerUnreachableException || lastError is null or ServerUnreachableException)
+            {
+                lastError = why;
+            }
+
             rules.OnRetry?.Invoke(lastError);
             try
             {
@@ -103,6 +111,32 @@ internal sealed class BrokerCalls : IDisposable
         using AsyncUnaryCall<TResponse> call = Channels.For(server, ChannelUse.Control).Unary(
             method, request, new CallOptions(timeout: Max(timeout, TimeSpan.FromMilliseconds(1)), cancellationToken: cancellation));
         return await call.ResponseAsync.ConfigureAwait(false);
+    }
+
+    /// <summary>Sends one request to one server, within <see cref="LogBrokerClientOptions.RequestTimeout"/>.</summary>
+    /// <exception cref="LogBrokerException">The server rejects it or is unreachable.</exception>
+    public Task<TResponse> CallServerAsync<TRequest, TResponse>(
+        string server, Method<TRequest, TResponse> method, TRequest request, CancellationToken cancellation) =>
+        CallServerAsync(server, method, request, new CallInfo(server), _options.RequestTimeout, cancellation);
+
+    /// <summary>Sends one request to one server, within a timeout.</summary>
+    public async Task<TResponse> CallServerAsync<TRequest, TResponse>(
+        string server,
+        Method<TRequest, TResponse> method,
+        TRequest request,
+        CallInfo callInfo,
+        TimeSpan timeout,
+        CancellationToken cancellation)
+    {
+        try
+        {
+            return await OnceAsync(server, method, request, timeout, cancellation).ConfigureAwait(false);
+        }
+        catch (RpcException e)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            throw CallErrors.ToException(e, callInfo);
+        }
     }
 
     public void Dispose() => Channels.Dispose();
@@ -239,7 +273,11 @@ internal sealed class BrokerCalls : IDisposable
         public void Add(LogBrokerException failure, string? hint)
         {
             _hasResponse |= failure is not ServerUnreachableException;
-            Failure = Failure is null or ServerUnreachableException ? failure : Failure;
+            if (Failure is null or ServerUnreachableException)
+            {
+                Failure = failure;
+            }
+
             if (hint is not null && _redirects < RedirectsMax && !_tried.Contains(hint))
             {
                 _redirects++;

@@ -23,6 +23,9 @@ internal readonly record struct CallRules(
     /// <summary>The attempt timeout for requests that need an fsync or a scan of cold files.</summary>
     public static readonly TimeSpan WorkTimeout = TimeSpan.FromSeconds(5);
 
+    /// <summary>The rules of a read that any server answers from memory.</summary>
+    public static CallRules Query(string? topic) => new(topic, IsRepeatable: true, AttemptTimeout: QueryTimeout);
+
     /// <summary>The timeout of an attempt (from 1). It doubles, so that a slow server eventually gets enough time.</summary>
     public static TimeSpan TimeoutOfAttempt(TimeSpan first, int attempt) => first * (1 << Math.Min(attempt - 1, 10));
 }

@@ -6,16 +6,14 @@ namespace LogBroker.Client;
 internal sealed record ListedGroup(GroupSummary Summary, DescribeGroupResponse? Description);
 
 /// <summary>Collects the groups of all nodes. Thread-safe.</summary>
-internal sealed class GroupListing(BrokerCalls calls, ClusterCalls cluster)
+internal sealed class GroupListing(BrokerCalls calls)
 {
-    private readonly LeaderCalls _serverCalls = new(calls);
-
     /// <summary>The groups of the nodes that respond, by id.</summary>
     public async Task<ListedGroup[]> ListAsync(bool withDescriptions, CancellationToken cancellation)
     {
         for (int attempt = 0; ; attempt++)
         {
-            (ClusterMetadata known, _) = await cluster.LoadMetadataAsync([], cancellation, useOtherServer: attempt > 0)
+            (ClusterMetadata known, _) = await calls.LoadMetadataAsync([], cancellation, useOtherServer: attempt > 0)
                 .ConfigureAwait(false);
             (List<ListedGroup> Groups, LogBrokerException? Failure)[] responses =
                 await Task.WhenAll(known.Nodes.Select(n => ListAsync(n, withDescriptions, cancellation))).ConfigureAwait(false);
@@ -49,7 +47,7 @@ internal sealed class GroupListing(BrokerCalls calls, ClusterCalls cluster)
         {
             do
             {
-                ListGroupsResponse page = await _serverCalls.CallServerAsync(server, GroupMethods.ListGroups, request, cancellation)
+                ListGroupsResponse page = await calls.CallServerAsync(server, GroupMethods.ListGroups, request, cancellation)
                     .ConfigureAwait(false);
                 groups.AddRange(page.Groups.Select(g => new ListedGroup(
                     new GroupSummary(g.Group, (GroupState)g.State, g.Members, g.GroupEpoch, node.NodeId)

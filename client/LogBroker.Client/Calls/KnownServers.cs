@@ -92,7 +92,10 @@ internal sealed class KnownServers
                 if (_nodes.TryRemove(nodeId, out NodeAddress? entry) && entry.Address is { } server)
                 {
                     _backoffs.Remove(server);
-                    _lastResponder = string.Equals(_lastResponder, server, StringComparison.OrdinalIgnoreCase) ? null : _lastResponder;
+                    if (string.Equals(_lastResponder, server, StringComparison.OrdinalIgnoreCase))
+                    {
+                        _lastResponder = null;
+                    }
                 }
             }
         }
@@ -107,7 +110,11 @@ internal sealed class KnownServers
             var nodes = _nodes.OrderBy(static n => n.Key).Select(static n => n.Value.Address).OfType<string>().ToList();
             if (useOtherServer && HasSeveral)
             {
-                nodes = nodes.Count > 1 ? nodes : [.. nodes.Union(_bootstrap, StringComparer.OrdinalIgnoreCase)];
+                if (nodes.Count <= 1)
+                {
+                    nodes = [.. nodes.Union(_bootstrap, StringComparer.OrdinalIgnoreCase)];
+                }
+
                 int first = (int)((uint)++_rotation % (uint)nodes.Count);
                 nodes = [.. nodes[first..], .. nodes[..first]];
             }

@@ -1,119 +1,78 @@
 using LogBroker.Protocol;
-using LogBroker.Rpc;
+using LogBroker.Protocol.V1;
 
 namespace LogBroker.Client;
 
-/// <summary>Makes unary calls to one server, or to a leader by following NOT_LEADER redirects. Owns no channels. Thread-safe.</summary>
-internal sealed class LeaderCalls(BrokerCalls calls)
+/// <summary>Calls the leader of one partition, and follows NOT_LEADER redirects. Serves one call at a time.</summary>
+internal sealed class LeaderCalls(BrokerCalls calls, string topic, int partition) : RedirectedCalls(calls)
 {
-    /// <summary>The number of consecutive redirects before a call backs off, because two nodes may redirect to each other.</summary>
-    private const int RedirectsMax = 3;
+    private string? _namedLeader;
 
-    /// <summary>Sends one request to one server, within <see cref="LogBrokerClientOptions.RequestTimeout"/>.</summary>
-    /// <exception cref="LogBrokerException">The server rejects it or is unreachable.</exception>
-    public Task<TResponse> CallServerAsync<TRequest, TResponse>(
-        string server, Method<TRequest, TResponse> method, TRequest request, CancellationToken cancellation) =>
-        CallServerAsync(server, method, request, new CallInfo(server), calls.Options.RequestTimeout, cancellation);
-
-    /// <summary>Calls a leader, following leader changes, until <see cref="LogBrokerClientOptions.RequestTimeout"/> expires.</summary>
-    /// <param name="method">The method; repeating it must be harmless.</param>
-    /// <param name="request">The request.</param>
-    /// <param name="find">Returns the likely leader's address; null if no leader is known.</param>
-    /// <param name="addressOf">Returns a node's address when a response names only its id.</param>
-    /// <param name="what">The name of the partition, for the error when it has no leader.</param>
-    /// <param name="cancellation">Cancels the call.</param>
-    /// <exception cref="LogBrokerException">The leader rejects the request, or none was found in time.</exception>
-    public async Task<TResponse> CallLeaderAsync<TRequest, TResponse>(
-        Method<TRequest, TResponse> method,
-        TRequest request,
-        Func<CancellationToken, Task<string?>> find,
-        Func<int, CancellationToken, Task<string?>> addressOf,
-        string what,
-        CancellationToken cancellation)
+    public async Task<int> TransferLeaderAsync(int toNodeId, CancellationToken cancellation)
     {
-        TimeProvider time = calls.Options.TimeProvider;
-        long begin = time.GetTimestamp();
-        string? server = null;
-        for (int attempt = 1, redirects = 0; ; attempt++)
-        {
-            LogBrokerException failure;
-            try
-            {
-                server ??= await find(cancellation).ConfigureAwait(false)
-                    ?? throw new LogBrokerException(ErrorCode.NotLeader, $"no leader of {what} is known");
-                TimeSpan elapsed = time.GetElapsedTime(begin);
-                return await CallServerAsync(
-                    server,
-                    method,
-                    request,
-                    new CallInfo(server, Attempts: attempt, Elapsed: elapsed),
-                    calls.Options.RequestTimeout - elapsed,
-                    cancellation).ConfigureAwait(false);
-            }
-            catch (LogBrokerException e) when (e.IsRetriable && e.Reason != ErrorCode.Timeout)
-            {
-                failure = e;
-                server = e.Reason == ErrorCode.NotLeader ? await NamedLeaderAsync(e, addressOf, cancellation).ConfigureAwait(false) : null;
-            }
-
-            if (server is not null && redirects++ < RedirectsMax)
-            {
-                continue;
-            }
-
-            redirects = 0;
-            TimeSpan wait = calls.Retry.Wait(attempt, failure.RetryAfter);
-            if (time.GetElapsedTime(begin) + wait >= calls.Options.RequestTimeout)
-            {
-                throw failure;
-            }
-
-            LogEvents.CallRetried(calls.Log, attempt, wait.TotalMilliseconds, failure.Message);
-            await Task.Delay(wait, time, cancellation).ConfigureAwait(false);
-        }
+        var request = new TransferLeaderRequest { Topic = topic, Partition = partition, ToNodeId = toNodeId };
+        TransferLeaderResponse response =
+            await CallAsync(ClusterMethods.TransferLeader, () => request, Calls.Options.RequestTimeout, cancellation).ConfigureAwait(false);
+        return response.LeaderNodeId;
     }
 
-    private static async Task<string?> NamedLeaderAsync(
-        LogBrokerException failure, Func<int, CancellationToken, Task<string?>> addressOf, CancellationToken cancellation)
+    public override async ValueTask<string> FindAsync(CancellationToken cancellation)
     {
-        if (!LeaderHint.TryRead(failure, out LeaderHint hint))
+        if (_namedLeader is not null)
         {
-            return null;
+            return _namedLeader;
         }
 
-        if (hint.Address is not null)
+        (ClusterMetadata metadata, string server) = await Calls.LoadMetadataAsync([topic], cancellation).ConfigureAwait(false);
+        if (metadata.Topics.Count == 0)
         {
-            return hint.Address;
+            throw new LogBrokerException(ErrorCode.UnknownTopicOrPartition, $"topic {ShownValue.Of(topic)} does not exist")
+            {
+                Topic = topic,
+            };
         }
 
+        if (metadata.Topics[0].Partitions.FirstOrDefault(p => p.Partition == partition) is not { } found)
+        {
+            throw new LogBrokerException(ErrorCode.UnknownTopicOrPartition, $"topic {topic} has no partition {partition}")
+            {
+                Topic = topic,
+                Partition = partition,
+            };
+        }
+
+        string? address = found.LeaderNodeId == metadata.NodeId
+            ? server
+            : metadata.Nodes.FirstOrDefault(n => n.NodeId == found.LeaderNodeId)?.Address;
+        return string.IsNullOrEmpty(address)
+            ? throw new LogBrokerException(ErrorCode.NotLeader, $"no leader of {topic}/{partition} is known")
+            : address;
+    }
+
+    protected override bool IsWorthRetrying(LogBrokerException failure) => failure.IsRetriable && failure.Reason != ErrorCode.Timeout;
+
+    protected override async ValueTask<bool> RedirectAsync(LogBrokerException failure, CancellationToken cancellation)
+    {
+        _namedLeader = LeaderHint.TryRead(failure, out LeaderHint hint)
+            ? hint.Address ?? await AddressAsync(hint.NodeId, cancellation).ConfigureAwait(false)
+            : null;
+        return _namedLeader is not null;
+    }
+
+    /// <summary>The address of a node according to any server; null if it cannot be resolved now.</summary>
+    private async Task<string?> AddressAsync(int nodeId, CancellationToken cancellation)
+    {
         try
         {
-            return await addressOf(hint.NodeId, cancellation).ConfigureAwait(false);
+            (ListNodesResponse nodes, string server) = await Calls.LearnNodesAsync(cancellation).ConfigureAwait(false);
+            return nodeId == nodes.NodeId
+                ? server
+                : nodes.Nodes.FirstOrDefault(n => n.NodeId == nodeId && n.GrpcAddress.Length > 0)?.GrpcAddress;
         }
         catch (LogBrokerException)
         {
-            // The address cannot be resolved now. The leader is looked up again after the backoff.
+            // The leader is looked up again after the backoff.
             return null;
-        }
-    }
-
-    /// <summary>Sends one request to one server, within a timeout.</summary>
-    public async Task<TResponse> CallServerAsync<TRequest, TResponse>(
-        string server,
-        Method<TRequest, TResponse> method,
-        TRequest request,
-        CallInfo callInfo,
-        TimeSpan timeout,
-        CancellationToken cancellation)
-    {
-        try
-        {
-            return await calls.OnceAsync(server, method, request, timeout, cancellation).ConfigureAwait(false);
-        }
-        catch (RpcException e)
-        {
-            cancellation.ThrowIfCancellationRequested();
-            throw CallErrors.ToException(e, callInfo);
         }
     }
 }

@@ -11,7 +11,7 @@ internal readonly record struct LeaderLocation(string Server, int NodeId, int Ep
 /// one request. A leader is replaced only by one with a later epoch, so slow nodes and late responses cannot bring an old one back.
 /// Thread-safe: leaders change under one lock and are read without it.
 /// </summary>
-internal sealed class MetadataCache(BrokerCalls calls, ClusterCalls cluster)
+internal sealed class MetadataCache(BrokerCalls calls)
 {
     private readonly ConcurrentDictionary<string, Entry> _topics = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Task<Entry>> _inFlight = new(StringComparer.Ordinal);
@@ -110,7 +110,8 @@ internal sealed class MetadataCache(BrokerCalls calls, ClusterCalls cluster)
         int epoch = 0;
         if (LeaderHint.TryRead(error, out LeaderHint hint))
         {
-            (node, epoch) = (hint.NodeId, hint.Epoch);
+            node = hint.NodeId;
+            epoch = hint.Epoch;
             if (hint.Address is not null && epoch > 0 && (known.LeaderNodeId == 0 || epoch >= known.LeaderEpoch))
             {
                 calls.Servers.Learn(node, hint.Address);
@@ -166,7 +167,7 @@ internal sealed class MetadataCache(BrokerCalls calls, ClusterCalls cluster)
             for (int requested = 0; found is null && requested < nodes; requested++)
             {
                 // A node that has just started or is isolated may not know the topic or the other nodes yet.
-                (ClusterMetadata metadata, server) = await cluster.LoadMetadataAsync(
+                (ClusterMetadata metadata, server) = await calls.LoadMetadataAsync(
                     [topic], CancellationToken.None, useOtherServer || requested > 0).ConfigureAwait(false);
                 found = metadata.Topics.FirstOrDefault(t => t.Name == topic);
                 nodes = Math.Min(Math.Max(metadata.Nodes.Count, calls.Servers.Bootstrap.Count), 5);
@@ -197,7 +198,11 @@ internal sealed class MetadataCache(BrokerCalls calls, ClusterCalls cluster)
         lock (_lock)
         {
             _topics.TryGetValue(found.Name, out Entry? known);
-            known = known?.Topic.TopicId == found.TopicId ? known : null;
+            if (known?.Topic.TopicId != found.TopicId)
+            {
+                known = null;
+            }
+
             var partitions = new PartitionMetadata[Math.Max(found.Partitions.Count, known?.Partitions.Length ?? 0)];
             for (int p = 0; p < partitions.Length; p++)
             {
@@ -220,7 +225,11 @@ internal sealed class MetadataCache(BrokerCalls calls, ClusterCalls cluster)
             _topics[found.Name] = entry;
         }
 
-        changed.ForEach(p => LeaderChanged?.Invoke(p));
+        foreach (var partition in changed)
+        {
+            LeaderChanged?.Invoke(partition);
+        }
+
         return entry;
     }
 

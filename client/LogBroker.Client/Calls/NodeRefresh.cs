@@ -26,7 +26,7 @@ internal sealed class NodeRefresh : IDisposable
     {
         try
         {
-            await new ClusterCalls(calls).GetMetadataAsync([], cancellation).ConfigureAwait(false);
+            await calls.GetMetadataAsync([], cancellation).ConfigureAwait(false);
         }
         catch (Exception e) when (e is LogBrokerException or ObjectDisposedException)
         {

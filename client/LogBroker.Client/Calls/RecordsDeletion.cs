@@ -69,7 +69,7 @@ internal sealed class RecordsDeletion(
         try
         {
             DeleteRecordsResponse response = await calls.OnceAsync(
-                server, ServerMethods.DeleteRecords, request, calls.Options.RequestTimeout, cancellation).ConfigureAwait(false);
+                server, TopicMethods.DeleteRecords, request, calls.Options.RequestTimeout, cancellation).ConfigureAwait(false);
             foreach (DeletedRecords deleted in response.Partitions)
             {
                 _done[deleted.Partition] = deleted.LogStartOffset;

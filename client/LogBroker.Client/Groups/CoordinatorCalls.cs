@@ -1,7 +1,6 @@
 using System.Globalization;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
-using LogBroker.Rpc;
 
 namespace LogBroker.Client;
 
@@ -10,10 +9,8 @@ namespace LogBroker.Client;
 /// </summary>
 internal sealed class CoordinatorCalls(
     BrokerCalls calls, string what, Func<CallRules, CancellationToken, Task<(FindCoordinatorResponse Response, string Server)>> find)
+    : RedirectedCalls(calls)
 {
-    /// <summary>The number of consecutive redirects before a call backs off, because two nodes may redirect to each other.</summary>
-    private const int RedirectsMax = 3;
-
     /// <summary>The maximum number of offsets to commit or fetch in one request; more are split over several.</summary>
     public const int OffsetsPerRequestMax = 10_000;
 
@@ -26,9 +23,15 @@ internal sealed class CoordinatorCalls(
     {
     }
 
-    /// <summary>Returns the coordinator's address, and looks it up if it is not cached.</summary>
-    /// <exception cref="LogBrokerException">No node knows it, or no node is reachable.</exception>
-    public async ValueTask<string> FindAsync(CancellationToken cancellation)
+    /// <summary>Calls the coordinator of a transactional id.</summary>
+    /// <param name="calls">The client's calls.</param>
+    /// <param name="id">The transactional id.</param>
+    /// <param name="onlyExisting">True for admin calls, whose lookups must not enable transactions in a cluster.</param>
+    public static CoordinatorCalls OfTransaction(BrokerCalls calls, string id, bool onlyExisting) =>
+        new(calls, $"transactional id {ShownValue.Of(id)}", (rules, cancellation) => calls.CallAsync(
+            TransactionMethods.FindCoordinator, new() { TransactionalId = id, OnlyExisting = onlyExisting }, rules, cancellation));
+
+    public override async ValueTask<string> FindAsync(CancellationToken cancellation)
     {
         if (_server is { } known)
         {
@@ -37,10 +40,10 @@ internal sealed class CoordinatorCalls(
 
         var rules = new CallRules(null, IsRepeatable: true, AttemptTimeout: CallRules.WorkTimeout);
         (FindCoordinatorResponse found, _) = await find(rules, cancellation).ConfigureAwait(false);
-        if (calls.Servers.AddressOf(found.NodeId) is null)
+        if (Calls.Servers.AddressOf(found.NodeId) is null)
         {
             // The advertised address may be unreachable from here. Metadata reveals which node is at the address that we already use.
-            await new ClusterCalls(calls).GetMetadataAsync([], cancellation).ConfigureAwait(false);
+            await Calls.GetMetadataAsync([], cancellation).ConfigureAwait(false);
         }
 
         string server = AddressOf(found.NodeId, found.GrpcAddress)
@@ -57,11 +60,11 @@ internal sealed class CoordinatorCalls(
         string? failed = failure.Endpoint;
         if (failure is ServerUnreachableException && failed is not null)
         {
-            calls.Servers.MarkUnreachable(failed);
+            Calls.Servers.MarkUnreachable(failed);
         }
         else if (failure.Reason == ErrorCode.Timeout && failed is not null)
         {
-            calls.Servers.Suspect(failed);
+            Calls.Servers.Suspect(failed);
         }
 
         if (failure.Reason == ErrorCode.CoordinatorLoading)
@@ -83,80 +86,25 @@ internal sealed class CoordinatorCalls(
         return isRedirect;
     }
 
-    /// <summary>Calls the coordinator, retrying until a timeout while it moves or loads. The request must be safe to repeat.</summary>
-    /// <param name="method">The method.</param>
-    /// <param name="request">Builds the request for each attempt.</param>
-    /// <param name="limit">The timeout; at most <see cref="LogBrokerClientOptions.RequestTimeout"/>.</param>
-    /// <param name="cancellation">Cancels the call.</param>
-    /// <exception cref="LogBrokerException">The coordinator rejects the request, or was not found in time.</exception>
-    public async Task<TResponse> CallAsync<TRequest, TResponse>(
-        Method<TRequest, TResponse> method, Func<TRequest> request, TimeSpan limit, CancellationToken cancellation)
-    {
-        TimeProvider time = calls.Options.TimeProvider;
-        limit = limit < calls.Options.RequestTimeout ? limit : calls.Options.RequestTimeout;
-        long begin = time.GetTimestamp();
-        for (int attempt = 1, redirects = 0; ; attempt++)
-        {
-            LogBrokerException failure;
-            try
-            {
-                string server = await FindAsync(cancellation).ConfigureAwait(false);
-                TimeSpan left = limit - time.GetElapsedTime(begin);
-                return await OnceAsync(server, method, request(), attempt, begin, left, cancellation).ConfigureAwait(false);
-            }
-            catch (LogBrokerException e) when (MayRetry(e))
-            {
-                failure = e;
-            }
-
-            if (ApplyCoordinatorHint(failure) && redirects++ < RedirectsMax)
-            {
-                continue;
-            }
-
-            redirects = 0;
-            TimeSpan wait = calls.Retry.Wait(attempt, failure.RetryAfter);
-            TimeSpan timeLimit = failure is ServerUnreachableException && calls.Options.ConnectTimeout < limit
-                ? calls.Options.ConnectTimeout
-                : limit;
-            if (time.GetElapsedTime(begin) + wait >= timeLimit)
-            {
-                throw failure;
-            }
-
-            LogEvents.CallRetried(calls.Log, attempt, wait.TotalMilliseconds, failure.Message);
-            await Task.Delay(wait, time, cancellation).ConfigureAwait(false);
-        }
-    }
-
     /// <summary>True when the same request may succeed shortly, without an operator's intervention.</summary>
     public static bool MayRetry(LogBrokerException failure) =>
         failure.Reason is ErrorCode.NotCoordinator or ErrorCode.CoordinatorLoading or ErrorCode.OutcomeUnknown
         || (failure.IsRetriable && failure.Reason is not (
             ErrorCode.UnknownMember or ErrorCode.FencedMemberEpoch or ErrorCode.GroupNotEmpty or ErrorCode.GroupFull));
 
-    private async Task<TResponse> OnceAsync<TRequest, TResponse>(
-        string server,
-        Method<TRequest, TResponse> method,
-        TRequest request,
-        int attempt,
-        long begin,
-        TimeSpan left,
-        CancellationToken cancellation)
+    protected override bool IsWorthRetrying(LogBrokerException failure) => MayRetry(failure);
+
+    protected override ValueTask<bool> RedirectAsync(LogBrokerException failure, CancellationToken cancellation) =>
+        new(ApplyCoordinatorHint(failure));
+
+    protected override TimeSpan TimeoutOfAttempt(int attempt, TimeSpan left)
     {
         TimeSpan timeout = CallRules.TimeoutOfAttempt(CallRules.WorkTimeout, attempt);
-        timeout = timeout < left && calls.Servers.HasSeveral ? timeout : left;
-        try
-        {
-            return await calls.OnceAsync(server, method, request, timeout, cancellation).ConfigureAwait(false);
-        }
-        catch (RpcException e)
-        {
-            cancellation.ThrowIfCancellationRequested();
-            TimeSpan elapsed = calls.Options.TimeProvider.GetElapsedTime(begin);
-            throw CallErrors.ToException(e, new CallInfo(server, Attempts: attempt, Elapsed: elapsed));
-        }
+        return timeout < left && Calls.Servers.HasSeveral ? timeout : left;
     }
+
+    protected override TimeSpan LimitAfter(LogBrokerException failure, TimeSpan limit) =>
+        failure is ServerUnreachableException && Calls.Options.ConnectTimeout < limit ? Calls.Options.ConnectTimeout : limit;
 
     private string? HintedCoordinator(LogBrokerException failure)
     {
@@ -174,9 +122,9 @@ internal sealed class CoordinatorCalls(
     {
         if (node > 0)
         {
-            calls.Servers.Learn(node, address);
+            Calls.Servers.Learn(node, address);
         }
 
-        return (node > 0 ? calls.Servers.AddressOf(node) : null) ?? ServerList.TryParseOne(address);
+        return (node > 0 ? Calls.Servers.AddressOf(node) : null) ?? ServerList.TryParseOne(address);
     }
 }

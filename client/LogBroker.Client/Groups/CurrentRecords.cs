@@ -190,7 +190,11 @@ internal sealed class CurrentRecords(Lock gate, OwnedCursors reading)
                 current.Add(new PendingCommit(_record, _recordNext, _recordEpoch));
             }
 
-            current.ForEach(static p => MarkProcessed(p.Held, p.Offset, p.LeaderEpoch));
+            foreach (var record in current)
+            {
+                MarkProcessed(record.Held, record.Offset, record.LeaderEpoch);
+            }
+
             return current;
         }
     }

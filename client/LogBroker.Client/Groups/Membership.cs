@@ -117,7 +117,11 @@ internal sealed class Membership
             }
 
             attempt = wasReachable ? 1 : attempt + 1;
-            redirects = wasReachable ? 0 : redirects;
+            if (wasReachable)
+            {
+                redirects = 0;
+            }
+
             bool isFenced = why.Reason is ErrorCode.FencedMemberEpoch or ErrorCode.UnknownMember;
             if (IsUnreachableTooLong(why) || (!isFenced && !CoordinatorCalls.MayRetry(why) && why.Reason != ErrorCode.ShuttingDown))
             {

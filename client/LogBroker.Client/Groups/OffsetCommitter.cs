@@ -59,12 +59,20 @@ internal sealed class OffsetCommitter(ConsumerCore core)
     public async Task CommitAsync(Func<List<PendingCommit>> getOffsets, TimeSpan limit, CancellationToken cancellation)
     {
         long begin = core.Calls.Options.TimeProvider.GetTimestamp();
-        limit = limit > LimitMin ? limit : LimitMin;
+        if (limit <= LimitMin)
+        {
+            limit = LimitMin;
+        }
+
         await AcquireLockAsync(limit, cancellation).ConfigureAwait(false);
         try
         {
             TimeSpan left = limit - core.Calls.Options.TimeProvider.GetElapsedTime(begin);
-            left = left > LimitMin ? left : LimitMin;
+            if (left <= LimitMin)
+            {
+                left = LimitMin;
+            }
+
             if (Transactions is not null)
             {
                 await Transactions.CommitAsync(core, getOffsets, left, cancellation).ConfigureAwait(false);
@@ -134,7 +142,11 @@ internal sealed class OffsetCommitter(ConsumerCore core)
                 }
                 catch (LogBrokerException e) when (outcome.Stored > 0)
                 {
-                    requests.Skip(i).SelectMany(static r => r).ToList().ForEach(p => outcome.Failures[p.Held.Id] = e);
+                    foreach (PendingCommit unsent in requests.Skip(i).SelectMany(static r => r))
+                    {
+                        outcome.Failures[unsent.Held.Id] = e;
+                    }
+
                     throw new CommitFailedException(outcome.Failures);
                 }
             }
@@ -145,7 +157,11 @@ internal sealed class OffsetCommitter(ConsumerCore core)
                 break;
             }
 
-            outcome.ToRetry.ForEach(p => outcome.Failures.Remove(p.Held.Id));
+            foreach (PendingCommit retried in outcome.ToRetry)
+            {
+                outcome.Failures.Remove(retried.Held.Id);
+            }
+
             open = [.. outcome.ToRetry];
             await Task.Delay(wait, time, cancellation).ConfigureAwait(false);
         }
@@ -186,7 +202,10 @@ internal sealed class OffsetCommitter(ConsumerCore core)
 
         if (sent.Length < commits.Length)
         {
-            commits.Except(sent).ToList().ForEach(p => outcome.Failures[p.Held.Id] = RevokedError(p.Held.Id));
+            foreach (PendingCommit revoked in commits.Except(sent))
+            {
+                outcome.Failures[revoked.Held.Id] = RevokedError(revoked.Held.Id);
+            }
         }
     }
 

@@ -34,7 +34,8 @@ internal sealed class Outage(BrokerCalls calls, string group)
     {
         if (_isLogged)
         {
-            (_isLogged, _logAt) = (false, TimeSpan.Zero);
+            _isLogged = false;
+            _logAt = TimeSpan.Zero;
             LogEvents.GroupBack(calls.Log, group, server, duration.TotalSeconds);
         }
     }

@@ -205,7 +205,11 @@ internal sealed class OwnedPartitions
         {
             held.IsResolved = true;
             held.IsStarted = true;
-            held.Committed = held.Committed < 0 ? committed : held.Committed;
+            if (held.Committed < 0)
+            {
+                held.Committed = committed;
+            }
+
             if (held.Position < 0)
             {
                 held.Position = position;
@@ -290,7 +294,10 @@ internal sealed class OwnedPartitions
             {
                 cursor.Next = offset;
                 held.Position = offset;
-                held.Processed = Current.Has(held) ? held.Processed : offset;
+                if (!Current.Has(held))
+                {
+                    held.Processed = offset;
+                }
             }
         }
     }

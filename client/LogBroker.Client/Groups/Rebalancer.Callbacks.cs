@@ -110,7 +110,11 @@ internal sealed partial class Rebalancer
     private static List<HeldPartition> MarkNotified(List<HeldPartition> partitions)
     {
         List<HeldPartition> unnotified = partitions.FindAll(static h => !h.IsRevocationNotified);
-        unnotified.ForEach(static h => h.IsRevocationNotified = true);
+        foreach (HeldPartition partition in unnotified)
+        {
+            partition.IsRevocationNotified = true;
+        }
+
         return unnotified;
     }
 

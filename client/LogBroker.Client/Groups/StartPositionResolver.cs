@@ -176,7 +176,11 @@ internal sealed class StartPositionResolver(ConsumerCore core)
         List<HeldPartition> fresh, Dictionary<TopicPartition, long> committed, CancellationToken cancellation)
     {
         // A seek also sets the start position.
-        fresh.FindAll(static h => h.IsStarted).ForEach(h => core.Partitions.SetStartPosition(h, h.Position, -1));
+        foreach (HeldPartition started in fresh.FindAll(static h => h.IsStarted))
+        {
+            core.Partitions.SetStartPosition(started, started.Position, -1);
+        }
+
         fresh.RemoveAll(static h => h.IsResolved);
         if (fresh.Count == 0)
         {

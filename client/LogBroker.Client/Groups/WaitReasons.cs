@@ -45,9 +45,12 @@ internal sealed class WaitReasons
             _ => $"topics {Names(member.MissingTopics)} do not exist",
         };
         bool expectsPartitions = member.Topics.Count > member.MissingTopics.Count || member.TopicRegex.Length > 0;
-        return member.Held.Count > 0 || member.Disconnected || !expectsPartitions ? missing
-            : missing.Length == 0 ? WhyUnassigned(member)
-            : $"{missing}; {WhyUnassigned(member)}";
+        if (member.Held.Count > 0 || member.Disconnected || !expectsPartitions)
+        {
+            return missing;
+        }
+
+        return missing.Length == 0 ? WhyUnassigned(member) : $"{missing}; {WhyUnassigned(member)}";
     }
 
     private string WhyUnassigned(WireMember member)
@@ -59,10 +62,22 @@ internal sealed class WaitReasons
                 + $"session timeout of {dead.SessionTimeoutMs / 1000.0:0.#} s has passed";
         }
 
-        return !_isStable ? "the group is rebalancing"
-            : owners.Length > 0 ? Standby
-            : member.TopicRegex.Length > 0 ? $"no topic with a free partition matches {ShownValue.Of(member.TopicRegex)}"
-            : $"no partition of {Names(member.Topics)} is assigned to any member; check that the topic exists";
+        if (!_isStable)
+        {
+            return "the group is rebalancing";
+        }
+
+        if (owners.Length > 0)
+        {
+            return Standby;
+        }
+
+        if (member.TopicRegex.Length > 0)
+        {
+            return $"no topic with a free partition matches {ShownValue.Of(member.TopicRegex)}";
+        }
+
+        return $"no partition of {Names(member.Topics)} is assigned to any member; check that the topic exists";
     }
 
     private static IEnumerable<string> KeysOf(WireMember member, IEnumerable<string> topics) =>

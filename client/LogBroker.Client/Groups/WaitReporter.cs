@@ -26,7 +26,8 @@ internal sealed class WaitReporter(ConsumerCore core, Membership membership)
             await Task.Delay(Tick, core.Calls.Options.TimeProvider, stop).ConfigureAwait(false);
             if (!core.Calls.Log.IsEnabled(LogLevel.Warning) || !LacksPartitions())
             {
-                (ticks, _logged) = (0, "");
+                ticks = 0;
+                _logged = "";
             }
             else if (++ticks > 1 && (long.IsPow2(ticks) || ticks % TicksBetweenRequestsMax == 0))
             {

@@ -55,7 +55,11 @@ internal sealed class RecordAttempts(
             if (options.OnFailure == FailurePolicy.DeadLetter && (attempt >= options.Attempts || failure.IsPermanent(options)))
             {
                 var letter = DeadLetter.Of(pending.Record, group, failure.IsUnreadable ? 0 : attempt, failure.Error);
-                letter = pending.Origin is { } origin ? letter.WithOriginOf(origin) : letter;
+                if (pending.Origin is { } origin)
+                {
+                    letter = letter.WithOriginOf(origin);
+                }
+
                 return await WriteDeadLetterAsync(work, pending, letter, failure.Error).ConfigureAwait(false);
             }
 

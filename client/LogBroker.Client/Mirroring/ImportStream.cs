@@ -21,7 +21,7 @@ internal sealed class ImportStream
     public ImportStream(BrokerCalls calls, string server, PendingImport first)
     {
         _server = server;
-        _call = calls.Channels.For(server, ChannelUse.Produce).Duplex(MirrorMethods.Import, calls.Channels.StreamOptions());
+        _call = calls.Channels.For(server, ChannelUse.Produce).Duplex(ProduceStreamMethod.Import, calls.Channels.StreamOptions());
         _ = TrySend(first);
         _running = Task.Run(() => RunAsync(calls.Options.ClientId));
     }

@@ -22,7 +22,8 @@ public sealed class MirrorImporter : IAsyncDisposable
 
     internal MirrorImporter(BrokerCalls calls, MetadataCache metadata)
     {
-        (_calls, _metadata) = (calls, metadata);
+        _calls = calls;
+        _metadata = metadata;
     }
 
     /// <summary>

@@ -18,11 +18,11 @@ public sealed class MirrorsAdmin
 
     private readonly BrokerCalls _calls;
     private readonly MetadataCache _metadata;
-    private readonly ClusterCalls _cluster;
 
-    internal MirrorsAdmin(BrokerCalls calls, MetadataCache metadata, ClusterCalls cluster)
+    internal MirrorsAdmin(BrokerCalls calls, MetadataCache metadata)
     {
-        (_calls, _metadata, _cluster) = (calls, metadata, cluster);
+        _calls = calls;
+        _metadata = metadata;
     }
 
     /// <summary>Creates an importer of batches for any number of topics. One per program is enough.</summary>
@@ -36,8 +36,13 @@ public sealed class MirrorsAdmin
         string topic, IReadOnlyDictionary<int, OffsetGap>? gaps = null, CancellationToken cancellationToken = default)
     {
         Check.Topic(topic);
-        var unchanged = new Dictionary<string, string>();
-        return new TopicsCalls(_calls, _metadata).UpdateAsync(topic, unchanged, [SourceKey], validateOnly: false, cancellationToken, gaps);
+        var request = new UpdateTopicRequest { Name = topic, Unset = { SourceKey } };
+        foreach ((int partition, OffsetGap gap) in gaps ?? new Dictionary<int, OffsetGap>())
+        {
+            request.Gaps.Add(partition, new SkippedOffsets { FromOffset = gap.From, UntilOffset = gap.Until });
+        }
+
+        return new TopicsAdmin(_calls, _metadata).UpdateAsync(request, cancellationToken);
     }
 
     /// <summary>Advances the log start of partitions, if the topic is still a mirror of the source. It may be compacted.</summary>
@@ -77,7 +82,7 @@ public sealed class MirrorsAdmin
     {
         ArgumentNullException.ThrowIfNull(reports);
         var request = new ReportLagRequest { Topics = { reports.Select(ToMessage) } };
-        ClusterMetadata cluster = await _cluster.GetMetadataAsync([], cancellationToken).ConfigureAwait(false);
+        ClusterMetadata cluster = await _calls.GetMetadataAsync([], cancellationToken).ConfigureAwait(false);
         Task[] sent =
         [
             .. cluster.Nodes.Select(node => _calls.Servers.AddressOf(node.NodeId)).OfType<string>()
@@ -114,7 +119,7 @@ public sealed class MirrorsAdmin
                 LeaderLocation leader = _metadata.LeaderOf(partition.Topic, partition.Partition) ?? throw _metadata.NoLeader(partition);
                 var call = new CallInfo(leader.Server, partition.Topic, partition.Partition, attempt);
                 FetchResponse response = await CallAsync(
-                    call, MirrorMethods.Fetch, request, _calls.Options.RequestTimeout, cancellationToken).ConfigureAwait(false);
+                    call, ConsumerMethods.Fetch, request, _calls.Options.RequestTimeout, cancellationToken).ConfigureAwait(false);
                 FetchedPartition fetched = response.Partitions[0];
                 return fetched.Error is { Code: not 0 } error ? throw CallErrors.ToException(error, call) : BatchesOf(fetched, offset);
             }
@@ -154,5 +159,5 @@ public sealed class MirrorsAdmin
 
     private Task<TResponse> CallAsync<TRequest, TResponse>(
         CallInfo call, Method<TRequest, TResponse> method, TRequest request, TimeSpan timeout, CancellationToken cancellation) =>
-        new LeaderCalls(_calls).CallServerAsync(call.Endpoint!, method, request, call, timeout, cancellation);
+        _calls.CallServerAsync(call.Endpoint!, method, request, call, timeout, cancellation);
 }

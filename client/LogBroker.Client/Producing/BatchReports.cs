@@ -55,8 +55,10 @@ internal sealed class BatchReports(ProducerCore core)
         long count;
         lock (_lock)
         {
-            (first, _firstFailure) = (_firstFailure, null);
-            (count, _failedRecords) = (_failedRecords, 0);
+            first = _firstFailure;
+            _firstFailure = null;
+            count = _failedRecords;
+            _failedRecords = 0;
         }
 
         if (first is null)

@@ -43,7 +43,10 @@ internal sealed class BatchSequence
         }
 
         // A later gap needs no more repair than the first one, but a gap with an unknown outcome needs a new epoch.
-        _repair = repair > _repair ? repair : _repair;
+        if (repair > _repair)
+        {
+            _repair = repair;
+        }
     }
 
     /// <summary>
@@ -90,7 +93,11 @@ internal sealed class BatchSequence
         }
 
         _next = _gapSequence;
-        later.ForEach(AssignSequence);
+        foreach (ProducerBatch next in later)
+        {
+            AssignSequence(next);
+        }
+
         _repair = SequenceRepair.None;
         return true;
     }

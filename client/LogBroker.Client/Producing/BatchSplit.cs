@@ -55,7 +55,11 @@ internal sealed class BatchSplit
             }
 
             failed++;
-            unobserved += hasListener ? 0 : 1;
+            if (!hasListener)
+            {
+                unobserved++;
+            }
+
             LogBrokerException? failure = hasListener || firstFailure is null ? FailureOf(record.TimestampMs) : null;
             firstFailure ??= failure;
             if (hasListener)

@@ -42,7 +42,11 @@ internal sealed class HandlerResults
         try
         {
             int partition = await producer.ChoosePartitionAsync(topic, result.Record, cancel).ConfigureAwait(false);
-            result.Record = record.Key is null ? result.Record : result.Record with { Partition = partition };
+            if (record.Key is not null)
+            {
+                result.Record = result.Record with { Partition = partition };
+            }
+
             DateTimeOffset time = RecordTime.Of(result.Record.TimestampMs!.Value);
             return new ProduceReceipt(topic, result.Record.Partition ?? -1, -1, time, -1, Durability.None, IsDuplicate: false);
         }

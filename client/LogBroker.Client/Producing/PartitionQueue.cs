@@ -219,7 +219,8 @@ internal sealed class PartitionQueue
                 return TakeOutcome.Nothing;
             }
 
-            if (_core.IsIdempotent && _sent.PrepareSequence() is var preparation and not TakeOutcome.Batch)
+            TakeOutcome preparation = _core.IsIdempotent ? _sent.PrepareSequence() : TakeOutcome.Batch;
+            if (preparation != TakeOutcome.Batch)
             {
                 _isScheduled = false;
                 return preparation;
@@ -447,7 +448,11 @@ internal sealed class PartitionQueue
             return null;
         }
 
-        _scheduledSince = _scheduledSince == 0 ? now : _scheduledSince;
+        if (_scheduledSince == 0)
+        {
+            _scheduledSince = now;
+        }
+
         return now - Math.Max(_scheduledSince, _owner?.ThrottledUntil ?? 0) > _core.LeaderCheckTicks ? _owner : null;
     }
 

@@ -15,8 +15,11 @@ internal readonly record struct ProduceIn(ProduceResponse? Control, ProduceAckVi
 /// <summary>The produce stream, with codecs that do not copy a batch and allocate nothing for an ack without an error.</summary>
 internal static class ProduceStreamMethod
 {
-    public static readonly Method<ProduceOut, ProduceIn> Produce = new(
-        MethodType.DuplexStreaming, ServiceNames.Producer, "Produce", new OutMarshaller(), new InMarshaller());
+    public static readonly Method<ProduceOut, ProduceIn> Produce =
+        ProducerMethods.Produce.WithCodecs(new OutMarshaller(), new InMarshaller());
+
+    public static readonly Method<ProduceOut, ProduceIn> Import =
+        MirrorMethods.Import.WithCodecs(Produce.RequestMarshaller, Produce.ResponseMarshaller);
 
     private sealed class OutMarshaller : Marshaller<ProduceOut>
     {

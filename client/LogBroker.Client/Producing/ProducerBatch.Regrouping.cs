@@ -25,7 +25,11 @@ internal sealed partial class ProducerBatch
     }
 
     /// <summary>Moves the callers that wait for the rejected batch to this one, its last part.</summary>
-    public void MoveWaitersFrom(ProducerBatch rejected) => (_completed, rejected._completed) = (rejected._completed, null);
+    public void MoveWaitersFrom(ProducerBatch rejected)
+    {
+        _completed = rejected._completed;
+        rejected._completed = null;
+    }
 
     /// <summary>Its listeners, in the order of its records.</summary>
     public ReadOnlySpan<IndexedDelivery> Deliveries => CollectionsMarshal.AsSpan(_deliveries);

@@ -103,7 +103,7 @@ internal sealed class ProducerIdentities(ProducerCore core)
             OnRetry = why => _controllerError = why.Reason is ErrorCode.None or ErrorCode.NotLeader or ErrorCode.Timeout ? null : why,
         };
         (InitProducerResponse response, _) = await core.Calls.CallAsync(
-            ServerMethods.InitProducer, request, rules, CancellationToken.None).ConfigureAwait(false);
+            ProducerMethods.InitProducer, request, rules, CancellationToken.None).ConfigureAwait(false);
         _controllerError = null;
         return new ProducerIdentity(new ProducerId(response.ProducerId), (short)response.ProducerEpoch);
     }

@@ -26,7 +26,11 @@ internal sealed class SendBackoff(ProducerCore core)
     public void Delay(TimeSpan? retryAfter)
     {
         long now = core.Now();
-        _failures += IsWaiting(now) ? 0 : 1;
+        if (!IsWaiting(now))
+        {
+            _failures++;
+        }
+
         _notBefore = Math.Max(_notBefore, now + core.Ticks(core.Retry.Wait(_failures, retryAfter)));
         core.Sweeper.Arm();
     }

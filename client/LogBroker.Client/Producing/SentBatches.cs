@@ -244,7 +244,10 @@ internal sealed class SentBatches(
         }
 
         _resend.RemoveAll(static b => b.IsCompleted);
-        _resend.ForEach(sequence.AssignSequence);
+        foreach (ProducerBatch resent in _resend)
+        {
+            sequence.AssignSequence(resent);
+        }
     }
 
     /// <summary>Fails a batch, sent or not, whose delivery timeout has expired.</summary>
@@ -342,11 +345,20 @@ internal sealed class SentBatches(
         _failures.NotWrittenInTime(batch, lastError, lastError?.Message ?? DescribeBlocker(owner));
 
     /// <summary>Describes what blocks the partition when there was no error.</summary>
-    private string DescribeBlocker(NodeSender? owner) =>
-        sequence.IsAwaitingIdentity ? "no controller has given the producer an id"
-        : _inFlight.Count > 0 ? NoAckError(InFlightSender!.Server).Message
-        : owner is not null ? $"{owner.Server} accepts no batches"
-        : "its leader is not known";
+    private string DescribeBlocker(NodeSender? owner)
+    {
+        if (sequence.IsAwaitingIdentity)
+        {
+            return "no controller has given the producer an id";
+        }
+
+        if (_inFlight.Count > 0)
+        {
+            return NoAckError(InFlightSender!.Server).Message;
+        }
+
+        return owner is not null ? $"{owner.Server} accepts no batches" : "its leader is not known";
+    }
 
     private static ServerUnreachableException NoAckError(string server) =>
         new($"{server} has not acknowledged an earlier batch") { Endpoint = server };
@@ -385,7 +397,11 @@ internal sealed class SentBatches(
         // The first rejected batch's sequence numbers were never written, so no later batch was written either.
         List<ProducerBatch> later = _resend[first..];
         bool hadCopies = later.Exists(static b => b.MayBeWritten);
-        later.ForEach(static b => b.MayBeWritten = false);
+        foreach (ProducerBatch next in later)
+        {
+            next.MayBeWritten = false;
+        }
+
         if (core.IsIdempotent)
         {
             // A new epoch fences the copies that a lost stream may still deliver.

@@ -32,7 +32,8 @@ public sealed class QueuesAdmin
         ArgumentNullException.ThrowIfNull(topics);
         var request = new CreateQueueRequest { Queue = Check.Queue(queue), Topics = { topics }, ValidateOnly = validateOnly };
         request.Settings.Add(settings?.ToDictionary() ?? []);
-        return QueueCalls.DefinitionOf(await CallAsync(QueueCalls.Create, request, validateOnly, cancellationToken).ConfigureAwait(false));
+        return QueueResponses.DefinitionOf(
+            await CallAsync(QueueMethods.CreateQueue, request, validateOnly, cancellationToken).ConfigureAwait(false));
     }
 
     /// <summary>Returns a queue's topics and settings. Cheaper than <see cref="DescribeAsync"/>.</summary>
@@ -53,12 +54,13 @@ public sealed class QueuesAdmin
             Unset = { update.Unset },
             ValidateOnly = validateOnly,
         };
-        return QueueCalls.DefinitionOf(await CallAsync(QueueCalls.Update, request, validateOnly, cancellationToken).ConfigureAwait(false));
+        return QueueResponses.DefinitionOf(
+            await CallAsync(QueueMethods.UpdateQueue, request, validateOnly, cancellationToken).ConfigureAwait(false));
     }
 
     /// <summary>Deletes a queue with its state and settings, but no topic. Its workers fail.</summary>
     public Task DeleteAsync(string queue, bool validateOnly = false, CancellationToken cancellationToken = default) => CallAsync(
-        QueueCalls.Delete, new DeleteQueueRequest { Queue = Check.Queue(queue), ValidateOnly = validateOnly }, validateOnly,
+        QueueMethods.DeleteQueue, new DeleteQueueRequest { Queue = Check.Queue(queue), ValidateOnly = validateOnly }, validateOnly,
         cancellationToken);
 
     /// <summary>Lists the topics and settings of all queues, in order of name.</summary>
@@ -73,8 +75,8 @@ public sealed class QueuesAdmin
     public async Task<QueueDescription> DescribeAsync(string queue, CancellationToken cancellationToken = default)
     {
         var request = new DescribeQueueRequest { Queue = Check.Queue(queue) };
-        return QueueCalls.DescriptionOf(
-            await CallAsync(QueueCalls.Describe, request, isRepeatable: true, cancellationToken).ConfigureAwait(false));
+        return QueueResponses.DescriptionOf(
+            await CallAsync(QueueMethods.DescribeQueue, request, isRepeatable: true, cancellationToken).ConfigureAwait(false));
     }
 
     /// <summary>Restarts a queue at a position, forgetting locks and attempts. Workers may keep running.</summary>
@@ -129,8 +131,8 @@ public sealed class QueuesAdmin
             FromOffset = fromOffset,
             MaxEntries = entriesMax,
         };
-        var response = await CallAsync(QueueCalls.ListEntries, request, isRepeatable: true, cancellationToken).ConfigureAwait(false);
-        return [.. response.Entries.Select(QueueCalls.EntryOf)];
+        var response = await CallAsync(QueueMethods.ListEntries, request, isRepeatable: true, cancellationToken).ConfigureAwait(false);
+        return [.. response.Entries.Select(QueueResponses.EntryOf)];
     }
 
     /// <summary>Reads the queue's dead letters that have not been redriven, oldest first in each partition. Changes nothing.</summary>
@@ -152,7 +154,7 @@ public sealed class QueuesAdmin
         string queue, string topic, int partition, IReadOnlyList<long> offsets, CancellationToken cancellationToken = default)
     {
         var request = new RedriveRequest { Queue = Check.Queue(queue), Topic = topic, Partition = partition, Offsets = { offsets } };
-        var response = await CallAsync(QueueCalls.Redrive, request, isRepeatable: false, cancellationToken).ConfigureAwait(false);
+        var response = await CallAsync(QueueMethods.Redrive, request, isRepeatable: false, cancellationToken).ConfigureAwait(false);
         return [.. response.Outcomes.Select(static outcome => (RedriveStatus)outcome)];
     }
 
@@ -160,13 +162,14 @@ public sealed class QueuesAdmin
     {
         var rules = new CallRules(null, IsRepeatable: true, UseOtherServer: useOtherServer, AttemptTimeout: CallRules.QueryTimeout);
         var request = new GetQueueRequest { Queue = Check.Queue(queue) };
-        (QueueMetadata found, _) = await _client.Calls.CallAsync(QueueCalls.Get, request, rules, cancellation).ConfigureAwait(false);
-        return QueueCalls.DefinitionOf(found);
+        (QueueMetadata found, _) = await _client.Calls.CallAsync(QueueMethods.GetQueue, request, rules, cancellation).ConfigureAwait(false);
+        return QueueResponses.DefinitionOf(found);
     }
 
     private async Task<IReadOnlyList<QueueStartOffset>> ResetAsync(ResetQueueRequest request, CancellationToken cancellation)
     {
-        ResetQueueResponse response = await CallAsync(QueueCalls.Reset, request, request.ValidateOnly, cancellation).ConfigureAwait(false);
+        ResetQueueResponse response =
+            await CallAsync(QueueMethods.ResetQueue, request, request.ValidateOnly, cancellation).ConfigureAwait(false);
         return [.. response.Starts.Select(static s => new QueueStartOffset(s.Topic, s.Partition, s.Offset))];
     }
 
@@ -176,11 +179,12 @@ public sealed class QueuesAdmin
         var request = new ListQueuesRequest { WithDescriptions = withDescriptions };
         do
         {
-            ListQueuesResponse page = await CallAsync(QueueCalls.List, request, isRepeatable: true, cancellation).ConfigureAwait(false);
+            ListQueuesResponse page =
+                await CallAsync(QueueMethods.ListQueues, request, isRepeatable: true, cancellation).ConfigureAwait(false);
             request.PageToken = page.NextPageToken;
             foreach (DescribedQueue queue in page.Queues)
             {
-                yield return QueueCalls.DescriptionOf(queue);
+                yield return QueueResponses.DescriptionOf(queue);
             }
         }
         while (request.PageToken.Length > 0);

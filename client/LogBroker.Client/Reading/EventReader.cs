@@ -130,10 +130,15 @@ internal sealed class EventReader : IAsyncDisposable
     private static Position UntilOnWire(Position until) =>
         until.Kind is PositionKind.Offset or PositionKind.Timestamp ? Position.End : until;
 
-    private long UntilOf(int index, IReadOnlyList<ListedOffset>? until) =>
-        until is null ? long.MaxValue
-        : _plan.Until!.Value.Kind == PositionKind.Offset ? _plan.Until.Value.Value
-        : until[index].Offset;
+    private long UntilOf(int index, IReadOnlyList<ListedOffset>? until)
+    {
+        if (until is null)
+        {
+            return long.MaxValue;
+        }
+
+        return _plan.Until!.Value.Kind == PositionKind.Offset ? _plan.Until.Value.Value : until[index].Offset;
+    }
 
     private bool MoveToControl(in FetchedItem item)
     {

@@ -74,15 +74,10 @@ internal sealed class FetchedPart : IDisposable
 /// <summary>The fetch calls, with a codec that leaves the batches in the buffer in which they arrived.</summary>
 internal static class FetchMethod
 {
-    public static readonly Method<FetchRequest, List<FetchedPart>> Fetch = new(
-        MethodType.Unary, ServiceNames.Consumer, "Fetch", Marshaller.Protobuf(FetchRequest.Parser), new PartsMarshaller());
+    public static readonly Method<FetchRequest, List<FetchedPart>> Fetch = ConsumerMethods.Fetch.WithResponses(new PartsMarshaller());
 
-    public static readonly Method<StreamFetchRequest, List<FetchedPart>> StreamFetch = new(
-        MethodType.DuplexStreaming,
-        ServiceNames.Consumer,
-        "StreamFetch",
-        Marshaller.Protobuf(StreamFetchRequest.Parser),
-        Fetch.ResponseMarshaller);
+    public static readonly Method<StreamFetchRequest, List<FetchedPart>> StreamFetch =
+        ConsumerMethods.StreamFetch.WithResponses(Fetch.ResponseMarshaller);
 
     private sealed class PartsMarshaller : PooledResponseMarshaller<List<FetchedPart>>
     {
@@ -102,7 +97,11 @@ internal static class FetchMethod
 
                 if (reader.IsMalformed)
                 {
-                    parts.ForEach(static p => p.Dispose());
+                    foreach (FetchedPart part in parts)
+                    {
+                        part.Dispose();
+                    }
+
                     throw new RpcException(new Rpc.Status(StatusCode.Internal, "The fetch response is malformed."));
                 }
 

@@ -24,7 +24,11 @@ internal sealed class FetchedPartHandler(
 
         cursor.OnSuccess();
         long highWatermark = part.HighWatermark;
-        cursor.LastFetchedEpoch = cursor.FetchOffset <= highWatermark ? part.LeaderEpoch : cursor.LastFetchedEpoch;
+        if (cursor.FetchOffset <= highWatermark)
+        {
+            cursor.LastFetchedEpoch = part.LeaderEpoch;
+        }
+
         if (part.Length == 0)
         {
             part.Dispose();

@@ -256,7 +256,11 @@ internal sealed class Fetcher : IAsyncDisposable
             }
 
             PartitionCursor worst = cursors.MaxBy(static c => c.Failures)!;
-            cursors.ForEach(c => c.OnFailure(Clock.GetTimestamp()));
+            foreach (PartitionCursor cursor in cursors)
+            {
+                cursor.OnFailure(Clock.GetTimestamp());
+            }
+
             TimeSpan wait = Calls.Retry.Wait(worst.Failures, why.RetryAfter);
             bool isTimedOut = Options.UnreachableTimeout != Timeout.InfiniteTimeSpan
                 && Clock.GetElapsedTime(worst.FailingSince) + wait > Options.UnreachableTimeout;
@@ -265,7 +269,11 @@ internal sealed class Fetcher : IAsyncDisposable
                 // A missing topic must not fail the partitions of other topics.
                 string? topic = why.Topic;
                 bool isTopicError = topic is not null && cursors.Exists(c => c.Topic == topic);
-                cursors.FindAll(c => !isTopicError || c.Topic == topic).ForEach(c => _items.Fail(c, why));
+                foreach (PartitionCursor failed in cursors.FindAll(c => !isTopicError || c.Topic == topic))
+                {
+                    _items.Fail(failed, why);
+                }
+
                 cursors.RemoveAll(static c => c.IsDone);
                 why = null;
                 continue;

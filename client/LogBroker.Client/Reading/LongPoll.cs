@@ -123,7 +123,10 @@ internal sealed class LongPoll(Fetcher fetcher, FetchedPartHandler handler, stri
         {
             if (late.IsCompletedSuccessfully)
             {
-                late.Result.ForEach(static p => p.Dispose());
+                foreach (FetchedPart part in late.Result)
+                {
+                    part.Dispose();
+                }
             }
             else
             {

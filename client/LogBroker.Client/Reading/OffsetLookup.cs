@@ -159,7 +159,7 @@ internal sealed class OffsetLookup(BrokerCalls calls, MetadataCache metadata)
         try
         {
             ListOffsetsResponse response = await calls.OnceAsync(
-                server, ServerMethods.ListOffsets, request, timeout, cancellation).ConfigureAwait(false);
+                server, ConsumerMethods.ListOffsets, request, timeout, cancellation).ConfigureAwait(false);
             return ApplyResponse(response.Partitions, responses, some, callInfo);
         }
         catch (RpcException e)

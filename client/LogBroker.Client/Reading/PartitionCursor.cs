@@ -68,7 +68,11 @@ internal sealed class PartitionCursor(TopicPartition partition, long from, long 
 
     public void OnFailure(long now)
     {
-        FailingSince = Failures == 0 ? now : FailingSince;
+        if (Failures == 0)
+        {
+            FailingSince = now;
+        }
+
         Failures++;
     }
 }

@@ -44,7 +44,8 @@ internal sealed class PrefetchBudget(long bytesMax)
             _held -= bytes;
             if (_held < bytesMax)
             {
-                (space, _space) = (_space, null);
+                space = _space;
+                _space = null;
             }
         }
 

@@ -33,7 +33,11 @@ internal static class ReceiveSpan
         foreach (FetchedPart part in parts)
         {
             long count = CountRecords(part.Batches.Span);
-            first = count > 0 ? first ?? part : first;
+            if (count > 0)
+            {
+                first = first ?? part;
+            }
+
             records += count;
         }
 
@@ -65,7 +69,11 @@ internal static class ReceiveSpan
         long records = 0;
         while (!rest.IsEmpty && RecordBatch.TryParse(rest, int.MaxValue, out RecordBatch batch) == BatchFault.None)
         {
-            records += batch.IsControl ? 0 : batch.RecordsCount;
+            if (!batch.IsControl)
+            {
+                records += batch.RecordsCount;
+            }
+
             rest = rest[batch.TotalBytes..];
         }
 

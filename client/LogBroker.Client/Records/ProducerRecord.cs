@@ -65,9 +65,17 @@ public readonly record struct ProducerRecord
     public DateTimeOffset? DeliverAt
     {
         get => (_headers as ScheduledHeaders)?.At;
-        init => _headers = value is { } at ? new ScheduledHeaders(_headers, at)
-            : _headers is ScheduledHeaders ? ScheduledHeaders.Unscheduled(_headers)
-            : _headers;
+        init
+        {
+            if (value is { } at)
+            {
+                _headers = new ScheduledHeaders(_headers, at);
+            }
+            else if (_headers is ScheduledHeaders)
+            {
+                _headers = ScheduledHeaders.Unscheduled(_headers);
+            }
+        }
     }
 
     /// <summary>

@@ -49,7 +49,11 @@ internal sealed class NewestFirstMerge(SearchRequest request, SearchTally tally,
             {
                 Cursor cursor = needed[response.Partition];
                 cursor.Range.UntilOffset = tally.Add(response);
-                cursor.RemainingMsMax = response.HasRemainingTimestampMsMax ? response.RemainingTimestampMsMax : cursor.RemainingMsMax;
+                if (response.HasRemainingTimestampMsMax)
+                {
+                    cursor.RemainingMsMax = response.RemainingTimestampMsMax;
+                }
+
                 foreach (ConsumedRecord found in SearchAdvance.MatchesOf(request.Topic, response).Reverse())
                 {
                     if (cursor.Matches.Count == limit)

@@ -13,12 +13,6 @@ namespace LogBroker.Client;
 /// </summary>
 internal sealed class SearchCalls
 {
-    private static readonly Method<SearchRequest, SearchResponse> Search =
-        Method.Create(MethodType.ServerStreaming, ServiceNames.Consumer, "Search", SearchRequest.Parser, SearchResponse.Parser);
-
-    private static readonly Method<SearchRequest, SearchResponse> Query =
-        Method.Create(MethodType.ServerStreaming, ServiceNames.Consumer, "Query", SearchRequest.Parser, SearchResponse.Parser);
-
     private readonly Channel<SearchResponse> _responses = Channel.CreateBounded<SearchResponse>(2);
     private readonly BrokerCalls _calls;
     private readonly MetadataCache _metadata;
@@ -26,7 +20,6 @@ internal sealed class SearchCalls
     /// <summary>The request without its partitions.</summary>
     private readonly SearchRequest _template;
     private readonly ConcurrentDictionary<int, SearchPartition> _unfinished;
-    private readonly bool _needsInAndBetween;
     private volatile bool _hasProgressed;
 
     private SearchCalls(BrokerCalls calls, MetadataCache metadata, SearchRequest request)
@@ -36,12 +29,14 @@ internal sealed class SearchCalls
         _template = request.Clone();
         _unfinished = new(_template.Partitions.ToDictionary(static p => p.Partition));
         _template.Partitions.Clear();
-        _needsInAndBetween = (SearchExpression.Parse(request.Query)?.Conditions ?? [])
-            .Any(static condition => condition.Operator is SearchOperator.In or SearchOperator.Between);
     }
 
     /// <summary>True if the request has a field that an older broker would ignore in a Search call.</summary>
     private bool IsQuery => _template.Query.Length > 0 || _template.Decode || _template.NewestFirst || _template.CountByMs > 0;
+
+    /// <summary>Parses the query, so it is evaluated only for an older broker.</summary>
+    private bool NeedsInAndBetween => (SearchExpression.Parse(_template.Query)?.Conditions ?? [])
+        .Any(static condition => condition.Operator is SearchOperator.In or SearchOperator.Between);
 
     /// <summary>The responses for all partitions of the request. The calls end when the enumeration does.</summary>
     public static async IAsyncEnumerable<SearchResponse> RunAsync(
@@ -80,7 +75,9 @@ internal sealed class SearchCalls
                     .Select(some => CallAsync([.. some], callInfo with { Endpoint = some.Key }, cancellation))).ConfigureAwait(false);
                 if (_hasProgressed)
                 {
-                    (begin, attempt, _hasProgressed) = (time.GetTimestamp(), 1, false);
+                    begin = time.GetTimestamp();
+                    attempt = 1;
+                    _hasProgressed = false;
                 }
 
                 if (!_unfinished.IsEmpty)
@@ -114,10 +111,10 @@ internal sealed class SearchCalls
         try
         {
             using AsyncServerStreamingCall<SearchResponse> call = _calls.Channels.For(server, ChannelUse.Fetch).ServerStreaming(
-                IsQuery ? Query : Search, request, new CallOptions(cancellationToken: cancellation));
+                IsQuery ? ConsumerMethods.Query : ConsumerMethods.Search, request, new CallOptions(cancellationToken: cancellation));
             while (await call.ResponseStream.MoveNext(cancellation).ConfigureAwait(false))
             {
-                if (_needsInAndBetween && !call.ResponseStream.Current.SupportsInAndBetween)
+                if (!call.ResponseStream.Current.SupportsInAndBetween && NeedsInAndBetween)
                 {
                     return OnFailure(TooOld(server, "for 'in' and 'between'; upgrade it, or write the query with 'or', >= and <=", null));
                 }
@@ -150,11 +147,13 @@ internal sealed class SearchCalls
         SearchPartition partition = _unfinished[response.Partition];
         if (_template.NewestFirst && response.NextOffset < partition.UntilOffset)
         {
-            (partition.UntilOffset, _hasProgressed) = (response.NextOffset, true);
+            partition.UntilOffset = response.NextOffset;
+            _hasProgressed = true;
         }
         else if (!_template.NewestFirst && response.NextOffset > partition.FromOffset)
         {
-            (partition.FromOffset, _hasProgressed) = (response.NextOffset, true);
+            partition.FromOffset = response.NextOffset;
+            _hasProgressed = true;
         }
 
         if (response.Done || response.Paused)

@@ -136,10 +136,15 @@ internal sealed class TopicSearch(BrokerCalls calls, MetadataCache metadata, str
     {
         long untilOffset = query.Until.Kind == PositionKind.Offset ? query.Until.Value : long.MaxValue;
         Position until = query.Until.Kind is PositionKind.Offset or PositionKind.Timestamp ? Position.End : query.Until;
-        long? FromOffsetOf(int partition) =>
-            query.FromOffsets.TryGetValue(partition, out long offset) ? offset
-            : query.From.Kind == PositionKind.Offset ? query.From.Value
-            : null;
+        long? FromOffsetOf(int partition)
+        {
+            if (query.FromOffsets.TryGetValue(partition, out long offset))
+            {
+                return offset;
+            }
+
+            return query.From.Kind == PositionKind.Offset ? query.From.Value : null;
+        }
 
         // List the ends first. A start time that no record has reached resolves to the current end, which must not be before them.
         var lookup = new OffsetLookup(calls, metadata);

@@ -61,7 +61,11 @@ internal static class ProfileLayers
     private static ClientProfile Overlay(ClientProfile upper, ClientProfile lower)
     {
         bool isOtherCaller = HasToken(upper) || (upper.User is { } user && (HasToken(lower) || user != (lower.User ?? user)));
-        lower = isOtherCaller ? WithoutCredentials(lower) : lower;
+        if (isOtherCaller)
+        {
+            lower = WithoutCredentials(lower);
+        }
+
         ClientProfile files = upper.TlsDirectory is null ? lower : upper;
         return (HasSecret(upper) ? upper : lower) with
         {

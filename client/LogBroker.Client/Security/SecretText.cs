@@ -37,11 +37,32 @@ internal static class SecretText
         }
 
         string text = read.ToString().TrimEnd('\r', '\n');
-        string? problem = text.Length == 0 ? "is empty"
-            : read.Length > CharsMax ? $"has more than {CharsMax} characters"
-            : text.Contains('\ufffd', StringComparison.Ordinal) ? "is not UTF-8"
-            : text.Any(char.IsControl) ? "has several lines or a control character"
-            : null;
+        string? problem = ProblemOf(text, read.Length);
         return problem is null ? text : throw new ArgumentException($"{what} {problem}; it must be one line of text");
+    }
+
+    private static string? ProblemOf(string text, int charsRead)
+    {
+        if (text.Length == 0)
+        {
+            return "is empty";
+        }
+
+        if (charsRead > CharsMax)
+        {
+            return $"has more than {CharsMax} characters";
+        }
+
+        if (text.Contains('\ufffd', StringComparison.Ordinal))
+        {
+            return "is not UTF-8";
+        }
+
+        if (text.Any(char.IsControl))
+        {
+            return "has several lines or a control character";
+        }
+
+        return null;
     }
 }

@@ -34,7 +34,10 @@ internal sealed class KeyFinder(TableCalls calls, string topic, IPartitioner par
             topic, [.. others.Select(other => (keys[other.At], other.Partition))], options, cancellation).ConfigureAwait(false);
         foreach (((int at, _), TableLookup result) in others.Zip(elsewhere))
         {
-            results[at] = result.Entry.Found && !results[at].Entry.Found ? result : results[at];
+            if (result.Entry.Found && !results[at].Entry.Found)
+            {
+                results[at] = result;
+            }
         }
 
         return results;

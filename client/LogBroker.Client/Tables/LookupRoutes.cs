@@ -33,7 +33,7 @@ internal sealed class LookupRoutes(BrokerCalls calls)
 
             TimeSpan left = timeout - calls.Options.TimeProvider.GetElapsedTime(begin);
             TableGetResponse response =
-                await calls.OnceAsync(server, GroupMethods.TableGet, request, left, cancellation).ConfigureAwait(false);
+                await calls.OnceAsync(server, TableMethods.Get, request, left, cancellation).ConfigureAwait(false);
             _readyAt[partition] = server;
             return response;
         }

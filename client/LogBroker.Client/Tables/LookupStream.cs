@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Threading.Channels;
-using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Rpc;
 
@@ -12,13 +11,6 @@ namespace LogBroker.Client;
 /// </summary>
 internal sealed class LookupStream
 {
-    public static readonly Method<TableGetRequest, TableStreamGetResponse> Method = new(
-        MethodType.DuplexStreaming,
-        ServiceNames.Tables,
-        "StreamGet",
-        Marshaller.Protobuf(TableGetRequest.Parser),
-        Marshaller.Protobuf(TableStreamGetResponse.Parser));
-
     /// <summary>The minimum time between two streams to one server, which may be too old to support them.</summary>
     private static readonly TimeSpan ReopenInterval = TimeSpan.FromSeconds(10);
 
@@ -77,7 +69,7 @@ internal sealed class LookupStream
         try
         {
             using AsyncDuplexStreamingCall<TableGetRequest, TableStreamGetResponse> call =
-                channels.For(server, ChannelUse.Control).Duplex(Method, channels.StreamOptions(_end.Token));
+                channels.For(server, ChannelUse.Control).Duplex(TableMethods.StreamGet, channels.StreamOptions(_end.Token));
             _ = SendAsync(call.RequestStream);
             while (await caller.RunDuring(call.ResponseStream.MoveNext()) && _sent.Reader.TryRead(out Pending? pending))
             {

@@ -123,7 +123,8 @@ internal sealed class SharedLookups(KeysRequest request, TimeProvider clock)
         public Lookup(byte[] key, long begin, CancellationToken cancellation)
             : base(TaskCreationOptions.RunContinuationsAsynchronously)
         {
-            (Key, Begin) = (key, begin);
+            Key = key;
+            Begin = begin;
             _cancellation = cancellation.UnsafeRegister(static (lookup, token) => ((Lookup)lookup!).TrySetCanceled(token), this);
         }
 

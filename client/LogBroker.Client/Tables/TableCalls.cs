@@ -87,7 +87,7 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
         {
             string server = await retry.ServerAsync().ConfigureAwait(false);
             using AsyncServerStreamingCall<TableScanResponse> call = calls.Channels.For(server, ChannelUse.Fetch).ServerStreaming(
-                GroupMethods.TableScan, request.Clone(), new CallOptions(cancellationToken: cancellation));
+                TableMethods.Scan, request.Clone(), new CallOptions(cancellationToken: cancellation));
             while (true)
             {
                 TableScanResponse? response = null;

@@ -22,8 +22,12 @@ public sealed class Transaction : IAsyncDisposable
     private LogBrokerException? _failure;
     private int _commitAttempts;
 
-    internal Transaction(TransactionalProducer owner, Producer records, TransactionOffsets? offsets) =>
-        (_owner, _records, _offsets) = (owner, records, offsets);
+    internal Transaction(TransactionalProducer owner, Producer records, TransactionOffsets? offsets)
+    {
+        _owner = owner;
+        _records = records;
+        _offsets = offsets;
+    }
 
     private enum Stage
     {

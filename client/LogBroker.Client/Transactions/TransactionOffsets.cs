@@ -33,7 +33,13 @@ internal abstract class TransactionOffsets(ConsumerCore consumer)
         }
     }
 
-    public virtual void OnCommitted() => Array.ForEach(_sent, commit => consumer.Partitions.SetCommitted(commit.Held, commit.Offset));
+    public virtual void OnCommitted()
+    {
+        foreach (var commit in _sent)
+        {
+            consumer.Partitions.SetCommitted(commit.Held, commit.Offset);
+        }
+    }
 
     public abstract void OnAborted();
 
@@ -47,7 +53,8 @@ internal abstract class TransactionOffsets(ConsumerCore consumer)
         CommitOffsetsRequest request = consumer.Partitions.StillHeld(commits).Length == commits.Length
             ? consumer.Committer.Request(membership, epoch, commits)
             : throw Revoked();
-        (request.Transaction, HasSent) = (producer, true);
+        request.Transaction = producer;
+        HasSent = true;
         return request;
     }
 

@@ -28,8 +28,9 @@ public sealed class TransactionalProducer : IAsyncDisposable
     internal TransactionalProducer(LogBrokerClient client, TransactionOptions options)
     {
         options.Validate();
-        (_client, Options) = (client, options);
-        _coordinator = TransactionCalls.CoordinatorOf(client.Calls, options.TransactionalId, onlyExisting: false);
+        _client = client;
+        Options = options;
+        _coordinator = CoordinatorCalls.OfTransaction(client.Calls, options.TransactionalId, onlyExisting: false);
     }
 
     /// <summary>The options that the producer was created with.</summary>
@@ -95,7 +96,8 @@ public sealed class TransactionalProducer : IAsyncDisposable
 
         try
         {
-            _identity = await _coordinator.CallAsync(TransactionCalls.End, Request, TimeSpan.MaxValue, cancellation).ConfigureAwait(false);
+            _identity = await _coordinator.CallAsync(TransactionMethods.End, Request, TimeSpan.MaxValue, cancellation)
+                .ConfigureAwait(false);
         }
         catch (LogBrokerException e) when (e.Reason is ErrorCode.ProducerFenced or ErrorCode.InvalidProducerIdMapping)
         {
@@ -127,7 +129,7 @@ public sealed class TransactionalProducer : IAsyncDisposable
             await previous.CompletePendingEndAsync(cancellation).ConfigureAwait(false);
         }
 
-        _identity ??= await _coordinator.CallAsync(TransactionCalls.Init, InitRequest, TimeSpan.MaxValue, cancellation)
+        _identity ??= await _coordinator.CallAsync(TransactionMethods.Init, InitRequest, TimeSpan.MaxValue, cancellation)
             .ConfigureAwait(false);
     }
 

@@ -57,7 +57,7 @@ public sealed class TransactionsAdmin
         long begin = _calls.Options.TimeProvider.GetTimestamp();
         for (int attempt = 1; ; attempt++)
         {
-            ClusterMetadata cluster = await new ClusterCalls(_calls).GetMetadataAsync([], cancellationToken).ConfigureAwait(false);
+            ClusterMetadata cluster = await _calls.GetMetadataAsync([], cancellationToken).ConfigureAwait(false);
             try
             {
                 List<TransactionDescription>[] lists =
@@ -76,7 +76,7 @@ public sealed class TransactionsAdmin
     /// <exception cref="LogBrokerException">With <see cref="ErrorCode.UnknownTransactionalId"/> if it does not exist.</exception>
     public async Task<TransactionDescription> DescribeAsync(string transactionalId, CancellationToken cancellationToken = default) => Of(
         await CoordinatorOf(transactionalId).CallAsync(
-            TransactionCalls.Describe, () => new() { TransactionalId = transactionalId }, TimeSpan.MaxValue, cancellationToken)
+            TransactionMethods.Describe, () => new() { TransactionalId = transactionalId }, TimeSpan.MaxValue, cancellationToken)
                 .ConfigureAwait(false));
 
     /// <summary>Aborts an id's open transaction in all its partitions, and fences its producer. Changes nothing if none is open.</summary>
@@ -84,7 +84,7 @@ public sealed class TransactionsAdmin
     /// <exception cref="LogBrokerException">With <see cref="ErrorCode.UnknownTransactionalId"/> if it does not exist.</exception>
     public async Task<TransactionDescription> AbortAsync(string transactionalId, CancellationToken cancellationToken = default) => Of(
         await CoordinatorOf(transactionalId).CallAsync(
-            TransactionCalls.Abort, () => new() { TransactionalId = transactionalId }, TimeSpan.MaxValue, cancellationToken)
+            TransactionMethods.Abort, () => new() { TransactionalId = transactionalId }, TimeSpan.MaxValue, cancellationToken)
                 .ConfigureAwait(false));
 
     private static TransactionDescription Of(TransactionInfo info) => new(
@@ -99,7 +99,7 @@ public sealed class TransactionsAdmin
     private CoordinatorCalls CoordinatorOf(string transactionalId)
     {
         Check.Text(transactionalId, 1, short.MaxValue, nameof(transactionalId));
-        return TransactionCalls.CoordinatorOf(_calls, transactionalId, onlyExisting: true);
+        return CoordinatorCalls.OfTransaction(_calls, transactionalId, onlyExisting: true);
     }
 
     private async Task<List<TransactionDescription>> ListAsync(BrokerNode node, bool onlyOpen, CancellationToken cancellation)
@@ -110,7 +110,7 @@ public sealed class TransactionsAdmin
         do
         {
             ListTransactionsResponse page =
-                await new LeaderCalls(_calls).CallServerAsync(server, TransactionCalls.List, request, cancellation).ConfigureAwait(false);
+                await _calls.CallServerAsync(server, TransactionMethods.List, request, cancellation).ConfigureAwait(false);
             transactions.AddRange(page.Transactions.Select(Of));
             request.PageToken = page.NextPageToken;
         }

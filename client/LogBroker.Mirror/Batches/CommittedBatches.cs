@@ -17,7 +17,11 @@ internal readonly record struct CommittedBatches(
     {
         Span<byte> bytes = fetched.Batches.Span;
         HashSet<long>? abortedProducers = null;
-        (int kept, int abortedSeen, long next, long records, bool wasCompacted) = (0, 0, fetchOffset, 0, false);
+        int kept = 0;
+        int abortedSeen = 0;
+        long next = fetchOffset;
+        long records = 0;
+        bool wasCompacted = false;
         string? fault = null;
         for (int at = 0; at < bytes.Length;)
         {
@@ -70,12 +74,32 @@ internal readonly record struct CommittedBatches(
         }
 
         // The checksum does not cover the base offset.
-        return RecordBatch.TryParse(bytes, int.MaxValue, out RecordBatch batch) != BatchFault.None ? "is damaged: its header is invalid"
-            : batch.ComputeCrc() != batch.Crc ? "is damaged: its checksum does not match"
-            : (isFirst ? batch.LastOffset : batch.BaseOffset).Value < next ? $"is damaged: it claims offset {batch.BaseOffset}"
-            : batch.BaseOffset.Value - highWatermark > int.MaxValue ? $"is damaged: it claims offset {batch.BaseOffset}"
-            : batch.TotalBytes > Limits.BatchBytesMax ? $"has {batch.TotalBytes} bytes, but the limit is {Limits.BatchBytesMax}"
-            : null;
+        if (RecordBatch.TryParse(bytes, int.MaxValue, out RecordBatch batch) != BatchFault.None)
+        {
+            return "is damaged: its header is invalid";
+        }
+
+        if (batch.ComputeCrc() != batch.Crc)
+        {
+            return "is damaged: its checksum does not match";
+        }
+
+        if ((isFirst ? batch.LastOffset : batch.BaseOffset).Value < next)
+        {
+            return $"is damaged: it claims offset {batch.BaseOffset}";
+        }
+
+        if (batch.BaseOffset.Value - highWatermark > int.MaxValue)
+        {
+            return $"is damaged: it claims offset {batch.BaseOffset}";
+        }
+
+        if (batch.TotalBytes > Limits.BatchBytesMax)
+        {
+            return $"has {batch.TotalBytes} bytes, but the limit is {Limits.BatchBytesMax}";
+        }
+
+        return null;
     }
 
     /// <summary>A control record's key is a version and a type of two bytes each. Type 0 aborts.</summary>

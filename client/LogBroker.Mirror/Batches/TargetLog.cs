@@ -42,7 +42,11 @@ internal sealed record TargetLog(long Start, long End, (long Offset, long Timest
             {
                 FetchedBatches fetched = await target.Mirrors.FetchAsync(partition, at, FetchBytes, ct);
                 last = FindLast(fetched.Batches.Span, until) ?? last;
-                from = fetched.Batches.IsEmpty ? from : Math.Min(from, new RecordBatch(fetched.Batches.Span).BaseOffset.Value);
+                if (!fetched.Batches.IsEmpty)
+                {
+                    from = Math.Min(from, new RecordBatch(fetched.Batches.Span).BaseOffset.Value);
+                }
+
                 at = NextOffsetOf(fetched, partition, at);
             }
 
@@ -62,7 +66,11 @@ internal sealed record TargetLog(long Start, long End, (long Offset, long Timest
         (long, long)? last = null;
         while (RecordBatch.TryParse(bytes, int.MaxValue, out RecordBatch batch) == BatchFault.None && batch.BaseOffset.Value < until)
         {
-            last = CommittedBatches.HasRecords(batch) ? (batch.BaseOffset.Value, batch.MaxTimestampMs) : last;
+            if (CommittedBatches.HasRecords(batch))
+            {
+                last = (batch.BaseOffset.Value, batch.MaxTimestampMs);
+            }
+
             bytes = bytes[batch.TotalBytes..];
         }
 

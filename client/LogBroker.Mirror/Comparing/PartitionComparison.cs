@@ -53,10 +53,27 @@ internal sealed class PartitionComparison(MirrorClusters clusters, TopicPartitio
             hasEqualHeaders = left.Current.Key == right.Current.Key && AreEqual(left.Current.Value, right.Current.Value);
         }
 
-        return !AreEqual(a.Key, b.Key) ? "keys"
-            : !AreEqual(a.Value, b.Value) ? "values"
-            : a.TimestampMs != b.TimestampMs ? "timestamps"
-            : hasEqualHeaders ? null : "headers";
+        if (!AreEqual(a.Key, b.Key))
+        {
+            return "keys";
+        }
+
+        if (!AreEqual(a.Value, b.Value))
+        {
+            return "values";
+        }
+
+        if (a.TimestampMs != b.TimestampMs)
+        {
+            return "timestamps";
+        }
+
+        if (hasEqualHeaders)
+        {
+            return null;
+        }
+
+        return "headers";
     }
 
     private RecordScan Scan(bool ofSource, long from, long until) => ofSource

@@ -52,7 +52,8 @@ internal abstract class RecordScan(string cluster, long from, long until) : IDis
         {
             while (!_reader.IsControl && _reader.MoveNext())
             {
-                if (_reader.CurrentOffset.Value is var offset && offset >= _from)
+                long offset = _reader.CurrentOffset.Value;
+                if (offset >= _from)
                 {
                     CurrentOffset = offset < until ? offset : long.MaxValue;
                     return true;
@@ -61,7 +62,13 @@ internal abstract class RecordScan(string cluster, long from, long until) : IDis
 
             ThrowIf(_reader.Error, _reader.BaseOffset);
             _reader = default;
-            if (_batches.IsEmpty || (new RecordBatch(_batches.Span).BaseOffset is var first && first.Value >= until))
+            if (_batches.IsEmpty)
+            {
+                return false;
+            }
+
+            Offset first = new RecordBatch(_batches.Span).BaseOffset;
+            if (first.Value >= until)
             {
                 return false;
             }

@@ -81,10 +81,13 @@ internal sealed class SourceScan(MirrorClusters clusters, TopicPartition partiti
             return (default, offset);
         }
 
-        if (fetched.Error == KafkaError.OffsetOutOfRange
-            && await clusters.GetSourceOffsetAsync(partition, SourceOffsetKind.LogStart, ct) is var start && start > offset)
+        if (fetched.Error == KafkaError.OffsetOutOfRange)
         {
-            return (default, start);
+            long start = await clusters.GetSourceOffsetAsync(partition, SourceOffsetKind.LogStart, ct);
+            if (start > offset)
+            {
+                return (default, start);
+            }
         }
 
         if (fetched.Error != KafkaError.None)

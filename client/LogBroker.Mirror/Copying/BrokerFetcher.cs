@@ -29,7 +29,10 @@ internal sealed class BrokerFetcher(CopyPipeline pipeline, int broker)
             }
             catch (Exception e)
             {
-                _cursors.ForEach(cursor => cursor.Fail(e));
+                foreach (var cursor in _cursors)
+                {
+                    cursor.Fail(e);
+                }
             }
         }
     }

@@ -83,7 +83,9 @@ internal sealed class CopyCursor(CopyPipeline pipeline, SourceLeader leader, str
             Progress.OnStored(end);
         }
 
-        (_fetchOffset, _sentStart, _sentEnd) = (batches.NextOffset, start, end);
+        _fetchOffset = batches.NextOffset;
+        _sentStart = start;
+        _sentEnd = end;
         if (batches.Fault is not null)
         {
             Fail(batches.Fault);
@@ -127,10 +129,14 @@ internal sealed class CopyCursor(CopyPipeline pipeline, SourceLeader leader, str
         {
             _closed.TrySetResult();
         }
-        else if (!batches.Bytes.IsEmpty && new RecordBatch(batches.Bytes.Span).BaseOffset.Value is var first && first < _sentEnd)
+        else if (!batches.Bytes.IsEmpty)
         {
-            string why = $"the logs have diverged: the target ends at offset {_sentEnd}, inside the source's batch from {first}";
-            Fail(new MirrorException(ExitCode.Conflict, why, MirrorException.RecopyHint));
+            long first = new RecordBatch(batches.Bytes.Span).BaseOffset.Value;
+            if (first < _sentEnd)
+            {
+                string why = $"the logs have diverged: the target ends at offset {_sentEnd}, inside the source's batch from {first}";
+                Fail(new MirrorException(ExitCode.Conflict, why, MirrorException.RecopyHint));
+            }
         }
 
         return !IsClosed;

@@ -28,7 +28,10 @@ internal sealed class PartitionCopy : IAsyncDisposable
 
     public PartitionCopy(CopyPipeline pipeline, TopicPair topic, TopicPartition partition)
     {
-        (_pipeline, _clusters, _partition, Topic) = (pipeline, pipeline.Clusters, partition, topic);
+        _pipeline = pipeline;
+        _clusters = pipeline.Clusters;
+        _partition = partition;
+        Topic = topic;
         _tombstones = _clusters.Options.AllowsGaps ? null : new TombstoneDeadline(() => Topic, _clusters.Time);
         Progress = new PartitionProgress(partition, _clusters.Time);
         _running = RunAsync(_stop.Token);

@@ -96,7 +96,8 @@ internal sealed class PartitionProgress(TopicPartition partition, TimeProvider t
             _status = _status with { Phase = CopyPhase.Copying, Problem = null, IsDenied = false, End = end, HasCaughtUp = hasCaughtUp };
             if (_pendingEnd is { } pending && end >= pending.Offset)
             {
-                (_completeAt, _pendingEnd) = (pending.At, null);
+                _completeAt = pending.At;
+                _pendingEnd = null;
             }
         }
     }

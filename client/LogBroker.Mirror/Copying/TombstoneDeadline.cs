@@ -19,10 +19,19 @@ internal sealed class TombstoneDeadline(Func<TopicPair> topic, TimeProvider time
     public bool NeedsCheck { get; private set; }
 
     /// <summary>Records that the target is new, or has passed the check.</summary>
-    public void Renew() => (_renewedAt, NeedsCheck) = (time.GetTimestamp(), false);
+    public void Renew()
+    {
+        _renewedAt = time.GetTimestamp();
+        NeedsCheck = false;
+    }
 
     /// <summary>A tombstone that a check saw ahead of the copy may have expired before the copy reached it, so it is repeated.</summary>
-    public void OnCaughtUp() => (_renewedAt, NeedsCheck, _wasCheckedWhileBehind) = (time.GetTimestamp(), _wasCheckedWhileBehind, false);
+    public void OnCaughtUp()
+    {
+        _renewedAt = time.GetTimestamp();
+        NeedsCheck = _wasCheckedWhileBehind;
+        _wasCheckedWhileBehind = false;
+    }
 
     /// <summary>Called before a range is copied from which compaction has removed records.</summary>
     public void OnCompactedRange()

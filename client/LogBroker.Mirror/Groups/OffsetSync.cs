@@ -23,10 +23,6 @@ internal sealed class OffsetSync(MirrorClusters clusters)
 
     public static MirrorNote Note(string group, string text, bool isError = false) => new("group " + ShownValue.Of(group), text, isError);
 
-    /// <summary>True for a failure to store offsets that a retry will not change.</summary>
-    public static bool IsRefusal(Exception e) =>
-        e is ArgumentException or LogBrokerException { IsRetriable: false, Reason: not ErrorCode.OutcomeUnknown };
-
     /// <summary>Reads the selected groups, with their offsets in some partitions.</summary>
     public async Task<(SourceGroup Group, MirroredOffset[] Offsets, MirrorNote? Note)[]> ReadAsync(
         Func<TopicPartition, bool> includes, CancellationToken ct)
@@ -97,7 +93,7 @@ internal sealed class OffsetSync(MirrorClusters clusters)
                 ? null
                 : Note(group, "it has members or commits of its own in the target, so its offsets are no longer copied");
         }
-        catch (Exception e) when (IsRefusal(e))
+        catch (Exception e) when (e.IsRefusedInput())
         {
             return Note(group, "the target refuses its offsets: " + e.Message, isError: true);
         }

@@ -26,7 +26,10 @@ internal sealed record SchemaPlan(int? VersionsToCopy, IReadOnlyList<MirrorNote>
         await MirrorClusters.ForEachAsync(versions.DistinctBy(v => v.Version.Id), async (version, token) =>
         {
             SchemaMatch match = await clusters.Target.Schemas.CompareAsync(version, token);
-            Array.ForEach(version.Ids(), id => matches[id] = match);
+            foreach (var id in version.Ids())
+            {
+                matches[id] = match;
+            }
         }, ct);
 
         SchemaMatch MatchOf(SourceVersion version) => matches[new SchemaId(version.Version.Id)];

@@ -90,11 +90,26 @@ internal sealed class Promotion(MirrorClusters clusters)
 
         Dictionary<TopicPartition, long> stable = await clusters.GetSourceOffsetsAsync(partitions, SourceOffsetKind.LastStable, ct);
         Dictionary<TopicPartition, long> ends = await GetEndsAsync(partitions, ct);
-        string? ProblemOf(TopicPartition p) =>
-            ends[p] != earlier[p] ? $"{p}: a producer still writes to the source, whose end moved from {earlier[p]} to {ends[p]}"
-            : stable[p] < ends[p] ? $"{p}: a transaction is open in the source, from offset {stable[p]}"
-            : _logs[p].End != ends[p] ? $"{p}: the copy ends at offset {_logs[p].End}, but the source at {ends[p]}"
-            : null;
+        string? ProblemOf(TopicPartition p)
+        {
+            if (ends[p] != earlier[p])
+            {
+                return $"{p}: a producer still writes to the source, whose end moved from {earlier[p]} to {ends[p]}";
+            }
+
+            if (stable[p] < ends[p])
+            {
+                return $"{p}: a transaction is open in the source, from offset {stable[p]}";
+            }
+
+            if (_logs[p].End != ends[p])
+            {
+                return $"{p}: the copy ends at offset {_logs[p].End}, but the source at {ends[p]}";
+            }
+
+            return null;
+        }
+
         ThrowIfAny(Refused, partitions.Select(ProblemOf).OfType<string>());
     }
 

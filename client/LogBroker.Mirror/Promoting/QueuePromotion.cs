@@ -29,7 +29,7 @@ internal sealed class QueuePromotion(LogBrokerClient target, Action<string> noti
                 string topics = string.Join(", ", queue.Topics);
                 notify($"queue {ShownValue.Of(queue.Name)} continues at its oldest unfinished records in {topics}");
             }
-            catch (LogBrokerException e) when (!e.IsRetriable && e.Reason != ErrorCode.OutcomeUnknown)
+            catch (LogBrokerException e) when (e.IsRefusal())
             {
                 string message = $"nothing was promoted, because the target refuses queue {ShownValue.Of(queue.Name)}: {e.Message}";
                 throw new MirrorException(ExitCode.Conflict, message, "fix that, or leave the queue out with --groups");

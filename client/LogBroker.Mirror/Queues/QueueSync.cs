@@ -130,7 +130,7 @@ internal sealed class QueueSync
                 ? null
                 : QueueSnapshot.Note(queue.Name, $"clients use {snapshot.Group}, the group for its progress", isError: true);
         }
-        catch (Exception e) when (OffsetSync.IsRefusal(e))
+        catch (Exception e) when (e.IsRefusedInput())
         {
             return QueueSnapshot.Note(queue.Name, "the target refuses its progress: " + e.Message, isError: true);
         }

@@ -126,7 +126,11 @@ internal sealed class MirrorRun : IAsyncDisposable
             _partitions.TryRemove(partition, out _);
         }
 
-        Array.ForEach(topics, Announce);
+        foreach (var topic in topics)
+        {
+            Announce(topic);
+        }
+
         foreach (TopicPair pair in mirrors.Values)
         {
             foreach (TopicPartition partition in pair.Partitions.Take(pair.Target!.Partitions.Count))

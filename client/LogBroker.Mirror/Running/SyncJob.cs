@@ -47,7 +47,8 @@ internal sealed class SyncJob(MirrorClusters clusters, string subject, Func<Canc
                 clusters.Options.Notify(note.ToString());
             }
 
-            (_notes, _failure) = (notes, null);
+            _notes = notes;
+            _failure = null;
             return null;
         }
         catch (Exception e) when (MirrorClusters.Describe(e) is { } cause)

@@ -33,7 +33,7 @@ internal static class SchemaIdGap
             await target.Schemas.ImportAsync(end, new SchemaDefinition(SchemaFormat.Avro, text), null, ct);
             notify($"new schemas get ids from {end.Id + 1} on");
         }
-        catch (LogBrokerException e) when (!e.IsRetriable && e.Reason != ErrorCode.OutcomeUnknown)
+        catch (LogBrokerException e) when (e.IsRefusal())
         {
             notify($"warning: no schema ids were skipped, so a new schema may get an id that the source has used: {e.Message}");
         }

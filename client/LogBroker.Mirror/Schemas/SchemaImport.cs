@@ -61,9 +61,6 @@ internal sealed class SchemaImport(SchemasAdmin target, Action<string> notify)
         return await SummarizeAsync(source, versions, ct);
     }
 
-    private static bool IsRefusal(LogBrokerException e) =>
-        !e.IsRetriable && e.Reason is not (ErrorCode.OutcomeUnknown or ErrorCode.Timeout);
-
     private static (string, int) KeyOf(SourceVersion version) => (version.Version.Subject, version.Version.Version);
 
     private static MirrorNote Note(string subject, string text) =>
@@ -82,7 +79,7 @@ internal sealed class SchemaImport(SchemasAdmin target, Action<string> notify)
             outcome.Problem = await FindObstacleAsync(source, version, depth, ct);
             outcome.Stored = outcome.Problem is null ? await StoreAsync(version, ct) : null;
         }
-        catch (LogBrokerException e) when (IsRefusal(e))
+        catch (LogBrokerException e) when (e.IsRefusal())
         {
             outcome.Problem = "the target refuses it: " + e.Message;
         }
@@ -134,7 +131,11 @@ internal sealed class SchemaImport(SchemasAdmin target, Action<string> notify)
         int number = present?.Version ?? (sameNumber is null ? wanted.Version : 0);
         SchemaRegistration stored = await target.ImportAsync(wanted with { Version = number }, version.Schema, version.Guid, ct);
         _existing[wanted.Subject] = [.. existing, stored.Version];
-        _imported += stored.IsNew ? 1 : 0;
+        if (stored.IsNew)
+        {
+            _imported++;
+        }
+
         return stored.Version;
     }
 
@@ -150,7 +151,7 @@ internal sealed class SchemaImport(SchemasAdmin target, Action<string> notify)
         {
             outcome.Stored = (await target.ImportAsync(live with { IsDeleted = true }, version.Schema, version.Guid, ct)).Version;
         }
-        catch (LogBrokerException e) when (IsRefusal(e))
+        catch (LogBrokerException e) when (e.IsRefusal())
         {
             outcome.Problem = "the target refuses its deletion: " + e.Message;
         }
@@ -175,7 +176,7 @@ internal sealed class SchemaImport(SchemasAdmin target, Action<string> notify)
 
             _levels[subject] = (level, null);
         }
-        catch (LogBrokerException e) when (IsRefusal(e))
+        catch (LogBrokerException e) when (e.IsRefusal())
         {
             _levels[subject] = (level, "the target refuses its compatibility level: " + e.Message);
         }

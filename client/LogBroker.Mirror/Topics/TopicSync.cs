@@ -47,7 +47,7 @@ internal sealed class TopicSync(MirrorClusters clusters, bool validateOnly = fal
             {
                 results[pair.Name] = Failed(pair, e.MessageWithHint);
             }
-            catch (LogBrokerException e) when (!e.IsRetriable && e.Reason is not (ErrorCode.OutcomeUnknown or ErrorCode.TopicAlreadyExists))
+            catch (LogBrokerException e) when (e.IsRefusal() && e.Reason != ErrorCode.TopicAlreadyExists)
             {
                 results[pair.Name] = Failed(pair, "the target refuses it: " + e.Message);
             }
@@ -64,20 +64,48 @@ internal sealed class TopicSync(MirrorClusters clusters, bool validateOnly = fal
         KafkaError error = pair.Source.Error != KafkaError.None ? pair.Source.Error : config.Error;
         bool mirrorsTarget = config.Settings.Any(
             s => s is { Name: MirrorsAdmin.SourceKey, Value: { } id } && MirrorSourceId.ClusterOf(id) == targetClusterId);
-        return error == KafkaError.TopicAuthorizationFailed ? "the source's user lacks the permission DescribeConfigs on it"
-            : error != KafkaError.None ? $"the source cannot describe it ({error})"
-            : mirrorsTarget ? "in the source it is a mirror of the target; promote it there first, or swap the two clusters"
-            : pair.Mismatch is { } mismatch && !convertsExisting ? $"{mismatch}; {MirrorException.RecopyHint}"
-            : pair is { Target: not null, SourceId: null } && !convertsExisting
-                ? "it is not a mirror topic in the target, so nothing is copied; if it was promoted, stop the mirror or add "
-                    + "--exclude-topics; otherwise delete it, or see --convert-existing"
-            : pair.Target?.Partitions.Count > pair.Source.Partitions.Count ? $"{pair.PartitionMismatch}; {MirrorException.RecopyHint}"
-            : null;
+        if (error == KafkaError.TopicAuthorizationFailed)
+        {
+            return "the source's user lacks the permission DescribeConfigs on it";
+        }
+
+        if (error != KafkaError.None)
+        {
+            return $"the source cannot describe it ({error})";
+        }
+
+        if (mirrorsTarget)
+        {
+            return "in the source it is a mirror of the target; promote it there first, or swap the two clusters";
+        }
+
+        if (pair.Mismatch is { } mismatch && !convertsExisting)
+        {
+            return $"{mismatch}; {MirrorException.RecopyHint}";
+        }
+
+        if (pair is { Target: not null, SourceId: null } && !convertsExisting)
+        {
+            return "it is not a mirror topic in the target, so nothing is copied; if it was promoted, stop the mirror or add "
+                + "--exclude-topics; otherwise delete it, or see --convert-existing";
+        }
+
+        if (pair.Target?.Partitions.Count > pair.Source.Partitions.Count)
+        {
+            return $"{pair.PartitionMismatch}; {MirrorException.RecopyHint}";
+        }
+
+        return null;
     }
 
     private async Task<SyncedTopic> SyncAsync(TopicPair pair, IReadOnlyList<SourceSetting> settings, CancellationToken ct)
     {
-        TopicAction action = pair.Target is null ? TopicAction.Create : pair.IsMirrored ? TopicAction.Continue : TopicAction.Convert;
+        TopicAction action = pair switch
+        {
+            { Target: null } => TopicAction.Create,
+            { IsMirrored: true } => TopicAction.Continue,
+            _ => TopicAction.Convert,
+        };
         if (action == TopicAction.Convert)
         {
             await CheckConvertibleAsync(pair, ct);

@@ -66,10 +66,13 @@ internal sealed class MirrorVerification(MirrorClusters clusters)
             Difference? difference = await comparison.RunAsync(start, Math.Min(end, copied), ct);
 
             // A promoted topic has its own records after the source's end.
-            if (difference is null && topic.IsMirrored && copied > end
-                && await clusters.GetSourceOffsetAsync(partition, SourceOffsetKind.HighWatermark, ct) is var now && now < copied)
+            if (difference is null && topic.IsMirrored && copied > end)
             {
-                difference = new Difference(now, $"the source ends, but the target continues to {copied}");
+                long now = await clusters.GetSourceOffsetAsync(partition, SourceOffsetKind.HighWatermark, ct);
+                if (now < copied)
+                {
+                    difference = new Difference(now, $"the source ends, but the target continues to {copied}");
+                }
             }
 
             return new VerifiedPartition(partition, comparison.Records, lag, difference?.ToString(), difference?.Offset);

@@ -46,7 +46,8 @@ public sealed partial class BatchBuilder : IDisposable
             throw new ArgumentOutOfRangeException(nameof(codec), codec, "Supported: None, Gzip, Snappy, Lz4, Zstd.");
         }
 
-        if (level is { } chosen && !(CompressionLevels.Of(codec) is var (min, max) && chosen >= min && chosen <= max))
+        (int Min, int Max)? levels = CompressionLevels.Of(codec);
+        if (level is { } chosen && (levels is null || chosen < levels.Value.Min || chosen > levels.Value.Max))
         {
             throw new ArgumentOutOfRangeException(nameof(level), chosen, $"{codec} has no such level.");
         }
@@ -126,7 +127,11 @@ public sealed partial class BatchBuilder : IDisposable
     /// <summary>Updates length, count and timestamps after a record was written to the buffer.</summary>
     private void OnRecordWritten(long timestampMs, int bytes)
     {
-        _baseTimestampMs = RecordsCount == 0 ? timestampMs : _baseTimestampMs;
+        if (RecordsCount == 0)
+        {
+            _baseTimestampMs = timestampMs;
+        }
+
         _maxTimestampMs = RecordsCount == 0 ? timestampMs : Math.Max(_maxTimestampMs, timestampMs);
         _length += bytes;
         RecordsCount++;

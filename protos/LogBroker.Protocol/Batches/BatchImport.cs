@@ -30,7 +30,10 @@ public readonly record struct BatchImport
             return invalid;
         }
 
-        (Offset next, int bytes, long records, bool fits) = (from, 0, 0, true);
+        Offset next = from;
+        int bytes = 0;
+        long records = 0;
+        bool fits = true;
         for (int at = 0; at < batches.Length;)
         {
             if (RecordReader.TryCheck(batches[at..], out RecordBatch batch) is { } damage)
@@ -50,7 +53,9 @@ public readonly record struct BatchImport
             }
 
             bytes += GapBytes(next, batch.BaseOffset) + batch.TotalBytes;
-            (next, records, fits) = (batch.NextOffset, records + batch.RecordsCount, fits && bytes <= at);
+            next = batch.NextOffset;
+            records += batch.RecordsCount;
+            fits = fits && bytes <= at;
         }
 
         bytes += GapBytes(next, end);
@@ -117,28 +122,51 @@ public readonly record struct BatchImport
             $"end_offset {end} must be 1 to {BatchErrors.Number(Limits.ImportOffsetsMax)} above expected_offset {from}, which must be at "
             + "least 0; import a larger gap in several requests");
 
-    private static BrokerError? CheckOffsets(RecordBatch batch, Offset next, Offset end) =>
-        batch.BaseOffset < next ? BatchErrors.Argument(ErrorCode.InvalidArgument, "baseOffset", $"is before the next free offset {next}")
-        : batch.NextOffset > end ? BatchErrors.Argument(
-            ErrorCode.InvalidArgument, "lastOffsetDelta", $"the last offset {batch.LastOffset} is not before end_offset {end}")
-        : null;
+    private static BrokerError? CheckOffsets(RecordBatch batch, Offset next, Offset end)
+    {
+        if (batch.BaseOffset < next)
+        {
+            return BatchErrors.Argument(ErrorCode.InvalidArgument, "baseOffset", $"is before the next free offset {next}");
+        }
 
-    private static BrokerError? CheckRecords(RecordBatch batch) =>
-        !RecordCodecs.IsSupported(batch.Codec) ? BatchErrors.Codec((int)batch.Codec)
-        : batch.RecordsCount > Limits.RecordsPerBatchMax ? BatchErrors.TooManyRecords(batch.RecordsCount)
-        : batch.Codec == CompressionCodec.None ? WalkRecords(batch)
-        : null;
+        if (batch.NextOffset > end)
+        {
+            return BatchErrors.Argument(
+                ErrorCode.InvalidArgument, "lastOffsetDelta", $"the last offset {batch.LastOffset} is not before end_offset {end}");
+        }
+
+        return null;
+    }
+
+    private static BrokerError? CheckRecords(RecordBatch batch)
+    {
+        if (!RecordCodecs.IsSupported(batch.Codec))
+        {
+            return BatchErrors.Codec((int)batch.Codec);
+        }
+
+        if (batch.RecordsCount > Limits.RecordsPerBatchMax)
+        {
+            return BatchErrors.TooManyRecords(batch.RecordsCount);
+        }
+
+        return batch.Codec == CompressionCodec.None ? WalkRecords(batch) : null;
+    }
 
     /// <summary>Checks the lengths of uncompressed records, and that their offsets rise within the batch's range.</summary>
     private static BrokerError? WalkRecords(RecordBatch batch)
     {
         ReadOnlySpan<byte> records = batch.Records;
-        (int count, int deltaMax, int at, int delta) = (batch.RecordsCount, batch.LastOffsetDelta, 0, -1);
+        int count = batch.RecordsCount;
+        int deltaMax = batch.LastOffsetDelta;
+        int at = 0;
+        int delta = -1;
         for (int i = 0; i < count; i++)
         {
-            if (RecordLayout.TryRead(records, at, int.MaxValue, out RecordLayout record, out int faultAt) is not RecordFault.None and var f)
+            RecordFault fault = RecordLayout.TryRead(records, at, int.MaxValue, out RecordLayout record, out int faultAt);
+            if (fault != RecordFault.None)
             {
-                return BatchErrors.Record(f, i, BatchHeader.Bytes + faultAt);
+                return BatchErrors.Record(fault, i, BatchHeader.Bytes + faultAt);
             }
 
             if (record.OffsetDelta <= delta || record.OffsetDelta > deltaMax)
@@ -147,7 +175,8 @@ public readonly record struct BatchImport
                     BatchHeader.Bytes + at, $"record {BatchErrors.Number(i)} has offset delta {BatchErrors.Number(record.OffsetDelta)}");
             }
 
-            (at, delta) = (record.End, record.OffsetDelta);
+            at = record.End;
+            delta = record.OffsetDelta;
         }
 
         return at == records.Length ? null : BatchErrors.Corrupt(BatchHeader.Bytes + at, "bytes are left over after the last record");

@@ -145,7 +145,11 @@ public sealed class BatchRewriter
         Span<byte> result = _result.Written.Span;
         batch.Bytes[..BatchHeader.Bytes].CopyTo(result);
         int attributes = (batch.Attributes & ~BatchHeader.CodecMask) | (int)codec;
-        attributes |= newHorizonMs is null ? 0 : BatchHeader.DeleteHorizonBit;
+        if (newHorizonMs is not null)
+        {
+            attributes |= BatchHeader.DeleteHorizonBit;
+        }
+
         BinaryPrimitives.WriteInt32BigEndian(result[BatchHeader.BatchLengthAt..], result.Length - BatchHeader.LengthPrefixBytes);
         BinaryPrimitives.WriteUInt16BigEndian(result[BatchHeader.AttributesAt..], (ushort)attributes);
         BinaryPrimitives.WriteInt64BigEndian(result[BatchHeader.BaseTimestampAt..], baseMs);

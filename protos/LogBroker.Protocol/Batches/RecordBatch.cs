@@ -173,7 +173,12 @@ public readonly ref struct RecordBatch
         }
 
         BatchFault fault = CheckHeader();
-        return fault != BatchFault.None ? fault : ComputeCrc() == Crc ? BatchFault.None : BatchFault.BadCrc;
+        if (fault != BatchFault.None)
+        {
+            return fault;
+        }
+
+        return ComputeCrc() == Crc ? BatchFault.None : BatchFault.BadCrc;
     }
 
     /// <summary>The checksum that the bytes of the whole batch have.</summary>

@@ -58,7 +58,8 @@ public ref struct RecordCursor
             return false;
         }
 
-        (_start, _at) = (_at, _current.End);
+        _start = _at;
+        _at = _current.End;
         return true;
     }
 

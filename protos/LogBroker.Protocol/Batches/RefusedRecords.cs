@@ -79,13 +79,21 @@ public static class RefusedRecords
 
             at = record.End;
             bool isRefused = HasFault(record, error.Code, batch, rules);
-            first = isRefused && first < 0 ? i : first;
+            if (isRefused && first < 0)
+            {
+                first = i;
+            }
+
             bool isLast = i == batch.RecordsCount - 1;
             if (first >= 0 && (!isRefused || isLast))
             {
                 int last = isRefused ? i : i - 1;
                 indexList.Append(ranges++ == 0 ? "" : ",").Append(CultureInfo.InvariantCulture, $"{first}");
-                _ = last > first ? indexList.Append(CultureInfo.InvariantCulture, $"-{last}") : indexList;
+                if (last > first)
+                {
+                    indexList.Append(CultureInfo.InvariantCulture, $"-{last}");
+                }
+
                 first = -1;
             }
         }

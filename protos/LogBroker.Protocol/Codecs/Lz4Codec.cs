@@ -48,7 +48,11 @@ internal sealed class Lz4Codec : IRecordCodec
     {
         output.Write(FrameStart);
         LZ4Level chosen = (LZ4Level)Math.Min(level ?? 0, (int)LZ4Level.L12_MAX);
-        chosen = chosen < LZ4Level.L03_HC ? LZ4Level.L00_FAST : chosen;
+        if (chosen < LZ4Level.L03_HC)
+        {
+            chosen = LZ4Level.L00_FAST;
+        }
+
         while (!records.IsEmpty)
         {
             ReadOnlySpan<byte> block = records[..Math.Min(BlockBytes, records.Length)];

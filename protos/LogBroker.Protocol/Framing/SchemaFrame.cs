@@ -103,17 +103,20 @@ public readonly ref struct SchemaFrame
     {
         if (bytes.Length >= PrefixBytes && bytes[0] == 0)
         {
-            (id, length) = (new SchemaId(BinaryPrimitives.ReadInt32BigEndian(bytes[1..])), PrefixBytes);
+            id = new SchemaId(BinaryPrimitives.ReadInt32BigEndian(bytes[1..]));
+            length = PrefixBytes;
             return id.Number > 0;
         }
 
         if (bytes.Length >= GuidPrefixBytes && bytes[0] == 1)
         {
-            (id, length) = (new SchemaId(new Guid(bytes[1..GuidPrefixBytes], bigEndian: true)), GuidPrefixBytes);
+            id = new SchemaId(new Guid(bytes[1..GuidPrefixBytes], bigEndian: true));
+            length = GuidPrefixBytes;
             return true;
         }
 
-        (id, length) = (default, 0);
+        id = default;
+        length = 0;
         return false;
     }
 }

@@ -22,10 +22,21 @@ public sealed record StopRisk(IReadOnlyList<int> Replicas, IReadOnlyList<int>? I
         }
 
         int others = Replicas.Count(replica => replica != node && running.Contains(replica) && InSync?.Contains(replica) == true);
-        return MovingTo.Count > 0 ? "is being reassigned"
-            : Replicas.Count < ReplicasMin ? null
-            : InSync is null ? "has no leader that reports which replicas are in sync"
-            : others < majority ? $"would have {others} of {Replicas.Count} replicas in sync, and needs {majority}"
-            : null;
+        if (MovingTo.Count > 0)
+        {
+            return "is being reassigned";
+        }
+
+        if (Replicas.Count < ReplicasMin)
+        {
+            return null;
+        }
+
+        if (InSync is null)
+        {
+            return "has no leader that reports which replicas are in sync";
+        }
+
+        return others < majority ? $"would have {others} of {Replicas.Count} replicas in sync, and needs {majority}" : null;
     }
 }

@@ -47,27 +47,50 @@ public static class Varint
         return length > 0;
     }
 
-    /// <summary>Writes a number and returns its length.</summary>
-    public static int Write(Span<byte> destination, long value)
+    /// <summary>Reads a number without zig-zag, as Protobuf has it, and advances past it. Bits beyond the 64th are dropped.</summary>
+    /// <returns>False, without advancing, when the number is truncated or has more than ten bytes.</returns>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static bool TryReadUnsigned(ReadOnlySpan<byte> bytes, scoped ref int at, out ulong value)
     {
-        ulong raw = (ulong)((value << 1) ^ (value >> 63));
-        int at = 0;
-        while (raw >= 0x80)
+        value = 0;
+        for (int shift = 0, next = at; shift < 7 * Int64BytesMax && (uint)next < (uint)bytes.Length; shift += 7)
         {
-            destination[at++] = (byte)(raw | 0x80);
-            raw >>= 7;
+            byte b = bytes[next++];
+            value |= (ulong)(b & 0x7F) << shift;
+            if (b < 0x80)
+            {
+                at = next;
+                return true;
+            }
         }
 
-        destination[at++] = (byte)raw;
+        return false;
+    }
+
+    /// <summary>Writes a number and returns its length.</summary>
+    public static int Write(Span<byte> destination, long value) => WriteUnsigned(destination, ZigZag(value));
+
+    /// <summary>Writes a number without zig-zag, and returns its length.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static int WriteUnsigned(Span<byte> destination, ulong value)
+    {
+        int at = 0;
+        while (value >= 0x80)
+        {
+            destination[at++] = (byte)(value | 0x80);
+            value >>= 7;
+        }
+
+        destination[at++] = (byte)value;
         return at;
     }
 
     /// <summary>The length that <see cref="Write"/> will have.</summary>
-    public static int SizeOf(long value)
-    {
-        ulong raw = (ulong)((value << 1) ^ (value >> 63));
-        return ((BitOperations.Log2(raw | 1) * 9) + 73) >> 6;
-    }
+    public static int SizeOf(long value) => SizeOfUnsigned(ZigZag(value));
+
+    internal static int SizeOfUnsigned(ulong value) => ((BitOperations.Log2(value | 1) * 9) + 73) >> 6;
+
+    private static ulong ZigZag(long value) => (ulong)((value << 1) ^ (value >> 63));
 
     /// <summary>The fast path for encodings of one or two bytes, by far the most common: numbers from -8192 to 8191.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -101,23 +124,14 @@ public static class Varint
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static (ulong Raw, int Length) ReadSlow(ReadOnlySpan<byte> bytes, int at, byte lastByteMax, int bytesMax)
     {
-        ulong raw = 0;
-        int left = Math.Min(bytesMax, bytes.Length - at);
-        for (int i = 0; i < left; i++)
+        int end = at;
+        if (!TryReadUnsigned(bytes, ref end, out ulong raw))
         {
-            byte b = bytes[at + i];
-            if (i == bytesMax - 1 && b > lastByteMax)
-            {
-                break;
-            }
-
-            raw |= (ulong)(b & 0x7F) << (7 * i);
-            if (b < 0x80)
-            {
-                return (raw, i + 1);
-            }
+            return default;
         }
 
-        return default;
+        int length = end - at;
+        bool fits = length < bytesMax || (length == bytesMax && bytes[end - 1] <= lastByteMax);
+        return fits ? (raw, length) : default;
     }
 }

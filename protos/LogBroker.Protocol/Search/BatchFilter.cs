@@ -145,8 +145,13 @@ public sealed class BatchFilter(IRecordMatcher matcher, RecordRange range, Func<
                 break;
             }
 
-            bool isMatch = mayMatch && matcher.Matches(new RecordParts(records, layout))
-                && TimestampOf(batch, layout) is var timestampMs && timestampMs >= range.FirstMs && timestampMs <= range.LastMs;
+            bool isMatch = mayMatch && matcher.Matches(new RecordParts(records, layout));
+            if (isMatch)
+            {
+                long timestampMs = TimestampOf(batch, layout);
+                isMatch = timestampMs >= range.FirstMs && timestampMs <= range.LastMs;
+            }
+
             if (isMatch && Count is not null)
             {
                 Count(TimestampOf(batch, layout));

@@ -132,10 +132,18 @@ internal class ConditionParser(string text, bool isQuery = false) : SearchScanne
         return TryConsume(']') ? step : throw SyntaxError(At, "expected ]");
     }
 
-    private string ReadName(string delimiters) =>
-        Next is '"' or '\'' ? ReadQuoted()
-        : ReadWord(delimiters) is { Length: > 0 } name ? name
-        : throw SyntaxError(At, "expected a name after the dot; put a name with spaces or signs in quotes");
+    private string ReadName(string delimiters)
+    {
+        if (Next is '"' or '\'')
+        {
+            return ReadQuoted();
+        }
+
+        string name = ReadWord(delimiters);
+        return name.Length > 0
+            ? name
+            : throw SyntaxError(At, "expected a name after the dot; put a name with spaces or signs in quotes");
+    }
 
     protected SearchCondition ReadComparison(SearchCondition field)
     {

@@ -49,6 +49,11 @@ internal static class ForeignSyntax
     {
         int dots = word.IndexOf("..");
         bool isRange = dots >= 0 && ((dots > 0 && char.IsAsciiDigit(word[dots - 1])) || word[dots..] is [_, _, >= '0' and <= '9', ..]);
-        return isRange ? Range + Literally : word.Contains('|') ? Alternatives + Literally : null;
+        if (isRange)
+        {
+            return Range + Literally;
+        }
+
+        return word.Contains('|') ? Alternatives + Literally : null;
     }
 }

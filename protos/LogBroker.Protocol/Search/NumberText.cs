@@ -35,7 +35,11 @@ public readonly ref struct NumberText
         {
             if (text[end] is >= (byte)'1' and <= (byte)'9')
             {
-                first = first < 0 ? end : first;
+                if (first < 0)
+                {
+                    first = end;
+                }
+
                 last = end;
             }
             else if (text[end] == '.' && point < 0)
@@ -55,7 +59,11 @@ public readonly ref struct NumberText
 
         if (first >= 0)
         {
-            point = point < 0 ? end : point;
+            if (point < 0)
+            {
+                point = end;
+            }
+
             number = new NumberText(text[first..(last + 1)], exponent + point - first + (first > point ? 1 : 0), sign);
         }
 
@@ -63,10 +71,15 @@ public readonly ref struct NumberText
     }
 
     /// <summary>Below 0 when this number is less than the other, 0 when they are equal, else above 0.</summary>
-    public int Compare(NumberText other) =>
-        _sign != other._sign ? _sign - other._sign
-        : _exponent != other._exponent ? _sign * _exponent.CompareTo(other._exponent)
-        : _sign * CompareDigits(Digits, other.Digits);
+    public int Compare(NumberText other)
+    {
+        if (_sign != other._sign)
+        {
+            return _sign - other._sign;
+        }
+
+        return _sign * (_exponent != other._exponent ? _exponent.CompareTo(other._exponent) : CompareDigits(Digits, other.Digits));
+    }
 
     private static int CompareDigits(ReadOnlySpan<byte> a, ReadOnlySpan<byte> b)
     {
@@ -74,8 +87,16 @@ public readonly ref struct NumberText
         int j = 0;
         for (; i < a.Length && j < b.Length; i++, j++)
         {
-            i += a[i] == '.' ? 1 : 0;
-            j += b[j] == '.' ? 1 : 0;
+            if (a[i] == '.')
+            {
+                i++;
+            }
+
+            if (b[j] == '.')
+            {
+                j++;
+            }
+
             if (a[i] != b[j])
             {
                 return a[i] - b[j];
@@ -112,7 +133,11 @@ public readonly ref struct NumberText
     private static int ReadSign(scoped ref ReadOnlySpan<byte> text)
     {
         int sign = text is [(byte)'-', ..] ? -1 : 1;
-        text = text is [(byte)'-' or (byte)'+', ..] ? text[1..] : text;
+        if (text is [(byte)'-' or (byte)'+', ..])
+        {
+            text = text[1..];
+        }
+
         return sign;
     }
 }

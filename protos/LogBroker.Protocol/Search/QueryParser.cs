@@ -41,7 +41,11 @@ internal sealed class QueryParser(string text) : ConditionParser(text, isQuery: 
         foreach (Rune rune in text.EnumerateRunes())
         {
             SearchCharKind kind = SearchWords.KindOf(rune);
-            words += kind == SearchCharKind.Word || (kind == SearchCharKind.Letter && before != kind) ? 1 : 0;
+            if (kind == SearchCharKind.Word || (kind == SearchCharKind.Letter && before != kind))
+            {
+                words++;
+            }
+
             before = kind;
         }
 
@@ -67,9 +71,14 @@ internal sealed class QueryParser(string text) : ConditionParser(text, isQuery: 
         SkipSpace();
         int start = At;
         List<SearchExpression> parts = [ReadPart()];
-        while (SkipSpace() && Next != ')' && PeekWord() is var word && !IsOr(word))
+        while (SkipSpace() && Next != ')' && !IsOr(PeekWord()))
         {
-            At += IsAnd(word) ? word.Length : 0;
+            string word = PeekWord();
+            if (IsAnd(word))
+            {
+                At += word.Length;
+            }
+
             parts.Add(ReadPart());
         }
 
@@ -91,7 +100,8 @@ internal sealed class QueryParser(string text) : ConditionParser(text, isQuery: 
             throw SyntaxError(At, "expected a word, a phrase or a condition");
         }
 
-        if (PeekWord() is var word && (IsAnd(word) || IsOr(word)))
+        string word = PeekWord();
+        if (IsAnd(word) || IsOr(word))
         {
             throw SyntaxError(At, "expected a word, a phrase or a condition; to find this word, put it in quotes");
         }
@@ -167,8 +177,13 @@ internal sealed class QueryParser(string text) : ConditionParser(text, isQuery: 
 
         if (isSubstring)
         {
-            return !isPrefix ? throw SyntaxError(At, "expected a star: text anywhere has one on each side, as in *4711*")
-                : field is null ? new SearchTerm(SourceFrom(start), SearchTermKind.Substring, term, null)
+            if (!isPrefix)
+            {
+                throw SyntaxError(At, "expected a star: text anywhere has one on each side, as in *4711*");
+            }
+
+            return field is null
+                ? new SearchTerm(SourceFrom(start), SearchTermKind.Substring, term, null)
                 : new SearchComparison(
                     SourceFrom(start), field with { Operator = SearchOperator.Contains, Operand = Encoding.UTF8.GetBytes(term) });
         }

@@ -33,7 +33,11 @@ public abstract class SearchExpression
 public sealed class SearchGroup : SearchExpression
 {
     internal SearchGroup(string source, bool needsAll, IReadOnlyList<SearchExpression> parts)
-        : base(source) => (NeedsAll, Parts) = (needsAll, parts);
+        : base(source)
+    {
+        NeedsAll = needsAll;
+        Parts = parts;
+    }
 
     /// <summary>True for <c>and</c>, false for <c>or</c>.</summary>
     public bool NeedsAll { get; }
@@ -79,7 +83,12 @@ public enum SearchTermKind
 public sealed class SearchTerm : SearchExpression
 {
     internal SearchTerm(string source, SearchTermKind kind, string text, SearchCondition? field)
-        : base(source) => (Kind, Text, Field) = (kind, text, field);
+        : base(source)
+    {
+        Kind = kind;
+        Text = text;
+        Field = field;
+    }
 
     /// <summary>How the text is matched.</summary>
     public SearchTermKind Kind { get; }

@@ -82,7 +82,11 @@ internal abstract class SearchScanner(string text, string what)
     protected bool TryConsume(char expected)
     {
         bool isThere = Next == expected;
-        At += isThere ? 1 : 0;
+        if (isThere)
+        {
+            At++;
+        }
+
         return isThere;
     }
 

@@ -50,7 +50,11 @@ public static class PemFiles
             var own = X509Certificate2.CreateFromPem(chain[0].ExportCertificatePem(), key);
 
             // TLS on Windows cannot use a key that is only in memory.
-            own = OperatingSystem.IsWindows() ? X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), null) : own;
+            if (OperatingSystem.IsWindows())
+            {
+                own = X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), null);
+            }
+
             return SslStreamCertificateContext.Create(own, [.. chain.Skip(1)], offline: true);
         }
         catch (Exception e) when (e is CryptographicException or ArgumentException or NotSupportedException)
@@ -59,14 +63,32 @@ public static class PemFiles
         }
     }
 
-    private static string KeyProblemOf(string key, X509Certificate2Collection chain, string certificateFile) =>
-        key.Contains("ENCRYPTED", StringComparison.Ordinal) ? "has a passphrase; `openssl pkey` writes it without one"
-        : key.Contains("OPENSSH PRIVATE", StringComparison.Ordinal) ? "is in OpenSSH's format; `ssh-keygen -p -m PKCS8` converts it"
-        : !key.Contains("PRIVATE KEY-----", StringComparison.Ordinal) ? "has no private key in PEM format"
-        : !HasWholeKey(key) ? "has a private key that is cut off or damaged; copy it again, from its BEGIN line to its END line"
-        : chain.Skip(1).Any(other => IsKeyOf(other, key))
+    private static string KeyProblemOf(string key, X509Certificate2Collection chain, string certificateFile)
+    {
+        if (key.Contains("ENCRYPTED", StringComparison.Ordinal))
+        {
+            return "has a passphrase; `openssl pkey` writes it without one";
+        }
+
+        if (key.Contains("OPENSSH PRIVATE", StringComparison.Ordinal))
+        {
+            return "is in OpenSSH's format; `ssh-keygen -p -m PKCS8` converts it";
+        }
+
+        if (!key.Contains("PRIVATE KEY-----", StringComparison.Ordinal))
+        {
+            return "has no private key in PEM format";
+        }
+
+        if (!HasWholeKey(key))
+        {
+            return "has a private key that is cut off or damaged; copy it again, from its BEGIN line to its END line";
+        }
+
+        return chain.Skip(1).Any(other => IsKeyOf(other, key))
             ? $"is the key of a later certificate in {certificateFile}; put that certificate first, and its CAs after it"
-        : $"is not the RSA or ECDSA key of the first certificate in {certificateFile}";
+            : $"is not the RSA or ECDSA key of the first certificate in {certificateFile}";
+    }
 
     private static bool HasWholeKey(ReadOnlySpan<char> text)
     {
@@ -116,9 +138,12 @@ public static class PemFiles
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or FormatException)
         {
-            string problem = e is FileNotFoundException or DirectoryNotFoundException ? "does not exist"
-                : Directory.Exists(file) ? "is a directory"
-                : $"cannot be read: {e.Message}";
+            string problem = e switch
+            {
+                FileNotFoundException or DirectoryNotFoundException => "does not exist",
+                _ when Directory.Exists(file) => "is a directory",
+                _ => $"cannot be read: {e.Message}",
+            };
             throw new InvalidDataException($"{file} {problem}", e);
         }
     }

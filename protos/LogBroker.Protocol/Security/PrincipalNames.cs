@@ -11,10 +11,13 @@ public static partial class PrincipalNames
     /// <summary>The reason why a name, given without <c>User:</c>, may match no client; or null.</summary>
     public static string? WarningOf(string user)
     {
-        string? cause = IsSubject(user) ? "a certificate's user is its common name, unless Auth:PrincipalMappingRules keeps the subject"
-            : user is [_, .., '*'] ? "a * within a name is not a wildcard"
-            : TypePrefix().IsMatch(user) ? "the text before its colon counts as part of a user's name"
-            : null;
+        string? cause = user switch
+        {
+            _ when IsSubject(user) => "a certificate's user is its common name, unless Auth:PrincipalMappingRules keeps the subject",
+            [_, .., '*'] => "a * within a name is not a wildcard",
+            _ when TypePrefix().IsMatch(user) => "the text before its colon counts as part of a user's name",
+            _ => null,
+        };
         return cause is null ? null : $"user {ShownValue.Of(user)} may match nobody: {cause}; `logbroker whoami` shows a client's name";
     }
 

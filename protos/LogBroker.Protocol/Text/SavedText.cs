@@ -99,7 +99,11 @@ public static class SavedText
         int length = 0;
         while (!utf8.IsEmpty)
         {
-            utf8 = utf8.StartsWith(Utf8Mark) ? utf8[Utf8Mark.Length..] : utf8;
+            if (utf8.StartsWith(Utf8Mark))
+            {
+                utf8 = utf8[Utf8Mark.Length..];
+            }
+
             int lineEnd = utf8.IndexOf((byte)'\n');
             ReadOnlySpan<byte> line = lineEnd < 0 ? utf8 : utf8[..(lineEnd + 1)];
             line.CopyTo(clean.AsSpan(length));

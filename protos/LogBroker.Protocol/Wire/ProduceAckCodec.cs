@@ -153,7 +153,11 @@ public static class ProduceAckCodec
                     isRead = reader.TryReadVarint(out state.CorrelationId);
                     break;
                 case (ReceiptField << 3) | WireFormat.LengthDelimited:
-                    state = state.HasReceipt ? state : new State { CorrelationId = state.CorrelationId, HasReceipt = true };
+                    if (!state.HasReceipt)
+                    {
+                        state = new State { CorrelationId = state.CorrelationId, HasReceipt = true };
+                    }
+
                     isRead = reader.TryReadBytes(out ReadOnlySequence<byte> receipt) && TryMergeReceipt(receipt, ref state);
                     break;
                 case (ErrorField << 3) | WireFormat.LengthDelimited:

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Numerics;
 using System.Text;
 
 namespace LogBroker.Protocol;
@@ -16,7 +15,7 @@ internal static class WireFormat
 
     public static uint Tag(int field, uint wireType) => ((uint)field << 3) | wireType;
 
-    public static int SizeOf(ulong value) => ((BitOperations.Log2(value | 1) * 9) + 73) >> 6;
+    public static int SizeOf(ulong value) => Protocol.Varint.SizeOfUnsigned(value);
 
     /// <summary>Size of a field with a tag of one byte (fields 1 to 15); 0 for the default value, which is not written.</summary>
     public static int FieldSize(ulong value) => value == 0 ? 0 : 1 + SizeOf(value);
@@ -86,16 +85,7 @@ internal ref struct WireWriter(Span<byte> destination)
         return reserved;
     }
 
-    private void Varint(ulong value)
-    {
-        while (value >= 0x80)
-        {
-            _destination[Written++] = (byte)(value | 0x80);
-            value >>= 7;
-        }
-
-        _destination[Written++] = (byte)value;
-    }
+    private void Varint(ulong value) => Written += Protocol.Varint.WriteUnsigned(_destination[Written..], value);
 }
 
 /// <summary>

@@ -134,10 +134,15 @@ internal sealed class AvroEncoder(ArrayBufferWriter<byte> output, long steps, IR
         }
     }
 
-    private byte[]? Bytes(AvroType type, JsonElement value) =>
-        _isInDefault && value.ValueKind == JsonValueKind.String ? Encoding.Latin1.GetBytes(value.GetString()!)
-        : type.Logical == AvroLogicalType.None ? JsonScalars.GetBase64(value)
-        : AvroLogicalTypes.ParseBytes(type, value);
+    private byte[]? Bytes(AvroType type, JsonElement value)
+    {
+        if (_isInDefault && value.ValueKind == JsonValueKind.String)
+        {
+            return Encoding.Latin1.GetBytes(value.GetString()!);
+        }
+
+        return type.Logical == AvroLogicalType.None ? JsonScalars.GetBase64(value) : AvroLogicalTypes.ParseBytes(type, value);
+    }
 
     private void WriteSized(byte[] bytes)
     {
@@ -163,7 +168,10 @@ internal sealed class AvroEncoder(ArrayBufferWriter<byte> output, long steps, IR
             }
 
             bool isOnly = branch.Kind != AvroKind.Null && union.Branches is [{ Kind: AvroKind.Null }, _] or [_, { Kind: AvroKind.Null }];
-            closest = isOnly || mismatch.Path.Length > (closest?.Path.Length ?? 0) ? mismatch : closest;
+            if (isOnly || mismatch.Path.Length > (closest?.Path.Length ?? 0))
+            {
+                closest = mismatch;
+            }
         }
 
         if (value.ValueKind == JsonValueKind.Object && value.GetPropertyCount() == 1)

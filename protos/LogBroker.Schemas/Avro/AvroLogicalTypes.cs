@@ -41,7 +41,8 @@ internal static class AvroLogicalTypes
         (long seconds, long fraction) = Math.DivRem(value, perSecond);
         if (fraction < 0)
         {
-            (seconds, fraction) = (seconds - 1, fraction + perSecond);
+            seconds--;
+            fraction += perSecond;
         }
 
         switch (type.Logical)

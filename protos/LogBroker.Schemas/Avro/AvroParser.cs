@@ -135,7 +135,11 @@ internal sealed class AvroParser(Func<string, AvroType?> findReferenced, Utf8Jso
         }
 
         AvroType type = Define(kind == "enum" ? AvroKind.Enum : kind == "fixed" ? AvroKind.Fixed : AvroKind.Record, keys, space, path);
-        path = path.Length == 0 ? MessageText.Short(type.Name) : path;
+        if (path.Length == 0)
+        {
+            path = MessageText.Short(type.Name);
+        }
+
         if (type.Kind == AvroKind.Record)
         {
             ParseFields(type, Take(keys, "fields", path, JsonValueKind.Array), path);

@@ -29,7 +29,7 @@ internal sealed class AvroSchema : ParsedSchema
         _mayBeAmbiguous = new(() => AvroBranches.MayBeAmbiguous(_root));
     }
 
-    public override SchemaType Type => SchemaType.Avro;
+    public override SchemaFormat Type => SchemaFormat.Avro;
 
     public override string Text { get; }
 

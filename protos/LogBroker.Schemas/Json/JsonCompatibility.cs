@@ -160,7 +160,11 @@ internal sealed class JsonCompatibility(Conflicts conflicts, Deadline deadline)
         }
 
         bool isAllowed = conflicts.TrySpend(steps);
-        _depth += isAllowed ? 1 : 0;
+        if (isAllowed)
+        {
+            _depth++;
+        }
+
         return isAllowed;
     }
 
@@ -267,7 +271,10 @@ internal sealed class JsonCompatibility(Conflicts conflicts, Deadline deadline)
                 return;
             }
 
-            closest = closest is null || own.Count < closest.Count ? own : closest;
+            if (closest is null || own.Count < closest.Count)
+            {
+                closest = own;
+            }
         }
 
         _found.AddRange(

@@ -55,9 +55,12 @@ internal static partial class JsonPatternSyntax
             return $@"\{(isNegated ? 'P' : 'p')}{{{category}}}";
         }
 
-        return MembersOf(bare) is not { } members || (isInClass && isNegated) ? null
-            : isInClass ? members
-            : $"[{(isNegated ? "^" : "")}{members}]";
+        if (MembersOf(bare) is not { } members || (isInClass && isNegated))
+        {
+            return null;
+        }
+
+        return isInClass ? members : $"[{(isNegated ? "^" : "")}{members}]";
     }
 
     /// <summary>Properties that are several categories or ranges. Where ECMA-262 and Java differ, the wider set counts.</summary>

@@ -118,8 +118,12 @@ internal sealed class JsonRules(JsonElement source)
 
     public bool Has(string keyword) => Source.ValueKind == JsonValueKind.Object && Source.TryGetProperty(keyword, out _);
 
-    public static string Describe(JsonKinds kinds) => kinds == JsonKinds.All ? "any value" : kinds == JsonKinds.None ? "no value"
-        : (kinds.HasFlag(JsonKinds.Fraction) ? kinds | JsonKinds.Number : kinds).ToString().ToLowerInvariant().Replace(", ", " or ");
+    public static string Describe(JsonKinds kinds) => kinds switch
+    {
+        JsonKinds.All => "any value",
+        JsonKinds.None => "no value",
+        _ => (kinds.HasFlag(JsonKinds.Fraction) ? kinds | JsonKinds.Number : kinds).ToString().ToLowerInvariant().Replace(", ", " or "),
+    };
 }
 
 /// <summary>The rules for objects. A null <c>Additional</c> allows any other property.</summary>

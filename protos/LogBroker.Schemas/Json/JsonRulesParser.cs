@@ -79,9 +79,15 @@ internal sealed class JsonRulesParser(Deadline? deadline)
 
     private JsonRules? Schema(string keyword) => _keys.TryGetValue(keyword, out JsonElement json) ? Child(json, keyword) : null;
 
-    private JsonElement? Get(string keyword, JsonValueKind kind) => !_keys.TryGetValue(keyword, out JsonElement json) ? null
-        : json.ValueKind == kind ? json
-        : throw Invalid(keyword, $"a JSON {kind.ToString().ToLowerInvariant()}");
+    private JsonElement? Get(string keyword, JsonValueKind kind)
+    {
+        if (!_keys.TryGetValue(keyword, out JsonElement json))
+        {
+            return null;
+        }
+
+        return json.ValueKind == kind ? json : throw Invalid(keyword, $"a JSON {kind.ToString().ToLowerInvariant()}");
+    }
 
     private double? Number(string keyword) => Get(keyword, JsonValueKind.Number)?.GetDouble();
 
@@ -247,9 +253,13 @@ internal sealed class JsonRulesParser(Deadline? deadline)
             (JsonSchemaFile, int) key = (file, file.OffsetOf(at));
             if (!_members.TryGetValue(key, out Dictionary<string, JsonElement>? members))
             {
-                _members[key] = members = at.ValueKind == JsonValueKind.Object ? JsonInput.Properties(at)
-                    : at.ValueKind == JsonValueKind.Array ? at.EnumerateArray().Index().ToDictionary(i => $"{i.Index}", i => i.Item)
-                    : [];
+                members = at.ValueKind switch
+                {
+                    JsonValueKind.Object => JsonInput.Properties(at),
+                    JsonValueKind.Array => at.EnumerateArray().Index().ToDictionary(i => $"{i.Index}", i => i.Item),
+                    _ => [],
+                };
+                _members[key] = members;
             }
 
             if (!members.TryGetValue(step.Replace("~1", "/").Replace("~0", "~"), out at))

@@ -69,7 +69,10 @@ internal sealed class JsonSameness(Conflicts conflicts)
             if (!next.Differs)
             {
                 next.Differs = true;
-                next.Users.ForEach(pending.Enqueue);
+                foreach (var user in next.Users)
+                {
+                    pending.Enqueue(user);
+                }
             }
         }
     }

@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
+using LogBroker.Protocol;
 
 namespace LogBroker.Schemas;
 
@@ -24,7 +25,7 @@ internal sealed class JsonSchema : ParsedSchema
         Text = JsonInput.StoredText(_file.Root);
     }
 
-    public override SchemaType Type => SchemaType.Json;
+    public override SchemaFormat Type => SchemaFormat.Json;
 
     public override string Text { get; }
 
@@ -57,7 +58,11 @@ internal sealed class JsonSchema : ParsedSchema
 
     private protected override string? Decode(ReadOnlySpan<byte> payload, ReadOnlySpan<byte> indexes, bool isInHeader, ref JsonOutput json)
     {
-        payload = payload.StartsWith(Encoding.UTF8.Preamble) ? payload[3..] : payload;
+        if (payload.StartsWith(Encoding.UTF8.Preamble))
+        {
+            payload = payload[3..];
+        }
+
         if (!IsJson(payload))
         {
             return "the payload is not JSON in UTF-8, or nests deeper than the limit of 64";

@@ -35,15 +35,7 @@ internal sealed class JsonValidator(long steps, Deadline? deadline = null)
     private static Mismatch? Scalar(JsonRules rules, JsonElement value)
     {
         JsonKinds kind = JsonValues.KindOf(value);
-        string? expected = (rules.Kinds & kind) == 0 ? JsonRules.Describe(rules.Kinds)
-            : rules.Values?.ContainsKey(
-                JsonValues.Key(value)) == false ? $"one of {MessageText.List(rules.Values.Values.Select(MessageText.Of))}"
-            : kind == JsonKinds.String
-                && rules.Pattern?.IsMatch(value.GetString()!) == false ? $"the pattern {MessageText.Short(rules.Pattern.Text)}"
-            : (kind & JsonKinds.Number) != 0 && rules.MultipleOf is { } factor && !JsonValues.IsMultiple(value.GetDouble(), factor)
-                ? FormattableString.Invariant($"a multiple of {factor}")
-            : rules.Bounds.Where(b => (b.Kinds & kind) != 0 && !b.Admits(JsonValues.Measure(value))).Select(b => b.ToString())
-                .FirstOrDefault();
+        string? expected = FindUnmetRule(rules, value, kind);
         return expected is null ? null : Mismatch.Expected(expected, value);
     }
 
@@ -129,11 +121,41 @@ internal sealed class JsonValidator(long steps, Deadline? deadline = null)
                 return Mismatch.Expected("an item that is unique", item).At(index);
             }
 
-            contained += rules.Contains is { } contains && Check(contains, item) is null ? 1 : 0;
+            if (rules.Contains is { } contains && Check(contains, item) is null)
+            {
+                contained++;
+            }
         }
 
         return rules.Contains is not null && (contained < rules.ContainsMin || contained > rules.ContainsMax)
             ? new Mismatch($"{contained} items match \"contains\", which is {(contained < rules.ContainsMin ? "too few" : "too many")}")
             : null;
+    }
+
+    /// <summary>Describes what a value was expected to be; null if it is.</summary>
+    private static string? FindUnmetRule(JsonRules rules, JsonElement value, JsonKinds kind)
+    {
+        if ((rules.Kinds & kind) == 0)
+        {
+            return JsonRules.Describe(rules.Kinds);
+        }
+
+        if (rules.Values?.ContainsKey(JsonValues.Key(value)) == false)
+        {
+            return $"one of {MessageText.List(rules.Values.Values.Select(MessageText.Of))}";
+        }
+
+        if (kind == JsonKinds.String && rules.Pattern?.IsMatch(value.GetString()!) == false)
+        {
+            return $"the pattern {MessageText.Short(rules.Pattern.Text)}";
+        }
+
+        if ((kind & JsonKinds.Number) != 0 && rules.MultipleOf is { } factor && !JsonValues.IsMultiple(value.GetDouble(), factor))
+        {
+            return FormattableString.Invariant($"a multiple of {factor}");
+        }
+
+        return rules.Bounds.Where(b => (b.Kinds & kind) != 0 && !b.Admits(JsonValues.Measure(value))).Select(b => b.ToString())
+            .FirstOrDefault();
     }
 }

@@ -281,7 +281,8 @@ internal ref struct ProtoDecoder
                 json.Write("null"u8);
                 return null;
             default:
-                (long seconds, int nanos) = ((long)Bits(first, WireType.Varint), (int)Bits(_slots[lists + 1].Next, WireType.Varint));
+                long seconds = (long)Bits(first, WireType.Varint);
+                int nanos = (int)Bits(_slots[lists + 1].Next, WireType.Varint);
                 return ProtoTimes.TryWrite(type.Form, seconds, nanos, ref json) ? null : Fields(type, lists, depth, ref json);
         }
     }

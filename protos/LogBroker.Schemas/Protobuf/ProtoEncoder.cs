@@ -141,7 +141,8 @@ internal static class ProtoEncoder
             return Mismatch.Expected($"an object for {map}", value);
         }
 
-        (ProtoField key, ProtoField item) = (map.Message!.Fields[0], map.Message.Fields[1]);
+        ProtoField key = map.Message!.Fields[0];
+        ProtoField item = map.Message.Fields[1];
         var entry = new ArrayBufferWriter<byte>();
         foreach (JsonProperty property in value.EnumerateObject())
         {
@@ -231,9 +232,12 @@ internal static class ProtoEncoder
             FieldType.Int64 or FieldType.Sint64 or FieldType.Sfixed64 => (long.MinValue, (ulong)long.MaxValue),
             _ => (int.MinValue, (ulong)int.MaxValue),
         };
-        return !JsonScalars.TryGetInteger(value, min, max, allowsString: true, out Int128 number) ? null
-            : field.Type is FieldType.Sint32 or FieldType.Sint64 ? (ulong)((number << 1) ^ (number >> 127))
-            : (ulong)number;
+        if (!JsonScalars.TryGetInteger(value, min, max, allowsString: true, out Int128 number))
+        {
+            return null;
+        }
+
+        return field.Type is FieldType.Sint32 or FieldType.Sint64 ? (ulong)((number << 1) ^ (number >> 127)) : (ulong)number;
     }
 
     private static void WriteTag(int number, WireType wire, ArrayBufferWriter<byte> output) =>

@@ -76,7 +76,11 @@ internal sealed class ProtoMessage(string fullName, string localName, Descriptor
     public int IndexOf(int number) =>
         (uint)(number - 1) < (uint)_numbers.Length && _numbers[number - 1] == number ? number - 1 : _numbers.AsSpan().BinarySearch(number);
 
-    public ProtoField? Field(int number) => IndexOf(number) is >= 0 and var index ? Fields[index] : null;
+    public ProtoField? Field(int number)
+    {
+        int index = IndexOf(number);
+        return index >= 0 ? Fields[index] : null;
+    }
 }
 
 /// <summary>A field or an extension with its type resolved.</summary>

@@ -149,7 +149,12 @@ internal sealed partial class ProtoSource : TextReader
             throw Invalid($"a message or file has more than the limit of {DeclarationsMax} declarations");
         }
 
-        if ((_pairs += !isEnum || _tokens is ["reserved", ..] ? earlier : 0) > PairsMax)
+        if (!isEnum || _tokens is ["reserved", ..])
+        {
+            _pairs += earlier;
+        }
+
+        if (_pairs > PairsMax)
         {
             throw Invalid($"the file exceeds the limit of {PairsMax} pairs of declarations in one scope; move large types to other files");
         }

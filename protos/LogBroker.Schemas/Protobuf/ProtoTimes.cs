@@ -21,10 +21,12 @@ internal static class ProtoTimes
             return false;
         }
 
-        (int fraction, int places) = (Math.Abs(nanos), 9);
+        int fraction = Math.Abs(nanos);
+        int places = 9;
         while (places > 0 && fraction % 1000 == 0)
         {
-            (fraction, places) = (fraction / 1000, places - 3);
+            fraction = fraction / 1000;
+            places -= 3;
         }
 
         if (form == ProtoForm.Timestamp)

@@ -209,7 +209,14 @@ internal sealed class ProtoTypes
         if (type is not null)
         {
             field.TypeName = "." + (message?.FullName ?? ((ProtoEnum)type).FullName);
-            field.Type = message is null ? FieldType.Enum : field.Type == FieldType.Group ? FieldType.Group : FieldType.Message;
+            if (message is null)
+            {
+                field.Type = FieldType.Enum;
+            }
+            else if (field.Type != FieldType.Group)
+            {
+                field.Type = FieldType.Message;
+            }
         }
         else if (!field.HasType || !Enum.IsDefined(field.Type) || field.Type is FieldType.Message or FieldType.Enum or FieldType.Group)
         {

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using LogBroker.Protocol;
 
 namespace LogBroker.Schemas;
 
@@ -11,16 +12,18 @@ internal static class ProtoWire
     public static bool TryReadField(ReadOnlySpan<byte> bytes, scoped ref int at, out WireField field, int depth = 0)
     {
         field = default;
-        if (!WireBytes.TryReadVarint(bytes, ref at, out ulong tag) || tag is < 8 or > uint.MaxValue)
+        if (!Varint.TryReadUnsigned(bytes, ref at, out ulong tag) || tag is < 8 or > uint.MaxValue)
         {
             return false;
         }
 
-        (int number, var wire, int start) = ((int)(tag >> 3), (WireType)(tag & 7), at);
+        int number = (int)(tag >> 3);
+        var wire = (WireType)(tag & 7);
+        int start = at;
         switch (wire)
         {
             case WireType.Sized:
-                if (!WireBytes.TryReadVarint(bytes, ref at, out ulong length) || length > (ulong)(bytes.Length - at))
+                if (!Varint.TryReadUnsigned(bytes, ref at, out ulong length) || length > (ulong)(bytes.Length - at))
                 {
                     return false;
                 }
@@ -53,7 +56,7 @@ internal static class ProtoWire
     {
         if (wire == WireType.Varint)
         {
-            return WireBytes.TryReadVarint(bytes, ref at, out bits);
+            return Varint.TryReadUnsigned(bytes, ref at, out bits);
         }
 
         int size = wire == WireType.Fixed32 ? sizeof(uint) : sizeof(ulong);

@@ -20,14 +20,14 @@ internal sealed class ProtobufSchema : ParsedSchema
         Text = ProtoParser.FromBase64(text) is { } descriptor
             ? new ProtoPrinter(Link(descriptor), ProtoStyle.Text).Print()
             : text.Replace("\r\n", "\n", StringComparison.Ordinal);
-        SchemaBounds.Check(SchemaType.Protobuf, Text, []);
+        SchemaBounds.Check(SchemaFormat.Protobuf, Text, []);
         _types = Link(ProtoParser.FromText(Text));
         _canonical = SHA256.HashData(Encoding.UTF8.GetBytes(new ProtoPrinter(_types, ProtoStyle.Equality).Print()));
         // Clients name the file themselves; this is the name that Confluent's registry returns.
         _types.File.Name = "default";
     }
 
-    public override SchemaType Type => SchemaType.Protobuf;
+    public override SchemaFormat Type => SchemaFormat.Protobuf;
 
     public override string Text { get; }
 

@@ -45,8 +45,9 @@ native()
 
 analyzed()
 {
-    dotnet build "$project" -c Release -p:PublishAot=false -p:IsAotCompatible=true --artifacts-path "$work/build" -o "$work/program" \
-        > "$work/build.log" 2>&1 || { tail -n 20 "$work/build.log"; fail "building with the trim and AOT analyzers, see above"; }
+    dotnet build "$project" -c Release -p:PublishAot=false -p:IsAotCompatible=true -p:RunAnalyzers=true \
+        --artifacts-path "$work/build" -o "$work/program" > "$work/build.log" 2>&1 \
+        || { tail -n 20 "$work/build.log"; fail "building with the trim and AOT analyzers, see above"; }
     echo "PASS aot-smoke analyzers: no trim or AOT warning"
 }
 

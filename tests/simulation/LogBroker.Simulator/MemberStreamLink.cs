@@ -55,7 +55,6 @@ internal sealed class MemberStreamLink(Clients clients, SimGroup group, string m
 
     public NodeId Node => to;
 
-    /// <inheritdoc/>
     public bool IsOver { get; private set; }
 
     private long NowTicks => clients.Cluster.Scheduler.NowTicks;
@@ -89,7 +88,6 @@ internal sealed class MemberStreamLink(Clients clients, SimGroup group, string m
         });
     }
 
-    /// <inheritdoc/>
     public void Close(bool isSilent = false)
     {
         IsOver = true;

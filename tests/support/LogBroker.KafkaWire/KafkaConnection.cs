@@ -132,7 +132,6 @@ public sealed class KafkaConnection : IAsyncDisposable
         return frame;
     }
 
-    /// <inheritdoc/>
     public ValueTask DisposeAsync()
     {
         _stream.Dispose();

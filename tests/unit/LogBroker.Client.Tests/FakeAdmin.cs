@@ -9,14 +9,14 @@ internal static class FakeAdmin
 {
     public static void Add(GrpcServices services, FakeBroker broker)
     {
-        services.Unary(ServerMethods.CreateTopic, async (request, context) =>
+        services.Unary(TopicMethods.CreateTopic, async (request, context) =>
         {
             await broker.AwakeAsync(context);
             return Create(broker, request);
         });
-        services.Unary(ServerMethods.GetTopic, (request, _) => Task.FromResult(Describe(broker, request.Name)));
-        services.Unary(ServerMethods.ListTopics, (request, _) => Task.FromResult(List(broker, request)));
-        services.Unary(ServerMethods.UpdateTopic, (request, _) =>
+        services.Unary(TopicMethods.GetTopic, (request, _) => Task.FromResult(Describe(broker, request.Name)));
+        services.Unary(TopicMethods.ListTopics, (request, _) => Task.FromResult(List(broker, request)));
+        services.Unary(TopicMethods.UpdateTopic, (request, _) =>
         {
             Topic topic = Describe(broker, request.Name);
             topic.Config.Add(request.Set.Select(s => new ConfigEntry
@@ -27,7 +27,7 @@ internal static class FakeAdmin
             }));
             return Task.FromResult(topic);
         });
-        services.Unary(ServerMethods.AddPartitions, (request, _) =>
+        services.Unary(TopicMethods.AddPartitions, (request, _) =>
         {
             Describe(broker, request.Name);
             while (broker.Partitions(request.Name).Count < request.Partitions)
@@ -37,7 +37,7 @@ internal static class FakeAdmin
 
             return Task.FromResult(Describe(broker, request.Name));
         });
-        services.Unary(ServerMethods.DeleteTopic, (request, _) =>
+        services.Unary(TopicMethods.DeleteTopic, (request, _) =>
         {
             broker.RequireController();
             Topic topic = Describe(broker, request.Name);
@@ -45,7 +45,7 @@ internal static class FakeAdmin
             broker.LoseAnswerOnce();
             return Task.FromResult(new DeleteTopicResponse { TopicId = topic.TopicId });
         });
-        services.Unary(ServerMethods.DeleteRecords, (request, _) =>
+        services.Unary(TopicMethods.DeleteRecords, (request, _) =>
         {
             var response = new DeleteRecordsResponse();
             broker.RequireLeader(request.Partitions[0].Partition);
@@ -58,8 +58,8 @@ internal static class FakeAdmin
 
             return Task.FromResult(response);
         });
-        services.Unary(ServerMethods.GetStatus, (_, _) => Task.FromResult(Status(broker)));
-        services.Unary(ServerMethods.ListConfig, (_, _) =>
+        services.Unary(ClusterMethods.GetStatus, (_, _) => Task.FromResult(Status(broker)));
+        services.Unary(ClusterMethods.ListConfig, (_, _) =>
         {
             var response = new ListConfigResponse();
             response.Entries.Add(new Protocol.V1.NodeConfigEntry { Key = "Node:Id", Value = "1", Origin = "default" });

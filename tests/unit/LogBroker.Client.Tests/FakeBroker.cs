@@ -126,12 +126,12 @@ internal sealed partial class FakeBroker : IAsyncDisposable
     public async Task StartAsync()
     {
         var services = new GrpcServices();
-        services.Unary(ServerMethods.GetMetadata, async (request, context) =>
+        services.Unary(ClusterMethods.GetMetadata, async (request, context) =>
         {
             await AwakeAsync(context);
             return Metadata(request);
         });
-        services.Unary(ServerMethods.InitProducer, async (request, context) =>
+        services.Unary(ProducerMethods.InitProducer, async (request, context) =>
         {
             await AwakeAsync(context);
             RequireController();
@@ -139,33 +139,33 @@ internal sealed partial class FakeBroker : IAsyncDisposable
                 ? InitProducer(request)
                 : throw Error(ProducerIdRefusal, $"no producer id: {ProducerIdRefusal}");
         });
-        services.Unary(ServerMethods.ListOffsets, async (request, context) =>
+        services.Unary(ConsumerMethods.ListOffsets, async (request, context) =>
         {
             await AwakeAsync(context);
             return ListOffsets(request);
         });
         services.Unary(
-            Method.Create(ConsumerReflection.Descriptor.Services[0], "Fetch", FetchRequest.Parser, FetchResponse.Parser),
+            ConsumerMethods.Fetch,
             async (request, context) =>
             {
                 await AwakeAsync(context);
                 return await FetchAsync(request, context);
             });
         services.Duplex(
-            Method.Create(ConsumerReflection.Descriptor.Services[0], "StreamFetch", StreamFetchRequest.Parser, FetchResponse.Parser),
+            ConsumerMethods.StreamFetch,
             (requests, responses, context) => StreamRefusal is { } code
                 ? throw new RpcException(new Status(code, "no streams"))
                 : new FakeFetchStream(this, context).RunAsync(requests, responses));
         services.Duplex(
-            Method.Create(ProducerReflection.Descriptor.Services[0], "Produce", ProduceRequest.Parser, ProduceResponse.Parser),
+            ProducerMethods.Produce,
             ProduceAsync);
         services.ServerStreaming(
-            Method.Create(ConsumerReflection.Descriptor.Services[0], "Search", SearchRequest.Parser, SearchResponse.Parser),
+            ConsumerMethods.Search,
             (_, responses, _) => HasSearch
                 ? responses.WriteAsync(new SearchResponse { Done = true })
                 : throw new RpcException(new Status(StatusCode.Unimplemented, "no search")));
         services.ServerStreaming(
-            Method.Create(ConsumerReflection.Descriptor.Services[0], "Query", SearchRequest.Parser, SearchResponse.Parser),
+            ConsumerMethods.Query,
             (_, responses, _) => HasQuery
                 ? responses.WriteAsync(new SearchResponse { Done = true })
                 : throw new RpcException(new Status(StatusCode.Unimplemented, "no query")));

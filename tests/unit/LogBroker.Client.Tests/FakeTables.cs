@@ -11,7 +11,7 @@ internal static class FakeTables
 
     public static void Add(GrpcServices services, FakeBroker broker)
     {
-        services.Unary(GroupMethods.TableGet, (request, _) =>
+        services.Unary(TableMethods.Get, (request, _) =>
         {
             FakePartition partition = Find(broker, request.Topic, request.Partition, request.AllowFollower);
             if (request.Keys.Count > broker.TableKeysMax)
@@ -25,7 +25,7 @@ internal static class FakeTables
                 ?? new Protocol.V1.TableEntry { Key = k, Offset = -1 }));
             return Task.FromResult(response);
         });
-        services.ServerStreaming(GroupMethods.TableScan, async (request, responses, _) =>
+        services.ServerStreaming(TableMethods.Scan, async (request, responses, _) =>
         {
             FakePartition partition = Find(broker, request.Topic, request.Partition, request.AllowFollower);
             Protocol.V1.TableEntry[] found =

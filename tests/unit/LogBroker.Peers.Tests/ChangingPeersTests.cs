@@ -3,7 +3,8 @@ using System.Net.Sockets;
 using LogBroker.Protocol;
 using LogBroker.Replication;
 using LogBroker.Rpc;
-using LogBroker.Server;
+using LogBroker.Server.Peers;
+using LogBroker.Server.Security;
 
 namespace LogBroker.Peers.Tests;
 

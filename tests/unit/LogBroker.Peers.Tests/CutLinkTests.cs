@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using LogBroker.Rpc;
-using LogBroker.Server;
+using LogBroker.Server.Peers;
 
 namespace LogBroker.Peers.Tests;
 

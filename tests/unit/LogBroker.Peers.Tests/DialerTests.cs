@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 using LogBroker.Replication;
 using LogBroker.Rpc;
 using LogBroker.Rpc.Server;
-using LogBroker.Server;
+using LogBroker.Server.Peers;
 using LogBroker.TestTools;
 using Wire = LogBroker.Protocol.Peer.V1;
 

@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 using LogBroker.Raft;
 using LogBroker.Replication;
 using LogBroker.Rpc;
-using LogBroker.Server;
+using LogBroker.Server.Peers;
 using Wire = LogBroker.Protocol.Peer.V1;
 
 namespace LogBroker.Peers.Tests;

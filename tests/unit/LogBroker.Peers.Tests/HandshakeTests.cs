@@ -2,7 +2,8 @@ using Google.Protobuf;
 using LogBroker.Protocol;
 using LogBroker.Replication;
 using LogBroker.Rpc;
-using LogBroker.Server;
+using LogBroker.Server.Peers;
+using LogBroker.Server.Security;
 using Microsoft.Extensions.Time.Testing;
 using Wire = LogBroker.Protocol.Peer.V1;
 

@@ -1,6 +1,6 @@
 using LogBroker.Protocol;
 using LogBroker.Replication;
-using LogBroker.Server;
+using LogBroker.Server.Peers;
 
 namespace LogBroker.Peers.Tests;
 

@@ -1,7 +1,8 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using LogBroker.Replication;
-using LogBroker.Server;
+using LogBroker.Server.Peers;
+using LogBroker.Server.Security;
 using LogBroker.TestTools;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;

@@ -64,9 +64,8 @@ public sealed class ProtocolViolationTests : IAsyncLifetime
     public async Task The_peer_port_has_nothing_but_links()
     {
         await using var channel = GrpcChannel.ForAddress("http://" + Node.Address);
-        var listTopics = Method.Create(
-            TopicsReflection.Descriptor.Services[0], "ListTopics", ListTopicsRequest.Parser, ListTopicsResponse.Parser);
-        var refused = await Assert.ThrowsAsync<RpcException>(async () => await channel.Unary(listTopics, new ListTopicsRequest()));
+        var refused = await Assert.ThrowsAsync<RpcException>(
+            async () => await channel.Unary(TopicMethods.ListTopics, new ListTopicsRequest()));
         Assert.Equal(StatusCode.Unimplemented, refused.StatusCode);
     }
 

@@ -4,7 +4,8 @@ using Google.Protobuf.WellKnownTypes;
 using LogBroker.Protocol;
 using LogBroker.Replication;
 using LogBroker.Rpc;
-using LogBroker.Server;
+using LogBroker.Server.Peers;
+using LogBroker.Server.Security;
 using Wire = LogBroker.Protocol.Peer.V1;
 
 namespace LogBroker.Peers.Tests;

@@ -2,7 +2,8 @@ using System.Collections.Concurrent;
 using System.Net;
 using LogBroker.Protocol;
 using LogBroker.Replication;
-using LogBroker.Server;
+using LogBroker.Server.Peers;
+using LogBroker.Server.Security;
 using LogBroker.Testing;
 
 namespace LogBroker.Peers.Tests;

@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Raft.Tests;
 
 /// <summary>
-/// Mistakes that other implementations of Raft made, each with the steps that would show it here. Those about changes of the voters are
-/// the scripts S29 to S47.
+/// Mistakes that other implementations of Raft made, where a script cannot show them. The others are scripts of
+/// <see cref="ScriptTests"/> and <see cref="RegressionScriptTests"/>.
 /// </summary>
 public sealed class KnownBugTests
 {
@@ -13,37 +13,13 @@ public sealed class KnownBugTests
     private static readonly NodeId C = new(3);
 
     [Fact]
-    public void RecordsOfEarlierEpochsAreNotCommittedByCounting()
-    {
-        Script.Passes("Figure8");
-        Script.Passes("S3_CountWithoutMarker");
-    }
-
-    [Fact]
     public void EpochAndVoteAreOneValueAndStoredBeforeTheReply()
     {
-        Script.Passes("S7_VoteNotDurable");
-        Script.Passes("NothingIsToldBeforeItIsStored");
         var core = Core(C);
         core.Receive(From(A), new VoteRequest(new Epoch(4), LogPosition.Zero, false, true));
         RaftReady ready = core.TakeReady();
         Assert.Equal(new HardState(new Epoch(4), A, Replica.DirectoryOf(A, 1)), ready.Persist);
         Assert.Empty(ready.Messages);
-    }
-
-    [Fact]
-    public void NothingCountsBeforeItsFsync()
-    {
-        Script.Passes("S1_AckBeforeLeaderFsync");
-        Script.Passes("S2_CountAppended");
-    }
-
-    /// <summary>NATS#6944: a follower that is catching up is far ahead by offset, in an older epoch.</summary>
-    [Fact]
-    public void AFollowerThatIsCatchingUpIsNotCounted()
-    {
-        Script.Passes("S4_CountWithoutDurableMarker_WithARecord");
-        Script.Passes("ACatchingUpFollowerIsNotCounted");
     }
 
     [Fact]
@@ -56,40 +32,6 @@ public sealed class KnownBugTests
         core.OnLeaderClaim(B, new Epoch(6));
         Assert.Equal(new Epoch(7), core.Epoch);
         Assert.All(core.TakeReady().Messages, m => Assert.Equal(new Epoch(7), m.Message.Epoch));
-        Script.Passes("S10_TruncateKeepsEqualMarkers");
-    }
-
-    [Fact]
-    public void OldResultsCutNothing()
-    {
-        Script.Passes("S13_ResponseOffsetOnly");
-        Script.Passes("ACopyOfItemsIsDropped");
-    }
-
-    [Fact]
-    public void WhatIsCountedNeverFalls() => Script.Passes("ReportsOutOfOrder");
-
-    [Fact]
-    public void ALeaderVotesForNobodyInItsEpoch()
-    {
-        Script.Passes("ALeaderVotesForNobody");
-        Script.Passes("S23_WipedVotesAtOnce");
-    }
-
-    [Fact]
-    public void AnOldLeaderCountsNothingMore() => Script.Passes("AnOldLeaderCountsNothingMore");
-
-    [Fact]
-    public void ALeaderThatRestartsTakesAHigherEpoch() => Script.Passes("S8_ReleadSameEpoch");
-
-    [Fact]
-    public void APartialPartitionChangesNoLeader() => Script.Passes("APartialPartitionChangesNoLeader");
-
-    [Fact]
-    public void AStuckCandidateIsFreedAndAnIsolatedLeaderResigns()
-    {
-        Script.Passes("AStuckCandidateIsFreed");
-        Script.Passes("ALeaderWithoutAMajorityResigns");
     }
 
     /// <summary>Of a new leader the high watermark may be below what was shown before; it says so until its epoch is reached.</summary>
@@ -105,23 +47,6 @@ public sealed class KnownBugTests
         Assert.True(world["A"].Core.KnowsHighWatermark);
     }
 
-    [Fact]
-    public void OnlyEchoesConfirmThatALeaderIsInOffice()
-    {
-        Script.Passes("ARoundIsConfirmedByAMajority");
-        Script.Passes("AnEchoKeepsALeaderInOffice");
-    }
-
-    [Fact]
-    public void Fault33_AResetThatIsCutShortIsBegunAgain()
-    {
-        Script.Passes("AResetIsCutShort");
-        Script.Passes("S18_ResetWithoutRepeatedMarker");
-    }
-
-    [Fact]
-    public void AFollowerBehindTheLogStartIsNotStuck() => Script.Passes("AParkedFollowerIsReset");
-
     /// <summary>A flush that a cut overtook is not reported by a driver; if it were, it would be found out.</summary>
     [Fact]
     public void AFlushOfWhatWasCutIsABreach()
@@ -135,14 +60,6 @@ public sealed class KnownBugTests
         Assert.True(world["A"].Core.AppendedPosition > cut);
         var gone = new LogPosition(new Epoch(2), cut.Offset);
         Assert.Throws<InvariantViolationException>(() => world["A"].Core.Flushed(gone));
-        Script.Passes("ACutTakesItsTime");
-    }
-
-    [Fact]
-    public void TheTableIsCutWithTheLog()
-    {
-        Script.Passes("S9_TruncateDropsEqualMarkers");
-        Script.Passes("ElectionsBackToBack");
     }
 
     private static RaftSender From(NodeId node) => new(node, Replica.DirectoryOf(node, 1));

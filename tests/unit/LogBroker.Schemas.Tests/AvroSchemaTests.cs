@@ -1,3 +1,4 @@
+using LogBroker.Protocol;
 using static LogBroker.Schemas.Tests.Samples;
 
 namespace LogBroker.Schemas.Tests;
@@ -146,10 +147,10 @@ public sealed class AvroSchemaTests
     [InlineData("FULL_TRANSITIVE", "'long'", "version 1 writes float")]
     public void A_level_selects_the_direction_and_the_versions(string name, string next, string? expected)
     {
-        Assert.True(Compatibility.TryParseLevel(name, out CompatibilityLevel level));
-        Assert.Equal(name.ToUpperInvariant(), level.Name());
+        SchemaCompatibility level = Assert.NotNull(RegistryNames.FindLevel(name));
+        Assert.Equal(name.ToUpperInvariant(), RegistryNames.Of(level));
         Assert.Empty(level.Check(AvroOf(next), []));
-        IReadOnlyList<string> messages = level.Check(AvroOf(next), [(1, AvroOf("'float'")), (4, AvroOf("'long'"))]);
+        IReadOnlyList<string> messages = level.Check(AvroOf(next), [(4, AvroOf("'long'")), (1, AvroOf("'float'"))]);
         Assert.Equal(expected is null ? 0 : 1, messages.Count);
         Assert.All(messages, message => Assert.Contains(expected!, message));
     }

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using LogBroker.Protocol;
 using LogBroker.Schemas.Tests.Legacy;
 using LogBroker.Schemas.Tests.Shop;
 
@@ -16,11 +17,11 @@ public sealed partial class FuzzTests
         "\"type\"", "\"$ref\"", "\"not\"", "\"anyOf\"", "\"default\"", "\"\\u0000\"", "group", "map", "oneof", "extend", ".", "(", "<",
     ];
 
-    public static TheoryData<SchemaType> Types => [.. Enum.GetValues<SchemaType>()];
+    public static TheoryData<SchemaFormat> Types => [.. Enum.GetValues<SchemaFormat>()];
 
     [Theory]
     [MemberData(nameof(Types))]
-    public void A_mutated_schema_is_refused_or_works(SchemaType type)
+    public void A_mutated_schema_is_refused_or_works(SchemaFormat type)
     {
         (string text, string record) = Samples.Of(type);
         var original = ParsedSchema.Parse(type, text);
@@ -36,14 +37,14 @@ public sealed partial class FuzzTests
         {
             byte[] bytes = (random.Next(2) == 0 ? ShopReflection.Descriptor : LegacyReflection.Descriptor).SerializedData.ToByteArray();
             bytes[random.Next(bytes.Length)] = (byte)random.Next(random.Next(2) == 0 ? 20 : 128);
-            return TryUse(SchemaType.Protobuf, Convert.ToBase64String(bytes), original, "{}");
+            return TryUse(SchemaFormat.Protobuf, Convert.ToBase64String(bytes), original, "{}");
         });
         Assert.InRange(accepted, 20, TestEffort.Seeds(1900));
     }
 
     [Theory]
     [MemberData(nameof(Types))]
-    public void A_mutated_payload_gives_valid_JSON_or_a_reason_within_the_limit(SchemaType type)
+    public void A_mutated_payload_gives_valid_JSON_or_a_reason_within_the_limit(SchemaFormat type)
     {
         var schema = ParsedSchema.Parse(type, Samples.Of(type).Text);
         byte[] valid = schema.Bytes(Samples.Of(type).Record);
@@ -64,7 +65,7 @@ public sealed partial class FuzzTests
 
     [Theory]
     [MemberData(nameof(Types))]
-    public void A_mutated_value_is_refused_or_survives_a_round_trip(SchemaType type)
+    public void A_mutated_value_is_refused_or_survives_a_round_trip(SchemaFormat type)
     {
         var schema = ParsedSchema.Parse(type, Samples.Of(type).Text);
         int accepted = Count(3000, random =>
@@ -92,7 +93,7 @@ public sealed partial class FuzzTests
         }
     });
 
-    private static bool TryUse(SchemaType type, string text, ParsedSchema original, string record)
+    private static bool TryUse(SchemaFormat type, string text, ParsedSchema original, string record)
     {
         ParsedSchema schema;
         try
@@ -109,7 +110,7 @@ public sealed partial class FuzzTests
         Assert.Equal(schema.LookupKey(), stored.LookupKey());
         Assert.Equal(schema.FindFault(), stored.FindFault());
         Assert.Empty(schema.CheckReads(stored));
-        _ = CompatibilityLevel.Full.Check(schema, [(1, original)]);
+        _ = SchemaCompatibility.Full.Check(schema, [(1, original)]);
         _ = schema.Show(TryEncode(schema, record) ?? original.Bytes(record));
         return true;
     }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using LogBroker.Protocol;
 using static LogBroker.Schemas.Tests.Samples;
 
 namespace LogBroker.Schemas.Tests;
@@ -91,7 +92,7 @@ public sealed class LimitTests
         ParsedSchema wide =
             JsonOf("{'properties':{" + Times(10_000, i => $"'p{i}':{{'type':['null','string'],'maxLength':9}},") + "'z':{}}}");
         Assert.Empty(wide.CheckReads(JsonOf(wide.Text)));
-        Assert.Equal(SchemaType.Protobuf, ProtoOf($"enum E {{ {Times(20_000, i => $"V{i} = {i};")} }}").Type);
+        Assert.Equal(SchemaFormat.Protobuf, ProtoOf($"enum E {{ {Times(20_000, i => $"V{i} = {i};")} }}").Type);
         string numbers = $"[{Times(300_000, i => $"{i},")}0]";
         ParsedSchema avro = AvroOf("{'type':'array','items':'int'}");
         Assert.Equal(numbers, avro.Show(avro.Bytes(numbers)));
@@ -100,10 +101,10 @@ public sealed class LimitTests
     }
 
     [Theory]
-    [InlineData(SchemaType.Avro)]
-    [InlineData(SchemaType.Protobuf)]
-    [InlineData(SchemaType.Json)]
-    public void Decoding_allocates_nothing_per_record(SchemaType type)
+    [InlineData(SchemaFormat.Avro)]
+    [InlineData(SchemaFormat.Protobuf)]
+    [InlineData(SchemaFormat.Json)]
+    public void Decoding_allocates_nothing_per_record(SchemaFormat type)
     {
         var schema = ParsedSchema.Parse(type, Of(type).Text);
         byte[] payload = schema.Bytes(Of(type).Record);

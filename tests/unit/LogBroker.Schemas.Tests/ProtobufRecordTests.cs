@@ -51,7 +51,7 @@ public sealed class ProtobufRecordTests
             """);
         Assert.Equal([0, 0x1b, 8, 0, 0x1c], schema.Bytes("{'b':0,'m':{'a':0}}"));
         Assert.Equal(Quoted("{'b':0,'m':{'a':0,'b':0}}"), schema.Show([0, 0x1b, 8, 0, 0x1c]));
-        Assert.Equal(schema.EqualityKey(false), ParsedSchema.Parse(SchemaType.Protobuf, schema.Serialized).EqualityKey(false));
+        Assert.Equal(schema.EqualityKey(false), ParsedSchema.Parse(SchemaFormat.Protobuf, schema.Serialized).EqualityKey(false));
     }
 
     [Fact]

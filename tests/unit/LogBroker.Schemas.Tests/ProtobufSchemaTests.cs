@@ -1,4 +1,5 @@
 using Google.Protobuf.Reflection;
+using LogBroker.Protocol;
 using LogBroker.Schemas.Tests.Legacy;
 using LogBroker.Schemas.Tests.Options;
 using LogBroker.Schemas.Tests.Shop;
@@ -15,10 +16,10 @@ public sealed class ProtobufSchemaTests
     {
         FileDescriptor compiled = isProto3 ? ShopReflection.Descriptor : LegacyReflection.Descriptor;
         ParsedSchema text = ProtoOf(isProto3 ? Samples.Shop : Samples.Legacy);
-        var descriptor = ParsedSchema.Parse(SchemaType.Protobuf, compiled.SerializedData.ToBase64());
+        var descriptor = ParsedSchema.Parse(SchemaFormat.Protobuf, compiled.SerializedData.ToBase64());
         Assert.Equal(text.EqualityKey(false), descriptor.EqualityKey(false));
         Assert.Equal(text.EqualityKey(false), ProtoOf(descriptor.Text).EqualityKey(false));
-        Assert.Equal(text.EqualityKey(false), ParsedSchema.Parse(SchemaType.Protobuf, text.Serialized).EqualityKey(false));
+        Assert.Equal(text.EqualityKey(false), ParsedSchema.Parse(SchemaFormat.Protobuf, text.Serialized).EqualityKey(false));
 
         // Google's library accepts the descriptor, and finds the nested messages at their positions.
         FileDescriptor rebuilt = FileDescriptor.BuildFromByteStrings(
@@ -47,7 +48,7 @@ public sealed class ProtobufSchemaTests
     public void G20_a_file_is_found_by_its_descriptor_however_it_spells_its_options()
     {
         ParsedSchema text = ProtoOf(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "options.proto")));
-        var descriptor = ParsedSchema.Parse(SchemaType.Protobuf, OptionsReflection.Descriptor.SerializedData.ToBase64());
+        var descriptor = ParsedSchema.Parse(SchemaFormat.Protobuf, OptionsReflection.Descriptor.SerializedData.ToBase64());
         Assert.True(text.LookupKey() == descriptor.LookupKey(), descriptor.Text);
     }
 
@@ -72,7 +73,7 @@ public sealed class ProtobufSchemaTests
     public void G8_a_printed_descriptor_declares_the_map_entries_that_come_before_a_nested_message()
     {
         ParsedSchema file = ProtoOf("message E { map<string, int32> m = 1; message Paid {} map<string, int32> n = 2; }");
-        string printed = ParsedSchema.Parse(SchemaType.Protobuf, file.Serialized).Text;
+        string printed = ParsedSchema.Parse(SchemaFormat.Protobuf, file.Serialized).Text;
         Assert.Matches(@"(?s)message MEntry \{\s+option map_entry = true;.*message Paid.*map<string, int32> n = 2", printed);
     }
 
@@ -102,7 +103,7 @@ public sealed class ProtobufSchemaTests
 
     [Fact]
     public void Text_keeps_its_comments_and_loses_its_mark_and_carriage_returns() => Assert.Equal(
-        "syntax = \"proto3\";\n// why\n", ParsedSchema.Parse(SchemaType.Protobuf, "\ufeffsyntax = \"proto3\";\r\n// why\r\n").Text);
+        "syntax = \"proto3\";\n// why\n", ParsedSchema.Parse(SchemaFormat.Protobuf, "\ufeffsyntax = \"proto3\";\r\n// why\r\n").Text);
 
     [Fact]
     public void G9_common_imports_are_built_in()

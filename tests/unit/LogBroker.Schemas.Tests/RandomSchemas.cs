@@ -1,3 +1,5 @@
+using LogBroker.Protocol;
+
 namespace LogBroker.Schemas.Tests;
 
 /// <summary>Writes valid schemas with recursion, unions and nested types. JSON is written with ' in place of ".</summary>
@@ -8,10 +10,10 @@ internal sealed class RandomSchemas(Random random)
     private readonly List<string> _avroNames = [];
     private int _names;
 
-    public string Of(SchemaType type) => type switch
+    public string Of(SchemaFormat type) => type switch
     {
-        SchemaType.Avro => Samples.Quoted(AvroRecord(depth: 3)),
-        SchemaType.Protobuf => ProtoFile(),
+        SchemaFormat.Avro => Samples.Quoted(AvroRecord(depth: 3)),
+        SchemaFormat.Protobuf => ProtoFile(),
         _ => Samples.Quoted(JsonFile(["anyOf", "oneOf", "allOf"])),
     };
 

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using LogBroker.Protocol;
 
 namespace LogBroker.Schemas.Tests;
 
@@ -47,19 +48,19 @@ internal static class Samples
     public static string Quoted(string json) => json.Replace('\'', '"');
 
     public static ParsedSchema AvroOf(string json, params SchemaReference[] references) =>
-        ParsedSchema.Parse(SchemaType.Avro, Quoted(json), references);
+        ParsedSchema.Parse(SchemaFormat.Avro, Quoted(json), references);
 
     public static ParsedSchema JsonOf(string json, params SchemaReference[] references) =>
-        ParsedSchema.Parse(SchemaType.Json, Quoted(json), references);
+        ParsedSchema.Parse(SchemaFormat.Json, Quoted(json), references);
 
     /// <summary>Parses a file, which is proto3 unless it says otherwise.</summary>
     public static ParsedSchema ProtoOf(string text, params SchemaReference[] references) => ParsedSchema.Parse(
-        SchemaType.Protobuf, text.StartsWith("syntax") || text.StartsWith("edition") ? text : "syntax = 'proto3'; " + text, references);
+        SchemaFormat.Protobuf, text.StartsWith("syntax") || text.StartsWith("edition") ? text : "syntax = 'proto3'; " + text, references);
 
-    public static (string Text, string Record) Of(SchemaType type) => type switch
+    public static (string Text, string Record) Of(SchemaFormat type) => type switch
     {
-        SchemaType.Avro => (Quoted(AvroOrder), Quoted(AvroRecord)),
-        SchemaType.Protobuf => (Shop, Quoted(ProtoRecord)),
+        SchemaFormat.Avro => (Quoted(AvroOrder), Quoted(AvroRecord)),
+        SchemaFormat.Protobuf => (Shop, Quoted(ProtoRecord)),
         _ => (Quoted(JsonOrder), Quoted(JsonRecord)),
     };
 

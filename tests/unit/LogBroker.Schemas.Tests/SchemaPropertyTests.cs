@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using LogBroker.Protocol;
 using static LogBroker.Schemas.Tests.Samples;
 
 namespace LogBroker.Schemas.Tests;
@@ -6,13 +7,13 @@ namespace LogBroker.Schemas.Tests;
 /// <summary>What holds for every schema, tried on seeded random ones.</summary>
 public sealed partial class SchemaPropertyTests
 {
-    public static TheoryData<SchemaType> Types => [.. Enum.GetValues<SchemaType>()];
+    public static TheoryData<SchemaFormat> Types => [.. Enum.GetValues<SchemaFormat>()];
 
     [Theory]
     [MemberData(nameof(Types))]
-    public void A_schema_is_compatible_with_itself_and_equal_to_its_printed_forms(SchemaType type)
+    public void A_schema_is_compatible_with_itself_and_equal_to_its_printed_forms(SchemaFormat type)
     {
-        for (int seed = 0; seed < TestEffort.Seeds(type == SchemaType.Protobuf ? 40 : 200); seed++)
+        for (int seed = 0; seed < TestEffort.Seeds(type == SchemaFormat.Protobuf ? 40 : 200); seed++)
         {
             string text = new RandomSchemas(new Random(seed)).Of(type);
             var schema = ParsedSchema.Parse(type, text);
@@ -23,7 +24,7 @@ public sealed partial class SchemaPropertyTests
                 string both = $"seed {seed}:\n{text}\n{printed}";
                 Assert.True(schema.EqualityKey(false) == again.EqualityKey(false), both);
                 Assert.True(schema.LookupKey() == again.LookupKey(), both);
-                Assert.True(CompatibilityLevel.Full.Check(again, [(1, schema)]) is [], both);
+                Assert.True(SchemaCompatibility.Full.Check(again, [(1, schema)]) is [], both);
             }
         }
     }
@@ -69,8 +70,8 @@ public sealed partial class SchemaPropertyTests
 
     private static string[] PrintedForms(ParsedSchema schema) => schema.Type switch
     {
-        SchemaType.Avro => [schema.Text, global::Avro.Schema.Parse(schema.Text).ToString()],
-        SchemaType.Protobuf => [schema.Text, schema.Serialized, ParsedSchema.Parse(schema.Type, schema.Serialized).Text],
+        SchemaFormat.Avro => [schema.Text, global::Avro.Schema.Parse(schema.Text).ToString()],
+        SchemaFormat.Protobuf => [schema.Text, schema.Serialized, ParsedSchema.Parse(schema.Type, schema.Serialized).Text],
         _ => [schema.Text],
     };
 

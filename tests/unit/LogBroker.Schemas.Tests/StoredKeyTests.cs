@@ -1,3 +1,4 @@
+using LogBroker.Protocol;
 using static LogBroker.Schemas.Tests.Samples;
 
 namespace LogBroker.Schemas.Tests;
@@ -6,10 +7,10 @@ namespace LogBroker.Schemas.Tests;
 public sealed class StoredKeyTests
 {
     [Theory]
-    [InlineData(SchemaType.Avro, "a07c242f6efeaa5913d9406266a6e45545ad59530b6dffffd165d55f98d692f8")]
-    [InlineData(SchemaType.Protobuf, "4fc7063c9781cba9e3e61d04c7a74eee8f3b6baf1c2718550af194b33db6d618")]
-    [InlineData(SchemaType.Json, "22f4476860ee6950f079d84db33833f63c4dcbce2a4f1e8345ea8ec577bdac99")]
-    public void A_sample_keeps_its_key(SchemaType type, string key) =>
+    [InlineData(SchemaFormat.Avro, "a07c242f6efeaa5913d9406266a6e45545ad59530b6dffffd165d55f98d692f8")]
+    [InlineData(SchemaFormat.Protobuf, "4fc7063c9781cba9e3e61d04c7a74eee8f3b6baf1c2718550af194b33db6d618")]
+    [InlineData(SchemaFormat.Json, "22f4476860ee6950f079d84db33833f63c4dcbce2a4f1e8345ea8ec577bdac99")]
+    public void A_sample_keeps_its_key(SchemaFormat type, string key) =>
         Assert.Equal(key, ParsedSchema.Parse(type, Of(type).Text).EqualityKey(normalize: false));
 
     [Fact]

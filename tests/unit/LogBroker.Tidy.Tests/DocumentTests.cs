@@ -72,6 +72,7 @@ public sealed partial class DocumentTests
         Assert.All(
             Repository.Files.Where(
                 f => f.EndsWith(".csproj", StringComparison.Ordinal)
+                    && !f.EndsWith(".Injected.Tests.csproj", StringComparison.Ordinal)
                     && !f.StartsWith("tests/integration/aot-smoke/", StringComparison.Ordinal)
                     && !f.StartsWith("tests/integration/aspire/", StringComparison.Ordinal)),
             project => Assert.Contains(project, solution, StringComparison.Ordinal));

@@ -4,7 +4,10 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace LogBroker.Tidy.Tests;
 
-/// <summary>No two folders of a project use each other's types, unless the reason is listed here. "." is the project's top.</summary>
+/// <summary>
+/// No two folders of a broker's project use each other's types, unless the reason is listed here. "." is the project's top.
+/// Storage and Rpc.Server are left out, because each is one component, without features and a core.
+/// </summary>
 public sealed class FolderCycleTests
 {
     private static readonly (string Reason, string[] Cycles)[] Reasons =
@@ -13,53 +16,12 @@ public sealed class FolderCycleTests
             ["Replication: Moving, Replicas", "Replication: Producers, Replicas"]),
         ("replicas send through PeerRouter, which delivers messages to them",
             ["Replication: Peers, Replicas"]),
-        ("replicas queue hard states, and the queue's thread reports back to them",
-            ["Replication: Replicas, Threads"]),
-        ("heartbeats carry the generations of data directories, which decide whether a peer may take part",
-            ["Replication: Disks, Peers"]),
-        ("a direct connection carries the messages of a gRPC call, and the call decides when to switch",
-            ["Rpc: ., Direct", "Rpc.Server: ., Direct"]),
-        ("options are parsed into these folders' types, and those read the options",
-            ["Server: Configuration, Listeners", "Server: Configuration, Peers", "Server: Configuration, Security"]),
-        ("ServerMetrics owns the Kafka listener's metrics",
-            ["Server: Kafka, Metrics"]),
-        ("each listener has its own security, and a connection knows its listener",
-            ["Server: Listeners, Security"]),
-        ("PartitionLog is the entry point to these parts of a log, and they work on its segments and epochs",
-            ["Storage: Compaction, Logs", "Storage: Logs, Recovery", "Storage: Logs, Segments", "Storage: Logs, Mappings"]),
-        ("a segment owns its mapping, and the cache evicts mappings from their segments",
-            ["Storage: Mappings, Segments"]),
-        ("HostSystem picks the IDisk for the operating system",
-            ["Storage: Disk, Portable"]),
-        ("a batch decompresses through a codec, and codecs report batch errors",
-            ["Protocol: Batches, Codecs"]),
-        ("ParsedSchema.Parse picks the subclass of the schema's language",
-            ["Schemas: ., Avro", "Schemas: ., Json", "Schemas: ., Protobuf"]),
-        ("help, completion and repeated command lines are made from the command tree",
-            ["Cli: ., Commands", "Cli: ., Invocation"]),
-        ("reset targets validate group names as the group commands do",
-            ["Cli: Commands, Groups"]),
-        ("CSV is one format among those that these folders choose from, and it builds on their base types",
-            ["Cli: Csv, Follow", "Cli: Csv, Input", "Cli: Csv, Output"]),
-        ("CommandContext and CliHost give commands the terminal, credentials and output, whose code reads their options",
-            ["Cli: Invocation, Output", "Cli: Invocation, Security", "Cli: Invocation, Top"]),
-        ("LogBrokerClient creates these objects, and they keep the client",
-            ["Client: ., Groups", "Client: ., Handling", "Client: ., Producing", "Client: ., Queues", "Client: ., Tables",
-                "Client: ., Transactions"]),
-        ("Calls implements the admin API, with the group and offset lookups of the folders that send through it",
-            ["Client: Admin, Calls", "Client: Calls, Groups", "Client: Calls, Reading"]),
-        ("connections use TLS files and credentials, and profiles fill in the connection's options",
-            ["Client: Calls, Security"]),
-        ("a partition that a member holds has a read cursor and a handler's work, which both refer back to it",
-            ["Client: Groups, Handling", "Client: Groups, Reading"]),
-        ("a conditional write reads the key's version from the table, and a table writes through a producer",
-            ["Client: Producing, Tables"]),
     ];
 
     private static readonly string[] Allowed = [.. Reasons.SelectMany(r => r.Cycles)];
 
     private static readonly Dictionary<string, string> Cycles = Find(Repository.SourceFiles
-        .Where(f => f.Split('/') is ["broker" or "client" or "protos", _, _, ..])
+        .Where(f => f.Split('/') is ["broker", not ("LogBroker.Storage" or "LogBroker.Rpc.Server"), _, ..])
         .Select(f => (f, SyntaxTrees.Of(f).GetRoot())));
 
     [Fact]

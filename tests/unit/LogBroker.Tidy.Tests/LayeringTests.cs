@@ -23,7 +23,7 @@ public sealed class LayeringTests
         ["LogBroker.Coordinators"] = ["LogBroker.Metadata"],
         ["LogBroker.Views"] = ["LogBroker.Metadata"],
         ["LogBroker.Queues"] = ["LogBroker.Coordinators"],
-        ["LogBroker.Archive"] = ["LogBroker.Queues"],
+        ["LogBroker.Archive"] = ["LogBroker.Metadata"],
         ["LogBroker.Registry"] = ["LogBroker.Metadata", "LogBroker.Schemas"],
         ["LogBroker.Cluster"] = ["LogBroker.Archive", "LogBroker.Queues", "LogBroker.Views"],
         ["LogBroker.Server"] =
@@ -44,10 +44,10 @@ public sealed class LayeringTests
         ["LogBroker.Client.Extensions"] = ["LogBroker.Client"],
         ["LogBroker.Client.ConfluentSerdes"] = ["LogBroker.Client"],
         ["LogBroker.Aspire.Hosting"] = [],
-        // Cluster for `storage recover`, which reads the metadata log offline.
+        // Archive for `storage recover`, which reads the metadata log offline, and lists the archive's store.
         ["LogBroker.Cli"] =
         [
-            "LogBroker.Client", "LogBroker.Inspection", "LogBroker.Mirror", "LogBroker.Cluster", "LogBroker.Storage", "LogBroker.Protocol",
+            "LogBroker.Client", "LogBroker.Inspection", "LogBroker.Mirror", "LogBroker.Archive", "LogBroker.Storage", "LogBroker.Protocol",
             "LogBroker.Archive.S3",
         ],
     };

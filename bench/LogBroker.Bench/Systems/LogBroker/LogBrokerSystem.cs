@@ -36,10 +36,8 @@ public sealed class LogBrokerSystem : IBenchedSystem
         _dropPageCache = dropPageCache ?? PageCache.DropAsync;
     }
 
-    /// <inheritdoc/>
     public string Name => "logbroker";
 
-    /// <inheritdoc/>
     public string? WhyAbsent() => _serverFile switch
     {
         null => "no checkout lies above this program; name logbrokerd yourself",
@@ -48,11 +46,9 @@ public sealed class LogBrokerSystem : IBenchedSystem
         _ => null,
     };
 
-    /// <inheritdoc/>
     public IReadOnlyList<string> ClientsFor(Scenario scenario) =>
         scenario.IsSameClient ? _clients.For(scenario) : [LoadProgram.ClientName];
 
-    /// <inheritdoc/>
     public async Task<IRunningSystem> StartAsync(
         string dataDirectory, Scenario scenario, IProcessStarter processes, CancellationToken cancellationToken)
     {

@@ -2,14 +2,14 @@ using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>AlterClientQuotas: sets and deletes quotas, atomically per entity.</summary>
 internal sealed class AlterClientQuotasHandler(IBroker broker)
     : ControllerHandler<AlterClientQuotasRequest, AlterClientQuotasResponse>(KafkaApi.AlterClientQuotas, 0, 1, broker)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<AlterClientQuotasResponse> ExecuteAsync(
         AlterClientQuotasRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation)
     {

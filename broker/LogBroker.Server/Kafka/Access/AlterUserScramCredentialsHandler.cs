@@ -2,15 +2,15 @@ using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>AlterUserScramCredentials: sets and deletes credentials, atomically per user.</summary>
 internal sealed class AlterUserScramCredentialsHandler(IBroker broker)
     : ControllerHandler<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(
         KafkaApi.AlterUserScramCredentials, 0, 0, broker)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<AlterUserScramCredentialsResponse> ExecuteAsync(
         AlterUserScramCredentialsRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation)
     {

@@ -2,14 +2,14 @@ using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>CreateAcls: adds the valid ACLs, in one change.</summary>
 internal sealed class CreateAclsHandler(IBroker broker)
     : ControllerHandler<CreateAclsRequest, CreateAclsResponse>(KafkaApi.CreateAcls, 1, 3, broker)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<CreateAclsResponse> ExecuteAsync(
         CreateAclsRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation)
     {

@@ -1,14 +1,14 @@
 using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>DeleteAcls: deletes the ACLs that match filters, in one change.</summary>
 internal sealed class DeleteAclsHandler(IBroker broker)
     : ControllerHandler<DeleteAclsRequest, DeleteAclsResponse>(KafkaApi.DeleteAcls, 1, 3, broker)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<DeleteAclsResponse> ExecuteAsync(
         DeleteAclsRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation)
     {
@@ -20,7 +20,8 @@ internal sealed class DeleteAclsHandler(IBroker broker)
         if (!error.IsError)
         {
             Result<AccessRule[]> result = await new AuditedChanges(Broker, caller, cancellation).DeleteRules(filters);
-            (error, deleted) = (AdminErrors.Of(result.Error), result.IsOk ? result.Value : []);
+            error = AdminErrors.Of(result.Error);
+            deleted = result.IsOk ? result.Value : [];
         }
 
         return new DeleteAclsResponse

@@ -2,13 +2,12 @@ using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>DescribeAcls: the ACLs that match a filter, by resource.</summary>
 internal sealed class DescribeAclsHandler(IBroker broker)
     : KafkaHandler<DescribeAclsRequest, DescribeAclsResponse>(KafkaApi.DescribeAcls, 1, 3)
 {
-    /// <inheritdoc/>
     protected override ValueTask<DescribeAclsResponse?> RespondAsync(DescribeAclsRequest request, KafkaCall call)
     {
         AdminError error = KafkaAcls.CheckRequest(call.Caller, Permissions, null);

@@ -1,7 +1,7 @@
 using LogBroker.Cluster;
 using LogBroker.Kafka;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>DescribeClientQuotas: the quotas whose entities match a filter.</summary>
 internal sealed class DescribeClientQuotasHandler(IBroker broker)
@@ -10,7 +10,6 @@ internal sealed class DescribeClientQuotasHandler(IBroker broker)
     private const sbyte ExactName = 0;
     private const sbyte AnyName = 2;
 
-    /// <inheritdoc/>
     protected override ValueTask<DescribeClientQuotasResponse?> RespondAsync(DescribeClientQuotasRequest request, KafkaCall call)
     {
         AdminError error = AdminErrors.Of(Permissions.CheckCluster(call.Caller)

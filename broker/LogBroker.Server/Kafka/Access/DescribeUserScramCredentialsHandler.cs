@@ -2,13 +2,12 @@ using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Metadata;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>DescribeUserScramCredentials: which users have a password, and for which mechanisms.</summary>
 internal sealed class DescribeUserScramCredentialsHandler(IBroker broker)
     : KafkaHandler<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>(KafkaApi.DescribeUserScramCredentials, 0, 0)
 {
-    /// <inheritdoc/>
     protected override ValueTask<DescribeUserScramCredentialsResponse?> RespondAsync(
         DescribeUserScramCredentialsRequest request, KafkaCall call)
     {

@@ -1,7 +1,8 @@
 using LogBroker.Kafka;
 using LogBroker.Protocol;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Shared code of the ACL handlers, and the authorized operations that responses report.</summary>
 internal static class KafkaAcls

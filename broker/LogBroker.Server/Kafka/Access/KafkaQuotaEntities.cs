@@ -1,7 +1,8 @@
 using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Server.Errors;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Converts quota entities to and from Kafka's form: parts with a type and a name (null for the default). Pure.</summary>
 internal static class KafkaQuotaEntities
@@ -27,10 +28,12 @@ internal static class KafkaQuotaEntities
         var names = new Dictionary<string, string>();
         foreach ((string type, string? name) in parts)
         {
-            string? problem = type is not (User or ClientId or Ip) ? $"is none of {User}, {ClientId} and {Ip}"
-                : name is "" ? "has an empty name"
-                : names.TryAdd(type, Normalize(type, name) ?? QuotaEntity.Default) ? null
-                : "is named twice";
+            string? problem = (type, name) switch
+            {
+                (not (User or ClientId or Ip), _) => $"is none of {User}, {ClientId} and {Ip}",
+                (_, "") => "has an empty name",
+                _ => names.TryAdd(type, Normalize(type, name) ?? QuotaEntity.Default) ? null : "is named twice",
+            };
             if (problem is not null)
             {
                 return ErrorMap.Invalid("entity type", ShownValue.Of(type), problem);

@@ -1,7 +1,7 @@
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Maps broker errors to the errors that admin clients receive.</summary>
 internal static class AdminErrors

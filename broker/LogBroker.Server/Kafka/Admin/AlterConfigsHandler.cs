@@ -3,8 +3,9 @@ using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Replication;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Replaces the configuration of a topic or group: omitted keys are reset. Some clients support only this API.</summary>
 internal sealed class AlterConfigsHandler(IBroker broker, ConsumerGroupConfigs consumerGroups)
@@ -12,7 +13,6 @@ internal sealed class AlterConfigsHandler(IBroker broker, ConsumerGroupConfigs c
 {
     private readonly ConfigChanges _changes = new(broker, consumerGroups, KafkaApi.AlterConfigs);
 
-    /// <inheritdoc/>
     protected override async ValueTask<AlterConfigsResponse> ExecuteAsync(
         AlterConfigsRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation)
     {
@@ -20,15 +20,27 @@ internal sealed class AlterConfigsHandler(IBroker broker, ConsumerGroupConfigs c
         foreach (IGrouping<(sbyte Type, string Name), AlterConfigsRequest.AlterConfigsResource> entries in
             request.Resources.GroupBy(r => (r.ResourceType, r.ResourceName)))
         {
-            AdminError error = forwardError is not null ? AdminErrors.Of(forwardError)
-                : entries.Skip(1).Any() ? AdminErrors.Create(KafkaError.InvalidRequest, "a resource is in the request twice")
-                : entries.Key.Type == (sbyte)KafkaResource.Group ? await _changes.ApplyToGroupAsync(
+            AdminError error;
+            if (forwardError is not null)
+            {
+                error = AdminErrors.Of(forwardError);
+            }
+            else if (entries.Skip(1).Any())
+            {
+                error = AdminErrors.Create(KafkaError.InvalidRequest, "a resource is in the request twice");
+            }
+            else if (entries.Key.Type == (sbyte)KafkaResource.Group)
+            {
+                error = await _changes.ApplyToGroupAsync(
                     caller,
                     entries.Key.Name,
                     entries.First().Configs.Select(c => (c.Name, ShareGroupConfigs.Required(c.Name, c.Value))),
                     request.ValidateOnly,
-                    cancellation)
-                : await _changes.ApplyAsync(
+                    cancellation);
+            }
+            else
+            {
+                error = await _changes.ApplyAsync(
                     caller,
                     entries.Key.Type,
                     entries.Key.Name,
@@ -36,6 +48,8 @@ internal sealed class AlterConfigsHandler(IBroker broker, ConsumerGroupConfigs c
                     request.ValidateOnly,
                     topic => Plan(topic, entries.First().Configs, request.ValidateOnly),
                     cancellation);
+            }
+
             responses.Add(new()
             {
                 ErrorCode = error.Code,

@@ -1,9 +1,10 @@
 using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Server.Security;
 using static LogBroker.Kafka.AlterPartitionReassignmentsResponse;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// Starts and cancels reassignments. Kafka clients expect a result per partition, but the controller accepts all or none. So each partition
@@ -13,7 +14,6 @@ internal sealed class AlterPartitionReassignmentsHandler(KafkaCluster cluster)
     : ControllerHandler<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(
         KafkaApi.AlterPartitionReassignments, 0, 1, cluster.Broker)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<AlterPartitionReassignmentsResponse> ExecuteAsync(
         AlterPartitionReassignmentsRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation)
     {
@@ -21,7 +21,10 @@ internal sealed class AlterPartitionReassignmentsHandler(KafkaCluster cluster)
         var requested = new Dictionary<TopicPartition, int[]?>();
         foreach (AlterPartitionReassignmentsRequest.ReassignableTopic topic in request.Topics)
         {
-            Array.ForEach(topic.Partitions, p => requested[new TopicPartition(topic.Name, p.PartitionIndex)] = p.Replicas);
+            foreach (var partition in topic.Partitions)
+            {
+                requested[new TopicPartition(topic.Name, partition.PartitionIndex)] = partition.Replicas;
+            }
         }
 
         var batch = new ReassignmentBatch(
@@ -108,12 +111,18 @@ internal sealed class AlterPartitionReassignmentsHandler(KafkaCluster cluster)
         {
             if (_cancelled.Count > 0 && (await moves.Cancel(_cancelled)).Error is { } notCancelled)
             {
-                _cancelled.ForEach(partition => Errors[partition] = ErrorOf(notCancelled));
+                foreach (var partition in _cancelled)
+                {
+                    Errors[partition] = ErrorOf(notCancelled);
+                }
             }
 
             if (_targets.Count > 0 && (await moves.Reassign(_targets, validateOnly: false)).Error is { } notMoved)
             {
-                _targets.ForEach(wanted => Errors[wanted.Partition] = ErrorOf(notMoved));
+                foreach (var wanted in _targets)
+                {
+                    Errors[wanted.Partition] = ErrorOf(notMoved);
+                }
             }
         }
 
@@ -133,15 +142,24 @@ internal sealed class AlterPartitionReassignmentsHandler(KafkaCluster cluster)
                 return Invalid("the list of replicas is empty; a partition needs at least one node");
             }
 
-            if (Array.FindIndex(replicas, node => !members.Contains(node)) is >= 0 and var unknown)
+            int unknown = Array.FindIndex(replicas, node => !members.Contains(node));
+            if (unknown >= 0)
             {
                 return Invalid($"there is no node {replicas[unknown]}; the nodes are {string.Join(", ", members.Order())}");
             }
 
-            return replicas.Distinct().Count() < replicas.Length ? Invalid("a node is in the list of replicas twice")
-                : canChangeFactor || replicas.Length == factor ? AdminError.None
-                : AdminErrors.Create(
-                    KafkaError.InvalidReplicationFactor, $"the request forbids a change from {factor} to {replicas.Length} replicas");
+            if (replicas.Distinct().Count() < replicas.Length)
+            {
+                return Invalid("a node is in the list of replicas twice");
+            }
+
+            if (canChangeFactor || replicas.Length == factor)
+            {
+                return AdminError.None;
+            }
+
+            return AdminErrors.Create(
+                KafkaError.InvalidReplicationFactor, $"the request forbids a change from {factor} to {replicas.Length} replicas");
         }
     }
 }

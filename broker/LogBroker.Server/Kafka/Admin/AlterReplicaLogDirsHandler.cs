@@ -1,6 +1,7 @@
 using LogBroker.Kafka;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// Accepts this node's only data directory as the place of a replica, and so changes nothing. Kafka's reassignment tool sends this request
@@ -9,7 +10,6 @@ namespace LogBroker.Server;
 internal sealed class AlterReplicaLogDirsHandler(KafkaCluster cluster, string directory)
     : KafkaHandler<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse>(KafkaApi.AlterReplicaLogDirs, 1, 2)
 {
-    /// <inheritdoc/>
     protected override ValueTask<AlterReplicaLogDirsResponse?> RespondAsync(AlterReplicaLogDirsRequest request, KafkaCall call)
     {
         var results = new List<AlterReplicaLogDirsResponse.AlterReplicaLogDirTopicResult>();

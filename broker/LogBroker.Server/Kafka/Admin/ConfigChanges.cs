@@ -4,8 +4,9 @@ using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Queues;
 using LogBroker.Replication;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Implements AlterConfigs and IncrementalAlterConfigs. Only topics, groups and the reassignment throttle can change.</summary>
 internal sealed class ConfigChanges(IBroker broker, ConsumerGroupConfigs consumerGroups, KafkaApi api)

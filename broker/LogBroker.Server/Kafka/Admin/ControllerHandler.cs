@@ -2,8 +2,9 @@ using System.Buffers;
 using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Base class for APIs that only the controller serves. Clients may use any node: the others forward the request.</summary>
 internal abstract class ControllerHandler<TRequest, TResponse>(KafkaApi api, short versionMin, short versionMax, IBroker broker)
@@ -43,14 +44,12 @@ internal abstract class ControllerHandler<TRequest, TResponse>(KafkaApi api, sho
         return response.IsOk ? response.Value : await ExecuteAsync(request, caller, response.Error, version, cancellation);
     }
 
-    /// <inheritdoc/>
     public Task<IKafkaMessage> ExecuteAsync(in ReadOnlySequence<byte> body, Caller caller, short version, CancellationToken cancellation)
     {
         var reader = new KafkaReader(body);
         return ExecuteLocallyAsync(TRequest.Read(ref reader, version), caller, version, cancellation);
     }
 
-    /// <inheritdoc/>
     protected sealed override async ValueTask<TResponse?> RespondAsync(TRequest request, KafkaCall call) =>
         await RunAsync(request, call.Caller, call.Version, call.Aborted);
 

@@ -2,14 +2,14 @@ using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Adds partitions to topics. Each topic succeeds or fails independently.</summary>
 internal sealed class CreatePartitionsHandler(IBroker broker)
     : ControllerHandler<CreatePartitionsRequest, CreatePartitionsResponse>(KafkaApi.CreatePartitions, 0, 3, broker)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<CreatePartitionsResponse> ExecuteAsync(
         CreatePartitionsRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation)
     {
@@ -17,10 +17,20 @@ internal sealed class CreatePartitionsHandler(IBroker broker)
         foreach (IGrouping<string, CreatePartitionsRequest.CreatePartitionsTopic> entries in
             request.Topics.GroupBy(t => t.Name, StringComparer.Ordinal))
         {
-            AdminError error = forwardError is not null ? AdminErrors.Of(forwardError)
-                : entries.Skip(1).Any()
-                    ? AdminErrors.Create(KafkaError.InvalidRequest, $"topic {ShownValue.Of(entries.Key)} is in the request twice")
-                : await GrowAsync(entries.First(), caller, request.ValidateOnly, cancellation);
+            AdminError error;
+            if (forwardError is not null)
+            {
+                error = AdminErrors.Of(forwardError);
+            }
+            else if (entries.Skip(1).Any())
+            {
+                error = AdminErrors.Create(KafkaError.InvalidRequest, $"topic {ShownValue.Of(entries.Key)} is in the request twice");
+            }
+            else
+            {
+                error = await GrowAsync(entries.First(), caller, request.ValidateOnly, cancellation);
+            }
+
             results.Add(new() { Name = entries.Key, ErrorCode = error.Code, ErrorMessage = error.Message });
         }
 

@@ -2,8 +2,9 @@ using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Creates topics. Each succeeds or fails independently.</summary>
 internal sealed class CreateTopicsHandler(IBroker broker, KafkaTopicConfigs configs)
@@ -12,7 +13,6 @@ internal sealed class CreateTopicsHandler(IBroker broker, KafkaTopicConfigs conf
     /// <summary>In requests: the broker's default.</summary>
     public const int Default = -1;
 
-    /// <inheritdoc/>
     protected override async ValueTask<CreateTopicsResponse> ExecuteAsync(
         CreateTopicsRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation) => new()
         {
@@ -29,9 +29,13 @@ internal sealed class CreateTopicsHandler(IBroker broker, KafkaTopicConfigs conf
     {
         CreateTopicsRequest.CreatableTopic topic = entries[0];
         rejection = Permissions.CheckTopic(caller, topic.Name) ?? rejection;
-        AdminError error = rejection is not null ? AdminErrors.Of(rejection)
-            : entries.Length > 1
-                ? AdminErrors.Create(KafkaError.InvalidRequest, $"topic {ShownValue.Of(topic.Name)} is in the request twice")
+        if (rejection is not null)
+        {
+            return Refused(topic.Name, AdminErrors.Of(rejection));
+        }
+
+        AdminError error = entries.Length > 1
+            ? AdminErrors.Create(KafkaError.InvalidRequest, $"topic {ShownValue.Of(topic.Name)} is in the request twice")
             : Check(topic);
         if (error.IsError)
         {
@@ -57,9 +61,17 @@ internal sealed class CreateTopicsHandler(IBroker broker, KafkaTopicConfigs conf
             return Refused(topic.Name, AdminErrors.TopicExists(topic.Name));
         }
 
-        return !created.IsOk ? Refused(topic.Name, ReplicaLists.ErrorOf(created.Error, isAssigned))
-            : KafkaPermissions.Of(KafkaApi.DescribeConfigs).AllowsTopic(caller, topic.Name) ? Created(created.Value, validateOnly)
-            : new() { Name = topic.Name, TopicConfigErrorCode = (short)KafkaError.TopicAuthorizationFailed, Configs = [] };
+        if (!created.IsOk)
+        {
+            return Refused(topic.Name, ReplicaLists.ErrorOf(created.Error, isAssigned));
+        }
+
+        if (KafkaPermissions.Of(KafkaApi.DescribeConfigs).AllowsTopic(caller, topic.Name))
+        {
+            return Created(created.Value, validateOnly);
+        }
+
+        return new() { Name = topic.Name, TopicConfigErrorCode = (short)KafkaError.TopicAuthorizationFailed, Configs = [] };
     }
 
     /// <summary>Validates the fields that are lost when the request becomes a command.</summary>
@@ -83,15 +95,21 @@ internal sealed class CreateTopicsHandler(IBroker broker, KafkaTopicConfigs conf
 
         if (topic.Assignments.Length == 0)
         {
-            return topic.NumPartitions is 0 or < Default
-                ? AdminErrors.Create(
+            if (topic.NumPartitions is 0 or < Default)
+            {
+                return AdminErrors.Create(
                     KafkaError.InvalidPartitions,
-                    $"topic {name} cannot have {topic.NumPartitions} partitions: at least 1, or -1 for the default")
-                : topic.ReplicationFactor is 0 or < Default
-                    ? AdminErrors.Create(
-                        KafkaError.InvalidReplicationFactor,
-                        $"topic {name} cannot have {topic.ReplicationFactor} replicas: at least 1, or -1 for the default")
-                    : AdminError.None;
+                    $"topic {name} cannot have {topic.NumPartitions} partitions: at least 1, or -1 for the default");
+            }
+
+            if (topic.ReplicationFactor is 0 or < Default)
+            {
+                return AdminErrors.Create(
+                    KafkaError.InvalidReplicationFactor,
+                    $"topic {name} cannot have {topic.ReplicationFactor} replicas: at least 1, or -1 for the default");
+            }
+
+            return AdminError.None;
         }
 
         if (topic.NumPartitions != Default || topic.ReplicationFactor != Default)

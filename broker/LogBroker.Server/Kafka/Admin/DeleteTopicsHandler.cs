@@ -2,8 +2,9 @@ using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 using LogBroker.Replication;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Deletes topics, each independently. A topic is gone by the time of the response.</summary>
 internal sealed class DeleteTopicsHandler(IBroker broker)
@@ -11,7 +12,6 @@ internal sealed class DeleteTopicsHandler(IBroker broker)
 {
     private const short IdsVersion = 6;
 
-    /// <inheritdoc/>
     protected override async ValueTask<DeleteTopicsResponse> ExecuteAsync(
         DeleteTopicsRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation)
     {
@@ -38,25 +38,50 @@ internal sealed class DeleteTopicsHandler(IBroker broker)
             return new() { Name = name, TopicId = id, ErrorCode = AdminErrors.CodeOf(denied), ErrorMessage = message };
         }
 
-        AdminError error = forwardError is not null ? AdminErrors.Of(forwardError)
-            : name is null && id == Guid.Empty
-                ? AdminErrors.Create(KafkaError.InvalidRequest, "specify a topic name or a topic id")
-            : name == TopicName.ClusterMetadata
-                ? AdminErrors.Create(KafkaError.UnknownTopicOrPartition, $"topic {ShownValue.Of(name)} does not exist for clients")
-            : isDuplicate ? AdminErrors.Create(
-                KafkaError.InvalidRequest, $"topic {ShownValue.Of(name ?? id.ToString())} is in the request twice")
-            : name is not null && id != Guid.Empty
-                ? AdminErrors.Create(KafkaError.InvalidRequest, "specify a topic name or a topic id, not both")
-            : name is null && byId is null ? AdminErrors.Create(KafkaError.UnknownTopicId, $"no topic has the id {id}")
-            : AdminError.None;
+        AdminError error = forwardError is not null
+            ? AdminErrors.Of(forwardError)
+            : Check(name, id, isDuplicate, isIdKnown: byId is not null);
         if (!error.IsError)
         {
             Result<TopicId> deleted = await new AuditedChanges(Broker, caller, cancellation)
                 .DeleteTopic(name ?? byId!.Name, byId?.Id, validateOnly: false);
             error = AdminErrors.Of(deleted.Error);
-            id = deleted.IsOk ? deleted.Value.Value : id;
+            if (deleted.IsOk)
+            {
+                id = deleted.Value.Value;
+            }
         }
 
         return new() { Name = name ?? byId?.Name, TopicId = id, ErrorCode = error.Code, ErrorMessage = error.Message };
+    }
+
+    private static AdminError Check(string? name, Guid id, bool isDuplicate, bool isIdKnown)
+    {
+        if (name is null && id == Guid.Empty)
+        {
+            return AdminErrors.Create(KafkaError.InvalidRequest, "specify a topic name or a topic id");
+        }
+
+        if (name == TopicName.ClusterMetadata)
+        {
+            return AdminErrors.Create(KafkaError.UnknownTopicOrPartition, $"topic {ShownValue.Of(name)} does not exist for clients");
+        }
+
+        if (isDuplicate)
+        {
+            return AdminErrors.Create(KafkaError.InvalidRequest, $"topic {ShownValue.Of(name ?? id.ToString())} is in the request twice");
+        }
+
+        if (name is not null && id != Guid.Empty)
+        {
+            return AdminErrors.Create(KafkaError.InvalidRequest, "specify a topic name or a topic id, not both");
+        }
+
+        if (name is null && !isIdKnown)
+        {
+            return AdminErrors.Create(KafkaError.UnknownTopicId, $"no topic has the id {id}");
+        }
+
+        return AdminError.None;
     }
 }

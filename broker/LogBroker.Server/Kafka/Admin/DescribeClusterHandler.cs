@@ -1,7 +1,7 @@
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Lists the cluster's nodes.</summary>
 internal sealed class DescribeClusterHandler(KafkaCluster cluster)
@@ -10,7 +10,6 @@ internal sealed class DescribeClusterHandler(KafkaCluster cluster)
     private const sbyte BrokerEndpoint = 1;
     private const sbyte ControllerEndpoint = 2;
 
-    /// <inheritdoc/>
     protected override ValueTask<DescribeClusterResponse?> RespondAsync(DescribeClusterRequest request, KafkaCall call) =>
         ValueTask.FromResult<DescribeClusterResponse?>(request.EndpointType == BrokerEndpoint
             ? Describe(request, call)

@@ -2,15 +2,15 @@ using System.Globalization;
 using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Describes the configuration of topics, groups and this node, each value with its source.</summary>
 internal sealed class DescribeConfigsHandler(
     KafkaCluster cluster, KafkaTopicConfigs topics, KafkaNodeConfigs node, ConsumerGroupConfigs consumerGroups)
     : KafkaHandler<DescribeConfigsRequest, DescribeConfigsResponse>(KafkaApi.DescribeConfigs, 1, 4)
 {
-    /// <inheritdoc/>
     protected override ValueTask<DescribeConfigsResponse?> RespondAsync(DescribeConfigsRequest request, KafkaCall call) =>
         ValueTask.FromResult<DescribeConfigsResponse?>(new DescribeConfigsResponse
         {

@@ -2,13 +2,12 @@ using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Reports the sizes of the partitions in this node's data directory.</summary>
 internal sealed class DescribeLogDirsHandler(KafkaCluster cluster, string directory)
     : KafkaHandler<DescribeLogDirsRequest, DescribeLogDirsResponse>(KafkaApi.DescribeLogDirs, 1, 5)
 {
-    /// <inheritdoc/>
     protected override ValueTask<DescribeLogDirsResponse?> RespondAsync(DescribeLogDirsRequest request, KafkaCall call)
     {
         if (Permissions.CheckCluster(call.Caller) is not null)

@@ -2,8 +2,9 @@ using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Replication;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Describes the metadata quorum. Only its leader, the controller, knows the replicas' progress.</summary>
 internal sealed class DescribeQuorumHandler(KafkaCluster cluster, TimeProvider time)
@@ -11,7 +12,6 @@ internal sealed class DescribeQuorumHandler(KafkaCluster cluster, TimeProvider t
 {
     private const string Listener = "PLAINTEXT";
 
-    /// <inheritdoc/>
     protected override ValueTask<DescribeQuorumResponse> ExecuteAsync(
         DescribeQuorumRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation) =>
         ValueTask.FromResult((Permissions.CheckCluster(caller) ?? forwardError) is not { } error

@@ -6,7 +6,7 @@ using LogBroker.Protocol;
 using Request = LogBroker.Kafka.DescribeSchemasRequest;
 using Response = LogBroker.Kafka.DescribeSchemasResponse;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// DescribeSchemas, which Kafka does not have: the subjects that have changed after a revision, for a mirror. The response has every change
@@ -18,7 +18,6 @@ internal sealed class DescribeSchemasHandler(IBroker broker)
     /// <summary>A page ends after the subject that reaches this size.</summary>
     private const int PageBytesTarget = 1024 * 1024;
 
-    /// <inheritdoc/>
     protected override async ValueTask<Response?> RespondAsync(Request request, KafkaCall call)
     {
         if (await broker.Schemas.CatchUp(call.Aborted) is not null)

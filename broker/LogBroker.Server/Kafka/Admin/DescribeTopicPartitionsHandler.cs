@@ -1,8 +1,9 @@
 using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Describes partitions in pages, ordered by topic and partition number.</summary>
 internal sealed class DescribeTopicPartitionsHandler(KafkaCluster cluster)
@@ -10,7 +11,6 @@ internal sealed class DescribeTopicPartitionsHandler(KafkaCluster cluster)
 {
     private const int PartitionsMax = 2_000;
 
-    /// <inheritdoc/>
     protected override ValueTask<DescribeTopicPartitionsResponse?> RespondAsync(DescribeTopicPartitionsRequest request, KafkaCall call)
     {
         KafkaNode[] nodes = cluster.Nodes;

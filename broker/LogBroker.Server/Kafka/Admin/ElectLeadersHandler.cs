@@ -2,8 +2,9 @@ using System.Buffers;
 using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// Moves leadership to the preferred leaders. Only a partition's current leader can do that, so the request is split by leader and
@@ -15,14 +16,12 @@ internal sealed class ElectLeadersHandler(KafkaCluster cluster)
     private const sbyte Preferred = 0;
     private const sbyte Unclean = 1;
 
-    /// <inheritdoc/>
     public Task<IKafkaMessage> ExecuteAsync(in ReadOnlySequence<byte> body, Caller caller, short version, CancellationToken cancellation)
     {
         var reader = new KafkaReader(body);
         return ExecuteLocallyAsync(ElectLeadersRequest.Read(ref reader, version), caller, cancellation);
     }
 
-    /// <inheritdoc/>
     protected override async ValueTask<ElectLeadersResponse?> RespondAsync(ElectLeadersRequest request, KafkaCall call)
     {
         if (Permissions.CheckCluster(call.Caller) is { } denied)
@@ -95,11 +94,17 @@ internal sealed class ElectLeadersHandler(KafkaCluster cluster)
                 : AdminErrors.Create(KafkaError.ElectionNotNeeded, $"node {leader} leads it");
         }
 
-        return leader == preferred ? AdminErrors.Create(KafkaError.ElectionNotNeeded, $"node {preferred}, the preferred leader, leads it")
-            : leader == NodeId.None || !cluster.Broker.Nodes.Any(n => n.Node == preferred)
-                ? AdminErrors.Create(
-                    KafkaError.PreferredLeaderNotAvailable, $"node {preferred}, the preferred leader, is not available")
-            : null;
+        if (leader == preferred)
+        {
+            return AdminErrors.Create(KafkaError.ElectionNotNeeded, $"node {preferred}, the preferred leader, leads it");
+        }
+
+        if (leader == NodeId.None || !cluster.Broker.Nodes.Any(n => n.Node == preferred))
+        {
+            return AdminErrors.Create(KafkaError.PreferredLeaderNotAvailable, $"node {preferred}, the preferred leader, is not available");
+        }
+
+        return null;
     }
 
     private static IEnumerable<TopicPartition> PartitionsOf(ElectLeadersRequest request) =>

@@ -3,8 +3,9 @@ using System.Net;
 using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>A handler that executes requests forwarded by other nodes.</summary>
 internal interface IForwardedRequestHandler : IKafkaHandler

@@ -3,8 +3,9 @@ using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Replication;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Changes individual keys of topics and groups, and the reassignment throttle.</summary>
 internal sealed class IncrementalAlterConfigsHandler(IBroker broker, ConsumerGroupConfigs consumerGroups)
@@ -21,7 +22,6 @@ internal sealed class IncrementalAlterConfigsHandler(IBroker broker, ConsumerGro
         Subtract = 3,
     }
 
-    /// <inheritdoc/>
     protected override async ValueTask<IncrementalAlterConfigsResponse> ExecuteAsync(
         IncrementalAlterConfigsRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation)
     {
@@ -29,15 +29,29 @@ internal sealed class IncrementalAlterConfigsHandler(IBroker broker, ConsumerGro
         foreach (IGrouping<(sbyte Type, string Name), IncrementalAlterConfigsRequest.AlterConfigsResource> entries in
             request.Resources.GroupBy(r => (r.ResourceType, r.ResourceName)))
         {
-            AdminError error = forwardError is not null ? AdminErrors.Of(forwardError)
-                : entries.Skip(1).Any() ? AdminErrors.Create(KafkaError.InvalidRequest, "a resource is in the request twice")
-                : entries.Key.Type == (sbyte)KafkaResource.Group ? await _changes.ApplyToGroupAsync(
+            AdminError error;
+            if (forwardError is not null)
+            {
+                error = AdminErrors.Of(forwardError);
+            }
+            else if (entries.Skip(1).Any())
+            {
+                error = AdminErrors.Create(KafkaError.InvalidRequest, "a resource is in the request twice");
+            }
+            else if (entries.Key.Type == (sbyte)KafkaResource.Group)
+            {
+                error = await _changes.ApplyToGroupAsync(
                     caller,
                     entries.Key.Name,
                     entries.First().Configs.Select(c => (c.Name, GroupValueOf(c))),
                     request.ValidateOnly,
-                    cancellation)
-                : await AlterAsync(entries.First(), caller, request.ValidateOnly, cancellation);
+                    cancellation);
+            }
+            else
+            {
+                error = await AlterAsync(entries.First(), caller, request.ValidateOnly, cancellation);
+            }
+
             responses.Add(new()
             {
                 ErrorCode = error.Code,
@@ -91,7 +105,11 @@ internal sealed class IncrementalAlterConfigsHandler(IBroker broker, ConsumerGro
             if (operation == Operation.Delete)
             {
                 // Deleting a key that is not set succeeds, even if the key is unknown.
-                _ = topic.Overrides.ContainsKey(key) && unset.Add(key);
+                if (topic.Overrides.ContainsKey(key))
+                {
+                    unset.Add(key);
+                }
+
                 continue;
             }
 

@@ -1,4 +1,7 @@
-namespace LogBroker.Server;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Security;
+
+namespace LogBroker.Server.Kafka;
 
 /// <summary>The handlers for metadata and administration.</summary>
 internal static class KafkaAdminHandlers

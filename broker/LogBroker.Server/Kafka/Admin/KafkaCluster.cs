@@ -3,8 +3,10 @@ using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Replication;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>A node that Kafka clients can connect to.</summary>
 /// <param name="Id">Its id.</param>
@@ -55,8 +57,15 @@ internal sealed class KafkaCluster(IBroker broker, string listener = Listener.De
     public TopicLocations? Locate(string name) => name == TopicName.ClusterMetadata ? null : broker.Locate(name);
 
     /// <summary>The controller id to advertise: the controller, else this node; -1 if clients can reach neither.</summary>
-    public int ControllerOf(KafkaNode[] nodes) => HasNode(nodes, broker.Controller.Value) ? broker.Controller.Value
-        : HasNode(nodes, broker.NodeId.Value) ? broker.NodeId.Value : -1;
+    public int ControllerOf(KafkaNode[] nodes)
+    {
+        if (HasNode(nodes, broker.Controller.Value))
+        {
+            return broker.Controller.Value;
+        }
+
+        return HasNode(nodes, broker.NodeId.Value) ? broker.NodeId.Value : -1;
+    }
 
     /// <summary>A partition as reported to clients.</summary>
     public static KafkaPartitionInfo PartitionOf(TopicLocations locations, int partition, KafkaNode[] nodes)
@@ -84,7 +93,10 @@ internal sealed class KafkaCluster(IBroker broker, string listener = Listener.De
         int reachable = 0;
         foreach (int replica in replicas)
         {
-            reachable += HasNode(nodes, replica) ? 1 : 0;
+            if (HasNode(nodes, replica))
+            {
+                reachable++;
+            }
         }
 
         return reachable == replicas.Length ? [] : [.. replicas.Where(r => !HasNode(nodes, r))];

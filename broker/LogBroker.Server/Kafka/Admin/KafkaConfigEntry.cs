@@ -1,6 +1,6 @@
 using LogBroker.Metadata;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>The source of a value; numbers as in Kafka's protocol.</summary>
 internal enum KafkaConfigSource : sbyte

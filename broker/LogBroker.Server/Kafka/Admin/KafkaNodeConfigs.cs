@@ -3,8 +3,10 @@ using LogBroker.Cluster;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Replication;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// This node's configuration under Kafka's key names, then under LogBroker's. Clients can change only the reassignment throttle.

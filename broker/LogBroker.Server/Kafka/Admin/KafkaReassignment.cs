@@ -1,7 +1,7 @@
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>A reassignment in progress, in Kafka's terms.</summary>
 /// <param name="From">The current assignment.</param>

@@ -1,4 +1,4 @@
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>The type of a config resource; numbers as in Kafka's protocol.</summary>
 internal enum KafkaResource : sbyte

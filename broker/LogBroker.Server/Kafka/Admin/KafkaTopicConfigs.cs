@@ -1,7 +1,8 @@
 using LogBroker.Metadata;
+using LogBroker.Server.Configuration;
 using LogBroker.Storage;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>The configuration of topics as reported to Kafka clients. Immutable.</summary>
 internal sealed class KafkaTopicConfigs(EffectiveConfig config)

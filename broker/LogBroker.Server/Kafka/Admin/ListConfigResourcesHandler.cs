@@ -1,7 +1,8 @@
 using System.Globalization;
 using LogBroker.Kafka;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Lists topics, groups and nodes. Version 0 lists client metrics subscriptions, of which there are none.</summary>
 internal sealed class ListConfigResourcesHandler(KafkaCluster cluster)
@@ -9,7 +10,6 @@ internal sealed class ListConfigResourcesHandler(KafkaCluster cluster)
 {
     private static readonly sbyte[] AllTypes = [.. Enum.GetValues<KafkaResource>().Select(r => (sbyte)r)];
 
-    /// <inheritdoc/>
     protected override ValueTask<ListConfigResourcesResponse?> RespondAsync(ListConfigResourcesRequest request, KafkaCall call)
     {
         if (Permissions.CheckCluster(call.Caller) is not null)

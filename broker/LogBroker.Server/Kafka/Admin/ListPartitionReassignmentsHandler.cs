@@ -2,16 +2,16 @@ using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Replication;
+using LogBroker.Server.Security;
 using static LogBroker.Kafka.ListPartitionReassignmentsResponse;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Lists reassignments in progress. Served by the controller, because other nodes may have stale metadata.</summary>
 internal sealed class ListPartitionReassignmentsHandler(KafkaCluster cluster)
     : ControllerHandler<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(
         KafkaApi.ListPartitionReassignments, 0, 0, cluster.Broker)
 {
-    /// <inheritdoc/>
     protected override ValueTask<ListPartitionReassignmentsResponse> ExecuteAsync(
         ListPartitionReassignmentsRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation)
     {

@@ -2,8 +2,9 @@ using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Replication;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Returns the nodes and partition leaders. Clients request this first, and again after each error.</summary>
 internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? creation)
@@ -11,7 +12,6 @@ internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? c
 {
     private const short NullableNameVersion = 12;
 
-    /// <inheritdoc/>
     protected override ValueTask<MetadataResponse?> RespondAsync(MetadataRequest request, KafkaCall call)
     {
         bool isCurrent = cluster.Broker.Health.Outdated is null;

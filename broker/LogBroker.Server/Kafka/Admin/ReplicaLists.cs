@@ -1,7 +1,7 @@
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Replicas that clients choose for new partitions.</summary>
 internal static class ReplicaLists

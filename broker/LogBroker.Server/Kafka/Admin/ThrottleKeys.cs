@@ -2,7 +2,7 @@ using System.Globalization;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// The broker keys with which Kafka's tools throttle reassignments. All map to one cluster-wide throttle: setting or deleting any of them,

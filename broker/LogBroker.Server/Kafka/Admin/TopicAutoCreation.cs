@@ -1,7 +1,8 @@
 using System.Collections.Concurrent;
 using LogBroker.Kafka;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Auto-creates requested topics in the background; clients retry until the topic exists. Thread-safe.</summary>
 internal sealed class TopicAutoCreation(CreateTopicsHandler creation)

@@ -1,7 +1,7 @@
 using System.Buffers;
 using LogBroker.Kafka;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// ApiVersions: advertises the supported APIs and records the client's software. The only API that also accepts unknown versions, because a
@@ -32,18 +32,14 @@ internal sealed class ApiVersionsHandler(IReadOnlyList<IKafkaHandler> others) : 
     /// </summary>
     public Func<bool> HasShareGroups { get; init; } = static () => false;
 
-    /// <inheritdoc/>
     public KafkaApi Api => KafkaApi.ApiVersions;
 
-    /// <inheritdoc/>
     public short VersionMin => 0;
 
-    /// <inheritdoc/>
     public short VersionMax => VersionNewest;
 
     private static short VersionNewest => KafkaApis.Find((short)KafkaApi.ApiVersions)!.Max;
 
-    /// <inheritdoc/>
     public ValueTask<IKafkaMessage?> HandleAsync(in ReadOnlySequence<byte> body, KafkaCall call) => new(Respond(body, call));
 
     private static ApiVersionsResponse.ApiVersion VersionRangeOf(IKafkaHandler handler) =>

@@ -1,4 +1,4 @@
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// Limits the request bytes in memory across all connections. A connection over the limit waits in FIFO order, and does not read from its

@@ -1,4 +1,4 @@
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Counts the connections and the request memory of all Kafka listeners of a node. Thread-safe.</summary>
 internal sealed class KafkaCapacity(long requestsBytesMax)

@@ -5,7 +5,7 @@ using LogBroker.Protocol;
 using LogBroker.Replication;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// Serves one client, dispatching its requests in order. A handler may let the next request start early; responses are still sent in
@@ -100,7 +100,6 @@ internal sealed class KafkaClientConnection : IDisposable
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         Abort(); // ends the share sessions that this connection opened

@@ -4,7 +4,7 @@ using System.Runtime.CompilerServices;
 using LogBroker.Kafka;
 using LogBroker.Replication;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// Reads and writes a connection's frames directly on its socket. A request is received into a buffer from which the log can append its
@@ -70,7 +70,8 @@ internal sealed class KafkaFrames : IDisposable
         while (_headEnd - _headStart < sizeof(int))
         {
             _head.AsSpan(_headStart, _headEnd - _headStart).CopyTo(_head);
-            (_headStart, _headEnd) = (0, _headEnd - _headStart);
+            _headEnd -= _headStart;
+            _headStart = 0;
             int received = await ReceiveAsync(_head.AsMemory(_headEnd));
             if (received == 0)
             {
@@ -119,7 +120,6 @@ internal sealed class KafkaFrames : IDisposable
         _transport.Shutdown(SocketShutdown.Both);
     }
 
-    /// <inheritdoc/>
     public void Dispose() => PinnedBufferPool.Shared.Return(_head);
 
     private async ValueTask<SharedBuffer?> ReadAsync(SharedBuffer frame)
@@ -222,6 +222,9 @@ internal sealed class KafkaFrames : IDisposable
         }
     }
 
-    private bool HasTimedOut(ref long since, TimeSpan timeout) =>
-        Volatile.Read(ref since) is not 0 and var began && _options.Time.GetElapsedTime(began) > timeout;
+    private bool HasTimedOut(ref long since, TimeSpan timeout)
+    {
+        long began = Volatile.Read(ref since);
+        return began != 0 && _options.Time.GetElapsedTime(began) > timeout;
+    }
 }

@@ -1,6 +1,6 @@
 using LogBroker.Kafka;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Finds the handler of a request. Immutable.</summary>
 internal sealed class KafkaHandlerTable

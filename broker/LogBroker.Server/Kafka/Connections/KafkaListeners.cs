@@ -1,8 +1,13 @@
 using System.Net;
 using LogBroker.Cluster;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Listeners;
+using LogBroker.Server.Metrics;
+using LogBroker.Server.Security;
+using LogBroker.Server.Settings;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// A node's Kafka listeners: binds their ports, handles port conflicts, and keeps the addresses on reopening. Not thread-safe.
@@ -10,7 +15,8 @@ namespace LogBroker.Server;
 internal sealed class KafkaListeners(
     BrokerOptions options, Authenticator auth, ServerMetrics metrics, ILoggerFactory loggers) : IAsyncDisposable
 {
-    private readonly ILogger _log = loggers.CreateLogger<KafkaListeners>();
+    private readonly ILogger _log = loggers.CreateLogger("LogBroker.Server.KafkaListeners");
+    private readonly KafkaMetrics _metrics = new(metrics.Meter);
     private readonly KafkaCapacity _capacity = new(options.Config.Number(ConfigTable.MaxBytesInFlightTotal));
     private readonly ListenerPort[] _named = [.. options.ListenerPorts.Where(port => port.Kind == ListenerKind.Kafka)];
     private readonly List<KafkaServer> _namedServers = [];
@@ -99,7 +105,6 @@ internal sealed class KafkaListeners(
         }));
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync() => await CloseAsync(TimeSpan.Zero);
 
     private async Task<KafkaServer> StartAsync(
@@ -114,7 +119,7 @@ internal sealed class KafkaListeners(
             Capacity = _capacity,
             ReadTimeout = options.Config.Duration(ConfigTable.MessageReadTimeout),
         };
-        var server = new KafkaServer(limits, handlers, metrics.Kafka, loggers);
+        var server = new KafkaServer(limits, handlers, _metrics, loggers);
         try
         {
             await server.StartAsync();

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>The log lines of the Kafka listener; event ids 1040 to 1059 are its own and never change their meaning.</summary>
 internal static partial class KafkaLog

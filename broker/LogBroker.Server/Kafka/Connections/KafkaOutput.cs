@@ -3,7 +3,7 @@ using LogBroker.Kafka;
 using LogBroker.Replication;
 using LogBroker.Storage;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// A response being sent: its serialized bytes, and the positions at which log slices are inserted. The slices stay in the log until they
@@ -44,24 +44,20 @@ internal sealed class KafkaOutput : IKafkaRecordsOutput
         ? _inserts[_readInserts].Length - _readSlice
         : 0;
 
-    /// <inheritdoc/>
     public void Advance(int count) => _length += count;
 
-    /// <inheritdoc/>
     public Memory<byte> GetMemory(int sizeHint = 0)
     {
         Reserve(sizeHint);
         return _bytes.AsMemory(_length);
     }
 
-    /// <inheritdoc/>
     public Span<byte> GetSpan(int sizeHint = 0)
     {
         Reserve(sizeHint);
         return _bytes.AsSpan(_length);
     }
 
-    /// <inheritdoc/>
     public void Insert(object source, int length)
     {
         if (length > 0)
@@ -71,7 +67,6 @@ internal sealed class KafkaOutput : IKafkaRecordsOutput
         }
     }
 
-    /// <inheritdoc/>
     public void NoteError(short code) => _errors.Add(code);
 
     /// <summary>
@@ -113,8 +108,11 @@ internal sealed class KafkaOutput : IKafkaRecordsOutput
     {
         _inserts.Clear();
         _errors.Clear();
-        (_length, _inserted) = (0, 0);
-        (_readBytes, _readInserts, _readSlice) = (0, 0, 0);
+        _length = 0;
+        _inserted = 0;
+        _readBytes = 0;
+        _readInserts = 0;
+        _readSlice = 0;
         if (_bytes is { } bytes)
         {
             _bytes = null;
@@ -145,7 +143,8 @@ internal sealed class KafkaOutput : IKafkaRecordsOutput
         _readSlice += count;
         if (_readSlice == _inserts[_readInserts].Length)
         {
-            (_readInserts, _readSlice) = (_readInserts + 1, 0);
+            _readInserts++;
+            _readSlice = 0;
         }
     }
 

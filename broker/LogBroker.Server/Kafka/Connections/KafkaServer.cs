@@ -1,6 +1,7 @@
 using System.Net;
 using LogBroker.Protocol;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Security;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Hosting.Server;
@@ -9,7 +10,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Serves Kafka clients. Kestrel manages the connections; <see cref="KafkaClientConnection"/> does the rest. Single use.</summary>
 internal sealed class KafkaServer : IAsyncDisposable
@@ -25,7 +26,7 @@ internal sealed class KafkaServer : IAsyncDisposable
     public KafkaServer(
         KafkaServerOptions options, IReadOnlyList<IKafkaHandler> handlers, KafkaMetrics metrics, ILoggerFactory loggers)
     {
-        _state = new KafkaServerState(options, handlers, metrics, loggers.CreateLogger<KafkaServer>());
+        _state = new KafkaServerState(options, handlers, metrics, loggers.CreateLogger("LogBroker.Server.KafkaServer"));
         var kestrel = new KestrelServerOptions();
         foreach (var endPoint in options.EndPoints)
         {
@@ -65,7 +66,6 @@ internal sealed class KafkaServer : IAsyncDisposable
         await _kestrel.StopAsync(deadline.Token);
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await StopAsync(TimeSpan.Zero);

@@ -1,6 +1,7 @@
 using System.Net;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>The endpoints and limits of a <see cref="KafkaServer"/>. Immutable.</summary>
 internal sealed record KafkaServerOptions

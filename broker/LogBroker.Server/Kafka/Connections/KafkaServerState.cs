@@ -1,7 +1,7 @@
 using LogBroker.Rpc.Server;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>State shared by the connections of a <see cref="KafkaServer"/>. Thread-safe.</summary>
 internal sealed class KafkaServerState(

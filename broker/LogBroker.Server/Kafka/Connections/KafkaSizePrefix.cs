@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using LogBroker.Kafka;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>The four-byte size prefix of a request, which also reveals clients that use another protocol.</summary>
 internal static class KafkaSizePrefix

@@ -2,11 +2,12 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Security;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>A connection's byte stream, plaintext or TLS. One reader and one writer at a time.</summary>
 internal abstract class KafkaTransport

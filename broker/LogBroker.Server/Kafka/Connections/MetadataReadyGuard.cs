@@ -2,7 +2,7 @@ using System.Buffers;
 using LogBroker.Cluster;
 using LogBroker.Kafka;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// Guards an API that responds from this node's metadata. Until the node has caught up, the response would omit topics or be an empty
@@ -14,13 +14,10 @@ internal sealed class MetadataReadyGuard(IKafkaHandler inner, IBroker broker) : 
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(25);
 
-    /// <inheritdoc/>
     public KafkaApi Api => inner.Api;
 
-    /// <inheritdoc/>
     public short VersionMin => inner.VersionMin;
 
-    /// <inheritdoc/>
     public short VersionMax => inner.VersionMax;
 
     /// <summary>Guards a handler that needs it. Other APIs have retriable errors of their own, or are served by the controller.</summary>
@@ -31,7 +28,6 @@ internal sealed class MetadataReadyGuard(IKafkaHandler inner, IBroker broker) : 
         ? new MetadataReadyGuard(handler, broker)
         : handler;
 
-    /// <inheritdoc/>
     public ValueTask<IKafkaMessage?> HandleAsync(in ReadOnlySequence<byte> body, KafkaCall call) =>
         broker.NotReady is null ? inner.HandleAsync(body, call) : WaitAsync(body, call);
 

@@ -1,14 +1,14 @@
 using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>DeleteRecords: deletes the records before an offset. Kafka Streams uses it to purge its internal topics.</summary>
 internal sealed class DeleteRecordsHandler(IBroker broker)
     : KafkaHandler<DeleteRecordsRequest, DeleteRecordsResponse>(KafkaApi.DeleteRecords, 0, DeleteRecordsRequest.VersionMax)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<DeleteRecordsResponse?> RespondAsync(DeleteRecordsRequest request, KafkaCall call)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(call.Aborted);

@@ -3,7 +3,7 @@ using LogBroker.Kafka;
 using LogBroker.Protocol;
 using LogBroker.Storage;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// Replaces batches that compaction has emptied. Some clients refetch the same offset forever if a response has no records, and

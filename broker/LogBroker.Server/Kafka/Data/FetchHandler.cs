@@ -3,8 +3,9 @@ using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 using LogBroker.Replication;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Fetch: a long poll for the records of many partitions. Idle partitions cost nothing between two requests.</summary>
 internal sealed class FetchHandler(KafkaCluster cluster, FetchSessions sessions)
@@ -15,7 +16,6 @@ internal sealed class FetchHandler(KafkaCluster cluster, FetchSessions sessions)
     private readonly IBroker _broker = cluster.Broker;
     private readonly RackReplicaSelector _replicaSelector = new(cluster);
 
-    /// <inheritdoc/>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     protected override async ValueTask<FetchResponse?> RespondAsync(FetchRequest request, KafkaCall call)
     {
@@ -42,7 +42,11 @@ internal sealed class FetchHandler(KafkaCluster cluster, FetchSessions sessions)
             int throttleMs = 0;
             FetchCommand command = CommandOf(request, session, call);
             int[]? readReplicas = _replicaSelector.Find(command.Items, request.RackId);
-            command = readReplicas is null ? command : command with { WaitMsMax = 0 };
+            if (readReplicas is not null)
+            {
+                command = command with { WaitMsMax = 0 };
+            }
+
             Result<FetchedSlices> found = await FetchAsync(command, call);
             if (found.Error is { Code: ErrorCode.Busy })
             {
@@ -67,7 +71,7 @@ internal sealed class FetchHandler(KafkaCluster cluster, FetchSessions sessions)
         finally
         {
             int id = sessions.Release(request, session);
-            _ = response is null ? 0 : response.SessionId = id;
+            response?.SessionId = id;
         }
     }
 

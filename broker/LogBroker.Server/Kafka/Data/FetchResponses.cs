@@ -1,8 +1,9 @@
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 using LogBroker.Replication;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Builds one Fetch response from the broker's result.</summary>
 internal sealed class FetchResponses(KafkaCluster cluster, FetchSession session, FetchRequest request, short version, Caller caller)
@@ -78,7 +79,11 @@ internal sealed class FetchResponses(KafkaCluster cluster, FetchSession session,
                 : EmptyBatchPlaceholder.Of(found.Slice),
         };
         data.PreferredReadReplica = PreferredReplicaOf(index);
-        data.Records = data.PreferredReadReplica < 0 ? data.Records : KafkaRecords.Empty;
+        if (data.PreferredReadReplica >= 0)
+        {
+            data.Records = KafkaRecords.Empty;
+        }
+
         int lastEpoch = session.LastFetchedEpochOf(index);
         if (lastEpoch >= 0 && DivergenceOf(requested, lastEpoch) is { } diverging)
         {

@@ -4,7 +4,7 @@ using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Replication;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// The partitions that a client fetches, and the state last sent for each. With a session, requests and responses carry only changes;

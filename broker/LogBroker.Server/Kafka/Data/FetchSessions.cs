@@ -1,6 +1,6 @@
 using LogBroker.Kafka;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// The fetch session cache. A full fetch creates a session and incremental fetches continue it; a client without one sends the full list

@@ -1,4 +1,4 @@
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>The handlers of requests for records and offsets.</summary>
 internal static class KafkaDataHandlers

@@ -1,6 +1,6 @@
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Leader epochs as Kafka's clients write them: -1 is "not known", and 0 an epoch like others.</summary>
 internal static class KafkaEpochs

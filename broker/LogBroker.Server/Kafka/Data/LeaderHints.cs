@@ -1,7 +1,7 @@
 using LogBroker.Cluster;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// The leader hints of one response, which save a client that used the wrong node a Metadata request. Id, epoch and address must be of the

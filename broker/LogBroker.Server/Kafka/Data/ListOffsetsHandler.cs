@@ -3,7 +3,7 @@ using LogBroker.Kafka;
 using LogBroker.Protocol;
 using LogBroker.Replication;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>ListOffsets: earliest, latest and by-timestamp offsets. For committed readers the log ends at the last stable offset.</summary>
 internal sealed class ListOffsetsHandler(IBroker broker)
@@ -19,7 +19,6 @@ internal sealed class ListOffsetsHandler(IBroker broker)
 
     private const short FirstVersionWithOffsetNotAvailable = 5;
 
-    /// <inheritdoc/>
     protected override async ValueTask<ListOffsetsResponse?> RespondAsync(ListOffsetsRequest request, KafkaCall call)
     {
         var topics = new ListOffsetsResponse.ListOffsetsTopicResponse[request.Topics.Length];
@@ -96,8 +95,11 @@ internal sealed class ListOffsetsHandler(IBroker broker)
     {
         KafkaError code = KafkaErrors.Of(error);
         bool isNewLeader = code == KafkaError.NotLeaderOrFollower && broker.Find(partition).Leader == broker.NodeId;
-        return !isNewLeader ? code
-            : version >= FirstVersionWithOffsetNotAvailable ? KafkaError.OffsetNotAvailable
-            : KafkaError.LeaderNotAvailable;
+        if (!isNewLeader)
+        {
+            return code;
+        }
+
+        return version >= FirstVersionWithOffsetNotAvailable ? KafkaError.OffsetNotAvailable : KafkaError.LeaderNotAvailable;
     }
 }

@@ -2,15 +2,15 @@ using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 using LogBroker.Replication;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>OffsetForLeaderEpoch: consumers send it after each leader change to detect log truncation.</summary>
 internal sealed class OffsetForLeaderEpochHandler(IBroker broker)
     : KafkaHandler<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse>(
         KafkaApi.OffsetForLeaderEpoch, OffsetForLeaderEpochRequest.VersionMin, OffsetForLeaderEpochRequest.VersionMax)
 {
-    /// <inheritdoc/>
     protected override ValueTask<OffsetForLeaderEpochResponse?> RespondAsync(OffsetForLeaderEpochRequest request, KafkaCall call) =>
         ValueTask.FromResult<OffsetForLeaderEpochResponse?>(new OffsetForLeaderEpochResponse
         {

@@ -2,7 +2,7 @@ using System.Buffers;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Validates a Produce request before the broker sees its batches, and lists the invalid records of a rejected batch.</summary>
 internal static class ProduceChecks

@@ -4,8 +4,9 @@ using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 using LogBroker.Replication;
+using LogBroker.Server.Traffic;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Produce: submits batches in request order and responds once acks are satisfied. The next request is read meanwhile.</summary>
 internal sealed class ProduceHandler(KafkaCluster cluster)
@@ -24,7 +25,6 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
 
     private readonly IBroker _broker = cluster.Broker;
 
-    /// <inheritdoc/>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     protected override async ValueTask<ProduceResponse?> RespondAsync(ProduceRequest request, KafkaCall call)
     {
@@ -82,7 +82,8 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
 
     private void CountTraffic(ProduceRequest request, ProduceOutcomes outcomes, long submittedAt, KafkaCall call)
     {
-        (ClientTraffic traffic, int at) = (call.Traffic, 0);
+        ClientTraffic traffic = call.Traffic;
+        int at = 0;
         foreach (ProduceRequest.TopicProduceData topic in request.TopicData)
         {
             string? name = NameOf(topic.Name, topic.TopicId, call.Version);
@@ -168,7 +169,10 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
         bool wasWaitedFor = leaderless.Count > 0 && leaderless.Contains(partition);
         if (await _broker.WaitForLeader(partition, wasWaitedFor ? 0 : ElectionWaitMs, call.Aborted))
         {
-            _ = wasWaitedFor && leaderless.Remove(partition);
+            if (wasWaitedFor)
+            {
+                leaderless.Remove(partition);
+            }
         }
         else
         {

@@ -1,7 +1,7 @@
 using LogBroker.Protocol;
 using LogBroker.Replication;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>The results of the batches of one request. Each is set once, from any thread.</summary>
 internal sealed class ProduceOutcomes

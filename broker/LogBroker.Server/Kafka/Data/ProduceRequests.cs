@@ -1,7 +1,7 @@
 using LogBroker.Protocol;
 using LogBroker.Replication;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// The pending Produce requests of one connection. All batches share this callback, so the broker sees them as one stream: a batch after a
@@ -45,7 +45,6 @@ internal sealed class ProduceRequests : IProduceCallback
     /// <summary>The correlation id that the broker returns with a batch's result.</summary>
     public static ulong CorrelationIdOf(int request, int batch) => ((ulong)request << 32) | (uint)batch;
 
-    /// <inheritdoc/>
     public void Completed(ulong correlationId, in ProduceOutcome outcome)
     {
         ProduceOutcomes outcomes;

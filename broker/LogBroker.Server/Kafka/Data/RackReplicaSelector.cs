@@ -2,7 +2,7 @@ using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Replication;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// Redirects consumers that send a rack id to a replica in that rack, to avoid cross-rack traffic. They return to the leader automatically
@@ -31,7 +31,11 @@ internal sealed class RackReplicaSelector(KafkaCluster cluster)
         for (int i = 0; i < partitions.Count; i++)
         {
             TopicPartition partition = partitions[i].Partition;
-            locations = locations?.Topic.Name == partition.Topic ? locations : cluster.Locate(partition.Topic);
+            if (locations?.Topic.Name != partition.Topic)
+            {
+                locations = cluster.Locate(partition.Topic);
+            }
+
             if (locations is null || (uint)partition.Partition >= (uint)locations.Partitions.Count)
             {
                 continue;

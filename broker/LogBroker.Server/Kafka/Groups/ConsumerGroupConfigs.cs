@@ -2,9 +2,10 @@ using System.Globalization;
 using LogBroker.Coordinators;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Server.Configuration;
 using static LogBroker.Coordinators.ConsumerGroupConfig;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Describes and validates a <see cref="ConsumerGroupConfig"/>, with this node's defaults and limits.</summary>
 internal sealed class ConsumerGroupConfigs(EffectiveConfig config)

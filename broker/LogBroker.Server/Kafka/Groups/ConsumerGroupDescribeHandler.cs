@@ -2,8 +2,9 @@ using LogBroker.Cluster;
 using LogBroker.Coordinators;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>ConsumerGroupDescribe: groups with server-side assignment, with members of every protocol.</summary>
 internal sealed class ConsumerGroupDescribeHandler(IBroker broker)
@@ -13,7 +14,6 @@ internal sealed class ConsumerGroupDescribeHandler(IBroker broker)
     private const sbyte ClassicMember = 0;
     private const sbyte ConsumerMember = 1;
 
-    /// <inheritdoc/>
     protected override async ValueTask<ConsumerGroupDescribeResponse?> RespondAsync(ConsumerGroupDescribeRequest request, KafkaCall call)
     {
         var groups = new ConsumerGroupDescribeResponse.DescribedGroup[request.GroupIds.Length];

@@ -2,8 +2,9 @@ using LogBroker.Cluster;
 using LogBroker.Coordinators;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>ConsumerGroupHeartbeat: members of the consumer protocol (KIP-848) use it to join, receive assignments and leave.</summary>
 internal sealed class ConsumerGroupHeartbeatHandler(IBroker broker)
@@ -14,7 +15,6 @@ internal sealed class ConsumerGroupHeartbeatHandler(IBroker broker)
     private const int LeaveEpoch = -1;
     private const int StaticLeaveEpoch = -2;
 
-    /// <inheritdoc/>
     protected override async ValueTask<ConsumerGroupHeartbeatResponse?> RespondAsync(
         ConsumerGroupHeartbeatRequest request, KafkaCall call)
     {
@@ -105,19 +105,57 @@ internal sealed class ConsumerGroupHeartbeatHandler(IBroker broker)
     private static string? Validate(ConsumerGroupHeartbeatRequest request, short version)
     {
         bool isJoin = request.MemberEpoch == 0;
-        return request.GroupId.Length == 0 ? "GroupId is empty"
-            : request.MemberId.Length == 0 && (version >= VersionWithMemberId || !isJoin) ? "MemberId is empty"
-            : request.InstanceId is { Length: 0 } ? "InstanceId is empty; a member without one sends null"
-            : request.RackId is { Length: 0 } ? "RackId is empty; a member without one sends null"
-            : request.MemberEpoch < StaticLeaveEpoch ? $"MemberEpoch {request.MemberEpoch} is below {StaticLeaveEpoch}"
-            : request.MemberEpoch == StaticLeaveEpoch && request.InstanceId is null
-                ? $"MemberEpoch {StaticLeaveEpoch} is for members with an InstanceId; others leave with {LeaveEpoch}"
-            : !isJoin ? null
-            : request.RebalanceTimeoutMs < 0 ? "RebalanceTimeoutMs is missing in a request that joins"
-            : request.TopicPartitions is not { Length: 0 } ? "TopicPartitions must be an empty list in a request that joins"
-            : request.SubscribedTopicNames is null && request.SubscribedTopicRegex is null
-                ? "SubscribedTopicNames and SubscribedTopicRegex are both missing in a request that joins"
-            : null;
+        if (request.GroupId.Length == 0)
+        {
+            return "GroupId is empty";
+        }
+
+        if (request.MemberId.Length == 0 && (version >= VersionWithMemberId || !isJoin))
+        {
+            return "MemberId is empty";
+        }
+
+        if (request.InstanceId is { Length: 0 })
+        {
+            return "InstanceId is empty; a member without one sends null";
+        }
+
+        if (request.RackId is { Length: 0 })
+        {
+            return "RackId is empty; a member without one sends null";
+        }
+
+        if (request.MemberEpoch < StaticLeaveEpoch)
+        {
+            return $"MemberEpoch {request.MemberEpoch} is below {StaticLeaveEpoch}";
+        }
+
+        if (request.MemberEpoch == StaticLeaveEpoch && request.InstanceId is null)
+        {
+            return $"MemberEpoch {StaticLeaveEpoch} is for members with an InstanceId; others leave with {LeaveEpoch}";
+        }
+
+        if (!isJoin)
+        {
+            return null;
+        }
+
+        if (request.RebalanceTimeoutMs < 0)
+        {
+            return "RebalanceTimeoutMs is missing in a request that joins";
+        }
+
+        if (request.TopicPartitions is not { Length: 0 })
+        {
+            return "TopicPartitions must be an empty list in a request that joins";
+        }
+
+        if (request.SubscribedTopicNames is null && request.SubscribedTopicRegex is null)
+        {
+            return "SubscribedTopicNames and SubscribedTopicRegex are both missing in a request that joins";
+        }
+
+        return null;
     }
 
     private static ConsumerGroupHeartbeatResponse Refused(KafkaError error, string message) =>

@@ -1,4 +1,4 @@
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Requests that the coordinator delays until other members have sent theirs.</summary>
 internal static class DelayedGroupRequest

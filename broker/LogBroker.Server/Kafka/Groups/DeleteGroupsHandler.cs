@@ -1,14 +1,14 @@
 using LogBroker.Cluster;
 using LogBroker.Kafka;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>DeleteGroups: deletes empty groups. If a consumer group and a queue share a name, the queue stays.</summary>
 internal sealed class DeleteGroupsHandler(IBroker broker, ShareGroupCoordinator shareGroups)
     : KafkaHandler<DeleteGroupsRequest, DeleteGroupsResponse>(
         KafkaApi.DeleteGroups, DeleteGroupsRequest.VersionMin, DeleteGroupsRequest.VersionMax)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<DeleteGroupsResponse?> RespondAsync(DeleteGroupsRequest request, KafkaCall call)
     {
         var results = new DeleteGroupsResponse.DeletableGroupResult[request.GroupsNames.Length];

@@ -2,8 +2,9 @@ using LogBroker.Cluster;
 using LogBroker.Coordinators;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// DescribeGroups: classic groups. Tools first try <see cref="ConsumerGroupDescribeHandler"/>, which serves the other groups.
@@ -13,7 +14,6 @@ internal sealed class DescribeGroupsHandler(IBroker broker) : KafkaHandler<Descr
 {
     private const short VersionWithGroupIdNotFound = 6;
 
-    /// <inheritdoc/>
     protected override async ValueTask<DescribeGroupsResponse?> RespondAsync(DescribeGroupsRequest request, KafkaCall call)
     {
         var groups = new DescribeGroupsResponse.DescribedGroup[request.Groups.Length];

@@ -2,7 +2,7 @@ using LogBroker.Coordinators;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>FindCoordinator: returns the coordinator of each group or transactional id.</summary>
 internal sealed class FindCoordinatorHandler(KafkaCluster cluster) : KafkaHandler<FindCoordinatorRequest, FindCoordinatorResponse>(
@@ -12,7 +12,6 @@ internal sealed class FindCoordinatorHandler(KafkaCluster cluster) : KafkaHandle
     private const sbyte Group = 0;
     private const sbyte Transaction = 1;
 
-    /// <inheritdoc/>
     protected override async ValueTask<FindCoordinatorResponse?> RespondAsync(FindCoordinatorRequest request, KafkaCall call)
     {
         if (call.Version >= VersionWithManyKeys)
@@ -50,11 +49,22 @@ internal sealed class FindCoordinatorHandler(KafkaCluster cluster) : KafkaHandle
             return Refused(key, KafkaErrors.Of(denied), denied.Message);
         }
 
-        // Finding the real coordinator would enable transactions, which prevents downgrades. So until the first InitProducerId, this
-        // node returns itself as the coordinator.
-        Result<CoordinatorLocation> location = keyType == Group ? await cluster.Broker.Groups.FindCoordinator(key, call.Aborted)
-            : cluster.Broker.Transactions.IsUnused ? new CoordinatorLocation(cluster.Broker.NodeId, "", 0, Epoch.None)
-            : await cluster.Broker.Transactions.FindCoordinator(key, call.Aborted);
+        Result<CoordinatorLocation> location;
+        if (keyType == Group)
+        {
+            location = await cluster.Broker.Groups.FindCoordinator(key, call.Aborted);
+        }
+        else if (cluster.Broker.Transactions.IsUnused)
+        {
+            // Finding the real coordinator would enable transactions, which prevents downgrades. So until the first InitProducerId,
+            // this node returns itself as the coordinator.
+            location = new CoordinatorLocation(cluster.Broker.NodeId, "", 0, Epoch.None);
+        }
+        else
+        {
+            location = await cluster.Broker.Transactions.FindCoordinator(key, call.Aborted);
+        }
+
         call.Client.ShouldTryAnotherNode |= (cluster.Broker.NotReady ?? cluster.Broker.Health.Outdated) is not null
             && !(location.IsOk && cluster.Nodes.Any(n => n.Id == location.Value.Node.Value));
         if (!location.IsOk)

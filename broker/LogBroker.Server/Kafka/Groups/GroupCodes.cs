@@ -1,7 +1,7 @@
 using LogBroker.Coordinators;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Error codes and names shared by the group handlers.</summary>
 internal static class GroupCodes

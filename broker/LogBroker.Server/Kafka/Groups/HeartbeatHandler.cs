@@ -2,13 +2,12 @@ using LogBroker.Cluster;
 using LogBroker.Coordinators;
 using LogBroker.Kafka;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Heartbeat: a member of the classic protocol is alive, and learns whether it must rejoin.</summary>
 internal sealed class HeartbeatHandler(IBroker broker) : KafkaHandler<HeartbeatRequest, HeartbeatResponse>(
     KafkaApi.Heartbeat, HeartbeatRequest.VersionMin, HeartbeatRequest.VersionMax)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<HeartbeatResponse?> RespondAsync(HeartbeatRequest request, KafkaCall call)
     {
         if (Permissions.CheckGroup(call.Caller, request.GroupId) is not null)

@@ -2,7 +2,7 @@ using LogBroker.Cluster;
 using LogBroker.Coordinators;
 using LogBroker.Kafka;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>JoinGroup: waits at the coordinator until the members of the next generation are known.</summary>
 internal sealed class JoinGroupHandler(IBroker broker) : KafkaHandler<JoinGroupRequest, JoinGroupResponse>(
@@ -12,7 +12,6 @@ internal sealed class JoinGroupHandler(IBroker broker) : KafkaHandler<JoinGroupR
     private const short VersionRequiringMemberId = 4;
     private const short VersionWithSkipAssignment = 9;
 
-    /// <inheritdoc/>
     protected override async ValueTask<JoinGroupResponse?> RespondAsync(JoinGroupRequest request, KafkaCall call)
     {
         if (Permissions.CheckGroup(call.Caller, request.GroupId) is not null)

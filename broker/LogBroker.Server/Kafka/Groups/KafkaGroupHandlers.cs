@@ -1,4 +1,4 @@
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>The APIs about groups.</summary>
 internal static class KafkaGroupHandlers

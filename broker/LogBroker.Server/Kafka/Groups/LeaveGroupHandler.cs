@@ -2,7 +2,7 @@ using LogBroker.Cluster;
 using LogBroker.Coordinators;
 using LogBroker.Kafka;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>LeaveGroup: a member leaves, or an administrator removes several.</summary>
 internal sealed class LeaveGroupHandler(IBroker broker) : KafkaHandler<LeaveGroupRequest, LeaveGroupResponse>(
@@ -10,7 +10,6 @@ internal sealed class LeaveGroupHandler(IBroker broker) : KafkaHandler<LeaveGrou
 {
     private const short VersionWithMembers = 3;
 
-    /// <inheritdoc/>
     protected override async ValueTask<LeaveGroupResponse?> RespondAsync(LeaveGroupRequest request, KafkaCall call)
     {
         if (Permissions.CheckGroup(call.Caller, request.GroupId) is not null)

@@ -1,13 +1,12 @@
 using LogBroker.Cluster;
 using LogBroker.Kafka;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>ListGroups: the groups that this node coordinates; clients ask every node.</summary>
 internal sealed class ListGroupsHandler(IBroker broker, ShareGroupCoordinator shareGroups)
     : KafkaHandler<ListGroupsRequest, ListGroupsResponse>(KafkaApi.ListGroups, ListGroupsRequest.VersionMin, ListGroupsRequest.VersionMax)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<ListGroupsResponse?> RespondAsync(ListGroupsRequest request, KafkaCall call)
     {
         var consuming = (await broker.Groups.List(call.Aborted)).Select(g => new ListGroupsResponse.ListedGroup

@@ -4,7 +4,7 @@ using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>OffsetCommit: stores a group's offsets, for members of every protocol and for non-members.</summary>
 internal sealed class OffsetCommitHandler(IBroker broker) : KafkaHandler<OffsetCommitRequest, OffsetCommitResponse>(
@@ -13,7 +13,6 @@ internal sealed class OffsetCommitHandler(IBroker broker) : KafkaHandler<OffsetC
     private const short VersionWithEpochs = 9;
     private const short VersionWithIds = 10;
 
-    /// <inheritdoc/>
     protected override async ValueTask<OffsetCommitResponse?> RespondAsync(OffsetCommitRequest request, KafkaCall call)
     {
         string?[] names = NamesOf(request, call.Version);

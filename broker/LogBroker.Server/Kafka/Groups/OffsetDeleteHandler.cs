@@ -3,13 +3,12 @@ using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>OffsetDelete: deletes committed offsets of topics that no member reads.</summary>
 internal sealed class OffsetDeleteHandler(IBroker broker) : KafkaHandler<OffsetDeleteRequest, OffsetDeleteResponse>(
     KafkaApi.OffsetDelete, OffsetDeleteRequest.VersionMin, OffsetDeleteRequest.VersionMax)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<OffsetDeleteResponse?> RespondAsync(OffsetDeleteRequest request, KafkaCall call)
     {
         if (Permissions.CheckGroup(call.Caller, request.GroupId) is not null)
@@ -20,9 +19,20 @@ internal sealed class OffsetDeleteHandler(IBroker broker) : KafkaHandler<OffsetD
         TopicCatalog topics = broker.Topics;
         HashSet<string> denied =
             [.. request.Topics.Select(t => t.Name).Where(topic => Permissions.CheckTopic(call.Caller, topic) is not null)];
-        KafkaError? RefusalOf(string topic, int partition) => denied.Contains(topic) ? KafkaError.TopicAuthorizationFailed
-            : topics.Find(topic) is { } found && (uint)partition < (uint)found.PartitionCount ? null
-            : KafkaError.UnknownTopicOrPartition;
+        KafkaError? RefusalOf(string topic, int partition)
+        {
+            if (denied.Contains(topic))
+            {
+                return KafkaError.TopicAuthorizationFailed;
+            }
+
+            if (topics.Find(topic) is { } found && (uint)partition < (uint)found.PartitionCount)
+            {
+                return null;
+            }
+
+            return KafkaError.UnknownTopicOrPartition;
+        }
 
         TopicPartition[] known =
         [

@@ -3,8 +3,9 @@ using LogBroker.Coordinators;
 using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// OffsetFetch: returns committed offsets. With RequireStable, an offset that an open transaction may replace is returned as an error.
@@ -19,7 +20,6 @@ internal sealed class OffsetFetchHandler(IBroker broker) : KafkaHandler<OffsetFe
     /// <summary>The requested partitions of one topic; the name is null for an id that no topic has.</summary>
     private readonly record struct RequestedTopic(string? Name, Guid Id, int[] Partitions, KafkaError Error = KafkaError.None);
 
-    /// <inheritdoc/>
     protected override async ValueTask<OffsetFetchResponse?> RespondAsync(OffsetFetchRequest request, KafkaCall call)
     {
         if (call.Version < VersionWithGroups)

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// Translates the RE2 regular expressions of Kafka clients to .NET syntax, and rejects constructs that RE2 lacks. Other errors, such as a
@@ -55,8 +55,12 @@ internal static class Re2Pattern
             else if (c == '[')
             {
                 // A closing bracket is a literal if it comes first in the class.
-                int length = re2.AsSpan(at + 1).StartsWith("^]") ? 3 : re2.AsSpan(at + 1).StartsWith("]") ? 2
-                    : re2.AsSpan(at + 1).StartsWith("^") ? 2 : 1;
+                int length = re2.AsSpan(at + 1) switch
+                {
+                    ['^', ']', ..] => 3,
+                    [']' or '^', ..] => 2,
+                    _ => 1,
+                };
                 output.Append(re2, at, length);
                 at += length;
                 isInClass = true;

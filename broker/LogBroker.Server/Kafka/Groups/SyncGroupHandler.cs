@@ -2,7 +2,7 @@ using LogBroker.Cluster;
 using LogBroker.Coordinators;
 using LogBroker.Kafka;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>SyncGroup: the leader sends the assignments, the others wait for theirs at the coordinator.</summary>
 internal sealed class SyncGroupHandler(IBroker broker) : KafkaHandler<SyncGroupRequest, SyncGroupResponse>(
@@ -10,7 +10,6 @@ internal sealed class SyncGroupHandler(IBroker broker) : KafkaHandler<SyncGroupR
 {
     private const short VersionWithProtocol = 5;
 
-    /// <inheritdoc/>
     protected override async ValueTask<SyncGroupResponse?> RespondAsync(SyncGroupRequest request, KafkaCall call)
     {
         if (Permissions.CheckGroup(call.Caller, request.GroupId) is not null)

@@ -1,7 +1,7 @@
 using System.Buffers;
 using LogBroker.Kafka;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>A frame that is a SASL token and nothing else.</summary>
 internal sealed class BareToken(byte[] bytes) : IKafkaMessage
@@ -13,16 +13,12 @@ internal sealed class BareToken(byte[] bytes) : IKafkaMessage
 /// <summary>Handles the raw tokens after SaslHandshake version 0. They have no error field, so an error closes the connection.</summary>
 internal sealed class BareTokenHandler : IKafkaHandler
 {
-    /// <inheritdoc/>
     public KafkaApi Api => KafkaApi.SaslAuthenticate;
 
-    /// <inheritdoc/>
     public short VersionMin => 0;
 
-    /// <inheritdoc/>
     public short VersionMax => 0;
 
-    /// <inheritdoc/>
     public ValueTask<IKafkaMessage?> HandleAsync(in ReadOnlySequence<byte> body, KafkaCall call) => RespondAsync(body.ToArray(), call);
 
     private static async ValueTask<IKafkaMessage?> RespondAsync(byte[] token, KafkaCall call) =>

@@ -1,8 +1,9 @@
 using System.Text;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// Authenticates a Kafka connection: by SASL, or by its certificate if the client does not start with SASL. A client with a token
@@ -60,7 +61,6 @@ internal sealed class KafkaAuthentication(ClientConnection connection, TlsPeer? 
     /// <summary>Why the caller's identity is no longer valid, or null. Any thread.</summary>
     public string? Revalidate() => _caller?.Revalidate();
 
-    /// <summary>Begins an exchange.</summary>
     public SaslHandshakeResponse BeginHandshake(string mechanism, bool tokensHaveNoHeader)
     {
         if (!connection.Listener.Security.UsesSasl || _caller is { Identity.ExpiresAt: null })
@@ -76,7 +76,8 @@ internal sealed class KafkaAuthentication(ClientConnection connection, TlsPeer? 
 
         SaslExchange[] offered = [.. SaslExchange.OfferedTo(connection)];
         string[] names = Array.ConvertAll(offered, exchange => exchange.Mechanism);
-        (_exchange, _tokensHaveNoHeader) = (Array.Find(offered, exchange => exchange.Mechanism == mechanism), tokensHaveNoHeader);
+        _exchange = Array.Find(offered, exchange => exchange.Mechanism == mechanism);
+        _tokensHaveNoHeader = tokensHaveNoHeader;
         if (_exchange is null)
         {
             HasFailed = true;

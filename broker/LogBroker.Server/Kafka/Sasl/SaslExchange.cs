@@ -1,6 +1,7 @@
 using LogBroker.Metadata;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>The server's side of one SASL mechanism, for one attempt.</summary>
 internal abstract class SaslExchange(string mechanism)

@@ -3,8 +3,9 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Text;
 using LogBroker.Metadata;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>SCRAM (RFC 5802) without channel binding. An unknown user fails at the same step as a wrong password.</summary>
 internal sealed class ScramExchange(ScramMechanism scram, Passwords passwords, IPAddress host) : SaslExchange(scram.Name)
@@ -14,7 +15,6 @@ internal sealed class ScramExchange(ScramMechanism scram, Passwords passwords, I
     /// <summary>The server's part of the nonce.</summary>
     public string Nonce { get; init; } = RandomNumberGenerator.GetHexString(32);
 
-    /// <inheritdoc/>
     public override Task<(string Answer, AuthResult? Proof)> StepAsync(string message, CancellationToken cancellation) =>
         _firstRound is { } first ? FinishAsync(first, message, cancellation) : Task.FromResult(Begin(message));
 

@@ -1,7 +1,7 @@
 using LogBroker.Kafka;
 using LogBroker.Queues;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Translates acknowledgement batches to settlements. Pure.</summary>
 /// <param name="IsRenewAck">True if the request announces renewals.</param>
@@ -42,12 +42,30 @@ internal readonly record struct Acknowledgements(bool IsRenewAck, bool AllowsRen
         return AdminError.None;
     }
 
-    private AdminError Validate(sbyte type) =>
-        type < 0 || type >= Actions.Length ? Invalid($"acknowledgement type {type} is none of 0 to {Actions.Length - 1}")
-        : Actions[type] != SettleAction.Renew ? AdminError.None
-        : !IsRenewAck ? Invalid("a renewal needs a request of version 2 with IsRenewAck")
-        : AllowsRenewal ? AdminError.None
-        : AdminErrors.Create(KafkaError.InvalidRecordState, "the group's share.renew.acknowledge.enable is false");
+    private AdminError Validate(sbyte type)
+    {
+        if (type < 0 || type >= Actions.Length)
+        {
+            return Invalid($"acknowledgement type {type} is none of 0 to {Actions.Length - 1}");
+        }
+
+        if (Actions[type] != SettleAction.Renew)
+        {
+            return AdminError.None;
+        }
+
+        if (!IsRenewAck)
+        {
+            return Invalid("a renewal needs a request of version 2 with IsRenewAck");
+        }
+
+        if (AllowsRenewal)
+        {
+            return AdminError.None;
+        }
+
+        return AdminErrors.Create(KafkaError.InvalidRecordState, "the group's share.renew.acknowledge.enable is false");
+    }
 
     private static AdminError Invalid(string message) => AdminErrors.Create(KafkaError.InvalidRequest, message);
 }

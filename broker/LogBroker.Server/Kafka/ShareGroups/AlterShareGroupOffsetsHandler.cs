@@ -2,10 +2,11 @@ using LogBroker.Kafka;
 using LogBroker.Protocol;
 using LogBroker.Queues;
 using LogBroker.Replication;
+using LogBroker.Server.Security;
 using Request = LogBroker.Kafka.AlterShareGroupOffsetsRequest;
 using Response = LogBroker.Kafka.AlterShareGroupOffsetsResponse;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// AlterShareGroupOffsets: resets partitions of an empty share group, and creates the group if it is missing. If one offset is outside its
@@ -14,7 +15,6 @@ namespace LogBroker.Server;
 internal sealed class AlterShareGroupOffsetsHandler(KafkaCluster cluster, ShareGroupCoordinator coordinator)
     : KafkaHandler<Request, Response>(KafkaApi.AlterShareGroupOffsets, Request.VersionMin, Request.VersionMax)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<Response?> RespondAsync(Request request, KafkaCall call)
     {
         if (Permissions.CheckGroup(call.Caller, request.GroupId) is { } denied)
@@ -37,7 +37,8 @@ internal sealed class AlterShareGroupOffsetsHandler(KafkaCluster cluster, ShareG
             (response.ErrorCode, response.ErrorMessage) = isOfGroup ? new AdminError(code, error.Message) : AdminError.None;
             foreach (Response.PartitionResult partition in response.Responses.SelectMany(t => t.Partitions).Where(p => p.ErrorCode == 0))
             {
-                (partition.ErrorCode, partition.ErrorMessage) = (code, error.Message);
+                partition.ErrorCode = code;
+                partition.ErrorMessage = error.Message;
             }
         }
 

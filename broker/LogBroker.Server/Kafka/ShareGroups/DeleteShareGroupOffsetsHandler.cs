@@ -1,16 +1,16 @@
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 using LogBroker.Queues;
+using LogBroker.Server.Security;
 using Request = LogBroker.Kafka.DeleteShareGroupOffsetsRequest;
 using Response = LogBroker.Kafka.DeleteShareGroupOffsetsResponse;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>DeleteShareGroupOffsets: removes topics, with their state, from the queue of an empty share group.</summary>
 internal sealed class DeleteShareGroupOffsetsHandler(KafkaCluster cluster, ShareGroupCoordinator coordinator)
     : KafkaHandler<Request, Response>(KafkaApi.DeleteShareGroupOffsets, Request.VersionMin, Request.VersionMax)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<Response?> RespondAsync(Request request, KafkaCall call)
     {
         BrokerError? error = Permissions.CheckGroup(call.Caller, request.GroupId);

@@ -2,10 +2,11 @@ using LogBroker.Coordinators;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 using LogBroker.Queues;
+using LogBroker.Server.Security;
 using Request = LogBroker.Kafka.DescribeShareGroupOffsetsRequest;
 using Response = LogBroker.Kafka.DescribeShareGroupOffsetsResponse;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>DescribeShareGroupOffsets: the lowest unfinished offset and the lag of each partition, as its leader has them.</summary>
 internal sealed class DescribeShareGroupOffsetsHandler(KafkaCluster cluster)
@@ -14,7 +15,6 @@ internal sealed class DescribeShareGroupOffsetsHandler(KafkaCluster cluster)
     private static readonly TimeSpan LoadTimeMax = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan LoadPollInterval = TimeSpan.FromMilliseconds(50);
 
-    /// <inheritdoc/>
     protected override async ValueTask<Response?> RespondAsync(Request request, KafkaCall call)
     {
         Request.RequestedGroup[] groups = [.. request.Groups.DistinctBy(group => group.GroupId)];

@@ -1,6 +1,6 @@
 using LogBroker.Cluster;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>The APIs of share groups (KIP-932). A share group is the queue of the same name.</summary>
 internal static class KafkaShareGroupHandlers

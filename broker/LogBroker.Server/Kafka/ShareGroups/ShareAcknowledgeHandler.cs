@@ -1,14 +1,13 @@
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>ShareAcknowledge: accepts, releases, rejects or renews records of a share session, and may close it.</summary>
 internal sealed class ShareAcknowledgeHandler(KafkaCluster cluster, ShareSessions sessions)
     : KafkaHandler<ShareAcknowledgeRequest, ShareAcknowledgeResponse>(
         KafkaApi.ShareAcknowledge, ShareAcknowledgeRequest.VersionMin, ShareAcknowledgeRequest.VersionMax)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<ShareAcknowledgeResponse?> RespondAsync(ShareAcknowledgeRequest request, KafkaCall call)
     {
         var key = new ShareSessionKey(request.GroupId ?? "", request.MemberId ?? "");
@@ -30,8 +29,10 @@ internal sealed class ShareAcknowledgeHandler(KafkaCluster cluster, ShareSession
             {
                 var id = new PartitionId(new TopicId(topic.TopicId), partition.PartitionIndex);
                 share.Include(id);
-                Array.ForEach(
-                    partition.AcknowledgementBatches, b => share.Acknowledge(id, b.FirstOffset, b.LastOffset, b.AcknowledgeTypes));
+                foreach (var batch in partition.AcknowledgementBatches)
+                {
+                    share.Acknowledge(id, batch.FirstOffset, batch.LastOffset, batch.AcknowledgeTypes);
+                }
             }
         }
 

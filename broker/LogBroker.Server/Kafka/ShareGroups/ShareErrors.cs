@@ -2,7 +2,7 @@ using LogBroker.Kafka;
 using LogBroker.Protocol;
 using LogBroker.Queues;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Maps the errors of queues to the codes that share consumers and Kafka's tools expect. Pure.</summary>
 internal static class ShareErrors

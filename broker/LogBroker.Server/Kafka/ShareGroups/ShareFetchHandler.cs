@@ -1,8 +1,9 @@
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 using LogBroker.Queues;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>ShareFetch: acknowledges records, and then acquires more from the partitions of a share session, in one commit.</summary>
 internal sealed class ShareFetchHandler(KafkaCluster cluster, ShareSessions sessions)
@@ -13,7 +14,6 @@ internal sealed class ShareFetchHandler(KafkaCluster cluster, ShareSessions sess
     private const int PauseMsMax = 500;
     private const int MetadataPollMs = 10;
 
-    /// <inheritdoc/>
     protected override async ValueTask<ShareFetchResponse?> RespondAsync(ShareFetchRequest request, KafkaCall call)
     {
         if (FindSession(request, call, out AdminError error) is not { } session)
@@ -37,7 +37,10 @@ internal sealed class ShareFetchHandler(KafkaCluster cluster, ShareSessions sess
         foreach ((PartitionId id, ShareFetchRequest.AcknowledgementBatch[] batches) in PartitionsOf(request))
         {
             share.Include(id);
-            Array.ForEach(batches, batch => share.Acknowledge(id, batch.FirstOffset, batch.LastOffset, batch.AcknowledgeTypes));
+            foreach (var batch in batches)
+            {
+                share.Acknowledge(id, batch.FirstOffset, batch.LastOffset, batch.AcknowledgeTypes);
+            }
         }
 
         await share.RunAsync(FetchOf(request, session, share, call.Throttle));
@@ -59,9 +62,14 @@ internal sealed class ShareFetchHandler(KafkaCluster cluster, ShareSessions sess
             error = AdminErrors.Create(KafkaError.InvalidRequest, problem);
         }
 
-        ShareSession? session = error.IsError ? null
-            : request.ShareSessionEpoch == ShareSession.OpenEpoch ? sessions.Open(cluster.Broker.Queues, key, call, out error)
-            : sessions.Advance(key, request.ShareSessionEpoch, call.Caller, out error);
+        ShareSession? session = null;
+        if (!error.IsError)
+        {
+            session = request.ShareSessionEpoch == ShareSession.OpenEpoch
+                ? sessions.Open(cluster.Broker.Queues, key, call, out error)
+                : sessions.Advance(key, request.ShareSessionEpoch, call.Caller, out error);
+        }
+
         IEnumerable<PartitionId> named = PartitionsOf(request).Select(static partition => partition.Id);
         if (session is not null && (request.ForgottenTopicsData.Length > 0 || !session.Partitions.IsSupersetOf(named)))
         {

@@ -4,8 +4,9 @@ using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Queues;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>The configuration of groups, which is that of the queue with the group's name. It may exist without the queue.</summary>
 internal static class ShareGroupConfigs

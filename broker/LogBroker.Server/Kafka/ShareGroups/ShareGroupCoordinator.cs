@@ -2,8 +2,10 @@ using LogBroker.Cluster;
 using LogBroker.Coordinators;
 using LogBroker.Protocol;
 using LogBroker.Queues;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// Serves the share groups for which FindCoordinator names this node: those whose consumer group of the same name it would coordinate.
@@ -29,9 +31,16 @@ internal sealed class ShareGroupCoordinator(KafkaHandlerSettings settings)
             return found.Error;
         }
 
-        BrokerError? error = found.Value.Node != _broker.NodeId
-            ? new BrokerError(ErrorCode.NotCoordinator, $"node {found.Value.Node} coordinates group {ShownValue.Of(group)}")
-            : mustExist && !_broker.HasQueue(group) ? ShareErrors.UnknownGroup(group) : null;
+        BrokerError? error = null;
+        if (found.Value.Node != _broker.NodeId)
+        {
+            error = new BrokerError(ErrorCode.NotCoordinator, $"node {found.Value.Node} coordinates group {ShownValue.Of(group)}");
+        }
+        else if (mustExist && !_broker.HasQueue(group))
+        {
+            error = ShareErrors.UnknownGroup(group);
+        }
+
         if (error is not null)
         {
             Members.Forget(group);

@@ -1,14 +1,13 @@
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>ShareGroupDescribe: share groups with their members. Workers that use gRPC are not members.</summary>
 internal sealed class ShareGroupDescribeHandler(ShareGroupCoordinator coordinator)
     : KafkaHandler<ShareGroupDescribeRequest, ShareGroupDescribeResponse>(
         KafkaApi.ShareGroupDescribe, ShareGroupDescribeRequest.VersionMin, ShareGroupDescribeRequest.VersionMax)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<ShareGroupDescribeResponse?> RespondAsync(ShareGroupDescribeRequest request, KafkaCall call)
     {
         var groups = new List<ShareGroupDescribeResponse.DescribedGroup>();

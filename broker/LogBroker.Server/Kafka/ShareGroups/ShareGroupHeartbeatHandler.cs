@@ -5,8 +5,9 @@ using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Queues;
 using LogBroker.Replication;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// ShareGroupHeartbeat: members join, receive their assignment and leave. A topic is added to the queue before it is assigned, so the
@@ -20,7 +21,6 @@ internal sealed class ShareGroupHeartbeatHandler(IBroker broker, ShareGroupCoord
     private const int LeaveEpoch = -1;
     private const int TopicsMax = 10_000;
 
-    /// <inheritdoc/>
     protected override async ValueTask<ShareGroupHeartbeatResponse?> RespondAsync(ShareGroupHeartbeatRequest request, KafkaCall call)
     {
         BrokerError? error = Permissions.CheckGroup(call.Caller, request.GroupId)
@@ -40,7 +40,8 @@ internal sealed class ShareGroupHeartbeatHandler(IBroker broker, ShareGroupCoord
 
     private async ValueTask<Result<ShareGroupHeartbeatResponse>> HeartbeatAsync(ShareGroupHeartbeatRequest request, KafkaCall call)
     {
-        (string group, int epoch) = (request.GroupId, request.MemberEpoch);
+        string group = request.GroupId;
+        int epoch = request.MemberEpoch;
         ShareMember? known = coordinator.Members.Find(group, request.MemberId);
         if (known is not null && epoch != JoinEpoch && epoch != known.Epoch && epoch != known.PreviousEpoch)
         {

@@ -3,7 +3,7 @@ using LogBroker.Coordinators;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// Keeps Kafka's clients from creating a consumer group and a share group with the same name. Over gRPC both can be created, and then both

@@ -1,6 +1,6 @@
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>A member of a share group as of its last heartbeat. Immutable.</summary>
 internal sealed record ShareMember(string Id, string ClientId, string Host, string? Rack, string[] Topics)

@@ -4,8 +4,9 @@ using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Queues;
 using LogBroker.Replication;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// Executes one ShareFetch or ShareAcknowledge request in its session, and collects the result of each partition that the response must
@@ -27,10 +28,15 @@ internal sealed class ShareRequest(IBroker broker, ShareSession session, KafkaCa
     public IEnumerable<IGrouping<Guid, SharePartitionResult>> Results => _results.Values.GroupBy(static result => result.Id.Topic.Value);
 
     /// <summary>Checks the caller's permission on the group, and the ids.</summary>
-    public static AdminError Check(KafkaPermissions permissions, ShareSessionKey key, Caller caller) =>
-        permissions.CheckGroup(caller, key.Group) is { } denied ? AdminErrors.Of(denied)
-        : key.Validate() is { } problem ? AdminErrors.Create(KafkaError.InvalidRequest, problem)
-        : AdminError.None;
+    public static AdminError Check(KafkaPermissions permissions, ShareSessionKey key, Caller caller)
+    {
+        if (permissions.CheckGroup(caller, key.Group) is { } denied)
+        {
+            return AdminErrors.Of(denied);
+        }
+
+        return key.Validate() is { } problem ? AdminErrors.Create(KafkaError.InvalidRequest, problem) : AdminError.None;
+    }
 
     /// <summary>Lists a partition in the response.</summary>
     public SharePartitionResult Include(PartitionId id)
@@ -117,12 +123,22 @@ internal sealed class ShareRequest(IBroker broker, ShareSession session, KafkaCa
     {
         TopicInfo? topic = _topics.Find(id.Topic);
         name = new TopicPartition(topic?.Name ?? "", id.Index);
-        return topic is null ? AdminErrors.Create(KafkaError.UnknownTopicId, "no topic has this id")
-            : _permissions.CheckTopic(call.Caller, topic.Name) is not null
-                ? AdminErrors.Create(KafkaError.TopicAuthorizationFailed, "no permission to Read this topic")
-            : (uint)id.Index >= (uint)topic.PartitionCount
-                ? AdminErrors.Create(KafkaError.UnknownTopicOrPartition, $"topic {topic.Name} has no partition {id.Index}")
-            : AdminError.None;
+        if (topic is null)
+        {
+            return AdminErrors.Create(KafkaError.UnknownTopicId, "no topic has this id");
+        }
+
+        if (_permissions.CheckTopic(call.Caller, topic.Name) is not null)
+        {
+            return AdminErrors.Create(KafkaError.TopicAuthorizationFailed, "no permission to Read this topic");
+        }
+
+        if ((uint)id.Index >= (uint)topic.PartitionCount)
+        {
+            return AdminErrors.Create(KafkaError.UnknownTopicOrPartition, $"topic {topic.Name} has no partition {id.Index}");
+        }
+
+        return AdminError.None;
     }
 }
 

@@ -3,7 +3,7 @@ using LogBroker.Coordinators;
 using LogBroker.Protocol;
 using LogBroker.Queues;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Identifies a member's share session on a node.</summary>
 internal readonly record struct ShareSessionKey(string Group, string Member)

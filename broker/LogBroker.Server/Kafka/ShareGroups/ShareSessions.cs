@@ -1,8 +1,9 @@
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 using LogBroker.Queues;
+using LogBroker.Server.Security;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>The share sessions of a node, for all its listeners. As in Kafka, a session needs no membership. Thread-safe.</summary>
 internal sealed class ShareSessions
@@ -86,7 +87,8 @@ internal sealed class ShareSessions
 
             if (IsCurrent(session))
             {
-                (_partitions, session.Partitions) = (total, partitions);
+                _partitions = total;
+                session.Partitions = partitions;
             }
 
             return AdminError.None;

@@ -2,13 +2,12 @@ using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>AddOffsetsToTxn: adds the partition that holds a group's offsets.</summary>
 internal sealed class AddOffsetsToTxnHandler(IBroker broker) : KafkaHandler<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse>(
     KafkaApi.AddOffsetsToTxn, AddOffsetsToTxnRequest.VersionMin, AddOffsetsToTxnRequest.VersionMax)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<AddOffsetsToTxnResponse?> RespondAsync(AddOffsetsToTxnRequest request, KafkaCall call)
     {
         BrokerError? error = Permissions.CheckTransactionalId(call.Caller, request.TransactionalId)

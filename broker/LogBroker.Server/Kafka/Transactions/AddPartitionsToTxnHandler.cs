@@ -3,13 +3,12 @@ using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>AddPartitionsToTxn: adds all partitions, or none. Versions from 4 on are only used between Kafka brokers.</summary>
 internal sealed class AddPartitionsToTxnHandler(IBroker broker) : KafkaHandler<AddPartitionsToTxnRequest, AddPartitionsToTxnResponse>(
     KafkaApi.AddPartitionsToTxn, AddPartitionsToTxnRequest.VersionMin, AddPartitionsToTxnRequest.VersionMax)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<AddPartitionsToTxnResponse?> RespondAsync(AddPartitionsToTxnRequest request, KafkaCall call)
     {
         BrokerError? error = Permissions.CheckTransactionalId(call.Caller, request.TransactionalId) ?? broker.NotReady;
@@ -17,8 +16,10 @@ internal sealed class AddPartitionsToTxnHandler(IBroker broker) : KafkaHandler<A
         if (error is null && request.Topics.Any(t => t.Partitions.Any(p => Check(topics, t.Name, p, call) != KafkaError.None)))
         {
             return Respond(request, (topic, partition) =>
-                (short)(Check(topics, topic, partition, call) is not KafkaError.None and var ownError
-                    ? ownError : KafkaError.OperationNotAttempted));
+            {
+                KafkaError own = Check(topics, topic, partition, call);
+                return (short)(own == KafkaError.None ? KafkaError.OperationNotAttempted : own);
+            });
         }
 
         error ??= await broker.Transactions.Add(
@@ -42,8 +43,18 @@ internal sealed class AddPartitionsToTxnHandler(IBroker broker) : KafkaHandler<A
         }),
     };
 
-    private KafkaError Check(TopicCatalog topics, string topic, int partition, KafkaCall call) =>
-        TopicName.IsInternal(topic) || Permissions.CheckTopic(call.Caller, topic) is not null ? KafkaError.TopicAuthorizationFailed
-        : (uint)partition < (uint)(topics.Find(topic)?.PartitionCount ?? 0) ? KafkaError.None
-        : KafkaError.UnknownTopicOrPartition;
+    private KafkaError Check(TopicCatalog topics, string topic, int partition, KafkaCall call)
+    {
+        if (TopicName.IsInternal(topic) || Permissions.CheckTopic(call.Caller, topic) is not null)
+        {
+            return KafkaError.TopicAuthorizationFailed;
+        }
+
+        if ((uint)partition < (uint)(topics.Find(topic)?.PartitionCount ?? 0))
+        {
+            return KafkaError.None;
+        }
+
+        return KafkaError.UnknownTopicOrPartition;
+    }
 }

@@ -3,13 +3,12 @@ using LogBroker.Coordinators;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>DescribeProducers: a partition's producers, and where their open transactions begin.</summary>
 internal sealed class DescribeProducersHandler(IBroker broker) : KafkaHandler<DescribeProducersRequest, DescribeProducersResponse>(
     KafkaApi.DescribeProducers, DescribeProducersRequest.VersionMin, DescribeProducersRequest.VersionMax)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<DescribeProducersResponse?> RespondAsync(DescribeProducersRequest request, KafkaCall call)
     {
         var topics = new List<DescribeProducersResponse.TopicResponse>();

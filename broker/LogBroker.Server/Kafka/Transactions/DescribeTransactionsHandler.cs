@@ -3,13 +3,12 @@ using LogBroker.Coordinators;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>DescribeTransactions: the state of transactional ids. Topics that the caller may not describe are left out.</summary>
 internal sealed class DescribeTransactionsHandler(IBroker broker) : KafkaHandler<DescribeTransactionsRequest, DescribeTransactionsResponse>(
     KafkaApi.DescribeTransactions, DescribeTransactionsRequest.VersionMin, DescribeTransactionsRequest.VersionMax)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<DescribeTransactionsResponse?> RespondAsync(DescribeTransactionsRequest request, KafkaCall call)
     {
         var states = new List<DescribeTransactionsResponse.DescribedTransaction>();

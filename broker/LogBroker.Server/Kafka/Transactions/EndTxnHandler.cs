@@ -4,7 +4,7 @@ using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>EndTxn: commits or aborts. From version 5 on the producer continues with a new epoch.</summary>
 internal sealed class EndTxnHandler(IBroker broker) : KafkaHandler<EndTxnRequest, EndTxnResponse>(
@@ -12,7 +12,6 @@ internal sealed class EndTxnHandler(IBroker broker) : KafkaHandler<EndTxnRequest
 {
     private const short FirstVersionWithEpoch = 5;
 
-    /// <inheritdoc/>
     protected override async ValueTask<EndTxnResponse?> RespondAsync(EndTxnRequest request, KafkaCall call)
     {
         bool bumpsEpoch = call.Version >= FirstVersionWithEpoch;

@@ -6,7 +6,7 @@ using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// InitProducerId. A transactional id goes to its coordinator. Any other producer gets a producer id with 62 random bits, enough to avoid
@@ -22,7 +22,6 @@ internal sealed class InitProducerIdHandler(IBroker broker)
     private const short FirstVersionWithFenced = 4;
     private const long RandomIdMin = 1L << 62;
 
-    /// <inheritdoc/>
     protected override async ValueTask<InitProducerIdResponse?> RespondAsync(InitProducerIdRequest request, KafkaCall call)
     {
         BrokerError? error = request.TransactionalId is { } id
@@ -39,9 +38,20 @@ internal sealed class InitProducerIdHandler(IBroker broker)
             return new InitProducerIdResponse { ErrorCode = (short)KafkaError.CoordinatorNotAvailable, ProducerEpoch = -1 };
         }
 
-        Result<ProducerIdentity> result = error is not null ? error
-            : request.TransactionalId is null ? new ProducerIdentity(NewId(), 0)
-            : await broker.Transactions.Init(InitOf(request), call.Aborted);
+        Result<ProducerIdentity> result;
+        if (error is not null)
+        {
+            result = error;
+        }
+        else if (request.TransactionalId is null)
+        {
+            result = new ProducerIdentity(NewId(), 0);
+        }
+        else
+        {
+            result = await broker.Transactions.Init(InitOf(request), call.Aborted);
+        }
+
         return result.IsOk
             ? new InitProducerIdResponse { ProducerId = result.Value.Id.Value, ProducerEpoch = result.Value.Epoch }
             : new InitProducerIdResponse

@@ -1,6 +1,6 @@
 using LogBroker.Cluster;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>The APIs about producer ids and transactions.</summary>
 internal static class KafkaTransactionHandlers

@@ -4,13 +4,12 @@ using LogBroker.Coordinators;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>ListTransactions: the transactional ids that this node coordinates; clients ask every node.</summary>
 internal sealed class ListTransactionsHandler(IBroker broker) : KafkaHandler<ListTransactionsRequest, ListTransactionsResponse>(
     KafkaApi.ListTransactions, ListTransactionsRequest.VersionMin, ListTransactionsRequest.VersionMax)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<ListTransactionsResponse?> RespondAsync(ListTransactionsRequest request, KafkaCall call)
     {
         Regex? pattern = null;

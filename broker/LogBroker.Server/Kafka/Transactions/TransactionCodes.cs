@@ -3,7 +3,7 @@ using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>Error codes and conversions shared by the transaction handlers.</summary>
 internal static class TransactionCodes

@@ -4,7 +4,7 @@ using LogBroker.Kafka;
 using LogBroker.Protocol;
 using LogBroker.Replication;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>TxnOffsetCommit: stores a group's offsets, which take effect once the transaction commits.</summary>
 internal sealed class TxnOffsetCommitHandler(IBroker broker) : KafkaHandler<TxnOffsetCommitRequest, TxnOffsetCommitResponse>(
@@ -13,7 +13,6 @@ internal sealed class TxnOffsetCommitHandler(IBroker broker) : KafkaHandler<TxnO
     private const short FirstVersionWithAbortable = 4;
     private const short FirstVersionAddingPartitions = 5;
 
-    /// <inheritdoc/>
     protected override async ValueTask<TxnOffsetCommitResponse?> RespondAsync(TxnOffsetCommitRequest request, KafkaCall call)
     {
         BrokerError? denied = Permissions.CheckTransactionalId(call.Caller, request.TransactionalId)

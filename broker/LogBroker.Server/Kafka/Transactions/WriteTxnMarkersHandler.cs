@@ -3,7 +3,7 @@ using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// WriteTxnMarkers: an operator's abort. It aborts the transaction in all its partitions, which keeps it atomic. A commit is refused (rule
@@ -12,7 +12,6 @@ namespace LogBroker.Server;
 internal sealed class WriteTxnMarkersHandler(IBroker broker) : KafkaHandler<WriteTxnMarkersRequest, WriteTxnMarkersResponse>(
     KafkaApi.WriteTxnMarkers, WriteTxnMarkersRequest.VersionMin, WriteTxnMarkersRequest.VersionMax)
 {
-    /// <inheritdoc/>
     protected override async ValueTask<WriteTxnMarkersResponse?> RespondAsync(WriteTxnMarkersRequest request, KafkaCall call)
     {
         BrokerError? denied = Permissions.CheckCluster(call.Caller);

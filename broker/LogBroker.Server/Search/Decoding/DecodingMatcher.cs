@@ -1,6 +1,6 @@
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>
 /// Gives a matcher the JSON of keys and values that have a schema. What cannot be decoded stays as it is stored. Allocates nothing per
@@ -8,9 +8,6 @@ namespace LogBroker.Server;
 /// </summary>
 internal sealed class DecodingMatcher : IRecordMatcher, IDisposable
 {
-    /// <summary>The least that a decoder writes before it gives up on a record as too large.</summary>
-    private const int TooLargeBytes = 256 * 1024;
-
     private readonly IRecordMatcher _matcher;
     private readonly SchemaDecoders _schemas;
     private readonly Func<RecordParts, bool> _hasSchema;
@@ -23,7 +20,6 @@ internal sealed class DecodingMatcher : IRecordMatcher, IDisposable
     /// <summary>Gets the schema ids that records name, with their fingerprints; an empty one for an unknown id.</summary>
     public Action<SchemaId, Guid>? OnLookup { get; init; }
 
-    /// <inheritdoc/>
     public long DecodedBytes { get; private set; }
 
     /// <summary>True once a key or value was decoded.</summary>
@@ -50,7 +46,10 @@ internal sealed class DecodingMatcher : IRecordMatcher, IDisposable
         ReadOnlySpan<byte> value = [];
         for (HeaderCursor headers = record.Headers; headers.MoveNext();)
         {
-            value = headers.Name.SequenceEqual(name) ? headers.Value.Span : value;
+            if (headers.Name.SequenceEqual(name))
+            {
+                value = headers.Value.Span;
+            }
         }
 
         return value;
@@ -63,10 +62,10 @@ internal sealed class DecodingMatcher : IRecordMatcher, IDisposable
     private OptionalBytes Decode(OptionalBytes bytes, ReadOnlySpan<byte> header, Part part)
     {
         part.Json.Clear();
-        bool isTooLarge = false;
-        if (Find(bytes, header, part, out SchemaFrame frame)?.TryDecode(frame, part.Json, out isTooLarge) != true)
+        int discardedBytes = 0;
+        if (Find(bytes, header, part, out SchemaFrame frame)?.TryDecode(frame, part.Json, out discardedBytes) != true)
         {
-            DecodedBytes += isTooLarge ? TooLargeBytes + (1024L * bytes.Span.Length) : 0;
+            DecodedBytes += discardedBytes;
             return bytes;
         }
 
@@ -84,7 +83,8 @@ internal sealed class DecodingMatcher : IRecordMatcher, IDisposable
 
         if (frame.Id != part.LastId)
         {
-            (part.LastId, part.Decoder) = (frame.Id, _schemas.Find(frame.Id));
+            part.LastId = frame.Id;
+            part.Decoder = _schemas.Find(frame.Id);
             OnLookup?.Invoke(frame.Id, part.Decoder?.Fingerprint ?? Guid.Empty);
         }
 

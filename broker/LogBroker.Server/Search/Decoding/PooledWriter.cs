@@ -1,6 +1,6 @@
 using System.Buffers;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>A buffer that grows in memory of the shared pool. Not thread-safe.</summary>
 internal sealed class PooledWriter : IBufferWriter<byte>, IDisposable

@@ -5,7 +5,7 @@ using System.Text;
 using LogBroker.Protocol;
 using LogBroker.Schemas;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>
 /// Decodes the records of one schema. It parses the schema, and so loads LogBroker.Schemas, only for the first record; no caller may
@@ -23,12 +23,15 @@ internal sealed class SchemaDecoder(ResolvedSchema resolved, Func<StoredSchema, 
     public Guid Fingerprint { get; } = HashOf([resolved.Schema, .. resolved.Dependencies.Select(static d => d.Schema)]);
 
     /// <summary>Appends the JSON of a key or value. False if the bytes do not fit the schema, or this version cannot parse it.</summary>
+    /// <param name="frame">The key or value.</param>
+    /// <param name="json">Receives nothing if decoding fails.</param>
+    /// <param name="discardedBytes">The JSON that was written before the record turned out to be too large; otherwise 0.</param>
     [MethodImpl(MethodImplOptions.NoInlining)]
-    public bool TryDecode(in SchemaFrame frame, IBufferWriter<byte> json, out bool isTooLarge)
+    public bool TryDecode(in SchemaFrame frame, IBufferWriter<byte> json, out int discardedBytes)
     {
         string? reason = null;
         bool isDecoded = (_isParsed ? _parsed : ParseAll())?.TryDecode(frame, json, out reason) == true;
-        isTooLarge = reason == SchemaLimits.TooLarge;
+        discardedBytes = reason == SchemaLimits.TooLarge ? SchemaLimits.DecodedBytesMaxOf(frame.Payload.Length) : 0;
         return isDecoded;
     }
 
@@ -56,8 +59,7 @@ internal sealed class SchemaDecoder(ResolvedSchema resolved, Func<StoredSchema, 
             {
                 if (!_isParsed && schema.References.All(r => known[r] is not null))
                 {
-                    _parsed = ParsedSchema.Parse(
-                        (SchemaType)schema.Format, schema.Text, [.. schema.References.Select(r => new SchemaReference(r.Name, known[r]!))]);
+                    _parsed = ParsedSchema.Parse(schema, reference => known[reference]!);
                 }
             }
             catch (InvalidSchemaException)

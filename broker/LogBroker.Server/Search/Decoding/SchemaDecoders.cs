@@ -3,7 +3,7 @@ using LogBroker.Cluster;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>Finds the decoder for a schema id in this node's metadata. A decoder lives as long as its schema. Thread-safe.</summary>
 internal sealed class SchemaDecoders(IBroker broker)
@@ -27,7 +27,10 @@ internal sealed class SchemaDecoders(IBroker broker)
         limit.CancelAfter(CatchUpTimeMax);
         try
         {
-            _ = broker.Controller == NodeId.None ? null : await Schemas.CatchUp(limit.Token);
+            if (broker.Controller != NodeId.None)
+            {
+                await Schemas.CatchUp(limit.Token);
+            }
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {

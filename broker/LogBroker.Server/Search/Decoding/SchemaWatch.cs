@@ -1,6 +1,6 @@
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>
 /// Matches as another matcher does, and finds out whether the first batch of a step has records with a schema (I14). Testing all would
@@ -11,7 +11,6 @@ internal sealed class SchemaWatch(IRecordMatcher matcher, SchemaDecoders schemas
     /// <summary>Null before the first batch.</summary>
     public bool? HasSchemas { get; private set; }
 
-    /// <inheritdoc/>
     public long DecodedBytes => matcher.DecodedBytes;
 
     public bool MayMatch(ReadOnlySpan<byte> records)

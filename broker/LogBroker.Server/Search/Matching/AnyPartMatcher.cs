@@ -1,6 +1,6 @@
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>Matches a record if a test holds for its key, its value, or the name or value of a header. Immutable.</summary>
 /// <param name="mayOccurIn">The pre-check, on the bytes of any number of records.</param>

@@ -1,6 +1,6 @@
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>Tests records against one condition, by the rules of docs/guides/search.md. Immutable.</summary>
 internal sealed class ConditionMatcher : FieldMatcher

@@ -2,7 +2,7 @@ using System.Numerics;
 using System.Runtime.Intrinsics;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>
 /// The digits common to all notations of a number: 4711, 4711.0 and 4.711e3 all contain 4711, ignoring the point. Immutable.
@@ -54,7 +54,11 @@ internal sealed class DigitPattern(NumberText number)
         int at = 0;
         foreach (byte digit in _digits)
         {
-            at += at < bytes.Length && bytes[at] == '.' ? 1 : 0;
+            if (at < bytes.Length && bytes[at] == '.')
+            {
+                at++;
+            }
+
             if (at == bytes.Length || bytes[at++] != digit)
             {
                 return false;

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>Selects the key, the value or headers of a record, for a test of them or of their JSON fields. Immutable.</summary>
 internal abstract class FieldMatcher(SearchCondition field, bool isNegated = false) : IRecordMatcher

@@ -1,7 +1,7 @@
 using System.Text;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>Matches the records that have a condition's field, with a number or a time if it is compared with one. Immutable.</summary>
 internal sealed class FieldPresence : FieldMatcher

@@ -1,6 +1,6 @@
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>Joins matchers by <c>and</c> or by <c>or</c>. Immutable.</summary>
 internal sealed class GroupMatcher(IRecordMatcher[] parts, bool needsAll) : IRecordMatcher

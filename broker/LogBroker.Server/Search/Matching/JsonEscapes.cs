@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>Decodes JSON string escapes in bytes that need not be JSON. Invalid escapes are left unchanged. Pure.</summary>
 internal static class JsonEscapes

@@ -2,7 +2,7 @@ using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Runtime.Intrinsics;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>
 /// One step of a JSON path: a member name, or an array index (-1 for any element). A numeric name such as 0 can be either.
@@ -231,7 +231,10 @@ internal ref struct JsonWalk
                 }
                 else if (isInString)
                 {
-                    escapedAt = found == '\\' ? at + 1 : escapedAt;
+                    if (found == '\\')
+                    {
+                        escapedAt = at + 1;
+                    }
                 }
                 else if ((depth += (found | 0x20) == '{' ? 1 : -1) == 0)
                 {

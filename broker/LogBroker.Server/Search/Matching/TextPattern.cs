@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Text;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>Text or bytes that a search looks for. Text is also found where JSON has escaped it. Immutable.</summary>
 internal sealed class TextPattern

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Numerics;
 using System.Text;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>Turns UTF-8 to upper case, per character and culture-invariant. Bytes that are not UTF-8 stay as they are. Pure.</summary>
 internal static class UpperCase
@@ -14,14 +14,23 @@ internal static class UpperCase
     public static int BytesMax(int bytes) => bytes + (bytes / 2);
 
     /// <summary>Converts one character. The Turkish İ and ı become I, as i does. No other non-ASCII letter maps to ASCII.</summary>
-    public static Rune Of(Rune rune) =>
-        rune.Value is 'İ' or 'ı' ? new Rune('I')
-        : Rune.ToUpperInvariant(rune) is var upper && upper.IsAscii == rune.IsAscii ? upper
-        : rune;
+    public static Rune Of(Rune rune)
+    {
+        if (rune.Value is 'İ' or 'ı')
+        {
+            return new Rune('I');
+        }
+
+        Rune upper = Rune.ToUpperInvariant(rune);
+        return upper.IsAscii == rune.IsAscii ? upper : rune;
+    }
 
     /// <summary>True when the bytes contain İ or ı. Otherwise <see cref="OfAscii"/> is enough to find any ASCII text in them.</summary>
-    public static bool HasTurkishI(ReadOnlySpan<byte> bytes) =>
-        bytes.IndexOf("İ"u8[0]) is >= 0 and var at && (bytes[at..].IndexOf("İ"u8) >= 0 || bytes[at..].IndexOf("ı"u8) >= 0);
+    public static bool HasTurkishI(ReadOnlySpan<byte> bytes)
+    {
+        int at = bytes.IndexOf("İ"u8[0]);
+        return at >= 0 && (bytes[at..].IndexOf("İ"u8) >= 0 || bytes[at..].IndexOf("ı"u8) >= 0);
+    }
 
     /// <summary>Converts all letters. Returns the written part of the destination.</summary>
     public static ReadOnlySpan<byte> Of(ReadOnlySpan<byte> bytes, Span<byte> destination)

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Text;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>
 /// Joins a letter and a separate mark into one character, for Latin, Greek, Cyrillic, kana and Hangul (I2). The pairs are those that

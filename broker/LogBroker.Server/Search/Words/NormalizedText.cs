@@ -1,6 +1,6 @@
 using System.Buffers;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>A key, value or header in the form from which words are cut: JSON escapes resolved (I3), and in upper case (I2).</summary>
 internal readonly ref struct NormalizedText

@@ -1,7 +1,7 @@
 using LogBroker.Protocol;
 using LogBroker.Views;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>Finds the words of records for the index. It walks and decodes them with the same code as a search (I1). Thread-safe.</summary>
 internal sealed class RecordWords(SchemaDecoders schemas) : IRecordWords

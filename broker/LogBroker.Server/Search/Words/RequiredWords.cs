@@ -2,7 +2,7 @@ using System.Text;
 using LogBroker.Protocol;
 using LogBroker.Views;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>
 /// Derives the words that every match of a search has (I5), and collects the reasons where there are none (I7). It must never require a

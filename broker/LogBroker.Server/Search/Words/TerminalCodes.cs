@@ -1,4 +1,4 @@
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>The escape sequences of terminals, such as colours. They are signs, although they have letters (I2). Pure.</summary>
 internal static class TerminalCodes

@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>Cuts UTF-8 into words, for queries, records and the index alike (I2). Bytes that are not UTF-8 are signs.</summary>
 internal ref struct WordCursor(ReadOnlySpan<byte> text, int at = 0)
@@ -41,7 +41,8 @@ internal ref struct WordCursor(ReadOnlySpan<byte> text, int at = 0)
             return false;
         }
 
-        (Start, IsCharacter) = (at, kind == SearchCharKind.Word);
+        Start = at;
+        IsCharacter = kind == SearchCharKind.Word;
         do
         {
             at += length;

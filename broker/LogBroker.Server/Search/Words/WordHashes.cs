@@ -1,6 +1,6 @@
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>Computes the entries of a search index. Pure. Rules: docs/internals/search.md.</summary>
 internal static class WordHashes
@@ -35,17 +35,21 @@ internal static class WordHashes
     /// <summary>Reports each word, and each whole run of words that a dot, dash or colon joins (I4).</summary>
     private static void AddWords(ReadOnlySpan<byte> text, Action<uint> add)
     {
-        (int runStart, int runEnd, int runWords) = (0, 0, 0);
+        int runStart = 0;
+        int runEnd = 0;
+        int runWords = 0;
         for (var words = new WordCursor(text); words.MoveNext();)
         {
             add(Of(words.Current));
             if (runWords == 0 || words.Start != runEnd + 1 || text[runEnd] is not ((byte)'.' or (byte)'-' or (byte)':'))
             {
                 AddRun(text[runStart..runEnd], runWords, add);
-                (runStart, runWords) = (words.Start, 0);
+                runStart = words.Start;
+                runWords = 0;
             }
 
-            (runEnd, runWords) = (words.End, runWords + 1);
+            runEnd = words.End;
+            runWords++;
         }
 
         AddRun(text[runStart..runEnd], runWords, add);

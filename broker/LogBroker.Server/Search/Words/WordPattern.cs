@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Search;
 
 /// <summary>Words that must follow each other with only signs between them, in any case. Immutable.</summary>
 internal sealed class WordPattern
@@ -24,7 +24,8 @@ internal sealed class WordPattern
             words.Add(cursor.Current.ToArray());
         }
 
-        (_words, _isPrefix) = ([.. words], isPrefix);
+        _words = [.. words];
+        _isPrefix = isPrefix;
 
         // The last word first: in an id such as customer-4711 it is the rarest.
         _prechecks =

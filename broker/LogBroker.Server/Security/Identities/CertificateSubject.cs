@@ -3,7 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.RegularExpressions;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>A certificate's subject as Kafka writes it (RFC 2253). .NET's own text has other separators and keywords. Immutable.</summary>
 internal sealed partial class CertificateSubject

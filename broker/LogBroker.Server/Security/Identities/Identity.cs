@@ -1,7 +1,7 @@
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>An authenticated identity. The same name is the same principal, by any method and on any listener. Immutable.</summary>
 /// <param name="User">The name.</param>

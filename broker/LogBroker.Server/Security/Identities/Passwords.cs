@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>
 /// Verifies passwords. An unknown user is checked against a fake credential (a decoy), and every failure returns the same message after the
@@ -123,7 +123,10 @@ internal sealed class Passwords(Func<AccessState> state, TimeProvider time)
 
             if (_failures.Count >= TrackedMax)
             {
-                _failures.OrderBy(f => f.Value.At).Take(TrackedMax / 2).ToList().ForEach(old => _failures.Remove(old.Key));
+                foreach (var old in _failures.OrderBy(f => f.Value.At).Take(TrackedMax / 2).ToList())
+                {
+                    _failures.Remove(old.Key);
+                }
             }
 
             Failures before = FailuresOf(key);

@@ -1,18 +1,28 @@
 using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Server.Process;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>Finds names in ACLs and quotas that match no user. Rejects them if that is certain, else warns. Thread-safe.</summary>
 internal sealed class PrincipalChecks(SecurityOptions options, Func<AccessState> state, ILogger log)
 {
     /// <summary>The reason why a name may match no user, or null.</summary>
-    public static string? WarningOf(string user, PrincipalMapping mapping) =>
-        !PrincipalNames.IsSubject(user) ? PrincipalNames.WarningOf(user)
-        : mapping.ProblemOfSubject(user) is { } problem ? $"user {ShownValue.Of(user)} matches no certificate: {problem}"
-        : mapping.MapsToItself(user) ? null
-        : PrincipalNames.WarningOf(user);
+    public static string? WarningOf(string user, PrincipalMapping mapping)
+    {
+        if (!PrincipalNames.IsSubject(user))
+        {
+            return PrincipalNames.WarningOf(user);
+        }
+
+        if (mapping.ProblemOfSubject(user) is { } problem)
+        {
+            return $"user {ShownValue.Of(user)} matches no certificate: {problem}";
+        }
+
+        return mapping.MapsToItself(user) ? null : PrincipalNames.WarningOf(user);
+    }
 
     /// <summary>
     /// Returns the reason to reject a change, or null. Any user name is allowed if tokens are accepted or authentication is off.
@@ -28,17 +38,21 @@ internal sealed class PrincipalChecks(SecurityOptions options, Func<AccessState>
     {
         foreach (string warning in changes.Select(WarningOf).OfType<string>().Distinct())
         {
-            Log.ConfigWarning(log, warning);
+            ServerLog.ConfigWarning(log, warning);
         }
     }
 
     private static bool IsUser(string principal) => principal.StartsWith(AccessRule.UserPrefix, StringComparison.Ordinal);
 
-    private string? WarningOf(AccessChange change) =>
-        change is AccessChange.OfRule({ Principal: var principal }, true) && !IsUser(principal)
-            ? $"the ACL for {ShownValue.Of(principal)} matches no client: every principal is User:NAME"
-        : UnknownUserOf(change) is { } user ? WarningOf(user, options.Principals)
-        : null;
+    private string? WarningOf(AccessChange change)
+    {
+        if (change is AccessChange.OfRule({ Principal: var principal }, true) && !IsUser(principal))
+        {
+            return $"the ACL for {ShownValue.Of(principal)} matches no client: every principal is User:NAME";
+        }
+
+        return UnknownUserOf(change) is { } user ? WarningOf(user, options.Principals) : null;
+    }
 
     /// <summary>
     /// Returns the user of a new ACL or quota, unless that user has a password. Null for deletions, which are never checked.

@@ -3,7 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text.RegularExpressions;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>Finds the user of a certificate: its common name, or by rules as in Kafka's ssl.principal.mapping.rules. Immutable.</summary>
 internal sealed partial class PrincipalMapping
@@ -21,8 +21,13 @@ internal sealed partial class PrincipalMapping
         for (string rest = rules.Trim(); rest.Length > 0;)
         {
             Match rule = RuleSyntax().Match(rest);
-            _rules.Add(!rule.Success ? throw new FormatException($"has no rule at {ShownValue.Of(rest)}")
-                : rule.Groups["pattern"].Success ? RuleOf(rule.Groups["pattern"].Value, rule.Groups["to"].Value, rule.Groups["case"].Value)
+            if (!rule.Success)
+            {
+                throw new FormatException($"has no rule at {ShownValue.Of(rest)}");
+            }
+
+            _rules.Add(rule.Groups["pattern"].Success
+                ? RuleOf(rule.Groups["pattern"].Value, rule.Groups["to"].Value, rule.Groups["case"].Value)
                 : KeepWhole);
             rest = rest[rule.Length..];
         }
@@ -52,16 +57,30 @@ internal sealed partial class PrincipalMapping
     public bool MapsToItself(string subject) => CertificateSubject.IsCanonical(subject) && Map(subject) == subject;
 
     /// <summary>Why no certificate can map to this subject as its user name, or null if one can.</summary>
-    public string? ProblemOfSubject(string subject) =>
-        _rules.Count == 0 ? $"a certificate's user is its common name; give that without CN=, or set {Key}=DEFAULT for whole subjects"
-        : Map(subject) is { } user && !PrincipalNames.IsSubject(user) ? $"{Key} maps this subject to {ShownValue.Of(user)}; give that name"
-        : _rules[0] == KeepWhole && !CertificateSubject.IsCanonical(subject)
-            ? "subjects are written like CN=shop,O=Example, without spaces between the parts; `logbroker whoami` shows a client's"
-        : null;
+    public string? ProblemOfSubject(string subject)
+    {
+        if (_rules.Count == 0)
+        {
+            return $"a certificate's user is its common name; give that without CN=, or set {Key}=DEFAULT for whole subjects";
+        }
+
+        if (Map(subject) is { } user && !PrincipalNames.IsSubject(user))
+        {
+            return $"{Key} maps this subject to {ShownValue.Of(user)}; give that name";
+        }
+
+        if (_rules[0] == KeepWhole && !CertificateSubject.IsCanonical(subject))
+        {
+            return "subjects are written like CN=shop,O=Example, without spaces between the parts; `logbroker whoami` shows a client's";
+        }
+
+        return null;
+    }
 
     private static Func<string, string?> RuleOf(string pattern, string replacement, string letterCase)
     {
-        (Regex unanchored, Regex anchored) = (Compile(pattern), Compile($@"\A(?:{pattern})\z"));
+        Regex unanchored = Compile(pattern);
+        Regex anchored = Compile($@"\A(?:{pattern})\z");
 
         // Java numbers named groups by their position, and .NET after all others.
         if (unanchored.GetGroupNames() is [_, "1", .., [not (>= '0' and <= '9'), ..]] && Reference().Matches(replacement).Any(IsNumber))

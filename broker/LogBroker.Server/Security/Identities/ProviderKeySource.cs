@@ -6,7 +6,7 @@ using Microsoft.IdentityModel.Protocols;
 using Microsoft.IdentityModel.Protocols.OpenIdConnect;
 using Microsoft.IdentityModel.Tokens;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>Loads the identity provider's signing keys: by discovery, from an address, or from a file. Thread-safe.</summary>
 internal sealed class ProviderKeySource(TokenOptions options)

@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Microsoft.IdentityModel.Tokens;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>
 /// Caches the signing keys of an OpenID Connect provider, and keeps them after a failed refresh. Microsoft.IdentityModel's cache
@@ -24,7 +24,9 @@ internal sealed class ProviderKeys : IDisposable
 
     public ProviderKeys(TokenOptions options, TimeProvider time, ILogger log)
     {
-        (_source, _time, _log) = (new ProviderKeySource(options), time, log);
+        _source = new ProviderKeySource(options);
+        _time = time;
+        _log = log;
         _timer = time.CreateTimer(_ => RefreshAsync(), null, TimeSpan.Zero, RefreshInterval);
     }
 
@@ -45,7 +47,6 @@ internal sealed class ProviderKeys : IDisposable
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose() => _timer.Dispose();
 
     private async Task CoolDownAsync(Task after)

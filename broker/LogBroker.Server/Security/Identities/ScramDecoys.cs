@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 using System.Text;
 using LogBroker.Metadata;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>
 /// Credentials for users that do not exist. SCRAM sends salt and iterations before the client authenticates, and the tools that create

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>The settings for validating tokens. Immutable.</summary>
 internal sealed record TokenOptions(string Issuer, string Audience, string UserClaim, TimeSpan ClockSkew)
@@ -69,7 +69,6 @@ internal sealed class Tokens(TokenOptions options, TimeProvider time, ILogger lo
             : AuthResult.Failed($"the token has no claim {ShownValue.Of(options.UserClaim)} with the user's name");
     }
 
-    /// <inheritdoc/>
     public void Dispose() => _keys.Dispose();
 
     private JsonWebToken? Read(string text)

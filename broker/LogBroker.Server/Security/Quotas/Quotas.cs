@@ -2,7 +2,7 @@ using System.Net;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>A quota as it applies to one client. Clients with the same account share the limit.</summary>
 internal readonly record struct Quota(QuotaEntity Account, string Key, double Limit);
@@ -106,7 +106,11 @@ internal sealed class Quotas(Func<AccessState> state, TimeProvider time)
 
     private void Sweep(double now)
     {
-        _usedUntil.Where(used => used.Value < now).ToList().ForEach(idle => _usedUntil.Remove(idle.Key));
+        foreach (var idle in _usedUntil.Where(used => used.Value < now).ToList())
+        {
+            _usedUntil.Remove(idle.Key);
+        }
+
         _sweepAt = Math.Max(SweepThresholdMin, 2 * _usedUntil.Count);
     }
 }

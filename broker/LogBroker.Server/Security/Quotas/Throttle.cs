@@ -1,6 +1,6 @@
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>Applies the rate quotas of one user and client id. Keys are those of <see cref="QuotaKeys"/>. Immutable.</summary>
 internal readonly struct Throttle(Authenticator auth, string user, string clientId)
@@ -46,7 +46,6 @@ internal readonly struct Throttle(Authenticator auth, string user, string client
     {
         private readonly long _beganAt = quota is null ? 0 : auth.Time.GetTimestamp();
 
-        /// <inheritdoc/>
         public void Dispose()
         {
             if (quota is not null)

@@ -1,7 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>Checks which node a certificate identifies. Does not check whether its CA is trusted. Pure.</summary>
 internal static class NodeCertificate
@@ -17,20 +17,35 @@ internal static class NodeCertificate
     {
         bool lacksUsage = certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>()
             .Any(usage => usage.EnhancedKeyUsages[ServerAuth] is null || usage.EnhancedKeyUsages[ClientAuth] is null);
-        return lacksUsage ? "is not that of a node, which needs the extended key usages serverAuth and clientAuth; "
-                + "--peer-tls-dir gives peers their own certificates"
-            : CertificateChecks.NodeOf(certificate) is not { } named
-                ? host is null ? null : HostProblemOf(certificate, host, allowsWildcards: false)
-            : named != node ? $"is that of node {named}, not of node {node}"
-            : null;
+        if (lacksUsage)
+        {
+            return "is not that of a node, which needs the extended key usages serverAuth and clientAuth; "
+                + "--peer-tls-dir gives peers their own certificates";
+        }
+
+        if (CertificateChecks.NodeOf(certificate) is { } named)
+        {
+            return named == node ? null : $"is that of node {named}, not of node {node}";
+        }
+
+        return host is null ? null : HostProblemOf(certificate, host, allowsWildcards: false);
     }
 
     /// <summary>Why a certificate is not for a host, or null.</summary>
-    public static string? HostProblemOf(X509Certificate2 certificate, string host, bool allowsWildcards) =>
-        host.Length > 0 && certificate.MatchesHostname(host, allowsWildcards, allowCommonName: false)
-            ? null
-            : host.Length > 0 && certificate.MatchesHostname(host, allowWildcards: true, allowCommonName: false)
-            ? $"matches the host {host} only by a wildcard, which identifies no node: add the host or the URI "
-                + $"{CertificateChecks.NodeUriPrefix}ID to it, or give peers their own certificates with --peer-tls-dir"
-            : $"is not for the host {host}; it names {string.Join(", ", CertificateChecks.HostsOf(certificate).DefaultIfEmpty("no host"))}";
+    public static string? HostProblemOf(X509Certificate2 certificate, string host, bool allowsWildcards)
+    {
+        if (host.Length > 0 && certificate.MatchesHostname(host, allowsWildcards, allowCommonName: false))
+        {
+            return null;
+        }
+
+        if (host.Length > 0 && certificate.MatchesHostname(host, allowWildcards: true, allowCommonName: false))
+        {
+            return $"matches the host {host} only by a wildcard, which identifies no node: add the host or the URI "
+                + $"{CertificateChecks.NodeUriPrefix}ID to it, or give peers their own certificates with --peer-tls-dir";
+        }
+
+        string hosts = string.Join(", ", CertificateChecks.HostsOf(certificate).DefaultIfEmpty("no host"));
+        return $"is not for the host {host}; it names {hosts}";
+    }
 }

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>
 /// Reloads the revocation list every second, and closes the connections of certificates that it revokes. A file that cannot be used
@@ -22,7 +22,9 @@ internal sealed class RevocationFile : IDisposable
 
     public RevocationFile(RevocationList first, TimeProvider time, ILogger log)
     {
-        (_current, _time, _log) = (first, time, log);
+        _current = first;
+        _time = time;
+        _log = log;
         _timer = time.CreateTimer(_ => Reload(), null, Period, Period);
     }
 
@@ -30,10 +32,23 @@ internal sealed class RevocationFile : IDisposable
     public RevocationList Current => _current;
 
     /// <summary>A problem that an operator must attend to, or null.</summary>
-    public string? Problem =>
-        _refusal is { } refusal ? $"the changed revocation list is not used: {refusal}"
-        : _current.NextUpdate < _time.GetUtcNow() ? $"the revocation list {_current.Path} is out of date since {_current.NextUpdate:u}"
-        : null;
+    public string? Problem
+    {
+        get
+        {
+            if (_refusal is { } refusal)
+            {
+                return $"the changed revocation list is not used: {refusal}";
+            }
+
+            if (_current.NextUpdate < _time.GetUtcNow())
+            {
+                return $"the revocation list {_current.Path} is out of date since {_current.NextUpdate:u}";
+            }
+
+            return null;
+        }
+    }
 
     /// <summary>Serves a connection until it ends or its certificate is revoked.</summary>
     public async Task ServeAsync(ConnectionContext connection, ListenerKind listener, TlsPeer peer, ConnectionDelegate next)
@@ -51,7 +66,6 @@ internal sealed class RevocationFile : IDisposable
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose() => _timer.Dispose();
 
     private void CloseIfRevoked(ConnectionContext connection, ListenerKind listener, TlsPeer peer)
@@ -70,11 +84,15 @@ internal sealed class RevocationFile : IDisposable
             try
             {
                 RevocationList before = _current;
-                (_current, _refusal) = (RevocationList.Read(before.Path, before), null);
+                _current = RevocationList.Read(before.Path, before);
+                _refusal = null;
                 if (_current != before)
                 {
                     SecurityLog.RevocationsInUse(_log, before.Path, _current.Count);
-                    Array.ForEach(_connections.ToArray(), open => CloseIfRevoked(open.Key, open.Value.Kind, open.Value.Peer));
+                    foreach (var open in _connections.ToArray())
+                    {
+                        CloseIfRevoked(open.Key, open.Value.Kind, open.Value.Peer);
+                    }
                 }
             }
             catch (InvalidDataException e)

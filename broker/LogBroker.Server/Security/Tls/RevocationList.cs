@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>
 /// The entries of the certificate revocation lists in a file (RFC 5280, section 5). .NET cannot check a chain against such a file.
@@ -18,7 +18,11 @@ internal sealed class RevocationList
     private readonly Dictionary<string, DateTimeOffset> _nextUpdates = [];
     private readonly byte[] _hash;
 
-    private RevocationList(string path, byte[] hash) => (Path, _hash) = (path, hash);
+    private RevocationList(string path, byte[] hash)
+    {
+        Path = path;
+        _hash = hash;
+    }
 
     public string Path { get; }
 
@@ -49,7 +53,11 @@ internal sealed class RevocationList
             stream.Position = 0;
             stream.ReadExactly(content);
             var list = new RevocationList(path, SHA256.HashData(content));
-            Array.ForEach(Decode(content), list.Add);
+            foreach (var encoded in Decode(content))
+            {
+                list.Add(encoded);
+            }
+
             return list;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -77,10 +85,15 @@ internal sealed class RevocationList
             : [content];
     }
 
-    private static DateTimeOffset? ReadTime(AsnReader fields) =>
-        IsNext(fields, Asn1Tag.UtcTime) ? fields.ReadUtcTime()
-        : IsNext(fields, Asn1Tag.GeneralizedTime) ? fields.ReadGeneralizedTime()
-        : null;
+    private static DateTimeOffset? ReadTime(AsnReader fields)
+    {
+        if (IsNext(fields, Asn1Tag.UtcTime))
+        {
+            return fields.ReadUtcTime();
+        }
+
+        return IsNext(fields, Asn1Tag.GeneralizedTime) ? fields.ReadGeneralizedTime() : null;
+    }
 
     private static bool IsNext(AsnReader fields, Asn1Tag tag) => fields.HasData && fields.PeekTag() == tag;
 

@@ -1,7 +1,7 @@
 using LogBroker.Protocol;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>
 /// The node's current certificates. The files are read every second and compared by content, because file times and inotify miss the
@@ -24,7 +24,10 @@ internal sealed class TlsCertificates : IDisposable
 
     public TlsCertificates(TlsFiles files, TlsMaterial first, TimeProvider time, ILogger log)
     {
-        (_files, _current, _time, _log) = (files, first, time, log);
+        _files = files;
+        _current = first;
+        _time = time;
+        _log = log;
         _timer = time.CreateTimer(_ => Reload(), null, Period, Period);
     }
 
@@ -41,18 +44,26 @@ internal sealed class TlsCertificates : IDisposable
     {
         get
         {
-            (TlsMaterial material, DateTimeOffset now) = (_current, _time.GetUtcNow());
+            TlsMaterial material = _current;
+            DateTimeOffset now = _time.GetUtcNow();
             var expiring = material.InUse
                 .Where(used => used.NotAfter - now < WarningTime && used.NotAfter - now < (used.NotAfter - used.NotBefore) / 10)
                 .MinBy(used => used.NotAfter);
-            return _refusal is { } refusal ? $"the changed certificate files are not used: {refusal}"
-                : expiring is null ? Revocations?.Current.ProblemOf(material.InUse)
-                : $"the certificate {ShownValue.Of(expiring.Subject)} {(expiring.NotAfter > now ? "expires" : "expired")} "
-                    + $"at {expiring.NotAfter.ToUniversalTime():u}";
+            if (_refusal is { } refusal)
+            {
+                return $"the changed certificate files are not used: {refusal}";
+            }
+
+            if (expiring is null)
+            {
+                return Revocations?.Current.ProblemOf(material.InUse);
+            }
+
+            return $"the certificate {ShownValue.Of(expiring.Subject)} {(expiring.NotAfter > now ? "expires" : "expired")} "
+                + $"at {expiring.NotAfter.ToUniversalTime():u}";
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose() => _timer.Dispose();
 
     private void Reload()
@@ -70,7 +81,8 @@ internal sealed class TlsCertificates : IDisposable
                     SecurityLog.CertificateInUse(_log, own.Subject, own.SerialNumber, _current.ExpiresAt, _current.Authorities.Count);
                 }
 
-                (_refusal, _lastProblem) = (null, null);
+                _refusal = null;
+                _lastProblem = null;
             }
             catch (Exception e)
             {

@@ -2,7 +2,7 @@ using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>The paths of the node's certificate, key and CAs, and the names that the certificate must cover. Immutable.</summary>
 /// <param name="Certificate">The certificate, followed by intermediate ones.</param>

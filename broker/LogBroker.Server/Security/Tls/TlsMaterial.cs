@@ -2,7 +2,7 @@ using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using LogBroker.Protocol;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>The content of <see cref="TlsFiles"/> at one moment. Immutable.</summary>
 internal sealed record TlsMaterial(SslStreamCertificateContext Identity, X509Certificate2Collection Authorities)

@@ -1,6 +1,6 @@
 using System.IO.Pipelines;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>
 /// Sends the TLS records of one flush together. SslStream flushes each record separately, which would wake the socket's sender and the

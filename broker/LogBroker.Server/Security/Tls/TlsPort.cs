@@ -12,7 +12,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Security;
 
 /// <summary>The remote side of a TLS connection. Stored in the connection's feature collection.</summary>
 internal sealed class TlsPeer

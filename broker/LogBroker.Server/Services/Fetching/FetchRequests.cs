@@ -2,8 +2,9 @@ using System.Globalization;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Replication;
+using LogBroker.Server.Errors;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>Validates the requests of <c>Fetch</c> and <c>StreamFetch</c>, and fills in their defaults. Pure.</summary>
 internal static class FetchRequests

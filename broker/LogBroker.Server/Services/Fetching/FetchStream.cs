@@ -4,9 +4,10 @@ using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Replication;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Security;
 using AsyncSignal = LogBroker.Rpc.AsyncSignal;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>The topics that a fetch stream reads. Its permissions are checked for these while it runs.</summary>
 internal sealed record StreamedTopics(string[] Names);
@@ -47,7 +48,7 @@ internal sealed class FetchStream(IBroker broker, ServerCallContext context)
 
         if (context.Stopping.IsCancellationRequested)
         {
-            ErrorMap.Refuse(context, new BrokerError(ErrorCode.ShuttingDown, "the node is stopping"));
+            context.Refuse(new BrokerError(ErrorCode.ShuttingDown, "the node is stopping"));
         }
     }
 

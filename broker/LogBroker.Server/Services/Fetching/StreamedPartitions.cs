@@ -2,8 +2,9 @@ using System.Globalization;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Replication;
+using LogBroker.Server.Errors;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>
 /// The partitions of one fetch stream and their positions. Builds the next fetch and turns its result into a response. Partitions are
@@ -67,7 +68,11 @@ internal sealed class StreamedPartitions(StreamFetchOptions options)
         foreach (StreamedPartition streamed in _partitions)
         {
             _items.Add(streamed.Next);
-            waitMs = streamed.IsReported || _bytesMin > 1 ? waitMs : 0;
+            if (!streamed.IsReported && _bytesMin <= 1)
+            {
+                waitMs = 0;
+            }
+
             if (streamed is { HasBacklog: true, IsArchived: false })
             {
                 // It fills the response, so the partitions after it can be skipped.
@@ -93,7 +98,9 @@ internal sealed class StreamedPartitions(StreamFetchOptions options)
         LinkedListNode<StreamedPartition>? next = _partitions.First;
         foreach (ref readonly FetchedItem item in fetched.Items)
         {
-            (LinkedListNode<StreamedPartition> node, StreamedPartition streamed, next) = (next!, next!.Value, next.Next);
+            LinkedListNode<StreamedPartition> node = next!;
+            StreamedPartition streamed = next!.Value;
+            next = next.Next;
             if (item.Slice.Length > 0 || item.Error is not null || !streamed.IsReported)
             {
                 response.Add(streamed.Next.Partition, item, streamed.Id);
@@ -149,7 +156,8 @@ internal sealed class StreamedPartitions(StreamFetchOptions options)
             }
 
             IsReported = true;
-            (HasBacklog, IsArchived) = (mayBeFull && Next.Offset < item.End && !item.IsDownloading, item.IsArchived);
+            HasBacklog = mayBeFull && Next.Offset < item.End && !item.IsDownloading;
+            IsArchived = item.IsArchived;
             return item.Error is null && Next.Offset.Value < _until;
         }
     }

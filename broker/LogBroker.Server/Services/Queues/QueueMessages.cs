@@ -1,9 +1,11 @@
 using LogBroker.Metadata;
 using LogBroker.Queues;
+using LogBroker.Server.Security;
 using Described = LogBroker.Protocol.V1.DescribedQueue.Types;
+using QueueCounts = LogBroker.Protocol.Peer.V1.QueuePeerResponse.Types.Counts;
 using Wire = LogBroker.Protocol.V1;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>Converts descriptions of queues to messages, without the topics that the caller may not describe.</summary>
 internal static class QueueMessages

@@ -4,9 +4,11 @@ using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Queues;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Errors;
+using LogBroker.Server.Security;
 using Wire = LogBroker.Protocol.V1;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>The gRPC service logbroker.v1.Queues. Only translates between messages and broker calls.</summary>
 internal sealed class QueuesService(IBroker broker, TimeProvider time)
@@ -14,27 +16,24 @@ internal sealed class QueuesService(IBroker broker, TimeProvider time)
     private const int EntriesMax = 10_000;
     private const int PageQueues = 200;
 
-    /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
-        var table = new ServiceTable(services, ServiceNames.Queues);
+        var table = new ServiceTable(services);
         table.Duplex(
-            "Work",
-            Rpc.Marshaller.Protobuf(Wire.WorkRequest.Parser),
-            new WorkOutMarshaller(),
+            Wire.ServerMethods.WithResponses(Wire.QueueMethods.Work, new WorkOutMarshaller()),
             (requests, responses, context) => WorkStream.RunAsync(broker, time, requests, responses, context));
         var work = new UnaryWork(broker);
-        table.Unary<Wire.ReceiveRequest, Wire.ReceiveResponse>(nameof(work.Receive), work.Receive);
-        table.Unary<Wire.SettleRequest, Wire.SettleResponse>(nameof(work.Settle), work.Settle);
-        table.Unary<Wire.CreateQueueRequest, Wire.QueueMetadata>(nameof(CreateQueue), CreateQueue);
-        table.Unary<Wire.GetQueueRequest, Wire.QueueMetadata>("GetQueue", (r, c) => Task.FromResult(Respond(Find(broker, r.Queue), c)));
-        table.Unary<Wire.UpdateQueueRequest, Wire.QueueMetadata>(nameof(UpdateQueue), UpdateQueue);
-        table.Unary<Wire.DeleteQueueRequest, Wire.DeleteQueueResponse>(nameof(DeleteQueue), DeleteQueue);
-        table.Unary<Wire.ListQueuesRequest, Wire.ListQueuesResponse>(nameof(ListQueues), ListQueues);
-        table.Unary<Wire.DescribeQueueRequest, Wire.DescribedQueue>(nameof(DescribeQueue), DescribeQueue);
-        table.Unary<Wire.ResetQueueRequest, Wire.ResetQueueResponse>(nameof(ResetQueue), ResetQueue);
-        table.Unary<Wire.RedriveRequest, Wire.RedriveResponse>(nameof(Redrive), Redrive);
-        table.Unary<Wire.ListEntriesRequest, Wire.ListEntriesResponse>(nameof(ListEntries), ListEntries);
+        table.Unary(Wire.QueueMethods.Receive, work.Receive);
+        table.Unary(Wire.QueueMethods.Settle, work.Settle);
+        table.Unary(Wire.QueueMethods.CreateQueue, CreateQueue);
+        table.Unary(Wire.QueueMethods.GetQueue, (r, c) => Task.FromResult(Respond(Find(broker, r.Queue), c)));
+        table.Unary(Wire.QueueMethods.UpdateQueue, UpdateQueue);
+        table.Unary(Wire.QueueMethods.DeleteQueue, DeleteQueue);
+        table.Unary(Wire.QueueMethods.ListQueues, ListQueues);
+        table.Unary(Wire.QueueMethods.DescribeQueue, DescribeQueue);
+        table.Unary(Wire.QueueMethods.ResetQueue, ResetQueue);
+        table.Unary(Wire.QueueMethods.Redrive, Redrive);
+        table.Unary(Wire.QueueMethods.ListEntries, ListEntries);
     }
 
     /// <summary>Looks up a queue that must exist.</summary>
@@ -51,7 +50,7 @@ internal sealed class QueuesService(IBroker broker, TimeProvider time)
 
     private Wire.QueueMetadata Respond(Result<QueueInfo> queue, ServerCallContext context) => queue.IsOk
         ? QueueMessages.ToMessage(queue.Value, broker.Topics, context.Caller)
-        : ErrorMap.Refuse<Wire.QueueMetadata>(context, queue.Error);
+        : context.Refuse<Wire.QueueMetadata>(queue.Error);
 
     private async Task<Wire.QueueMetadata> CreateQueue(Wire.CreateQueueRequest request, ServerCallContext context)
     {
@@ -87,14 +86,14 @@ internal sealed class QueuesService(IBroker broker, TimeProvider time)
         BrokerError? error = request.ValidateOnly
             ? Find(broker, request.Queue).Error
             : await context.ChangesOf(broker).DeleteQueue(request.Queue, keepsSettings: false);
-        return error is null ? new() : ErrorMap.Refuse<Wire.DeleteQueueResponse>(context, error);
+        return error is null ? new() : context.Refuse<Wire.DeleteQueueResponse>(error);
     }
 
     private async Task<Wire.ListQueuesResponse> ListQueues(Wire.ListQueuesRequest request, ServerCallContext context)
     {
         if (broker.NotReady is { } notReady)
         {
-            return ErrorMap.Refuse<Wire.ListQueuesResponse>(context, notReady);
+            return context.Refuse<Wire.ListQueuesResponse>(notReady);
         }
 
         Caller caller = context.Caller;
@@ -117,7 +116,7 @@ internal sealed class QueuesService(IBroker broker, TimeProvider time)
     private async Task<Wire.DescribedQueue> DescribeQueue(Wire.DescribeQueueRequest request, ServerCallContext context) =>
         await broker.Queues.Describe([request.Queue], context.CancellationToken) is [{ Queue.Exists: true } status]
             ? QueueMessages.ToMessage(status, broker.Topics, context.Caller)
-            : ErrorMap.Refuse<Wire.DescribedQueue>(context, broker.NotReady ?? Unknown(request.Queue));
+            : context.Refuse<Wire.DescribedQueue>(broker.NotReady ?? Unknown(request.Queue));
 
     private async Task<Wire.ResetQueueResponse> ResetQueue(Wire.ResetQueueRequest request, ServerCallContext context)
     {
@@ -126,7 +125,7 @@ internal sealed class QueuesService(IBroker broker, TimeProvider time)
             new QueueChange(request.Queue, QueueChangeMode.Update) { Resets = resets.Value, ValidateOnly = request.ValidateOnly });
         if (!changed.IsOk)
         {
-            return ErrorMap.Refuse<Wire.ResetQueueResponse>(context, changed.Error);
+            return context.Refuse<Wire.ResetQueueResponse>(changed.Error);
         }
 
         var response = new Wire.ResetQueueResponse();
@@ -173,7 +172,7 @@ internal sealed class QueuesService(IBroker broker, TimeProvider time)
             ?? await context.ChangesOf(broker).Redrive(request.Queue, new(request.Topic, request.Partition), request.Offsets);
         return outcomes.IsOk
             ? new Wire.RedriveResponse { Outcomes = { outcomes.Value.Select(o => (Wire.RedriveResponse.Types.Outcome)(o + 1)) } }
-            : ErrorMap.Refuse<Wire.RedriveResponse>(context, outcomes.Error);
+            : context.Refuse<Wire.RedriveResponse>(outcomes.Error);
     }
 
     private async Task<Wire.ListEntriesResponse> ListEntries(Wire.ListEntriesRequest request, ServerCallContext context)
@@ -185,6 +184,6 @@ internal sealed class QueuesService(IBroker broker, TimeProvider time)
                 request.MaxEntries == 0 ? 100 : request.MaxEntries, context.CancellationToken);
         return entries.IsOk
             ? new Wire.ListEntriesResponse { Entries = { entries.Value.Select(QueueMessages.ToMessage) } }
-            : ErrorMap.Refuse<Wire.ListEntriesResponse>(context, entries.Error);
+            : context.Refuse<Wire.ListEntriesResponse>(entries.Error);
     }
 }

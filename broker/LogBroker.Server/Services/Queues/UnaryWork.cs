@@ -5,9 +5,10 @@ using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Queues;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Errors;
 using LogBroker.Storage;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>The methods <c>Receive</c> and <c>Settle</c>, for workers without a stream.</summary>
 internal sealed class UnaryWork(IBroker broker)
@@ -25,7 +26,7 @@ internal sealed class UnaryWork(IBroker broker)
         var worker = partitions.Error ?? WorkRequests.Open(broker.Queues, call, request.Queue, request.WorkerId, WorkerProtocol.Unary);
         if (!worker.IsOk)
         {
-            return ErrorMap.Refuse<ReceiveResponse>(context, worker.Error);
+            return context.Refuse<ReceiveResponse>(worker.Error);
         }
 
         // If this node leads none, the error of the first partition names a leader.
@@ -44,7 +45,7 @@ internal sealed class UnaryWork(IBroker broker)
             call.Throttle.Charge(QuotaKeys.ConsumerByteRate, response.CalculateSize());
             call.Traffic.OnDelivered(deliveries);
             return response.Records.Count == 0 && errors.FirstOrDefault(static e => e is not null) is { } error
-                ? ErrorMap.Refuse<ReceiveResponse>(context, error)
+                ? context.Refuse<ReceiveResponse>(error)
                 : response;
         }
         catch
@@ -54,7 +55,11 @@ internal sealed class UnaryWork(IBroker broker)
         }
         finally
         {
-            Array.ForEach(deliveries, static d => d.Dispose());
+            foreach (var delivery in deliveries)
+            {
+                delivery.Dispose();
+            }
+
             worker.Value.Close();
         }
     }
@@ -66,7 +71,7 @@ internal sealed class UnaryWork(IBroker broker)
             ?? WorkRequests.Open(broker.Queues, AuthorizedCall.Of(context), request.Queue, request.WorkerId, WorkerProtocol.Unary);
         if (!worker.IsOk)
         {
-            return ErrorMap.Refuse<SettleResponse>(context, worker.Error);
+            return context.Refuse<SettleResponse>(worker.Error);
         }
 
         Result<SettleOutcome[]>[] results = await worker.Value.Send(settlements.Value, null, CancellationToken.None).Settled;
@@ -91,7 +96,10 @@ internal sealed class UnaryWork(IBroker broker)
                 if (reader.CurrentOffset.Value >= range.First)
                 {
                     response.Records.Add(ToMessage(reader.Current, delivery, range.Attempt));
-                    ranges = reader.CurrentOffset.Value >= range.Last ? ranges[1..] : ranges;
+                    if (reader.CurrentOffset.Value >= range.Last)
+                    {
+                        ranges = ranges[1..];
+                    }
                 }
             }
 

@@ -1,7 +1,9 @@
 using LogBroker.Protocol;
 using LogBroker.Queues;
+using LogBroker.Server.Security;
+using LogBroker.Server.Traffic;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>A fetch of a work stream that has ended, and the monotonic time at which it did.</summary>
 internal readonly record struct EndedFetch(QueueDelivery[] Deliveries, long EndedAt);
@@ -87,7 +89,8 @@ internal sealed class WorkFetches(
             return null;
         }
 
-        (QueueFetch fetch, EndedFetch ended) = (_fetches[index].Fetch, _fetches[index].Ended.Result);
+        QueueFetch fetch = _fetches[index].Fetch;
+        EndedFetch ended = _fetches[index].Ended.Result;
         _fetches.RemoveAt(index);
         long bytes = ended.Deliveries.Sum(static d => (long)d.Batches.Length);
         long records = ended.Deliveries.Sum(static d => d.Ranges.Sum(static r => r.Last - r.First + 1));
@@ -108,13 +111,17 @@ internal sealed class WorkFetches(
         {
             QueueDelivery[] deliveries = (await ended).Deliveries;
             _ = WorkRequests.GiveBackAsync(worker, deliveries);
-            Array.ForEach(deliveries, static d => d.Dispose());
+            foreach (var delivery in deliveries)
+            {
+                delivery.Dispose();
+            }
         }
     }
 
     private QueueFetch? NextFetch(int waitMs)
     {
-        (long records, long bytes) = (_credit.Records - _reserved.Records, _credit.Bytes - _reserved.Bytes);
+        long records = _credit.Records - _reserved.Records;
+        long bytes = _credit.Bytes - _reserved.Bytes;
 
         // A fetch is charged when it ends, so several at once would overdraw a low quota.
         int bytesMax = throttle.CapFetchBytes(Limits.FetchBytesDefault);
@@ -134,7 +141,11 @@ internal sealed class WorkFetches(
 
         bool mustWait = !(_hasWaitedForQuota && _quotaWait.IsCompletedSuccessfully)
             && (throttle.IsOverQuota(QuotaKeys.ConsumerByteRate) || throttle.IsOverQuota(QuotaKeys.RequestPercentage));
-        _quotaWait = mustWait ? WakeAfter(WaitForQuotasAsync(_interrupt.Token)) : _quotaWait;
+        if (mustWait)
+        {
+            _quotaWait = WakeAfter(WaitForQuotasAsync(_interrupt.Token));
+        }
+
         return _hasWaitedForQuota = mustWait;
     }
 

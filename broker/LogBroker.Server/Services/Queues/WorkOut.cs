@@ -3,9 +3,10 @@ using System.IO.Pipelines;
 using Google.Protobuf;
 using LogBroker.Protocol.V1;
 using LogBroker.Rpc;
+using LogBroker.Server.Listeners;
 using LogBroker.Storage;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>A response of a work stream: its other fields, and a log slice as its batches. It does not own the slice.</summary>
 internal sealed record WorkOut(WorkResponse Head, LogSlice? Batches = null);

@@ -1,8 +1,10 @@
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Queues;
+using LogBroker.Server.Errors;
+using LogBroker.Server.Listeners;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>Validates what workers send, and translates it to the broker's types and back.</summary>
 internal static class WorkRequests
@@ -11,10 +13,20 @@ internal static class WorkRequests
     private const long DelayMsMax = 365L * 24 * 3_600_000;
 
     public static Result<IQueueWorker> Open(
-        IQueues queues, AuthorizedCall call, string queue, string id, WorkerProtocol protocol, long sequence = 0) =>
-        id.Length is 0 or > 255 ? ErrorMap.Invalid("worker_id", ShownValue.Of(id), "must have 1 to 255 characters")
-        : queue.Length is 0 or > Limits.GroupNameBytesMax ? ErrorMap.Invalid("queue", ShownValue.Of(queue), "must have 1 to 1,024 bytes")
-        : queues.OpenWorker(new WorkerIdentity(queue, id, protocol, call.ClientId, call.Caller.Connection.Host.ToString(), sequence));
+        IQueues queues, AuthorizedCall call, string queue, string id, WorkerProtocol protocol, long sequence = 0)
+    {
+        if (id.Length is 0 or > 255)
+        {
+            return ErrorMap.Invalid("worker_id", ShownValue.Of(id), "must have 1 to 255 characters");
+        }
+
+        if (queue.Length is 0 or > Limits.GroupNameBytesMax)
+        {
+            return ErrorMap.Invalid("queue", ShownValue.Of(queue), "must have 1 to 1,024 bytes");
+        }
+
+        return queues.OpenWorker(new WorkerIdentity(queue, id, protocol, call.ClientId, call.Caller.Connection.Host.ToString(), sequence));
+    }
 
     public static BrokerError Repeated(string field, TopicPartition partition) =>
         ErrorMap.Invalid(field, ShownValue.Of(partition.ToString()), "occurs more than once; name each partition once");
@@ -82,13 +94,21 @@ internal static class WorkRequests
             Failure = range is { ErrorType: "", Reason: "", Details: "" } ? null : new(range.ErrorType, range.Reason, range.Details),
         };
 
-    private static BrokerError? Check(in Settlement range, long previousLast) =>
-        range.Action is < SettleAction.Accept or > SettleAction.Renew
-            ? ErrorMap.Invalid("action", $"{(int)range.Action + 1}", "must be ACTION_ACCEPT, _RELEASE, _REJECT, _GIVE_BACK or _RENEW")
-        : range.First >= 0 && range.First <= previousLast
-            ? ErrorMap.Invalid("first", $"{range.First}", $"must be above {previousLast}: ranges must ascend and must not overlap")
-        : ErrorMap.OutOfRange("first", range.First, 0, long.MaxValue - 1)
+    private static BrokerError? Check(in Settlement range, long previousLast)
+    {
+        if (range.Action is < SettleAction.Accept or > SettleAction.Renew)
+        {
+            return ErrorMap.Invalid("action", $"{(int)range.Action + 1}", "must be ACTION_ACCEPT, _RELEASE, _REJECT, _GIVE_BACK or _RENEW");
+        }
+
+        if (range.First >= 0 && range.First <= previousLast)
+        {
+            return ErrorMap.Invalid("first", $"{range.First}", $"must be above {previousLast}: ranges must ascend and must not overlap");
+        }
+
+        return ErrorMap.OutOfRange("first", range.First, 0, long.MaxValue - 1)
             ?? ErrorMap.OutOfRange("last", range.Last, range.First, long.MaxValue - 1)
             ?? ErrorMap.OutOfRange("attempt", range.Attempt, 0, int.MaxValue)
             ?? ErrorMap.OutOfRange("delay_ms", range.DelayMs ?? 0, 0, DelayMsMax);
+    }
 }

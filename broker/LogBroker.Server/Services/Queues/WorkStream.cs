@@ -5,11 +5,12 @@ using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Queues;
 using LogBroker.Rpc.Server;
+using LogBroker.Server.Errors;
 using AsyncSignal = LogBroker.Rpc.AsyncSignal;
 using WireRange = LogBroker.Protocol.V1.WorkDelivery.Types.Range;
 using WriteHint = LogBroker.Rpc.WriteHint;
 
-namespace LogBroker.Server;
+namespace LogBroker.Server.Services;
 
 /// <summary>
 /// One <c>Work</c> call. A single loop reads requests, and writes outcomes and deliveries as they are committed. While a write waits for
@@ -41,7 +42,9 @@ internal sealed class WorkStream
 
     private WorkStream(IBroker broker, IQueueWorker worker, WorkOpen open, AuthorizedCall call, TimeProvider time)
     {
-        (_worker, _call, _time) = (worker, call, time);
+        _worker = worker;
+        _call = call;
+        _time = time;
         _wake = () => _signal.Set(inline: Thread.CurrentThread.IsThreadPoolThread);
         _broker = broker;
         _queue = open.Queue;
@@ -67,10 +70,14 @@ internal sealed class WorkStream
         context.AllowIdleRequests();
         BrokerError? error = worker.Error ?? await new WorkStream(broker, worker.Value, requests.Current.Open, call, time)
             .ServeAsync(requests, new BufferedResponses<WorkOut>(responses, context), ended);
-        error = context.Stopping.IsCancellationRequested ? new BrokerError(ErrorCode.ShuttingDown, "the node is stopping") : error;
+        if (context.Stopping.IsCancellationRequested)
+        {
+            error = new BrokerError(ErrorCode.ShuttingDown, "the node is stopping");
+        }
+
         if (error is not null)
         {
-            ErrorMap.Refuse(context, error);
+            context.Refuse(error);
         }
     }
 
@@ -139,7 +146,8 @@ internal sealed class WorkStream
             return ErrorMap.Invalid("settle", ShownValue.Of(other.Partition.ToString()), "is not among the partitions of `open`");
         }
 
-        (_lastRequest, _unansweredSince) = ((request.ClockMs, _time.GetTimestamp()), null);
+        _lastRequest = (request.ClockMs, _time.GetTimestamp());
+        _unansweredSince = null;
         _isHeartbeatDue = request is { Settle.Count: 0, CreditRecords: 0, CreditBytes: 0 };
         _fetches.AddCredit(request.CreditRecords, request.CreditBytes);
         if (_fetches.Send(settlements.Value, FetchWaitMs()) is { } results)
@@ -204,7 +212,10 @@ internal sealed class WorkStream
             }
             finally
             {
-                Array.ForEach(deliveries, static d => d.Dispose());
+                foreach (var delivery in deliveries)
+                {
+                    delivery.Dispose();
+                }
             }
         }
 

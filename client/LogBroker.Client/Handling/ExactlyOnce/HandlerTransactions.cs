@@ -132,7 +132,11 @@ internal sealed class HandlerTransactions(LogBrokerClient client, string group, 
     {
         public override void OnCommitted()
         {
-            Array.ForEach(offsets, static commit => commit.Held.Work?.Results.RemoveBefore(commit.Offset));
+            foreach (var commit in offsets)
+            {
+                commit.Held.Work?.Results.RemoveBefore(commit.Offset);
+            }
+
             base.OnCommitted();
         }
 

@@ -27,7 +27,10 @@ internal sealed class DeadLetterReplay
     public DeadLetterReplay(LogBrokerClient client, string topic, string group, HandlerOptions options)
     {
         options.Validate(new ConsumerOptions { GroupId = group, Topics = [topic] });
-        (_client, _topic, _group, _options) = (client, topic, group, options);
+        _client = client;
+        _topic = topic;
+        _group = group;
+        _options = options;
         _deadLetterTopic = options.DeadLetterTopicOf(topic);
         string name = $"{group}:replay:{topic}";
         byte[] bytes = Encoding.UTF8.GetBytes(name);
@@ -171,7 +174,10 @@ internal sealed class DeadLetterReplay
             bool hasRecords = await _client
                 .ReadAsync(_deadLetterTopic, Position.At(next[p]), Position.At(range.Until[p]), [p], cancellationToken: cancellation)
                 .AnyAsync(cancellation).ConfigureAwait(false);
-            next[p] = hasRecords ? next[p] : range.Until[p];
+            if (!hasRecords)
+            {
+                next[p] = range.Until[p];
+            }
         }
 
         return range with { From = next };

@@ -52,8 +52,15 @@ internal sealed class ReplayRequests(LogBrokerClient client, string deadLetterTo
             catch (LogBrokerException e)
             {
                 // A topic that is created again starts at offset 0.
-                _next = e.Reason is ErrorCode.UnknownTopicOrPartition or ErrorCode.OffsetOutOfRange ? 0 : _next;
-                interval = e.Reason == ErrorCode.NotAuthorized ? DeniedInterval : interval;
+                if (e.Reason is ErrorCode.UnknownTopicOrPartition or ErrorCode.OffsetOutOfRange)
+                {
+                    _next = 0;
+                }
+
+                if (e.Reason == ErrorCode.NotAuthorized)
+                {
+                    interval = DeniedInterval;
+                }
             }
 
             await Task.Delay(interval, client.Options.TimeProvider, cancellation).ConfigureAwait(false);

@@ -58,9 +58,11 @@ internal sealed class PendingDeadLetters(
     public async IAsyncEnumerable<QueueDeadLetter> ReadAsync(
         RedriveProgress progress, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        (string topic, int partition) = (queue.DeadLetterTopic!, progress.Partition);
+        string topic = queue.DeadLetterTopic!;
+        int partition = progress.Partition;
         var starts = await client.ListOffsetsAsync(topic, Position.Start, [partition], cancellation).ConfigureAwait(false);
-        (long from, long until) = (Math.Max(starts[0].Offset, progress.Start), ends[partition].Offset);
+        long from = Math.Max(starts[0].Offset, progress.Start);
+        long until = ends[partition].Offset;
         if (from >= until)
         {
             yield break;

@@ -39,7 +39,8 @@ internal sealed class QueueRedrive(LogBrokerClient client, QueueDefinition queue
             if (step.Count == StepLettersMax || bytes >= StepBytesMax)
             {
                 await RunStepAsync(step, progress).ConfigureAwait(false);
-                (step, bytes) = ([], 0);
+                step = [];
+                bytes = 0;
             }
         }
 
@@ -64,7 +65,11 @@ internal sealed class QueueRedrive(LogBrokerClient client, QueueDefinition queue
         }
         finally
         {
-            letters.ForEach(letter => progress.Advance(letter.Record.Offset, done.Contains(letter.Record.Offset)));
+            foreach (var letter in letters)
+            {
+                progress.Advance(letter.Record.Offset, done.Contains(letter.Record.Offset));
+            }
+
             if (done.Count > 0)
             {
                 await _checkpoints.SaveAsync(progress.TakeUnsaved(), CancellationToken.None).ConfigureAwait(false);

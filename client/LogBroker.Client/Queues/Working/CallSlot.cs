@@ -26,10 +26,13 @@ internal sealed class CallSlot
 
     public void Begin(LockedRecords delivery, int index, TimeSpan now)
     {
-        (Delivery, Index, StartedAt) = (delivery, index, now);
+        Delivery = delivery;
+        Index = index;
+        StartedAt = now;
         if (!_call.TryReset())
         {
-            (_call, _abort) = (new(), new());
+            _call = new();
+            _abort = new();
         }
     }
 

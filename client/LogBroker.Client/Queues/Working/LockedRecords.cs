@@ -34,8 +34,11 @@ internal sealed class LockedRecords
     public LockedRecords(WorkerPartition partition, WorkMessage message)
     {
         WorkDelivery delivery = message.Response.Delivery;
-        (Partition, _message, Generation) = (partition, message, delivery.Generation);
-        (_lockDuration, LockedAt) = (TimeSpan.FromMilliseconds(delivery.LockMs), TimeSpan.FromMilliseconds(delivery.LockedAtMs));
+        Partition = partition;
+        _message = message;
+        Generation = delivery.Generation;
+        _lockDuration = TimeSpan.FromMilliseconds(delivery.LockMs);
+        LockedAt = TimeSpan.FromMilliseconds(delivery.LockedAtMs);
         _records = ArrayPool<LockedRecord>.Shared.Rent(checked((int)delivery.Ranges.Sum(static r => r.Last - r.First + 1)));
         foreach (WorkDelivery.Types.Range range in delivery.Ranges)
         {

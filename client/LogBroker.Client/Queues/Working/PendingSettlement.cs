@@ -54,10 +54,15 @@ internal readonly record struct PendingSettlement(long Offset, int Attempt, Disp
     }
 
     /// <summary>By offset. A record that was delivered again comes first, and a renewal last.</summary>
-    public int CompareTo(PendingSettlement other) =>
-        Offset != other.Offset ? Offset.CompareTo(other.Offset)
-        : Delivery != other.Delivery ? other.Delivery.Number.CompareTo(Delivery.Number)
-        : IsRenewal.CompareTo(other.IsRenewal);
+    public int CompareTo(PendingSettlement other)
+    {
+        if (Offset != other.Offset)
+        {
+            return Offset.CompareTo(other.Offset);
+        }
+
+        return Delivery != other.Delivery ? other.Delivery.Number.CompareTo(Delivery.Number) : IsRenewal.CompareTo(other.IsRenewal);
+    }
 
     private SettleRange ToRange(ref long textChars)
     {
@@ -69,7 +74,8 @@ internal readonly record struct PendingSettlement(long Offset, int Attempt, Disp
 
         if (Disposition.Failure is { } failure && textChars < 2 * DetailCharsMax)
         {
-            (range.ErrorType, range.Reason) = (failure.ErrorType, failure.Reason);
+            range.ErrorType = failure.ErrorType;
+            range.Reason = failure.Reason;
             range.Details = textChars < DetailCharsMax ? failure.Details : "";
             textChars += range.ErrorType.Length + range.Reason.Length + range.Details.Length;
         }

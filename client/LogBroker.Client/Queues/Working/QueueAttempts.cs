@@ -34,7 +34,9 @@ internal sealed class QueueAttempts(
 
     private Disposition OnFailure(CallSlot slot, Exception error, bool isPermanent)
     {
-        (TopicPartition partition, long offset, int attempt) = (slot.Delivery!.Partition.Id, slot.Current.Offset, slot.Current.Attempt);
+        TopicPartition partition = slot.Delivery!.Partition.Id;
+        long offset = slot.Current.Offset;
+        int attempt = slot.Current.Attempt;
         var letter = DeadLetter.Of(new ConsumedRecord(partition.Topic, partition.Partition, default), subscription.Queue, attempt, error);
         if (isPermanent || attempt >= subscription.AttemptsMax)
         {

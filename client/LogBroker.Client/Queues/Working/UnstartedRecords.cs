@@ -15,7 +15,8 @@ internal sealed class UnstartedRecords
     public void Add(LockedRecords delivery)
     {
         _deliveries.Enqueue(delivery);
-        (Count, Bytes) = (Count + delivery.Count, Bytes + delivery.Bytes);
+        Count += delivery.Count;
+        Bytes += delivery.Bytes;
     }
 
     /// <summary>Finds the delivery of the oldest record.</summary>
@@ -60,6 +61,9 @@ internal sealed class UnstartedRecords
     private void OnRemoved(LockedRecords delivery)
     {
         Count--;
-        Bytes -= delivery.Started == delivery.Count ? delivery.Bytes : 0;
+        if (delivery.Started == delivery.Count)
+        {
+            Bytes -= delivery.Bytes;
+        }
     }
 }

@@ -9,8 +9,7 @@ namespace LogBroker.Client;
 /// <summary>A response of a work stream. Its batches stay in the pooled array in which they arrived, which the reader returns.</summary>
 internal sealed record WorkMessage(WorkResponse Response, ReadOnlyMemory<byte> Batches, byte[] Pooled)
 {
-    public static readonly Method<WorkRequest, WorkMessage> Work = new(
-        MethodType.DuplexStreaming, ServiceNames.Queues, "Work", Marshaller.Protobuf(WorkRequest.Parser), new Reader());
+    public static readonly Method<WorkRequest, WorkMessage> Work = QueueMethods.Work.WithResponses(new Reader());
 
     private sealed class Reader : PooledResponseMarshaller<WorkMessage>
     {

@@ -127,7 +127,11 @@ internal sealed class WorkStream(BrokerCalls calls, WorkerState state, WorkerRou
             }
 
             WithUnsent.Clear();
-            _requestsInFlight += request.Settle.Count > 0 ? 1 : 0;
+            if (request.Settle.Count > 0)
+            {
+                _requestsInFlight++;
+            }
+
             return request;
         }
     }

@@ -18,18 +18,24 @@ internal sealed class StreamCredit
 
     public void Grant(int records, int bytes)
     {
-        (Records, Bytes) = (Records + records, Bytes + bytes);
+        Records += records;
+        Bytes += bytes;
         Unsent = (Unsent.Records + records, Unsent.Bytes + bytes);
     }
 
     public void OnDelivery(int records, int bytes, int window)
     {
-        (Records, Bytes) = (Records - records, Bytes - bytes);
+        Records -= records;
+        Bytes -= bytes;
         _recentRecords = Math.Min(_recentRecords + records, window);
         Demand = Math.Min(Math.Max(Demand, 2 * _recentRecords), window);
     }
 
-    public void OnTick() => (Demand, _recentRecords) = (Math.Max(Math.Max(Demand / 2, 2 * _recentRecords), 1), 0);
+    public void OnTick()
+    {
+        Demand = Math.Max(Math.Max(Demand / 2, 2 * _recentRecords), 1);
+        _recentRecords = 0;
+    }
 }
 
 /// <summary>
@@ -80,7 +86,13 @@ internal sealed class WorkerCredit(HandlerOptions options)
         }
     }
 
-    public void RevokeAll() => _streams.ForEach(static stream => stream.Grant(-Math.Max(stream.Records, 0), 0));
+    public void RevokeAll()
+    {
+        foreach (var stream in _streams)
+        {
+            stream.Grant(-Math.Max(stream.Records, 0), 0);
+        }
+    }
 
     /// <summary>Shares the free part of the window evenly among the streams that can use more.</summary>
     public void Distribute(int heldRecords, long heldBytes)
@@ -96,7 +108,10 @@ internal sealed class WorkerCredit(HandlerOptions options)
         foreach (StreamCredit stream in _streams)
         {
             free -= stream.Records;
-            wanting += stream.Records < LimitOf(stream) ? 1 : 0;
+            if (stream.Records < LimitOf(stream))
+            {
+                wanting++;
+            }
         }
 
         long bytesEach = Math.Clamp(freeBytes / _streams.Count, 1, StreamBytesMax);
@@ -108,7 +123,11 @@ internal sealed class WorkerCredit(HandlerOptions options)
             int records = lacking <= 0 ? 0 : Math.Max(Math.Min(lacking, (free + wanting - 1) / wanting--), 1 - stream.Records);
 
             // Each grant starts a fetch in the broker, which is not worth it for a small addition.
-            records = 3 * records >= stream.Records ? records : 0;
+            if (3 * records < stream.Records)
+            {
+                records = 0;
+            }
+
             stream.Grant(records, stream.Bytes <= bytesEach / 2 ? (int)(bytesEach - stream.Bytes) : 0);
             free -= records;
         }

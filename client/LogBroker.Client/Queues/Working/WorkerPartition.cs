@@ -61,7 +61,8 @@ internal sealed class WorkerPartition(TopicPartition id)
         LockedRecords[] obsolete = [];
         if (delivery.Generation != _generation)
         {
-            (obsolete, _generation) = ([.. Deliveries], delivery.Generation);
+            obsolete = [.. Deliveries];
+            _generation = delivery.Generation;
             _unsent.Clear();
         }
 
@@ -140,7 +141,8 @@ internal sealed class WorkerPartition(TopicPartition id)
                 }
                 else
                 {
-                    (delivery.LockedAt, delivery.IsRenewing) = (sentAt, false);
+                    delivery.LockedAt = sentAt;
+                    delivery.IsRenewing = false;
                 }
             }
 

@@ -43,7 +43,11 @@ internal sealed class WorkerRoutes(BrokerCalls calls, MetadataCache metadata, st
             {
                 // Closing the stream keeps its server from delivering the partition.
                 Close(gone.Stream);
-                Array.ForEach([.. gone.Deliveries], state.Lose);
+                foreach (var delivery in gone.Deliveries.ToArray())
+                {
+                    state.Lose(delivery);
+                }
+
                 state.Partitions.Remove(gone.Id);
                 _routes.Remove(gone);
             }
@@ -108,7 +112,11 @@ internal sealed class WorkerRoutes(BrokerCalls calls, MetadataCache metadata, st
         lock (state.Lock)
         {
             bool warns = isLasting && state.Now >= _warnAt;
-            _warnAt = warns ? state.Now + WarningInterval : _warnAt;
+            if (warns)
+            {
+                _warnAt = state.Now + WarningInterval;
+            }
+
             LogEvents.QueueRetried(calls.Log, warns ? LogLevel.Warning : LogLevel.Debug, queue, wait.TotalMilliseconds, why.Message);
         }
     }
@@ -118,7 +126,10 @@ internal sealed class WorkerRoutes(BrokerCalls calls, MetadataCache metadata, st
         lock (state.Lock)
         {
             _isClosed = true;
-            Array.ForEach([.. state.Streams], Close);
+            foreach (WorkStream open in state.Streams.ToArray())
+            {
+                Close(open);
+            }
         }
     }
 
@@ -131,7 +142,8 @@ internal sealed class WorkerRoutes(BrokerCalls calls, MetadataCache metadata, st
         foreach (WorkerPartition partition in partitions)
         {
             partition.Detach();
-            (_routes[partition].Failures, _routes[partition].RetryAt) = (failures, now + wait);
+            _routes[partition].Failures = failures;
+            _routes[partition].RetryAt = now + wait;
         }
 
         // A node may learn of a new queue later than the worker. The subscription detects a queue that was deleted.
@@ -159,18 +171,27 @@ internal sealed class WorkerRoutes(BrokerCalls calls, MetadataCache metadata, st
             if (!_isClosed && metadata.LeaderOf(partition.Id.Topic, partition.Id.Partition) is { } leader
                 && leader.Server != partition.Stream?.Server && (now >= route.RetryAt || leader != route.Leader))
             {
-                (route.Leader, route.OpenedAt) = (leader, now);
+                route.Leader = leader;
+                route.OpenedAt = now;
                 moving.Add(partition);
             }
         }
 
-        moving.FindAll(static p => p.Stream is not null).ForEach(static p => p.Detach());
+        foreach (WorkerPartition attached in moving.FindAll(static p => p.Stream is not null))
+        {
+            attached.Detach();
+        }
+
         foreach (IGrouping<string, WorkerPartition> added in moving.GroupBy(p => _routes[p].Leader!.Value.Server))
         {
             Open(added.Key, added);
         }
 
-        state.Streams.FindAll(static stream => !stream.Partitions.Any()).ForEach(Close);
+        foreach (WorkStream unused in state.Streams.FindAll(static stream => !stream.Partitions.Any()))
+        {
+            Close(unused);
+        }
+
         state.Flush();
     }
 
@@ -182,7 +203,11 @@ internal sealed class WorkerRoutes(BrokerCalls calls, MetadataCache metadata, st
         var stream = new WorkStream(calls, state, this, server, partitions);
         state.Streams.Add(stream);
         state.Credit.Add(stream.Credit);
-        Array.ForEach(partitions, p => p.Attach(stream));
+        foreach (WorkerPartition partition in partitions)
+        {
+            partition.Attach(stream);
+        }
+
         _ = stream.RunAsync(new WorkOpen { Queue = queue, WorkerId = _workerId, Sequence = ++_sequence });
     }
 
@@ -190,7 +215,11 @@ internal sealed class WorkerRoutes(BrokerCalls calls, MetadataCache metadata, st
     {
         if (stream is not null && state.Streams.Remove(stream))
         {
-            Array.ForEach([.. stream.Partitions], static p => p.Detach());
+            foreach (WorkerPartition partition in stream.Partitions.ToArray())
+            {
+                partition.Detach();
+            }
+
             state.Credit.Remove(stream.Credit);
             stream.Close();
         }

@@ -104,7 +104,11 @@ internal sealed class WorkerState(
             Credit.Distribute(_unstarted.Count + _running, _unstarted.Bytes);
         }
 
-        Streams.ForEach(static stream => stream.WakeIfDue());
+        foreach (var stream in Streams)
+        {
+            stream.WakeIfDue();
+        }
+
         if (_isStopped && _running == 0)
         {
             _drained.TrySetResult();
@@ -197,7 +201,10 @@ internal sealed class WorkerState(
     {
         lock (Lock)
         {
-            _slots.FindAll(static slot => slot.Delivery is not null).ForEach(static slot => slot.Abort());
+            foreach (var slot in _slots.FindAll(static slot => slot.Delivery is not null))
+            {
+                slot.Abort();
+            }
         }
     }
 

@@ -28,7 +28,11 @@ internal sealed class ConnectionPool(SourceOptions options) : IDisposable
             {
                 T result = await call(connection);
                 _hasSucceeded = true;
-                connection = TryReturn(connection) ? null : connection;
+                if (TryReturn(connection))
+                {
+                    connection = null;
+                }
+
                 return result;
             }
             catch (IOException) when (reused is not null)
@@ -57,7 +61,11 @@ internal sealed class ConnectionPool(SourceOptions options) : IDisposable
         lock (_idle)
         {
             _isDisposed = true;
-            _idle.ForEach(idle => idle.Connection.Dispose());
+            foreach (var idle in _idle)
+            {
+                idle.Connection.Dispose();
+            }
+
             _idle.Clear();
         }
     }

@@ -53,7 +53,10 @@ internal sealed class OffsetRequests(BrokerRouter brokers)
             var response = await brokers.CallAsync<ListOffsetsResponse>(led.Key, KafkaApi.ListOffsets, RequestOf(led, kind), cancellation);
             foreach (ListOffsetsResponse.ListOffsetsTopicResponse topic in response.Topics)
             {
-                Array.ForEach(topic.Partitions, p => offsets[new(topic.Name, p.PartitionIndex)] = new(p.Offset, (KafkaError)p.ErrorCode));
+                foreach (var p in topic.Partitions)
+                {
+                    offsets[new(topic.Name, p.PartitionIndex)] = new(p.Offset, (KafkaError)p.ErrorCode);
+                }
             }
 
             return null;

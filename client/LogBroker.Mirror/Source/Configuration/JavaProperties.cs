@@ -39,11 +39,20 @@ internal sealed partial class JavaProperties
     }
 
     /// <summary>The key's last value, or null.</summary>
-    public string? this[string key] =>
-        !_entries.TryGetValue(key, out var entry) ? null
-        : _entries.ContainsKey("config.providers") && ProviderVariable().IsMatch(entry.Value)
-            ? throw Invalid(key, "uses a config provider, which is not supported; write the value into the file")
-            : entry.Value;
+    public string? this[string key]
+    {
+        get
+        {
+            if (!_entries.TryGetValue(key, out var entry))
+            {
+                return null;
+            }
+
+            return _entries.ContainsKey("config.providers") && ProviderVariable().IsMatch(entry.Value)
+                ? throw Invalid(key, "uses a config provider, which is not supported; write the value into the file")
+                : entry.Value;
+        }
+    }
 
     /// <summary>Java's key, unless only librdkafka's key for the same setting is in the file.</summary>
     public string FirstSet(string javaKey, string librdkafkaKey) =>

@@ -39,10 +39,10 @@ public sealed class DamagedFilesTests(WrittenDirectory written) : IClassFixture<
         Assert.True(read < BatchesCount, $"{region}: the flipped bit was served");
         var error = await FirstErrorAsync(client, "orders", read);
         Assert.True(error is "PARTITION_QUARANTINED" or "CORRUPT_BATCH", $"{region}: {error}");
-        var topic = await client.CallAsync(BrokerMethods.GetTopic, new GetTopicRequest { Name = "orders" });
+        var topic = await client.CallAsync(TopicMethods.GetTopic, new GetTopicRequest { Name = "orders" });
         Assert.Equal(Partition.Types.State.Quarantined, topic.Partitions[0].State);
         Assert.Contains(".log", topic.Partitions[0].Detail, StringComparison.Ordinal);
-        var status = await client.CallAsync(BrokerMethods.GetStatus, new GetStatusRequest());
+        var status = await client.CallAsync(ClusterMethods.GetStatus, new GetStatusRequest());
         Assert.Equal(1, status.PartitionsQuarantined);
         Assert.False(status.Healthy);
         Assert.NotEmpty(status.Problems);

@@ -66,7 +66,7 @@ public sealed class MappedReadTests
         for (int offset = 1; offset < Segments; offset++)
         {
             var all = Enumerable.Range(0, Partitions).Select(p => new FetchPartition { Topic = "t", Partition = p, Offset = offset });
-            FetchResponse response = await client.CallAsync(BrokerMethods.Fetch, new FetchRequest { Partitions = { all } });
+            FetchResponse response = await client.CallAsync(ConsumerMethods.Fetch, new FetchRequest { Partitions = { all } });
             Assert.Equal(
                 Enumerable.Repeat(((long)offset, ValueOf(offset, 10)), Partitions),
                 response.Partitions.SelectMany(fetched => TestClient.Records(fetched.Batches)));
@@ -139,12 +139,12 @@ public sealed class MappedReadTests
         Assert.Contains(MappedSegments(server), line => line.EndsWith(path, StringComparison.Ordinal));
         if (removal == "deletion")
         {
-            await client.CallAsync(BrokerMethods.DeleteTopic, new DeleteTopicRequest { Name = "t" });
+            await client.CallAsync(TopicMethods.DeleteTopic, new DeleteTopicRequest { Name = "t" });
         }
         else
         {
             string key = removal == "compaction" ? "min.compaction.lag.ms" : "retention.bytes";
-            await client.CallAsync(BrokerMethods.UpdateTopic, new UpdateTopicRequest { Name = "t", Set = { [key] = "1" } });
+            await client.CallAsync(TopicMethods.UpdateTopic, new UpdateTopicRequest { Name = "t", Set = { [key] = "1" } });
         }
 
         await Wait.UntilAsync(() => new FileInfo(path) is not { Exists: true, Length: > 2_000_000 } && !HoldsDeletedSegment(server));

@@ -37,7 +37,7 @@ internal sealed class PartitionWriter
 
     public static async Task<PartitionWriter> CreateAsync(TestClient client, string topic, int partition)
     {
-        var producer = await client.CallAsync(BrokerMethods.InitProducer, new InitProducerRequest());
+        var producer = await client.CallAsync(ProducerMethods.InitProducer, new InitProducerRequest());
         return new PartitionWriter(topic, partition, new ProducerId(producer.ProducerId));
     }
 
@@ -103,7 +103,7 @@ internal sealed class PartitionWriter
 
     private async Task RunAsync(TestClient client, Func<bool> goesOn, bool isLast = false)
     {
-        using var stream = client.Channel.Duplex(BrokerMethods.Produce);
+        using var stream = client.Channel.Duplex(ProducerMethods.Produce);
         await stream.RequestStream.WriteAsync(new ProduceRequest { Open = new ProduceOpen { ClientId = $"writer {Partition}" } });
         Assert.Equal(ProduceResponse.MessageOneofCase.Opened, (await TestClient.NextAsync(stream)).MessageCase);
         foreach (var batch in _unanswered.ToList())

@@ -16,14 +16,14 @@ public sealed class DataDirectoryV1Tests
         using var directory = GoldenDirectory.Copy(Name);
         await using var server = await ServerProcess.StartAsync(directory.File("data"), [GoldenDirectory.NeverForget]);
         await using var client = new TestClient(server);
-        var topics = await client.CallAsync(BrokerMethods.ListTopics, new ListTopicsRequest());
+        var topics = await client.CallAsync(TopicMethods.ListTopics, new ListTopicsRequest());
         Assert.Equal(["long", "packed", "plain", "trimmed"], topics.Topics.Where(t => !t.Internal).Select(t => t.Name).Order());
         string[] segments = Directory.GetFiles(directory.File("data/topics"), "*.log", SearchOption.AllDirectories);
         Assert.True(segments.Length > 6, "only one segment each");
         await GoldenDirectory.CheckRecordsAsync(client, GoldenDirectory.TrimmedTo);
         var refused = await client.FetchAsync("trimmed", 0, 0);
         Assert.Equal("OFFSET_OUT_OF_RANGE", TestClient.Explain(refused.Error).Reason);
-        var config = (await client.CallAsync(BrokerMethods.GetTopic, new GetTopicRequest { Name = "plain" })).Config;
+        var config = (await client.CallAsync(TopicMethods.GetTopic, new GetTopicRequest { Name = "plain" })).Config;
         Assert.Equal("memory", config.Single(entry => entry.Key == "durability").Value);
         await GoldenDirectory.CheckProducerAsync(client);
         await GoldenDirectory.CheckGoesOnAsync(server, client);

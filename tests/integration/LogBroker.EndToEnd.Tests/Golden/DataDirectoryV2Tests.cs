@@ -86,7 +86,7 @@ public sealed class DataDirectoryV2Tests
         }
 
         var trim = new DeleteRecordsRequest { Topic = "rolled", Partitions = { new DeleteRecordsPartition { BeforeOffset = RolledFrom } } };
-        await client.CallAsync(BrokerMethods.DeleteRecords, trim);
+        await client.CallAsync(TopicMethods.DeleteRecords, trim);
     }
 
     private static async Task CheckAsync(string data)

@@ -51,7 +51,7 @@ internal static class GoldenDirectory
             }
 
             await SendAsync(client, "packed", 0, GoldenRecords.Batch("packed", 0, PackedCount, CompressionCodec.Gzip));
-            var producer = new ProducerId((await client.CallAsync(BrokerMethods.InitProducer, new InitProducerRequest())).ProducerId);
+            var producer = new ProducerId((await client.CallAsync(ProducerMethods.InitProducer, new InitProducerRequest())).ProducerId);
             for (int offset = 0; offset < PackedCount; offset += IdempotentBatch)
             {
                 var batch = GoldenRecords.Batch("packed", offset, IdempotentBatch, producer: producer, sequence: offset);
@@ -62,9 +62,9 @@ internal static class GoldenDirectory
             await SendAsync(client, "trimmed", 0, GoldenRecords.Batch("trimmed", TrimmedTo, TrimmedCount - TrimmedTo));
             var trim = new DeleteRecordsRequest { Topic = "trimmed" };
             trim.Partitions.Add(new DeleteRecordsPartition { BeforeOffset = TrimmedTo });
-            await client.CallAsync(BrokerMethods.DeleteRecords, trim);
+            await client.CallAsync(TopicMethods.DeleteRecords, trim);
             await SendAsync(client, "plain", 0, GoldenRecords.Batch("plain", 0, PlainCount));
-            await client.CallAsync(BrokerMethods.DeleteTopic, new DeleteTopicRequest { Name = "deleted" });
+            await client.CallAsync(TopicMethods.DeleteTopic, new DeleteTopicRequest { Name = "deleted" });
             Assert.Equal(0, await second.StopAsync());
         }
     }
@@ -132,7 +132,7 @@ internal static class GoldenDirectory
         var ack = await client.ProduceAsync(new ProduceBatch { Topic = "packed", Partition = 1, Records = again });
         Assert.True(ack.Error is null, ack.Error?.ToString());
         Assert.Equal((Last, true), (ack.Receipt.BaseOffset, ack.Receipt.Duplicate));
-        var other = await client.CallAsync(BrokerMethods.InitProducer, new InitProducerRequest());
+        var other = await client.CallAsync(ProducerMethods.InitProducer, new InitProducerRequest());
         Assert.NotEqual(producer.Value, other.ProducerId);
     }
 

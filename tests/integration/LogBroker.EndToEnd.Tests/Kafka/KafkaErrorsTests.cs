@@ -1,6 +1,6 @@
 using LogBroker.Kafka;
 using LogBroker.Protocol;
-using LogBroker.Server;
+using LogBroker.Server.Kafka;
 using LogBroker.TestKit;
 
 namespace LogBroker.EndToEnd.Tests.Kafka;

@@ -58,7 +58,7 @@ public sealed class AddressTests
         {
             Partitions = { Enumerable.Range(0, 3).Select(partition => new Wire.FetchPartition { Topic = "t", Partition = partition }) },
         };
-        await Wait.UntilAsync(async () => (await channel.Unary(BrokerMethods.Fetch, fetch, new CallOptions())).Partitions.Any(partition =>
+        await Wait.UntilAsync(async () => (await channel.Unary(Wire.ConsumerMethods.Fetch, fetch)).Partitions.Any(partition =>
             partition.Error is { } error && StatusDetails.TryGetDetail(error, out Google.Rpc.ErrorInfo? info)
             && info.Metadata.TryGetValue("leaderAddress", out string? leader) && leader == grpc[1]));
 

@@ -1,5 +1,5 @@
 using System.Runtime.Versioning;
-using LogBroker.Server;
+using LogBroker.Server.Configuration;
 
 namespace LogBroker.EndToEnd.Tests;
 

@@ -1,5 +1,5 @@
 using LogBroker.Rpc;
-using LogBroker.Server;
+using LogBroker.Server.Peers;
 
 namespace LogBroker.EndToEnd.Tests;
 

@@ -4,7 +4,8 @@ using LogBroker.Client;
 using LogBroker.EndToEnd.Tests.Cli;
 using LogBroker.Protocol;
 using LogBroker.Replication;
-using LogBroker.Server;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Settings;
 using LogBroker.Testing;
 
 namespace LogBroker.EndToEnd.Tests;

@@ -1,5 +1,5 @@
 using LogBroker.Protocol.V1;
-using LogBroker.Server;
+using LogBroker.Server.Samples;
 
 namespace LogBroker.EndToEnd.Tests;
 

@@ -1,7 +1,7 @@
 using Google.Protobuf.Reflection;
 using LogBroker.Kafka;
 using LogBroker.KafkaWire;
-using LogBroker.Server;
+using LogBroker.Server.Services;
 
 namespace LogBroker.EndToEnd.Tests;
 

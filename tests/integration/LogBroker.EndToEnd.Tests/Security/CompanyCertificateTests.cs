@@ -6,7 +6,7 @@ using LogBroker.Client;
 using LogBroker.Kafka;
 using LogBroker.KafkaWire;
 using LogBroker.Protocol;
-using LogBroker.Server;
+using LogBroker.Server.Security;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 

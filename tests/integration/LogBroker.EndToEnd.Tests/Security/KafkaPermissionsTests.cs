@@ -1,5 +1,5 @@
 using LogBroker.Kafka;
-using LogBroker.Server;
+using LogBroker.Server.Kafka;
 
 namespace LogBroker.EndToEnd.Tests;
 

@@ -1,5 +1,5 @@
 using System.Net;
-using LogBroker.Server;
+using LogBroker.Server.Security;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LogBroker.EndToEnd.Tests;

@@ -1,7 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
-using LogBroker.Server;
+using LogBroker.Server.Security;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LogBroker.EndToEnd.Tests;

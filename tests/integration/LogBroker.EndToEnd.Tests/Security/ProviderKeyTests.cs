@@ -1,4 +1,4 @@
-using LogBroker.Server;
+using LogBroker.Server.Security;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LogBroker.EndToEnd.Tests;

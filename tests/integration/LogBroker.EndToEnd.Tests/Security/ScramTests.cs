@@ -1,7 +1,8 @@
 using System.Net;
 using System.Text;
 using LogBroker.Metadata;
-using LogBroker.Server;
+using LogBroker.Server.Kafka;
+using LogBroker.Server.Security;
 using Microsoft.Extensions.Time.Testing;
 
 namespace LogBroker.EndToEnd.Tests;

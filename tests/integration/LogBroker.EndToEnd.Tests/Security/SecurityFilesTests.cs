@@ -1,6 +1,8 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using LogBroker.Server;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Security;
+using LogBroker.Server.Settings;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 

@@ -5,7 +5,9 @@ using LogBroker.Archive;
 using LogBroker.Client;
 using LogBroker.EndToEnd.Tests.Cli;
 using LogBroker.Protocol.V1;
-using LogBroker.Server;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Services;
+using LogBroker.Server.Settings;
 using LogBroker.Storage;
 
 namespace LogBroker.EndToEnd.Tests;
@@ -115,7 +117,7 @@ public sealed class ArchiveConfigurationTests
     {
         IEnumerable<RawConfigValue> flags = $"Storage:DataDirectory=/srv/data {settings}".Split(' ', StringSplitOptions.RemoveEmptyEntries)
             .Select(setting => setting.Split('=', 2))
-            .Select(pair => new RawConfigValue(pair[0], pair[1], Server.ConfigOrigin.Flag, "flag"));
+            .Select(pair => new RawConfigValue(pair[0], pair[1], Server.Configuration.ConfigOrigin.Flag, "flag"));
         return ConfigLoader.Load(null, new Hashtable(), flags, out errors) is { } config
             ? BrokerOptions.From(config, null, out errors)
             : null;

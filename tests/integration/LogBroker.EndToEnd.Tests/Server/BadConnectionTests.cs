@@ -161,7 +161,7 @@ public sealed class BadConnectionTests(ServerFixture fixture) : IAsyncDisposable
 
     private async Task StillServesAsync()
     {
-        await _client.CallAsync(BrokerMethods.ListTopics, new ListTopicsRequest());
+        await _client.CallAsync(TopicMethods.ListTopics, new ListTopicsRequest());
         using var process = Process.GetProcessById(fixture.Server.ProcessId);
         Assert.False(process.HasExited);
     }

@@ -34,7 +34,7 @@ public sealed class BadFetchTests(ServerFixture fixture) : IAsyncDisposable
         string topic = await TopicWithAsync(5);
         var request = new DeleteRecordsRequest { Topic = topic };
         request.Partitions.Add(new DeleteRecordsPartition { Partition = 0, BeforeOffset = 3 });
-        var deleted = await _client.CallAsync(BrokerMethods.DeleteRecords, request);
+        var deleted = await _client.CallAsync(TopicMethods.DeleteRecords, request);
         Assert.Equal(3, Assert.Single(deleted.Partitions).LogStartOffset);
         var (reason, message) = TestClient.Explain((await _client.FetchAsync(topic, 0, 1)).Error);
         Assert.Equal("OFFSET_OUT_OF_RANGE", reason);
@@ -53,12 +53,12 @@ public sealed class BadFetchTests(ServerFixture fixture) : IAsyncDisposable
         }
 
         var negative = Request(topic, r => r.MaxBytes = -1);
-        Assert.Contains("max_bytes -1", (await _client.RefusedAsync(BrokerMethods.Fetch, negative)).Message, StringComparison.Ordinal);
+        Assert.Contains("max_bytes -1", (await _client.RefusedAsync(ConsumerMethods.Fetch, negative)).Message, StringComparison.Ordinal);
         var day = Request(topic, r => r.MaxWaitMs = 86_400_000);
-        Assert.Contains("60000", (await _client.RefusedAsync(BrokerMethods.Fetch, day)).Message, StringComparison.Ordinal);
+        Assert.Contains("60000", (await _client.RefusedAsync(ConsumerMethods.Fetch, day)).Message, StringComparison.Ordinal);
         var minimum = Request(topic, r => r.MinBytes = -1);
-        Assert.Equal("INVALID_ARGUMENT", (await _client.RefusedAsync(BrokerMethods.Fetch, minimum)).Reason);
-        var empty = await _client.RefusedAsync(BrokerMethods.Fetch, new FetchRequest());
+        Assert.Equal("INVALID_ARGUMENT", (await _client.RefusedAsync(ConsumerMethods.Fetch, minimum)).Reason);
+        var empty = await _client.RefusedAsync(ConsumerMethods.Fetch, new FetchRequest());
         Assert.Contains("partitions", empty.Message, StringComparison.Ordinal);
     }
 
@@ -71,7 +71,7 @@ public sealed class BadFetchTests(ServerFixture fixture) : IAsyncDisposable
             request.Partitions.Add(new FetchPartition { Topic = "t", Partition = i });
         }
 
-        var (code, reason, message) = await _client.RefusedAsync(BrokerMethods.Fetch, request);
+        var (code, reason, message) = await _client.RefusedAsync(ConsumerMethods.Fetch, request);
         Assert.Equal((StatusCode.ResourceExhausted, "LIMIT_EXCEEDED"), (code, reason));
         Assert.Contains("at most 1000", message, StringComparison.Ordinal);
         var offsets = new ListOffsetsRequest();
@@ -80,7 +80,7 @@ public sealed class BadFetchTests(ServerFixture fixture) : IAsyncDisposable
             offsets.Partitions.Add(new ListOffsetsPartition { Topic = "t", Partition = i });
         }
 
-        Assert.Equal("LIMIT_EXCEEDED", (await _client.RefusedAsync(BrokerMethods.ListOffsets, offsets)).Reason);
+        Assert.Equal("LIMIT_EXCEEDED", (await _client.RefusedAsync(ConsumerMethods.ListOffsets, offsets)).Reason);
     }
 
     [Fact]
@@ -89,7 +89,7 @@ public sealed class BadFetchTests(ServerFixture fixture) : IAsyncDisposable
         string topic = await TopicWithAsync(3);
         var request = new DeleteRecordsRequest { Topic = topic };
         request.Partitions.Add(new DeleteRecordsPartition { Partition = 0, BeforeOffset = 9 });
-        Assert.Equal("OFFSET_OUT_OF_RANGE", (await _client.RefusedAsync(BrokerMethods.DeleteRecords, request)).Reason);
+        Assert.Equal("OFFSET_OUT_OF_RANGE", (await _client.RefusedAsync(TopicMethods.DeleteRecords, request)).Reason);
         Assert.Equal(3, (await _client.FetchAsync(topic, 0, 0)).HighWatermark);
     }
 
@@ -117,7 +117,7 @@ public sealed class BadFetchTests(ServerFixture fixture) : IAsyncDisposable
             request.Partitions.Add(new FetchPartition { Topic = topic, Partition = partition });
         }
 
-        var response = await _client.CallAsync(BrokerMethods.Fetch, request);
+        var response = await _client.CallAsync(ConsumerMethods.Fetch, request);
         Assert.Equal([2, 7, 0], response.Partitions.Select(p => p.Partition));
         Assert.Equal("p2", TestClient.Records(response.Partitions[0].Batches).Single().Value);
         Assert.Equal("UNKNOWN_TOPIC_OR_PARTITION", TestClient.Explain(response.Partitions[1].Error).Reason);
@@ -136,7 +136,7 @@ public sealed class BadFetchTests(ServerFixture fixture) : IAsyncDisposable
 
         var request = Request(topic, r => r.MaxBytes = 16 << 20);
         request.Partitions[0].MaxBytes = 16 << 20;
-        var response = await _client.CallAsync(BrokerMethods.Fetch, request);
+        var response = await _client.CallAsync(ConsumerMethods.Fetch, request);
         Assert.Equal(Enumerable.Range(0, 5).Select(i => body + i), TestClient.Records(response.Partitions[0].Batches).Select(r => r.Value));
     }
 
@@ -195,7 +195,7 @@ public sealed class BadFetchTests(ServerFixture fixture) : IAsyncDisposable
             request.Partitions.Add(new ListOffsetsPartition { Topic = topic, Position = position });
         }
 
-        var response = await _client.CallAsync(BrokerMethods.ListOffsets, request);
+        var response = await _client.CallAsync(ConsumerMethods.ListOffsets, request);
         Assert.Equal([0L, 4L, 1L, 3L, 0L, 0L, 4L], response.Partitions.Select(p => p.Offset));
         Assert.All(response.Partitions, p => Assert.Null(p.Error));
     }
@@ -223,7 +223,7 @@ public sealed class BadFetchTests(ServerFixture fixture) : IAsyncDisposable
 
     private async Task<List<ReadEvent>> ReadAsync(ReadRequest request, Func<ReadEvent, bool> isLast)
     {
-        using var call = _client.Channel.ServerStreaming(BrokerMethods.Read, request, new CallOptions(timeout: TestClient.CallTime));
+        using var call = _client.Channel.ServerStreaming(ConsumerMethods.Read, request, new CallOptions(timeout: TestClient.CallTime));
         var events = new List<ReadEvent>();
         while (await call.ResponseStream.MoveNext())
         {

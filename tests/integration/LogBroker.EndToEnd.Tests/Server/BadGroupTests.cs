@@ -21,7 +21,7 @@ public sealed class BadGroupTests(ServerFixture fixture) : IAsyncDisposable
         int epoch = await first.HoldAsync(assignment);
         var commit = Commit(
             "g37", "first", epoch, ("row37", 0, 3), ("row37", 0, -1), ("row37-other", 0, 0), ("row37", 9, 0), ("nowhere", 0, 0));
-        var answered = (await _client.CallAsync(BrokerMethods.CommitOffsets, commit)).Offsets;
+        var answered = (await _client.CallAsync(GroupMethods.CommitOffsets, commit)).Offsets;
         var (reason, message) = TestClient.Explain(answered[0].Error);
         Assert.Equal("INVALID_ARGUMENT", reason);
         Assert.Contains("offset 3", message, StringComparison.Ordinal);
@@ -46,11 +46,11 @@ public sealed class BadGroupTests(ServerFixture fixture) : IAsyncDisposable
         foreach (int other in (int[])[epoch - 1, epoch + 1, 0])
         {
             var stale = Commit("g38", "m", other, ("row38", 0, 1));
-            Assert.Equal("STALE_MEMBER_EPOCH", (await _client.RefusedAsync(BrokerMethods.CommitOffsets, stale)).Reason);
+            Assert.Equal("STALE_MEMBER_EPOCH", (await _client.RefusedAsync(GroupMethods.CommitOffsets, stale)).Reason);
         }
 
         var stranger = Commit("g38", "stranger", epoch, ("row38", 0, 1));
-        Assert.Equal("UNKNOWN_MEMBER", (await _client.RefusedAsync(BrokerMethods.CommitOffsets, stranger)).Reason);
+        Assert.Equal("UNKNOWN_MEMBER", (await _client.RefusedAsync(GroupMethods.CommitOffsets, stranger)).Reason);
         await NothingIsStoredAsync("g38");
     }
 
@@ -60,13 +60,13 @@ public sealed class BadGroupTests(ServerFixture fixture) : IAsyncDisposable
         foreach (string id in (string[])["", new string('g', 1025), new string('g', 1 << 20)])
         {
             var (code, reason, message) = await _client.RefusedAsync(
-                BrokerMethods.FindCoordinator, new FindCoordinatorRequest { Group = id });
+                GroupMethods.FindCoordinator, new FindCoordinatorRequest { Group = id });
             Assert.Equal((StatusCode.InvalidArgument, "INVALID_GROUP_ID"), (code, reason));
             Assert.InRange(message.Length, 1, 400);
             Assert.Equal("INVALID_GROUP_ID", (await JoinRefusedAsync(MemberStream.Open(id, "m", "t"))).Reason);
-            Assert.Equal("INVALID_GROUP_ID", (await _client.RefusedAsync(BrokerMethods.CommitOffsets, Commit(id, "", 0))).Reason);
+            Assert.Equal("INVALID_GROUP_ID", (await _client.RefusedAsync(GroupMethods.CommitOffsets, Commit(id, "", 0))).Reason);
             Assert.Equal("INVALID_GROUP_ID",
-                (await _client.RefusedAsync(BrokerMethods.DescribeGroup, new DescribeGroupRequest { Group = id })).Reason);
+                (await _client.RefusedAsync(GroupMethods.DescribeGroup, new DescribeGroupRequest { Group = id })).Reason);
         }
 
         await PlaceAsync(new string('g', 1024));
@@ -89,7 +89,7 @@ public sealed class BadGroupTests(ServerFixture fixture) : IAsyncDisposable
 
         var long10 = Commit("g40", "", -1, ("row40", 0, 0));
         long10.Offsets[0].Metadata = new string('x', 10 << 20);
-        var (why, text) = TestClient.Explain((await _client.CallAsync(BrokerMethods.CommitOffsets, long10)).Offsets[0].Error);
+        var (why, text) = TestClient.Explain((await _client.CallAsync(GroupMethods.CommitOffsets, long10)).Offsets[0].Error);
         Assert.Equal("OFFSET_METADATA_TOO_LARGE", why);
         Assert.Contains("10485760 bytes", text, StringComparison.Ordinal);
         await NothingIsStoredAsync("g40");
@@ -101,14 +101,14 @@ public sealed class BadGroupTests(ServerFixture fixture) : IAsyncDisposable
         await using var server = await ServerProcess.StartAsync(arguments: ["--groups:maxmembers", "1"]);
         await using var client = new TestClient(server);
         await client.CreateTopicAsync("row40");
-        await client.CallAsync(BrokerMethods.FindCoordinator, new FindCoordinatorRequest { Group = "full" });
+        await client.CallAsync(GroupMethods.FindCoordinator, new FindCoordinatorRequest { Group = "full" });
         using var first = await MemberStream.OpenAsync(client, MemberStream.Open("full", "first", "row40"));
         int epoch = await first.HoldAsync(await first.AssignmentAsync());
         using var second = await MemberStream.OpenAsync(client, MemberStream.Open("full", "second", "row40"));
         var (code, reason, message) = await second.RefusedAsync();
         Assert.Equal((StatusCode.ResourceExhausted, "GROUP_FULL"), (code, reason));
         Assert.Contains("1", message, StringComparison.Ordinal);
-        var described = await client.CallAsync(BrokerMethods.DescribeGroup, new DescribeGroupRequest { Group = "full" });
+        var described = await client.CallAsync(GroupMethods.DescribeGroup, new DescribeGroupRequest { Group = "full" });
         Assert.Equal(("first", epoch), (Assert.Single(described.Members).MemberId, described.Members[0].MemberEpoch));
     }
 
@@ -120,7 +120,7 @@ public sealed class BadGroupTests(ServerFixture fixture) : IAsyncDisposable
         await PlaceAsync("g41");
         using var member = await MemberStream.OpenAsync(_client, MemberStream.Open("g41", "m", "row41"));
         int epoch = await member.HoldAsync(await member.AssignmentAsync());
-        await _client.CallAsync(BrokerMethods.DeleteTopic, new DeleteTopicRequest { Name = "row41", TopicId = topic.TopicId });
+        await _client.CallAsync(TopicMethods.DeleteTopic, new DeleteTopicRequest { Name = "row41", TopicId = topic.TopicId });
         // The member is told, and what it commits for the topic is refused by name; the group lives on.
         JoinResponse told;
         do
@@ -131,7 +131,7 @@ public sealed class BadGroupTests(ServerFixture fixture) : IAsyncDisposable
         Assert.Empty(told.Assignment.Partitions);
         var late = Commit("g41", "m", told.Assignment.MemberEpoch, ("row41", 0, 1));
         Assert.Equal("UNKNOWN_TOPIC_OR_PARTITION",
-            TestClient.Explain((await _client.CallAsync(BrokerMethods.CommitOffsets, late)).Offsets[0].Error).Reason);
+            TestClient.Explain((await _client.CallAsync(GroupMethods.CommitOffsets, late)).Offsets[0].Error).Reason);
         Assert.True(told.Assignment.MemberEpoch >= epoch);
     }
 
@@ -150,7 +150,7 @@ public sealed class BadGroupTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     private Task PlaceAsync(string group) =>
-        _client.CallAsync(BrokerMethods.FindCoordinator, new FindCoordinatorRequest { Group = group });
+        _client.CallAsync(GroupMethods.FindCoordinator, new FindCoordinatorRequest { Group = group });
 
     private async Task<(StatusCode Code, string Reason, string Message)> JoinRefusedAsync(JoinRequest first)
     {
@@ -160,6 +160,6 @@ public sealed class BadGroupTests(ServerFixture fixture) : IAsyncDisposable
 
     private async Task NothingIsStoredAsync(string group) =>
         Assert.All(
-            (await _client.CallAsync(BrokerMethods.FetchCommitted, new FetchCommittedRequest { Group = group })).Offsets,
+            (await _client.CallAsync(GroupMethods.FetchCommitted, new FetchCommittedRequest { Group = group })).Offsets,
             offset => Assert.Equal(-1, offset.Offset));
 }

@@ -130,7 +130,7 @@ public sealed class BadProduceTests(ServerFixture fixture) : IAsyncDisposable
         string topic = await TopicAsync();
         var withUnknown = CreateTopicRequest.Parser.ParseFrom(
             [.. new CreateTopicRequest { Name = topic + "-2", Partitions = 1 }.ToByteArray(), 0x98, 0x06, 0x01]);
-        Assert.Equal(topic + "-2", (await _client.CallAsync(BrokerMethods.CreateTopic, withUnknown)).Name);
+        Assert.Equal(topic + "-2", (await _client.CallAsync(TopicMethods.CreateTopic, withUnknown)).Name);
     }
 
     [Fact]
@@ -230,7 +230,7 @@ public sealed class BadProduceTests(ServerFixture fixture) : IAsyncDisposable
         string topic = await TopicAsync();
         var producer = await NewProducerAsync();
         await SendAsync(topic, producer, 0, 0, "a");
-        var next = await _client.CallAsync(BrokerMethods.InitProducer, new InitProducerRequest { ProducerId = producer.Value });
+        var next = await _client.CallAsync(ProducerMethods.InitProducer, new InitProducerRequest { ProducerId = producer.Value });
         Assert.Equal((producer.Value, 1), (next.ProducerId, next.ProducerEpoch));
         await SendAsync(topic, producer, 1, 0, "b");
         Assert.Equal("PRODUCER_FENCED", (await RefusedAsync(topic, TestClient.Batch(producer, 0, 1, "c"))).Reason);
@@ -290,7 +290,7 @@ public sealed class BadProduceTests(ServerFixture fixture) : IAsyncDisposable
         (await _client.CreateTopicAsync("t-" + Guid.NewGuid().ToString("N"), 1, config)).Name;
 
     private async Task<ProducerId> NewProducerAsync() =>
-        new((await _client.CallAsync(BrokerMethods.InitProducer, new InitProducerRequest())).ProducerId);
+        new((await _client.CallAsync(ProducerMethods.InitProducer, new InitProducerRequest())).ProducerId);
 
     private Task<ProduceAck> SendAsync(string topic, ProducerId producer, short epoch, int sequence, params string[] values) =>
         _client.ProduceAsync(new ProduceBatch { Topic = topic, Records = TestClient.Batch(producer, epoch, sequence, values) });
@@ -302,7 +302,7 @@ public sealed class BadProduceTests(ServerFixture fixture) : IAsyncDisposable
 
     private async Task<string> StreamRefusedAsync(params ProduceRequest[] requests)
     {
-        using var stream = _client.Channel.Duplex(BrokerMethods.Produce);
+        using var stream = _client.Channel.Duplex(ProducerMethods.Produce);
         foreach (var request in requests)
         {
             await stream.RequestStream.WriteAsync(request);

@@ -23,7 +23,7 @@ public sealed class BadTopicTests(ServerFixture fixture) : IAsyncDisposable
     [InlineData("a\u202Eb", "\\u202E")]
     public async Task Input1_2_3_5_topic_names_that_are_no_names(string name, string said)
     {
-        var (code, reason, message) = await _client.RefusedAsync(BrokerMethods.CreateTopic, new CreateTopicRequest { Name = name });
+        var (code, reason, message) = await _client.RefusedAsync(TopicMethods.CreateTopic, new CreateTopicRequest { Name = name });
         Assert.Equal((StatusCode.InvalidArgument, "INVALID_TOPIC"), (code, reason));
         Assert.Contains(said, message, StringComparison.Ordinal);
     }
@@ -32,7 +32,7 @@ public sealed class BadTopicTests(ServerFixture fixture) : IAsyncDisposable
     public async Task Input4_a_name_of_250_characters()
     {
         var request = new CreateTopicRequest { Name = new string('a', 250) };
-        var (_, reason, message) = await _client.RefusedAsync(BrokerMethods.CreateTopic, request);
+        var (_, reason, message) = await _client.RefusedAsync(TopicMethods.CreateTopic, request);
         Assert.Equal("INVALID_TOPIC", reason);
         Assert.Contains("250 > 249", message, StringComparison.Ordinal);
         await _client.CreateTopicAsync(new string('a', 249));
@@ -43,14 +43,14 @@ public sealed class BadTopicTests(ServerFixture fixture) : IAsyncDisposable
     {
         foreach (string name in (string[])["__consumer_offsets", "__transaction_state", "__share_group_state", "__cluster_metadata"])
         {
-            var (code, reason, _) = await _client.RefusedAsync(BrokerMethods.CreateTopic, new CreateTopicRequest { Name = name });
+            var (code, reason, _) = await _client.RefusedAsync(TopicMethods.CreateTopic, new CreateTopicRequest { Name = name });
             Assert.Equal((StatusCode.PermissionDenied, "INTERNAL_TOPIC"), (code, reason));
         }
 
         var batch = new ProduceBatch { Topic = "__cluster_metadata", Records = TestClient.Batch("x") };
         Assert.Equal("INTERNAL_TOPIC", (await _client.ProduceRefusedAsync(batch)).Reason);
         var delete = new DeleteTopicRequest { Name = "__cluster_metadata" };
-        var (_, deletion, _) = await _client.RefusedAsync(BrokerMethods.DeleteTopic, delete);
+        var (_, deletion, _) = await _client.RefusedAsync(TopicMethods.DeleteTopic, delete);
         Assert.Equal("INTERNAL_TOPIC", deletion);
     }
 
@@ -58,10 +58,10 @@ public sealed class BadTopicTests(ServerFixture fixture) : IAsyncDisposable
     public async Task Other_names_with_two_underscores_are_ordinary()
     {
         await _client.CreateTopicAsync("__canary");
-        var listed = await _client.CallAsync(BrokerMethods.ListTopics, new ListTopicsRequest());
+        var listed = await _client.CallAsync(TopicMethods.ListTopics, new ListTopicsRequest());
         Assert.False(Assert.Single(listed.Topics, topic => topic.Name == "__canary").Internal);
         Assert.Equal(ProduceAck.ResultOneofCase.Receipt, (await _client.ProduceAsync("__canary", 0, "x")).ResultCase);
-        await _client.CallAsync(BrokerMethods.DeleteTopic, new DeleteTopicRequest { Name = "__canary" });
+        await _client.CallAsync(TopicMethods.DeleteTopic, new DeleteTopicRequest { Name = "__canary" });
         await IsUnknownAsync("__canary");
     }
 
@@ -69,7 +69,7 @@ public sealed class BadTopicTests(ServerFixture fixture) : IAsyncDisposable
     public async Task Input7_names_that_collide()
     {
         await _client.CreateTopicAsync("col.lide");
-        var (code, reason, message) = await _client.RefusedAsync(BrokerMethods.CreateTopic, new CreateTopicRequest { Name = "col_lide" });
+        var (code, reason, message) = await _client.RefusedAsync(TopicMethods.CreateTopic, new CreateTopicRequest { Name = "col_lide" });
         Assert.Equal((StatusCode.AlreadyExists, "TOPIC_COLLISION"), (code, reason));
         Assert.Contains("col.lide", message, StringComparison.Ordinal);
     }
@@ -81,7 +81,7 @@ public sealed class BadTopicTests(ServerFixture fixture) : IAsyncDisposable
     public async Task Input8_partition_counts(int partitions)
     {
         var request = new CreateTopicRequest { Name = "row8", Partitions = partitions };
-        var (code, reason, message) = await _client.RefusedAsync(BrokerMethods.CreateTopic, request);
+        var (code, reason, message) = await _client.RefusedAsync(TopicMethods.CreateTopic, request);
         Assert.Equal((StatusCode.InvalidArgument, "INVALID_PARTITIONS"), (code, reason));
         Assert.Contains("10000", message, StringComparison.Ordinal);
     }
@@ -93,10 +93,10 @@ public sealed class BadTopicTests(ServerFixture fixture) : IAsyncDisposable
         foreach (int partitions in (int[])[0, -1, 2, 10_001])
         {
             var request = new AddPartitionsRequest { Name = "row8b", Partitions = partitions };
-            Assert.Equal("INVALID_PARTITIONS", (await _client.RefusedAsync(BrokerMethods.AddPartitions, request)).Reason);
+            Assert.Equal("INVALID_PARTITIONS", (await _client.RefusedAsync(TopicMethods.AddPartitions, request)).Reason);
         }
 
-        var more = await _client.CallAsync(BrokerMethods.AddPartitions, new AddPartitionsRequest { Name = "row8b", Partitions = 5 });
+        var more = await _client.CallAsync(TopicMethods.AddPartitions, new AddPartitionsRequest { Name = "row8b", Partitions = 5 });
         Assert.Equal([0, 1, 2, 3, 4], more.Partitions.Select(p => p.Partition_));
     }
 
@@ -107,7 +107,7 @@ public sealed class BadTopicTests(ServerFixture fixture) : IAsyncDisposable
     public async Task Input9_replication_factors(int factor)
     {
         var request = new CreateTopicRequest { Name = "row9", ReplicationFactor = factor };
-        var (code, reason, message) = await _client.RefusedAsync(BrokerMethods.CreateTopic, request);
+        var (code, reason, message) = await _client.RefusedAsync(TopicMethods.CreateTopic, request);
         Assert.Equal((StatusCode.InvalidArgument, "INVALID_REPLICATION_FACTOR"), (code, reason));
         Assert.Contains("1", message, StringComparison.Ordinal);
     }
@@ -116,14 +116,14 @@ public sealed class BadTopicTests(ServerFixture fixture) : IAsyncDisposable
     public async Task Input10_create_twice()
     {
         var request = new CreateTopicRequest { Name = "row10", Partitions = 2, RequestId = "r1" };
-        var first = await _client.CallAsync(BrokerMethods.CreateTopic, request);
-        var again = await _client.CallAsync(BrokerMethods.CreateTopic, request);
+        var first = await _client.CallAsync(TopicMethods.CreateTopic, request);
+        var again = await _client.CallAsync(TopicMethods.CreateTopic, request);
         Assert.Equal(first.TopicId, again.TopicId);
         var other = new CreateTopicRequest { Name = "row10", Partitions = 2 };
-        var (code, reason, _) = await _client.RefusedAsync(BrokerMethods.CreateTopic, other);
+        var (code, reason, _) = await _client.RefusedAsync(TopicMethods.CreateTopic, other);
         Assert.Equal((StatusCode.AlreadyExists, "TOPIC_ALREADY_EXISTS"), (code, reason));
         request.Partitions = 3;
-        Assert.Equal("TOPIC_ALREADY_EXISTS", (await _client.RefusedAsync(BrokerMethods.CreateTopic, request)).Reason);
+        Assert.Equal("TOPIC_ALREADY_EXISTS", (await _client.RefusedAsync(TopicMethods.CreateTopic, request)).Reason);
     }
 
     [Fact]
@@ -135,7 +135,7 @@ public sealed class BadTopicTests(ServerFixture fixture) : IAsyncDisposable
         request.Config["segment.bytes"] = "1";
         request.Config["durability"] = "ram";
         request.Config["max.message.bytes"] = "5q";
-        var (code, reason, message) = await _client.RefusedAsync(BrokerMethods.CreateTopic, request);
+        var (code, reason, message) = await _client.RefusedAsync(TopicMethods.CreateTopic, request);
         Assert.Equal((StatusCode.InvalidArgument, "INVALID_CONFIG"), (code, reason));
         Assert.All(request.Config.Keys, key => Assert.Contains(key, message, StringComparison.Ordinal));
         Assert.Contains("did you mean retention.ms?", message, StringComparison.Ordinal);
@@ -146,11 +146,11 @@ public sealed class BadTopicTests(ServerFixture fixture) : IAsyncDisposable
     public async Task Input12_unknown_topics_and_partitions()
     {
         await _client.CreateTopicAsync("row12", 2);
-        var (code, reason, message) = await _client.RefusedAsync(BrokerMethods.GetTopic, new GetTopicRequest { Name = "nowhere" });
+        var (code, reason, message) = await _client.RefusedAsync(TopicMethods.GetTopic, new GetTopicRequest { Name = "nowhere" });
         Assert.Equal((StatusCode.NotFound, "UNKNOWN_TOPIC_OR_PARTITION"), (code, reason));
         Assert.Contains("nowhere", message, StringComparison.Ordinal);
         Assert.Equal("UNKNOWN_TOPIC_OR_PARTITION",
-            (await _client.RefusedAsync(BrokerMethods.DeleteTopic, new DeleteTopicRequest { Name = "nowhere" })).Reason);
+            (await _client.RefusedAsync(TopicMethods.DeleteTopic, new DeleteTopicRequest { Name = "nowhere" })).Reason);
         foreach (var (topic, partition) in ((string, int)[])[("nowhere", 0), ("row12", 2), ("row12", -1)])
         {
             var batch = new ProduceBatch { Topic = topic, Partition = partition, Records = TestClient.Batch("x") };
@@ -164,19 +164,19 @@ public sealed class BadTopicTests(ServerFixture fixture) : IAsyncDisposable
     public async Task Validate_only_creates_nothing_and_alter_and_delete_work()
     {
         var request = new CreateTopicRequest { Name = "dry", ValidateOnly = true };
-        await _client.CallAsync(BrokerMethods.CreateTopic, request);
+        await _client.CallAsync(TopicMethods.CreateTopic, request);
         await IsUnknownAsync("dry");
         request.ValidateOnly = false;
-        var topic = await _client.CallAsync(BrokerMethods.CreateTopic, request);
+        var topic = await _client.CallAsync(TopicMethods.CreateTopic, request);
         Assert.Equal(3, topic.Partitions.Count);
         var update = new UpdateTopicRequest { Name = "dry" };
         update.Set["retention.ms"] = "1h";
-        var updated = await _client.CallAsync(BrokerMethods.UpdateTopic, update);
+        var updated = await _client.CallAsync(TopicMethods.UpdateTopic, update);
         var entry = updated.Config.Single(config => config.Key == "retention.ms");
         Assert.Equal(("3600000", ConfigEntry.Types.Origin.Topic), (entry.Value, entry.Origin));
         var wrongId = new DeleteTopicRequest { Name = "dry", TopicId = new string('0', 32) };
-        await _client.RefusedAsync(BrokerMethods.DeleteTopic, wrongId);
-        var deleted = await _client.CallAsync(BrokerMethods.DeleteTopic, new DeleteTopicRequest { Name = "dry", TopicId = topic.TopicId });
+        await _client.RefusedAsync(TopicMethods.DeleteTopic, wrongId);
+        var deleted = await _client.CallAsync(TopicMethods.DeleteTopic, new DeleteTopicRequest { Name = "dry", TopicId = topic.TopicId });
         Assert.Equal(topic.TopicId, deleted.TopicId);
     }
 
@@ -192,7 +192,7 @@ public sealed class BadTopicTests(ServerFixture fixture) : IAsyncDisposable
         string token = "";
         do
         {
-            var page = await _client.CallAsync(BrokerMethods.ListTopics, new ListTopicsRequest { PageSize = 2, PageToken = token });
+            var page = await _client.CallAsync(TopicMethods.ListTopics, new ListTopicsRequest { PageSize = 2, PageToken = token });
             Assert.InRange(page.Topics.Count, 0, 2);
             names.AddRange(page.Topics.Select(topic => topic.Name));
             token = page.NextPageToken;
@@ -208,5 +208,5 @@ public sealed class BadTopicTests(ServerFixture fixture) : IAsyncDisposable
     private async Task IsUnknownAsync(string topic) =>
         Assert.Equal(
             "UNKNOWN_TOPIC_OR_PARTITION",
-            (await _client.RefusedAsync(BrokerMethods.GetTopic, new GetTopicRequest { Name = topic })).Reason);
+            (await _client.RefusedAsync(TopicMethods.GetTopic, new GetTopicRequest { Name = topic })).Reason);
 }

@@ -2,7 +2,7 @@ using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Rpc;
-using LogBroker.Server;
+using LogBroker.Server.Services;
 
 namespace LogBroker.EndToEnd.Tests;
 
@@ -30,11 +30,11 @@ public sealed class ClusterServiceTests : IAsyncLifetime
     {
         var request = new GetMetadataRequest();
         request.Topics.Add("orders");
-        GetMetadataResponse metadata = await Call(BrokerMethods.GetMetadata, request);
+        GetMetadataResponse metadata = await Call(ClusterMethods.GetMetadata, request);
         Assert.Equal(_cluster.Nodes.Select(n => n.Address), metadata.Nodes.Select(n => n.GrpcAddress));
         Assert.Equal(["r", "", "r"], metadata.Nodes.Select(n => n.Rack));
         Assert.All(metadata.Topics[0].Partitions, p => Assert.Equal([1, 2, 3], p.ReplicaNodeIds));
-        Topic topic = await Call(BrokerMethods.GetTopic, new GetTopicRequest { Name = "orders" });
+        Topic topic = await Call(TopicMethods.GetTopic, new GetTopicRequest { Name = "orders" });
         Assert.All(topic.Partitions, p => Assert.Equal([1, 2, 3], p.ReplicaNodeIds));
     }
 
@@ -45,9 +45,9 @@ public sealed class ClusterServiceTests : IAsyncLifetime
         broker.Describe = name => new BrokerError(ErrorCode.UnknownTopicOrPartition, $"topic {name} does not exist");
         var request = new GetMetadataRequest();
         request.Topics.Add("orders");
-        Assert.Empty((await Call(BrokerMethods.GetMetadata, request)).Topics);
+        Assert.Empty((await Call(ClusterMethods.GetMetadata, request)).Topics);
         broker.NotReady = new BrokerError(ErrorCode.NotLeader, "not yet");
-        var refused = await Assert.ThrowsAsync<RpcException>(() => Call(BrokerMethods.GetMetadata, request));
+        var refused = await Assert.ThrowsAsync<RpcException>(() => Call(ClusterMethods.GetMetadata, request));
         Assert.Equal("not yet", refused.Status.Detail);
     }
 
@@ -55,9 +55,9 @@ public sealed class ClusterServiceTests : IAsyncLifetime
     public async Task A_node_that_has_not_caught_up_lists_no_topics_and_is_not_healthy()
     {
         _cluster.Nodes[1].Broker.NotReady = new BrokerError(ErrorCode.NotLeader, "not yet");
-        var refused = await Assert.ThrowsAsync<RpcException>(() => Call(BrokerMethods.ListTopics, new ListTopicsRequest()));
+        var refused = await Assert.ThrowsAsync<RpcException>(() => Call(TopicMethods.ListTopics, new ListTopicsRequest()));
         Assert.Equal("not yet", refused.Status.Detail);
-        Assert.Contains("not caught up", (await Call(BrokerMethods.GetStatus, new GetStatusRequest())).Summary, StringComparison.Ordinal);
+        Assert.Contains("not caught up", (await Call(ClusterMethods.GetStatus, new GetStatusRequest())).Summary, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -68,7 +68,7 @@ public sealed class ClusterServiceTests : IAsyncLifetime
         nodes[0] = nodes[0] with { IsReachable = false, SilentMs = 1500, IsDraining = true };
         nodes[2] = nodes[2] with { IsReachable = false, SilentMs = -1, Registered = null };
         broker.Cluster = broker.Cluster with { Nodes = nodes };
-        ListNodesResponse listed = await Call(BrokerMethods.ListNodes, new ListNodesRequest());
+        ListNodesResponse listed = await Call(ClusterMethods.ListNodes, new ListNodesRequest());
         Assert.Equal((StubCluster.Id.ToString(), 2, 1), (listed.ClusterId, listed.NodeId, listed.ControllerNodeId));
         Assert.Equal(
             new NodeInfo
@@ -88,13 +88,13 @@ public sealed class ClusterServiceTests : IAsyncLifetime
         Assert.Equal(
             new NodeInfo { NodeId = 3, State = NodeInfo.Types.State.NeverHeard, PeerAddress = "127.0.0.1:7103", SilentMs = -1 },
             listed.Nodes[2]);
-        Assert.Equal(2, (await Call(BrokerMethods.GetMetadata, new GetMetadataRequest())).Nodes.Count);
+        Assert.Equal(2, (await Call(ClusterMethods.GetMetadata, new GetMetadataRequest())).Nodes.Count);
     }
 
     [Fact]
     public async Task Partitions_are_listed_by_topic_filter_and_page()
     {
-        ListClusterPartitionsResponse all = await Call(BrokerMethods.ListClusterPartitions, new ListClusterPartitionsRequest());
+        ListClusterPartitionsResponse all = await Call(ClusterMethods.ListClusterPartitions, new ListClusterPartitionsRequest());
         Assert.Equal(["__cluster_metadata/0", "orders/0", "orders/1"], all.Partitions.Select(NameOf));
         Assert.Empty(all.Partitions[1].Replicas);
         Assert.Equal(
@@ -107,7 +107,7 @@ public sealed class ClusterServiceTests : IAsyncLifetime
         Assert.Equal(["orders/0"], await Names(new ListClusterPartitionsRequest { Leaderless = true }));
         Assert.Equal(["orders/0", "orders/1"], await Names(new ListClusterPartitionsRequest { Leaderless = true, UnderReplicated = true }));
         ListClusterPartitionsResponse first =
-            await Call(BrokerMethods.ListClusterPartitions, new ListClusterPartitionsRequest { PageSize = 2 });
+            await Call(ClusterMethods.ListClusterPartitions, new ListClusterPartitionsRequest { PageSize = 2 });
         Assert.Equal(2, first.Partitions.Count);
         Assert.Equal(["orders/1"], await Names(new ListClusterPartitionsRequest { PageSize = 2, PageToken = first.NextPageToken }));
         await Assert.ThrowsAsync<RpcException>(() => Names(new ListClusterPartitionsRequest { PageToken = "nonsense" }));
@@ -117,14 +117,14 @@ public sealed class ClusterServiceTests : IAsyncLifetime
     public async Task Leaders_move_where_they_are_and_elsewhere_the_leader_is_named()
     {
         Assert.Equal(3, (await Call(
-            BrokerMethods.TransferLeader, new TransferLeaderRequest { Topic = "orders", Partition = 1, ToNodeId = 3 })).LeaderNodeId);
+            ClusterMethods.TransferLeader, new TransferLeaderRequest { Topic = "orders", Partition = 1, ToNodeId = 3 })).LeaderNodeId);
         var refused = await Assert.ThrowsAsync<RpcException>(
-            () => Call(BrokerMethods.TransferLeader, new TransferLeaderRequest { Topic = "orders", Partition = 0 }));
+            () => Call(ClusterMethods.TransferLeader, new TransferLeaderRequest { Topic = "orders", Partition = 0 }));
         Assert.Equal(StatusCode.FailedPrecondition, refused.StatusCode);
         Assert.True(Rpc.StatusDetails.TryGetDetail(refused.RpcStatus!, out Google.Rpc.ErrorInfo? info));
         Assert.Equal(("NOT_LEADER", _cluster.Nodes[0].Address), (info.Reason, info.Metadata["leaderAddress"]));
         await Assert.ThrowsAsync<RpcException>(
-            () => Call(BrokerMethods.SetNodeDraining, new SetNodeDrainingRequest { NodeId = 0, Draining = true }));
+            () => Call(ClusterMethods.SetNodeDraining, new SetNodeDrainingRequest { NodeId = 0, Draining = true }));
     }
 
     [Fact]
@@ -153,7 +153,7 @@ public sealed class ClusterServiceTests : IAsyncLifetime
         await _channel.Unary(method, request, new CallOptions(timeout: TestClient.CallTime, cancellationToken: _ct));
 
     private async Task<string[]> Names(ListClusterPartitionsRequest request) =>
-        [.. (await Call(BrokerMethods.ListClusterPartitions, request)).Partitions.Select(NameOf)];
+        [.. (await Call(ClusterMethods.ListClusterPartitions, request)).Partitions.Select(NameOf)];
 
     private static string NameOf(PartitionInfo partition) => $"{partition.Topic}/{partition.Partition}";
 }

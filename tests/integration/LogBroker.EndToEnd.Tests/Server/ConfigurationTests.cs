@@ -1,6 +1,8 @@
 using System.Collections;
 using System.Text.Json;
-using LogBroker.Server;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Process;
+using LogBroker.Server.Settings;
 
 namespace LogBroker.EndToEnd.Tests;
 

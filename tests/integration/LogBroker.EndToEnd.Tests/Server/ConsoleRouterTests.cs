@@ -1,7 +1,9 @@
 using System.Net;
 using System.Net.Http.Json;
 using LogBroker.Client;
-using LogBroker.Server;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Http;
+using LogBroker.Server.Settings;
 using LogBroker.Testing;
 
 namespace LogBroker.EndToEnd.Tests;
@@ -110,12 +112,12 @@ public sealed class ConsoleRouterTests(ServerFixture fixture)
     [InlineData("0.0.0.0:7080", "true", "at http://broker.example:7080")]
     public void Beyond_loopback_a_console_without_identities_must_be_asked_for(string http, string? enabled, string said)
     {
-        RawConfigValue Flag(string key, string text) => new(key, text, LogBroker.Server.ConfigOrigin.Flag, "a flag");
+        RawConfigValue Flag(string key, string text) => new(key, text, LogBroker.Server.Configuration.ConfigOrigin.Flag, "a flag");
         RawConfigValue[] asked = enabled is null ? [] : [Flag("Console:Enabled", enabled)];
         RawConfigValue[] flags = [Flag("Listen:Http", http), Flag("Listen:Insecure", "true"), .. asked];
         BrokerOptions options = BrokerOptions.From(ConfigLoader.Load(null, new Dictionary<string, string>(), flags, out _)!, null, out _)!;
 
-        Assert.Equal(said.StartsWith("at", StringComparison.Ordinal), ConsoleKeys.IsOn(options));
+        Assert.Equal(said.StartsWith("at", StringComparison.Ordinal), ConsoleRouter.IsOn(options));
         Assert.StartsWith(
             said, ConsoleRouter.DescribeUrl(options, "broker.example:7070", options.HttpEndPoints[0]), StringComparison.Ordinal);
     }

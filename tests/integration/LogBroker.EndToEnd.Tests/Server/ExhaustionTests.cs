@@ -180,7 +180,7 @@ public sealed class ExhaustionTests
         async Task<int> StormAsync(int partition)
         {
             await using var stormer = new TestClient(server);
-            using var stream = stormer.Channel.Duplex(BrokerMethods.Produce);
+            using var stream = stormer.Channel.Duplex(ProducerMethods.Produce);
             await stream.RequestStream.WriteAsync(new ProduceRequest { Open = new ProduceOpen() });
             var records = TestClient.Batch(new string('x', 900_000));
             const int Batches = 20;

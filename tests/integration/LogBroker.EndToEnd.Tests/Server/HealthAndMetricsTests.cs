@@ -165,7 +165,7 @@ public sealed class HealthAndMetricsTests(ServerFixture fixture) : IClassFixture
     {
         double before = (await ScrapeAsync("/metrics")).Value("logbroker_idempotent_producers");
         await _client.CreateTopicAsync("remembered", 2);
-        long id = (await _client.CallAsync(BrokerMethods.InitProducer, new InitProducerRequest())).ProducerId;
+        long id = (await _client.CallAsync(ProducerMethods.InitProducer, new InitProducerRequest())).ProducerId;
         for (int partition = 0; partition < 2; partition++)
         {
             var records = TestClient.Batch(new ProducerId(id), 0, 0, "a");
@@ -234,13 +234,13 @@ public sealed class HealthAndMetricsTests(ServerFixture fixture) : IClassFixture
     public async Task Status_and_metadata_describe_the_node()
     {
         await _client.CreateTopicAsync("described", 2);
-        var status = await _client.CallAsync(BrokerMethods.GetStatus, new GetStatusRequest());
+        var status = await _client.CallAsync(ClusterMethods.GetStatus, new GetStatusRequest());
         Assert.True(status.Healthy, status.Summary);
-        Assert.Equal(LogBroker.Server.ServerVersion.Text, status.Version);
+        Assert.Equal(LogBroker.Server.Process.ServerVersion.Text, status.Version);
         Assert.True(status.Partitions >= 2);
         var request = new GetMetadataRequest();
         request.Topics.Add(["described", "nowhere"]);
-        var metadata = await _client.CallAsync(BrokerMethods.GetMetadata, request);
+        var metadata = await _client.CallAsync(ClusterMethods.GetMetadata, request);
         Assert.Equal(fixture.Server.GrpcAddress, Assert.Single(metadata.Nodes).GrpcAddress);
         var topic = Assert.Single(metadata.Topics);
         Assert.Equal(("described", 2), (topic.Name, topic.Partitions.Count));
@@ -250,8 +250,8 @@ public sealed class HealthAndMetricsTests(ServerFixture fixture) : IClassFixture
     [Fact]
     public async Task The_effective_configuration_is_listed_with_its_origin()
     {
-        var config = await _client.CallAsync(BrokerMethods.ListConfig, new ListConfigRequest());
-        Assert.Equal(LogBroker.Server.ConfigTable.All.Select(key => key.Name), config.Entries.Select(entry => entry.Key));
+        var config = await _client.CallAsync(ClusterMethods.ListConfig, new ListConfigRequest());
+        Assert.Equal(LogBroker.Server.Configuration.ConfigTable.All.Select(key => key.Name), config.Entries.Select(entry => entry.Key));
         Assert.Equal("flag", config.Entries.Single(entry => entry.Key == "Storage:DataDirectory").Origin);
         Assert.Equal("default", config.Entries.Single(entry => entry.Key == "Limits:MaxCalls").Origin);
     }
@@ -264,7 +264,7 @@ public sealed class HealthAndMetricsTests(ServerFixture fixture) : IClassFixture
 
     private async Task<MemberStream> JoinAsync(string group, string member, string topic)
     {
-        await _client.CallAsync(BrokerMethods.FindCoordinator, new FindCoordinatorRequest { Group = group });
+        await _client.CallAsync(GroupMethods.FindCoordinator, new FindCoordinatorRequest { Group = group });
         var stream = await MemberStream.OpenAsync(_client, MemberStream.Open(group, member, topic));
         await stream.HoldAsync(await stream.AssignmentAsync());
         return stream;

@@ -22,7 +22,7 @@ internal sealed class MemberStream : IDisposable
 
     public static async Task<MemberStream> OpenAsync(TestClient client, JoinRequest first)
     {
-        var stream = client.Channel.Duplex(BrokerMethods.JoinGroup);
+        var stream = client.Channel.Duplex(GroupMethods.Join);
         await stream.RequestStream.WriteAsync(first);
         return new MemberStream(stream);
     }

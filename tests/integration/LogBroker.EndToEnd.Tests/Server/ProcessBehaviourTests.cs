@@ -15,7 +15,7 @@ public sealed class ProcessBehaviourTests
         await using var client = new TestClient(server);
         await client.CreateTopicAsync("t");
         using var timeout = new CancellationTokenSource(EndTime);
-        using var produce = client.Channel.Duplex(BrokerMethods.Produce);
+        using var produce = client.Channel.Duplex(ProducerMethods.Produce);
         await produce.RequestStream.WriteAsync(new ProduceRequest { Open = new ProduceOpen() });
         await produce.RequestStream.WriteAsync(new ProduceRequest { Heartbeat = new Heartbeat() });
         do
@@ -25,7 +25,7 @@ public sealed class ProcessBehaviourTests
         while (produce.ResponseStream.Current.MessageCase is not ProduceResponse.MessageOneofCase.Heartbeat);
 
         using var read = client.Channel.ServerStreaming(
-            BrokerMethods.Read, new ReadRequest { Topic = "t", From = new Position { Start = new Position.Types.Anchor() } });
+            ConsumerMethods.Read, new ReadRequest { Topic = "t", From = new Position { Start = new Position.Types.Anchor() } });
         var seen = new List<ReadEvent.EventOneofCase>();
         do
         {
@@ -68,7 +68,7 @@ public sealed class ProcessBehaviourTests
 
             // A reader that does not read holds the stop up for as long as it may.
             using var read = client.Channel.ServerStreaming(
-                BrokerMethods.Read, new ReadRequest { Topic = "t", From = new Position { Start = new Position.Types.Anchor() } });
+                ConsumerMethods.Read, new ReadRequest { Topic = "t", From = new Position { Start = new Position.Types.Anchor() } });
             Assert.True(await read.ResponseStream.MoveNext());
             server.Signal(15);
             await server.WaitForErrorAsync(line => line.Contains("[1004]", StringComparison.Ordinal), EndTime);

@@ -1,6 +1,6 @@
 using LogBroker.Protocol;
 using LogBroker.Rpc;
-using LogBroker.Server;
+using LogBroker.Server.Services;
 
 namespace LogBroker.EndToEnd.Tests;
 

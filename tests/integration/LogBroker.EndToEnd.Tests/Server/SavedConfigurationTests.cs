@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Text;
-using LogBroker.Server;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Security;
 
 namespace LogBroker.EndToEnd.Tests;
 

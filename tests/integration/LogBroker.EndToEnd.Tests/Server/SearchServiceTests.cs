@@ -5,7 +5,7 @@ using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Replication;
 using LogBroker.Rpc;
-using LogBroker.Server;
+using LogBroker.Server.Search;
 using LogBroker.Storage;
 
 namespace LogBroker.EndToEnd.Tests;

@@ -1,5 +1,6 @@
 using System.Collections;
-using LogBroker.Server;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Settings;
 
 namespace LogBroker.EndToEnd.Tests;
 

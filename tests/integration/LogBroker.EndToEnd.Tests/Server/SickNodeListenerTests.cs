@@ -7,6 +7,11 @@ using LogBroker.KafkaWire;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Server;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Kafka;
+using LogBroker.Server.Process;
+using LogBroker.Server.Settings;
+using LogBroker.Server.Stopping;
 using Microsoft.Extensions.Time.Testing;
 
 namespace LogBroker.EndToEnd.Tests;

@@ -37,11 +37,11 @@ public sealed class StopTests
         await using var server = await ServerProcess.StartAsync(arguments: ["--node:stoptimeout", "60s"]);
         await using var client = new TestClient(server);
         await client.CreateTopicAsync("t");
-        using var produce = client.Channel.Duplex(BrokerMethods.Produce);
+        using var produce = client.Channel.Duplex(ProducerMethods.Produce);
         await produce.RequestStream.WriteAsync(new ProduceRequest { Open = new ProduceOpen() });
         Assert.NotNull((await TestClient.NextAsync(produce)).Opened);
         using var read = client.Channel.ServerStreaming(
-            BrokerMethods.Read, new ReadRequest { Topic = "t", From = new Position { Start = new Position.Types.Anchor() } });
+            ConsumerMethods.Read, new ReadRequest { Topic = "t", From = new Position { Start = new Position.Types.Anchor() } });
         Assert.True(await read.ResponseStream.MoveNext());
 
         var batch = new ProduceBatch { CorrelationId = 7, Topic = "t", Records = TestClient.Batch("last") };
@@ -80,7 +80,7 @@ public sealed class StopTests
         // A reader that stops reading: what is under way to it holds the node in its stop for as long as the test needs.
         await using var narrow = GrpcChannel.ForAddress(server.GrpcUri, new GrpcChannelOptions { StreamWindowBytes = 65_535 });
         using var read = narrow.ServerStreaming(
-            BrokerMethods.Read, new ReadRequest { Topic = "t", From = new Position { Start = new Position.Types.Anchor() } });
+            ConsumerMethods.Read, new ReadRequest { Topic = "t", From = new Position { Start = new Position.Types.Anchor() } });
         Assert.True(await read.ResponseStream.MoveNext());
         var watch = new Method<StringValue, Int32Value>(
             MethodType.ServerStreaming,
@@ -125,7 +125,7 @@ public sealed class StopTests
         await using var server = await ServerProcess.StartAsync();
         await using var client = new TestClient(server);
         await client.CreateTopicAsync("t");
-        using var staying = client.Channel.Duplex(BrokerMethods.Produce);
+        using var staying = client.Channel.Duplex(ProducerMethods.Produce);
         await staying.RequestStream.WriteAsync(new ProduceRequest { Open = new ProduceOpen() });
         Assert.NotNull((await TestClient.NextAsync(staying)).Opened);
         var parked = client.FetchAsync("t", 0, 0, waitMs: 60_000);

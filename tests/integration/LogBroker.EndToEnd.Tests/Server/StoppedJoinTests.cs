@@ -1,7 +1,7 @@
 using Grpc.Core;
 using LogBroker.Coordinators;
 using LogBroker.Protocol.V1;
-using LogBroker.Server;
+using LogBroker.Server.Services;
 
 namespace LogBroker.EndToEnd.Tests;
 

@@ -6,7 +6,9 @@ using LogBroker.Queues;
 using LogBroker.Replication;
 using LogBroker.Rpc;
 using LogBroker.Rpc.Server;
-using LogBroker.Server;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Security;
+using LogBroker.Server.Services;
 using LogBroker.Views;
 
 namespace LogBroker.EndToEnd.Tests;

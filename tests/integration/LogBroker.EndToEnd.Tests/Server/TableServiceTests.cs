@@ -9,12 +9,6 @@ namespace LogBroker.EndToEnd.Tests;
 /// <summary>logbroker.v1.Tables of a real broker, with its views in RocksDB.</summary>
 public sealed class TableServiceTests
 {
-    private static readonly Method<TableGetRequest, TableGetResponse> Get =
-        Method.Create(TablesReflection.Descriptor.Services[0], "Get", TableGetRequest.Parser, TableGetResponse.Parser);
-
-    private static readonly Method<TableScanRequest, TableScanResponse> Scan =
-        Method.Create(TablesReflection.Descriptor.Services[0], "Scan", TableScanRequest.Parser, TableScanResponse.Parser);
-
     [Fact]
     public async Task Keys_are_read_and_scanned_before_and_after_a_kill()
     {
@@ -47,11 +41,12 @@ public sealed class TableServiceTests
         await using var client = new TestClient(server);
         await client.CreateTopicAsync("plain");
         var plain = new TableGetRequest { Topic = "plain", Keys = { ByteString.CopyFromUtf8("k") } };
-        Assert.Equal("NOT_A_TABLE", (await client.RefusedAsync(Get, plain)).Reason);
-        Assert.Equal("UNKNOWN_TOPIC_OR_PARTITION", (await client.RefusedAsync(Get, new TableGetRequest { Topic = "none" })).Reason);
+        Assert.Equal("NOT_A_TABLE", (await client.RefusedAsync(TableMethods.Get, plain)).Reason);
+        Assert.Equal(
+            "UNKNOWN_TOPIC_OR_PARTITION", (await client.RefusedAsync(TableMethods.Get, new TableGetRequest { Topic = "none" })).Reason);
         var many = new TableGetRequest { Topic = "plain" };
         many.Keys.AddRange(Enumerable.Repeat(ByteString.Empty, 1_001));
-        var (_, reason, message) = await client.RefusedAsync(Get, many);
+        var (_, reason, message) = await client.RefusedAsync(TableMethods.Get, many);
         Assert.Equal("LIMIT_EXCEEDED", reason);
         Assert.Contains("1001", message, StringComparison.Ordinal);
         await client.CreateTopicAsync("t", 1, ("cleanup.policy", "compact"));
@@ -88,7 +83,7 @@ public sealed class TableServiceTests
             .ToDictionary(i => $"k{i:0000}", i => i % 3 == 0 ? $"w{i}" : $"v{i}");
         var ask = new TableGetRequest { Topic = "t", Linearizable = true };
         ask.Keys.AddRange(Enumerable.Range(records - 1_000, 1_000).Select(i => ByteString.CopyFromUtf8($"k{i:0000}")));
-        var response = await client.CallAsync(Get, ask);
+        var response = await client.CallAsync(TableMethods.Get, ask);
         Assert.Equal(1_000, response.Entries.Count);
         Assert.All(response.Entries, e => Assert.Equal(
             expected.GetValueOrDefault(e.Key.ToStringUtf8()), e.Found ? e.Value.ToStringUtf8() : null));
@@ -109,7 +104,7 @@ public sealed class TableServiceTests
     private static async Task<List<KeyValuePair<string, string>>> ScanAsync(TestClient client, TableScanRequest request)
     {
         var found = new List<KeyValuePair<string, string>>();
-        using var call = client.Channel.ServerStreaming(Scan, request, new CallOptions(timeout: TestClient.CallTime));
+        using var call = client.Channel.ServerStreaming(TableMethods.Scan, request, new CallOptions(timeout: TestClient.CallTime));
         while (await call.ResponseStream.MoveNext(CancellationToken.None))
         {
             Assert.NotNull(call.ResponseStream.Current.Freshness);

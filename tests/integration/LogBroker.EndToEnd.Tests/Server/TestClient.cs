@@ -83,7 +83,7 @@ internal sealed class TestClient : IAsyncDisposable
             request.Config[key] = value;
         }
 
-        return CallAsync(BrokerMethods.CreateTopic, request);
+        return CallAsync(TopicMethods.CreateTopic, request);
     }
 
     /// <summary>Sends one batch on the client's produce stream and waits for its ack.</summary>
@@ -92,7 +92,7 @@ internal sealed class TestClient : IAsyncDisposable
         batch.CorrelationId = ++_correlationId;
         if (_stream is null)
         {
-            _stream = _channel.Duplex(BrokerMethods.Produce);
+            _stream = _channel.Duplex(ProducerMethods.Produce);
             _ = ListenAsync(_stream);
             await _stream.RequestStream.WriteAsync(new ProduceRequest { Open = new ProduceOpen { ClientId = "test" } });
             Assert.Equal(ProduceResponse.MessageOneofCase.Opened, (await NextProducedAsync()).MessageCase);
@@ -120,7 +120,7 @@ internal sealed class TestClient : IAsyncDisposable
     {
         var request = new FetchRequest { MaxWaitMs = waitMs, MaxBytes = bytesMax };
         request.Partitions.Add(new FetchPartition { Topic = topic, Partition = partition, Offset = offset });
-        return Assert.Single((await CallAsync(BrokerMethods.Fetch, request)).Partitions);
+        return Assert.Single((await CallAsync(ConsumerMethods.Fetch, request)).Partitions);
     }
 
     /// <summary>Reason and message of a status inside an answer.</summary>

@@ -61,7 +61,7 @@ public sealed class DirectConnectionTests(ServerFixture fixture)
         await Assert.ThrowsAsync<RpcException>(async () => await stalled.Call.ResponseStream.ReadAllAsync().CountAsync());
 
         // No slice is left that keeps the file.
-        await client.CallAsync(BrokerMethods.DeleteTopic, new Protocol.V1.DeleteTopicRequest { Name = "t" });
+        await client.CallAsync(Protocol.V1.TopicMethods.DeleteTopic, new Protocol.V1.DeleteTopicRequest { Name = "t" });
         using var idle = new RawFetchStream(client.Channel);
         await idle.UntilDirectAsync("t");
         await Wait.UntilAsync(() => !File.ReadAllText($"/proc/{server.ProcessId}/maps").Contains(".log (deleted)"));

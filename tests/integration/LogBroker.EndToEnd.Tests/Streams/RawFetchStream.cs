@@ -7,7 +7,7 @@ namespace LogBroker.EndToEnd.Tests;
 internal sealed class RawFetchStream(GrpcChannel channel, bool allowsDirect = true, Rpc.Metadata? headers = null) : IDisposable
 {
     public AsyncDuplexStreamingCall<StreamFetchRequest, FetchResponse> Call { get; } = channel.Duplex(
-        BrokerMethods.StreamFetch, new CallOptions(headers, TimeSpan.FromMinutes(4)) { AllowDirectConnection = allowsDirect });
+        ConsumerMethods.StreamFetch, new CallOptions(headers, TimeSpan.FromMinutes(4)) { AllowDirectConnection = allowsDirect });
 
     public static StreamFetchPartition Partition(long id, string topic, int partition = 0, long offset = 0) =>
         new() { Id = id, From = new() { Topic = topic, Partition = partition, Offset = offset } };

@@ -188,8 +188,7 @@ public sealed class ArchiveCommandTests : IDisposable
     /// <summary>The SDK's consumers commit no metadata.</summary>
     private static async Task CommitWithMetadataAsync(string server, string group, long offset, string metadata)
     {
-        var commit = Method.Create(
-            MethodType.Unary, ServiceNames.Groups, "CommitOffsets", Wire.CommitOffsetsRequest.Parser, Wire.CommitOffsetsResponse.Parser);
+        var commit = Wire.GroupMethods.CommitOffsets;
         var committed = new Wire.CommittedOffset { Topic = "orders", Offset = offset, LeaderEpoch = -1, Metadata = metadata };
         using GrpcChannel channel = GrpcChannel.ForAddress("http://" + server);
         using var call = channel.Unary(commit, new Wire.CommitOffsetsRequest { Group = group, Offsets = { committed } }, new CallOptions());

@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
 using System.Text;
-using LogBroker.Server;
+using LogBroker.Server.Metrics;
 
 namespace LogBroker.Testing.Tests.Daemon;
 

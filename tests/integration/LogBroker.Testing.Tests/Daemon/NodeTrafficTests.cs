@@ -1,4 +1,4 @@
-using LogBroker.Server;
+using LogBroker.Server.Traffic;
 
 namespace LogBroker.Testing.Tests.Daemon;
 

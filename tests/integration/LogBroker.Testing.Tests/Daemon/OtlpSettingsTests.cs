@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
-using LogBroker.Server;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Metrics;
 using LogBroker.Storage;
 
 namespace LogBroker.Testing.Tests.Daemon;

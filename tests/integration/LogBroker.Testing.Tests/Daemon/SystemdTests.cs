@@ -4,6 +4,9 @@ using System.Text;
 using Grpc.HealthCheck;
 using LogBroker.Metadata;
 using LogBroker.Server;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Process;
+using LogBroker.Server.Stopping;
 
 namespace LogBroker.Testing.Tests.Daemon;
 

@@ -1,4 +1,3 @@
-using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Rpc;
 
@@ -12,8 +11,7 @@ internal sealed class RawWorker(string server, string queue, string id = "raw") 
     private readonly GrpcChannel _channel = GrpcChannel.ForAddress("http://" + server);
     private AsyncDuplexStreamingCall<WorkRequest, WorkResponse>? _call;
 
-    public AsyncDuplexStreamingCall<WorkRequest, WorkResponse> Call => _call ??= _channel.Duplex(
-        Method.Create(MethodType.DuplexStreaming, ServiceNames.Queues, "Work", WorkRequest.Parser, WorkResponse.Parser), Patient);
+    public AsyncDuplexStreamingCall<WorkRequest, WorkResponse> Call => _call ??= _channel.Duplex(QueueMethods.Work, Patient);
 
     public ValueTask OpenAsync(int credit, long sequence = 0) => Call.RequestStream.WriteAsync(new WorkRequest
     {
@@ -35,7 +33,7 @@ internal sealed class RawWorker(string server, string queue, string id = "raw") 
     public async Task<ReceivedRecord[]> ReceiveAsync(int records = 1, int waitMs = 30_000)
     {
         using var call = _channel.Unary(
-            Method.Create(MethodType.Unary, ServiceNames.Queues, "Receive", ReceiveRequest.Parser, ReceiveResponse.Parser),
+            QueueMethods.Receive,
             new ReceiveRequest { Queue = queue, WorkerId = id, Topic = queue, MaxRecords = records, MaxWaitMs = waitMs },
             Patient);
         return [.. (await call.ResponseAsync).Records];
@@ -45,7 +43,7 @@ internal sealed class RawWorker(string server, string queue, string id = "raw") 
     {
         var range = new SettleRange { First = offset, Action = SettleRange.Types.Action.Accept };
         using var call = _channel.Unary(
-            Method.Create(MethodType.Unary, ServiceNames.Queues, "Settle", SettleRequest.Parser, SettleResponse.Parser),
+            QueueMethods.Settle,
             new SettleRequest { Queue = queue, WorkerId = id, Partitions = { new SettlePartition { Topic = queue, Ranges = { range } } } },
             Patient);
         return Assert.Single(Assert.Single((await call.ResponseAsync).Partitions).Outcomes);

@@ -1,6 +1,6 @@
 using System.Globalization;
 using LogBroker.Metadata;
-using LogBroker.Server;
+using LogBroker.Server.Configuration;
 using LogBroker.Storage;
 
 namespace LogBroker.Testing.Tests.Released;

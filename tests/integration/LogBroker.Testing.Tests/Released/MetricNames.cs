@@ -3,7 +3,7 @@ using System.Diagnostics.Metrics;
 using System.Text;
 using System.Text.RegularExpressions;
 using LogBroker.Client;
-using LogBroker.Server;
+using LogBroker.Server.Metrics;
 
 namespace LogBroker.Testing.Tests.Released;
 

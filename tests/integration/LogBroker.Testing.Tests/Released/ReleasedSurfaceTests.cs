@@ -6,6 +6,12 @@ using LogBroker.Client.Extensions;
 using LogBroker.Protocol;
 using LogBroker.Rpc;
 using LogBroker.Server;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Http;
+using LogBroker.Server.Metrics;
+using LogBroker.Server.Security;
+using LogBroker.Server.Settings;
+using LogBroker.Server.Stopping;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LogBroker.Testing.Tests.Released;
@@ -64,7 +70,7 @@ public sealed class ReleasedSurfaceTests
     [Fact]
     public async Task Pages_of_the_http_port()
     {
-        var flags = new[] { new RawConfigValue("Listen:Http", "127.0.0.1:0", Server.ConfigOrigin.Flag, "the test") };
+        var flags = new[] { new RawConfigValue("Listen:Http", "127.0.0.1:0", Server.Configuration.ConfigOrigin.Flag, "the test") };
         EffectiveConfig config = ConfigLoader.Load(null, new Dictionary<string, string>(), flags, out _)!;
         using var gate = new Authenticator(new SecurityOptions(), TimeProvider.System, NullLoggerFactory.Instance);
         await using var http = new HttpServer(BrokerOptions.From(config, null, out _)!, gate, NullLoggerFactory.Instance);

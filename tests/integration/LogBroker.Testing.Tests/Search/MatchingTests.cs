@@ -3,7 +3,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using LogBroker.Protocol;
-using LogBroker.Server;
+using LogBroker.Server.Search;
 using static LogBroker.Testing.Tests.Sieve;
 
 namespace LogBroker.Testing.Tests;

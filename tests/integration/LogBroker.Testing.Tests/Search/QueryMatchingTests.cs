@@ -2,7 +2,7 @@ using System.Collections;
 using System.Text;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
-using LogBroker.Server;
+using LogBroker.Server.Search;
 using static LogBroker.Testing.Tests.Sieve;
 
 namespace LogBroker.Testing.Tests;

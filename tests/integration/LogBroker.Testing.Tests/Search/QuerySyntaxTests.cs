@@ -1,7 +1,7 @@
 using System.Text;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
-using LogBroker.Server;
+using LogBroker.Server.Search;
 
 namespace LogBroker.Testing.Tests;
 

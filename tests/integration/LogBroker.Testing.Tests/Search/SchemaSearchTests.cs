@@ -148,7 +148,7 @@ public sealed class SchemaSearchTests(SearchedBroker broker) : IClassFixture<Sea
 
     private static ProducerRecord[] Orders(SchemaDefinition schema, int id)
     {
-        var parsed = ParsedSchema.Parse(schema.Format == SchemaFormat.Avro ? SchemaType.Avro : SchemaType.Protobuf, schema.Text);
+        var parsed = ParsedSchema.Parse(schema.Format == SchemaFormat.Avro ? SchemaFormat.Avro : SchemaFormat.Protobuf, schema.Text);
         return [.. Enumerable.Range(0, 3_000).Select(i =>
         {
             string city = i is 50 or 700 ? "Berlin" : i == 0 ? new string('x', 33) : "Lyon";

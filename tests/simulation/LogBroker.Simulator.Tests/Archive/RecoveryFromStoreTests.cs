@@ -19,7 +19,7 @@ public sealed class RecoveryFromStoreTests
     {
         using ArchiveScript s = LoseMajority();
         using var store = new SimObjectStore { Objects = s.Store.Objects };
-        RecoveryPreview plan = (await s.Recovery(1).WithStore(Request(s), store, TestContext.Current.CancellationToken)).Value;
+        RecoveryPreview plan = (await Request(s).WithStore(store, TestContext.Current.CancellationToken)).Value;
         Assert.Equal(
             ["t FromArchive 30", "table FromArchive 15"],
             plan.Partitions.Where(p => !TopicName.IsInternal(p.Name.Topic))

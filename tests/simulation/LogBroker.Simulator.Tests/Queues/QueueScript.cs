@@ -2,6 +2,7 @@ using System.Text;
 using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.TestKit;
+using QueueCounts = LogBroker.Protocol.Peer.V1.QueuePeerResponse.Types.Counts;
 
 namespace LogBroker.Simulator.Tests;
 

@@ -18,6 +18,17 @@ public sealed class OffsetRecordTests
             Convert.ToHexStringLower(value));
     }
 
+    [Fact]
+    public void AnImportedOffsetHasAnEmptyTagAndAnEmptyTopicIdIsWritten()
+    {
+        var entry = new CommittedEntry(258, -1, "", 772, new TopicId(Guid.Empty)) { IsImported = true };
+        byte[] value = OffsetRecord.Value(entry);
+        Assert.Equal(
+            "0004" + "0000000000000102" + "ffffffff" + "01" + "0000000000000304" + "020010" + new string('0', 32) + "6400",
+            Convert.ToHexStringLower(value));
+        Assert.Equal(entry, OffsetRecord.Read(value));
+    }
+
     [Theory]
     [InlineData("")]
     [InlineData("why")]

@@ -96,6 +96,7 @@ public sealed class GroupRecordTests
             Assert.Equal(record.Version, GroupRecord.VersionOf(record.WriteKey()));
         }
 
+        Assert.Equal("0002" + "000167", Convert.ToHexString(ClassicRecord.Key("g")));
         Assert.Null(new GroupRecord.Tombstone("g", 8, "m").WriteValue());
         Assert.Equal("0008" + "000167" + "00016D", Convert.ToHexString(new GroupRecord.Tombstone("g", 8, "m").WriteKey()));
         Assert.Equal("0006" + "000167", Convert.ToHexString(new GroupRecord.Tombstone("g", 6, "").WriteKey()));

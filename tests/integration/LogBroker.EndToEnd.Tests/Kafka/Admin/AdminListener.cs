@@ -4,6 +4,9 @@ using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Server;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Kafka;
+using LogBroker.Server.Settings;
 using LogBroker.TestKit;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -2,7 +2,10 @@ using System.Net;
 using System.Net.Sockets;
 using LogBroker.Kafka;
 using LogBroker.KafkaWire;
-using LogBroker.Server;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Kafka;
+using LogBroker.Server.Metrics;
+using LogBroker.Server.Settings;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LogBroker.EndToEnd.Tests;

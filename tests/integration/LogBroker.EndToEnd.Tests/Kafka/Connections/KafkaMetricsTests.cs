@@ -1,7 +1,7 @@
 using System.Text;
 using LogBroker.Kafka;
 using LogBroker.KafkaWire;
-using LogBroker.Server;
+using LogBroker.Server.Metrics;
 
 namespace LogBroker.EndToEnd.Tests;
 

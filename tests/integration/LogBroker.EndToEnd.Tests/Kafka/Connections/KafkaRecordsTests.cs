@@ -5,7 +5,7 @@ using LogBroker.Kafka;
 using LogBroker.KafkaWire;
 using LogBroker.Protocol;
 using LogBroker.Replication;
-using LogBroker.Server;
+using LogBroker.Server.Kafka;
 using LogBroker.Storage;
 
 namespace LogBroker.EndToEnd.Tests;

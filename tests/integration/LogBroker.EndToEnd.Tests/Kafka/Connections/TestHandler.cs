@@ -1,6 +1,6 @@
 using System.Buffers;
 using LogBroker.Kafka;
-using LogBroker.Server;
+using LogBroker.Server.Kafka;
 
 namespace LogBroker.EndToEnd.Tests;
 

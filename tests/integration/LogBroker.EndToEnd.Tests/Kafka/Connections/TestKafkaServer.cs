@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 using System.Net;
 using LogBroker.Kafka;
 using LogBroker.KafkaWire;
-using LogBroker.Server;
+using LogBroker.Server.Kafka;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,7 +1,7 @@
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 using LogBroker.Replication;
-using LogBroker.Server;
+using LogBroker.Server.Kafka;
 using LogBroker.Storage;
 using Microsoft.Extensions.Time.Testing;
 

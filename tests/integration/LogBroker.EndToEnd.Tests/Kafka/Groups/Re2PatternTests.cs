@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using LogBroker.Server;
+using LogBroker.Server.Kafka;
 
 namespace LogBroker.EndToEnd.Tests;
 

@@ -1,7 +1,7 @@
 using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Queues;
-using LogBroker.Server;
+using LogBroker.Server.Kafka;
 using LogBroker.TestKit;
 using Microsoft.Extensions.Time.Testing;
 

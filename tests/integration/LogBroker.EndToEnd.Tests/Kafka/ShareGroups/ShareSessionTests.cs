@@ -1,5 +1,5 @@
 using LogBroker.Kafka;
-using LogBroker.Server;
+using LogBroker.Server.Kafka;
 using static LogBroker.EndToEnd.Tests.ShareClient;
 
 namespace LogBroker.EndToEnd.Tests;

@@ -1,0 +1,59 @@
+using LogBroker.Protocol;
+using LogBroker.Protocol.Peer.V1;
+
+namespace LogBroker.Metadata;
+
+/// <summary>Implements <see cref="ISchemas"/>. Thread-safe.</summary>
+/// <remarks>Rule numbers refer to docs/internals/registry.md.</remarks>
+internal sealed class BrokerSchemas(
+    ClusterView cluster, ClusterFeatures features, Func<Task<BrokerError?>> passBarrier, TickWatches watches, RegistryCommands commands)
+    : ISchemas
+{
+    /// <summary>Long enough for a node that has just started to learn of the others.</summary>
+    private const int StartupMs = 3_000;
+
+    private static readonly BrokerError NoController = SchemaErrors.WithRestCode(
+        50004, ErrorCode.Busy, "this node could not confirm with the controller that its schemas are current; try again");
+
+    public SchemaCatalog Catalog => cluster.MetadataIfBootstrapped?.State.Schemas ?? SchemaCatalog.Empty;
+
+    public async ValueTask<BrokerError?> CatchUp(CancellationToken cancellation)
+    {
+        if (!await watches.Until(() => cluster.NotReady is null, StartupMs).WaitAsync(cancellation))
+        {
+            return NoController;
+        }
+
+        // A node that does not know the barrier's request cannot read schemas either, so none exist.
+        if (cluster.MayMissTopics is null && features.Refusal(ClusterFeature.Mirror)?.Code == ErrorCode.UnsupportedVersion)
+        {
+            return null;
+        }
+
+        return await passBarrier().WaitAsync(cancellation) is null ? null : NoController;
+    }
+
+    public ValueTask<Result<ResolvedSchema>> Find(int id, CancellationToken cancellation) =>
+        Find(id, static (catalog, key) => catalog.Find(key), cancellation);
+
+    public ValueTask<Result<ResolvedSchema>> Find(Guid schemaGuid, CancellationToken cancellation) =>
+        Find(schemaGuid, static (catalog, key) => catalog.Find(key), cancellation);
+
+    public Task<Result<RegistryOutcome>> Change(RegistryCommand command, CancellationToken cancellation) =>
+        commands.Send(command, cancellation);
+
+    /// <summary>A record can arrive before its schema does, so a miss counts only after catching up (G4).</summary>
+    private async ValueTask<Result<ResolvedSchema>> Find<TKey>(
+        TKey key, Func<SchemaCatalog, TKey, SchemaEntry?> find, CancellationToken cancellation)
+    {
+        SchemaCatalog catalog = Catalog;
+        if (find(catalog, key) is { } known)
+        {
+            return catalog.Resolve(known);
+        }
+
+        BrokerError? behind = await CatchUp(cancellation);
+        catalog = Catalog;
+        return find(catalog, key) is { } entry ? catalog.Resolve(entry) : behind ?? SchemaErrors.UnknownSchema($"{key}");
+    }
+}

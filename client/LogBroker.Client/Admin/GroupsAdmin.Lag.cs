@@ -1,0 +1,170 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Client;
+
+/// <summary>Measures the lag of groups.</summary>
+public sealed partial class GroupsAdmin
+{
+    private const int ReadsAtATimeMax = 8;
+
+    /// <summary>As <see cref="ListAsync"/>, with the lag of each group. It takes a few calls per node, and none per group.</summary>
+    /// <param name="withTime">See <see cref="GetLagAsync"/>.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    public async Task<IReadOnlyList<GroupWithLag>> ListWithLagAsync(bool withTime = true, CancellationToken cancellationToken = default)
+    {
+        ListedGroup[] groups = await _listing.ListAsync(withDescriptions: true, cancellationToken).ConfigureAwait(false);
+        var partitions = new GroupPartition[]?[groups.Length];
+        var parallelism = new ParallelOptions { MaxDegreeOfParallelism = ReadsAtATimeMax, CancellationToken = cancellationToken };
+        await Parallel.ForAsync(
+            0, groups.Length, parallelism, async (i, ct) => partitions[i] = await PartitionsOfAsync(groups[i], ct).ConfigureAwait(false))
+            .ConfigureAwait(false);
+        GroupPartition[] measured = await AddBoundsAsync([.. partitions.SelectMany(static p => p ?? [])], cancellationToken)
+            .ConfigureAwait(false);
+        PartitionLag[] lags = await LagsOfAsync(measured, withTime, cancellationToken).ConfigureAwait(false);
+        var listed = new GroupWithLag[groups.Length];
+        for (int i = 0, from = 0; i < groups.Length; i++)
+        {
+            GroupSummary group = groups[i].Summary;
+            int to = from + (partitions[i]?.Length ?? 0);
+            listed[i] = new GroupWithLag(group, partitions[i] is null ? null : new GroupLag(group.Group, lags[from..to]));
+            from = to;
+        }
+
+        return listed;
+    }
+
+    /// <summary>
+    /// Returns a group's lag in records and in time. Times that are not found within
+    /// <see cref="LogBrokerClientOptions.RequestTimeout"/> are null.
+    /// </summary>
+    /// <param name="group">The group.</param>
+    /// <param name="withTime">
+    /// False leaves out times, which cost one read per partition: <see cref="PartitionLag.Time"/> is then null where there is lag.
+    /// </param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="LogBrokerException">With <see cref="ErrorCode.UnknownGroup"/> if the group does not exist.</exception>
+    public Task<GroupLag> GetLagAsync(string group, bool withTime = true, CancellationToken cancellationToken = default)
+    {
+        Check.Group(group);
+        return MeasureAsync();
+
+        async Task<GroupLag> MeasureAsync()
+        {
+            GroupDescription described = await DescribeAsync(group, cancellationToken).ConfigureAwait(false);
+            return new GroupLag(group, await LagsOfAsync(described.Partitions, withTime, cancellationToken).ConfigureAwait(false));
+        }
+    }
+
+    /// <summary>
+    /// Returns a group's partitions; older brokers need a call for that. Null if the group is gone or its coordinator is moving.
+    /// </summary>
+    private async Task<GroupPartition[]?> PartitionsOfAsync(ListedGroup group, CancellationToken cancellation)
+    {
+        try
+        {
+            return PartitionsOf(group.Description ?? await GetDescriptionAsync(group.Summary.Group, cancellation).ConfigureAwait(false));
+        }
+        catch (LogBrokerException)
+        {
+            return null;
+        }
+    }
+
+    private async Task<PartitionLag[]> LagsOfAsync(IReadOnlyList<GroupPartition> measured, bool withTime, CancellationToken cancellation)
+    {
+        using var slots = new SemaphoreSlim(ReadsAtATimeMax);
+        using var deadline = new CancellationTokenSource(_calls.Options.RequestTimeout, _calls.Options.TimeProvider);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation);
+        Dictionary<(TopicPartition, Position), ListedOffset> ages =
+            withTime ? await AgesOfAsync(measured, either.Token).ConfigureAwait(false) : [];
+        PartitionLag[] partitions = await Task.WhenAll(measured.Select(async p =>
+        {
+            ListedOffset? listed = p.Lag > 0 ? ages.GetValueOrDefault((p.Id, LagStartOf(p))) : null;
+            long? lag = listed is { OnlyMarkersFollow: true } ? 0 : p.Lag;
+            TimeSpan? time = lag == 0 ? TimeSpan.Zero
+                : listed?.Age is { } age ? age
+                : withTime && p.Lag > 0 ? await AgeOfAsync(p, slots, either.Token).ConfigureAwait(false)
+                : null;
+            return new PartitionLag(p.Topic, p.Partition, p.Committed, p.HighWatermark, lag, time, p.MemberId);
+        })).ConfigureAwait(false);
+        cancellation.ThrowIfCancellationRequested();
+        return partitions;
+    }
+
+    /// <summary>How long the oldest record that a group has not read has been in its partition, as the leaders report it.</summary>
+    private async Task<Dictionary<(TopicPartition, Position), ListedOffset>> AgesOfAsync(
+        IReadOnlyList<GroupPartition> partitions, CancellationToken cancellation)
+    {
+        (TopicPartition, Position)[] requests =
+            [.. partitions.Where(static p => p.Lag > 0).Select(static p => (p.Id, LagStartOf(p))).Distinct()];
+        try
+        {
+            IReadOnlyList<ListedOffset?> listed = requests.Length == 0 ? [] :
+                await new OffsetLookup(_calls, _metadata) { WithAge = true }.ListKnownAsync(requests, cancellation).ConfigureAwait(false);
+            return requests.Zip(listed).Where(static l => l.Second is not null).ToDictionary(static l => l.First, static l => l.Second!);
+        }
+        catch (OperationCanceledException)
+        {
+            return [];
+        }
+    }
+
+    /// <summary>
+    /// The position of the oldest unread record. Prefers <see cref="Position.Start"/> to an offset, because retention may advance the log
+    /// start at any moment.
+    /// </summary>
+    private static Position LagStartOf(GroupPartition partition) =>
+        partition.LagFrom == partition.LogStart ? Position.Start : Position.At(partition.LagFrom);
+
+    /// <summary>
+    /// The age of the oldest unread record by its own timestamp, for leaders that do not know how long they have had it. Null when it
+    /// cannot be read now, or in time.
+    /// </summary>
+    private async Task<TimeSpan?> AgeOfAsync(GroupPartition partition, SemaphoreSlim slots, CancellationToken cancellation)
+    {
+        try
+        {
+            await slots.WaitAsync(cancellation).ConfigureAwait(false);
+            try
+            {
+                return await AgeOfAsync(partition.Id, LagStartOf(partition), cancellation).ConfigureAwait(false);
+            }
+            finally
+            {
+                slots.Release();
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            return null;
+        }
+    }
+
+    private async Task<TimeSpan?> AgeOfAsync(TopicPartition partition, Position from, CancellationToken cancellation)
+    {
+        var options = new ReadOptions
+        {
+            FetchMaxBytes = 64 * 1024,
+            PartitionMaxBytes = 1024,
+            PrefetchBytes = 64 * 1024,
+            FetchMaxWait = TimeSpan.Zero,
+            UnreachableTimeout = _calls.Options.RequestTimeout,
+        };
+        var plan = new ReadPlan([partition.Topic], [partition.Partition], from, Position.End, options);
+        try
+        {
+            await foreach (ConsumedRecord record in new RecordSequence(_calls, _metadata, plan, cancellation).ConfigureAwait(false))
+            {
+                TimeSpan age = _calls.Options.TimeProvider.GetUtcNow() - record.Timestamp;
+                return age > TimeSpan.Zero ? age : TimeSpan.Zero;
+            }
+
+            return TimeSpan.Zero;
+        }
+        catch (LogBrokerException e)
+        {
+            LogEvents.MetadataNotRefreshed(_calls.Log, partition.Topic, e.Message);
+            return null;
+        }
+    }
+}

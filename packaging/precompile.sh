@@ -1,0 +1,50 @@
+#!/usr/bin/env bash
+# Replaces assemblies in a program's output by precompiled ones; Precompile.targets calls it.
+#   precompile.sh compile|reuse CACHE OUTPUT LIST COMPILER [OPTION...]
+# LIST is a file that names the assemblies. The programs share CACHE, so each assembly is compiled once. `reuse` compiles nothing.
+set -euo pipefail
+mode=$1 cache=$2 output=$3 list=$4
+shift 4
+compiler=("$@")
+mkdir -p "$cache"
+
+# The directory of an assembly in the cache is named by the hash of its bytes and of the compiler's path.
+directory_of() { echo "$cache/$({ echo "${compiler[0]}" && cat "$1"; } | sha256sum | cut -c 1-32)"; }
+
+compile() (
+  directory=$(directory_of "$1")
+  mkdir -p "$directory/unfinished"
+  exec 9> "$directory/lock"
+  flock 9
+  if [ ! -f "$directory/${1##*/}" ]; then
+    "${compiler[@]}" "$1" -o "$directory/unfinished/${1##*/}" -r "$output/*.dll"
+    mv "$directory/unfinished/${1##*/}" "$directory/"
+  fi
+)
+
+compile_every_second() {
+  local at
+  for ((at = $1; at < ${#assemblies[@]}; at += 2)); do
+    compile "${assemblies[at]}"
+  done
+}
+
+mapfile -t assemblies < "$list"
+if [ "$mode" = compile ]; then
+  # Two at a time: the compiler uses all cores only in the middle of its work.
+  compile_every_second 0 &
+  compile_every_second 1
+  wait $!
+fi
+
+# Only now, for the compiler reads the output. A program that is running keeps its old files.
+for assembly in "${assemblies[@]}"; do
+  directory=$(directory_of "$assembly")
+  if [ -f "$directory/${assembly##*/}" ]; then
+    cp -p --remove-destination "$directory/${assembly##*/}" "$output/"
+    touch "$directory"
+  fi
+done
+
+# What no build has used for a week goes. The other program's build may remove the same directories.
+find "$cache" -mindepth 1 -maxdepth 1 -mtime +7 -exec rm -rf {} + 2> /dev/null || true
