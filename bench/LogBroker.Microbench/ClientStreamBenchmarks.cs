@@ -32,7 +32,7 @@ public class ClientStreamBenchmarks
     private BrokerProcess? _broker;
     private byte[] _batch = [];
     private Rpc.GrpcChannel? _own;
-    private Rpc.AsyncDuplexStreamingCall<ProduceOut, ProduceIn>? _ownStream;
+    private Rpc.AsyncDuplexStreamingCall<ProduceSend, ProduceReply>? _ownStream;
     private GrpcChannel? _package;
     private AsyncDuplexStreamingCall<BatchOut, ProduceResponse>? _packageStream;
 
@@ -59,7 +59,7 @@ public class ClientStreamBenchmarks
         var open = new ProduceRequest { Open = new ProduceOpen { ClientId = "bench" } };
         _own = Rpc.GrpcChannel.ForAddress($"http://{_broker.Address}");
         _ownStream = _own.Duplex(ProduceStreamMethod.Produce);
-        await _ownStream.RequestStream.WriteAsync(new ProduceOut(open, default, default));
+        await _ownStream.RequestStream.WriteAsync(new ProduceSend(open, default, default));
         await _ownStream.ResponseStream.MoveNext();
         _ = ReadOwnAsync();
 
@@ -81,7 +81,7 @@ public class ClientStreamBenchmarks
                 await _window.WaitAsync();
             }
 
-            await _ownStream!.RequestStream.WriteAsync(new ProduceOut(null, Head(i), _batch), Rpc.WriteHint.Buffer);
+            await _ownStream!.RequestStream.WriteAsync(new ProduceSend(null, Head(i), _batch), Rpc.WriteHint.Buffer);
         }
 
         await _ownStream!.RequestStream.FlushAsync();

@@ -39,7 +39,7 @@ public sealed partial class RestApplication(
         try
         {
             IRegistryCaller caller = RegistryException.ValueOf(await admit(context));
-            var (route, values) = Routes.Find(context.Request.Method, context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget);
+            var (route, values) = RestRoutes.Find(context.Request.Method, context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget);
             routeName = route.Name;
             object response = await CallAsync(context, caller, route.Serve, values);
             await (response is BareText bare

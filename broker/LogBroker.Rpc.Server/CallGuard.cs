@@ -145,7 +145,7 @@ internal sealed class CallGuard(
 
                 return refusal.ToGrpcCoreException().Status;
             default:
-                Log.HandlerFailed(logger, call.Method.FullName, exception);
+                RpcLog.HandlerFailed(logger, call.Method.FullName, exception);
                 return new(Grpc.Core.StatusCode.Unknown, "The handler failed; see the server's log.");
         }
     }

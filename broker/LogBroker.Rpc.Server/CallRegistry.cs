@@ -125,7 +125,7 @@ internal sealed class CallRegistry : IDisposable
             }
             catch (Exception exception)
             {
-                Log.SweepFailed(_logger, call.Method.FullName, exception);
+                RpcLog.SweepFailed(_logger, call.Method.FullName, exception);
             }
         }
     }
@@ -153,7 +153,7 @@ internal sealed class CallRegistry : IDisposable
             }
             catch (Exception exception)
             {
-                Log.SweepFailed(_logger, call.Method.FullName, exception);
+                RpcLog.SweepFailed(_logger, call.Method.FullName, exception);
             }
         }
     }

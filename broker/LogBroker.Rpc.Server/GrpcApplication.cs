@@ -16,7 +16,7 @@ internal sealed class GrpcApplication(RequestDelegate pipeline, IServiceProvider
     {
         if (KestrelFlagWorkaround.ClearStaleFlag(contextFeatures))
         {
-            Log.StreamReleased(logger);
+            RpcLog.StreamReleased(logger);
         }
 
         var stream = contextFeatures as IHostContextContainer<HttpContext>;

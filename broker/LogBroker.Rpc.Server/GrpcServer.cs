@@ -67,7 +67,7 @@ public sealed class GrpcServer : IAsyncDisposable
     {
         if (!KestrelFlagWorkaround.IsSupported)
         {
-            Log.PooledOutputNotKnown(_logger);
+            RpcLog.PooledOutputNotKnown(_logger);
         }
 
         await _kestrel.StartAsync(_application, cancellationToken);
@@ -184,7 +184,7 @@ public sealed class GrpcServer : IAsyncDisposable
         await Task.Run(_lifetime.StopApplication);
         if (!await EndsWithinAsync(drained, grace))
         {
-            Log.CallsCancelledAtStop(_logger, _registry.Count, grace.TotalSeconds);
+            RpcLog.CallsCancelledAtStop(_logger, _registry.Count, grace.TotalSeconds);
             _registry.CancelAll(CallRegistry.StoppingStatus);
             await EndsWithinAsync(drained, CancelledCallsTimeout);
         }

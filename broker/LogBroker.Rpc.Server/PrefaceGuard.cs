@@ -123,7 +123,7 @@ internal sealed class PrefaceGuard(GrpcServerOptions options, DirectListener dir
     {
         if (_refusals.TryAcquire(out var suppressed))
         {
-            Log.NotGrpc(logger, connection.RemoteEndPoint?.ToString() ?? "unknown", reason, suppressed, _refusals.PeriodSeconds);
+            RpcLog.NotGrpc(logger, connection.RemoteEndPoint?.ToString() ?? "unknown", reason, suppressed, _refusals.PeriodSeconds);
         }
     }
 

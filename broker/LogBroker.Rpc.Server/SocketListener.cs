@@ -123,7 +123,7 @@ internal sealed class SocketListener : IConnectionListener
     {
         if (_shortages.TryAcquire(out long suppressed))
         {
-            Log.AcceptingWaits(
+            RpcLog.AcceptingWaits(
                 _log, EndPoint.ToString()!, ShortageBackoff.TotalMilliseconds, error.Message, _descriptors.Limit, suppressed);
         }
 
@@ -135,7 +135,7 @@ internal sealed class SocketListener : IConnectionListener
     {
         if (_refusals.TryAcquire(out long suppressed))
         {
-            Log.NoDescriptorForConnection(
+            RpcLog.NoDescriptorForConnection(
                 _log, EndPoint.ToString()!, accepted.Handle, _descriptors.Limit, _descriptors.Reserve, suppressed, _refusals.PeriodSeconds);
         }
     }

@@ -59,7 +59,7 @@ public sealed class SocketListeners(
         catch (MissingMethodException e)
         {
             // Another version of ASP.NET may lack this setter. The server still works, only slower.
-            Log.TransportMemoryNotSet(_log, e.Message);
+            RpcLog.TransportMemoryNotSet(_log, e.Message);
         }
 
         return options;

@@ -49,7 +49,7 @@ public sealed partial class LogBrokerClient
         CancellationToken cancellationToken = default) =>
         CreateWorker(null, queue, handler, options, keyDeserializer, valueDeserializer).RunAsync(cancellationToken);
 
-    private QueueWorker CreateWorker<TKey, TValue>(
+    private WorkerRun CreateWorker<TKey, TValue>(
         string? topic, string queue, Func<Record<TKey, TValue>, CancellationToken, Task> handler, HandlerOptions? options,
         IDeserializer<TKey>? keys, IDeserializer<TValue>? values)
     {
@@ -58,6 +58,6 @@ public sealed partial class LogBrokerClient
         options.ValidateForQueue(topic, queue);
         var call = new HandlerCall<TKey, TValue>(
             _calls, queue, options, keys ?? Serde.Default<TKey>(), values ?? Serde.Default<TValue>(), handler);
-        return new QueueWorker(this, new QueueSubscription(this, topic, queue, options), options, call);
+        return new WorkerRun(this, new QueueSubscription(this, topic, queue, options), options, call);
     }
 }

@@ -102,7 +102,7 @@ public sealed partial class LogBrokerClient : IAsyncDisposable
         string topic, Position position, IReadOnlyCollection<int>? partitions = null, CancellationToken cancellationToken = default)
     {
         Check.Topic(topic);
-        return new OffsetLookup(_calls, Metadata).ListAsync(topic, position, partitions, cancellationToken);
+        return new OffsetFinder(_calls, Metadata).ListAsync(topic, position, partitions, cancellationToken);
     }
 
     /// <summary>

@@ -49,7 +49,7 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
     };
 
     /// <summary>Evaluates the health of a cluster.</summary>
-    public static ClusterHealth Of(ClusterView view)
+    public static ClusterHealth Of(SurveyView view)
     {
         ClusterFinding[] findings =
         [
@@ -64,7 +64,7 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
         names.Count <= NamesMax ? string.Join(", ", names)
             : $"{string.Join(", ", names.Take(NamesMax))} and {HumanSize.Count(names.Count - NamesMax)} more";
 
-    private static string SummaryOf(ClusterView view, ClusterFinding[] findings)
+    private static string SummaryOf(SurveyView view, ClusterFinding[] findings)
     {
         ClusterFinding[] problems = [.. findings.Where(f => f.Severity != Severity.Note)];
         if (problems.Length > 0)
@@ -81,12 +81,12 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
         return string.Join("; ", findings.Select(f => f.Sentence).Prepend(what));
     }
 
-    private static IEnumerable<ClusterFinding> ForeignNodes(ClusterView view) => view.ForeignNodes.Select(s => new ClusterFinding(
+    private static IEnumerable<ClusterFinding> ForeignNodes(SurveyView view) => view.ForeignNodes.Select(s => new ClusterFinding(
         Severity.Critical,
         $"{s.Server} belongs to another cluster: {s.Nodes.ClusterId}, not {view.ClusterId}",
         $"logbroker cluster status -s {s.Server}"));
 
-    private static IEnumerable<ClusterFinding> NotFormed(ClusterView view)
+    private static IEnumerable<ClusterFinding> NotFormed(SurveyView view)
     {
         string[] missing = [.. view.Nodes.Where(n => n.Status is null).Select(n => $"node {n.NodeId}")];
         string[] unreachable = [.. view.FailedServers.Select(s => $"{s.Server} does not respond ({s.Reason})")];
@@ -95,12 +95,12 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
         yield return new ClusterFinding(Severity.Critical, "the cluster is not formed: " + why, NodesCommand);
     }
 
-    private static IEnumerable<ClusterFinding> FormedFindings(ClusterView view)
+    private static IEnumerable<ClusterFinding> FormedFindings(SurveyView view)
     {
         // In a large cluster, only some nodes are voters of the metadata log.
-        IReadOnlyList<int> voters = view.Partitions.FirstOrDefault(p => p.Topic == ClusterView.MetadataTopic)?.ReplicaNodeIds
+        IReadOnlyList<int> voters = view.Partitions.FirstOrDefault(p => p.Topic == SurveyView.MetadataTopic)?.ReplicaNodeIds
             ?? [.. view.Nodes.Select(n => n.NodeId)];
-        int unreachable = view.Nodes.Count(n => n.Presence == NodePresence.Silent && voters.Contains(n.NodeId));
+        int unreachable = view.Nodes.Count(n => n.Presence == NodeContact.Silent && voters.Contains(n.NodeId));
         if (view.ControllerNodeId == 0)
         {
             yield return new ClusterFinding(
@@ -140,22 +140,22 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
     private static string Counted(int partitions, string one, string many) =>
         $"{HumanSize.Counted(partitions, "partition")} {(partitions == 1 ? one : many)}";
 
-    private static IEnumerable<ClusterFinding> NodeProblems(ClusterView view)
+    private static IEnumerable<ClusterFinding> NodeProblems(SurveyView view)
     {
         foreach (NodeView node in view.Nodes)
         {
             string why = node.Failure is null ? "" : $" ({node.Description.Address}: {node.Failure})";
             string? sentence = node.Presence switch
             {
-                NodePresence.Admitted =>
+                NodeContact.Admitted =>
                     $"node {node.NodeId} was admitted and has never been reachable at {node.Description.PeerAddress}: "
                         + "start it, or remove it",
-                NodePresence.Silent when node.Description.Silence is { } silence && silence > TimeSpan.Zero =>
+                NodeContact.Silent when node.Description.Silence is { } silence && silence > TimeSpan.Zero =>
                     $"node {node.NodeId} has been unreachable for {HumanSize.Duration(silence)}{why}",
-                NodePresence.Silent when node.Description.Silence is null => $"node {node.NodeId} has never been reachable{why}",
-                NodePresence.Silent => $"node {node.NodeId} does not respond{why}",
-                NodePresence.Unreachable => $"node {node.NodeId} is unreachable from this client, but other nodes reach it{why}",
-                NodePresence.Partial =>
+                NodeContact.Silent when node.Description.Silence is null => $"node {node.NodeId} has never been reachable{why}",
+                NodeContact.Silent => $"node {node.NodeId} does not respond{why}",
+                NodeContact.Unreachable => $"node {node.NodeId} is unreachable from this client, but other nodes reach it{why}",
+                NodeContact.Partial =>
                     $"node {node.NodeId} is unreachable from node {string.Join(" and ", node.UnreachableFrom)}: "
                         + "check the network between them",
                 _ when !node.HasJoined => $"node {node.NodeId} responds, but has not joined the cluster",
@@ -168,7 +168,7 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
         }
     }
 
-    private static IEnumerable<ClusterFinding> UnderReplicated(ClusterView view)
+    private static IEnumerable<ClusterFinding> UnderReplicated(SurveyView view)
     {
         PartitionView[] lagging = [.. view.Partitions.Where(p => p.IsUnderReplicated)];
         if (lagging.Length == 0)
@@ -191,10 +191,10 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
     /// <summary>
     /// True when a responding node has replicas that lost their voting rights with its disk, and have not regained them yet.
     /// </summary>
-    private static bool IsReadmitting(ClusterView view, IGrouping<int, ReplicaProgress> replicas) =>
+    private static bool IsReadmitting(SurveyView view, IGrouping<int, ReplicaProgress> replicas) =>
         replicas.Any(r => !r.IsReadmitted) && view.Nodes.Any(n => n.NodeId == replicas.Key && n.Status is not null);
 
-    private static IEnumerable<ClusterFinding> LeaderConflicts(ClusterView view) => view.Partitions
+    private static IEnumerable<ClusterFinding> LeaderConflicts(SurveyView view) => view.Partitions
         .Where(p => p.Claims.Count > 1)
         .GroupBy(p => string.Join(" and ", p.Claims.Select(c => c.NodeId).Order()))
         .Select(g => new ClusterFinding(
@@ -203,7 +203,7 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
                 + $"node {g.First().LeaderNodeId} does, the other has not noticed yet",
             "logbroker cluster partitions"));
 
-    private static IEnumerable<ClusterFinding> Disks(ClusterView view) => view.Nodes
+    private static IEnumerable<ClusterFinding> Disks(SurveyView view) => view.Nodes
         .Where(n => n.Status is not null)
         .SelectMany(n => n.Status!.Problems.Where(p => p.IsOfNode).Select(p => new ClusterFinding(
             p.IsCritical ? Severity.Critical : Severity.Warning,
@@ -211,7 +211,7 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
             p.Command)));
 
     /// <summary>Takes the controller's comparison if it has responded, because the metadata of other nodes may be older.</summary>
-    private static IEnumerable<ClusterFinding> DifferingSettings(ClusterView view)
+    private static IEnumerable<ClusterFinding> DifferingSettings(SurveyView view)
     {
         NodeView? source = view.Nodes.Where(n => n.Status is not null).MaxBy(n => n.NodeId == view.ControllerNodeId);
         foreach (string sentence in source?.Status!.DifferingSettings ?? [])
@@ -221,7 +221,7 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
     }
 
     /// <summary>One finding for each even number of replicas among the partitions of user topics.</summary>
-    private static IEnumerable<ClusterFinding> EvenReplicas(ClusterView view) => view.Partitions
+    private static IEnumerable<ClusterFinding> EvenReplicas(SurveyView view) => view.Partitions
         .Where(p => !p.IsInternal && p.ReplicaNodeIds.Count > 0 && p.ReplicaNodeIds.Count % 2 == 0)
         .GroupBy(p => p.ReplicaNodeIds.Count)
         .OrderBy(g => g.Key)
@@ -233,14 +233,14 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
         ? "a partition with 2 replicas is unavailable when either node fails"
         : $"a partition with {replicas} replicas survives the failure of only {HumanSize.Counted((replicas - 1) / 2, "node")}";
 
-    private static IEnumerable<ClusterFinding> Removals(ClusterView view) => view.Nodes
+    private static IEnumerable<ClusterFinding> Removals(SurveyView view) => view.Nodes
         .Where(n => n.Description.IsBeingRemoved)
         .Select(n => new ClusterFinding(
             Severity.Note,
             $"node {n.NodeId} is being removed and still has {HumanSize.Counted(n.Replicas, "replica")}",
             "logbroker cluster moves"));
 
-    private static IEnumerable<ClusterFinding> Drains(ClusterView view) => view.Nodes
+    private static IEnumerable<ClusterFinding> Drains(SurveyView view) => view.Nodes
         .Where(n => n.Description.IsDraining)
         .Select(n => new ClusterFinding(
             Severity.Note,

@@ -9,7 +9,7 @@ namespace LogBroker.Inspection;
 internal static class ClusterMerge
 {
     /// <summary>Builds the cluster's state from the responses, of which there must be at least one.</summary>
-    public static ClusterView Merge(IReadOnlyList<NodeReport> responses, IReadOnlyList<QueryFailure> failures)
+    public static SurveyView Merge(IReadOnlyList<NodeReport> responses, IReadOnlyList<QueryFailure> failures)
     {
         // Use the most common cluster id, on a tie that of the first node queried. Responses from other clusters are not merged.
         string clusterId = responses.Where(r => r.Nodes.ClusterId.Length > 0).GroupBy(r => r.Nodes.ClusterId)
@@ -30,7 +30,7 @@ internal static class ClusterMerge
         int controller = Controller(members, partitions);
         NodeView[] nodes = [.. Nodes(ours, failures, clusterId, controller, partitions).Where(n => !removed.Contains(n.NodeId))];
         var addresses = nodes.Select(n => n.Description.Address).ToHashSet(StringComparer.OrdinalIgnoreCase);
-        return new ClusterView
+        return new SurveyView
         {
             ClusterId = clusterId,
             ControllerNodeId = controller,
@@ -51,7 +51,7 @@ internal static class ClusterMerge
 
     /// <summary>The leader of the metadata partition, else the controller that most nodes report.</summary>
     private static int Controller(NodeReport[] members, PartitionView[] partitions) =>
-        Array.Find(partitions, p => p.Topic == ClusterView.MetadataTopic)?.LeaderNodeId
+        Array.Find(partitions, p => p.Topic == SurveyView.MetadataTopic)?.LeaderNodeId
         ?? members.Where(r => r.Nodes.ControllerNodeId != 0).GroupBy(r => r.Nodes.ControllerNodeId)
             .OrderByDescending(g => g.Count()).FirstOrDefault()?.Key ?? 0;
 
@@ -77,11 +77,11 @@ internal static class ClusterMerge
                 NodeId = id,
                 Presence = self switch
                 {
-                    not null when unreachableFrom.Length == 0 => NodePresence.Online,
-                    not null => NodePresence.Partial,
-                    null when isReachable => NodePresence.Unreachable,
-                    null when isUnstarted => NodePresence.Admitted,
-                    null => NodePresence.Silent,
+                    not null when unreachableFrom.Length == 0 => NodeContact.Online,
+                    not null => NodeContact.Partial,
+                    null when isReachable => NodeContact.Unreachable,
+                    null when isUnstarted => NodeContact.Admitted,
+                    null => NodeContact.Silent,
                 },
                 Description = described with
                 {

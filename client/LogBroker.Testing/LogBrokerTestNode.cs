@@ -26,7 +26,7 @@ public sealed class LogBrokerTestNode
     private TimeSpan _queueClockAhead;
     private volatile EmbeddedNode? _node;
     private NodeDisk? _disk;
-    private NodeState? _state;
+    private NodeStateStore? _state;
     private bool _isDiskFull;
     private volatile string? _failure;
     private TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -164,7 +164,7 @@ public sealed class LogBrokerTestNode
     /// <summary>
     /// Handles a fatal failure of the broker. The shutdown runs on the thread pool, because the caller is a broker thread.
     /// </summary>
-    internal void Fail(string what, NodeDisk ownerDisk, NodeState state)
+    internal void Fail(string what, NodeDisk ownerDisk, NodeStateStore state)
     {
         if (!ownerDisk.IsDisconnected && _failure is null)
         {
@@ -187,7 +187,7 @@ public sealed class LogBrokerTestNode
         _failure = null;
         _ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _disk = new NodeDisk(_memory ?? (_options.IsPortable ? new PortableDisk() : HostSystem.Disk)) { IsFull = _isDiskFull };
-        _state = new NodeState(_memoryState is null ? OpenState() : _memoryState);
+        _state = new NodeStateStore(_memoryState is null ? OpenState() : _memoryState);
         NodeDisk disk = _disk;
         var settings = new EmbeddedNodeSettings
         {
@@ -305,7 +305,7 @@ public sealed class LogBrokerTestNode
         return configuration;
     }
 
-    private sealed class NodeFailure(LogBrokerTestNode node, NodeDisk disk, NodeState state) : IFatalFailure
+    private sealed class NodeFailure(LogBrokerTestNode node, NodeDisk disk, NodeStateStore state) : IFatalFailure
     {
         public void Fail(string what, Exception cause) => node.Fail($"{what}: {cause.Message}", disk, state);
     }

@@ -66,7 +66,7 @@ internal sealed record RecordLoss(long Records, long Expired, long? RetentionMs,
         LogBrokerClient client, string topic, PartitionDescription[] partitions, long ageMs, CancellationToken cancellation)
     {
         await client.Metadata.RefreshAsync(topic, cancellation);
-        var lookup = new OffsetLookup(client.Calls, client.Metadata) { WithAge = true };
+        var lookup = new OffsetFinder(client.Calls, client.Metadata) { WithAge = true };
         long[] low = [.. partitions.Select(p => p.LogStartOffset)];
         long[] high = [.. partitions.Select(p => p.HighWatermark)];
         long Middle(int i) => low[i] + ((high[i] - low[i]) / 2);

@@ -33,7 +33,7 @@ internal static class Routes
         ["GET export"] = new(RecordExport.WriteAsync, IsStream: true),
         ["GET record"] = Unary(RecordApi.ReadAsync),
         ["POST record"] = Unary(RecordApi.ProduceAsync),
-        ["GET table"] = Unary(TableLookup.FindAsync),
+        ["GET table"] = Unary(TableApi.FindAsync),
         ["GET groups"] = Unary(GroupList.ListAsync),
         ["GET group"] = Unary(GroupsApi.DescribeAsync),
         ["DELETE group"] = Unary(GroupsApi.DeleteAsync),

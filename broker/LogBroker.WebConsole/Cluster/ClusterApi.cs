@@ -13,7 +13,7 @@ internal static class ClusterApi
     public static async Task<object> DescribeAsync(ApiCall call)
     {
         Task<object?> moving = MovesAsync(call);
-        ClusterView view = await ClusterSurvey.RunAsync(call.Session.FastClient, call.Client, topic: null, call.Cancellation);
+        SurveyView view = await NodeSurvey.RunAsync(call.Session.FastClient, call.Client, topic: null, call.Cancellation);
         PartitionView[] userPartitions = [.. view.Partitions.Where(p => !p.IsInternal)];
         return new
         {

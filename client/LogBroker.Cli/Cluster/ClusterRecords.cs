@@ -6,7 +6,7 @@ namespace LogBroker.Cli;
 internal static class ClusterRecords
 {
     /// <summary>The output of <c>cluster status</c>.</summary>
-    public static OutputRecord Status(ClusterView view, ClusterHealth health)
+    public static OutputRecord Status(SurveyView view, ClusterHealth health)
     {
         PartitionView[] userPartitions = [.. view.Partitions.Where(p => !p.IsInternal)];
         long logBytes = view.Nodes.Sum(n => n.Status?.LogBytes ?? 0);
@@ -32,7 +32,7 @@ internal static class ClusterRecords
     }
 
     /// <summary>The output of <c>cluster health</c>.</summary>
-    public static OutputRecord Health(ClusterView view, ClusterHealth health) => new()
+    public static OutputRecord Health(SurveyView view, ClusterHealth health) => new()
     {
         { "healthy", health.IsHealthy, health.IsHealthy ? "yes" : "NO" },
         { "severity", SeverityName(health.Worst) },
@@ -42,7 +42,7 @@ internal static class ClusterRecords
     };
 
     /// <summary>Describes the ports that other machines can reach without encryption or authentication. Health ignores them.</summary>
-    public static IEnumerable<(int NodeId, string Sentence)> OpenPorts(ClusterView view) =>
+    public static IEnumerable<(int NodeId, string Sentence)> OpenPorts(SurveyView view) =>
         view.Nodes.SelectMany(node => (node.Status?.OpenPorts ?? []).Select(sentence => (node.NodeId, sentence)));
 
     /// <summary>A line of <c>cluster nodes</c>.</summary>
@@ -92,7 +92,7 @@ internal static class ClusterRecords
         };
     }
 
-    private static OutputRecord[] OpenPortRecords(ClusterView view) =>
+    private static OutputRecord[] OpenPortRecords(SurveyView view) =>
         [.. OpenPorts(view).Select(port => new OutputRecord { { "nodeId", port.NodeId }, { "sentence", port.Sentence } })];
 
     private static OutputRecord NodeOfStatus(NodeView node)
@@ -152,7 +152,7 @@ internal static class ClusterRecords
 
     private static string LagText(TimeSpan lag) => lag == TimeSpan.Zero ? "0" : HumanSize.Duration(lag);
 
-    private static string DetailOf(NodeView node) => node.Presence == NodePresence.Partial
+    private static string DetailOf(NodeView node) => node.Presence == NodeContact.Partial
         ? $"unreachable from node {string.Join(" and ", node.UnreachableFrom)}"
         : node.Failure ?? (node.Description.IsBeingRemoved ? "being removed" : "");
 

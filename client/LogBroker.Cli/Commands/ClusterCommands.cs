@@ -82,7 +82,7 @@ internal static class ClusterCommands
         };
     }
 
-    private static void WriteHealth(CommandContext context, ClusterView view, ClusterHealth health, string? at)
+    private static void WriteHealth(CommandContext context, SurveyView view, ClusterHealth health, string? at)
     {
         if (context.HasOutputFormat)
         {

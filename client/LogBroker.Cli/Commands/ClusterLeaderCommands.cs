@@ -64,7 +64,7 @@ internal static class ClusterLeaderCommands
                 string message = $"node {id} is draining; see: logbroker cluster nodes";
                 if (context.Arguments.GetValue(wait))
                 {
-                    (ClusterView drained, _) = await ClusterWatch.UntilAsync(
+                    (SurveyView drained, _) = await ClusterWatch.UntilAsync(
                         context, $"has leaders on node {id}",
                         (view, _) => MovableLeaders(view, id).Count == 0, (view, _) => DescribeRemaining(view, id), ct);
                     string[] stuck = [.. drained.Partitions.Where(p => p.LeaderNodeId == id).Select(p => p.Name)];
@@ -108,10 +108,10 @@ internal static class ClusterLeaderCommands
     }
 
     /// <summary>Returns the partitions that a node leads and that have another replica to take over.</summary>
-    internal static IReadOnlyList<PartitionView> MovableLeaders(ClusterView view, int node) =>
+    internal static IReadOnlyList<PartitionView> MovableLeaders(SurveyView view, int node) =>
         [.. view.Partitions.Where(p => p.LeaderNodeId == node && p.ReplicaNodeIds.Count > 1)];
 
-    private static string DescribeRemaining(ClusterView view, int node)
+    private static string DescribeRemaining(SurveyView view, int node)
     {
         string[] led = [.. MovableLeaders(view, node).Select(p => p.Name)];
         return $"node {node} still leads {HumanSize.Counted(led.Length, "partition")}: {ClusterHealth.Names(led)}";

@@ -18,7 +18,7 @@ internal static class ClusterListCommands
             + "admitted (added, but never started).",
         Run = async (context, ct) =>
         {
-            ClusterView view = await ClusterQuery.RunAsync(context, topic: null, ct);
+            SurveyView view = await ClusterQuery.RunAsync(context, topic: null, ct);
             context.Output.List("nodes", view.Nodes.Select(ClusterRecords.Node));
             return ExitCode.Ok;
         },
@@ -44,7 +44,7 @@ internal static class ClusterListCommands
             Run = async (context, ct) =>
             {
                 string? name = context.Arguments.GetValue(topic);
-                ClusterView view = await ClusterQuery.RunAsync(context, name, ct);
+                SurveyView view = await ClusterQuery.RunAsync(context, name, ct);
                 if (view.ClusterId.Length == 0)
                 {
                     throw new Client.ServerUnreachableException("no node that responds has joined its cluster yet; try again");

@@ -5,7 +5,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Cli;
 
 /// <summary>Prints the cluster's state and returns the exit code. <paramref name="at"/> is the poll time, set only in watch mode.</summary>
-internal delegate ExitCode ShowCluster(ClusterView view, ClusterHealth health, string? at);
+internal delegate ExitCode ShowCluster(SurveyView view, ClusterHealth health, string? at);
 
 /// <summary>Shows a cluster once, until it is healthy, or continuously: <c>--watch</c> and <c>--wait-healthy</c>.</summary>
 internal sealed class ClusterWatch
@@ -37,11 +37,11 @@ internal sealed class ClusterWatch
 
         if (!isWaiting)
         {
-            ClusterView view = await ClusterQuery.RunAsync(context, topic: null, ct);
+            SurveyView view = await ClusterQuery.RunAsync(context, topic: null, ct);
             return show(view, ClusterHealth.Of(view), null);
         }
 
-        (ClusterView healthy, ClusterHealth health) =
+        (SurveyView healthy, ClusterHealth health) =
             await UntilAsync(context, "is not healthy", (_, h) => h.AllowsRollingRestart, (_, h) => h.Summary, ct);
         show(healthy, health, null);
         return ExitCode.Ok;
@@ -55,11 +55,11 @@ internal sealed class ClusterWatch
     /// <param name="ct">Cancels the wait.</param>
     /// <param name="check">Called repeatedly; throws when waiting is pointless.</param>
     /// <exception cref="CliException">With <see cref="ExitCode.Timeout"/>: the condition did not hold in time.</exception>
-    public static async Task<(ClusterView View, ClusterHealth Health)> UntilAsync(
+    public static async Task<(SurveyView View, ClusterHealth Health)> UntilAsync(
         CommandContext context,
         string what,
-        Func<ClusterView, ClusterHealth, bool> isDone,
-        Func<ClusterView, ClusterHealth, string> describe,
+        Func<SurveyView, ClusterHealth, bool> isDone,
+        Func<SurveyView, ClusterHealth, string> describe,
         CancellationToken ct,
         Action? check = null)
     {
@@ -72,7 +72,7 @@ internal sealed class ClusterWatch
         {
             try
             {
-                ClusterView view = await QueryAsync(context, check, ct);
+                SurveyView view = await QueryAsync(context, check, ct);
                 var health = ClusterHealth.Of(view);
                 if (isDone(view, health))
                 {
@@ -96,11 +96,11 @@ internal sealed class ClusterWatch
     }
 
     /// <summary>Queries the cluster and keeps running the check meanwhile, because the query is slow if no node responds.</summary>
-    private static async Task<ClusterView> QueryAsync(CommandContext context, Action? check, CancellationToken ct)
+    private static async Task<SurveyView> QueryAsync(CommandContext context, Action? check, CancellationToken ct)
     {
         check?.Invoke();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        Task<ClusterView> query = ClusterQuery.RunAsync(context, topic: null, stop.Token);
+        Task<SurveyView> query = ClusterQuery.RunAsync(context, topic: null, stop.Token);
         try
         {
             while (check is not null && await Task.WhenAny(query, Task.Delay(WaitInterval, context.Host.Time)) != query)
@@ -118,19 +118,19 @@ internal sealed class ClusterWatch
 
     private static Task<ExitCode> WatchAsync(CommandContext context, ShowCluster show, CancellationToken ct)
     {
-        ClusterView? last = null;
+        SurveyView? last = null;
         return WatchLoop.RunAsync(context, PollAsync, ct);
 
         async Task<(string Shape, Func<string, Task> Show)> PollAsync(CancellationToken cancellation)
         {
-            ClusterView view = last = await ClusterQuery.RunAsync(context, topic: null, cancellation, last);
+            SurveyView view = last = await ClusterQuery.RunAsync(context, topic: null, cancellation, last);
             var health = ClusterHealth.Of(view);
             return (Fingerprint(view, health), at => Task.FromResult(show(view, health, at)));
         }
     }
 
     /// <summary>The state whose changes trigger new output. It excludes how long a node has been down, and replica lag.</summary>
-    private static string Fingerprint(ClusterView view, ClusterHealth health) => string.Join(
+    private static string Fingerprint(SurveyView view, ClusterHealth health) => string.Join(
         '\n',
         view.Nodes.Select(n => $"{n.NodeId} {n.Presence} {n.Description.IsDraining} {n.LeaderCount} {n.HasJoined}")
             .Concat(view.Partitions.Where(p => p.IsLeaderless || p.IsUnderReplicated || p.QuarantinedOn.Count > 0 || p.Claims.Count > 1)

@@ -113,8 +113,8 @@ internal static class DevUpCommand
     /// <summary>
     /// Whether all nodes have joined and all partitions are in sync. Unlike the health check, ignores a nearly full disk.
     /// </summary>
-    internal static bool IsReady(ClusterView view, int nodes) =>
-        view.IsFormed && view.Nodes.Count == nodes && view.Nodes.All(n => n is { Presence: NodePresence.Online, HasJoined: true })
+    internal static bool IsReady(SurveyView view, int nodes) =>
+        view.IsFormed && view.Nodes.Count == nodes && view.Nodes.All(n => n is { Presence: NodeContact.Online, HasJoined: true })
         && view.ControllerNodeId != 0 && view.Partitions.All(p => !p.IsLeaderless && !p.IsUnderReplicated);
 
     private static void RequireRunning(string root, DevState state)

@@ -54,7 +54,7 @@ internal static class SafeToStopCommand
 
     private static async Task<Verdict> CheckAsync(CommandContext context, int node, CancellationToken ct)
     {
-        ClusterView view = await ClusterQuery.RunAsync(context, topic: null, ct);
+        SurveyView view = await ClusterQuery.RunAsync(context, topic: null, ct);
         if (view.Nodes.All(known => known.NodeId != node))
         {
             throw new CliException(ExitCode.NotFound, $"there is no node {node}", "list the nodes with: logbroker cluster nodes");
@@ -73,7 +73,7 @@ internal static class SafeToStopCommand
         // A node that does not respond to this client counts as down once one peer cannot reach it: other peers may notice later.
         HashSet<int> running = [.. view.Nodes
             // An "unreachable" node does not respond to this client, but its peers can still reach it.
-            .Where(n => n.Status is not null || n is { Presence: NodePresence.Unreachable, UnreachableFrom.Count: 0 })
+            .Where(n => n.Status is not null || n is { Presence: NodeContact.Unreachable, UnreachableFrom.Count: 0 })
                 .Select(n => n.NodeId)];
         var risks =
             from partition in view.Partitions
@@ -86,7 +86,7 @@ internal static class SafeToStopCommand
             [.. risks], view.Partitions.Count(p => p.ReplicaNodeIds.Count < StopRisk.ReplicasMin && p.ReplicaNodeIds.Contains(node)));
     }
 
-    private static async Task<IReadOnlyList<PartitionMove>> ListMovesAsync(CommandContext context, ClusterView view, CancellationToken ct)
+    private static async Task<IReadOnlyList<PartitionMove>> ListMovesAsync(CommandContext context, SurveyView view, CancellationToken ct)
     {
         await using LogBrokerClient client = context.CreateClient();
         try

@@ -12,7 +12,7 @@ internal sealed class JsonOutputWriter(Stream stdout) : OutputWriter
 
     public override void Single(OutputRecord record)
     {
-        JsonValues.Write(_json, record);
+        OutputJson.Write(_json, record);
         End();
     }
 
@@ -24,7 +24,7 @@ internal sealed class JsonOutputWriter(Stream stdout) : OutputWriter
 
     public override void Item(OutputRecord record)
     {
-        JsonValues.Write(_json, record);
+        OutputJson.Write(_json, record);
         if (_json.BytesPending > 32 * 1024)
         {
             _json.Flush();
@@ -60,7 +60,7 @@ internal sealed class JsonlOutputWriter(Stream stdout) : OutputWriter
 
     public override void Item(OutputRecord record)
     {
-        JsonValues.Write(_json, record);
+        OutputJson.Write(_json, record);
         _json.Flush();
         _json.Reset();
         stdout.WriteByte((byte)'\n');

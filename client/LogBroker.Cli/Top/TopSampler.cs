@@ -45,7 +45,7 @@ internal sealed class TopSampler : IAsyncDisposable
             ListAsync(() => GroupsAsync(ct)),
             ListAsync(async () =>
             {
-                ClusterView view = await ClusterSurvey.RunAsync(_client, _client, topic: null, ct);
+                SurveyView view = await NodeSurvey.RunAsync(_client, _client, topic: null, ct);
                 health = ClusterHealth.Of(view);
                 return [.. view.Nodes.Select(Node)];
             }));

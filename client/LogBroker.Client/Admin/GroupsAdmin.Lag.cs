@@ -100,7 +100,7 @@ public sealed partial class GroupsAdmin
         try
         {
             IReadOnlyList<ListedOffset?> listed = requests.Length == 0 ? [] :
-                await new OffsetLookup(_calls, _metadata) { WithAge = true }.ListKnownAsync(requests, cancellation).ConfigureAwait(false);
+                await new OffsetFinder(_calls, _metadata) { WithAge = true }.ListKnownAsync(requests, cancellation).ConfigureAwait(false);
             return requests.Zip(listed).Where(static l => l.Second is not null).ToDictionary(static l => l.First, static l => l.Second!);
         }
         catch (OperationCanceledException)

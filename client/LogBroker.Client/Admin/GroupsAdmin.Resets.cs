@@ -207,7 +207,7 @@ public sealed partial class GroupsAdmin
 
     private Task<IReadOnlyList<ListedOffset>> ListOffsetsAsync(
         string topic, Position position, IReadOnlyCollection<int>? partitions, CancellationToken cancellation) =>
-        new OffsetLookup(_calls, _metadata).ListAsync(topic, position, partitions, cancellation);
+        new OffsetFinder(_calls, _metadata).ListAsync(topic, position, partitions, cancellation);
 
     private static LogBrokerException OutOfRange(string topic, int partition, long offset, long start, long end) => new(
         ErrorCode.OffsetOutOfRange, $"offset {offset} is not in {topic}/{partition}, which has {start} to {end}")

@@ -14,13 +14,13 @@ public sealed partial class GroupsAdmin
 {
     private readonly BrokerCalls _calls;
     private readonly MetadataCache _metadata;
-    private readonly GroupListing _listing;
+    private readonly GroupLister _listing;
 
     internal GroupsAdmin(BrokerCalls calls, MetadataCache metadata)
     {
         _calls = calls;
         _metadata = metadata;
-        _listing = new GroupListing(calls);
+        _listing = new GroupLister(calls);
     }
 
     /// <summary>Lists all groups, ordered by id. Groups whose coordinator does not respond are missing.</summary>
@@ -85,7 +85,7 @@ public sealed partial class GroupsAdmin
         {
             FetchCommittedResponse reply = await CallAsync(
                 group, GroupMethods.FetchCommitted, new FetchCommittedRequest { Group = group }, cancellation).ConfigureAwait(false);
-            var lookup = new OffsetLookup(_calls, _metadata);
+            var lookup = new OffsetFinder(_calls, _metadata);
             CommittedOffset[] offsets = await CommittedPositions.ResolveAsync(reply.Offsets, lookup, cancellation).ConfigureAwait(false);
             return
             [
@@ -144,7 +144,7 @@ public sealed partial class GroupsAdmin
         TopicPartition[][] existing = await Task.WhenAll(partitions
             .GroupBy(static p => p.Topic, static p => p.Id, StringComparer.Ordinal)
             .Select(t => ExistingAsync(t.Key, [.. t.Distinct()], cancellation))).ConfigureAwait(false);
-        IReadOnlyList<ListedOffset?> listed = await new OffsetLookup(_calls, _metadata).ListKnownAsync(
+        IReadOnlyList<ListedOffset?> listed = await new OffsetFinder(_calls, _metadata).ListKnownAsync(
             [.. existing.SelectMany(static t => t).Select(p => (p, position))], cancellation).ConfigureAwait(false);
         return listed.OfType<ListedOffset>().ToDictionary(static o => new TopicPartition(o.Topic, o.Partition));
     }

@@ -239,7 +239,7 @@ public sealed class TopicsAdmin
         p.Detail)
     {
         ArchivedBytes = p.ArchivedBytes,
-        Gaps = OffsetLookup.GapsOf(p.Gaps),
+        Gaps = OffsetFinder.GapsOf(p.Gaps),
         LocalStartOffset = p.LocalStartOffset,
     };
 }

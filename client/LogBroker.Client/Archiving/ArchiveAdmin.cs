@@ -155,7 +155,7 @@ public sealed class ArchiveAdmin
             if (attempt > 1 || _metadata.LeaderOf(request.Topic, request.Partition) is null)
             {
                 TopicMetadata topic = await _metadata.RefreshAsync(request.Topic, cancellation, attempt > 1).ConfigureAwait(false);
-                OffsetLookup.CheckPartition(topic, request.Partition);
+                OffsetFinder.CheckPartition(topic, request.Partition);
             }
 
             return _metadata.LeaderOf(request.Topic, request.Partition)?.Server

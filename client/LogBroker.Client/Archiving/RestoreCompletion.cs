@@ -69,7 +69,7 @@ internal sealed class RestoreCompletion(BrokerCalls calls, MetadataCache metadat
         ArchiveStatus status = await archive.GetStatusAsync(cancellation).ConfigureAwait(false);
         var loading = status.Partitions.Where(static p => p.Kind == ArchiveKind.Restoring)
             .Select(static p => new TopicPartition(p.Topic, p.Partition)).ToHashSet();
-        IReadOnlyList<ListedOffset?> ends = await new OffsetLookup(calls, metadata)
+        IReadOnlyList<ListedOffset?> ends = await new OffsetFinder(calls, metadata)
             .ListKnownAsync([.. pending.Keys.Except(loading).Select(static p => (p, Position.End))], cancellation).ConfigureAwait(false);
         foreach (ListedOffset end in ends.OfType<ListedOffset>())
         {

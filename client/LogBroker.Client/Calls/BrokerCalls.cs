@@ -19,7 +19,7 @@ internal sealed class BrokerCalls : IDisposable
     {
         _options = options;
         _retry = new RetryPolicy(options);
-        _log = new GuardedLog(options.LoggerFactory.CreateLogger(Telemetry.Name));
+        _log = new GuardedLog(options.LoggerFactory.CreateLogger(SdkTelemetry.Name));
         Servers = new KnownServers(ServerList.Parse(options.Servers), options.TimeProvider);
         Channels = new ChannelPool(options, _log);
     }

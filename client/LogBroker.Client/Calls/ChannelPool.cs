@@ -37,7 +37,7 @@ internal sealed class ChannelPool : IDisposable
     {
         _route = options.Route;
         _allowsDirect = options.DirectConnections;
-        TlsFiles? tls = options.Tls is null ? null : new TlsFiles(options.Tls);
+        ClientTlsFiles? tls = options.Tls is null ? null : new ClientTlsFiles(options.Tls);
         _options = new GrpcChannelOptions
         {
             ReceiveBytesMax = Limits.FetchBytesMax + Limits.RequestBytesMax,

@@ -105,7 +105,7 @@ public sealed record LogBrokerClientOptions
         ArgumentNullException.ThrowIfNull(TimeProvider);
         if (Tls is not null)
         {
-            _ = new TlsFiles(Tls);
+            _ = new ClientTlsFiles(Tls);
         }
         else if (Credentials is not null && !SaslPlaintext)
         {

@@ -24,7 +24,7 @@ internal sealed class RecordsDeletion(
         TopicMetadata known = await metadata.GetAsync(topic, cancellation).ConfigureAwait(false);
         foreach (int partition in beforeOffsets.Keys)
         {
-            OffsetLookup.CheckPartition(known, partition);
+            OffsetFinder.CheckPartition(known, partition);
         }
 
         for (int attempt = 1; ; attempt++)
@@ -35,7 +35,7 @@ internal sealed class RecordsDeletion(
                 return _done;
             }
 
-            await OffsetLookup.WaitOrThrowAsync(calls, failure, begin, attempt, cancellation).ConfigureAwait(false);
+            await OffsetFinder.WaitOrThrowAsync(calls, failure, begin, attempt, cancellation).ConfigureAwait(false);
             await metadata.RefreshAsync(topic, cancellation, useOtherServer: true).ConfigureAwait(false);
         }
     }

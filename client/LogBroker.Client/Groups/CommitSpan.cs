@@ -22,7 +22,7 @@ internal sealed class CommitSpan : IDisposable
     public static CommitSpan Start(BrokerCalls calls, string group, int partitions)
     {
         var commit = new CommitSpan(calls, group);
-        Telemetry.Report(calls.Log, (Commit: commit, Partitions: partitions), static s => s.Commit.Begin(s.Partitions));
+        SdkTelemetry.Report(calls.Log, (Commit: commit, Partitions: partitions), static s => s.Commit.Begin(s.Partitions));
         return commit;
     }
 
@@ -35,30 +35,30 @@ internal sealed class CommitSpan : IDisposable
 
     public void Dispose()
     {
-        Telemetry.Report(_calls.Log, this, static c => c._span?.Dispose());
-        Telemetry.Report(_calls.Log, this, static c => c.Measure());
+        SdkTelemetry.Report(_calls.Log, this, static c => c._span?.Dispose());
+        SdkTelemetry.Report(_calls.Log, this, static c => c.Measure());
     }
 
     private void Begin(int partitions)
     {
-        if (!Telemetry.Source.HasListeners())
+        if (!SdkTelemetry.Source.HasListeners())
         {
             return;
         }
 
-        _span = Telemetry.Source.StartActivity(
-            ActivityKind.Client, tags: Telemetry.GroupTags("commit", "settle", _group), name: "commit " + _group);
+        _span = SdkTelemetry.Source.StartActivity(
+            ActivityKind.Client, tags: SdkTelemetry.GroupTags("commit", "settle", _group), name: "commit " + _group);
         _span?.SetTag("messaging.client.id", _calls.Options.ClientId);
         _span?.SetTag("messaging.batch.message_count", partitions);
     }
 
     private void Measure()
     {
-        if (Telemetry.OperationSeconds.Enabled)
+        if (SdkTelemetry.OperationSeconds.Enabled)
         {
-            Telemetry.OperationSeconds.Record(
+            SdkTelemetry.OperationSeconds.Record(
                 _calls.Options.TimeProvider.GetElapsedTime(_begin).TotalSeconds,
-                Telemetry.GroupTags("commit", "settle", _group, _error));
+                SdkTelemetry.GroupTags("commit", "settle", _group, _error));
         }
     }
 }

@@ -18,7 +18,7 @@ internal static class CommittedPositions
 
     /// <summary>The usable commits, with each logical offset replaced by the offset that it means now.</summary>
     public static async Task<CommittedOffset[]> ResolveAsync(
-        IEnumerable<CommittedOffset> commits, OffsetLookup lookup, CancellationToken cancellation)
+        IEnumerable<CommittedOffset> commits, OffsetFinder lookup, CancellationToken cancellation)
     {
         CommittedOffset[] usable = [.. commits.Where(IsUsable)];
         foreach (IGrouping<(string Topic, long Offset), CommittedOffset> same in

@@ -147,7 +147,7 @@ public sealed class Consumer : IAsyncDisposable
         if (position.Kind != PositionKind.Offset)
         {
             await _core.Metadata.GetAsync(partition.Topic, cancellationToken).ConfigureAwait(false);
-            IReadOnlyList<ListedOffset> listed = await new OffsetLookup(_core.Calls, _core.Metadata) { Isolation = Options.Read.Isolation }
+            IReadOnlyList<ListedOffset> listed = await new OffsetFinder(_core.Calls, _core.Metadata) { Isolation = Options.Read.Isolation }
                 .ListAsync([(partition, position)], cancellationToken).ConfigureAwait(false);
             offset = listed[0].Offset;
         }

@@ -22,7 +22,7 @@ internal sealed class ConsumerCore
     private readonly CancellationTokenSource _stop = new();
     private readonly RecordPump _pump;
     private readonly Lock _lock = new();
-    private Membership? _membership;
+    private GroupSession? _membership;
     private CancellationTokenSource? _membershipStop;
     private Task _running = Task.CompletedTask;
     private Task _committing = Task.CompletedTask;
@@ -79,7 +79,7 @@ internal sealed class ConsumerCore
     public bool HasJoined { get; set; }
 
     /// <summary>Null until the first request for records.</summary>
-    public Membership? Membership => Volatile.Read(ref _membership);
+    public GroupSession? Membership => Volatile.Read(ref _membership);
 
     /// <summary>Fires when the consumer is disposed of.</summary>
     public CancellationToken Stopping => _stop.Token;
@@ -178,7 +178,7 @@ internal sealed class ConsumerCore
     }
 
     /// <summary>Like <see cref="Fail(Exception)"/>, and ends the membership. Does nothing if that membership has already ended.</summary>
-    public void Fail(Exception why, Membership ended)
+    public void Fail(Exception why, GroupSession ended)
     {
         lock (_lock)
         {
@@ -245,7 +245,7 @@ internal sealed class ConsumerCore
     private void Start()
     {
         var stop = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
-        var membership = new Membership(this);
+        var membership = new GroupSession(this);
         _membershipStop = stop;
         Volatile.Write(ref _membership, membership);
         Volatile.Write(
@@ -277,7 +277,7 @@ internal sealed class ConsumerCore
         return stop;
     }
 
-    private void LeaveIdle(Membership membership)
+    private void LeaveIdle(GroupSession membership)
     {
         lock (_lock)
         {
@@ -294,7 +294,7 @@ internal sealed class ConsumerCore
         }
     }
 
-    private async Task LeaveIdleAsync(Membership membership, CancellationTokenSource stop, Task ended)
+    private async Task LeaveIdleAsync(GroupSession membership, CancellationTokenSource stop, Task ended)
     {
         LogEvents.PollIntervalExceeded(Calls.Log, Options.GroupId, Options.MaxPollInterval);
 
@@ -317,7 +317,7 @@ internal sealed class ConsumerCore
     private async Task CloseOnceAsync()
     {
         await Task.Yield();
-        Membership? membership = _membership;
+        GroupSession? membership = _membership;
         if (membership is not null)
         {
             await membership.Rebalancer.RevokeAllAsync(CloseCallbackTimeout, CloseCommitTimeout, CancellationToken.None)

@@ -186,7 +186,7 @@ internal sealed class OffsetCommitter(ConsumerCore core)
                 () =>
                 {
                     // Read the epoch first. An epoch newer than the ownership check would let stale offsets pass.
-                    Membership? membership = core.Membership;
+                    GroupSession? membership = core.Membership;
                     int epoch = membership?.Epoch ?? 0;
                     sent = core.Partitions.StillHeld(commits);
                     return sent.Length > 0 ? Request(membership, epoch, sent) : throw RevokedError(commits[0].Held.Id);
@@ -239,7 +239,7 @@ internal sealed class OffsetCommitter(ConsumerCore core)
     }
 
     /// <summary>Builds a commit request. The caller must read the member epoch before it checks that it owns the partitions.</summary>
-    public CommitOffsetsRequest Request(Membership? membership, int epoch, PendingCommit[] pending)
+    public CommitOffsetsRequest Request(GroupSession? membership, int epoch, PendingCommit[] pending)
     {
         var request = new CommitOffsetsRequest
         {

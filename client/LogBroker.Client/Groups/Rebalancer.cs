@@ -189,10 +189,10 @@ internal sealed partial class Rebalancer
 
     private void CountRebalance()
     {
-        if (Telemetry.Rebalances.Enabled)
+        if (SdkTelemetry.Rebalances.Enabled)
         {
-            Telemetry.Report(_core.Calls.Log, _core.Options.GroupId, static group => Telemetry.Rebalances.Add(
-                1, Telemetry.GroupTags("rebalance", "receive", group)));
+            SdkTelemetry.Report(_core.Calls.Log, _core.Options.GroupId, static group => SdkTelemetry.Rebalances.Add(
+                1, SdkTelemetry.GroupTags("rebalance", "receive", group)));
         }
     }
 

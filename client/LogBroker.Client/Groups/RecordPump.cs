@@ -16,7 +16,7 @@ internal sealed class RecordPump(ConsumerCore core)
     private bool _isPutBack;
 
     /// <summary>A failure that was taken from the queue and waits for the next poll.</summary>
-    private FetchedItem? _deferredFailure;
+    private PrefetchedItem? _deferredFailure;
 
     public ConsumedRecord Current => _iterator.Current;
 
@@ -165,7 +165,7 @@ internal sealed class RecordPump(ConsumerCore core)
 
     private bool TryTakePart(bool forBatch)
     {
-        while (!EndsBatch && TryTakeItem(out FetchedItem item))
+        while (!EndsBatch && TryTakeItem(out PrefetchedItem item))
         {
             if (item.Cursor is null)
             {
@@ -221,7 +221,7 @@ internal sealed class RecordPump(ConsumerCore core)
         return false;
     }
 
-    private bool TryTakeItem(out FetchedItem item)
+    private bool TryTakeItem(out PrefetchedItem item)
     {
         if (_deferredFailure is { } kept)
         {
@@ -240,12 +240,12 @@ internal sealed class RecordPump(ConsumerCore core)
         FetchedPart part = _iterator.End();
         if (_delivered > 0)
         {
-            if (Telemetry.ConsumedMessages.Enabled)
+            if (SdkTelemetry.ConsumedMessages.Enabled)
             {
-                TagList tags = Telemetry.GroupTags(
+                TagList tags = SdkTelemetry.GroupTags(
                     "receive", "receive", core.Options.GroupId, cursor.Topic, cursor.Partition, part.Server);
-                Telemetry.Report(
-                    core.Calls.Log, (Count: _delivered, Tags: tags), static s => Telemetry.ConsumedMessages.Add(s.Count, s.Tags));
+                SdkTelemetry.Report(
+                    core.Calls.Log, (Count: _delivered, Tags: tags), static s => SdkTelemetry.ConsumedMessages.Add(s.Count, s.Tags));
             }
 
             _delivered = 0;

@@ -128,7 +128,7 @@ internal sealed class StartPositionResolver(ConsumerCore core)
         if (last >= known.Partitions.Count)
         {
             known = await core.Metadata.RefreshAsync(known.Name, stop, useOtherServer: true).ConfigureAwait(false);
-            OffsetLookup.CheckPartition(known, last);
+            OffsetFinder.CheckPartition(known, last);
         }
 
         foreach (HeldPartition held in open)
@@ -194,7 +194,7 @@ internal sealed class StartPositionResolver(ConsumerCore core)
 
         Position reset = core.Options.AutoOffsetReset == AutoOffsetReset.Latest ? Position.End : Position.Start;
         Position StartOf(TopicPartition id) => committed.TryGetValue(id, out long logical) ? CommittedPositions.OfLogical(logical) : reset;
-        IReadOnlyList<ListedOffset> listed = await new OffsetLookup(core.Calls, core.Metadata) { Isolation = core.Options.Read.Isolation }
+        IReadOnlyList<ListedOffset> listed = await new OffsetFinder(core.Calls, core.Metadata) { Isolation = core.Options.Read.Isolation }
             .ListAsync([.. fresh.Select(h => (h.Id, StartOf(h.Id)))], cancellation).ConfigureAwait(false);
         for (int i = 0; i < fresh.Count; i++)
         {

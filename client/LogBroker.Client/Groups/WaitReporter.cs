@@ -7,7 +7,7 @@ namespace LogBroker.Client;
 /// Logs why a member gets no records, once for each cause. It describes the group only while the member lacks partitions, and less often
 /// the longer that lasts.
 /// </summary>
-internal sealed class WaitReporter(ConsumerCore core, Membership membership)
+internal sealed class WaitReporter(ConsumerCore core, GroupSession membership)
 {
     private const int TicksBetweenRequestsMax = 64;
 

@@ -97,8 +97,8 @@ public sealed record DeadLetter(
     }
 
     /// <summary>Adds it to the metric of dead letters.</summary>
-    internal void Count(BrokerCalls calls) => Telemetry.Report(calls.Log, this, static l => Telemetry.DeadLetters.Add(
-        1, Telemetry.GroupTags("process", "process", l.Group, l.Topic, l.Partition, null, l.ErrorType)));
+    internal void Count(BrokerCalls calls) => SdkTelemetry.Report(calls.Log, this, static l => SdkTelemetry.DeadLetters.Add(
+        1, SdkTelemetry.GroupTags("process", "process", l.Group, l.Topic, l.Partition, null, l.ErrorType)));
 
     /// <summary>Leaves out the headers that dead-lettering has added.</summary>
     internal static IEnumerable<RecordHeader> OriginalHeaders(IReadOnlyList<RecordHeader> headers) => headers.Where(

@@ -20,13 +20,13 @@ internal sealed class ProcessSpan
     /// <summary>Returns null if there is no listener.</summary>
     public static ProcessSpan? Start(BrokerCalls calls, string group, in ConsumedRecord record, int attempt)
     {
-        if (!Telemetry.Source.HasListeners() && !Telemetry.ProcessSeconds.Enabled)
+        if (!SdkTelemetry.Source.HasListeners() && !SdkTelemetry.ProcessSeconds.Enabled)
         {
             return null;
         }
 
-        var process = new ProcessSpan(calls, Telemetry.GroupTags("process", "process", group, record.Topic, record.Partition, null));
-        Telemetry.Report(calls.Log, (Process: process, Record: record, Attempt: attempt), static s => s.Process.Begin(s.Record, s.Attempt));
+        var process = new ProcessSpan(calls, SdkTelemetry.GroupTags("process", "process", group, record.Topic, record.Partition, null));
+        SdkTelemetry.Report(calls.Log, (Process: process, Record: record, Attempt: attempt), static s => s.Process.Begin(s.Record, s.Attempt));
         return process;
     }
 
@@ -39,14 +39,14 @@ internal sealed class ProcessSpan
             _span?.SetTag("error.type", type).SetStatus(ActivityStatusCode.Error, error.Message);
         }
 
-        Telemetry.Report(_calls.Log, this, static p => p._span?.Dispose());
-        Telemetry.Report(_calls.Log, this, static p => Telemetry.ProcessSeconds.Record(
+        SdkTelemetry.Report(_calls.Log, this, static p => p._span?.Dispose());
+        SdkTelemetry.Report(_calls.Log, this, static p => SdkTelemetry.ProcessSeconds.Record(
             p._calls.Options.TimeProvider.GetElapsedTime(p._begin).TotalSeconds, p._tags));
     }
 
     private void Begin(in ConsumedRecord record, int attempt)
     {
-        _span = Telemetry.Source.StartActivity("process " + record.Topic, ActivityKind.Consumer, TraceHeaders.Read(record.Headers), _tags);
+        _span = SdkTelemetry.Source.StartActivity("process " + record.Topic, ActivityKind.Consumer, TraceHeaders.Read(record.Headers), _tags);
         _span?.SetTag("messaging.client.id", _calls.Options.ClientId)
             .SetTag("messaging.logbroker.offset", record.Offset)
             .SetTag("messaging.logbroker.attempt", attempt);

@@ -14,7 +14,7 @@ internal sealed class ImportStream
 {
     private readonly Channel<PendingImport> _queue = Channel.CreateUnbounded<PendingImport>(new() { SingleReader = true });
     private readonly ConcurrentDictionary<ulong, PendingImport> _sent = [];
-    private readonly AsyncDuplexStreamingCall<ProduceOut, ProduceIn> _call;
+    private readonly AsyncDuplexStreamingCall<ProduceSend, ProduceReply> _call;
     private readonly string _server;
     private readonly Task _running;
 
@@ -47,7 +47,7 @@ internal sealed class ImportStream
         try
         {
             // A failed write needs no handling, because the read side reports why the call failed.
-            var open = new ProduceOut(new ProduceRequest { Open = new() { ClientId = clientId } }, default, default);
+            var open = new ProduceSend(new ProduceRequest { Open = new() { ClientId = clientId } }, default, default);
             await _call.RequestStream.WriteAsync(open).AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (await _call.ResponseStream.MoveNext().ConfigureAwait(false))
             {
@@ -108,7 +108,7 @@ internal sealed class ImportStream
                 try
                 {
                     _sent[++id] = import;
-                    var message = new ProduceOut(null, import.Head with { CorrelationId = id }, import.Batches);
+                    var message = new ProduceSend(null, import.Head with { CorrelationId = id }, import.Batches);
                     await _call.RequestStream.WriteAsync(message, WriteHint.Buffer).ConfigureAwait(false);
                 }
                 finally

@@ -111,7 +111,7 @@ public sealed class MirrorsAdmin
             if (attempt > 1 || _metadata.LeaderOf(partition.Topic, partition.Partition) is null)
             {
                 TopicMetadata topic = await _metadata.RefreshAsync(partition.Topic, cancellationToken, attempt > 1).ConfigureAwait(false);
-                OffsetLookup.CheckPartition(topic, partition.Partition);
+                OffsetFinder.CheckPartition(topic, partition.Partition);
             }
 
             try
@@ -125,7 +125,7 @@ public sealed class MirrorsAdmin
             }
             catch (LogBrokerException e) when (e.IsRetriable)
             {
-                await OffsetLookup.WaitOrThrowAsync(_calls, e, begin, attempt, cancellationToken).ConfigureAwait(false);
+                await OffsetFinder.WaitOrThrowAsync(_calls, e, begin, attempt, cancellationToken).ConfigureAwait(false);
             }
         }
     }

@@ -12,7 +12,7 @@ internal sealed class BatchFailures(ProducerCore core, string topic, int partiti
     /// <param name="batch">The batch.</param>
     /// <param name="lastError">The error that it got, or null.</param>
     /// <param name="blocker">What kept it from being written.</param>
-    public LogBrokerException NotWrittenInTime(ProducerBatch batch, LogBrokerException? lastError, string blocker)
+    public LogBrokerException NotWrittenInTime(OutgoingBatch batch, LogBrokerException? lastError, string blocker)
     {
         bool wasSent = batch.SentAt != 0;
         bool isLate = core.Now() - batch.Owner.TimeoutStart(batch) >= core.DeliveryTicks;
@@ -30,7 +30,7 @@ internal sealed class BatchFailures(ProducerCore core, string topic, int partiti
         }
     }
 
-    public OutcomeUnknownException OutcomeUnknown(ProducerBatch batch, LogBrokerException? cause) => new(
+    public OutcomeUnknownException OutcomeUnknown(OutgoingBatch batch, LogBrokerException? cause) => new(
         $"{batch.Records} records for {topic}/{partition} may or may not have been written"
             + (cause is null ? string.Empty : ": " + MessageWithServer(cause)),
         cause)
@@ -44,10 +44,10 @@ internal sealed class BatchFailures(ProducerCore core, string topic, int partiti
     };
 
     /// <summary>The exception for a rejected batch. If an earlier attempt may have written it, the outcome is unknown.</summary>
-    public LogBrokerException RejectedOrUnknown(ProducerBatch batch, LogBrokerException error) =>
+    public LogBrokerException RejectedOrUnknown(OutgoingBatch batch, LogBrokerException error) =>
         batch.MayBeWritten ? OutcomeUnknown(batch, error) : Rejected(batch, error);
 
-    public LogBrokerException Rejected(ProducerBatch batch, LogBrokerException error) =>
+    public LogBrokerException Rejected(OutgoingBatch batch, LogBrokerException error) =>
         NotWritten(batch, error.Reason, error.Message, error);
 
     /// <summary>The failure's message with its server, because a broker's own errors do not name the broker.</summary>
@@ -56,7 +56,7 @@ internal sealed class BatchFailures(ProducerCore core, string topic, int partiti
             ? $"{server}: {failure.Message}"
             : failure.Message;
 
-    private LogBrokerException NotWritten(ProducerBatch batch, ErrorCode reason, string message, LogBrokerException? cause)
+    private LogBrokerException NotWritten(OutgoingBatch batch, ErrorCode reason, string message, LogBrokerException? cause)
     {
         int attempts = Math.Max(1, batch.Attempts);
         TimeSpan elapsed = core.Elapsed(batch.SubmittedAt);

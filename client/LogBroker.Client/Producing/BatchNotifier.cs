@@ -8,20 +8,20 @@ namespace LogBroker.Client;
 /// </summary>
 internal sealed class BatchNotifier(ProducerCore core, Lock gate)
 {
-    private readonly Queue<ProducerBatch> _order = new();
+    private readonly Queue<OutgoingBatch> _order = new();
     private bool _isNotifying;
 
     public bool IsEmpty => _order.Count == 0;
 
     /// <summary>The newest batch, or null.</summary>
-    public ProducerBatch? Last => _order.LastOrDefault();
+    public OutgoingBatch? Last => _order.LastOrDefault();
 
-    public Queue<ProducerBatch>.Enumerator GetEnumerator() => _order.GetEnumerator();
+    public Queue<OutgoingBatch>.Enumerator GetEnumerator() => _order.GetEnumerator();
 
-    public void Add(ProducerBatch batch) => _order.Enqueue(batch);
+    public void Add(OutgoingBatch batch) => _order.Enqueue(batch);
 
     /// <summary>Removes the newest batch. This takes O(n), but happens only if its first record cannot be appended.</summary>
-    public void RemoveNewest(ProducerBatch newest)
+    public void RemoveNewest(OutgoingBatch newest)
     {
         Invariant.Require(_order.Count > 0 && _order.Last() == newest);
         for (int i = _order.Count - 1; i > 0; i--)
@@ -33,12 +33,12 @@ internal sealed class BatchNotifier(ProducerCore core, Lock gate)
     }
 
     /// <summary>Replaces each split batch with its parts.</summary>
-    public void Replace(Dictionary<ProducerBatch, BatchSplit> splits)
+    public void Replace(Dictionary<OutgoingBatch, BatchSplit> splits)
     {
         for (int i = _order.Count; i > 0; i--)
         {
-            ProducerBatch batch = _order.Dequeue();
-            foreach (ProducerBatch part in splits.TryGetValue(batch, out BatchSplit? split) ? split.Parts : [batch])
+            OutgoingBatch batch = _order.Dequeue();
+            foreach (OutgoingBatch part in splits.TryGetValue(batch, out BatchSplit? split) ? split.Parts : [batch])
             {
                 _order.Enqueue(part);
             }
@@ -63,7 +63,7 @@ internal sealed class BatchNotifier(ProducerCore core, Lock gate)
 
         while (true)
         {
-            ProducerBatch? batch;
+            OutgoingBatch? batch;
             lock (gate)
             {
                 if (!_order.TryPeek(out batch) || !batch.IsCompleted)

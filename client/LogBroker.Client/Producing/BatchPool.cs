@@ -5,13 +5,13 @@ namespace LogBroker.Client;
 /// <summary>Pools batches and their buffers. Thread-safe.</summary>
 internal sealed class BatchPool(ProducerOptions options) : IDisposable
 {
-    private readonly ConcurrentQueue<ProducerBatch> _free = new();
+    private readonly ConcurrentQueue<OutgoingBatch> _free = new();
     private readonly int _freeMax = (int)Math.Clamp(options.BufferBytes / options.BatchBytes, 4, 256);
     private volatile bool _isDisposed;
 
-    public ProducerBatch Rent(int bytesMax)
+    public OutgoingBatch Rent(int bytesMax)
     {
-        if (_free.TryDequeue(out ProducerBatch? free))
+        if (_free.TryDequeue(out OutgoingBatch? free))
         {
             if (free.BytesMax == bytesMax)
             {
@@ -22,11 +22,11 @@ internal sealed class BatchPool(ProducerOptions options) : IDisposable
             free.Builder.Dispose();
         }
 
-        return new ProducerBatch(bytesMax, options);
+        return new OutgoingBatch(bytesMax, options);
     }
 
     /// <summary>Returns a batch that was never used.</summary>
-    public void Return(ProducerBatch batch)
+    public void Return(OutgoingBatch batch)
     {
         if (batch.BytesMax <= options.BatchBytes && (Compression)batch.Builder.Codec == options.Compression
             && _free.Count < _freeMax && !_isDisposed)
@@ -41,7 +41,7 @@ internal sealed class BatchPool(ProducerOptions options) : IDisposable
     }
 
     /// <summary>Drops one reference to a batch; the last one returns it to the pool.</summary>
-    public void Release(ProducerBatch batch)
+    public void Release(OutgoingBatch batch)
     {
         if (batch.DropReference())
         {
@@ -52,7 +52,7 @@ internal sealed class BatchPool(ProducerOptions options) : IDisposable
     public void Dispose()
     {
         _isDisposed = true;
-        while (_free.TryDequeue(out ProducerBatch? batch))
+        while (_free.TryDequeue(out OutgoingBatch? batch))
         {
             batch.Builder.Dispose();
         }

@@ -19,7 +19,7 @@ internal sealed class BatchReports(ProducerCore core)
     public void OnFirstSent() => Interlocked.Increment(ref _inFlight);
 
     /// <summary>Called when a batch completes, before its listeners are notified.</summary>
-    public void OnCompleted(ProducerBatch batch)
+    public void OnCompleted(OutgoingBatch batch)
     {
         if (batch.Attempts > 0)
         {
@@ -34,17 +34,17 @@ internal sealed class BatchReports(ProducerCore core)
 
         if (batch.Records > 0)
         {
-            Telemetry.Report(core.Log, (Self: this, Batch: batch), static s => s.Self.Measure(s.Batch));
+            SdkTelemetry.Report(core.Log, (Self: this, Batch: batch), static s => s.Self.Measure(s.Batch));
         }
     }
 
     /// <summary>Called when some records of a batch were rejected and the others continue without them.</summary>
-    public void OnRecordsRejected(ProducerBatch batch, int records, int unobserved, LogBrokerException failure)
+    public void OnRecordsRejected(OutgoingBatch batch, int records, int unobserved, LogBrokerException failure)
     {
         LogEvents.BatchFailed(core.Log, batch.Owner.Topic, batch.Owner.Partition, records, failure.Message);
         KeepForFlush(failure, unobserved);
-        Telemetry.Report(core.Log, (Batch: batch, Records: records, failure.Reason), static s => Telemetry.SentMessages.Add(
-            s.Records, Telemetry.Tags("send", "send", s.Batch.Owner.Topic, s.Batch.Owner.Partition, s.Batch.Server, s.Reason.ToString())));
+        SdkTelemetry.Report(core.Log, (Batch: batch, Records: records, failure.Reason), static s => SdkTelemetry.SentMessages.Add(
+            s.Records, SdkTelemetry.Tags("send", "send", s.Batch.Owner.Topic, s.Batch.Owner.Partition, s.Batch.Server, s.Reason.ToString())));
     }
 
     /// <summary>Throws if records without a delivery callback or task have failed since the last call.</summary>
@@ -106,20 +106,20 @@ internal sealed class BatchReports(ProducerCore core)
         }
     }
 
-    private void Measure(ProducerBatch batch)
+    private void Measure(OutgoingBatch batch)
     {
         string? error = batch.Failure is null ? null : batch.Failure.Reason.ToString();
-        if (Telemetry.SentMessages.Enabled || Telemetry.OperationSeconds.Enabled)
+        if (SdkTelemetry.SentMessages.Enabled || SdkTelemetry.OperationSeconds.Enabled)
         {
-            TagList tags = Telemetry.Tags("send", "send", batch.Owner.Topic, batch.Owner.Partition, batch.Server, error);
-            Telemetry.SentMessages.Add(batch.Records, tags);
+            TagList tags = SdkTelemetry.Tags("send", "send", batch.Owner.Topic, batch.Owner.Partition, batch.Server, error);
+            SdkTelemetry.SentMessages.Add(batch.Records, tags);
             if (batch.SentAt != 0)
             {
-                Telemetry.OperationSeconds.Record(core.Elapsed(batch.SentAt).TotalSeconds, tags);
+                SdkTelemetry.OperationSeconds.Record(core.Elapsed(batch.SentAt).TotalSeconds, tags);
             }
         }
 
-        if (Telemetry.Source.HasListeners())
+        if (SdkTelemetry.Source.HasListeners())
         {
             SendSpan.Emit(batch, core.Clock.GetUtcNow(), core.Elapsed(batch.OpenedAt), core.ClientId, error);
         }

@@ -27,14 +27,14 @@ internal sealed class BatchSequence
     public bool IsAwaitingIdentity { get; private set; }
 
     /// <summary>Assigns the next sequence numbers to a batch.</summary>
-    public void AssignSequence(ProducerBatch batch)
+    public void AssignSequence(OutgoingBatch batch)
     {
         batch.Stamp(Identity, _next);
         _next = ProducerIdentity.NextSequence(_next, batch.Records);
     }
 
     /// <summary>Records that a batch leaves a gap.</summary>
-    public void Repair(SequenceRepair repair, ProducerBatch gap)
+    public void Repair(SequenceRepair repair, OutgoingBatch gap)
     {
         if (_repair == SequenceRepair.None || gap.SendOrder < _gapSendOrder)
         {
@@ -54,7 +54,7 @@ internal sealed class BatchSequence
     /// when there is something to repair.
     /// </summary>
     /// <param name="resend">The batches to resend, in order.</param>
-    public TakeOutcome Prepare(List<ProducerBatch> resend)
+    public TakeOutcome Prepare(List<OutgoingBatch> resend)
     {
         TakeOutcome outcome = !Identity.Id.IsSome ? TakeOutcome.NeedsIdentity
             : _repair == SequenceRepair.NextEpoch || !TryRenumber(resend) ? TakeOutcome.NeedsNextEpoch
@@ -78,14 +78,14 @@ internal sealed class BatchSequence
     public void OnIdentityFailed() => IsAwaitingIdentity = false;
 
     /// <summary>Closes the gap, if there is one. False when only a new epoch can.</summary>
-    private bool TryRenumber(List<ProducerBatch> resend)
+    private bool TryRenumber(List<OutgoingBatch> resend)
     {
         if (_repair == SequenceRepair.None)
         {
             return true;
         }
 
-        List<ProducerBatch> later = resend.FindAll(b => b.SendOrder >= _gapSendOrder);
+        List<OutgoingBatch> later = resend.FindAll(b => b.SendOrder >= _gapSendOrder);
         if (later.Exists(static b => b.MayBeWritten))
         {
             _repair = SequenceRepair.NextEpoch;
@@ -93,7 +93,7 @@ internal sealed class BatchSequence
         }
 
         _next = _gapSequence;
-        foreach (ProducerBatch next in later)
+        foreach (OutgoingBatch next in later)
         {
             AssignSequence(next);
         }

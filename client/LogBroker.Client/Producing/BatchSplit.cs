@@ -12,13 +12,13 @@ internal sealed class BatchSplit
     private static readonly string[] DetailsOfTheBatch = [RefusedRecords.MetadataKey, "record", "field", "timestampMs"];
 
     private readonly ProducerCore _core;
-    private readonly ProducerBatch _rejected;
+    private readonly OutgoingBatch _rejected;
     private readonly RecordRejection _rejection;
     private readonly Dictionary<string, string> _details;
     private readonly int _bytesMax;
     private int _deliveryIndex;
 
-    public BatchSplit(ProducerCore core, ProducerBatch rejected)
+    public BatchSplit(ProducerCore core, OutgoingBatch rejected)
     {
         _core = core;
         _rejected = rejected;
@@ -31,7 +31,7 @@ internal sealed class BatchSplit
     }
 
     /// <summary>The new batches, in order: at least one, which is already completed if no record is left.</summary>
-    public List<ProducerBatch> Parts { get; } = [];
+    public List<OutgoingBatch> Parts { get; } = [];
 
     private void SplitRecords()
     {
@@ -79,14 +79,14 @@ internal sealed class BatchSplit
     private void TransferState()
     {
         Parts[0].HeldBytes = _rejected.HeldBytes;
-        foreach (ProducerBatch part in Parts.Skip(1))
+        foreach (OutgoingBatch part in Parts.Skip(1))
         {
             part.HeldBytes = part.Builder.Bytes;
             _core.Memory.ForceReserve(part.HeldBytes);
             _core.Reports.OnFirstSent();
         }
 
-        foreach (ProducerBatch empty in Parts.Where(static p => p.Records == 0))
+        foreach (OutgoingBatch empty in Parts.Where(static p => p.Records == 0))
         {
             empty.Complete(default(ProduceAckView)); // it only has failures to report
         }
@@ -106,7 +106,7 @@ internal sealed class BatchSplit
 
     private void Append(in BuiltRecordCursor record)
     {
-        ProducerBatch part = Parts[^1];
+        OutgoingBatch part = Parts[^1];
         if (part.Records < _rejection.RecordsMax && part.Builder.Bytes <= _bytesMax && part.Builder.TryAppend(record))
         {
             return;
@@ -120,7 +120,7 @@ internal sealed class BatchSplit
 
     private void AddPart(int bytesMax)
     {
-        ProducerBatch part = _core.Batches.Rent(bytesMax);
+        OutgoingBatch part = _core.Batches.Rent(bytesMax);
         part.InheritFrom(_rejected);
         Parts.Add(part);
     }

@@ -25,7 +25,7 @@ internal sealed class NodeSender
     private readonly AsyncSignal _posted = new();
     private readonly CancellationToken _closing;
     private readonly Task _loop;
-    private volatile ProduceStream? _stream;
+    private volatile ProduceCall? _stream;
 
     /// <summary>True while the loop runs inline, inside a call of the user.</summary>
     [ThreadStatic]
@@ -45,7 +45,7 @@ internal sealed class NodeSender
 
     public string Server { get; }
 
-    /// <summary>See <see cref="ProduceStream.ThrottledUntil"/>.</summary>
+    /// <summary>See <see cref="ProduceCall.ThrottledUntil"/>.</summary>
     public long ThrottledUntil => _stream?.ThrottledUntil ?? 0;
 
     /// <summary>Queues a partition that has something to send.</summary>
@@ -169,7 +169,7 @@ internal sealed class NodeSender
             return;
         }
 
-        ProduceStream? stream = _stream is { IsUsable: true } open ? open : await OpenAsync().ConfigureAwait(false);
+        ProduceCall? stream = _stream is { IsUsable: true } open ? open : await OpenAsync().ConfigureAwait(false);
         if (stream is null)
         {
             partition.BackOff(this, _openFailure!);
@@ -187,7 +187,7 @@ internal sealed class NodeSender
             return;
         }
 
-        TakeOutcome outcome = partition.TryTake(this, leaderEpoch, out ProducerBatch? batch, out int attempt, out bool hasMore);
+        TakeOutcome outcome = partition.TryTake(this, leaderEpoch, out OutgoingBatch? batch, out int attempt, out bool hasMore);
         if (outcome == TakeOutcome.Batch)
         {
             try
@@ -218,7 +218,7 @@ internal sealed class NodeSender
         return leader is { } location && string.Equals(location.Server, Server, StringComparison.OrdinalIgnoreCase);
     }
 
-    private async ValueTask<ProduceStream?> OpenAsync()
+    private async ValueTask<ProduceCall?> OpenAsync()
     {
         if (_stream is { } old)
         {
@@ -241,7 +241,7 @@ internal sealed class NodeSender
 
         try
         {
-            _stream = await ProduceStream.OpenAsync(_core, Server, OnGoAway, _closing).ConfigureAwait(false);
+            _stream = await ProduceCall.OpenAsync(_core, Server, OnGoAway, _closing).ConfigureAwait(false);
             _openFailures = 0;
             _openNotBefore = 0;
             return _stream;

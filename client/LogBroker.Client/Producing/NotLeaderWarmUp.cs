@@ -23,7 +23,7 @@ internal static class NotLeaderWarmUp
     /// <summary>Parses the synthetic error as the producer would, and returns its leader hint.</summary>
     public static LeaderHint Run()
     {
-        ProduceIn response = ProduceStreamMethod.Produce.ResponseMarshaller.Deserialize(new ReadOnlySequence<byte>(BuildResponse()));
+        ProduceReply response = ProduceStreamMethod.Produce.ResponseMarshaller.Deserialize(new ReadOnlySequence<byte>(BuildResponse()));
         _ = LeaderHint.TryRead(CallErrors.ToException(response.Ack.Error!, default), out LeaderHint hint);
         return hint;
     }

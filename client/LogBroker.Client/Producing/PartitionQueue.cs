@@ -82,7 +82,7 @@ internal sealed class PartitionQueue
     }
 
     /// <summary>See <see cref="SendBackoff.TimeoutStart"/>. Needs no lock.</summary>
-    public long TimeoutStart(ProducerBatch batch) => _backoff.TimeoutStart(batch);
+    public long TimeoutStart(OutgoingBatch batch) => _backoff.TimeoutStart(batch);
 
     /// <summary>Appends a record to the open batch.</summary>
     /// <param name="record">The record.</param>
@@ -91,20 +91,20 @@ internal sealed class PartitionQueue
     /// <param name="submittedAt">The monotonic time at which it was submitted; <see cref="long.MaxValue"/> for just now.</param>
     /// <param name="grantedBytes">Memory that the caller has already reserved for it; the unused part is released.</param>
     /// <param name="neededBytes">The bytes to reserve if there was no memory, or the size of a record that is too large.</param>
-    public AppendOutcome Append(
+    public BatchAppendOutcome Append(
         in ProducerRecord record, long timestampMs, in Delivery delivery, long submittedAt, long grantedBytes, out long neededBytes)
     {
         bool mustSchedule;
-        AppendOutcome outcome;
+        BatchAppendOutcome outcome;
         try
         {
             lock (_gate)
             {
                 neededBytes = 0;
                 outcome = _isClosed
-                    ? AppendOutcome.Closed
+                    ? BatchAppendOutcome.Closed
                     : _unsent.Append(record, timestampMs, delivery, submittedAt, ref grantedBytes, out neededBytes);
-                mustSchedule = outcome == AppendOutcome.Done && MarkScheduled(TimeNotRead);
+                mustSchedule = outcome == BatchAppendOutcome.Done && MarkScheduled(TimeNotRead);
             }
         }
         finally
@@ -198,7 +198,7 @@ internal sealed class PartitionQueue
     /// <param name="batch">The batch to send, with a reference that the sender drops.</param>
     /// <param name="attempt">The attempt number, which must be passed back with the response.</param>
     /// <param name="hasMore">True when the sender should call again; the partition stays scheduled then.</param>
-    public TakeOutcome TryTake(NodeSender sender, int leaderEpoch, out ProducerBatch? batch, out int attempt, out bool hasMore)
+    public TakeOutcome TryTake(NodeSender sender, int leaderEpoch, out OutgoingBatch? batch, out int attempt, out bool hasMore)
     {
         lock (_gate)
         {
@@ -285,7 +285,7 @@ internal sealed class PartitionQueue
     }
 
     /// <summary>Called when the broker has acknowledged a batch.</summary>
-    public void OnAck(ProducerBatch batch, int attempt, in ProduceAckView ack)
+    public void OnAck(OutgoingBatch batch, int attempt, in ProduceAckView ack)
     {
         bool mustSchedule;
         lock (_gate)
@@ -305,7 +305,7 @@ internal sealed class PartitionQueue
     }
 
     /// <summary>Called when the broker has rejected a batch.</summary>
-    public void OnRejected(ProducerBatch batch, int attempt, LogBrokerException error)
+    public void OnRejected(OutgoingBatch batch, int attempt, LogBrokerException error)
     {
         // Apply the leader hint first, so that the batch needs no backoff if the error names the leader.
         _core.Metadata.ApplyLeaderHint(Topic, Partition, error);
@@ -331,7 +331,7 @@ internal sealed class PartitionQueue
     }
 
     /// <summary>Called when the stream ended before a batch's response arrived.</summary>
-    public void OnLost(ProducerBatch batch, int attempt, LogBrokerException error)
+    public void OnLost(OutgoingBatch batch, int attempt, LogBrokerException error)
     {
         bool mustSchedule;
         lock (_gate)
@@ -349,7 +349,7 @@ internal sealed class PartitionQueue
     }
 
     /// <summary>Called when a batch could not be written to the stream.</summary>
-    public void OnUnsent(ProducerBatch batch, int attempt, LogBrokerException error)
+    public void OnUnsent(OutgoingBatch batch, int attempt, LogBrokerException error)
     {
         bool mustSchedule;
         lock (_gate)
@@ -414,7 +414,7 @@ internal sealed class PartitionQueue
         bool isUnavailable = !_sent.IsAnyInFlight
             && _backoff.LastError is { Reason: ErrorCode.PartitionQuarantined }
             && _core.Metadata.LeaderOf(Topic, Partition) is null;
-        foreach (ProducerBatch batch in _notifier)
+        foreach (OutgoingBatch batch in _notifier)
         {
             if (!isUnavailable && error is null && now - TimeoutStart(batch) < _core.DeliveryTicks)
             {

@@ -7,26 +7,26 @@ using LogBroker.Rpc;
 namespace LogBroker.Client;
 
 /// <summary>A message to the broker: a batch, or a control message.</summary>
-internal readonly record struct ProduceOut(ProduceRequest? Control, ProduceHead Head, ReadOnlyMemory<byte> Records);
+internal readonly record struct ProduceSend(ProduceRequest? Control, ProduceHead Head, ReadOnlyMemory<byte> Records);
 
 /// <summary>A message from the broker: an ack, or a control message.</summary>
-internal readonly record struct ProduceIn(ProduceResponse? Control, ProduceAckView Ack);
+internal readonly record struct ProduceReply(ProduceResponse? Control, ProduceAckView Ack);
 
 /// <summary>The produce stream, with codecs that do not copy a batch and allocate nothing for an ack without an error.</summary>
 internal static class ProduceStreamMethod
 {
-    public static readonly Method<ProduceOut, ProduceIn> Produce =
+    public static readonly Method<ProduceSend, ProduceReply> Produce =
         ProducerMethods.Produce.WithCodecs(new OutMarshaller(), new InMarshaller());
 
-    public static readonly Method<ProduceOut, ProduceIn> Import =
+    public static readonly Method<ProduceSend, ProduceReply> Import =
         MirrorMethods.Import.WithCodecs(Produce.RequestMarshaller, Produce.ResponseMarshaller);
 
-    private sealed class OutMarshaller : Marshaller<ProduceOut>
+    private sealed class OutMarshaller : Marshaller<ProduceSend>
     {
-        public override int GetSize(ProduceOut message) =>
+        public override int GetSize(ProduceSend message) =>
             message.Control?.CalculateSize() ?? ProduceCodec.SizeOf(message.Head, message.Records.Length);
 
-        public override void Serialize(ProduceOut message, IBufferWriter<byte> output)
+        public override void Serialize(ProduceSend message, IBufferWriter<byte> output)
         {
             if (message.Control is not null)
             {
@@ -40,27 +40,27 @@ internal static class ProduceStreamMethod
         }
 
         /// <summary>The sender keeps the batch until the write has completed.</summary>
-        public override ReadOnlyMemory<byte> TailOf(ProduceOut message) => message.Records;
+        public override ReadOnlyMemory<byte> TailOf(ProduceSend message) => message.Records;
 
-        public override ProduceOut Deserialize(in ReadOnlySequence<byte> body) =>
+        public override ProduceSend Deserialize(in ReadOnlySequence<byte> body) =>
             throw new NotSupportedException("a client does not read requests");
     }
 
-    private sealed class InMarshaller : Marshaller<ProduceIn>
+    private sealed class InMarshaller : Marshaller<ProduceReply>
     {
-        public override int GetSize(ProduceIn message) => throw new NotSupportedException("a client does not write responses");
+        public override int GetSize(ProduceReply message) => throw new NotSupportedException("a client does not write responses");
 
-        public override void Serialize(ProduceIn message, IBufferWriter<byte> output) =>
+        public override void Serialize(ProduceReply message, IBufferWriter<byte> output) =>
             throw new NotSupportedException("a client does not write responses");
 
-        public override ProduceIn Deserialize(in ReadOnlySequence<byte> body)
+        public override ProduceReply Deserialize(in ReadOnlySequence<byte> body)
         {
             if (!ProduceAckCodec.TryParse(body, out bool isAck, out ProduceAckView ack))
             {
                 throw new RpcException(new Rpc.Status(StatusCode.Internal, "The ack is malformed."));
             }
 
-            return isAck ? new ProduceIn(null, ack) : new ProduceIn(ProduceResponse.Parser.ParseFrom(body), default);
+            return isAck ? new ProduceReply(null, ack) : new ProduceReply(ProduceResponse.Parser.ParseFrom(body), default);
         }
     }
 }

@@ -30,7 +30,7 @@ public sealed class Producer : IProducer, IAsyncDisposable
 
     internal ProducerCore Core => _core;
 
-    private bool IsTraced => Telemetry.Source.HasListeners() && Options.PropagateTraceContext;
+    private bool IsTraced => SdkTelemetry.Source.HasListeners() && Options.PropagateTraceContext;
 
     /// <summary>Collects the records when an exactly-once handler is the caller. Otherwise null, as in a transaction's producer.</summary>
     private HandlerResults? Results => _core.TransactionalId is null ? _client.HandlerResults : null;

@@ -32,7 +32,7 @@ internal sealed class ProducerCore : IAsyncDisposable
         Clock = client.Options.TimeProvider;
         ClientId = client.Options.ClientId;
         Memory = new BufferMemoryLimiter(
-            options.BufferBytes, change => Telemetry.Report(client.Calls.Log, change, static bytes => Telemetry.BufferedBytes.Add(bytes)));
+            options.BufferBytes, change => SdkTelemetry.Report(client.Calls.Log, change, static bytes => SdkTelemetry.BufferedBytes.Add(bytes)));
         LingerTicks = Ticks(options.Linger);
         DeliveryTicks = Ticks(options.DeliveryTimeout);
         StreamTimeoutTicks = Ticks(options.AckTimeout + StreamTimeoutGrace);
@@ -113,7 +113,7 @@ internal sealed class ProducerCore : IAsyncDisposable
         record.TimestampMs ?? (record.Timestamp ?? Clock.GetUtcNow()).ToUnixTimeMilliseconds();
 
     /// <summary>How long the server may wait for the acks of a batch: no longer than its remaining delivery timeout.</summary>
-    public int AckTimeoutMs(ProducerBatch batch)
+    public int AckTimeoutMs(OutgoingBatch batch)
     {
         double leftMs = Milliseconds(DeliveryTicks - (Now() - batch.Owner.TimeoutStart(batch)));
         return (int)Math.Clamp(leftMs, 1, Options.AckTimeout.TotalMilliseconds);
@@ -262,14 +262,14 @@ internal sealed class ProducerCore : IAsyncDisposable
             return false;
         }
 
-        AppendOutcome outcome = partition.Append(record, TimestampMs(record), delivery, long.MaxValue, 0, out long bytes);
-        if (outcome == AppendOutcome.TooLarge)
+        BatchAppendOutcome outcome = partition.Append(record, TimestampMs(record), delivery, long.MaxValue, 0, out long bytes);
+        if (outcome == BatchAppendOutcome.TooLarge)
         {
             failure = RecordChecks.TooLarge(partition, bytes, topic.MessageBytesMax);
             return _waiting.IsLimitFresh(topic);
         }
 
-        return outcome is not (AppendOutcome.NoMemory or AppendOutcome.Closed);
+        return outcome is not (BatchAppendOutcome.NoMemory or BatchAppendOutcome.Closed);
     }
 
     private async ValueTask<ProduceReceipt> AppendAndWaitAsync(

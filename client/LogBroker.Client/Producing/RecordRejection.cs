@@ -32,7 +32,7 @@ internal sealed class RecordRejection
     public int RecordsMax { get; private init; } = Limits.RecordsPerBatchMax;
 
     /// <summary>Interprets an error. Returns null if it does not concern single records, or if splitting cannot help.</summary>
-    public static RecordRejection? Of(ProducerBatch batch, LogBrokerException error)
+    public static RecordRejection? Of(OutgoingBatch batch, LogBrokerException error)
     {
         // A broker that names records has already checked whether an earlier attempt was written.
         if (RefusedRecords.TryRead(error.Details, batch.Records, out IReadOnlyList<(int First, int Last)>? named))
@@ -103,7 +103,7 @@ internal sealed class RecordRejection
         _ => Error.Message,
     };
 
-    private static bool HasRecordWithoutKey(ProducerBatch batch)
+    private static bool HasRecordWithoutKey(OutgoingBatch batch)
     {
         BuiltRecordCursor record = batch.Builder.Records();
         while (record.MoveNext())

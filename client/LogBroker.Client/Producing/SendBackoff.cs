@@ -44,7 +44,7 @@ internal sealed class SendBackoff(ProducerCore core)
     }
 
     /// <summary>When the delivery timeout of a batch starts: at its oldest record, or after the last quota throttle.</summary>
-    public long TimeoutStart(ProducerBatch batch) => Math.Max(batch.SubmittedAt, Volatile.Read(ref _throttledUntil));
+    public long TimeoutStart(OutgoingBatch batch) => Math.Max(batch.SubmittedAt, Volatile.Read(ref _throttledUntil));
 
     /// <summary>
     /// Restarts the delivery timeout while a quota throttles the sender that the partition waits for. A server that rejects the

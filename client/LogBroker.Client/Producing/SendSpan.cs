@@ -5,14 +5,14 @@ namespace LogBroker.Client;
 /// <summary>The span of a batch, from its first record to its end, linked to the spans in which its records were submitted.</summary>
 internal static class SendSpan
 {
-    public static void Emit(ProducerBatch batch, DateTimeOffset end, TimeSpan duration, string clientId, string? error)
+    public static void Emit(OutgoingBatch batch, DateTimeOffset end, TimeSpan duration, string clientId, string? error)
     {
         string topic = batch.Owner.Topic;
-        using Activity? span = Telemetry.Source.CreateActivity(
+        using Activity? span = SdkTelemetry.Source.CreateActivity(
             "send " + topic,
             ActivityKind.Producer,
             default(ActivityContext),
-            Telemetry.Tags("send", "send", topic, batch.Owner.Partition, batch.Server, error),
+            SdkTelemetry.Tags("send", "send", topic, batch.Owner.Partition, batch.Server, error),
             batch.Links);
         if (span is null)
         {

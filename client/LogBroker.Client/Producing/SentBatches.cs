@@ -12,10 +12,10 @@ internal sealed class SentBatches(
     private readonly BatchFailures _failures = new(core, topic.Name, partition);
 
     /// <summary>Sent and unacknowledged, in order.</summary>
-    private readonly List<ProducerBatch> _inFlight = [];
+    private readonly List<OutgoingBatch> _inFlight = [];
 
     /// <summary>Waiting to be resent, in order.</summary>
-    private readonly List<ProducerBatch> _resend = [];
+    private readonly List<OutgoingBatch> _resend = [];
 
     /// <summary>The epoch of the leader that <see cref="InFlightSender"/> sent to.</summary>
     private int _inFlightEpoch;
@@ -66,15 +66,15 @@ internal sealed class SentBatches(
     }
 
     /// <summary>Takes out the first batch to be sent again; there must be one.</summary>
-    public ProducerBatch DequeueResend()
+    public OutgoingBatch DequeueResend()
     {
-        ProducerBatch batch = _resend[0];
+        OutgoingBatch batch = _resend[0];
         _resend.RemoveAt(0);
         return batch;
     }
 
     /// <summary>Marks a batch as in flight. On its first send it gets its send order and sequence number.</summary>
-    public void Add(ProducerBatch batch, NodeSender sender, int leaderEpoch, long now)
+    public void Add(OutgoingBatch batch, NodeSender sender, int leaderEpoch, long now)
     {
         if (batch.Attempts == 0)
         {
@@ -98,10 +98,10 @@ internal sealed class SentBatches(
     }
 
     /// <summary>Removes a batch from those in flight. False if the attempt is stale: the batch was requeued, resent or completed.</summary>
-    public bool TryRemoveInFlight(ProducerBatch batch, int attempt) => batch.Attempts == attempt && _inFlight.Remove(batch);
+    public bool TryRemoveInFlight(OutgoingBatch batch, int attempt) => batch.Attempts == attempt && _inFlight.Remove(batch);
 
     /// <summary>Completes, retries, splits or fails a batch that the broker rejected.</summary>
-    public void OnError(ProducerBatch batch, LogBrokerException error)
+    public void OnError(OutgoingBatch batch, LogBrokerException error)
     {
         batch.LastError = error;
         if (RecordRejection.Of(batch, error) is { } rejection)
@@ -160,7 +160,7 @@ internal sealed class SentBatches(
     }
 
     /// <summary>Requeues a batch with an unknown outcome, or fails it if the producer is not idempotent.</summary>
-    public void RequeueUnknown(ProducerBatch batch, LogBrokerException error)
+    public void RequeueUnknown(OutgoingBatch batch, LogBrokerException error)
     {
         batch.LastError = error;
         batch.MayBeWritten = true;
@@ -179,7 +179,7 @@ internal sealed class SentBatches(
     /// Requeues a batch that could not be sent. It is always the one that was taken last: its sender takes no other in between, and no
     /// other sender does while it is in flight.
     /// </summary>
-    public void RequeueUnsent(ProducerBatch batch, LogBrokerException error)
+    public void RequeueUnsent(OutgoingBatch batch, LogBrokerException error)
     {
         batch.SentAt = _previousSentAt;
         batch.LastError = error;
@@ -201,10 +201,10 @@ internal sealed class SentBatches(
         var why = new ServerUnreachableException(
             $"{InFlightSender.Server} does not respond and {leader.Server} leads now")
         { Endpoint = InFlightSender.Server };
-        ProducerBatch[] unacknowledged = [.. _inFlight];
+        OutgoingBatch[] unacknowledged = [.. _inFlight];
         _inFlight.Clear();
         LogEvents.LeaderLeft(core.Log, topic.Name, partition, InFlightSender.Server, leader.Server, unacknowledged.Length);
-        foreach (ProducerBatch batch in unacknowledged)
+        foreach (OutgoingBatch batch in unacknowledged)
         {
             RequeueUnknown(batch, why);
         }
@@ -235,7 +235,7 @@ internal sealed class SentBatches(
             return;
         }
 
-        foreach (ProducerBatch batch in _resend)
+        foreach (OutgoingBatch batch in _resend)
         {
             if (batch.MayBeWritten)
             {
@@ -244,14 +244,14 @@ internal sealed class SentBatches(
         }
 
         _resend.RemoveAll(static b => b.IsCompleted);
-        foreach (ProducerBatch resent in _resend)
+        foreach (OutgoingBatch resent in _resend)
         {
             sequence.AssignSequence(resent);
         }
     }
 
     /// <summary>Fails a batch, sent or not, whose delivery timeout has expired.</summary>
-    public void Expire(ProducerBatch batch, NodeSender? owner)
+    public void Expire(OutgoingBatch batch, NodeSender? owner)
     {
         bool wasInFlight = _inFlight.Remove(batch);
         _resend.Remove(batch);
@@ -280,7 +280,7 @@ internal sealed class SentBatches(
     /// <summary>Fails all batches of the partition, including those that were never sent.</summary>
     public void Close(LogBrokerException error)
     {
-        foreach (ProducerBatch batch in notifier)
+        foreach (OutgoingBatch batch in notifier)
         {
             if (!batch.IsCompleted)
             {
@@ -301,7 +301,7 @@ internal sealed class SentBatches(
         && core.Metadata.LeaderOf(topic.Name, partition) is { } leader
         && !string.Equals(leader.Server, server, StringComparison.OrdinalIgnoreCase);
 
-    private void Fail(ProducerBatch batch, LogBrokerException failure, SequenceRepair repair)
+    private void Fail(OutgoingBatch batch, LogBrokerException failure, SequenceRepair repair)
     {
         batch.Complete(failure);
         if (core.IsIdempotent)
@@ -310,14 +310,14 @@ internal sealed class SentBatches(
         }
     }
 
-    private void Repair(SequenceRepair repair, ProducerBatch gap)
+    private void Repair(SequenceRepair repair, OutgoingBatch gap)
     {
         sequence.Repair(repair, gap);
         _isDraining = true;
     }
 
     /// <summary>Queues a batch for resending, in order. Of several rejected batches only the first starts a backoff.</summary>
-    private void Requeue(ProducerBatch batch, LogBrokerException error, bool startsBackoff)
+    private void Requeue(OutgoingBatch batch, LogBrokerException error, bool startsBackoff)
     {
         int position = _resend.Count;
         while (position > 0 && batch.SendOrder < _resend[position - 1].SendOrder)
@@ -334,14 +334,14 @@ internal sealed class SentBatches(
             LogEvents.BatchRefused(core.Log, topic.Name, partition, batch.Records, backoff.WaitMs, error.Message);
         }
 
-        if (Telemetry.BatchesResent.Enabled)
+        if (SdkTelemetry.BatchesResent.Enabled)
         {
-            Telemetry.Report(core.Log, batch, static b => Telemetry.BatchesResent.Add(
-                1, Telemetry.Tags("send", "send", b.Owner.Topic, b.Owner.Partition, b.Server)));
+            SdkTelemetry.Report(core.Log, batch, static b => SdkTelemetry.BatchesResent.Add(
+                1, SdkTelemetry.Tags("send", "send", b.Owner.Topic, b.Owner.Partition, b.Server)));
         }
     }
 
-    private LogBrokerException NotWrittenInTime(ProducerBatch batch, LogBrokerException? lastError, NodeSender? owner) =>
+    private LogBrokerException NotWrittenInTime(OutgoingBatch batch, LogBrokerException? lastError, NodeSender? owner) =>
         _failures.NotWrittenInTime(batch, lastError, lastError?.Message ?? DescribeBlocker(owner));
 
     /// <summary>Describes what blocks the partition when there was no error.</summary>
@@ -367,7 +367,7 @@ internal sealed class SentBatches(
     /// Marks a batch to be rebuilt without its rejected records, so that only they fail. The others keep their order, and they and all
     /// later records get new sequence numbers.
     /// </summary>
-    private void MarkForSplit(ProducerBatch batch, RecordRejection rejection)
+    private void MarkForSplit(OutgoingBatch batch, RecordRejection rejection)
     {
         batch.Rejection = rejection;
         _hasRejection = true;
@@ -395,9 +395,9 @@ internal sealed class SentBatches(
         }
 
         // The first rejected batch's sequence numbers were never written, so no later batch was written either.
-        List<ProducerBatch> later = _resend[first..];
+        List<OutgoingBatch> later = _resend[first..];
         bool hadCopies = later.Exists(static b => b.MayBeWritten);
-        foreach (ProducerBatch next in later)
+        foreach (OutgoingBatch next in later)
         {
             next.MayBeWritten = false;
         }
@@ -408,7 +408,7 @@ internal sealed class SentBatches(
             Repair(hadCopies ? SequenceRepair.NextEpoch : SequenceRepair.Renumber, later[0]);
         }
 
-        Dictionary<ProducerBatch, BatchSplit> splits = later
+        Dictionary<OutgoingBatch, BatchSplit> splits = later
             .Where(static b => b.Rejection is not null)
             .ToDictionary(static b => b, b => new BatchSplit(core, b));
         _resend.RemoveRange(first, later.Count);
@@ -416,14 +416,14 @@ internal sealed class SentBatches(
             .SelectMany(b => splits.TryGetValue(b, out BatchSplit? d) ? d.Parts : [b])
             .Where(static b => !b.IsCompleted));
         long position = 0;
-        foreach (ProducerBatch batch in _resend)
+        foreach (OutgoingBatch batch in _resend)
         {
             batch.SendOrder = position = Math.Max(batch.SendOrder, position + 1);
         }
 
         _lastSendOrder = Math.Max(_lastSendOrder, position);
         notifier.Replace(splits);
-        foreach (ProducerBatch rejected in splits.Keys)
+        foreach (OutgoingBatch rejected in splits.Keys)
         {
             core.Batches.Release(rejected);
         }

@@ -5,7 +5,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Client;
 
 /// <summary>The result of appending a record to a partition.</summary>
-internal enum AppendOutcome
+internal enum BatchAppendOutcome
 {
     Done,
     NoMemory,
@@ -24,8 +24,8 @@ internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, Partiti
     /// <summary>Memory that a batch takes when it is opened; it takes more as it grows.</summary>
     private const int InitialBytes = 16 * 1024;
 
-    private readonly Queue<ProducerBatch> _sealed = new();
-    private ProducerBatch? _open;
+    private readonly Queue<OutgoingBatch> _sealed = new();
+    private OutgoingBatch? _open;
 
     /// <summary>True when there is an open batch, which may wait for more records.</summary>
     public bool HasOpen => _open is not null;
@@ -38,7 +38,7 @@ internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, Partiti
         core.LingerTicks == 0 || now - _open!.OpenedAt >= core.LingerTicks || core.Memory.HasWaiters;
 
     /// <summary>As <see cref="PartitionQueue.Append"/>; memory that it uses is taken out of <paramref name="grantedBytes"/>.</summary>
-    public AppendOutcome Append(
+    public BatchAppendOutcome Append(
         in ProducerRecord record,
         long timestampMs,
         in Delivery delivery,
@@ -57,16 +57,16 @@ internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, Partiti
         if (_open is null)
         {
             int bytesMax = Math.Min(core.Options.BatchBytes, topic.MessageBytesMax);
-            AppendOutcome outcome = OpenBatch(bytesMax, ref grantedBytes, out neededBytes);
-            if (outcome == AppendOutcome.Done && !TryAppendFirst(record, timestampMs, headers, ref grantedBytes))
+            BatchAppendOutcome outcome = OpenBatch(bytesMax, ref grantedBytes, out neededBytes);
+            if (outcome == BatchAppendOutcome.Done && !TryAppendFirst(record, timestampMs, headers, ref grantedBytes))
             {
                 outcome = OpenForLarge(record, headers, ref grantedBytes, out neededBytes);
-                bool isAppended = outcome == AppendOutcome.Done
+                bool isAppended = outcome == BatchAppendOutcome.Done
                     && _open!.Builder.TryAppend(timestampMs, record.Key, record.Value, headers);
-                Invariant.Require(isAppended || outcome != AppendOutcome.Done);
+                Invariant.Require(isAppended || outcome != BatchAppendOutcome.Done);
             }
 
-            if (outcome != AppendOutcome.Done)
+            if (outcome != BatchAppendOutcome.Done)
             {
                 return outcome;
             }
@@ -78,7 +78,7 @@ internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, Partiti
             _open!.AddDelivery(delivery, timestampMs);
         }
 
-        if (Telemetry.Source.HasListeners() && Activity.Current is { } caller)
+        if (SdkTelemetry.Source.HasListeners() && Activity.Current is { } caller)
         {
             _open!.AddLink(caller);
         }
@@ -94,7 +94,7 @@ internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, Partiti
             SealOpen();
         }
 
-        return AppendOutcome.Done;
+        return BatchAppendOutcome.Done;
     }
 
     /// <summary>Seals the open batch, if there is one.</summary>
@@ -107,9 +107,9 @@ internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, Partiti
     }
 
     /// <summary>Takes out the batch to be sent next; there must be one.</summary>
-    public ProducerBatch Take()
+    public OutgoingBatch Take()
     {
-        if (!_sealed.TryDequeue(out ProducerBatch? batch))
+        if (!_sealed.TryDequeue(out OutgoingBatch? batch))
         {
             batch = _open!;
             topic.AdvanceSticky(owner.Partition, core.Reports.IsAnythingInFlight ? batch.Builder.Bytes : int.MaxValue);
@@ -120,9 +120,9 @@ internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, Partiti
     }
 
     /// <summary>Removes an expired batch. All earlier ones were already removed.</summary>
-    public void Remove(ProducerBatch batch)
+    public void Remove(OutgoingBatch batch)
     {
-        if (_sealed.TryPeek(out ProducerBatch? head) && head == batch)
+        if (_sealed.TryPeek(out OutgoingBatch? head) && head == batch)
         {
             _sealed.Dequeue();
         }
@@ -153,7 +153,7 @@ internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, Partiti
         }
     }
 
-    private AppendOutcome OpenBatch(int bytesMax, ref long grantedBytes, out long neededBytes)
+    private BatchAppendOutcome OpenBatch(int bytesMax, ref long grantedBytes, out long neededBytes)
     {
         neededBytes = Math.Min(InitialBytes, bytesMax);
         if (grantedBytes >= neededBytes)
@@ -163,16 +163,16 @@ internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, Partiti
         }
         else if (!core.Memory.TryReserve(neededBytes))
         {
-            return AppendOutcome.NoMemory;
+            return BatchAppendOutcome.NoMemory;
         }
 
         Open(core.Batches.Rent(bytesMax), neededBytes);
         core.Sweeper.Arm();
-        return AppendOutcome.Done;
+        return BatchAppendOutcome.Done;
     }
 
     /// <summary>Puts a record that does not fit an empty batch into a batch of its own, if the topic accepts it.</summary>
-    private AppendOutcome OpenForLarge(
+    private BatchAppendOutcome OpenForLarge(
         in ProducerRecord record, ReadOnlySpan<RecordHeader> headers, ref long grantedBytes, out long neededBytes)
     {
         DiscardOpened(ref grantedBytes);
@@ -182,7 +182,7 @@ internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, Partiti
             neededBytes <= limit ? core.Options : OversizedRecords.OptionsThatFit(core.Options, record, headers, limit);
         if (options is null)
         {
-            return AppendOutcome.TooLarge;
+            return BatchAppendOutcome.TooLarge;
         }
 
         int bytesMax = (int)neededBytes;
@@ -190,18 +190,18 @@ internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, Partiti
         {
             if (!core.Memory.TryReserve(neededBytes))
             {
-                return AppendOutcome.NoMemory;
+                return BatchAppendOutcome.NoMemory;
             }
 
             grantedBytes += neededBytes;
         }
 
-        Open(new ProducerBatch(bytesMax, options), bytesMax);
+        Open(new OutgoingBatch(bytesMax, options), bytesMax);
         grantedBytes -= bytesMax;
-        return AppendOutcome.Done;
+        return BatchAppendOutcome.Done;
     }
 
-    private void Open(ProducerBatch batch, long heldBytes)
+    private void Open(OutgoingBatch batch, long heldBytes)
     {
         _open = batch;
         batch.Open(owner, core.Now());
@@ -211,7 +211,7 @@ internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, Partiti
 
     private void DiscardOpened(ref long grantedBytes)
     {
-        ProducerBatch opened = _open!;
+        OutgoingBatch opened = _open!;
         Invariant.Require(opened.Records == 0);
         notifier.RemoveNewest(opened);
         _open = null;
@@ -220,7 +220,7 @@ internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, Partiti
     }
 
     /// <summary>Reserves the memory by which a batch has grown. When there is none left, the batch is sent as it is.</summary>
-    private void Grow(ProducerBatch batch)
+    private void Grow(OutgoingBatch batch)
     {
         int bytes = batch.Builder.Bytes;
         if (bytes > batch.HeldBytes)

@@ -47,22 +47,22 @@ internal sealed class WaitingAppends(ProducerCore core)
                     throw;
                 }
 
-                AppendOutcome outcome = partition.Append(
+                BatchAppendOutcome outcome = partition.Append(
                     record, core.TimestampMs(record), delivery, TimeoutStart(submittedAt), grantedBytes, out long bytes);
                 grantedBytes = 0;
                 switch (outcome)
                 {
-                    case AppendOutcome.Done:
+                    case BatchAppendOutcome.Done:
                         return;
-                    case AppendOutcome.TooLarge when await HasNewLimitAsync(topic, cancellation).ConfigureAwait(false):
+                    case BatchAppendOutcome.TooLarge when await HasNewLimitAsync(topic, cancellation).ConfigureAwait(false):
                         break;
-                    case AppendOutcome.TooLarge:
+                    case BatchAppendOutcome.TooLarge:
                         throw RecordChecks.TooLarge(partition, bytes, topic.MessageBytesMax);
-                    case AppendOutcome.NoMemory:
+                    case BatchAppendOutcome.NoMemory:
                         await ReserveMemoryAsync(topic, bytes, submittedAt, cancellation).ConfigureAwait(false);
                         grantedBytes = bytes;
                         break;
-                    case AppendOutcome.Closed:
+                    case BatchAppendOutcome.Closed:
                         core.ThrowIfUnusable();
                         break; // the topic was re-created with fewer partitions
                     default:
@@ -159,7 +159,7 @@ internal sealed class WaitingAppends(ProducerCore core)
 
             TopicMetadata fresh = await core.Metadata.RefreshAsync(topic.Name, cancellation).ConfigureAwait(false);
             topic.ApplyMetadata(fresh);
-            OffsetLookup.CheckPartition(fresh, record.Partition ?? 0);
+            OffsetFinder.CheckPartition(fresh, record.Partition ?? 0);
         }
     }
 

@@ -72,7 +72,7 @@ internal sealed class EventReader : IAsyncDisposable
 
         while (true)
         {
-            FetchedItem item;
+            PrefetchedItem item;
             while (!_fetcher.Items.TryRead(out item))
             {
                 if (_openPartitions == 0)
@@ -105,12 +105,12 @@ internal sealed class EventReader : IAsyncDisposable
             int[] wanted = _plan.Partitions ?? [.. known.Partitions.Select(p => p.Partition)];
             foreach (int partition in wanted)
             {
-                OffsetLookup.CheckPartition(known, partition);
+                OffsetFinder.CheckPartition(known, partition);
                 partitions.Add(new TopicPartition(topic, partition));
             }
         }
 
-        var lookup = new OffsetLookup(_calls, _metadata) { Isolation = _plan.Options.Isolation };
+        var lookup = new OffsetFinder(_calls, _metadata) { Isolation = _plan.Options.Isolation };
         IReadOnlyList<ListedOffset> from = await lookup.ListAsync(
             [.. partitions.Select(p => (p, _plan.From))], _token).ConfigureAwait(false);
         IReadOnlyList<ListedOffset>? until = _plan.Until is { } end
@@ -140,7 +140,7 @@ internal sealed class EventReader : IAsyncDisposable
         return _plan.Until!.Value.Kind == PositionKind.Offset ? _plan.Until.Value.Value : until[index].Offset;
     }
 
-    private bool MoveToControl(in FetchedItem item)
+    private bool MoveToControl(in PrefetchedItem item)
     {
         _previousOffset = -1;
         _offset = item.Offset;
@@ -215,13 +215,13 @@ internal sealed class EventReader : IAsyncDisposable
     {
         if (_delivered > 0)
         {
-            if (Telemetry.ConsumedMessages.Enabled)
+            if (SdkTelemetry.ConsumedMessages.Enabled)
             {
-                Telemetry.Report(
+                SdkTelemetry.Report(
                     _calls.Log,
                     (Count: _delivered,
-                        Tags: Telemetry.Tags("fetch", "receive", _cursor!.Topic, _cursor.Partition, _iterator.Part!.Server)),
-                    static s => Telemetry.ConsumedMessages.Add(s.Count, s.Tags));
+                        Tags: SdkTelemetry.Tags("fetch", "receive", _cursor!.Topic, _cursor.Partition, _iterator.Part!.Server)),
+                    static s => SdkTelemetry.ConsumedMessages.Add(s.Count, s.Tags));
             }
 
             _delivered = 0;

@@ -24,7 +24,7 @@ internal sealed class FetchLoop(Fetcher fetcher, FetchedPartHandler handler, str
                 {
                     await polls.FetchOnceAsync(cursors).ConfigureAwait(false);
                 }
-                else if (!await new FetchStream(fetcher, handler, server, assigned).TryRunAsync().ConfigureAwait(false))
+                else if (!await new FetchCall(fetcher, handler, server, assigned).TryRunAsync().ConfigureAwait(false))
                 {
                     polls = new LongPoll(fetcher, handler, server, assigned);
                 }

@@ -4,7 +4,7 @@ namespace LogBroker.Client;
 
 /// <summary>Handles the fetch response of one partition: records, a failure, a new offset, or a move to another server.</summary>
 internal sealed class FetchedPartHandler(
-    BrokerCalls calls, MetadataCache metadata, ReadOptions options, FetchedItems items, CancellationToken stop)
+    BrokerCalls calls, MetadataCache metadata, ReadOptions options, PrefetchedItems items, CancellationToken stop)
 {
     /// <summary>Handles a server's response. Returns the error if the partition must be retried elsewhere, or else null.</summary>
     public async ValueTask<LogBrokerException?> HandleAsync(string server, PartitionCursor cursor, FetchedPart part)
@@ -119,7 +119,7 @@ internal sealed class FetchedPartHandler(
         try
         {
             await RequireSameTopicAsync(cursor).ConfigureAwait(false);
-            start = await new OffsetLookup(calls, metadata).ListAsync([(cursor.Id, Position.Start)], stop).ConfigureAwait(false);
+            start = await new OffsetFinder(calls, metadata).ListAsync([(cursor.Id, Position.Start)], stop).ConfigureAwait(false);
         }
         catch (LogBrokerException e) when (e.IsRetriable)
         {

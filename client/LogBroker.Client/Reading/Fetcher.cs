@@ -15,7 +15,7 @@ internal sealed class Fetcher : IAsyncDisposable
     /// <summary>How long a partition stays with its leader after a fetch of it has failed.</summary>
     private static readonly TimeSpan LeaderOnlyTime = TimeSpan.FromSeconds(5);
 
-    private readonly FetchedItems _items;
+    private readonly PrefetchedItems _items;
     private readonly FetchedPartHandler _handler;
     private readonly CancellationTokenSource _stop = new();
     private readonly Lock _lock = new();
@@ -27,7 +27,7 @@ internal sealed class Fetcher : IAsyncDisposable
         Calls = calls;
         Metadata = metadata;
         Options = options;
-        _items = new FetchedItems(options.PrefetchBytes);
+        _items = new PrefetchedItems(options.PrefetchBytes);
         _handler = new FetchedPartHandler(calls, metadata, options, _items, _stop.Token);
     }
 
@@ -40,7 +40,7 @@ internal sealed class Fetcher : IAsyncDisposable
     /// <summary>Cancelled when the reader is disposed of.</summary>
     public CancellationToken Stopping => _stop.Token;
 
-    public FetchedItems Items => _items;
+    public PrefetchedItems Items => _items;
 
     private TimeProvider Clock => Calls.Options.TimeProvider;
 

@@ -4,7 +4,7 @@ namespace LogBroker.Client;
 
 /// <summary>
 /// The position of a reader in one partition. <see cref="Next"/> belongs to the enumerating caller, the rest to the fetch loop that has the
-/// partition. The two communicate only through the queue of <see cref="FetchedItem"/>.
+/// partition. The two communicate only through the queue of <see cref="PrefetchedItem"/>.
 /// </summary>
 internal sealed class PartitionCursor(TopicPartition partition, long from, long until)
 {
@@ -83,5 +83,5 @@ internal sealed class PartitionCursor(TopicPartition partition, long from, long 
 /// <param name="Kind">The control event when there are no batches.</param>
 /// <param name="Offset">The offset of the control event.</param>
 /// <param name="Failure">Why reading cannot continue, or null.</param>
-internal readonly record struct FetchedItem(
+internal readonly record struct PrefetchedItem(
     PartitionCursor? Cursor, FetchedPart? Part, ReadEventKind Kind, long Offset, LogBrokerException? Failure);

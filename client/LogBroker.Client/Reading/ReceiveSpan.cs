@@ -9,18 +9,18 @@ internal static class ReceiveSpan
     /// <summary>Called before the parts are queued, because their buffers may be released at any time after that.</summary>
     public static void Report(BrokerCalls calls, string server, List<FetchedPart> parts, long begin)
     {
-        if (parts.Count > 0 && (Telemetry.OperationSeconds.Enabled || Telemetry.Source.HasListeners()))
+        if (parts.Count > 0 && (SdkTelemetry.OperationSeconds.Enabled || SdkTelemetry.Source.HasListeners()))
         {
-            Telemetry.Report(calls.Log, (calls.Options, server, parts, begin), static s => Measure(s.Options, s.server, s.parts, s.begin));
+            SdkTelemetry.Report(calls.Log, (calls.Options, server, parts, begin), static s => Measure(s.Options, s.server, s.parts, s.begin));
         }
     }
 
     private static void Measure(LogBrokerClientOptions options, string server, List<FetchedPart> parts, long begin)
     {
         TimeSpan duration = options.TimeProvider.GetElapsedTime(begin);
-        Telemetry.OperationSeconds.Record(
-            duration.TotalSeconds, Telemetry.Tags("fetch", "receive", parts[0].Topic, parts[0].Partition, server));
-        if (Telemetry.Source.HasListeners())
+        SdkTelemetry.OperationSeconds.Record(
+            duration.TotalSeconds, SdkTelemetry.Tags("fetch", "receive", parts[0].Topic, parts[0].Partition, server));
+        if (SdkTelemetry.Source.HasListeners())
         {
             Emit(server, parts, options.TimeProvider.GetUtcNow(), duration, options.ClientId);
         }
@@ -46,11 +46,11 @@ internal static class ReceiveSpan
             return;
         }
 
-        using Activity? span = Telemetry.Source.CreateActivity(
+        using Activity? span = SdkTelemetry.Source.CreateActivity(
             "receive " + first.Topic,
             ActivityKind.Client,
             default(ActivityContext),
-            Telemetry.Tags("fetch", "receive", first.Topic, first.Partition, server));
+            SdkTelemetry.Tags("fetch", "receive", first.Topic, first.Partition, server));
         if (span is null)
         {
             return;

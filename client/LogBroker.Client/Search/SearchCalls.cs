@@ -84,7 +84,7 @@ internal sealed class SearchCalls
                 {
                     LogBrokerException failure = failures.FirstOrDefault(static f => f is not null)
                         ?? new LogBrokerException(ErrorCode.OffsetNotAvailable, "the broker ended the search before its end");
-                    await OffsetLookup.WaitOrThrowAsync(_calls, failure, begin, attempt, cancellation).ConfigureAwait(false);
+                    await OffsetFinder.WaitOrThrowAsync(_calls, failure, begin, attempt, cancellation).ConfigureAwait(false);
                     await _metadata.RefreshAsync(_template.Topic, cancellation, useOtherServer: true).ConfigureAwait(false);
                 }
             }

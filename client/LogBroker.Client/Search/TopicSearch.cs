@@ -106,7 +106,7 @@ internal sealed class TopicSearch(BrokerCalls calls, MetadataCache metadata, str
         int[] partitions = [.. query.Partitions?.Distinct() ?? known.Partitions.Select(static p => p.Partition)];
         foreach (int partition in partitions.Concat(query.FromOffsets.Keys).Concat(query.UntilOffsets.Keys))
         {
-            OffsetLookup.CheckPartition(known, partition);
+            OffsetFinder.CheckPartition(known, partition);
         }
 
         var request = new SearchRequest
@@ -147,7 +147,7 @@ internal sealed class TopicSearch(BrokerCalls calls, MetadataCache metadata, str
         }
 
         // List the ends first. A start time that no record has reached resolves to the current end, which must not be before them.
-        var lookup = new OffsetLookup(calls, metadata);
+        var lookup = new OffsetFinder(calls, metadata);
         IReadOnlyList<ListedOffset> ends = await lookup.ListAsync(topic, until, partitions, cancellation).ConfigureAwait(false);
         IReadOnlyList<ListedOffset> starts = await lookup.ListAsync(
             [.. partitions.Select(p => (new TopicPartition(topic, p), FromOffsetOf(p) is null ? query.From : Position.Start))],

@@ -241,7 +241,7 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
             }
 
             _redirects = 0;
-            await OffsetLookup.WaitOrThrowAsync(_calls, failure, _begin, _attempt, cancellation).ConfigureAwait(false);
+            await OffsetFinder.WaitOrThrowAsync(_calls, failure, _begin, _attempt, cancellation).ConfigureAwait(false);
             _attempt++;
             await owner.Metadata.RefreshAsync(partition.Topic, cancellation, useOtherServer: true).ConfigureAwait(false);
         }

@@ -48,7 +48,7 @@ internal abstract class TransactionOffsets(ConsumerCore consumer)
 
     private CommitOffsetsRequest Request(WireProducer producer, PendingCommit[] commits)
     {
-        Membership? membership = consumer.Membership;
+        GroupSession? membership = consumer.Membership;
         int epoch = membership?.Epoch ?? 0;
         CommitOffsetsRequest request = consumer.Partitions.StillHeld(commits).Length == commits.Length
             ? consumer.Committer.Request(membership, epoch, commits)

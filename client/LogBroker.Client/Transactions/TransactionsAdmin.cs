@@ -67,7 +67,7 @@ public sealed class TransactionsAdmin
             }
             catch (LogBrokerException e)
             {
-                await OffsetLookup.WaitOrThrowAsync(_calls, e, begin, attempt, cancellationToken).ConfigureAwait(false);
+                await OffsetFinder.WaitOrThrowAsync(_calls, e, begin, attempt, cancellationToken).ConfigureAwait(false);
             }
         }
     }

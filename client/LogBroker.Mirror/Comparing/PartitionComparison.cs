@@ -76,19 +76,19 @@ internal sealed class PartitionComparison(MirrorClusters clusters, TopicPartitio
         return "headers";
     }
 
-    private RecordScan Scan(bool ofSource, long from, long until) => ofSource
+    private BatchScan Scan(bool ofSource, long from, long until) => ofSource
         ? new SourceScan(clusters, partition, isCompacted, from, until)
         : new TargetScan(clusters.Target, partition, from, until);
 
     private async Task<Difference?> CompareAsync(long from, long until, CancellationToken ct)
     {
-        using RecordScan source = Scan(ofSource: true, from, until), target = Scan(ofSource: false, from, until);
+        using BatchScan source = Scan(ofSource: true, from, until), target = Scan(ofSource: false, from, until);
         await source.AdvanceAsync(ct);
         await target.AdvanceAsync(ct);
         long reported = from;
         while (source.HasRecord || target.HasRecord)
         {
-            RecordScan first = source.CurrentOffset <= target.CurrentOffset ? source : target;
+            BatchScan first = source.CurrentOffset <= target.CurrentOffset ? source : target;
             long offset = first.CurrentOffset;
             if (source.CurrentOffset == target.CurrentOffset)
             {
@@ -122,7 +122,7 @@ internal sealed class PartitionComparison(MirrorClusters clusters, TopicPartitio
         return null;
     }
 
-    private void Supersede(RecordScan scan)
+    private void Supersede(BatchScan scan)
     {
         if (_unmatched.Count > 0)
         {
@@ -138,7 +138,7 @@ internal sealed class PartitionComparison(MirrorClusters clusters, TopicPartitio
             long end = ofSource
                 ? await clusters.GetSourceOffsetAsync(partition, SourceOffsetKind.LastStable, ct)
                 : await TargetLog.GetOffsetAsync(clusters.Target, partition, Position.End, ct);
-            using RecordScan later = Scan(ofSource, until, end);
+            using BatchScan later = Scan(ofSource, until, end);
             while (_unmatched.Count > 0 && await later.AdvanceAsync(ct))
             {
                 Supersede(later);
@@ -156,7 +156,7 @@ internal sealed class PartitionComparison(MirrorClusters clusters, TopicPartitio
         // A tombstone may have expired on one side, but only together with the values that it deletes.
         foreach (IGrouping<bool, Unmatched> tombstones in _unmatched.Values.Where(u => u.IsTombstone).GroupBy(u => u.IsInSource))
         {
-            using RecordScan other = Scan(!tombstones.Key, from, tombstones.Max(t => t.Offset));
+            using BatchScan other = Scan(!tombstones.Key, from, tombstones.Max(t => t.Offset));
             while (await other.AdvanceAsync(ct))
             {
                 if (!other.Current.IsTombstone && _unmatched.TryGetValue(HashOfKey(other.Current), out Unmatched last)

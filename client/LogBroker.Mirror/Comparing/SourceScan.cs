@@ -7,7 +7,7 @@ namespace LogBroker.Mirror.Comparing;
 
 /// <summary>Reads a range of the source, and retries while its leader changes.</summary>
 internal sealed class SourceScan(MirrorClusters clusters, TopicPartition partition, bool isCompacted, long from, long until)
-    : RecordScan("source", from, until)
+    : BatchScan("source", from, until)
 {
     private const int AttemptsMax = 10;
 

@@ -6,7 +6,7 @@ namespace LogBroker.Mirror.Comparing;
 
 /// <summary>Reads a range of the target.</summary>
 internal sealed class TargetScan(LogBrokerClient target, TopicPartition partition, long from, long until)
-    : RecordScan("target", from, until)
+    : BatchScan("target", from, until)
 {
     protected override async Task<(ReadOnlyMemory<byte> Batches, long Next)> FetchAsync(long offset, CancellationToken ct)
     {

@@ -47,7 +47,7 @@ internal sealed record MirrorPlan(
             .. (await clusters.Source.GetQueuesAsync(clusters.Options.IncludesGroup, [], ct))
                 .Where(queue => queue.Starts.Count == 0 || queue.Starts.Keys.Select(QueueSync.NameOf).Any(partitions.Contains)),
         ];
-        SchemaPlan schemas = await SchemaPlan.MakeAsync(clusters, copied, ends, ct);
+        SchemaCopyPlan schemas = await SchemaCopyPlan.MakeAsync(clusters, copied, ends, ct);
         AccessPlan? access = clusters.Options.CopiesAccess ? await AccessPlan.ReadAsync(clusters, ct) : null;
         MirrorNote[] timeouts = await CompareTransactionTimeoutsAsync(clusters, ct) is { } warning ? [new("transactions", warning)] : [];
         return new MirrorPlan(

@@ -144,7 +144,7 @@ public sealed class UnavailableProducerTests
         DeliveryCallback callback = (_, in _, error) => failure = error;
         partition.Append(ProducerFaultTests.Record(0, 0), 0, new Delivery(callback, null), clock.GetTimestamp(), 0, out _);
         partition.AssignTo(sender);
-        Assert.Equal(TakeOutcome.Batch, partition.TryTake(sender, 1, out ProducerBatch? batch, out int attempt, out _));
+        Assert.Equal(TakeOutcome.Batch, partition.TryTake(sender, 1, out OutgoingBatch? batch, out int attempt, out _));
         partition.OnUnsent(batch!, attempt, new ServerUnreachableException("the stream ended"));
         core.Batches.Release(batch!);
         clock.Advance(Hasty.DeliveryTimeout);

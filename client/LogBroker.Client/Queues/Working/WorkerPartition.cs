@@ -22,7 +22,7 @@ internal sealed class WorkerPartition(TopicPartition id)
     public TopicPartition Id => id;
 
     /// <summary>The only stream whose deliveries and outcomes count, or null.</summary>
-    public WorkStream? Stream { get; private set; }
+    public WorkCall? Stream { get; private set; }
 
     /// <summary>The deliveries that have unfinished records.</summary>
     public HashSet<LockedRecords> Deliveries { get; } = [];
@@ -30,7 +30,7 @@ internal sealed class WorkerPartition(TopicPartition id)
     /// <summary>True when a stopping worker has nothing to wait for here.</summary>
     public bool IsSettled => _unsent.Count == 0 && _inFlight.Count == 0 && !(_givesBackOthers && Stream is not null);
 
-    public void Attach(WorkStream stream)
+    public void Attach(WorkCall stream)
     {
         Stream = stream;
         stream.WithUnsent.Add(this);

@@ -67,7 +67,7 @@ internal sealed class WorkerRoutes(BrokerCalls calls, MetadataCache metadata, st
         {
             TimeSpan now = state.Now;
             state.OnTick(now);
-            foreach (WorkStream stream in state.Streams.ToArray())
+            foreach (WorkCall stream in state.Streams.ToArray())
             {
                 stream.OnTick(now);
                 if (stream.Heartbeats.Overdue(now) > calls.Options.RequestTimeout)
@@ -80,7 +80,7 @@ internal sealed class WorkerRoutes(BrokerCalls calls, MetadataCache metadata, st
         }
     }
 
-    public void OnPartitionFailed(WorkStream stream, WorkerPartition partition, LogBrokerException why)
+    public void OnPartitionFailed(WorkCall stream, WorkerPartition partition, LogBrokerException why)
     {
         metadata.ApplyLeaderHint(partition.Id.Topic, partition.Id.Partition, why);
         lock (state.Lock)
@@ -92,7 +92,7 @@ internal sealed class WorkerRoutes(BrokerCalls calls, MetadataCache metadata, st
         }
     }
 
-    public void OnStreamFailed(WorkStream stream, Exception why)
+    public void OnStreamFailed(WorkCall stream, Exception why)
     {
         lock (state.Lock)
         {
@@ -126,7 +126,7 @@ internal sealed class WorkerRoutes(BrokerCalls calls, MetadataCache metadata, st
         lock (state.Lock)
         {
             _isClosed = true;
-            foreach (WorkStream open in state.Streams.ToArray())
+            foreach (WorkCall open in state.Streams.ToArray())
             {
                 Close(open);
             }
@@ -187,7 +187,7 @@ internal sealed class WorkerRoutes(BrokerCalls calls, MetadataCache metadata, st
             Open(added.Key, added);
         }
 
-        foreach (WorkStream unused in state.Streams.FindAll(static stream => !stream.Partitions.Any()))
+        foreach (WorkCall unused in state.Streams.FindAll(static stream => !stream.Partitions.Any()))
         {
             Close(unused);
         }
@@ -197,10 +197,10 @@ internal sealed class WorkerRoutes(BrokerCalls calls, MetadataCache metadata, st
 
     private void Open(string server, IEnumerable<WorkerPartition> added)
     {
-        WorkStream? previous = state.Streams.Find(s => s.Server == server);
+        WorkCall? previous = state.Streams.Find(s => s.Server == server);
         WorkerPartition[] partitions = [.. previous?.Partitions ?? [], .. added];
         Close(previous);
-        var stream = new WorkStream(calls, state, this, server, partitions);
+        var stream = new WorkCall(calls, state, this, server, partitions);
         state.Streams.Add(stream);
         state.Credit.Add(stream.Credit);
         foreach (WorkerPartition partition in partitions)
@@ -211,7 +211,7 @@ internal sealed class WorkerRoutes(BrokerCalls calls, MetadataCache metadata, st
         _ = stream.RunAsync(new WorkOpen { Queue = queue, WorkerId = _workerId, Sequence = ++_sequence });
     }
 
-    private void Close(WorkStream? stream)
+    private void Close(WorkCall? stream)
     {
         if (stream is not null && state.Streams.Remove(stream))
         {

@@ -37,12 +37,12 @@ internal sealed class WorkerState(
 
     public Dictionary<TopicPartition, WorkerPartition> Partitions { get; } = [];
 
-    public List<WorkStream> Streams { get; } = [];
+    public List<WorkCall> Streams { get; } = [];
 
     /// <summary>The worker's monotonic time.</summary>
     public TimeSpan Now => calls.Options.TimeProvider.GetElapsedTime(_origin);
 
-    public void OnDelivery(WorkStream stream, LockedRecords delivery)
+    public void OnDelivery(WorkCall stream, LockedRecords delivery)
     {
         lock (Lock)
         {

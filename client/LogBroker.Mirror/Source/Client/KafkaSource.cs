@@ -43,7 +43,7 @@ internal sealed class KafkaSource : ISourceCluster
     {
         async Task<SourceFetch> RequestAsync(BrokerConnection connection)
         {
-            SourceFetch response = await FetchRequests.FetchAsync(connection, positions, limits, _requestTimeout, cancellation);
+            SourceFetch response = await RecordRequests.FetchAsync(connection, positions, limits, _requestTimeout, cancellation);
             response.BrokerRunningSince = connection.RunningSince;
             return response;
         }

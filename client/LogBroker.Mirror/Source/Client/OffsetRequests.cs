@@ -90,7 +90,7 @@ internal sealed class OffsetRequests(BrokerRouter brokers)
             partition => partition.Topic,
             partition => new ListOffsetsRequest.ListOffsetsPartition { PartitionIndex = partition.Index, Timestamp = timestamp },
             (name, listed) => new ListOffsetsRequest.ListOffsetsTopic { Name = name, Partitions = [.. listed] });
-        sbyte isolation = kind == SourceOffsetKind.LastStable ? FetchRequests.ReadCommitted : default;
+        sbyte isolation = kind == SourceOffsetKind.LastStable ? RecordRequests.ReadCommitted : default;
         return new() { ReplicaId = -1, IsolationLevel = isolation, Topics = [.. topics] };
     }
 }

@@ -62,7 +62,7 @@ internal static partial class CertificateStores
         }
 
         SourceException Invalid(string problem) => properties.Invalid(key, $"{properties.Show(key)} {problem}");
-        byte[] content = SmallFile.Read(path, Invalid);
+        byte[] content = SettingsFile.Read(path, Invalid);
         try
         {
             return content switch

@@ -45,7 +45,7 @@ internal sealed class SourceOptions
     /// <summary>Reads a properties file, or returns the defaults for null.</summary>
     public static SourceOptions Load(string? file) => new(new JavaProperties(
         file ?? "",
-        file is null ? [] : SmallFile.Read(file, problem => new(SourceFailure.Configuration, $"the properties file {file} {problem}"))));
+        file is null ? [] : SettingsFile.Read(file, problem => new(SourceFailure.Configuration, $"the properties file {file} {problem}"))));
 
     private static TimeSpan Milliseconds(JavaProperties properties, string key, int byDefault) => TimeSpan.FromMilliseconds(
         properties[key] is not { } text ? byDefault

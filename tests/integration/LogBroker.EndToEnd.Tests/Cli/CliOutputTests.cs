@@ -97,7 +97,7 @@ public sealed class CliOutputTests
     [Fact]
     public void Clusters_have_the_names_of_the_proto()
     {
-        ClusterView view = ClusterMerge.Merge(Sayings.Healthy, []);
+        SurveyView view = ClusterMerge.Merge(Sayings.Healthy, []);
         MessageDescriptor status = V1.GetStatusResponse.Descriptor;
         AssertKnown(ClusterRecords.Status(view, ClusterHealth.Of(view)), [status], "severity", "nodesAnswering");
         AssertKnown(

@@ -36,7 +36,7 @@ public sealed class ClusterHealthTests
     {
         NodeReport[] responses = Sayings.Healthy;
         responses[1] = responses[1] with { Status = responses[1].Status with { OpenPorts = ["gRPC has no TLS"] } };
-        ClusterView view = ClusterMerge.Merge(responses, []);
+        SurveyView view = ClusterMerge.Merge(responses, []);
         Assert.Equal([(2, "gRPC has no TLS")], ClusterRecords.OpenPorts(view));
         Assert.Equal(ExitCode.Ok, ClusterHealth.Of(view).Exit);
     }

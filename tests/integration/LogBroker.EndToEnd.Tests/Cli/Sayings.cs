@@ -45,8 +45,8 @@ internal static class Sayings
 
     /// <summary>The metadata log, led by node 1.</summary>
     public static ClusterPartition Metadata(int self, int leader = 1) => leader == self && leader != 0
-        ? Led(ClusterView.MetadataTopic, 0, leader)
-        : Followed(ClusterView.MetadataTopic, 0, leader);
+        ? Led(SurveyView.MetadataTopic, 0, leader)
+        : Followed(SurveyView.MetadataTopic, 0, leader);
 
     /// <summary>The words of a node.</summary>
     public static NodeReport Answer(

@@ -59,7 +59,7 @@ public sealed class ReleasedSurfaceTests
     [Fact]
     public void Routes_of_the_schema_registry()
     {
-        Type table = Assembly.Load("LogBroker.Registry").GetType("LogBroker.Registry.Routes", throwOnError: true)!;
+        Type table = Assembly.Load("LogBroker.Registry").GetType("LogBroker.Registry.RestRoutes", throwOnError: true)!;
         var routes = (object[])table.GetField("All", BindingFlags.NonPublic | BindingFlags.Static)!.GetValue(null)!;
         ReleasedList.IsKept(
             "registry", routes.Select(route => $"{Of(route, "Method")} /{string.Join('/', (string[])Of(route, "Segments"))}"));

@@ -4,7 +4,7 @@ using System.Runtime.ExceptionServices;
 namespace LogBroker.Client;
 
 /// <summary>Runs a handler on a queue: keeps the partitions and their leaders up to date, drives the timers, and stops in order.</summary>
-internal sealed class QueueWorker(LogBrokerClient client, QueueSubscription subscription, HandlerOptions options, IHandlerCall call)
+internal sealed class WorkerRun(LogBrokerClient client, QueueSubscription subscription, HandlerOptions options, IHandlerCall call)
 {
     /// <summary>How often added topics and partitions are looked for.</summary>
     private static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(5);

@@ -1,7 +1,7 @@
 namespace LogBroker.Mirror.Source.Configuration;
 
 /// <summary>Reads a properties file or a store, also from a pipe.</summary>
-internal static class SmallFile
+internal static class SettingsFile
 {
     private const int BytesMax = 4 * 1024 * 1024;
 

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Rpc.Server;
 
 /// <summary>The log lines of the server; event ids 7000 to 7099 are its own and never change their meaning.</summary>
-internal static partial class Log
+internal static partial class RpcLog
 {
     [LoggerMessage(7001, LogLevel.Error, "The handler of {Method} failed")]
     public static partial void HandlerFailed(ILogger logger, string method, Exception exception);

@@ -8,7 +8,7 @@ namespace LogBroker.Client;
 /// One <c>Work</c> call for a fixed set of partitions on one server. The send loop writes whatever settlements and credit have accumulated,
 /// and the receive loop never waits for a handler. Its properties are guarded by the lock of <see cref="WorkerState"/>.
 /// </summary>
-internal sealed class WorkStream(BrokerCalls calls, WorkerState state, WorkerRoutes routes, string server, WorkerPartition[] partitions)
+internal sealed class WorkCall(BrokerCalls calls, WorkerState state, WorkerRoutes routes, string server, WorkerPartition[] partitions)
 {
     /// <summary>Further settlements wait for a response, and then share one request.</summary>
     private const int RequestsInFlightMax = 4;

@@ -3,7 +3,7 @@ using LogBroker.Client;
 namespace LogBroker.WebConsole;
 
 /// <summary>Reads a compacted topic by key.</summary>
-internal static class TableLookup
+internal static class TableApi
 {
     private const int RowsMax = 200;
 

@@ -6,7 +6,7 @@ namespace LogBroker.Client;
 internal sealed record ListedGroup(GroupSummary Summary, DescribeGroupResponse? Description);
 
 /// <summary>Collects the groups of all nodes. Thread-safe.</summary>
-internal sealed class GroupListing(BrokerCalls calls)
+internal sealed class GroupLister(BrokerCalls calls)
 {
     /// <summary>The groups of the nodes that respond, by id.</summary>
     public async Task<ListedGroup[]> ListAsync(bool withDescriptions, CancellationToken cancellation)

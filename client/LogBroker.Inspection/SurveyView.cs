@@ -5,7 +5,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Inspection;
 
 /// <summary>The reachability of a node, from this client and from its peers.</summary>
-internal enum NodePresence
+internal enum NodeContact
 {
     /// <summary>It responds, and every responding node can reach it.</summary>
     Online,
@@ -28,7 +28,7 @@ internal sealed record NodeView
 {
     public required int NodeId { get; init; }
 
-    public required NodePresence Presence { get; init; }
+    public required NodeContact Presence { get; init; }
 
     /// <summary>Its identity and addresses, as the node itself reports them if it responded.</summary>
     [JsonPropertyName("described")] // the name that the console's scripts read
@@ -100,7 +100,7 @@ internal sealed record PartitionView
 }
 
 /// <summary>A cluster, merged from the responses of all nodes. Immutable.</summary>
-internal sealed record ClusterView
+internal sealed record SurveyView
 {
     /// <summary>The topic whose leader is the controller.</summary>
     public const string MetadataTopic = "__cluster_metadata";

@@ -8,13 +8,13 @@ namespace LogBroker.Client;
 /// The client's spans and instruments, by OpenTelemetry's semantic conventions for messaging. Names are stable; switch them on with
 /// <c>AddSource("LogBroker.Client")</c> and <c>AddMeter("LogBroker.Client")</c>. Own instruments begin with <c>logbroker.client</c>.
 /// </summary>
-internal static class Telemetry
+internal static class SdkTelemetry
 {
     public const string Name = "LogBroker.Client";
 
-    public static readonly ActivitySource Source = new(Name, typeof(Telemetry).Assembly.GetName().Version?.ToString(3));
+    public static readonly ActivitySource Source = new(Name, typeof(SdkTelemetry).Assembly.GetName().Version?.ToString(3));
 
-    private static readonly Meter Meter = new(Name, typeof(Telemetry).Assembly.GetName().Version?.ToString(3));
+    private static readonly Meter Meter = new(Name, typeof(SdkTelemetry).Assembly.GetName().Version?.ToString(3));
 
     public static readonly Counter<long> SentMessages = Meter.CreateCounter<long>(
         "messaging.client.sent.messages", "{message}", "Records that were acknowledged or failed.");

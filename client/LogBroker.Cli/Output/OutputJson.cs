@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace LogBroker.Cli;
 
 /// <summary>Writes an <see cref="OutputRecord"/> as JSON, without reflection. Numbers stay numbers, 64-bit ones too.</summary>
-internal static class JsonValues
+internal static class OutputJson
 {
     /// <summary>Writes an object.</summary>
     public static void Write(Utf8JsonWriter json, OutputRecord record)

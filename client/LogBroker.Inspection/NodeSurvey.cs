@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Inspection;
 
 /// <summary>Queries all nodes in parallel, each with a short timeout: first the bootstrap servers, then the nodes they list.</summary>
-internal static class ClusterSurvey
+internal static class NodeSurvey
 {
     private const int ServersMax = 1_024;
 
@@ -15,8 +15,8 @@ internal static class ClusterSurvey
     /// <param name="ct">Cancels the query.</param>
     /// <param name="previous">An earlier result, whose nodes are also queried; or null.</param>
     /// <exception cref="LogBrokerException">No node responds, or all reject the request.</exception>
-    public static async Task<ClusterView> RunAsync(
-        LogBrokerClient quick, LogBrokerClient retrying, string? topic, CancellationToken ct, ClusterView? previous = null)
+    public static async Task<SurveyView> RunAsync(
+        LogBrokerClient quick, LogBrokerClient retrying, string? topic, CancellationToken ct, SurveyView? previous = null)
     {
         (List<NodeReport> responses, List<QueryFailure> failures) =
             await QueryAllAsync(quick, topic, previous?.Nodes.Select(n => n.Description) ?? [], ct);

@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Mirror.Comparing;
 
 /// <summary>Reads the committed records in an offset range of one cluster. Skips what is deleted meanwhile. Not thread-safe.</summary>
-internal abstract class RecordScan(string cluster, long from, long until) : IDisposable
+internal abstract class BatchScan(string cluster, long from, long until) : IDisposable
 {
     private readonly RecordMemory _memory = new();
     private readonly long _from = from;

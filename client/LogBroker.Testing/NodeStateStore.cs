@@ -3,7 +3,7 @@ using LogBroker.Storage;
 namespace LogBroker.Testing;
 
 /// <summary>Wraps the state store for one run of a test node. After <see cref="Disconnect"/>, every access fails. Thread-safe.</summary>
-internal sealed class NodeState(IStateStore store) : IStateStore
+internal sealed class NodeStateStore(IStateStore store) : IStateStore
 {
     private volatile bool _isDisconnected;
 

@@ -8,7 +8,7 @@ namespace LogBroker.Client;
 /// One membership in the group. It keeps a Join stream open to the coordinator, and keeps its member id when the coordinator changes. If it
 /// is fenced or unknown to the coordinator, it drops its partitions and rejoins. It runs until it is stopped or fails permanently.
 /// </summary>
-internal sealed class Membership
+internal sealed class GroupSession
 {
     private const int RedirectsMax = 3;
 
@@ -27,7 +27,7 @@ internal sealed class Membership
     private bool _hasLeft;
     private TimeSpan _interval = TimeSpan.FromSeconds(3);
 
-    public Membership(ConsumerCore core)
+    public GroupSession(ConsumerCore core)
     {
         _core = core;
         _rebalancer = new Rebalancer(core);
@@ -99,7 +99,7 @@ internal sealed class Membership
     {
         Volatile.Write(ref _respondedAt, Clock.GetTimestamp());
         TimeSpan checkInterval = _core.Options.SessionTimeout / 20;
-        await using ITimer watch = Clock.CreateTimer(static self => ((Membership)self!).CheckSession(), this, checkInterval, checkInterval);
+        await using ITimer watch = Clock.CreateTimer(static self => ((GroupSession)self!).CheckSession(), this, checkInterval, checkInterval);
         int attempt = 0;
         int redirects = 0;
         while (!stop.IsCancellationRequested)

@@ -10,7 +10,7 @@ namespace LogBroker.Client;
 /// has space. The credit is <see cref="ReadOptions.FetchMaxBytes"/>, so no more than that arrives beyond the buffer's size.
 /// </summary>
 /// <remarks>Only the receive loop changes a cursor in the stream. To move one elsewhere, the send loop ends the stream.</remarks>
-internal sealed class FetchStream(Fetcher fetcher, FetchedPartHandler handler, string server, ServerCursors assigned)
+internal sealed class FetchCall(Fetcher fetcher, FetchedPartHandler handler, string server, ServerCursors assigned)
 {
     /// <summary>The credit covers this many responses, so that the server need not wait for new credit after each.</summary>
     private const int ResponsesInFlight = 4;
@@ -55,7 +55,7 @@ internal sealed class FetchStream(Fetcher fetcher, FetchedPartHandler handler, s
         using AsyncDuplexStreamingCall<StreamFetchRequest, List<FetchedPart>> call =
             _calls.Channels.For(server, ChannelUse.Fetch).Duplex(FetchMethod.StreamFetch, _calls.Channels.StreamOptions(end.Token));
         using ITimer checks = _calls.Options.TimeProvider.CreateTimer(
-            static stream => ((FetchStream)stream!).RequestUpdate(), this, HangDetector.CheckInterval, HangDetector.CheckInterval);
+            static stream => ((FetchCall)stream!).RequestUpdate(), this, HangDetector.CheckInterval, HangDetector.CheckInterval);
         _hangDetector.OnRefreshed = RequestUpdate;
         fetcher.SetOnAdded(assigned, RequestUpdate);
         Task sending = SendAsync(call.RequestStream, end);

@@ -6,7 +6,7 @@ using LogBroker.Rpc;
 namespace LogBroker.Client;
 
 /// <summary>Resolves positions to offsets at each partition's leader, retrying while leaders change. Thread-safe: no state.</summary>
-internal sealed class OffsetLookup(BrokerCalls calls, MetadataCache metadata)
+internal sealed class OffsetFinder(BrokerCalls calls, MetadataCache metadata)
 {
     /// <summary>Also requests how long the first record has been in the partition.</summary>
     public bool WithAge { get; init; }

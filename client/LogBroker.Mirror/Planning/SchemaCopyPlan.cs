@@ -11,13 +11,13 @@ namespace LogBroker.Mirror.Planning;
 /// <summary>Compares the registries, and looks up the schemas of each topic's oldest and newest records in both.</summary>
 /// <param name="VersionsToCopy">The versions whose id the target lacks; null if the source's registry is not read.</param>
 /// <param name="Notes">The schemas that the target lacks or knows as others.</param>
-internal sealed record SchemaPlan(int? VersionsToCopy, IReadOnlyList<MirrorNote> Notes)
+internal sealed record SchemaCopyPlan(int? VersionsToCopy, IReadOnlyList<MirrorNote> Notes)
 {
     private const int SampledPartitionsMax = 3;
     private const int SampleBytes = 64 * 1024;
     private const int IdsPerTopicMax = 20;
 
-    public static async Task<SchemaPlan> MakeAsync(
+    public static async Task<SchemaCopyPlan> MakeAsync(
         MirrorClusters clusters, TopicPair[] topics, IReadOnlyDictionary<TopicPartition, long> ends, CancellationToken ct)
     {
         SourceRegistry? source = clusters.OpenRegistry() is { } registry ? await registry.ReadChangesAsync(ct) : null;
@@ -52,7 +52,7 @@ internal sealed record SchemaPlan(int? VersionsToCopy, IReadOnlyList<MirrorNote>
                 notes.Add(topic.Note($"its records {have} schema {string.Join(", ", ids)}, {finding}"));
             }
         }, ct);
-        return new SchemaPlan(
+        return new SchemaCopyPlan(
             source is null ? null : versions.Count(v => MatchOf(v) == SchemaMatch.Missing),
             [.. notes.OrderBy(note => note.ToString(), StringComparer.Ordinal)]);
     }

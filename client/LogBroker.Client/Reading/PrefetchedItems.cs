@@ -4,14 +4,14 @@ using System.Threading.Channels;
 namespace LogBroker.Client;
 
 /// <summary>The bounded prefetch buffer of a reader: batches, events and failures, in order per partition. Thread-safe.</summary>
-internal sealed class FetchedItems(long prefetchBytes)
+internal sealed class PrefetchedItems(long prefetchBytes)
 {
     private readonly PrefetchBudget _budget = new(prefetchBytes);
-    private readonly Channel<FetchedItem> _items =
-        Channel.CreateUnbounded<FetchedItem>(new UnboundedChannelOptions { SingleReader = true, AllowSynchronousContinuations = true });
+    private readonly Channel<PrefetchedItem> _items =
+        Channel.CreateUnbounded<PrefetchedItem>(new UnboundedChannelOptions { SingleReader = true, AllowSynchronousContinuations = true });
 
     /// <summary>Takes the next item, if there is one.</summary>
-    public bool TryRead(out FetchedItem item) => _items.Reader.TryRead(out item);
+    public bool TryRead(out PrefetchedItem item) => _items.Reader.TryRead(out item);
 
     /// <summary>Waits for an item; false after <see cref="Close"/>. The caller never continues inside the code that added it.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
@@ -35,12 +35,12 @@ internal sealed class FetchedItems(long prefetchBytes)
     {
         cursor.IsCaughtUp = false;
         _budget.Add(part.Length);
-        _items.Writer.TryWrite(new FetchedItem(cursor, part, ReadEventKind.Record, 0, null));
+        _items.Writer.TryWrite(new PrefetchedItem(cursor, part, ReadEventKind.Record, 0, null));
     }
 
     /// <summary>Queues the event that a partition continues at a later offset, because the records before it were deleted.</summary>
     public void AddTruncated(PartitionCursor cursor) =>
-        _items.Writer.TryWrite(new FetchedItem(cursor, null, ReadEventKind.Truncated, cursor.FetchOffset, null));
+        _items.Writer.TryWrite(new PrefetchedItem(cursor, null, ReadEventKind.Truncated, cursor.FetchOffset, null));
 
     /// <summary>Queues an End or CaughtUp event if the cursor has reached its range's end or the high watermark.</summary>
     public void AddEndEvents(PartitionCursor cursor, long highWatermark)
@@ -48,12 +48,12 @@ internal sealed class FetchedItems(long prefetchBytes)
         if (cursor.FetchOffset >= cursor.Until)
         {
             cursor.IsDone = true;
-            _items.Writer.TryWrite(new FetchedItem(cursor, null, ReadEventKind.End, cursor.Until, null));
+            _items.Writer.TryWrite(new PrefetchedItem(cursor, null, ReadEventKind.End, cursor.Until, null));
         }
         else if (cursor.FetchOffset >= highWatermark && !cursor.IsCaughtUp)
         {
             cursor.IsCaughtUp = true;
-            _items.Writer.TryWrite(new FetchedItem(cursor, null, ReadEventKind.CaughtUp, cursor.FetchOffset, null));
+            _items.Writer.TryWrite(new PrefetchedItem(cursor, null, ReadEventKind.CaughtUp, cursor.FetchOffset, null));
         }
     }
 
@@ -61,7 +61,7 @@ internal sealed class FetchedItems(long prefetchBytes)
     public void Fail(PartitionCursor cursor, LogBrokerException why)
     {
         cursor.IsDone = true;
-        _items.Writer.TryWrite(new FetchedItem(cursor, null, default, 0, why));
+        _items.Writer.TryWrite(new PrefetchedItem(cursor, null, default, 0, why));
     }
 
     /// <summary>Wakes the waiting reader with an empty item.</summary>
@@ -78,7 +78,7 @@ internal sealed class FetchedItems(long prefetchBytes)
     public void Close()
     {
         _items.Writer.TryComplete();
-        while (_items.Reader.TryRead(out FetchedItem item))
+        while (_items.Reader.TryRead(out PrefetchedItem item))
         {
             item.Part?.Dispose();
         }

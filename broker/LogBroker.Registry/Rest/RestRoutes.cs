@@ -1,7 +1,7 @@
 namespace LogBroker.Registry;
 
 /// <summary>The routes of Confluent's REST API that this registry serves.</summary>
-internal static class Routes
+internal static class RestRoutes
 {
     private const string Any = "*";
 

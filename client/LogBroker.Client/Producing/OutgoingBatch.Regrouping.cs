@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace LogBroker.Client;
 
 /// <summary>The state that a batch inherits from one that was split because some of its records were rejected.</summary>
-internal sealed partial class ProducerBatch
+internal sealed partial class OutgoingBatch
 {
     /// <summary>The failures of removed records that have a listener.</summary>
     private readonly List<LogBrokerException> _failures = [];
@@ -12,7 +12,7 @@ internal sealed partial class ProducerBatch
     public RecordRejection? Rejection { get; set; }
 
     /// <summary>Inherits the timestamps, attempts and send order of a rejected batch.</summary>
-    public void InheritFrom(ProducerBatch rejected)
+    public void InheritFrom(OutgoingBatch rejected)
     {
         Open(rejected.Owner, rejected.OpenedAt);
         SubmittedAt = rejected.SubmittedAt;
@@ -25,7 +25,7 @@ internal sealed partial class ProducerBatch
     }
 
     /// <summary>Moves the callers that wait for the rejected batch to this one, its last part.</summary>
-    public void MoveWaitersFrom(ProducerBatch rejected)
+    public void MoveWaitersFrom(OutgoingBatch rejected)
     {
         _completed = rejected._completed;
         rejected._completed = null;

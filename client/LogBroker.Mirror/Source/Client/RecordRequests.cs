@@ -5,7 +5,7 @@ using LogBroker.Kafka;
 namespace LogBroker.Mirror.Source.Client;
 
 /// <summary>Fetches without a session, so that any connection can serve any fetch.</summary>
-internal static class FetchRequests
+internal static class RecordRequests
 {
     public const sbyte ReadCommitted = 1;
 

@@ -10,14 +10,14 @@ namespace LogBroker.Client;
 internal sealed class UntrustedServerException(string message) : AuthenticationException(message);
 
 /// <summary>The last good content of the files that <see cref="TlsOptions"/> name. Thread-safe.</summary>
-internal sealed class TlsFiles
+internal sealed class ClientTlsFiles
 {
     private readonly TlsOptions _files;
     private volatile X509Certificate2Collection? _authorities;
     private volatile SslStreamCertificateContext? _identity;
 
     /// <exception cref="ArgumentException">A file is missing or cannot be used.</exception>
-    public TlsFiles(TlsOptions files)
+    public ClientTlsFiles(TlsOptions files)
     {
         _files = files;
         if (files.AuthorityFile is "" || files.CertificateFile is "" || files.KeyFile is "")

@@ -8,15 +8,15 @@ namespace LogBroker.Client;
 /// One open produce stream to one server. Only its <see cref="NodeSender"/> writes to it; a separate loop reads the responses. When it
 /// ends, every unacknowledged batch is returned to its partition, and only then does <see cref="Ended"/> complete.
 /// </summary>
-internal sealed class ProduceStream
+internal sealed class ProduceCall
 {
     private readonly ProducerCore _core;
     private readonly string _server;
     private readonly Action _onGoAway;
-    private readonly AsyncDuplexStreamingCall<ProduceOut, ProduceIn> _call;
+    private readonly AsyncDuplexStreamingCall<ProduceSend, ProduceReply> _call;
     private readonly Lock _lock = new();
     /// <summary>The batches in flight. Holds a reference to each, so that none is reused while its response may still arrive.</summary>
-    private readonly Dictionary<ulong, (ProducerBatch Batch, int Attempt, int Bytes)> _outstanding = [];
+    private readonly Dictionary<ulong, (OutgoingBatch Batch, int Attempt, int Bytes)> _outstanding = [];
 
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private HashSet<int>? _nextLeaders; // upcoming leaders named in acks; owned by the read loop
@@ -30,7 +30,7 @@ internal sealed class ProduceStream
     private bool _isDead;
     private volatile bool _isClosing;
 
-    private ProduceStream(ProducerCore core, string server, AsyncDuplexStreamingCall<ProduceOut, ProduceIn> call, Action onGoAway)
+    private ProduceCall(ProducerCore core, string server, AsyncDuplexStreamingCall<ProduceSend, ProduceReply> call, Action onGoAway)
     {
         _onGoAway = onGoAway;
         _core = core;
@@ -59,10 +59,10 @@ internal sealed class ProduceStream
     /// <param name="onGoAway">Called when the server announces that it will end the stream: nothing more may be sent.</param>
     /// <param name="closing">Ends the wait, as its timeout does.</param>
     /// <exception cref="LogBrokerException">The stream was rejected, or the server cannot be reached.</exception>
-    public static async Task<ProduceStream> OpenAsync(ProducerCore core, string server, Action onGoAway, CancellationToken closing)
+    public static async Task<ProduceCall> OpenAsync(ProducerCore core, string server, Action onGoAway, CancellationToken closing)
     {
         var call = core.Channels.For(server, ChannelUse.Produce).Duplex(ProduceStreamMethod.Produce, core.Channels.StreamOptions());
-        var stream = new ProduceStream(core, server, call, onGoAway);
+        var stream = new ProduceCall(core, server, call, onGoAway);
         using var timeout = new CancellationTokenSource(core.OpenTimeout, core.Clock);
         using CancellationTokenRegistration early = closing.UnsafeRegister(static t => ((CancellationTokenSource)t!).Cancel(), timeout);
         try
@@ -112,7 +112,7 @@ internal sealed class ProduceStream
     }
 
     /// <summary>Sends a batch without flushing. Never fails: a batch that cannot be sent returns to its partition.</summary>
-    public async ValueTask SendAsync(ProducerBatch batch, int attempt, int leaderEpoch)
+    public async ValueTask SendAsync(OutgoingBatch batch, int attempt, int leaderEpoch)
     {
         ReadOnlyMemory<byte> bytes;
         try
@@ -142,7 +142,7 @@ internal sealed class ProduceStream
 
         try
         {
-            await _call.RequestStream.WriteAsync(new ProduceOut(null, head, bytes), WriteHint.Buffer).ConfigureAwait(false);
+            await _call.RequestStream.WriteAsync(new ProduceSend(null, head, bytes), WriteHint.Buffer).ConfigureAwait(false);
         }
         catch (Exception e)
         {
@@ -185,7 +185,7 @@ internal sealed class ProduceStream
         _call.Dispose();
     }
 
-    private bool TryRegister(ulong id, ProducerBatch batch, int attempt, int bytes)
+    private bool TryRegister(ulong id, OutgoingBatch batch, int attempt, int bytes)
     {
         lock (_lock)
         {
@@ -206,7 +206,7 @@ internal sealed class ProduceStream
         var open = new ProduceRequest { Open = new() { ClientId = _core.ClientId, TransactionalId = _core.TransactionalId ?? "" } };
         try
         {
-            await _call.RequestStream.WriteAsync(new ProduceOut(open, default, default), WriteHint.Flush, cancellation)
+            await _call.RequestStream.WriteAsync(new ProduceSend(open, default, default), WriteHint.Flush, cancellation)
                 .ConfigureAwait(false);
         }
         catch (RpcException)
@@ -226,7 +226,7 @@ internal sealed class ProduceStream
             {
                 using DeferredContinuation.Scope collecting = caller.Collect();
                 HandleMessage(_call.ResponseStream.Current);
-                while (_call.ResponseStream.TryRead(out ProduceIn more))
+                while (_call.ResponseStream.TryRead(out ProduceReply more))
                 {
                     HandleMessage(more);
                 }
@@ -243,7 +243,7 @@ internal sealed class ProduceStream
         End(why);
     }
 
-    private void HandleMessage(in ProduceIn message)
+    private void HandleMessage(in ProduceReply message)
     {
         if (message.Control is { } control)
         {
@@ -268,7 +268,7 @@ internal sealed class ProduceStream
         }
 
         ProduceAckView ack = message.Ack;
-        (ProducerBatch Batch, int Attempt, int Bytes) completed;
+        (OutgoingBatch Batch, int Attempt, int Bytes) completed;
         TaskCompletionSource? space;
         lock (_lock)
         {
@@ -283,7 +283,7 @@ internal sealed class ProduceStream
         }
 
         space?.TrySetResult();
-        ProducerBatch batch = completed.Batch;
+        OutgoingBatch batch = completed.Batch;
         if (ack.Error is null)
         {
             if (ack.NextLeaderNodeId != 0 && (_nextLeaders ??= []).Add(ack.NextLeaderNodeId))
@@ -303,7 +303,7 @@ internal sealed class ProduceStream
 
     private void End(LogBrokerException why)
     {
-        List<(ProducerBatch Batch, int Attempt)> lost;
+        List<(OutgoingBatch Batch, int Attempt)> lost;
         TaskCompletionSource? space;
         lock (_lock)
         {
@@ -322,7 +322,7 @@ internal sealed class ProduceStream
             LogEvents.ProduceStreamLost(_core.Log, _server, lost.Count, why.Message);
         }
 
-        foreach ((ProducerBatch batch, int attempt) in lost)
+        foreach ((OutgoingBatch batch, int attempt) in lost)
         {
             batch.Owner.OnLost(batch, attempt, why);
             _core.Batches.Release(batch);

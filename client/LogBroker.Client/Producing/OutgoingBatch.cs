@@ -8,7 +8,7 @@ namespace LogBroker.Client;
 /// A batch of records of one partition. Its <see cref="PartitionQueue"/> owns the fields and guards them with its lock, except for the
 /// reference count, which keeps the bytes alive while a stream copies them.
 /// </summary>
-internal sealed partial class ProducerBatch
+internal sealed partial class OutgoingBatch
 {
     private const int LinksMax = 128;
 
@@ -17,7 +17,7 @@ internal sealed partial class ProducerBatch
     private TaskCompletionSource? _completed;
     private int _references = 1;
 
-    public ProducerBatch(int bytesMax, ProducerOptions options)
+    public OutgoingBatch(int bytesMax, ProducerOptions options)
     {
         BytesMax = bytesMax;
         Builder = new BatchBuilder(bytesMax, (CompressionCodec)options.Compression, options.CompressionLevel);
