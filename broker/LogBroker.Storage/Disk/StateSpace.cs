@@ -36,9 +36,18 @@ internal static class StateSpace
         }
 
         return space.FreeBytes >= needed
-            ? (ulong)Math.Clamp(space.TotalBytes / DiskPerLog, LogBytesMin, LogBytesMax)
+            ? (ulong)LogBytesOn(space)
             : throw new DiskFullException($"open (with {space.FreeBytes} bytes free, {needed} needed)", directory, LinuxErrno.Enospc);
     }
+
+    /// <summary>Whether a new log can be preallocated while the content of the old one is written to a table file.</summary>
+    public static bool HasSpaceToFlush(string directory)
+    {
+        DiskSpace space = HostSystem.Disk.Space(directory);
+        return space.FreeBytes >= LogBytesOn(space) + LogBytesMax;
+    }
+
+    private static long LogBytesOn(DiskSpace space) => Math.Clamp(space.TotalBytes / DiskPerLog, LogBytesMin, LogBytesMax);
 
     /// <summary>Frees the blocks that a killed process had preallocated, by setting each file to its own length.</summary>
     private static void FreePreallocated(IDisk disk, string[] paths)

@@ -124,6 +124,14 @@ internal sealed class RocksDatabase : SafeHandleZeroOrMinusOneIsInvalid
         _database.SyncWal();
     }
 
+    /// <summary>Starts to write the memtable to a table file, which frees its memory and its write-ahead log.</summary>
+    /// <exception cref="RocksDbException">A new write-ahead log cannot be created.</exception>
+    public void StartFlush()
+    {
+        using var open = new Reference(this);
+        _database.StartFlush();
+    }
+
     /// <summary>An iterator over a snapshot of the keys.</summary>
     /// <param name="fillsCache">Whether the blocks that are read stay in memory; false suits a scan over everything.</param>
     public RocksIterator NewIterator(bool fillsCache = true) =>

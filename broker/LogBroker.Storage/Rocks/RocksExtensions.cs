@@ -10,6 +10,21 @@ internal static unsafe class RocksExtensions
     /// <summary>Writes the write-ahead log to disk and syncs it.</summary>
     public static void SyncWal(this RocksDb database) => Native.Instance.rocksdb_flush_wal(database.Handle, sync: 1);
 
+    /// <summary>Starts a new memtable and write-ahead log. The old memtable is written to a table file in the background.</summary>
+    public static void StartFlush(this RocksDb database)
+    {
+        nint options = Native.Instance.rocksdb_flushoptions_create();
+        try
+        {
+            Native.Instance.rocksdb_flushoptions_set_wait(options, 0);
+            Native.Instance.rocksdb_flush(database.Handle, options);
+        }
+        finally
+        {
+            Native.Instance.rocksdb_flushoptions_destroy(options);
+        }
+    }
+
     /// <summary>Throws if the iterator became invalid because of an error, and not at the end of the keys.</summary>
     public static void ThrowIfFailed(this Iterator iterator) => Native.Instance.rocksdb_iter_get_error(iterator.Handle);
 

@@ -16,6 +16,10 @@ namespace LogBroker.Storage;
 public sealed class RocksStateStore : IStateStore
 {
     private const int FullPauseMs = 100;
+    private const int UnflushedBytesMax = 4 * 1024 * 1024;
+
+    /// <summary>About what a change takes in the memtable besides its key and value.</summary>
+    private const int BytesPerChange = 32;
 
     private static readonly byte[] BatchKey = StateKey.OfNode("synced"u8);
 
@@ -30,6 +34,7 @@ public sealed class RocksStateStore : IStateStore
     private OpenState _open;
     private long _written;
     private long _durable;
+    private long _unflushedBytes;
 
     private RocksStateStore(string directory, OpenState open)
     {
@@ -72,6 +77,10 @@ public sealed class RocksStateStore : IStateStore
             }
 
             WriteRetryingWhileFull(batch, batchNumberEntry);
+            foreach ((byte[] key, byte[]? value) in batch.Changes)
+            {
+                _unflushedBytes += BytesPerChange + key.Length + (value?.Length ?? 0);
+            }
         }
 
         if (!sync)
@@ -127,6 +136,7 @@ public sealed class RocksStateStore : IStateStore
         {
             try
             {
+                FlushIfDue();
                 _open.Store.Write(batch, isLogged: true, batchNumberEntry);
                 return;
             }
@@ -134,6 +144,24 @@ public sealed class RocksStateStore : IStateStore
             {
                 Reopen(batchNumberEntry is null ? _written : _written - 1);
             }
+        }
+    }
+
+    /// <summary>
+    /// The memtable keeps every overwritten value until it is flushed. A smaller <c>write_buffer_size</c> would bound it too, but RocksDB
+    /// would then preallocate as little for the write-ahead log, and flush also on a full disk.
+    /// </summary>
+    private void FlushIfDue()
+    {
+        if (_unflushedBytes < UnflushedBytesMax)
+        {
+            return;
+        }
+
+        _unflushedBytes = 0;
+        if (StateSpace.HasSpaceToFlush(_directory))
+        {
+            _open.Store.StartFlush();
         }
     }
 

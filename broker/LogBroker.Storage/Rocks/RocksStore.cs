@@ -106,6 +106,18 @@ internal sealed class RocksStore : IDisposable
         }
     }
 
+    public void StartFlush()
+    {
+        try
+        {
+            Database.StartFlush();
+        }
+        catch (RocksDbException e)
+        {
+            throw ToDiskException("flush", e);
+        }
+    }
+
     /// <summary>Reads every block: RocksDB finds damage in a file only in blocks that it reads.</summary>
     /// <exception cref="StateStoreDamagedException">One is damaged.</exception>
     public void VerifyAllBlocks()

@@ -55,6 +55,26 @@ public sealed class StateSpaceTests : IDisposable
     }
 
     [Fact]
+    public async Task Fault11_a_full_disk_is_written_to_until_the_preallocated_log_is_used_up()
+    {
+        Assert.True(Run("mount", "-o", "remount,size=256m", _root)); // the log gets 8 MiB
+        using RocksStateStore store = RocksStateStore.Open(_root + "/state");
+        store.Write(new StateBatch().Put([0], [1]), sync: true);
+        Fill();
+
+        Task writing = Task.Run(() =>
+        {
+            for (int i = 0; i < 700; i++)
+            {
+                store.Write(new StateBatch().Put([1], new byte[10_000]), sync: true);
+            }
+        });
+
+        await writing.WaitAsync(TimeSpan.FromSeconds(30));
+        Assert.Empty(Directory.GetFiles(_root + "/state", "*.sst"));
+    }
+
+    [Fact]
     public void Fault11_a_start_without_room_says_so()
     {
         using (RocksStateStore store = RocksStateStore.Open(_root + "/state"))
