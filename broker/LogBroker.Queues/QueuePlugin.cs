@@ -1,5 +1,3 @@
-using LogBroker.Protocol;
-
 namespace LogBroker.Queues;
 
 /// <summary>Attaches queues to the replicas of topics, and coordinators to those of the state topic. Thread-safe.</summary>

@@ -39,7 +39,8 @@ public sealed partial class RestApplication(
         try
         {
             IRegistryCaller caller = RegistryException.ValueOf(await admit(context));
-            var (route, values) = RestRoutes.Find(context.Request.Method, context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget);
+            string target = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
+            var (route, values) = RestRoutes.Find(context.Request.Method, target);
             routeName = route.Name;
             object response = await CallAsync(context, caller, route.Serve, values);
             await (response is BareText bare

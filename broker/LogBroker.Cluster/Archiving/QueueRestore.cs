@@ -1,6 +1,5 @@
 using LogBroker.Protocol;
 using LogBroker.Protocol.Peer.V1;
-using LogBroker.Queues;
 
 namespace LogBroker.Cluster;
 

@@ -1,5 +1,4 @@
 using Google.Protobuf;
-using Grpc.Core;
 using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;

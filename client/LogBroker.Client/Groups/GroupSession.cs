@@ -99,7 +99,8 @@ internal sealed class GroupSession
     {
         Volatile.Write(ref _respondedAt, Clock.GetTimestamp());
         TimeSpan checkInterval = _core.Options.SessionTimeout / 20;
-        await using ITimer watch = Clock.CreateTimer(static self => ((GroupSession)self!).CheckSession(), this, checkInterval, checkInterval);
+        await using ITimer watch = Clock.CreateTimer(
+            static self => ((GroupSession)self!).CheckSession(), this, checkInterval, checkInterval);
         int attempt = 0;
         int redirects = 0;
         while (!stop.IsCancellationRequested)

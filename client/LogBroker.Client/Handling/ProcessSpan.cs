@@ -26,7 +26,8 @@ internal sealed class ProcessSpan
         }
 
         var process = new ProcessSpan(calls, SdkTelemetry.GroupTags("process", "process", group, record.Topic, record.Partition, null));
-        SdkTelemetry.Report(calls.Log, (Process: process, Record: record, Attempt: attempt), static s => s.Process.Begin(s.Record, s.Attempt));
+        SdkTelemetry.Report(
+            calls.Log, (Process: process, Record: record, Attempt: attempt), static s => s.Process.Begin(s.Record, s.Attempt));
         return process;
     }
 
@@ -46,7 +47,8 @@ internal sealed class ProcessSpan
 
     private void Begin(in ConsumedRecord record, int attempt)
     {
-        _span = SdkTelemetry.Source.StartActivity("process " + record.Topic, ActivityKind.Consumer, TraceHeaders.Read(record.Headers), _tags);
+        _span = SdkTelemetry.Source.StartActivity(
+            "process " + record.Topic, ActivityKind.Consumer, TraceHeaders.Read(record.Headers), _tags);
         _span?.SetTag("messaging.client.id", _calls.Options.ClientId)
             .SetTag("messaging.logbroker.offset", record.Offset)
             .SetTag("messaging.logbroker.attempt", attempt);

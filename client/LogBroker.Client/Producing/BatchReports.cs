@@ -44,7 +44,8 @@ internal sealed class BatchReports(ProducerCore core)
         LogEvents.BatchFailed(core.Log, batch.Owner.Topic, batch.Owner.Partition, records, failure.Message);
         KeepForFlush(failure, unobserved);
         SdkTelemetry.Report(core.Log, (Batch: batch, Records: records, failure.Reason), static s => SdkTelemetry.SentMessages.Add(
-            s.Records, SdkTelemetry.Tags("send", "send", s.Batch.Owner.Topic, s.Batch.Owner.Partition, s.Batch.Server, s.Reason.ToString())));
+            s.Records,
+            SdkTelemetry.Tags("send", "send", s.Batch.Owner.Topic, s.Batch.Owner.Partition, s.Batch.Server, s.Reason.ToString())));
     }
 
     /// <summary>Throws if records without a delivery callback or task have failed since the last call.</summary>

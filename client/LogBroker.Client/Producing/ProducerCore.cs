@@ -32,7 +32,8 @@ internal sealed class ProducerCore : IAsyncDisposable
         Clock = client.Options.TimeProvider;
         ClientId = client.Options.ClientId;
         Memory = new BufferMemoryLimiter(
-            options.BufferBytes, change => SdkTelemetry.Report(client.Calls.Log, change, static bytes => SdkTelemetry.BufferedBytes.Add(bytes)));
+            options.BufferBytes,
+            change => SdkTelemetry.Report(client.Calls.Log, change, static bytes => SdkTelemetry.BufferedBytes.Add(bytes)));
         LingerTicks = Ticks(options.Linger);
         DeliveryTicks = Ticks(options.DeliveryTimeout);
         StreamTimeoutTicks = Ticks(options.AckTimeout + StreamTimeoutGrace);

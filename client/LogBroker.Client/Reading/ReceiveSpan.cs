@@ -11,7 +11,8 @@ internal static class ReceiveSpan
     {
         if (parts.Count > 0 && (SdkTelemetry.OperationSeconds.Enabled || SdkTelemetry.Source.HasListeners()))
         {
-            SdkTelemetry.Report(calls.Log, (calls.Options, server, parts, begin), static s => Measure(s.Options, s.server, s.parts, s.begin));
+            SdkTelemetry.Report(
+                calls.Log, (calls.Options, server, parts, begin), static s => Measure(s.Options, s.server, s.parts, s.begin));
         }
     }
 

@@ -1,4 +1,3 @@
-using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Protocol.Peer.V1;
 using LogBroker.Storage;

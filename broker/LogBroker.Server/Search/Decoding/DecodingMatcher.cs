@@ -1,4 +1,5 @@
 using LogBroker.Protocol;
+using LogBroker.Rpc;
 
 namespace LogBroker.Server.Search;
 
@@ -61,7 +62,7 @@ internal sealed class DecodingMatcher : IRecordMatcher, IDisposable
 
     private OptionalBytes Decode(OptionalBytes bytes, ReadOnlySpan<byte> header, Part part)
     {
-        part.Json.Clear();
+        part.Json.Truncate(0);
         int discardedBytes = 0;
         if (Find(bytes, header, part, out SchemaFrame frame)?.TryDecode(frame, part.Json, out discardedBytes) != true)
         {
@@ -70,8 +71,8 @@ internal sealed class DecodingMatcher : IRecordMatcher, IDisposable
         }
 
         HasDecoded = true;
-        DecodedBytes += part.Json.Written.Length;
-        return part.Json.Written;
+        DecodedBytes += part.Json.Length;
+        return part.Json.Written.Span;
     }
 
     private SchemaDecoder? Find(OptionalBytes bytes, ReadOnlySpan<byte> header, Part part, out SchemaFrame frame)
@@ -94,7 +95,7 @@ internal sealed class DecodingMatcher : IRecordMatcher, IDisposable
     /// <summary>The state for keys, or for values. Neighbouring records nearly always have the same schema.</summary>
     private sealed class Part
     {
-        public PooledWriter Json { get; } = new();
+        public PooledBuffer Json { get; } = new();
 
         public SchemaId LastId { get; set; }
 

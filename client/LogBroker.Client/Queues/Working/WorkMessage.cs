@@ -1,6 +1,5 @@
 using System.Buffers;
 using Google.Protobuf;
-using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Rpc;
 

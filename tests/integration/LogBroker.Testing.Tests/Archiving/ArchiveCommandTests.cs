@@ -1,7 +1,6 @@
 using System.Text.Json;
 using LogBroker.Client;
 using LogBroker.EndToEnd.Tests.Cli;
-using LogBroker.Protocol;
 using LogBroker.Rpc;
 using Wire = LogBroker.Protocol.V1;
 

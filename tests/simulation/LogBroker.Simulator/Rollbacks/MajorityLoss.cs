@@ -1,5 +1,4 @@
 using System.Buffers;
-using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Raft;
 using LogBroker.Storage;

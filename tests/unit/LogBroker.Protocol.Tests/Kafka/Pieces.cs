@@ -1,5 +1,4 @@
 using System.Buffers;
-using LogBroker.Kafka;
 
 namespace LogBroker.Protocol.Tests;
 
