@@ -78,7 +78,9 @@ internal sealed class PendingRequests<TId, TResponse>(LocalNode self, Func<NodeI
         }
     }
 
-    /// <summary>Ends all requests. No tick follows, so whoever calls <see cref="Add"/> must then check <see cref="IsStopped"/>.</summary>
+    /// <summary>
+    /// Ends all requests. One that is added later never times out, so callers check <see cref="IsStopped"/> after <see cref="Add"/>.
+    /// </summary>
     public void Stop()
     {
         _isStopped = true;
