@@ -11,6 +11,7 @@ using LogBroker.Bench.Run;
 using LogBroker.Bench.Systems;
 using LogBroker.Bench.Systems.Kafka;
 using LogBroker.Bench.Systems.LogBroker;
+using LogBroker.Bench.Systems.Warm;
 using LogBroker.Bench.Transactions;
 using Spectre.Console;
 
@@ -34,7 +35,7 @@ var host = new BenchHost
     Out = Console.Out,
     Error = Console.Error,
     Progress = ConsoleProgress.ForStandardOutput(),
-    Systems = options => [.. SystemsOf(options)],
+    Systems = (options, warmBrokers) => [.. SystemsOf(options, warmBrokers)],
     Instruments = new MachineInstruments(),
     ReadResults = ResultFileJson.Read,
     WriteResults = ResultFileJson.Write,
@@ -48,7 +49,7 @@ var host = new BenchHost
 };
 return await BenchApp.RunAsync(args, host, interrupted.Token);
 
-static IEnumerable<IBenchedSystem> SystemsOf(RunOptions options)
+static IEnumerable<IBenchedSystem> SystemsOf(RunOptions options, WarmBrokers warmBrokers)
 {
     if (options.HasClusters)
     {
@@ -59,7 +60,10 @@ static IEnumerable<IBenchedSystem> SystemsOf(RunOptions options)
     }
 
     var programs = FeaturePrograms.Find(options.LogBrokerServer, options.KafkaHome);
-    var ours = new LogBrokerSystem(options.LogBrokerServer, kafkaHome: options.KafkaHome, kgoBenchFile: options.KgoBench);
+    var ours = new LogBrokerSystem(options.LogBrokerServer, kafkaHome: options.KafkaHome, kgoBenchFile: options.KgoBench)
+    {
+        WarmBrokers = warmBrokers,
+    };
     yield return new FeatureSystem(ours, programs);
-    yield return new FeatureSystem(new KafkaSystem(options.KafkaHome, options.KgoBench), programs);
+    yield return new FeatureSystem(new KafkaSystem(options.KafkaHome, options.KgoBench) { WarmBrokers = warmBrokers }, programs);
 }

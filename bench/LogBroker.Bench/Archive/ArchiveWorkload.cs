@@ -39,11 +39,11 @@ internal sealed class ArchiveWorkload : IFeatureWorkload
     public async Task<ClientResult?> PrepareAsync(FeatureRun run, CancellationToken cancellationToken)
     {
         await using var client = new LogBrokerClient(run.Grpc);
-        await CreateArchivedAsync(FeatureRun.Topic);
+        await CreateArchivedAsync(run.Topic);
         ClientResult? preloaded = null;
         if (run.Scenario.IsPreloaded)
         {
-            await CreateArchivedAsync(FeatureRun.WarmupTopic);
+            await CreateArchivedAsync(run.WarmupTopic);
             preloaded = await run.SdkAsync(LoadPhase.Prepare, cancellationToken);
             await UntilAsync(run, p => p.LocalStartOffset == p.HighWatermark, cancellationToken);
         }

@@ -14,11 +14,6 @@ namespace LogBroker.Bench.Features;
 internal sealed class FeatureRun(
     IFeatureWorkload workload, Scenario scenario, FeaturePrograms programs, string directory, IProcessStarter processes) : IRunningSystem
 {
-    public const string Topic = "bench";
-
-    /// <summary>What a reader reads before <see cref="Topic"/>, so that the measured records are read for the first time.</summary>
-    public const string WarmupTopic = Topic + "-warmup";
-
     private const string KafkaClusterId = "AAAAAAAAAAAAAAAAAAAAAQ";
 
     /// <summary>Variables that keep a client from reading the user's profiles, which may name TLS files and credentials.</summary>
@@ -44,6 +39,11 @@ internal sealed class FeatureRun(
     /// <summary>The measured broker.</summary>
     public KafkaBroker Broker => _broker ?? throw new InvalidOperationException("no broker was started");
 
+    public string Topic => Broker.Target.TopicPrefix;
+
+    /// <summary>What a reader reads before <see cref="Topic"/>, so that the measured records are read for the first time.</summary>
+    public string WarmupTopic => Topic + "-warmup";
+
     /// <summary>LogBroker's plaintext address for the SDK.</summary>
     public string Grpc { get; private set; } = "";
 
@@ -62,6 +62,14 @@ internal sealed class FeatureRun(
 
     /// <summary>A path in the run's directory, which is deleted afterwards.</summary>
     public string PathOf(string name) => Path.Combine(directory, name);
+
+    /// <summary>Measures a broker that runs already.</summary>
+    public void Use(KafkaBroker warm)
+    {
+        _broker = warm;
+        Grpc = warm.GrpcServers;
+        Configuration = "one node, as for the other workloads at the defaults";
+    }
 
     /// <summary>Starts the measured broker with the scenario's durability, and no other setting.</summary>
     public Task StartBrokerAsync(CancellationToken cancellationToken) =>
@@ -111,8 +119,9 @@ internal sealed class FeatureRun(
 
     /// <summary>Runs a phase of the command <c>load</c>. With <paramref name="tls"/> it connects there, and trusts that CA.</summary>
     public async Task<ClientResult> SdkAsync(
-        LoadPhase phase, CancellationToken cancellationToken, string topic = Topic, (string Address, string AuthorityFile)? tls = null)
+        LoadPhase phase, CancellationToken cancellationToken, string? topic = null, (string Address, string AuthorityFile)? tls = null)
     {
+        topic ??= Topic;
         string scenarioFile = PathOf("scenario.json");
         await File.WriteAllTextAsync(scenarioFile, LoadJson.Write(scenario), cancellationToken);
         string phaseName = phase.ToString().ToLowerInvariant();

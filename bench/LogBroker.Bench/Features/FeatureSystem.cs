@@ -6,6 +6,7 @@ using LogBroker.Bench.Report;
 using LogBroker.Bench.Search;
 using LogBroker.Bench.Systems;
 using LogBroker.Bench.Systems.Kafka;
+using LogBroker.Bench.Systems.Warm;
 using LogBroker.Bench.Tls;
 using LogBroker.Bench.Transactions;
 
@@ -61,6 +62,12 @@ internal sealed class FeatureSystem(IBenchedSystem system, FeaturePrograms progr
         }
 
         var run = new FeatureRun(workload, scenario, programs, Path.GetFullPath(dataDirectory), processes) { IsKafka = IsKafka };
+        if (system is IBrokerLender lender && await lender.BorrowAsync(scenario, cancellationToken) is { } warm)
+        {
+            run.Use(warm);
+            return run;
+        }
+
         try
         {
             await workload.StartAsync(run, cancellationToken);

@@ -23,7 +23,7 @@ internal interface IFeatureWorkload
     /// <summary>Creates the topic and writes the preload. Returns what was written, or null.</summary>
     async Task<ClientResult?> PrepareAsync(FeatureRun run, CancellationToken cancellationToken)
     {
-        await run.Broker.CreateTopicAsync(FeatureRun.Topic, run.Scenario, cancellationToken);
+        await run.Broker.CreateTopicAsync(run.Topic, run.Scenario, cancellationToken);
         return null;
     }
 
@@ -32,5 +32,5 @@ internal interface IFeatureWorkload
 
     /// <summary>Counts the topic's records after a load that reports no <see cref="ClientResult.RecordsFound"/>.</summary>
     async Task<long> CountAsync(FeatureRun run, CancellationToken cancellationToken) =>
-        (await run.Broker.RecordsOfAsync(FeatureRun.Topic, cancellationToken)).Sum();
+        (await run.Broker.RecordsOfAsync(run.Topic, cancellationToken)).Sum();
 }

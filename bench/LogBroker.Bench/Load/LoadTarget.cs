@@ -15,7 +15,7 @@ internal sealed record LoadTarget(string Servers, string Topic, Scenario Scenari
     public string? ScenarioFile { get; init; }
 
     /// <summary>The group of that number.</summary>
-    public static string GroupName(int group) => string.Create(CultureInfo.InvariantCulture, $"bench-{group}");
+    public string GroupName(int group) => string.Create(CultureInfo.InvariantCulture, $"{Topic}-{group}");
 
     /// <summary>The topic setting that triggers compaction.</summary>
     public const string DirtyRatio = "min.cleanable.dirty.ratio";

@@ -53,7 +53,7 @@ internal sealed class MemberProcess : IDisposable
         await using LogBrokerClient client = target.Connect();
         await using Consumer consumer = client.CreateConsumer(new ConsumerOptions
         {
-            GroupId = LoadTarget.GroupName(0),
+            GroupId = target.GroupName(0),
             Topics = [target.Topic],
             SessionTimeout = GroupScenarios.SessionTimeout,
         });

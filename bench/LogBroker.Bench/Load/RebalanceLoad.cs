@@ -50,7 +50,7 @@ internal static class RebalanceLoad
         for (int repeat = 0; repeat <= target.Scenario.Repeats; repeat++)
         {
             var shares = new EvenShares(target.Scenario);
-            string group = LoadTarget.GroupName(repeat);
+            string group = target.GroupName(repeat);
             GroupMember[] members = [];
             try
             {
@@ -81,7 +81,7 @@ internal static class RebalanceLoad
         {
             await Task.Delay(QuietTime, cancellationToken);
             long begin = Stopwatch.GetTimestamp();
-            await using var member = new GroupMember(target, LoadTarget.GroupName(0), got: coverage.Add);
+            await using var member = new GroupMember(target, target.GroupName(0), got: coverage.Add);
             member.Start();
             await UntilAsync(() => member.FirstOfAllTicks > 0, [member], "no record came", cancellationToken);
             seconds.Add(Stopwatch.GetElapsedTime(begin, member.FirstOfAllTicks).TotalSeconds);
@@ -96,14 +96,14 @@ internal static class RebalanceLoad
         int half = target.Scenario.Partitions / 2;
         var joins = new List<double>();
         var leaves = new List<double>();
-        await using var first = new GroupMember(target, LoadTarget.GroupName(0), got: coverage.Add);
+        await using var first = new GroupMember(target, target.GroupName(0), got: coverage.Add);
         first.Start();
         await UntilAsync(() => first.FirstOfAllTicks > 0, [first], "no record came", cancellationToken);
         for (int repeat = 0; repeat <= target.Scenario.Repeats; repeat++)
         {
             await Task.Delay(QuietTime, cancellationToken);
             long begin = Stopwatch.GetTimestamp();
-            var second = new GroupMember(target, LoadTarget.GroupName(0), got: coverage.Add);
+            var second = new GroupMember(target, target.GroupName(0), got: coverage.Add);
             Task? leaving = null;
             try
             {
@@ -135,7 +135,7 @@ internal static class RebalanceLoad
     {
         int half = target.Scenario.Partitions / 2;
         var seconds = new List<double>();
-        await using var first = new GroupMember(target, LoadTarget.GroupName(0));
+        await using var first = new GroupMember(target, target.GroupName(0));
         first.Start();
         await UntilAsync(() => first.FirstOfAllTicks > 0, [first], "no record came", cancellationToken);
         for (int repeat = 0; repeat <= target.Scenario.Repeats; repeat++)

@@ -98,7 +98,7 @@ internal sealed class TailReaders : IAsyncDisposable
             if (got != records || hashes != (checksum ?? hashes))
             {
                 throw new Systems.BenchException(
-                    $"group {LoadTarget.GroupName(group.Key)} got {got} of {records} records"
+                    $"group {_target.GroupName(group.Key)} got {got} of {records} records"
                     + (got == records ? ", with other values" : ""));
             }
         }
@@ -152,7 +152,7 @@ internal sealed class TailReaders : IAsyncDisposable
         await using LogBrokerClient client = _target.Connect();
         await using Consumer consumer = client.CreateConsumer(new ConsumerOptions
         {
-            GroupId = LoadTarget.GroupName(reader.Group),
+            GroupId = _target.GroupName(reader.Group),
             Topics = [_target.Topic],
             OnAssigned = (_, partitions, _) => HoldsAsync(reader, partitions.Count),
             OnRevoking = (_, partitions, _) => HoldsAsync(reader, -partitions.Count),

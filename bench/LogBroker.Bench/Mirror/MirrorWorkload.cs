@@ -30,7 +30,7 @@ internal sealed class MirrorWorkload(Scenario scenario) : IFeatureWorkload
     /// <summary>A first copy creates the target's topic, and with a preload warms both brokers up on a smaller one.</summary>
     public async Task<ClientResult?> PrepareAsync(FeatureRun run, CancellationToken cancellationToken)
     {
-        await _source.CreateTopicAsync(FeatureRun.Topic, scenario, cancellationToken);
+        await _source.CreateTopicAsync(run.Topic, scenario, cancellationToken);
         if (!scenario.IsPreloaded)
         {
             await CopyAsync(run, cancellationToken);
@@ -38,7 +38,7 @@ internal sealed class MirrorWorkload(Scenario scenario) : IFeatureWorkload
         }
 
         string[] toSource = [$"servers={_source.Address}"];
-        await _source.CreateTopicAsync(FeatureRun.WarmupTopic, scenario, cancellationToken);
+        await _source.CreateTopicAsync(run.WarmupTopic, scenario, cancellationToken);
         await run.JavaAsync("fillwarmup", toSource, cancellationToken);
         await CopyAsync(run, cancellationToken);
         ClientResult filled = await run.JavaAsync("fill", toSource, cancellationToken);
@@ -54,7 +54,7 @@ internal sealed class MirrorWorkload(Scenario scenario) : IFeatureWorkload
         long start = Stopwatch.GetTimestamp();
         FinishedProcess mirror = await CopyAsync(run, cancellationToken);
         double seconds = Stopwatch.GetElapsedTime(start).TotalSeconds;
-        long records = (await run.Broker.RecordsOfAsync(FeatureRun.Topic, cancellationToken)).Sum();
+        long records = (await run.Broker.RecordsOfAsync(run.Topic, cancellationToken)).Sum();
         return new ClientResult
         {
             Client = Client,

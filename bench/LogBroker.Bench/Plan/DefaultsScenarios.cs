@@ -6,7 +6,7 @@ internal static class DefaultsScenarios
     private const int Mebibyte = 1024 * 1024;
 
     public static Scenario Keyed { get; } =
-        Spread("KEYED", "100-partitions", "10,000 records/s over 100 partitions") with { Rounds = 3 };
+        Spread("KEYED", "100-partitions", "10,000 records/s over 100 partitions") with { Rounds = 5 };
 
     public static Scenario KeyedAtFullSpeed { get; } =
         Spread("KEYED", "100-partitions-max", "Four producers at full speed over 100 partitions") with
@@ -14,17 +14,17 @@ internal static class DefaultsScenarios
             Kind = LoadKind.Tail,
             RecordsPerSecond = 0,
             Linger = TimeSpan.FromMilliseconds(5),
-            Rounds = 3,
+            Rounds = 5,
         };
 
-    /// <summary>The rate is one that Kafka holds on two cores, which it shares with the client.</summary>
+    /// <summary>The rate is one that Kafka holds on two cores. It needs the long warm-up to create the logs.</summary>
     public static Scenario KeyedOverMany { get; } =
         Spread("KEYED", "1000-partitions", "2,000 records/s over 1,000 partitions") with
         {
             Partitions = 1_000,
             RecordsPerSecond = 2_000,
-            Warmup = TimeSpan.FromSeconds(6),
-            Duration = TimeSpan.FromSeconds(6),
+            Warmup = TimeSpan.FromSeconds(12),
+            Duration = TimeSpan.FromSeconds(12),
         };
 
     public static Scenario KeyedOnThreeNodes { get; } =
@@ -32,7 +32,7 @@ internal static class DefaultsScenarios
         {
             Nodes = 3,
             RecordsPerSecond = 500,
-            SteadyWarmupMax = TimeSpan.FromSeconds(45),
+            BrokerWarmup = BrokerSetup.WarmupOfThreeNodes,
             Warmup = TimeSpan.FromSeconds(6),
             Duration = TimeSpan.FromSeconds(6),
             RunsOnAnyCluster = false,
@@ -65,14 +65,13 @@ internal static class DefaultsScenarios
             Rounds = 3,
         };
 
-    public static Scenario Write { get; } = New("BULK", "write", "One producer at full speed, one partition") with { Rounds = 3 };
+    public static Scenario Write { get; } = New("BULK", "write", "One producer at full speed, one partition") with { Rounds = 5 };
 
     public static Scenario WriteSmall { get; } = New("BULK", "write-100-bytes", "Two producers at full speed, records of 100 bytes") with
     {
         Partitions = 4,
         Producers = 2,
         ValueBytes = 100,
-        Rounds = 1,
     };
 
     public static Scenario Read { get; } = New("BULK", "read", "One consumer reads 2 GB from the page cache") with
@@ -121,7 +120,7 @@ internal static class DefaultsScenarios
         IsSameClient = true,
         RunsOnAnyCluster = true,
         Rounds = 2,
-        SteadyWarmupMax = TimeSpan.FromSeconds(30),
+        BrokerWarmup = BrokerSetup.WarmupOfOneNode,
         Warmup = TimeSpan.FromSeconds(2),
         Duration = TimeSpan.FromSeconds(4),
     };

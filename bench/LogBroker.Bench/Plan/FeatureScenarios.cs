@@ -26,7 +26,11 @@ internal static class FeatureScenarios
             [
                 Transactions("1", "Transactions of one record", 1),
                 Transactions("1000", "Transactions of 1,000 records", 1_000),
-                Transactions("1-B", "Transactions of one record, both brokers fsync", 1) with { Class = DurabilityClass.B },
+                Transactions("1-B", "Transactions of one record, both brokers fsync", 1) with
+                {
+                    Class = DurabilityClass.B,
+                    BrokerWarmup = TimeSpan.Zero,
+                },
             ]),
         new("QUEUES", "How many jobs does a work queue hand out, and how soon?",
             "Eight workers share one partition and acknowledge every job; in Kafka they are a share group. Only LogBroker fsyncs.",
@@ -96,10 +100,17 @@ internal static class FeatureScenarios
             Consumers = 1,
             RecordsInFlight = records,
             ValueBytes = SmallValueBytes,
+            BrokerWarmup = BrokerSetup.WarmupOfOneNode,
         };
 
     private static Scenario Queue(string name, string title, LoadKind kind) =>
-        New(Feature.Queues, name, title, kind) with { Consumers = 8, Linger = TimeSpan.Zero, ValueBytes = SmallValueBytes };
+        New(Feature.Queues, name, title, kind) with
+        {
+            Consumers = 8,
+            Linger = TimeSpan.Zero,
+            ValueBytes = SmallValueBytes,
+            BrokerWarmup = BrokerSetup.WarmupOfOneNode,
+        };
 
     private static Scenario Preloaded(Feature feature, string name, string title, long bytes) =>
         New(feature, name, title, LoadKind.CatchUp) with { Consumers = 1, PreloadBytes = bytes, Warmup = TimeSpan.FromSeconds(8) };

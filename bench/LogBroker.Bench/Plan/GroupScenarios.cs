@@ -20,6 +20,7 @@ internal static class GroupScenarios
         Duration = TimeSpan.FromSeconds(5),
         Workload = "W4",
         Class = DurabilityClass.A,
+        BrokerWarmup = BrokerSetup.WarmupOfOneNode,
         Kind = LoadKind.Tail,
         Partitions = 4,
         Producers = 2,
@@ -33,6 +34,7 @@ internal static class GroupScenarios
         Title = "10,000 records/s to five consumer groups",
         Workload = "W9",
         Class = DurabilityClass.A,
+        BrokerWarmup = BrokerSetup.WarmupOfOneNode,
         Kind = LoadKind.FixedRate,
         Partitions = 4,
         Consumers = 1,
@@ -52,7 +54,10 @@ internal static class GroupScenarios
         Rebalance("GROUP-join", "A consumer joins an empty group, until its first record", GroupStep.Join) with { Consumers = 1 },
         Rebalance("GROUP-join-second", "A second consumer joins, until its first record", GroupStep.JoinSecond),
         Rebalance("GROUP-leave", "A consumer leaves, until the other has its partitions", GroupStep.Leave),
-        Rebalance("GROUP-death", "A consumer is killed, with a session timeout of 6 s", GroupStep.Death) with { Repeats = 1 },
+        Rebalance("GROUP-death", "A consumer is killed, with a session timeout of 6 s", GroupStep.Death) with
+        {
+            Repeats = 1, BrokerWarmup = TimeSpan.Zero,
+        },
     ];
 
     /// <summary>Each key eight times.</summary>
@@ -75,6 +80,7 @@ internal static class GroupScenarios
         Title = title,
         Workload = "GROUP",
         Class = DurabilityClass.A,
+        BrokerWarmup = BrokerSetup.WarmupOfOneNode,
         Kind = LoadKind.Rebalance,
         Step = step,
         Partitions = 4,

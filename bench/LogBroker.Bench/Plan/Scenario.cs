@@ -163,8 +163,11 @@ public sealed record Scenario
     /// <summary>The part before it, which is run the same way and not counted.</summary>
     public TimeSpan Warmup { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>The limit of a warm-up on other topics, which comes first and ends when the broker's rate is steady.</summary>
-    public TimeSpan SteadyWarmupMax { get; init; }
+    /// <summary>
+    /// How long Kafka is loaded after its start. The broker then serves every scenario with the same <see cref="BrokerSetup"/>. Zero
+    /// starts a broker for each run, which is needed to stop a node or to change other settings.
+    /// </summary>
+    public TimeSpan BrokerWarmup { get; init; }
 
     /// <summary>The bytes that a partition retains, and the size of its segments; 0 leaves both at their defaults.</summary>
     public int RetentionBytes { get; init; }

@@ -88,6 +88,7 @@ public static class WorkloadCatalogue
         Class = durability,
         Kind = LoadKind.Ingest,
         RunsOnAnyCluster = true,
+        BrokerWarmup = BrokerSetup.WarmupOfOneNode,
         Duration = TimeSpan.FromSeconds(5),
     };
 
@@ -102,7 +103,6 @@ public static class WorkloadCatalogue
             Consumers = 1,
             RecordsPerSecond = 5_000,
             Linger = TimeSpan.Zero,
-            Warmup = TimeSpan.FromSeconds(10),
             Rounds = 2,
         };
 
@@ -123,13 +123,12 @@ public static class WorkloadCatalogue
         Warmup = TimeSpan.Zero,
     };
 
-    /// <summary>Three cold JVMs on two cores need a longer warm-up.</summary>
     private static Scenario Replicated() => New("W10-B", DurabilityClass.B, "One producer at full speed, three nodes") with
     {
         Nodes = 3,
         Partitions = 4,
         BytesWrittenMax = 1_000_000_000,
-        Warmup = TimeSpan.FromSeconds(10),
+        BrokerWarmup = BrokerSetup.WarmupOfThreeNodes,
         RunsOnAnyCluster = false,
     };
 
@@ -152,6 +151,7 @@ public static class WorkloadCatalogue
         Duration = TimeSpan.FromSeconds(1),
         Warmup = TimeSpan.Zero,
         Restart = RestartKind.Kill,
+        BrokerWarmup = TimeSpan.Zero,
         RunsOnAnyCluster = false,
     };
 }

@@ -70,16 +70,6 @@ internal static class Circumstances
             yield return $"Only {file.Runs.Count} of {file.RunsPlanned} runs were done.";
         }
 
-        foreach (var system in file.Runs.Where(r => r.Load?.IsWarmupSteady is not null).GroupBy(r => r.System))
-        {
-            int unsteady = system.Count(r => r.Load!.IsWarmupSteady == false);
-            if (unsteady > 0)
-            {
-                yield return $"In {unsteady} of {system.Count()} runs, {Contender.TitleOf(system.Key)}'s warm-up reached its limit before "
-                    + "the rate was steady.";
-            }
-        }
-
         foreach (RunResult run in file.Runs.Where(r => r.Failure is not null))
         {
             Scenario scenario = file.Scenarios.First(s => s.Name == run.Scenario);

@@ -15,12 +15,6 @@ public sealed record ClientResult
     /// <summary>What was read of a backlog beside the load; null for other loads.</summary>
     public Throughput? Drained { get; init; }
 
-    /// <summary>Records a second in each window of a warm-up that lasts until they are steady; null without one.</summary>
-    public IReadOnlyList<long>? WarmupRates { get; init; }
-
-    /// <summary>False if that warm-up reached its limit first.</summary>
-    public bool? IsWarmupSteady { get; init; }
-
     /// <summary>Actual minus intended send time (open loop only).</summary>
     public Latency? PublishDelay { get; init; }
 

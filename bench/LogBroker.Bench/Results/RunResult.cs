@@ -25,6 +25,9 @@ public sealed record RunResult
     public FsyncProbeResult? FsyncBefore { get; init; }
     public FsyncProbeResult? FsyncAfter { get; init; }
 
+    /// <summary>The median latency, in microseconds, of each window that warmed the broker up. Null if the run started its own.</summary>
+    public IReadOnlyList<double>? WarmupMedians { get; init; }
+
     /// <summary>Null when nothing was there to verify.</summary>
     public VerifyResult? Verify { get; init; }
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using LogBroker.Bench.Results;
 using LogBroker.Bench.Systems;
+using LogBroker.Bench.Systems.Warm;
 
 namespace LogBroker.Bench.Run;
 
@@ -14,7 +15,7 @@ internal sealed record BenchHost
     public required IRunProgress Progress { get; init; }
 
     /// <summary>All systems in run order, including those that are not installed.</summary>
-    public required Func<RunOptions, IReadOnlyList<IBenchedSystem>> Systems { get; init; }
+    public required Func<RunOptions, WarmBrokers, IReadOnlyList<IBenchedSystem>> Systems { get; init; }
 
     public required IInstruments Instruments { get; init; }
 

@@ -3,6 +3,7 @@ using LogBroker.Bench.Plan;
 using LogBroker.Bench.Processes;
 using LogBroker.Bench.Results;
 using LogBroker.Bench.Systems;
+using LogBroker.Bench.Systems.Warm;
 
 namespace LogBroker.Bench.Run;
 
@@ -12,6 +13,7 @@ internal sealed class BenchRunner(
     ResultLog log,
     WorkDirectory work,
     ProcessStarter processes,
+    WarmBrokers warmBrokers,
     IInstruments instruments,
     IRunProgress progress)
 {
@@ -33,6 +35,7 @@ internal sealed class BenchRunner(
             PlannedRun run = missing[i];
             var clock = Stopwatch.StartNew();
             progress.Begin(run, forecast.After(i, sinceStart.Elapsed));
+            await warmBrokers.KeepOnlyForAsync(run.Scenario);
             await ProbeDiskAsync(run, cancellationToken);
             RunResult result = await RunOneAsync(run, cancellationToken);
             log.Add(run, result);
@@ -54,8 +57,10 @@ internal sealed class BenchRunner(
         FsyncProbeResult before = _lastFsync ?? await instruments.ProbeFsyncAsync(work.FullName, cancellationToken);
         DateTimeOffset started = DateTimeOffset.UtcNow;
         RunResult result = await MeasureAsync(run, started, cancellationToken);
+        IReadOnlyList<double>? warmup = warmBrokers.WarmupMediansOf(run.System.Name);
+        await warmBrokers.DeleteTopicsAsync(run.System.Name, cancellationToken);
         _lastFsync = await instruments.ProbeFsyncAsync(work.FullName, cancellationToken);
-        return result with { FsyncBefore = before, FsyncAfter = _lastFsync };
+        return result with { FsyncBefore = before, FsyncAfter = _lastFsync, WarmupMedians = warmup };
     }
 
     private async Task<RunResult> MeasureAsync(PlannedRun run, DateTimeOffset started, CancellationToken cancellationToken)

@@ -3,6 +3,7 @@ using System.Globalization;
 using LogBroker.Bench.Processes;
 using LogBroker.Bench.Results;
 using LogBroker.Bench.Systems;
+using LogBroker.Bench.Systems.Warm;
 
 namespace LogBroker.Bench.Run;
 
@@ -31,7 +32,8 @@ internal static class CompareCommand
     {
         ResultFile? earlier = given.Resume is null ? null : host.ReadResults(given.Resume);
         RunOptions options = earlier is null ? given : given.Or(reader.ReadStored(earlier.Arguments));
-        RunPlan plan = RunPlan.Create(options, host.Systems(options));
+        await using var warmBrokers = new WarmBrokers(options);
+        RunPlan plan = RunPlan.Create(options, host.Systems(options, warmBrokers));
         string outFile = OutFile(options);
         foreach (GivenCluster cluster in plan.Runs.Select(r => r.System).Distinct().OfType<GivenCluster>())
         {
@@ -56,7 +58,7 @@ internal static class CompareCommand
         Announce(plan, log, work, host.Progress);
         host.WriteResults(outFile, file);
 
-        var runner = new BenchRunner(plan, log, work, processes, host.Instruments, host.Progress);
+        var runner = new BenchRunner(plan, log, work, processes, warmBrokers, host.Instruments, host.Progress);
         try
         {
             int failed = await runner.RunAsync(cancellationToken);

@@ -1,5 +1,6 @@
 using LogBroker.Bench.Plan;
 using LogBroker.Bench.Report;
+using LogBroker.Bench.Systems.Warm;
 
 namespace LogBroker.Bench.Run;
 
@@ -15,11 +16,12 @@ internal sealed class Forecast(IReadOnlyList<PlannedRun> runs)
 {
     private const double PreloadBytesPerSecond = 250e6;
     private const int LadderSteps = 8;
+    private const int CleanupSeconds = 4;
 
     /// <summary>Counted as if it had taken exactly as long as expected, so that one slow run does not dominate.</summary>
     private const double PriorSeconds = 60;
 
-    private readonly double[] _seconds = [.. runs.Select(SecondsOf)];
+    private readonly double[] _seconds = [.. runs.Select(run => SecondsOf(run) + StartSecondsOf(run, runs))];
 
     public PlanPosition After(int done, TimeSpan elapsed)
     {
@@ -41,8 +43,19 @@ internal sealed class Forecast(IReadOnlyList<PlannedRun> runs)
             LoadKind.Rebalance => isOurs ? 8 : 8 * (scenario.RepeatsOfRivals + 1),
             _ => load,
         };
-        double startAndStop = isOurs ? 4 : 5 + (5 * scenario.Nodes);
-        double steadyWarmup = Math.Min(scenario.SteadyWarmupMax.TotalSeconds, (isOurs ? 7 : 18) * Math.Sqrt(scenario.Nodes));
-        return startAndStop + steadyWarmup + (scenario.PreloadBytes / PreloadBytesPerSecond) + work;
+        return (scenario.PreloadBytes / PreloadBytesPerSecond) + work + CleanupSeconds;
+    }
+
+    /// <summary>Of the runs that share a broker, only the first waits for its start and its warm-up.</summary>
+    private static double StartSecondsOf(PlannedRun run, IReadOnlyList<PlannedRun> runs)
+    {
+        BrokerSetup? setup = BrokerSetup.Of(run.Scenario);
+        if (setup is not null && run != runs.First(r => r.System == run.System && BrokerSetup.Of(r.Scenario) == setup))
+        {
+            return 0;
+        }
+
+        double start = run.System.Name == Contender.Ours ? 2 : 10 * run.Scenario.Nodes;
+        return start + WarmupLoad.TimeOf(run.System.Name, run.Scenario).TotalSeconds;
     }
 }

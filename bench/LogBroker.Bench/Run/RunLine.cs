@@ -23,11 +23,6 @@ internal static class RunLine
             }
         }
 
-        if (result.Load?.IsWarmupSteady == false)
-        {
-            parts.Add("warm-up not steady");
-        }
-
         return string.Join("; ", parts);
     }
 }

@@ -8,7 +8,7 @@ namespace LogBroker.Bench.Run;
 /// <param name="Scenarios">Those that at least one system can run.</param>
 /// <param name="Runs">
 /// By scenario, with all its rounds adjacent so that compared runs see the same machine conditions. Odd rounds go through systems and
-/// clients forwards and even rounds backwards, so going first gives no advantage.
+/// clients forwards and even rounds backwards, so going first gives no advantage. Scenarios that share a broker are adjacent.
 /// </param>
 /// <param name="LeftOut">One line for each system, client or scenario that is left out.</param>
 internal sealed record RunPlan(IReadOnlyList<Scenario> Scenarios, IReadOnlyList<PlannedRun> Runs, IReadOnlyList<string> LeftOut)
@@ -44,11 +44,12 @@ internal sealed record RunPlan(IReadOnlyList<Scenario> Scenarios, IReadOnlyList<
             throw new UsageException("no system can be run: " + string.Join("; ", leftOut));
         }
 
-        PlannedRun[] runs = [.. scenarios.SelectMany(s => RunsOf(s, RoundsOf(s, options), present, options.Quick))];
+        IEnumerable<Scenario> bySetup = scenarios.GroupBy(BrokerSetup.Of).SelectMany(sharing => sharing);
+        PlannedRun[] runs = [.. bySetup.SelectMany(s => RunsOf(s, RoundsOf(s, options), present, options.Quick))];
         string[] notices = [.. leftOut.Distinct()];
         return runs.Length == 0
             ? throw new UsageException(string.Join("; ", (string[])["no system has a load program for these scenarios", .. notices]))
-            : new RunPlan([.. runs.Select(r => r.Scenario).Distinct()], runs, notices);
+            : new RunPlan([.. scenarios.Intersect(runs.Select(r => r.Scenario))], runs, notices);
     }
 
     private static int RoundsOf(Scenario scenario, RunOptions options) => options switch
@@ -93,7 +94,7 @@ internal sealed record RunPlan(IReadOnlyList<Scenario> Scenarios, IReadOnlyList<
 
     private static Scenario Shortened(Scenario scenario) => scenario with
     {
-        SteadyWarmupMax = scenario.SteadyWarmupMax / 4,
+        BrokerWarmup = scenario.BrokerWarmup / 2,
         Warmup = scenario.Warmup / 2,
         Duration = scenario.Duration * 0.6,
     };

@@ -14,7 +14,7 @@ internal sealed class SingleRun(PlannedRun run, IProcessStarter processes, IInst
 
     /// <summary>The time after which a run counts as hung.</summary>
     public static TimeSpan TimeLimit(Scenario scenario) =>
-        scenario.SteadyWarmupMax + ((scenario.Warmup + scenario.Duration) * (scenario.Kind == LoadKind.Ladder ? 100 : 2))
+        scenario.BrokerWarmup + ((scenario.Warmup + scenario.Duration) * (scenario.Kind == LoadKind.Ladder ? 100 : 2))
         + TimeSpan.FromSeconds(scenario.PreloadBytes / PreloadBytesPerSecondMin)
         + (Overhead * scenario.Nodes) + (PerNodeEnd * Math.Max(scenario.NodeEnds, scenario.NodeEndsOfRivals))
         + (PerRepeat * Math.Max(scenario.Repeats, scenario.RepeatsOfRivals));

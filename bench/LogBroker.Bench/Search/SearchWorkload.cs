@@ -16,7 +16,7 @@ internal sealed class SearchWorkload : IFeatureWorkload
 
     public async Task<ClientResult?> PrepareAsync(FeatureRun run, CancellationToken cancellationToken)
     {
-        await run.Broker.CreateTopicAsync(FeatureRun.Topic, run.Scenario, cancellationToken);
+        await run.Broker.CreateTopicAsync(run.Topic, run.Scenario, cancellationToken);
         ClientResult written = await run.SdkAsync(LoadPhase.Prepare, cancellationToken);
         NativeFile.SyncEverything();
         return written;

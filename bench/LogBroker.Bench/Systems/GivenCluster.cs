@@ -3,6 +3,7 @@ using LogBroker.Bench.Load;
 using LogBroker.Bench.Plan;
 using LogBroker.Bench.Results;
 using LogBroker.Bench.Systems.Kafka;
+using LogBroker.Bench.Systems.Warm;
 
 namespace LogBroker.Bench.Systems;
 
@@ -21,6 +22,8 @@ internal sealed class GivenCluster(string name, string? servers, KafkaClients cl
     private static readonly TimeSpan AskLimit = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan DeletionLimit = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan DeletionInterval = TimeSpan.FromMilliseconds(500);
+
+    private bool _isWarm;
 
     public string Name => name;
 
@@ -51,6 +54,22 @@ internal sealed class GivenCluster(string name, string? servers, KafkaClients cl
         : [];
 
     public async Task<IRunningSystem> StartAsync(
+        string dataDirectory, Scenario scenario, IProcessStarter processes, CancellationToken cancellationToken)
+    {
+        if (!_isWarm)
+        {
+            await WarmupLoad.RunAsync(name, scenario, async window =>
+            {
+                await using Visit visit = await VisitAsync(dataDirectory, window, processes, cancellationToken);
+                return await visit.OfferAsync(window, cancellationToken);
+            });
+            _isWarm = true;
+        }
+
+        return await VisitAsync(dataDirectory, scenario, processes, cancellationToken);
+    }
+
+    private async Task<Visit> VisitAsync(
         string dataDirectory, Scenario scenario, IProcessStarter processes, CancellationToken cancellationToken)
     {
         (string address, int brokers) = await ConnectAsync(cancellationToken);
@@ -129,6 +148,9 @@ internal sealed class GivenCluster(string name, string? servers, KafkaClients cl
 
         public Task<ClientResult?> PrepareAsync(string client, Scenario scenario, CancellationToken cancellationToken) =>
             running.PrepareAsync(client, scenario with { Nodes = replicas }, cancellationToken);
+
+        public Task<ClientResult> OfferAsync(Scenario scenario, CancellationToken cancellationToken) =>
+            running.Defaults.OfferAsync(scenario with { Nodes = replicas }, cancellationToken);
 
         public async Task<ClientResult> RunAsync(string client, Scenario scenario, CancellationToken cancellationToken)
         {

@@ -43,7 +43,7 @@ internal sealed class TlsWorkload : IFeatureWorkload
 
     public async Task<ClientResult?> PrepareAsync(FeatureRun run, CancellationToken cancellationToken)
     {
-        await run.Broker.CreateTopicAsync(FeatureRun.Topic, run.Scenario, cancellationToken);
+        await run.Broker.CreateTopicAsync(run.Topic, run.Scenario, cancellationToken);
         if (!run.Scenario.IsPreloaded)
         {
             return null;
@@ -54,7 +54,7 @@ internal sealed class TlsWorkload : IFeatureWorkload
             return await SdkAsync(run, LoadPhase.Prepare, cancellationToken);
         }
 
-        await run.Broker.CreateTopicAsync(FeatureRun.WarmupTopic, run.Scenario, cancellationToken);
+        await run.Broker.CreateTopicAsync(run.WarmupTopic, run.Scenario, cancellationToken);
         await JavaAsync(run, "fillwarmup", cancellationToken);
         return await JavaAsync(run, "fill", cancellationToken);
     }

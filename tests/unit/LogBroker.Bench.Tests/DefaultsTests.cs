@@ -9,13 +9,6 @@ namespace LogBroker.Bench.Tests;
 /// <summary>The workloads with each broker at its defaults.</summary>
 public sealed class DefaultsTests
 {
-    [Theory]
-    [InlineData(false, 100, 100, 100, 100)]
-    [InlineData(false, 100, 200, 300, 290, 300)]
-    [InlineData(true, 100, 300, 310, 290, 300)]
-    public void A_warm_up_lasts_while_the_rate_grows(bool isSteady, params int[] rates) =>
-        Assert.Equal(isSteady, KgoDefaultsClient.IsSteady([.. rates.Select(rate => (double)rate)]));
-
     [Fact]
     public void Disk_writes_are_requests_and_sectors() =>
         Assert.Equal(new DiskWrites(50, 7 * 512), DiskCounters.Parse("   10  20  30  40   50  60   7  80 0 1 2\n"));

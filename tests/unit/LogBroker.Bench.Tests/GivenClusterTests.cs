@@ -36,8 +36,8 @@ public sealed class GivenClusterTests : IAsyncDisposable
     public async Task A_run_deletes_only_its_own_topics()
     {
         CancellationToken cancel = TestContext.Current.CancellationToken;
-        Scenario scenario = DefaultsScenarios.Write;
-        (KafkaBroker broker, _) = await KafkaListenerNodes.StartAsync(BuiltSystem.ServerFile, _directory, scenario, _processes, cancel);
+        Scenario scenario = DefaultsScenarios.Write with { BrokerWarmup = TimeSpan.Zero };
+        KafkaBroker broker = await KafkaListenerNodes.StartAsync(BuiltSystem.ServerFile, _directory, scenario, _processes, cancel);
         await using KafkaBroker users = broker;
         string[] theirs = ["bench", "logbroker-bench-of-another-run"];
         foreach (string topic in theirs)
@@ -63,8 +63,8 @@ public sealed class GivenClusterTests : IAsyncDisposable
     public async Task Topics_that_cannot_be_deleted_are_named()
     {
         CancellationToken cancel = TestContext.Current.CancellationToken;
-        Scenario scenario = DefaultsScenarios.Write;
-        (KafkaBroker users, _) = await KafkaListenerNodes.StartAsync(BuiltSystem.ServerFile, _directory, scenario, _processes, cancel);
+        Scenario scenario = DefaultsScenarios.Write with { BrokerWarmup = TimeSpan.Zero };
+        KafkaBroker users = await KafkaListenerNodes.StartAsync(BuiltSystem.ServerFile, _directory, scenario, _processes, cancel);
         await using (await Cluster(users.Address).StartAsync(_directory, scenario, _processes, cancel))
         {
             await users.DisposeAsync();

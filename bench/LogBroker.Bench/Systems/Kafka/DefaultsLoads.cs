@@ -7,25 +7,23 @@ namespace LogBroker.Bench.Systems.Kafka;
 /// <summary>Runs the <see cref="DefaultsScenarios"/> with one client of Kafka, in the same way against both brokers.</summary>
 internal sealed class DefaultsLoads(KafkaBroker broker, IDefaultsClient client, JavaTools tools, string dataDirectory)
 {
-    private const string BacklogTopic = "backlog";
-
-    private ClientResult? _warmup;
+    private string BacklogTopic => broker.Target.TopicPrefix + "-backlog";
 
     public static bool IsFor(Scenario scenario) => scenario is { Class: DurabilityClass.Defaults, IsSameClient: true };
 
     public static bool HasBacklog(Scenario scenario) => scenario is { Kind: LoadKind.FixedRate, IsPreloaded: true };
 
-    /// <summary>Writes the backlog, if there is one, and warms the broker up.</summary>
+    /// <summary>Writes the backlog, if there is one, and prepares the client.</summary>
     public async Task<ClientResult> PrepareAsync(Scenario scenario, CancellationToken cancellationToken)
     {
         long backlog = HasBacklog(scenario) ? await WriteBacklogAsync(scenario, cancellationToken) : 0;
-        _warmup = await client.PrepareAsync(scenario, cancellationToken);
+        ClientResult prepared = await client.PrepareAsync(scenario, cancellationToken);
         if (HasBacklog(scenario))
         {
-            PageCache.DropLogsBelow(dataDirectory, BacklogTopic);
+            PageCache.DropLogsBelow(broker.SharedDirectory ?? dataDirectory, BacklogTopic);
         }
 
-        return new ClientResult { Client = _warmup.Client, RecordsAcknowledged = backlog + _warmup.RecordsAcknowledged };
+        return new ClientResult { Client = prepared.Client, RecordsAcknowledged = backlog + prepared.RecordsAcknowledged };
     }
 
     public async Task<ClientResult> RunAsync(Scenario scenario, CancellationToken cancellationToken)
@@ -41,7 +39,14 @@ internal sealed class DefaultsLoads(KafkaBroker broker, IDefaultsClient client, 
             throw new BenchException("retention deleted nothing during the load");
         }
 
-        return result with { WarmupRates = _warmup?.WarmupRates, IsWarmupSteady = _warmup?.IsWarmupSteady };
+        return result;
+    }
+
+    /// <summary>Prepares and runs an open loop that does not fail if its rate is not reached.</summary>
+    public async Task<ClientResult> OfferAsync(Scenario scenario, CancellationToken cancellationToken)
+    {
+        await client.PrepareAsync(scenario, cancellationToken);
+        return await client.OfferAsync(scenario, cancellationToken);
     }
 
     private async Task<long> WriteBacklogAsync(Scenario scenario, CancellationToken cancellationToken)

@@ -6,7 +6,7 @@ namespace LogBroker.Bench.Systems.Kafka;
 /// <summary>A client of Kafka that runs the <see cref="DefaultsLoads"/>.</summary>
 internal interface IDefaultsClient
 {
-    /// <summary>Warms the broker up, and writes what the load is to read. The result also describes the warm-up.</summary>
+    /// <summary>Creates the topic, and writes what the load is to read.</summary>
     Task<ClientResult> PrepareAsync(Scenario scenario, CancellationToken cancellationToken);
 
     Task<ClientResult> RunAsync(Scenario scenario, CancellationToken cancellationToken);

@@ -21,13 +21,9 @@ internal sealed class JavaDefaultsClient(KafkaBroker broker, JavaTools tools) : 
     {
         await tools.WritePayloadAsync(scenario, cancellationToken);
         await broker.CreateTopicAsync(Topic, scenario, cancellationToken);
-        return scenario.Kind switch
-        {
-            LoadKind.CatchUp => await _java.PreloadAsync(Topic, scenario, cancellationToken),
-            LoadKind.Ladder => await RunAsync(
-                scenario with { Kind = LoadKind.FixedRate, RecordsPerSecond = RateLadder.Rates[1] }, cancellationToken),
-            _ => new ClientResult { Client = JavaLoads.Client, RecordsAcknowledged = 0 },
-        };
+        return scenario.Kind == LoadKind.CatchUp
+            ? await _java.PreloadAsync(Topic, scenario, cancellationToken)
+            : new ClientResult { Client = JavaLoads.Client, RecordsAcknowledged = 0 };
     }
 
     public async Task<ClientResult> RunAsync(Scenario scenario, CancellationToken cancellationToken)
@@ -48,8 +44,8 @@ internal sealed class JavaDefaultsClient(KafkaBroker broker, JavaTools tools) : 
 
     public TimeSpan TimeOf(Scenario scenario) => JvmWarmup + WarmupOf(scenario) + scenario.Duration;
 
-    /// <summary>The load itself warms the broker up, for a fixed time.</summary>
-    private static TimeSpan WarmupOf(Scenario scenario) => scenario.Warmup + (scenario.SteadyWarmupMax / 2);
+    /// <summary>Longer than franz-go's, because the client's JVM is cold.</summary>
+    private static TimeSpan WarmupOf(Scenario scenario) => (2 * scenario.Warmup) + JvmWarmup;
 
     /// <summary>One process sends everything, because the percentiles of several cannot be merged.</summary>
     private static Scenario ForTool(Scenario scenario) =>

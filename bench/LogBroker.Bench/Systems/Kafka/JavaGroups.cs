@@ -9,7 +9,7 @@ namespace LogBroker.Bench.Systems.Kafka;
 
 /// <summary>
 /// The loads for which Kafka has no tool of its own: groups and keys, with a small program on Kafka's
-/// Java client that is compiled for each run. It needs <c>javac</c>.
+/// Java client that is compiled for each broker. It needs <c>javac</c>.
 /// </summary>
 internal sealed partial class JavaGroups(string home, KafkaBroker broker, string dataDirectory, IProcessStarter processes)
 {
@@ -25,7 +25,7 @@ internal sealed partial class JavaGroups(string home, KafkaBroker broker, string
 
     public static bool HasCompiler => Java("javac") is not null;
 
-    private string Classes => Path.Combine(dataDirectory, "classes");
+    private string Classes => Path.Combine(broker.SharedDirectory ?? dataDirectory, "classes");
 
     /// <summary>Whether a scenario is for this program rather than for Kafka's tools.</summary>
     public static bool IsFor(Scenario scenario) => scenario.Kind is LoadKind.Rebalance or LoadKind.Compaction
@@ -40,6 +40,11 @@ internal sealed partial class JavaGroups(string home, KafkaBroker broker, string
     /// <exception cref="BenchException">That failed.</exception>
     public async Task PrepareAsync(CancellationToken cancellationToken)
     {
+        if (File.Exists(Path.Combine(Classes, Program + ".class")))
+        {
+            return;
+        }
+
         string sources = Path.Combine(AppContext.BaseDirectory, "Java");
         await processes.RunAsync(
             Java("javac")!,

@@ -7,7 +7,7 @@ namespace LogBroker.Bench.Systems.Kafka;
 internal sealed class JavaLoads(KafkaBroker broker, JavaTools tools)
 {
     public const string Client = "java";
-    private const string Group = "bench-readers";
+    private string Group => broker.Target.TopicPrefix + "-readers";
     private const string WholeLife = "CPU of the tool over its whole life, JVM start included";
 
     private static readonly TimeSpan CalibrationMin = TimeSpan.FromSeconds(2);

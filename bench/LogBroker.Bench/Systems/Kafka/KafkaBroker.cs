@@ -34,6 +34,12 @@ internal sealed class KafkaBroker : IAsyncDisposable, INodes
     /// <summary>The bootstrap servers.</summary>
     public string Address => Target.Address;
 
+    /// <summary>LogBroker's addresses for the SDK; empty for Kafka.</summary>
+    public string GrpcServers { get; set; } = "";
+
+    /// <summary>The directory of a borrowed broker, which outlives the run. Null if the run owns the broker.</summary>
+    public string? SharedDirectory { get; private init; }
+
     public IReadOnlyList<int> ProcessIds => [.. _nodes.Where(n => n.IsRunning).Select(n => n.ProcessId)];
 
     /// <summary>From the start of the process to the first metadata response that lists all brokers; the format is not in it.</summary>
@@ -90,6 +96,15 @@ internal sealed class KafkaBroker : IAsyncDisposable, INodes
     /// <summary>A cluster that runs already. Only the topics with the target's prefix are seen.</summary>
     public static KafkaBroker At(KafkaTarget target) => new([], target);
 
+    /// <summary>The same nodes with other topics. Disposing the result leaves them running.</summary>
+    public KafkaBroker Borrowed(string topicPrefix, IReadOnlyDictionary<string, string> topicConfig, string directory) =>
+        new(_nodes, new KafkaTarget(Address, topicPrefix, topicConfig))
+        {
+            StartTime = StartTime,
+            GrpcServers = GrpcServers,
+            SharedDirectory = directory,
+        };
+
     /// <summary>Restarts the only node on the same data. Returns the time until all its partitions respond again.</summary>
     /// <exception cref="BenchException">It did not end, or did not come back.</exception>
     public async Task<TimeSpan> RestartAsync(bool isKilled, CancellationToken cancellationToken)
@@ -117,6 +132,17 @@ internal sealed class KafkaBroker : IAsyncDisposable, INodes
         await WaitAsync(
             partitions => partitions.Count(p => p.Topic == topic && p.Leader >= 0) >= scenario.Partitions, PollInterval, cancellationToken);
         _watchedTopic = topic;
+    }
+
+    /// <summary>Deletes all topics but the internal ones, and waits until no node lists them.</summary>
+    public async Task DeleteTopicsAsync(CancellationToken cancellationToken)
+    {
+        string[] topics = [.. (await PartitionsAsync(cancellationToken)).Select(p => p.Topic).Distinct()];
+        if (topics.Length > 0)
+        {
+            await KafkaRequests.DeleteTopicsAsync(AnyAddress, topics, cancellationToken);
+            await WaitAsync(partitions => !partitions.Any(p => topics.Contains(p.Topic)), WatchInterval, cancellationToken);
+        }
     }
 
     /// <summary>Records ever written to all topics but Kafka's own.</summary>
@@ -184,7 +210,13 @@ internal sealed class KafkaBroker : IAsyncDisposable, INodes
     public Task<TimeSpan> StartAsync(int node, CancellationToken cancellationToken) =>
         _nodes[node].StartAsync(m => Task.FromResult(m.Brokers > 0), cancellationToken);
 
-    public async ValueTask DisposeAsync() => await Task.WhenAll(_nodes.Select(n => n.DisposeAsync().AsTask()));
+    public async ValueTask DisposeAsync()
+    {
+        if (SharedDirectory is null)
+        {
+            await Task.WhenAll(_nodes.Select(n => n.DisposeAsync().AsTask()));
+        }
+    }
 
     private IEnumerable<string> RunningAddresses => _nodes.Length == 0 ? [Address] : _nodes.Where(n => n.IsRunning).Select(n => n.Address);
 

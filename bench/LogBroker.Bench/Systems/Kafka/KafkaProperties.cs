@@ -32,7 +32,7 @@ internal static class KafkaProperties
 
     /// <summary>
     /// Kafka's defaults, except: the replication of internal topics; one offsets partition, so that partition counts reflect the scenario;
-    /// no initial rebalance delay for a single consumer. In a cluster, two replicas must acknowledge.
+    /// prompt removal of deleted files, so that it does not fall into the next run. In a cluster, two replicas must acknowledge.
     /// </summary>
     public static string Broker(KafkaMembers members, int index, string logDirectory, Scenario scenario)
     {
@@ -60,7 +60,8 @@ internal static class KafkaProperties
             $"share.coordinator.state.topic.replication.factor={nodes}",
             $"share.coordinator.state.topic.min.isr={majority}",
             "auto.create.topics.enable=false",
-            $"group.initial.rebalance.delay.ms={(scenario.Consumers > 1 || scenario.Kind == LoadKind.Rebalance ? 3_000 : 0)}",
+            "log.initial.task.delay.ms=1000",
+            "log.segment.delete.delay.ms=500",
             .. Own(scenario),
             "",
         ]);
@@ -89,8 +90,7 @@ internal static class KafkaProperties
             { Step: GroupStep.Death } =>
                 [$"group.consumer.min.session.timeout.ms={session}", $"group.consumer.session.timeout.ms={session}"],
             { Kind: LoadKind.Compaction } => ["log.cleaner.backoff.ms=500"],
-            { RetentionBytes: > 0 } =>
-                ["log.retention.check.interval.ms=1000", "log.initial.task.delay.ms=1000", "log.segment.delete.delay.ms=0"],
+            { RetentionBytes: > 0 } => ["log.retention.check.interval.ms=1000"],
             _ => [],
         };
     }

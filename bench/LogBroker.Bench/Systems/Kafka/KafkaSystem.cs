@@ -1,17 +1,21 @@
 using LogBroker.Bench.Plan;
+using LogBroker.Bench.Systems.Warm;
 
 namespace LogBroker.Bench.Systems.Kafka;
 
 /// <summary>Apache Kafka, one node or several.</summary>
 /// <param name="kafkaHome">An unpacked distribution of 4.2 or later (<c>--kafka-home</c>); null when none was given.</param>
 /// <param name="kgoBenchFile">The kgo-bench program (<c>--kgo-bench</c>); null when none was given.</param>
-public sealed class KafkaSystem(string? kafkaHome, string? kgoBenchFile) : IBenchedSystem
+internal sealed class KafkaSystem(string? kafkaHome, string? kgoBenchFile) : IBenchedSystem, IBrokerLender
 {
     private const string ClientsJar = "kafka-clients-";
 
     private readonly KafkaClients _clients = new(kafkaHome, kgoBenchFile);
 
     public string Name => "kafka";
+
+    /// <summary>Without them, every run starts a broker of its own.</summary>
+    public WarmBrokers? WarmBrokers { get; init; }
 
     public string? WhyAbsent()
     {
@@ -47,16 +51,33 @@ public sealed class KafkaSystem(string? kafkaHome, string? kgoBenchFile) : IBenc
 
         string home = Path.GetFullPath(kafkaHome!);
         string data = Path.GetFullPath(dataDirectory);
-        KafkaBroker broker = await KafkaBroker.StartAsync(home, data, scenario, processes, cancellationToken);
+        KafkaBroker broker = await BorrowAsync(scenario, cancellationToken)
+            ?? await KafkaBroker.StartAsync(home, data, scenario, processes, cancellationToken);
         string durability = scenario.Class == DurabilityClass.B ? "flush.messages=1" : "Kafka's own flushing";
         string nodes = scenario.Nodes == 1
             ? "one node, heap 1 GiB"
             : $"{scenario.Nodes} combined nodes, heap {KafkaBroker.HeapMegabytes(scenario)} MiB each, "
                 + $"replication factor {scenario.Replicas}, min.insync.replicas {(scenario.Replicas / 2) + 1}";
         string configuration = $"KRaft, {nodes}, {durability}, acks=all, no compression, one partition of committed offsets"
+            + ", deleted files removed after 0.5 s"
             + (scenario.Kind == LoadKind.Compaction ? ", log.cleaner.backoff.ms=500" : "")
             + (scenario.RetentionBytes > 0 ? ", a retention check every second" : "");
         return _clients.Attach(broker, VersionIn(home), configuration, data, processes);
+    }
+
+    public async Task<KafkaBroker?> BorrowAsync(Scenario scenario, CancellationToken cancellationToken)
+    {
+        if (WarmBrokers is null)
+        {
+            return null;
+        }
+
+        WarmBroker? broker = await WarmBrokers.GetAsync(
+            Name,
+            scenario,
+            (directory, processes) => KafkaBroker.StartAsync(Path.GetFullPath(kafkaHome!), directory, scenario, processes, cancellationToken),
+            cancellationToken);
+        return broker?.Lend(KafkaProperties.Topic(scenario));
     }
 
     /// <summary>Reads the version from the client jar's name, because running a tool would cost a JVM start.</summary>

@@ -26,7 +26,7 @@ internal static class KgoCommands
         .. Common(target, scenario),
         "-rate", Text(scenario.RecordsPerSecond),
         "-producers", Text(scenario.Producers),
-        "-duration", Milliseconds(scenario.Warmup + scenario.Duration),
+        "-duration", Milliseconds(scenario.Warmup + MeasuredTime(scenario)),
         "-warmup", Milliseconds(scenario.Warmup),
     ];
 
@@ -43,6 +43,9 @@ internal static class KgoCommands
         "-producers", Text(scenario.Producers),
         "-buffered", Text(RecordsBuffered(scenario)),
     ];
+
+    /// <summary>kgo-bench discards at most half of an open loop, so a longer warm-up lengthens the measured part.</summary>
+    public static TimeSpan MeasuredTime(Scenario scenario) => scenario.Warmup > scenario.Duration ? scenario.Warmup : scenario.Duration;
 
     /// <summary>franz-go bounds records, not bytes.</summary>
     public static long RecordsBuffered(Scenario scenario) => scenario.Kind == LoadKind.Singles

@@ -91,7 +91,7 @@ internal sealed class KgoLoads(KafkaBroker broker, string program, IProcessStart
     {
         FinishedProcess finished = await RunAsync(arguments, cancellationToken);
         KgoLatency latency = KgoBenchOutput.Latency(
-            finished.StandardOutput, (long)(scenario.RecordsPerSecond * scenario.Duration.TotalSeconds));
+            finished.StandardOutput, (long)(scenario.RecordsPerSecond * KgoCommands.MeasuredTime(scenario).TotalSeconds));
         var all = new Throughput(latency.Records, latency.Records * scenario.ValueBytes, latency.Records / latency.RecordsPerSecond);
         return new ClientResult
         {

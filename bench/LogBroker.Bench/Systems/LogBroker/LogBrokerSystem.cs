@@ -2,6 +2,7 @@ using LogBroker.Bench.Load;
 using LogBroker.Bench.Machine;
 using LogBroker.Bench.Plan;
 using LogBroker.Bench.Systems.Kafka;
+using LogBroker.Bench.Systems.Warm;
 
 namespace LogBroker.Bench.Systems.LogBroker;
 
@@ -9,9 +10,10 @@ namespace LogBroker.Bench.Systems.LogBroker;
 /// Our own broker, from the build output of this checkout, with its defaults. Loads run through the public SDK, except those that compare
 /// both brokers with the same client of Kafka.
 /// </summary>
-public sealed class LogBrokerSystem : IBenchedSystem
+internal sealed class LogBrokerSystem : IBenchedSystem, IBrokerLender
 {
     internal const string ServerBelowRoot = "broker/LogBroker.Server/bin/Release/net10.0/logbrokerd";
+    internal const string Version = "this checkout";
 
     private readonly string? _serverFile;
     private readonly string _loadFile;
@@ -38,6 +40,9 @@ public sealed class LogBrokerSystem : IBenchedSystem
 
     public string Name => "logbroker";
 
+    /// <summary>Without them, every run starts a broker of its own.</summary>
+    public WarmBrokers? WarmBrokers { get; init; }
+
     public string? WhyAbsent() => _serverFile switch
     {
         null => "no checkout lies above this program; name logbrokerd yourself",
@@ -57,14 +62,37 @@ public sealed class LogBrokerSystem : IBenchedSystem
             throw new BenchException(why);
         }
 
+        string directory = Path.GetFullPath(dataDirectory);
+        KafkaBroker? warm = await BorrowAsync(scenario, cancellationToken);
         if (scenario.IsSameClient)
         {
-            (KafkaBroker broker, string configuration) =
-                await KafkaListenerNodes.StartAsync(_serverFile!, Path.GetFullPath(dataDirectory), scenario, processes, cancellationToken);
-            return _clients.Attach(broker, "this checkout", configuration, Path.GetFullPath(dataDirectory), processes);
+            KafkaBroker broker =
+                warm ?? await KafkaListenerNodes.StartAsync(_serverFile!, directory, scenario, processes, cancellationToken);
+            return _clients.Attach(broker, Version, KafkaListenerNodes.Configuration(scenario), directory, processes);
+        }
+
+        if (warm is not null)
+        {
+            var loads = new SdkLoads(_loadFile, warm.GrpcServers, warm.Target.TopicPrefix, directory, processes);
+            return new SdkOnWarmBroker(warm, loads, SdkLoads.Configuration(scenario));
         }
 
         LogBrokerNodes nodes = await LogBrokerNodes.StartAsync(_serverFile!, dataDirectory, scenario, processes, cancellationToken);
         return new RunningLogBroker(nodes, dataDirectory, scenario, processes) { LoadFile = _loadFile, DropPageCache = _dropPageCache };
+    }
+
+    public async Task<KafkaBroker?> BorrowAsync(Scenario scenario, CancellationToken cancellationToken)
+    {
+        if (WarmBrokers is null)
+        {
+            return null;
+        }
+
+        WarmBroker? broker = await WarmBrokers.GetAsync(
+            Name,
+            scenario,
+            (directory, processes) => KafkaListenerNodes.StartAsync(_serverFile!, directory, scenario, processes, cancellationToken),
+            cancellationToken);
+        return broker?.Lend(LoadTarget.TopicConfig(scenario));
     }
 }

@@ -47,7 +47,7 @@ public sealed class CommandTests
     public void Kgo_runs_a_fixed_rate_for_warm_up_and_duration()
     {
         string command = string.Join(' ', KgoCommands.FixedRate(Target("W5-A-5000"), Named("W5-A-5000")));
-        Assert.EndsWith("-linger 0ms -rate 5000 -producers 1 -duration 15000ms -warmup 10000ms", command);
+        Assert.EndsWith("-linger 0ms -rate 5000 -producers 1 -duration 10000ms -warmup 5000ms", command);
     }
 
     [Fact]

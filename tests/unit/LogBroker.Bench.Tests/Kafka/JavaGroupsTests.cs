@@ -37,7 +37,7 @@ public sealed class JavaGroupsTests
         var alone = new KafkaMembers([1], [2]);
         Assert.Contains("group.consumer.session.timeout.ms=6000", KafkaProperties.Broker(alone, 0, "d", Named("GROUP-death")));
         string joining = KafkaProperties.Broker(alone, 0, "d", Named("GROUP-join"));
-        Assert.Contains("group.initial.rebalance.delay.ms=3000", joining);
+        Assert.DoesNotContain("group.initial.rebalance.delay.ms", joining);
         Assert.DoesNotContain("session.timeout", joining);
         Assert.Equal("compact", KafkaProperties.Topic(Named("COMPACT-B"))["cleanup.policy"]);
     }

@@ -227,7 +227,7 @@ public sealed class BenchAppTests : IDisposable
             Out = _out,
             Error = _error,
             Progress = _progress,
-            Systems = _ => systems,
+            Systems = (_, _) => systems,
             Instruments = _instruments,
             ReadResults = _ => _written!,
             WriteResults = (_, file) => _written = file,

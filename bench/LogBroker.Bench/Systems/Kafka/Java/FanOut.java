@@ -30,7 +30,7 @@ final class FanOut {
             sums[g] = new AtomicLong();
             Histogram latency = new Histogram(600_000_000L, 3);
             latencies.add(latency);
-            Member member = new Member("bench-" + g, (record, now) -> {
+            Member member = new Member(g, (record, now) -> {
                 ByteBuffer head = ByteBuffer.wrap(record.value());
                 long due = head.getLong();
                 long from = start[0] + warmup;

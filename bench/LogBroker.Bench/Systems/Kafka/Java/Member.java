@@ -29,9 +29,9 @@ final class Member extends Thread implements ConsumerRebalanceListener {
     private final AtomicLongArray first = new AtomicLongArray(Setup.number("partitions"));
     private final Map<Integer, Boolean> mine = new ConcurrentHashMap<>();
 
-    Member(String group, Got got) {
+    Member(int group, Got got) {
         this.got = got;
-        consumer = new KafkaConsumer<>(Setup.consumerProperties(group));
+        consumer = new KafkaConsumer<>(Setup.consumerProperties(Setup.option("topic") + "-" + group));
         setDaemon(true);
     }
 

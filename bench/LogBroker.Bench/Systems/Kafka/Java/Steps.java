@@ -21,7 +21,7 @@ final class Steps {
             List<Member> members = new ArrayList<>();
             long begin = System.nanoTime();
             for (int i = 0; i < count; i++) {
-                members.add(new Member("bench-" + repeat, (record, now) -> { }));
+                members.add(new Member(repeat, (record, now) -> { }));
             }
 
             members.forEach(Thread::start);
@@ -61,7 +61,7 @@ final class Steps {
         for (int repeat = 0; repeat <= Setup.number("repeats"); repeat++) {
             Thread.sleep(QUIET_MS);
             long begin = System.nanoTime();
-            Member member = new Member("bench-0", (record, now) -> { });
+            Member member = new Member(0, (record, now) -> { });
             member.start();
             Setup.until(() -> member.firstNanos != 0, List.of(member), "no record came");
             seconds.add((member.firstNanos - begin) / 1e9);
@@ -76,13 +76,13 @@ final class Steps {
         int half = Setup.number("partitions") / 2;
         List<Double> joined = new ArrayList<>();
         List<Double> left = new ArrayList<>();
-        Member first = new Member("bench-0", (record, now) -> { });
+        Member first = new Member(0, (record, now) -> { });
         first.start();
         Setup.until(() -> first.firstNanos != 0, List.of(first), "no record came");
         for (int repeat = 0; repeat <= Setup.number("repeats"); repeat++) {
             Thread.sleep(QUIET_MS);
             long begin = System.nanoTime();
-            Member second = new Member("bench-0", (record, now) -> { });
+            Member second = new Member(0, (record, now) -> { });
             second.start();
             Setup.until(() -> second.firstNanos != 0, List.of(first, second), "the second member got no record");
             joined.add((second.firstNanos - begin) / 1e9);
@@ -103,7 +103,7 @@ final class Steps {
     private static List<Double> death() throws Exception {
         int half = Setup.number("partitions") / 2;
         List<Double> seconds = new ArrayList<>();
-        Member first = new Member("bench-0", (record, now) -> { });
+        Member first = new Member(0, (record, now) -> { });
         first.start();
         Setup.until(() -> first.firstNanos != 0, List.of(first), "no record came");
         for (int repeat = 0; repeat <= Setup.number("repeats"); repeat++) {
@@ -138,7 +138,7 @@ final class Steps {
 
     static void member() throws Exception {
         boolean[] isReading = {false};
-        Member member = new Member("bench-0", (record, now) -> {
+        Member member = new Member(0, (record, now) -> {
             if (!isReading[0]) {
                 isReading[0] = true;
                 System.out.println("reading");

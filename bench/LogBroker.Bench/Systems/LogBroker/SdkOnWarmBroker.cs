@@ -1,0 +1,33 @@
+using LogBroker.Bench.Plan;
+using LogBroker.Bench.Results;
+using LogBroker.Bench.Systems.Kafka;
+
+namespace LogBroker.Bench.Systems.LogBroker;
+
+/// <summary>One run of the SDK against a broker that serves other runs too, and so is neither restarted nor stopped.</summary>
+internal sealed class SdkOnWarmBroker(KafkaBroker broker, SdkLoads loads, string configuration) : IRunningSystem
+{
+    public IReadOnlyList<int> ProcessIds => broker.ProcessIds;
+
+    public TimeSpan StartTime => broker.StartTime;
+
+    public string Version => LogBrokerSystem.Version;
+
+    public string Configuration => configuration;
+
+    public Task<ClientResult?> PrepareAsync(string client, Scenario scenario, CancellationToken cancellationToken) =>
+        loads.PrepareAsync(scenario, cancellationToken);
+
+    public Task<ClientResult> RunAsync(string client, Scenario scenario, CancellationToken cancellationToken) =>
+        loads.RunAsync(scenario, cancellationToken);
+
+    public Task<VerifyResult?> VerifyAsync(string client, Scenario scenario, ClientResult written, CancellationToken cancellationToken) =>
+        loads.VerifyAsync(scenario, written, cancellationToken);
+
+    public Task<TimeSpan> RestartAsync(bool isKilled, Scenario scenario, CancellationToken cancellationToken) =>
+        throw new BenchException($"{scenario.Name} restarts its broker, so it cannot share a warm one");
+
+    public Task<long?> SyncsAsync(CancellationToken cancellationToken) => Task.FromResult<long?>(null);
+
+    public ValueTask DisposeAsync() => broker.DisposeAsync();
+}

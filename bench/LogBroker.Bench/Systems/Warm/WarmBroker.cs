@@ -1,0 +1,102 @@
+using System.Diagnostics;
+using LogBroker.Bench.Machine;
+using LogBroker.Bench.Plan;
+using LogBroker.Bench.Processes;
+using LogBroker.Bench.Run;
+using LogBroker.Bench.Systems.Kafka;
+
+namespace LogBroker.Bench.Systems.Warm;
+
+/// <summary>Starts a broker with its data in a directory.</summary>
+internal delegate Task<KafkaBroker> BrokerStart(string directory, IProcessStarter processes);
+
+/// <summary>A broker that serves one run after another. It owns its processes and its directory, so they outlive a run's.</summary>
+internal sealed class WarmBroker : IAsyncDisposable
+{
+    private const string TopicPrefix = "bench";
+
+    private static readonly TimeSpan DeletionLimit = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
+
+    private readonly ProcessStarter _processes = new();
+    private readonly WorkDirectory _work;
+    private KafkaBroker? _broker;
+    private int _runs;
+
+    public WarmBroker(BrokerSetup setup, RunOptions options)
+    {
+        Setup = setup;
+        _work = new WorkDirectory(options.DataDirectory ?? Path.GetTempPath(), isKept: false, _processes.Guard);
+    }
+
+    public BrokerSetup Setup { get; }
+
+    /// <summary>The median latency of each window of the warm-up, in microseconds.</summary>
+    public IReadOnlyList<double> WarmupMedians { get; private set; } = [];
+
+    public bool IsRunning => _broker?.ProcessIds.Count == Setup.Nodes;
+
+    public async Task StartAsync(
+        string system, Scenario scenario, BrokerStart start, KafkaClients clients, CancellationToken cancellationToken)
+    {
+        _broker = await start(_work.FullName, _processes);
+        if (clients.For(DefaultsScenarios.Keyed).Count == 0)
+        {
+            return;
+        }
+
+        WarmupMedians = await WarmupLoad.RunAsync(system, scenario, async window =>
+        {
+            await DeleteTopicsAsync(cancellationToken);
+            RunningKafka running = clients.Attach(Lend(new Dictionary<string, string>()), "", "", _work.FullName, _processes);
+            return await running.Defaults.OfferAsync(window, cancellationToken);
+        });
+        await DeleteTopicsAsync(cancellationToken);
+    }
+
+    /// <summary>The broker for one run. Its topics get new names, and so do its groups, whose killed members outlive a run.</summary>
+    public KafkaBroker Lend(IReadOnlyDictionary<string, string> topicConfig)
+    {
+        _runs++;
+        return _broker!.Borrowed(FormattableString.Invariant($"{TopicPrefix}{_runs}"), topicConfig, _work.FullName);
+    }
+
+    /// <summary>Returns when the files are gone, so that neither their deletion nor their writeback slows the next run.</summary>
+    /// <exception cref="BenchException">They are still there after two minutes.</exception>
+    public async Task DeleteTopicsAsync(CancellationToken cancellationToken)
+    {
+        var clock = Stopwatch.StartNew();
+        await _broker!.DeleteTopicsAsync(cancellationToken);
+        while (HasTopicDirectories())
+        {
+            if (clock.Elapsed > DeletionLimit)
+            {
+                throw new BenchException($"the broker did not delete its topics within {DeletionLimit.TotalSeconds:0} s");
+            }
+
+            await Task.Delay(PollInterval, cancellationToken);
+        }
+
+        NativeFile.SyncEverything();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _processes.KillAllAsync();
+        _work.Dispose();
+        await _processes.DisposeAsync();
+    }
+
+    private bool HasTopicDirectories()
+    {
+        try
+        {
+            return Directory.EnumerateDirectories(_work.FullName, TopicPrefix + "*", SearchOption.AllDirectories).Any();
+        }
+        catch (DirectoryNotFoundException)
+        {
+            // The broker is deleting them.
+            return true;
+        }
+    }
+}
