@@ -12,7 +12,7 @@ Usage: bench/compare.sh [--quick | --full] [OPTION...]
 Runs LogBroker and Kafka in turn, and writes an HTML report. Without options it takes about 20 minutes.
 
   --quick                        four scenarios, one short round: about 3 minutes
-  --full                         every workload: at most 75 minutes on two cores
+  --full                         every workload: about 75 minutes on two cores
   --resume [FILE]                continues a run; without FILE, the newest in artifacts/bench
 
   --kafka-home DIR               an unpacked Kafka, 4.2 or later (default: \$KAFKA_HOME)
@@ -34,7 +34,7 @@ Parts:
   --seconds N                    length of the measured part
   --warmup-seconds N             length of the part before it
   --logbroker-server FILE        another build of logbrokerd
-  --keep-data                    keeps the brokers' data directories
+  --keep-data                    starts a cold broker for each run, and keeps its data
 
 NO_BUILD=1 uses the Release build that is there. bench/README.md explains the workloads.
 END

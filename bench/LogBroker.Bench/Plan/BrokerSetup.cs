@@ -8,6 +8,8 @@ internal sealed record BrokerSetup(int Nodes, bool HasEagerRetention)
 
     public static readonly TimeSpan WarmupOfThreeNodes = TimeSpan.FromSeconds(180);
 
+    public string Title => (Nodes == 1 ? "one node" : $"{Nodes} nodes") + (HasEagerRetention ? ", for retention" : "");
+
     /// <summary>Null if each run of the scenario starts a broker of its own.</summary>
     public static BrokerSetup? Of(Scenario scenario) =>
         scenario.BrokerWarmup > TimeSpan.Zero ? new BrokerSetup(scenario.Nodes, scenario.RetentionBytes > 0) : null;

@@ -4,7 +4,7 @@ using LogBroker.Bench.Systems;
 
 namespace LogBroker.Bench.Publish;
 
-/// <summary>The rows of the README and of its chart: defaults against defaults. They are chosen before any run.</summary>
+/// <summary>The rows of the README's chart: defaults against defaults. They are chosen before any run.</summary>
 internal static class Headlines
 {
     public const int RoundsMin = 3;

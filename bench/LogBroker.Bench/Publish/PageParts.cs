@@ -4,7 +4,7 @@ using LogBroker.Bench.Report;
 
 namespace LogBroker.Bench.Publish;
 
-/// <summary>The generated Markdown of the README and of the page of benchmarks.</summary>
+/// <summary>The generated Markdown of the page of benchmarks.</summary>
 internal static class PageParts
 {
     /// <summary>The text of each part, by the name in its markers.</summary>
@@ -13,25 +13,23 @@ internal static class PageParts
         IReadOnlyList<Section> sections = Section.AllOf(runs);
         return new Dictionary<string, string>
         {
-            ["summary"] = Summary(Headlines.Of(runs)),
             ["machine"] = Machine(runs),
-            ["defaults"] = Tables(sections, SectionKind.Defaults),
+            ["warmups"] = Warmups(runs),
+            ["defaults"] = Tables(runs, sections, SectionKind.Defaults),
             ["ladder"] = Ladders(runs),
-            ["costs"] = Tables(sections, SectionKind.Costs),
-            ["equal"] = Tables(sections, SectionKind.EqualDurability),
-            ["features"] = Tables(sections, SectionKind.Feature),
-            ["losses"] = Losses(sections),
+            ["costs"] = Tables(runs, sections, SectionKind.Costs),
+            ["equal"] = Tables(runs, sections, SectionKind.EqualDurability),
+            ["features"] = Tables(runs, sections, SectionKind.Feature),
+            ["losses"] = Losses(runs, sections),
         };
     }
 
-    private static string Summary(IReadOnlyList<Comparison> rows)
+    private static string Warmups(RunSet runs)
     {
-        var table = new MarkdownTable("both at their defaults", "LogBroker (fsync)", "Kafka (no fsync)");
-        foreach (Comparison row in rows)
+        var table = new MarkdownTable("system", "setup", Circumstances.WarmupHeading) { WordColumns = 3 };
+        foreach ((string system, string setup, string medians) in Circumstances.Warmups(runs.File))
         {
-            table.Add(
-                $"{row.Scenario.Title}: {row.Figure.Title}", row.Figure.Text(row.Ours!.Spread.Median),
-                row.Figure.Text(row.Theirs!.Spread.Median));
+            table.Add(system, setup, medians);
         }
 
         return table.ToString();
@@ -49,24 +47,24 @@ internal static class PageParts
             + string.Concat(Circumstances.Caveats(runs.File).Select(line => $"- {line}\n"));
     }
 
-    private static string Tables(IReadOnlyList<Section> sections, SectionKind kind)
+    private static string Tables(RunSet runs, IReadOnlyList<Section> sections, SectionKind kind)
     {
         var text = new StringBuilder();
         foreach (Section section in sections.Where(s => s.Kind == kind))
         {
             bool isOneOfSeveral = kind is SectionKind.EqualDurability or SectionKind.Feature;
             text.Append(isOneOfSeveral ? $"### {section.Title}\n\n" : "").Append($"{section.Text}\n\n");
-            AppendTables(text, section.Comparisons, row => row.Scenario.Title);
+            AppendTables(text, section.Comparisons, row => runs.TitleOf(row.Scenario));
         }
 
         return text.ToString();
     }
 
-    private static string Losses(IReadOnlyList<Section> sections)
+    private static string Losses(RunSet runs, IReadOnlyList<Section> sections)
     {
         Comparison[] losses = [.. sections.SelectMany(s => s.Comparisons).Where(c => c.IsLoss)];
         var text = new StringBuilder(losses.Length == 0 ? "In none of the figures above." : "");
-        AppendTables(text, losses, row => $"{row.Scenario.Title} ({Promise.Of(row.Scenario.Class).Words})");
+        AppendTables(text, losses, row => $"{runs.TitleOf(row.Scenario)} ({Promise.Of(row.Scenario.Class).Words})");
         return text.ToString();
     }
 

@@ -7,7 +7,7 @@ using LogBroker.Bench.Systems;
 namespace LogBroker.Bench.Publish;
 
 /// <summary>
-/// The files of a checkout that come from the published run. In the README and in the page's template, the text between
+/// The files of a checkout that come from the published run. In the page's template, the text between
 /// <c>&lt;!-- NAME --&gt;</c> and <c>&lt;!-- /NAME --&gt;</c> becomes one of the <see cref="PageParts"/>.
 /// </summary>
 internal static partial class Publication
@@ -15,11 +15,10 @@ internal static partial class Publication
     public const string Results = "bench/published.json";
     public const string Template = "bench/benchmarks.template";
     public const string Page = "docs/reference/benchmarks.md";
-    public const string Readme = "README.md";
     public const string Chart = "docs/reference/benchmarks.svg";
 
     /// <summary>The text that each file must have, by its path below <paramref name="root"/>.</summary>
-    /// <exception cref="BenchException">The run is not fit to be published, or a page has the wrong markers.</exception>
+    /// <exception cref="BenchException">The run is not fit to be published, or the template has the wrong markers.</exception>
     public static IReadOnlyDictionary<string, string> Files(ResultFile results, string root)
     {
         RequireFit(results);
@@ -30,8 +29,7 @@ internal static partial class Publication
         return new Dictionary<string, string>
         {
             [Results] = ResultFileJson.Serialize(results),
-            [Page] = Fill(root, Template, parts, required: parts.Keys.Where(name => name != "summary")),
-            [Readme] = Fill(root, Readme, parts, required: []),
+            [Page] = FillTemplate(root, parts),
             [Chart] = SummaryChart.Draw(Headlines.Of(runs), subtitle),
         };
     }
@@ -39,6 +37,8 @@ internal static partial class Publication
     private static void RequireFit(ResultFile results)
     {
         string[] arguments = results.Arguments.Split(' ');
+        HashSet<string> needWarmup = [.. results.Scenarios.Where(s => s.BrokerWarmup > TimeSpan.Zero).Select(s => s.Name)];
+        RunResult? cold = results.Runs.FirstOrDefault(r => r.Failure is null && !r.IsWarm && needWarmup.Contains(r.Scenario));
         string? why = results switch
         {
             _ when !arguments.Contains("--full") => "it was not made with --full",
@@ -48,6 +48,7 @@ internal static partial class Publication
                 $"its commit is {results.Commit}; measure a clean checkout",
             _ when results.Runs.Count < results.RunsPlanned =>
                 $"it has {results.Runs.Count} of {results.RunsPlanned} runs; finish it with --resume",
+            _ when cold is not null => $"{cold.Scenario} measured a broker without its warm-up; run without --keep-data",
             _ => null,
         };
         if (why is not null)
@@ -56,18 +57,18 @@ internal static partial class Publication
         }
     }
 
-    private static string Fill(string root, string path, IReadOnlyDictionary<string, string> parts, IEnumerable<string> required)
+    private static string FillTemplate(string root, IReadOnlyDictionary<string, string> parts)
     {
-        string page = File.ReadAllText(Path.Combine(root, path)).ReplaceLineEndings("\n");
+        string page = File.ReadAllText(Path.Combine(root, Template)).ReplaceLineEndings("\n");
         string[] marked = [.. Part().Matches(page).Select(part => part.Groups[1].Value)];
         if (marked.Except(parts.Keys).FirstOrDefault() is { } unknown)
         {
-            throw new BenchException($"{path}: there is no part '{unknown}', only {string.Join(", ", parts.Keys)}");
+            throw new BenchException($"{Template}: there is no part '{unknown}', only {string.Join(", ", parts.Keys)}");
         }
 
-        if (required.Except(marked).FirstOrDefault() is { } missing)
+        if (parts.Keys.Except(marked).FirstOrDefault() is { } missing)
         {
-            throw new BenchException($"{path}: add the lines <!-- {missing} --> and <!-- /{missing} -->");
+            throw new BenchException($"{Template}: add the lines <!-- {missing} --> and <!-- /{missing} -->");
         }
 
         return Part().Replace(page, part =>

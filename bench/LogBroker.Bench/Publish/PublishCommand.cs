@@ -12,7 +12,7 @@ public static class PublishCommand
     public static Command Create()
     {
         var results = new Argument<string>("FILE") { Description = "The result file of compare --full at a clean commit." };
-        var command = new Command("publish", "Stores a run in this checkout, and writes the pages and the chart from it.") { results };
+        var command = new Command("publish", "Stores a run in this checkout, and writes the page and the chart from it.") { results };
         command.SetAction(parsed =>
         {
             string root = Checkout.Root ?? throw new BenchException("no checkout lies above this program");

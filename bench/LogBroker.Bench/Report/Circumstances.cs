@@ -6,6 +6,10 @@ namespace LogBroker.Bench.Report;
 /// <summary>Describes, in plain text, where and how a run was measured, and what limits its figures.</summary>
 internal static class Circumstances
 {
+    public const string WarmupHeading = "median latency in each window of the warm-up, ms";
+
+    private const int DisturbedFactor = 5;
+
     /// <summary>The machine, its disk, the commit, the versions and the date.</summary>
     public static string Machine(ResultFile file)
     {
@@ -47,6 +51,18 @@ internal static class Circumstances
         .OrderByDescending(r => r.Class).ThenBy(r => r.System != Contender.Ours)
         .Select(r => (Contender.TitleOf(r.System), Promise.Of(r.Class).Words, r.Configuration!));
 
+    /// <summary>How the latency of each broker changed during its warm-up.</summary>
+    public static IEnumerable<(string System, string Setup, string Medians)> Warmups(ResultFile file) => (
+        from run in file.Runs
+        join scenario in file.Scenarios on run.Scenario equals scenario.Name
+        let setup = BrokerSetup.Of(scenario)
+        where run.IsWarm && setup is not null
+        let medians = string.Join(", ", run.WarmupMedians!.Select(microseconds => Quantity.Digits(microseconds / 1_000)))
+        select (Contender.TitleOf(run.System), setup.Title, medians)).Distinct();
+
+    public static bool IsColdKafka(ResultFile file, RunResult run) =>
+        !file.IsOfGivenClusters && run is { System: Contender.Kafka, IsWarm: false, Failure: null };
+
     /// <summary>What a reader must know before trusting the figures: failed runs, what was left out, short warm-ups.</summary>
     public static IEnumerable<string> Caveats(ResultFile file)
     {
@@ -70,6 +86,18 @@ internal static class Circumstances
             yield return $"Only {file.Runs.Count} of {file.RunsPlanned} runs were done.";
         }
 
+        if (file.Runs.Any(run => IsColdKafka(file, run)))
+        {
+            yield return "† Each run of these workloads started its own broker. Kafka's JVM is then still compiling, so a Kafka that has "
+                + "run for minutes may do much better.";
+        }
+
+        if (Disturbed(file) is [_, ..] disturbed)
+        {
+            yield return $"The machine was disturbed in runs of these workloads, with a p99 of fsync over {DisturbedFactor} times its "
+                + $"usual value: {string.Join("; ", disturbed)}.";
+        }
+
         foreach (RunResult run in file.Runs.Where(r => r.Failure is not null))
         {
             Scenario scenario = file.Scenarios.First(s => s.Name == run.Scenario);
@@ -80,5 +108,13 @@ internal static class Circumstances
         {
             yield return $"Left out: {PlainLine.Of(line)}.";
         }
+    }
+
+    /// <summary>The titles of the scenarios in which the disk's probe was unusually slow both before and after a run.</summary>
+    private static string[] Disturbed(ResultFile file)
+    {
+        double? limit = Spread.Of(file.Runs.Select(r => r.FsyncAfter?.P99))?.Median * DisturbedFactor;
+        HashSet<string> names = [.. file.Runs.Where(r => r.FsyncBefore?.P99 > limit && r.FsyncAfter?.P99 > limit).Select(r => r.Scenario)];
+        return [.. file.Scenarios.Where(s => names.Contains(s.Name)).Select(s => $"{s.Title} ({Promise.Of(s.Class).Words})")];
     }
 }

@@ -66,6 +66,12 @@ internal sealed class HtmlReport
         AppendTable(
             ["system", "durability", "settings"],
             Circumstances.Settings(_runs.File).Select(s => (string[])[s.System, s.Class, s.Settings]));
+        string[][] warmups = [.. Circumstances.Warmups(_runs.File).Select(w => (string[])[w.System, w.Setup, w.Medians])];
+        if (warmups.Length > 0)
+        {
+            AppendTable(["system", "setup", Circumstances.WarmupHeading], warmups);
+        }
+
         _html.Append($"<p class=\"small\">Run with <code>{Escape(Circumstances.Command(_runs.File))}</code></p>\n</main>\n</html>\n");
         return _html.ToString();
     }
@@ -74,7 +80,7 @@ internal sealed class HtmlReport
     {
         Scenario scenario = comparisons.Key;
         int rounds = _runs.Of(scenario.Name).Select(r => r.Round).Distinct().Count();
-        _html.Append($"<section>\n<h3>{Escape(scenario.Title)} ")
+        _html.Append($"<section>\n<h3>{Escape(_runs.TitleOf(scenario))} ")
             .Append($"<small>{Escape(scenario.Name)}, {(rounds == 1 ? "one round" : $"{rounds} rounds")}</small></h3>\n");
         foreach (IGrouping<Figure, Comparison> figure in comparisons.GroupBy(c => c.Figure))
         {
@@ -143,7 +149,7 @@ internal sealed class HtmlReport
 
         AppendTable(["workload", "figure", "LogBroker", "the other", "ratio"], losses.Select(loss => (string[])
         [
-            $"{loss.Scenario.Title} ({Promise.Of(loss.Scenario.Class).Words})", loss.Figure.Title,
+            $"{_runs.TitleOf(loss.Scenario)} ({Promise.Of(loss.Scenario.Class).Words})", loss.Figure.Title,
             loss.Figure.Text(loss.Ours!.Spread.Median),
             $"{loss.Theirs!.Contender.SystemTitle}: {loss.Figure.Text(loss.Theirs.Spread.Median)}", loss.RatioText(),
         ]));

@@ -1,3 +1,4 @@
+using LogBroker.Bench.Plan;
 using LogBroker.Bench.Results;
 
 namespace LogBroker.Bench.Report;
@@ -13,6 +14,10 @@ internal sealed class RunSet(ResultFile file)
 
     public IReadOnlyList<RunResult> Of(string scenario, Contender contender) =>
         [.. _runs[scenario].Where(r => Contender.Of(r) == contender)];
+
+    /// <summary>The scenario's title, with a mark if Kafka was measured right after its start.</summary>
+    public string TitleOf(Scenario scenario) =>
+        _runs[scenario.Name].Any(run => Circumstances.IsColdKafka(file, run)) ? $"{scenario.Title} †" : scenario.Title;
 
     /// <summary>Ours, then Kafka, then the others by name.</summary>
     public IReadOnlyList<Contender> ContendersOf(string scenario) =>

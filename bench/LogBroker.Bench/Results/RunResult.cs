@@ -28,6 +28,8 @@ public sealed record RunResult
     /// <summary>The median latency, in microseconds, of each window that warmed the broker up. Null if the run started its own.</summary>
     public IReadOnlyList<double>? WarmupMedians { get; init; }
 
+    public bool IsWarm => WarmupMedians is { Count: > 0 };
+
     /// <summary>Null when nothing was there to verify.</summary>
     public VerifyResult? Verify { get; init; }
 

@@ -145,5 +145,9 @@ internal static class CompareCommand
         string already = missing.Length == plan.Runs.Count ? "" : $", {plan.Runs.Count - missing.Length} are there already";
         progress.Note(FormattableString.Invariant(
             $"{missing.Length} runs of {plan.Scenarios.Count} scenarios{already}; about {Math.Ceiling(expected.TotalMinutes)} min"));
+        if (missing.Any(r => r.Scenario.BrokerWarmup > TimeSpan.Zero))
+        {
+            progress.Note("The first run of each broker takes longer, because it includes the broker's warm-up.");
+        }
     }
 }

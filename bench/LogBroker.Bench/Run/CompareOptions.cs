@@ -32,7 +32,7 @@ internal sealed class CompareOptions
     private readonly Option<string?> _logBrokerServer = Text("--logbroker-server", "FILE", "Another build of LogBroker's server.");
     private readonly Option<string?> _dataDirectory = Text("--data-dir", "DIR", "The disk to measure on (default: that of /tmp).");
     private readonly Option<string?> _out = Text("--out", "FILE", "The result file (default: in artifacts/bench).");
-    private readonly Option<bool> _keepData = Switch("--keep-data", "Leaves the data directories where they are.");
+    private readonly Option<bool> _keepData = Switch("--keep-data", "Starts a cold broker for each run, and keeps its data.");
 
     /// <summary>Where results go unless <c>--out</c> is given.</summary>
     public static string ResultDirectory => Path.Combine(Checkout.Root ?? Environment.CurrentDirectory, "artifacts", "bench");

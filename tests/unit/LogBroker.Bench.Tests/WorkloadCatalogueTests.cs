@@ -1,4 +1,5 @@
 using LogBroker.Bench.Plan;
+using LogBroker.Bench.Systems.Kafka;
 
 namespace LogBroker.Bench.Tests;
 
@@ -22,6 +23,18 @@ public sealed class WorkloadCatalogueTests
         Scenario[] all = [.. WorkloadCatalogue.All.SelectMany(w => w.Scenarios)];
         Assert.All(all, s => Assert.NotEmpty(s.Title));
         Assert.Distinct(all.Select(s => (s.Title, s.Class)));
+    }
+
+    [Fact]
+    public void Scenarios_that_share_a_broker_agree_on_its_settings_and_stop_no_node()
+    {
+        var members = new KafkaMembers([1], [2]);
+        Scenario[] sharing = [.. WorkloadCatalogue.All.SelectMany(w => w.Scenarios).Where(s => BrokerSetup.Of(s) is not null)];
+
+        Assert.All(sharing, s => Assert.True(s is { Restart: RestartKind.None, NodeEnd: RestartKind.None }, s.Name));
+        Assert.All(
+            sharing.GroupBy(BrokerSetup.Of),
+            setup => Assert.Single(setup.Select(s => (s.BrokerWarmup, KafkaProperties.Broker(members, 0, "d", s))).Distinct()));
     }
 
     [Fact]

@@ -72,10 +72,11 @@ internal sealed class KafkaSystem(string? kafkaHome, string? kgoBenchFile) : IBe
             return null;
         }
 
+        string home = Path.GetFullPath(kafkaHome!);
         WarmBroker? broker = await WarmBrokers.GetAsync(
             Name,
             scenario,
-            (directory, processes) => KafkaBroker.StartAsync(Path.GetFullPath(kafkaHome!), directory, scenario, processes, cancellationToken),
+            (directory, processes) => KafkaBroker.StartAsync(home, directory, scenario, processes, cancellationToken),
             cancellationToken);
         return broker?.Lend(KafkaProperties.Topic(scenario));
     }

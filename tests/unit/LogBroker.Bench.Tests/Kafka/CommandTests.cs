@@ -51,6 +51,13 @@ public sealed class CommandTests
     }
 
     [Fact]
+    public void Kgo_runs_twice_as_long_as_a_long_warm_up_because_it_discards_at_most_half()
+    {
+        Scenario scenario = Named("W5-A-5000") with { Warmup = TimeSpan.FromSeconds(30) };
+        Assert.EndsWith("-duration 60000ms -warmup 30000ms", string.Join(' ', KgoCommands.FixedRate(Target("W5-A-5000"), scenario)));
+    }
+
+    [Fact]
     public void Values_are_of_their_size_and_half_random()
     {
         string[] values = PayloadFile.Text(1024).Split('\n', StringSplitOptions.RemoveEmptyEntries);

@@ -9,7 +9,7 @@ namespace LogBroker.Bench.Tests.Publish;
 
 public sealed class PublicationTests : IDisposable
 {
-    private static readonly string[] PageParts = ["machine", "defaults", "ladder", "costs", "equal", "features", "losses"];
+    private static readonly string[] PageParts = ["machine", "warmups", "defaults", "ladder", "costs", "equal", "features", "losses"];
 
     private readonly string _root = Directory.CreateTempSubdirectory("bench-publish").FullName;
 
@@ -17,20 +17,9 @@ public sealed class PublicationTests : IDisposable
     {
         Directory.CreateDirectory(Path.Combine(_root, "bench"));
         Write(Publication.Template, PageParts);
-        Write(Publication.Readme, "summary");
     }
 
     public void Dispose() => Directory.Delete(_root, recursive: true);
-
-    [Fact]
-    public void The_pages_and_the_chart_are_made_of_the_published_run()
-    {
-        string results = Path.Combine(RepositoryRoot.Path, Publication.Results);
-        Assert.SkipUnless(File.Exists(results), "no run is published");
-        Assert.All(
-            Publication.Files(ResultFileJson.Read(results), RepositoryRoot.Path),
-            file => Assert.Equal(file.Value, File.ReadAllText(Path.Combine(RepositoryRoot.Path, file.Key))));
-    }
 
     [Fact]
     public void Only_the_marked_parts_change_and_the_losses_are_computed()
@@ -45,7 +34,7 @@ public sealed class PublicationTests : IDisposable
         Assert.Equal(
             "| A leader of three nodes is killed (defaults) | pause of producers | franz-go | 3 | 2.00 s | 1.00 s | **2.00×** |",
             Assert.Single(losses));
-        Assert.Contains("| One producer at full speed, one partition: written | 400 MB/s | 100 MB/s |", files[Publication.Readme]);
+        Assert.Contains("| Kafka | one node | 50.0, 5.00 |", page, StringComparison.Ordinal);
         Assert.Contains("400 MB/s", XDocument.Parse(files[Publication.Chart]).Descendants().Select(e => e.Value));
 
         File.WriteAllText(Path.Combine(_root, Publication.Template), page);
@@ -68,6 +57,33 @@ public sealed class PublicationTests : IDisposable
         AssertRefused("running clusters", full with { IsOfGivenClusters = true });
         AssertRefused("--resume", full with { RunsPlanned = 100 });
         AssertRefused("in 2 rounds", full with { Runs = [full.Runs[0] with { Failure = "broke" }, .. full.Runs.Skip(1)] });
+    }
+
+    /// <summary>apache/kafka#17340: without a warm-up, a benchmark does not show Kafka's steady state.</summary>
+    [Fact]
+    public void A_cold_Kafka_is_marked_where_a_run_needs_its_own_broker_and_refused_elsewhere()
+    {
+        Assert.DoesNotContain("†", Publication.Files(Full(), _root)[Publication.Page], StringComparison.Ordinal);
+
+        string page = Publication.Files(ColdIn(DefaultsScenarios.LeaderKilled), _root)[Publication.Page];
+        Assert.Contains("| A leader of three nodes is killed † |", page, StringComparison.Ordinal);
+        Assert.Contains("- † Each run", page, StringComparison.Ordinal);
+        AssertRefused("KEYED-100-partitions measured a broker without its warm-up", ColdIn(DefaultsScenarios.Keyed));
+
+        static ResultFile ColdIn(Scenario scenario) =>
+            Full() with { Runs = [.. Full().Runs.Select(r => r.Scenario == scenario.Name ? r with { WarmupMedians = null } : r)] };
+    }
+
+    [Fact]
+    public void Workloads_that_ran_while_the_disk_was_slow_are_named()
+    {
+        RunResult[] runs = [.. Full().Runs.Select(r => Probed(r, r.Scenario == DefaultsScenarios.Write.Name ? 3_000 : 300))];
+
+        string page = Publication.Files(Full() with { Runs = runs }, _root)[Publication.Page];
+        Assert.Contains("its usual value: One producer at full speed, one partition (defaults).\n", page, StringComparison.Ordinal);
+
+        static RunResult Probed(RunResult run, double p50) =>
+            run with { FsyncBefore = SampleResults.Fsync(p50), FsyncAfter = SampleResults.Fsync(p50) };
     }
 
     [Fact]

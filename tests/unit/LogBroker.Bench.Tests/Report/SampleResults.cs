@@ -33,6 +33,7 @@ internal static class SampleResults
         Turn = 0,
         Started = new DateTimeOffset(2026, 11, 25, 10, 0, 0, TimeSpan.Zero),
         Load = load,
+        WarmupMedians = [50_000, 5_000],
     };
 
     public static RunResult Ours(string scenario, int round, double megabytesPerSecond) =>

@@ -33,8 +33,14 @@ public sealed class RunPlanTests
     {
         RunPlan plan = RunPlan.Create(new RunOptions { Full = true }, Systems);
         Assert.Equal(WorkloadCatalogue.All.SelectMany(w => w.Scenarios), plan.Scenarios);
-        Assert.All(Headlines.All, row => Assert.Equal(
-            Headlines.RoundsMin, plan.Runs.Where(r => r.Scenario == row.Scenario).Max(r => r.Round)));
+        Assert.All(Headlines.All, row => Assert.Contains(plan.Runs, r => r.Scenario == row.Scenario && r.Round == Headlines.RoundsMin));
+    }
+
+    [Fact]
+    public void Scenarios_that_share_a_broker_are_adjacent_so_that_it_warms_up_once()
+    {
+        BrokerSetup?[] setups = [.. RunPlan.Create(new RunOptions { Full = true }, Systems).Runs.Select(r => BrokerSetup.Of(r.Scenario))];
+        Assert.Equal(setups.Distinct(), setups.Where((setup, i) => i == 0 || setup != setups[i - 1]));
     }
 
     [Fact]

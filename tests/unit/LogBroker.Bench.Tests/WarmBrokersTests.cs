@@ -1,0 +1,82 @@
+using System.Diagnostics;
+using LogBroker.Bench.Plan;
+using LogBroker.Bench.Run;
+using LogBroker.Bench.Systems.Kafka;
+using LogBroker.Bench.Systems.LogBroker;
+using LogBroker.Bench.Systems.Warm;
+using LogBroker.Bench.Tests.Load;
+
+namespace LogBroker.Bench.Tests;
+
+/// <summary>A real broker that serves several runs. There is no Kafka client here, so it gets no warm-up.</summary>
+public sealed class WarmBrokersTests : IAsyncDisposable
+{
+    private static readonly Scenario Shared = DefaultsScenarios.Write;
+
+    private readonly string _directory = Directory.CreateTempSubdirectory("bench-warm").FullName;
+    private readonly CancellationToken _cancel = TestContext.Current.CancellationToken;
+    private readonly WarmBrokers _brokers;
+    private readonly LogBrokerSystem _system;
+
+    public WarmBrokersTests()
+    {
+        _brokers = new WarmBrokers(new RunOptions { DataDirectory = _directory });
+        _system = new LogBrokerSystem(BuiltSystem.ServerFile) { WarmBrokers = _brokers };
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _brokers.DisposeAsync();
+        Directory.Delete(_directory, recursive: true);
+    }
+
+    /// <summary>akka/alpakka-kafka#917: benchmarks that shared a topic's name were suspected of slowing each other.</summary>
+    [Fact]
+    public async Task The_next_run_gets_the_same_process_with_no_topics_and_new_names()
+    {
+        KafkaBroker first = await BorrowAsync();
+        int process = Assert.Single(first.ProcessIds);
+        await first.CreateTopicAsync(first.Target.TopicPrefix, Shared, _cancel);
+        await first.DisposeAsync();
+        await _brokers.DeleteTopicsAsync(_system.Name, _cancel);
+
+        KafkaBroker second = await BorrowAsync();
+        Assert.Equal([process], second.ProcessIds);
+        Assert.NotEqual(first.Target.TopicPrefix, second.Target.TopicPrefix);
+        Assert.Empty((await KafkaRequests.MetadataAsync(second.Address, _cancel)).Partitions);
+        Assert.Empty(Directory.EnumerateDirectories(_directory, first.Target.TopicPrefix + "*", SearchOption.AllDirectories));
+    }
+
+    /// <summary>thomhurst/Dekaf#1131: figures were published from runs against a broker that had died.</summary>
+    [Fact]
+    public async Task A_broker_that_died_is_replaced()
+    {
+        KafkaBroker first = await BorrowAsync();
+        using var process = Process.GetProcessById(first.ProcessIds[0]);
+        process.Kill();
+        await process.WaitForExitAsync(_cancel);
+        await _brokers.DeleteTopicsAsync(_system.Name, _cancel);
+
+        KafkaBroker second = await BorrowAsync();
+        Assert.NotEqual(process.Id, Assert.Single(second.ProcessIds));
+        Assert.Equal([second.SharedDirectory!], Directory.GetDirectories(_directory));
+    }
+
+    [Fact]
+    public async Task A_scenario_with_its_own_broker_runs_beside_no_other()
+    {
+        KafkaBroker warm = await BorrowAsync();
+
+        await _brokers.KeepOnlyForAsync(DefaultsScenarios.LeaderKilled);
+
+        Assert.Null(await _system.BorrowAsync(DefaultsScenarios.LeaderKilled, _cancel));
+        Assert.Empty(warm.ProcessIds);
+        Assert.Empty(Directory.EnumerateFileSystemEntries(_directory));
+    }
+
+    private async Task<KafkaBroker> BorrowAsync()
+    {
+        await _brokers.KeepOnlyForAsync(Shared);
+        return (await _system.BorrowAsync(Shared, _cancel))!;
+    }
+}
