@@ -111,6 +111,7 @@ internal sealed class JavaLoads(KafkaBroker broker, JavaTools tools)
         FinishedProcess finished = await tools.ProduceAsync(arguments, cancellationToken);
         return Summarized(arguments, finished, records, scenario) with
         {
+            Produced = new Throughput(records, records * scenario.ValueBytes, ProducerPerfOutput.TotalSeconds(finished.StandardOutput)),
             Remark = "ack latency from the call of send and in whole ms: a send that blocks or comes late is not in it (coordinated "
                 + $"omission); no reader attached; {WholeLife}",
         };

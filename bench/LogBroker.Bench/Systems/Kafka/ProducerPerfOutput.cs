@@ -54,6 +54,13 @@ internal static partial class ProducerPerfOutput
         });
     }
 
+    /// <summary>
+    /// The length of the whole load, warm-up included. Each summary counts the producer's shutdown too, so by that of a short measured
+    /// part, a rate that was held seems missed.
+    /// </summary>
+    /// <exception cref="BenchException">There is no summary.</exception>
+    public static double TotalSeconds(string output) => Summary(SummaryLine().Match(output).Value).Seconds;
+
     private static double Number(Match match, string group) => double.Parse(match.Groups[group].ValueSpan, CultureInfo.InvariantCulture);
 
     [GeneratedRegex(

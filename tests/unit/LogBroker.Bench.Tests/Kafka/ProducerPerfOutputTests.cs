@@ -37,6 +37,10 @@ public sealed class ProducerPerfOutputTests
     public void Other_lines_are_no_windows(string line) => Assert.Null(ProducerPerfOutput.Window(line));
 
     [Fact]
+    public void The_total_time_includes_the_warm_up() =>
+        Assert.Equal(11.34, ProducerPerfOutput.TotalSeconds($"In steady state.\n{Window}\n{Overall}\n{Steady}\n"), 3);
+
+    [Fact]
     public void The_summary_is_that_behind_the_warm_up()
     {
         ProducerSummary summary = ProducerPerfOutput.Summary($"In steady state.\n{Window}\n{Overall}\n{Steady}\n");
