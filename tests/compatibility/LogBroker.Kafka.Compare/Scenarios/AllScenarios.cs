@@ -43,6 +43,7 @@ internal static class AllScenarios
         new("transactional-offsets", TransactionScenarios.OffsetsAsync),
         new("transactions-of-members", TransactionScenarios.MembersAsync) { Levels = Once },
         new("unusual-transactions", TransactionScenarios.UnusualAsync) { Levels = Once },
+        new("markers-by-time", TransactionScenarios.MarkerByTimeAsync) { Levels = Once },
         new("transaction-tools", TransactionScenarios.ToolsAsync) { Levels = Once },
         new("configs", AdminScenarios.DescribeConfigsAsync),
         new("changed-configs", AdminScenarios.AlterConfigsAsync),

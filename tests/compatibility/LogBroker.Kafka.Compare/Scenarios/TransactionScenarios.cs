@@ -134,6 +134,17 @@ internal static class TransactionScenarios
         await producer.EndAsync("the commit", commits: true);
     }
 
+    /// <summary>A marker has the broker's time, so a lookup by time can find it before records that are older than that time.</summary>
+    public static async Task MarkerByTimeAsync(Scenario scenario)
+    {
+        string topic = await scenario.Stage.TopicAsync("orders");
+        TransactionalProducer producer = await ProducerAsync(scenario);
+        await producer.WriteAsync("two records", topic, 0);
+        await producer.EndAsync("their marker", commits: true);
+        await scenario.Stage.WriteAsync(topic, Batches.Of(scenario, 6, firstMs: 100));
+        await ListOffsetAsync(scenario, "the time of the sixth record after the marker", topic, Committed, scenario.BaseMs + 105);
+    }
+
     public static async Task ToolsAsync(Scenario scenario)
     {
         string topic = await scenario.Stage.TopicAsync("orders");

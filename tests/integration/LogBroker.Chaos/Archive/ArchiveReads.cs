@@ -27,7 +27,7 @@ internal sealed class ArchiveReads(ChaosCluster cluster, LogBrokerClient client)
         return records;
     }
 
-    /// <summary>Looks up the times of some records, and returns how many. The result may be a marker just before the record.</summary>
+    /// <summary>Looks up the times of some records, and returns how many.</summary>
     public async Task<int> CheckTimesAsync(ArchivedRecord[] all)
     {
         using KafkaReader consumer = KafkaConsumer("times", ReadIsolation.Committed);
@@ -38,11 +38,11 @@ internal sealed class ArchiveReads(ChaosCluster cluster, LogBrokerClient client)
             {
                 long time = records[records.Length / TimesPerPartition * i].TimestampMs;
                 long expected = records.First(r => r.TimestampMs >= time).Offset;
-                long sdk = (await client.ListOffsetsAsync(Topic, Position.AtTimestampMs(time), [partition]))[0].Offset;
+                ListedOffset sdk = (await client.ListOffsetsAsync(Topic, Position.AtTimestampMs(time), [partition]))[0];
                 var wanted = new TopicPartitionTimestamp(Topic, partition, new Timestamp(time, TimestampType.CreateTime));
                 long kafka = consumer.OffsetsForTimes([wanted], ArchiveProgram.Patience)[0].Offset.Value;
                 ArchiveProgram.Require(
-                    sdk == kafka && records.FirstOrDefault(r => r.Offset >= sdk).Offset == expected,
+                    sdk.Offset == kafka && (kafka == expected || (kafka < expected && IsMarkerAtOrAfter(time, sdk, records))),
                     $"time {time} is at offset {expected} of partition {partition}, but the SDK got {sdk} and Confluent.Kafka {kafka}");
             }
         }
@@ -93,6 +93,13 @@ internal sealed class ArchiveReads(ChaosCluster cluster, LogBrokerClient client)
 
         return records;
     }
+
+    /// <summary>
+    /// A lookup finds transaction markers too, as in Kafka (the scenario markers-by-time). They have the broker's time, so older records
+    /// can follow them. Readers see a marker only as an offset without a record.
+    /// </summary>
+    private static bool IsMarkerAtOrAfter(long timeMs, ListedOffset found, ArchivedRecord[] records) =>
+        found.Timestamp?.ToUnixTimeMilliseconds() >= timeMs && records.All(r => r.Offset != found.Offset);
 
     private List<ArchivedRecord> ReadWithKafka(ReadIsolation isolation)
     {
