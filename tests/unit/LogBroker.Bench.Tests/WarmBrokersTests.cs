@@ -63,6 +63,24 @@ public sealed class WarmBrokersTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_broker_that_hangs_after_a_run_is_stopped()
+    {
+        await using var brokers = new WarmBrokers(new RunOptions { DataDirectory = _directory })
+        {
+            DeletionLimit = TimeSpan.FromMilliseconds(200),
+        };
+        var system = new LogBrokerSystem(BuiltSystem.ServerFile) { WarmBrokers = brokers };
+        KafkaBroker hung = (await system.BorrowAsync(Shared, _cancel))!;
+        using var signal = Process.Start("sh", ["-c", $"kill -STOP {hung.ProcessIds[0]}"]);
+        await signal.WaitForExitAsync(_cancel);
+
+        await brokers.DeleteTopicsAsync(system.Name, _cancel);
+
+        Assert.Empty(hung.ProcessIds);
+        Assert.Empty(Directory.EnumerateFileSystemEntries(_directory));
+    }
+
+    [Fact]
     public async Task A_scenario_with_its_own_broker_runs_beside_no_other()
     {
         KafkaBroker warm = await BorrowAsync();

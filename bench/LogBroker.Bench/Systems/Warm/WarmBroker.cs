@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using LogBroker.Bench.Machine;
 using LogBroker.Bench.Plan;
 using LogBroker.Bench.Processes;
@@ -15,7 +14,6 @@ internal sealed class WarmBroker : IAsyncDisposable
 {
     private const string TopicPrefix = "bench";
 
-    private static readonly TimeSpan DeletionLimit = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
     private readonly ProcessStarter _processes = new();
@@ -30,6 +28,8 @@ internal sealed class WarmBroker : IAsyncDisposable
     }
 
     public BrokerSetup Setup { get; }
+
+    public required TimeSpan DeletionLimit { get; init; }
 
     /// <summary>The median latency of each window of the warm-up, in microseconds.</summary>
     public IReadOnlyList<double> WarmupMedians { get; private set; } = [];
@@ -62,19 +62,22 @@ internal sealed class WarmBroker : IAsyncDisposable
     }
 
     /// <summary>Returns when the files are gone, so that neither their deletion nor their writeback slows the next run.</summary>
-    /// <exception cref="BenchException">They are still there after two minutes.</exception>
+    /// <exception cref="BenchException">They are still there after <see cref="DeletionLimit"/>.</exception>
     public async Task DeleteTopicsAsync(CancellationToken cancellationToken)
     {
-        var clock = Stopwatch.StartNew();
-        await _broker!.DeleteTopicsAsync(cancellationToken);
-        while (HasTopicDirectories())
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        limit.CancelAfter(DeletionLimit);
+        try
         {
-            if (clock.Elapsed > DeletionLimit)
+            await _broker!.DeleteTopicsAsync(limit.Token);
+            while (HasTopicDirectories())
             {
-                throw new BenchException($"the broker did not delete its topics within {DeletionLimit.TotalSeconds:0} s");
+                await Task.Delay(PollInterval, limit.Token);
             }
-
-            await Task.Delay(PollInterval, cancellationToken);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw new BenchException($"the broker did not delete its topics within {DeletionLimit.TotalSeconds:0} s");
         }
 
         NativeFile.SyncEverything();

@@ -13,6 +13,9 @@ internal sealed class WarmBrokers(RunOptions options) : IAsyncDisposable
 {
     private readonly Dictionary<string, WarmBroker> _bySystem = [];
 
+    /// <summary>How long a broker may take to delete the topics of a run.</summary>
+    public TimeSpan DeletionLimit { get; init; } = TimeSpan.FromMinutes(2);
+
     /// <summary>The system's broker, which the first call starts and warms up. Null if the scenario needs a broker of its own.</summary>
     public async Task<WarmBroker?> GetAsync(string system, Scenario scenario, BrokerStart start, CancellationToken cancellationToken)
     {
@@ -26,7 +29,7 @@ internal sealed class WarmBrokers(RunOptions options) : IAsyncDisposable
             return running;
         }
 
-        var broker = new WarmBroker(setup, options);
+        var broker = new WarmBroker(setup, options) { DeletionLimit = DeletionLimit };
         try
         {
             await broker.StartAsync(system, scenario, start, new KafkaClients(options.KafkaHome, options.KgoBench), cancellationToken);
