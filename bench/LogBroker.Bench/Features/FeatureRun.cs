@@ -3,6 +3,7 @@ using LogBroker.Bench.Plan;
 using LogBroker.Bench.Results;
 using LogBroker.Bench.Systems;
 using LogBroker.Bench.Systems.Kafka;
+using LogBroker.Bench.Systems.LogBroker;
 using LogBroker.Bench.Systems.Nodes;
 
 namespace LogBroker.Bench.Features;
@@ -54,7 +55,7 @@ internal sealed class FeatureRun(
 
     public TimeSpan StartTime => Broker.StartTime;
 
-    public string Version => IsKafka ? KafkaSystem.VersionIn(programs.KafkaHome!) : "this checkout";
+    public string Version => IsKafka ? KafkaSystem.VersionIn(programs.KafkaHome!) : LogBrokerSystem.Version;
 
     public string Configuration { get; set; } = "";
 
@@ -118,22 +119,13 @@ internal sealed class FeatureRun(
     }
 
     /// <summary>Runs a phase of the command <c>load</c>. With <paramref name="tls"/> it connects there, and trusts that CA.</summary>
-    public async Task<ClientResult> SdkAsync(
+    public Task<ClientResult> SdkAsync(
         LoadPhase phase, CancellationToken cancellationToken, string? topic = null, (string Address, string AuthorityFile)? tls = null)
     {
-        topic ??= Topic;
-        string scenarioFile = PathOf("scenario.json");
-        await File.WriteAllTextAsync(scenarioFile, LoadJson.Write(scenario), cancellationToken);
-        string phaseName = phase.ToString().ToLowerInvariant();
-        FinishedProcess finished = await processes.RunAsync(
-            Path.Combine(AppContext.BaseDirectory, "LogBroker.Bench"),
-            ["load", "--servers", tls?.Address ?? Grpc, "--topic", topic, "--scenario-file", scenarioFile, "--phase", phaseName],
-            tls is null ? null : new Dictionary<string, string>(NoProfiles) { ["LOGBROKER_TLS_CA"] = tls.Value.AuthorityFile },
-            cancellationToken);
-        return LoadJson.ReadLastLine<ClientResult>(finished.StandardOutput) with
-        {
-            CommandLine = $"LogBroker.Bench load --topic {topic} --scenario-file {scenario.Name}.json --phase {phaseName}",
-        };
+        string loadFile = Path.Combine(AppContext.BaseDirectory, "LogBroker.Bench");
+        Dictionary<string, string>? environment = tls is null ? null : new(NoProfiles) { ["LOGBROKER_TLS_CA"] = tls.Value.AuthorityFile };
+        var loads = new SdkLoads(loadFile, tls?.Address ?? Grpc, topic ?? Topic, directory, processes) { Environment = environment };
+        return loads.RunAsync(phase, scenario, cancellationToken);
     }
 
     /// <summary>Runs a load on Kafka's Java client. The options, as <c>key=value</c>, add to the scenario's or replace them.</summary>

@@ -68,6 +68,13 @@ internal sealed record LoadTarget(string Servers, string Topic, Scenario Scenari
         return config;
     }
 
+    /// <summary>That configuration as the report shows it.</summary>
+    public static string TopicConfigText(Scenario scenario)
+    {
+        IReadOnlyDictionary<string, string> config = TopicConfig(scenario);
+        return config.Count == 0 ? "durability=fsync (default)" : string.Join(' ', config.Select(c => $"{c.Key}={c.Value}"));
+    }
+
     /// <summary>Throws for a scenario that this program cannot run.</summary>
     /// <exception cref="BenchException">The message gives the reason.</exception>
     public void Check()

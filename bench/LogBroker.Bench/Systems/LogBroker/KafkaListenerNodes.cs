@@ -13,8 +13,7 @@ internal static class KafkaListenerNodes
 
     public static string Configuration(Scenario scenario)
     {
-        IReadOnlyDictionary<string, string> config = LoadTarget.TopicConfig(scenario);
-        string shown = config.Count == 0 ? "durability=fsync (default)" : string.Join(' ', config.Select(c => $"{c.Key}={c.Value}"));
+        string shown = LoadTarget.TopicConfigText(scenario);
         string nodes = scenario.Nodes == 1 ? "one node" : $"{scenario.Nodes} nodes";
         return $"{nodes}, through the listener for Kafka's clients; topic: {shown}; all else default";
     }

@@ -1,3 +1,4 @@
+using LogBroker.Bench.Load;
 using LogBroker.Bench.Plan;
 using LogBroker.Bench.Results;
 using LogBroker.Bench.Systems.Nodes;
@@ -55,7 +56,7 @@ internal sealed class RunningLogBroker : IRunningSystem
                 return new ClientResult { Client = client };
         }
 
-        return await Loads.RunAsync(scenario, cancellationToken);
+        return await Loads.RunAsync(LoadPhase.Run, scenario, cancellationToken);
     }
 
     public Task<VerifyResult?> VerifyAsync(string client, Scenario scenario, ClientResult written, CancellationToken cancellationToken) =>

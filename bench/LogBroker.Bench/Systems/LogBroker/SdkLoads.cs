@@ -9,10 +9,12 @@ namespace LogBroker.Bench.Systems.LogBroker;
 /// <summary>The loads through the SDK, each a process of its own, with their files in <paramref name="directory"/>.</summary>
 internal sealed class SdkLoads(string loadFile, string servers, string topic, string directory, IProcessStarter processes) : ISteadyLoads
 {
+    /// <summary>Variables for the process of a phase, beside those that it inherits.</summary>
+    public IReadOnlyDictionary<string, string>? Environment { get; init; }
+
     public static string Configuration(Scenario scenario)
     {
-        IReadOnlyDictionary<string, string> config = LoadTarget.TopicConfig(scenario);
-        string shown = config.Count == 0 ? "durability=fsync (default)" : string.Join(' ', config.Select(c => $"{c.Key}={c.Value}"));
+        string shown = LoadTarget.TopicConfigText(scenario);
         string cluster = scenario.Nodes == 1 ? "" : $"{scenario.Nodes} nodes, {scenario.Replicas} replicas; ";
         return cluster + FormattableString.Invariant(
             $"topic: {shown}, {scenario.Partitions} partitions; producer: batch {scenario.BatchBytesMax} B, linger ")
@@ -27,10 +29,13 @@ internal sealed class SdkLoads(string loadFile, string servers, string topic, st
         return scenario.IsPreloaded ? await LoadAsync<ClientResult>(LoadPhase.Prepare, scenario, null, cancellationToken) : null;
     }
 
-    public async Task<ClientResult> RunAsync(Scenario scenario, CancellationToken cancellationToken)
+    public async Task<ClientResult> RunAsync(LoadPhase phase, Scenario scenario, CancellationToken cancellationToken)
     {
-        ClientResult result = await LoadAsync<ClientResult>(LoadPhase.Run, scenario, null, cancellationToken);
-        return result with { CommandLine = $"LogBroker.Bench load --topic {topic} --scenario-file {scenario.Name}.json --phase run" };
+        ClientResult result = await LoadAsync<ClientResult>(phase, scenario, null, cancellationToken);
+        return result with
+        {
+            CommandLine = $"LogBroker.Bench load --topic {topic} --scenario-file {scenario.Name}.json --phase {NameOf(phase)}",
+        };
     }
 
     public async Task<VerifyResult?> VerifyAsync(Scenario scenario, ClientResult written, CancellationToken cancellationToken)
@@ -47,6 +52,8 @@ internal sealed class SdkLoads(string loadFile, string servers, string topic, st
         return await AckLoggingLoad.StartAsync(
             loadFile, arguments, acksFile, $"LogBroker.Bench load --topic {topic} --acks-file acks", processes, cancellationToken);
     }
+
+    private static string NameOf(LoadPhase phase) => phase.ToString().ToLowerInvariant();
 
     private async Task CreateTopicAsync(Scenario scenario, CancellationToken cancellationToken)
     {
@@ -81,7 +88,7 @@ internal sealed class SdkLoads(string loadFile, string servers, string topic, st
             arguments.AddRange(["--expect-file", expectedFile]);
         }
 
-        FinishedProcess finished = await processes.RunAsync(loadFile, arguments, cancellationToken: cancellationToken);
+        FinishedProcess finished = await processes.RunAsync(loadFile, arguments, Environment, cancellationToken);
         return LoadJson.ReadLastLine<T>(finished.StandardOutput);
     }
 
@@ -92,7 +99,7 @@ internal sealed class SdkLoads(string loadFile, string servers, string topic, st
         return
         [
             "load", "--servers", servers, "--topic", topic, "--scenario-file", scenarioFile,
-            "--phase", phase.ToString().ToLowerInvariant(),
+            "--phase", NameOf(phase),
         ];
     }
 }

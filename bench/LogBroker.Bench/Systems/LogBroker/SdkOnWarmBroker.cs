@@ -1,3 +1,4 @@
+using LogBroker.Bench.Load;
 using LogBroker.Bench.Plan;
 using LogBroker.Bench.Results;
 using LogBroker.Bench.Systems.Kafka;
@@ -19,7 +20,7 @@ internal sealed class SdkOnWarmBroker(KafkaBroker broker, SdkLoads loads, string
         loads.PrepareAsync(scenario, cancellationToken);
 
     public Task<ClientResult> RunAsync(string client, Scenario scenario, CancellationToken cancellationToken) =>
-        loads.RunAsync(scenario, cancellationToken);
+        loads.RunAsync(LoadPhase.Run, scenario, cancellationToken);
 
     public Task<VerifyResult?> VerifyAsync(string client, Scenario scenario, ClientResult written, CancellationToken cancellationToken) =>
         loads.VerifyAsync(scenario, written, cancellationToken);
