@@ -179,7 +179,7 @@ public static class ErrorCatalogue
             "Fix the client: sequence numbers must not be reused."),
         new(ErrorCode.ProducerFenced, "PRODUCER_FENCED", CanonicalStatus.FailedPrecondition, false, ExitCode.Conflict,
             "A newer epoch of this producer id exists.",
-            "Stop this producer: another one took its place."),
+            "Stop this producer. Unless another one took its place, start a new one."),
         new(ErrorCode.UnknownProducer, "UNKNOWN_PRODUCER", CanonicalStatus.FailedPrecondition, false, ExitCode.Conflict,
             "The partition has no state for this producer id, and the batch does not begin at sequence 0.",
             "Take a new producer epoch and start at sequence 0."),
