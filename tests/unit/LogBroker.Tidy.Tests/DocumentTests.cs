@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace LogBroker.Tidy.Tests;
 
-/// <summary>Documents name only paths that exist, and the solution holds every project.</summary>
+/// <summary>Documents name only paths and sections that exist, and the solution holds every project.</summary>
 public sealed partial class DocumentTests
 {
     [Fact]
@@ -27,6 +27,26 @@ public sealed partial class DocumentTests
                 if (target.Length > 0 && !target.Contains(':') && !Exists(Path.Combine(Path.GetDirectoryName(document)!, target)))
                 {
                     missing.Add($"{document}: link to {target}");
+                }
+            }
+        }
+
+        Findings.None(missing);
+    }
+
+    [Fact]
+    public void Links_to_sections_find_their_headings()
+    {
+        var missing = new List<string>();
+        foreach (string document in Repository.Files.Where(f => f.EndsWith(".md", StringComparison.Ordinal)))
+        {
+            foreach (Match link in SectionLink().Matches(Repository.Read(document)))
+            {
+                string target = link.Groups["page"].Value;
+                string page = target.Length == 0 ? document : Path.Combine(Path.GetDirectoryName(document)!, target);
+                if (Exists(page) && !AnchorsOf(page).Contains(link.Groups["anchor"].Value))
+                {
+                    missing.Add($"{document}: link to {target}#{link.Groups["anchor"].Value}");
                 }
             }
         }
@@ -84,6 +104,10 @@ public sealed partial class DocumentTests
         return path.Contains('*') || File.Exists(full) || Directory.Exists(full);
     }
 
+    /// <summary>The anchors that GitHub makes of a page's headings.</summary>
+    private static IEnumerable<string> AnchorsOf(string page) => Heading().Matches(Repository.Read(page))
+        .Select(heading => Punctuation().Replace(heading.Groups[1].Value, "").Replace(' ', '-').ToLowerInvariant());
+
     // In backticks, beginning with a top-level folder.
     [GeneratedRegex(@"`((?:broker|client|protos|tests|bench|docs|packaging|\.ci)/[A-Za-z0-9_./*-]*)`")]
     private static partial Regex RepositoryPath();
@@ -94,4 +118,13 @@ public sealed partial class DocumentTests
 
     [GeneratedRegex(@"\]\(([^)\s]+)\)")]
     private static partial Regex Link();
+
+    [GeneratedRegex(@"\]\((?<page>[^)\s:#]+\.md)?#(?<anchor>[^)\s]+)\)")]
+    private static partial Regex SectionLink();
+
+    [GeneratedRegex(@"^#+ (.*)$", RegexOptions.Multiline)]
+    private static partial Regex Heading();
+
+    [GeneratedRegex(@"[^\w -]")]
+    private static partial Regex Punctuation();
 }
