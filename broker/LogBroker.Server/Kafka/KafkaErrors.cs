@@ -26,7 +26,7 @@ internal static class KafkaErrors
 
     /// <summary>
     /// Maps an error code; group errors use <see cref="CoordinatorErrors"/>. Clients treat some harmless-sounding Kafka errors as fatal,
-    /// and retry others forever: docs/guides/kafka.md explains each choice.
+    /// and retry others forever: docs/reference/kafka-protocol.md explains each choice.
     /// </summary>
     public static KafkaError Of(ErrorCode code) => code switch
     {

@@ -12,7 +12,7 @@ internal sealed record KnownDifference(string Pattern, string Reason)
     public bool Covers(Difference difference) => _pattern.IsMatch(difference.ToString());
 }
 
-/// <summary>Where LogBroker answers otherwise than Kafka, and why. docs/guides/kafka.md tells users what of it concerns them.</summary>
+/// <summary>Where LogBroker responds otherwise than Kafka, and why. docs/reference/kafka-protocol.md has what concerns users.</summary>
 internal static class KnownDifferences
 {
     public static IReadOnlyList<KnownDifference> All { get; } =

@@ -79,8 +79,8 @@ public sealed class ApiVersionsTests
     {
         await using AdminListener listener = await AdminListener.OpenAsync();
         ApiVersionsResponse response = await listener.AskAsync<ApiVersionsResponse>(KafkaApi.ApiVersions, 0, new ApiVersionsRequest());
-        string page = File.ReadAllText(Path.Combine(RepositoryRoot.Path, "docs", "guides", "kafka.md"));
-        string section = page.Split("\n## ").Single(s => s.StartsWith("What works", StringComparison.Ordinal));
+        string page = File.ReadAllText(Path.Combine(RepositoryRoot.Path, "docs", "reference", "kafka-protocol.md"));
+        string section = page.Split("\n## ").Single(s => s.StartsWith("APIs and versions", StringComparison.Ordinal));
         IEnumerable<string> rows = section.Split('\n').Where(line => line.StartsWith('|'));
         Assert.Equal(
             response.ApiKeys.Select(Shown).Order(),
