@@ -36,7 +36,8 @@ Parts:
   --logbroker-server FILE        another build of logbrokerd
   --keep-data                    starts a cold broker for each run, and keeps its data
 
-NO_BUILD=1 uses the Release build that is there. bench/README.md explains the workloads.
+NO_BUILD=1 uses the Release build that is there. BENCH_TOOLS=DIR replaces artifacts/tools.
+bench/README.md explains the workloads.
 END
 }
 
@@ -48,6 +49,7 @@ fail() {
 # Options are checked here as well, so that a typing error does not cost a build.
 kafka_home=${KAFKA_HOME:-}
 kgo_bench=${KGO_BENCH:-}
+data_dir=${TMPDIR:-/tmp}
 may_download='' has_clusters='' is_list='' size='' systems=kafka
 arguments=()
 while [ $# -gt 0 ]; do
@@ -83,6 +85,7 @@ while [ $# -gt 0 ]; do
         *) arguments+=("$option" "$1") ;;
       esac
       [[ $option != --*-cluster ]] || has_clusters=1
+      [ "$option" != --data-dir ] || data_dir=$1
       [ "$option" != --systems ] || systems=${1,,}
       shift
       ;;
@@ -98,9 +101,18 @@ require_java() {
   fi
 }
 
+# require_plain_path PATH WAY_OUT. Kafka's scripts do not quote paths, and its settings split them at commas.
+require_plain_path() {
+  local path
+  path=$(realpath --canonicalize-missing --no-symlinks -- "$1")
+  [[ $path != *[[:space:],\\]* ]] || fail "Kafka cannot use '$path', which has a space, a comma or a backslash; $2"
+}
+
 find_kafka() {
   local answer
   require_java
+  require_plain_path "$data_dir" "give another --data-dir"
+  require_plain_path "${kafka_home:-$tools}" "give a Kafka in another directory as --kafka-home DIR, or download one into \$BENCH_TOOLS"
   [ -z "$kafka_home" ] || return 0
   kafka_home=$tools/kafka-$kafka_version
   [ ! -d "$kafka_home" ] || return 0
@@ -126,6 +138,14 @@ build_kgo_bench() {
   fi
 }
 
+# The report says that the brokers have their defaults, so no setting of the user's own brokers or clients may reach them.
+ignore_settings() {
+  local names pattern='^(LOGBROKER_(_|SERVERS|PROFILE|TLS|SASL|USER|PASSWORD|TOKEN|TIMEOUT)|KAFKA_(.*OPTS|DEBUG)$|JMX_PORT$)'
+  mapfile -t names < <(compgen -e | grep -iE "$pattern")
+  [ ${#names[@]} -eq 0 ] || echo "Ignoring these variables, so that brokers and clients have their defaults: ${names[*]}"
+  unset "${names[@]}"
+}
+
 [ "$(uname)" = Linux ] || fail "the comparison runs on Linux only"
 command -v dotnet > /dev/null || fail "LogBroker needs the .NET 10 SDK: install it, and put dotnet on the PATH"
 if [ -z "$is_list" ]; then
@@ -149,6 +169,9 @@ fi
 [ -x "$bench" ] || fail "$bench is not built; run this without NO_BUILD"
 [ -z "$is_list" ] || exec "$bench" list
 
+ignore_settings
+# In other locales Kafka's tools print decimal commas.
+export LC_ALL=C.UTF-8
 # A .NET process that is killed would leave its diagnostic sockets in the temporary directory.
 export DOTNET_EnableDiagnostics_IPC=0 DOTNET_EnableDiagnostics_Debugger=0
 exec "$bench" compare "${arguments[@]}" ${kafka_home:+--kafka-home "$kafka_home"} ${kgo_bench:+--kgo-bench "$kgo_bench"}

@@ -9,16 +9,16 @@ using LogBroker.Bench.Run;
 
 namespace LogBroker.Bench.Tests;
 
-/// <summary>What <c>bench/compare.sh</c> does before it builds. Kafka's release comes from a server of this test.</summary>
+/// <summary>What <c>bench/compare.sh</c> does before the bench runs. Kafka's release comes from a server of this test.</summary>
 public sealed class CompareScriptTests : IDisposable
 {
     private const string Release = "/4.3.1/kafka_2.13-4.3.1.tgz";
 
-    private static readonly string Script = Path.Combine(RepositoryRoot.Path, "bench", "compare.sh");
-
     private readonly string _directory = Directory.CreateTempSubdirectory("bench-script").FullName;
     private readonly TcpListener _server = new(IPAddress.Loopback, 0);
     private readonly Dictionary<string, byte[]> _served = new() { [Release] = Archive() };
+    private readonly Dictionary<string, string> _variables = [];
+    private string _script = Path.Combine(RepositoryRoot.Path, "bench", "compare.sh");
 
     public CompareScriptTests() => _server.Start();
 
@@ -74,6 +74,7 @@ public sealed class CompareScriptTests : IDisposable
     [InlineData("either --quick or --full", "--quick", "--full")]
     [InlineData("/no/such holds no Kafka", "--kafka-home=/no/such")]
     [InlineData("/no/such is no program", "--kgo-bench", "/no/such")]
+    [InlineData("Kafka cannot use '/my disk', which has a space", "--download-kafka", "--data-dir", "/my disk")]
     public async Task What_is_wrong_or_missing_gets_one_line(string expected, params string[] arguments)
     {
         (int exit, _, string errors) = await RunAsync(arguments);
@@ -93,10 +94,38 @@ public sealed class CompareScriptTests : IDisposable
     }
 
     [Fact]
+    public async Task A_clone_whose_path_has_a_space_gets_no_download()
+    {
+        _variables["BENCH_TOOLS"] = Path.Combine(_directory, "my projects");
+
+        (_, _, string errors) = await RunAsync("--download-kafka");
+
+        Assert.Contains("my projects', which has a space", errors, StringComparison.Ordinal);
+        Assert.False(Directory.Exists(_variables["BENCH_TOOLS"]));
+    }
+
+    [Fact]
+    public async Task The_users_settings_and_locale_reach_no_broker()
+    {
+        string[] ignored = ["LOGBROKER__TopicDefaults__Durability", "LOGBROKER_TLS_CA", "KAFKA_OPTS", "KAFKA_HEAP_OPTS", "JMX_PORT"];
+        Array.ForEach(ignored, name => _variables[name] = "1");
+        _variables["LOGBROKER_MINIO"] = "minio";
+        _variables["LANG"] = "de_DE.UTF-8";
+        string bench = await WriteProgramAsync("bench/LogBroker.Bench/bin/Release/net10.0/LogBroker.Bench", "#!/bin/sh\nenv >&2\n");
+        _script = await WriteProgramAsync("bench/compare.sh", await File.ReadAllTextAsync(_script, TestContext.Current.CancellationToken));
+
+        (_, string notice, string environment) = await RunAsync("--systems", "logbroker", "--kgo-bench", bench);
+
+        Assert.All(ignored, name => Assert.Contains($" {name}", notice, StringComparison.Ordinal));
+        Assert.Empty(environment.Split('\n').Intersect(ignored.Select(name => $"{name}=1")));
+        Assert.Superset(new HashSet<string> { "LOGBROKER_MINIO=minio", "LC_ALL=C.UTF-8" }, environment.Split('\n').ToHashSet());
+    }
+
+    [Fact]
     public async Task The_script_knows_every_option_of_the_command()
     {
         (_, string help, _) = await RunAsync("--help");
-        string script = await File.ReadAllTextAsync(Script, TestContext.Current.CancellationToken);
+        string script = await File.ReadAllTextAsync(_script, TestContext.Current.CancellationToken);
         string cases = script[script.IndexOf("case $option in", StringComparison.Ordinal)..];
         Assert.All(new CompareOptions().All, option =>
         {
@@ -118,18 +147,25 @@ public sealed class CompareScriptTests : IDisposable
 
     private void Publish(string digestFile) => _served[Release + ".sha512"] = Encoding.ASCII.GetBytes(digestFile);
 
+    private async Task<string> WriteProgramAsync(string path, string text)
+    {
+        string program = Path.Combine(_directory, path);
+        Directory.CreateDirectory(Path.GetDirectoryName(program)!);
+        await File.WriteAllTextAsync(program, text);
+        if (!OperatingSystem.IsWindows())
+        {
+            File.SetUnixFileMode(program, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        }
+
+        return program;
+    }
+
     private Task<(int Exit, string Output, string Errors)> RunAsync(params string[] arguments) => RunAsync("21.0.1", arguments);
 
     private async Task<(int Exit, string Output, string Errors)> RunAsync(string javaVersion, string[] arguments)
     {
-        string java = Path.Combine(Directory.CreateDirectory(Path.Combine(_directory, "bin")).FullName, "java");
-        await File.WriteAllTextAsync(java, $"#!/bin/sh\necho 'openjdk version \"{javaVersion}\"' >&2\n");
-        if (!OperatingSystem.IsWindows())
-        {
-            File.SetUnixFileMode(java, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-        }
-
-        var start = new ProcessStartInfo(Script, arguments)
+        await WriteProgramAsync("bin/java", $"#!/bin/sh\necho 'openjdk version \"{javaVersion}\"' >&2\n");
+        var start = new ProcessStartInfo("bash", [_script, .. arguments])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
@@ -145,6 +181,11 @@ public sealed class CompareScriptTests : IDisposable
                 ["NO_BUILD"] = "1",
             },
         };
+        foreach ((string name, string value) in _variables)
+        {
+            start.Environment[name] = value;
+        }
+
         using var stop = new CancellationTokenSource();
         Task serving = ServeAsync(stop.Token);
         using Process script = Process.Start(start)!;

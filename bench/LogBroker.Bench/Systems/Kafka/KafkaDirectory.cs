@@ -24,7 +24,7 @@ internal sealed class KafkaDirectory(string home, string directory, int heapMega
             ["LOG_DIR"] = Path.Combine(directory, "server-logs"),
         };
         Directory.CreateDirectory(directory);
-        await File.WriteAllTextAsync(PropertyFile, properties, cancellationToken);
+        await File.WriteAllTextAsync(PropertyFile, KafkaProperties.Escape(properties), cancellationToken);
         if (scenario.Kind == LoadKind.Compaction)
         {
             // Make the cleaner log its work to stdout.

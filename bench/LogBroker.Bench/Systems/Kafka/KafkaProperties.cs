@@ -67,6 +67,10 @@ internal static class KafkaProperties
         ]);
     }
 
+    /// <summary>Kafka reads its properties as ISO 8859-1, so a path that is not ASCII would name another directory.</summary>
+    public static string Escape(string properties) =>
+        string.Concat(properties.Select(c => char.IsAscii(c) ? c.ToString() : FormattableString.Invariant($"\\u{(int)c:x4}")));
+
     /// <summary>The topic settings. As with ours, a keyed log is not compacted until the run triggers it.</summary>
     public static IReadOnlyDictionary<string, string> Topic(Scenario scenario)
     {

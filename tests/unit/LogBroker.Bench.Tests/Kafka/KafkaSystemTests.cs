@@ -41,6 +41,10 @@ public sealed class KafkaSystemTests
     }
 
     [Fact]
+    public void A_path_that_is_not_ASCII_is_escaped_for_Kafka() =>
+        Assert.Equal(@"log.dirs=/home/m\u00fcller/\u53f0", KafkaProperties.Escape("log.dirs=/home/müller/台"));
+
+    [Fact]
     public void The_broker_takes_the_batches_of_the_scenario()
     {
         Scenario scenario = WorkloadCatalogue.All[0].Scenarios[0];
