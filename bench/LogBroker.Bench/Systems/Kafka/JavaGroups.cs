@@ -159,10 +159,10 @@ internal sealed partial class JavaGroups(string home, KafkaBroker broker, string
     }
 
     private string[] Arguments(string mode, IReadOnlyList<string> options) =>
-        ["-Xms512m", "-Xmx512m", "-cp", Classes + ":" + Libraries, Program, mode, .. options];
+        [.. JvmOptions.For(JvmOptions.ClientHeapMegabytes), "-cp", Classes + ":" + Libraries, Program, mode, .. options];
 
     private static string CommandLine(string mode, IReadOnlyList<string> options) =>
-        $"java -Xmx512m {Program} {mode} {string.Join(' ', options)}";
+        $"java -Xmx{JvmOptions.ClientHeapMegabytes}m {Program} {mode} {string.Join(' ', options)}";
 
     private static string? Java(string program)
     {

@@ -9,7 +9,7 @@ internal sealed class JavaTools(string home, KafkaBroker broker, string dataDire
     private const int ConsumerTimeoutMs = 60_000;
     private const int DayMs = 24 * 60 * 60 * 1000;
 
-    private static readonly Dictionary<string, string> Environment = new() { ["KAFKA_HEAP_OPTS"] = "-Xms512m -Xmx512m" };
+    private static readonly Dictionary<string, string> Environment = JvmOptions.Environment(JvmOptions.ClientHeapMegabytes);
 
     private string PayloadPath => Path.Combine(dataDirectory, "payload.txt");
 

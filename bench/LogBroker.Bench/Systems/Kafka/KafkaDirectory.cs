@@ -1,4 +1,3 @@
-using System.Globalization;
 using LogBroker.Bench.Plan;
 
 namespace LogBroker.Bench.Systems.Kafka;
@@ -18,11 +17,8 @@ internal sealed class KafkaDirectory(string home, string directory, int heapMega
     /// <summary>Writes its properties and formats it.</summary>
     public async Task<NodeProgram> PrepareAsync(string properties, string clusterId, Scenario scenario, CancellationToken cancellationToken)
     {
-        var environment = new Dictionary<string, string>
-        {
-            ["KAFKA_HEAP_OPTS"] = string.Create(CultureInfo.InvariantCulture, $"-Xms{heapMegabytes}m -Xmx{heapMegabytes}m"),
-            ["LOG_DIR"] = Path.Combine(directory, "server-logs"),
-        };
+        Dictionary<string, string> environment = JvmOptions.Environment(heapMegabytes);
+        environment["LOG_DIR"] = Path.Combine(directory, "server-logs");
         Directory.CreateDirectory(directory);
         await File.WriteAllTextAsync(PropertyFile, KafkaProperties.Escape(properties), cancellationToken);
         if (scenario.Kind == LoadKind.Compaction)
@@ -36,7 +32,7 @@ internal sealed class KafkaDirectory(string home, string directory, int heapMega
         await processes.RunAsync(
             Path.Combine(home, "bin", "kafka-storage.sh"),
             ["format", .. scenario.Nodes == 1 ? (string[])["--standalone"] : [], "-t", clusterId, "-c", PropertyFile],
-            new Dictionary<string, string>(environment) { ["KAFKA_HEAP_OPTS"] = "-Xmx256m" },
+            environment,
             cancellationToken);
         return new NodeProgram(Path.Combine(home, "bin", "kafka-server-start.sh"), [PropertyFile], environment);
     }
