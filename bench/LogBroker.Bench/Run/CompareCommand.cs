@@ -143,8 +143,8 @@ internal static class CompareCommand
         PlannedRun[] missing = [.. plan.Runs.Where(r => !log.Has(r))];
         TimeSpan expected = new Forecast(missing).After(0, TimeSpan.Zero).Left;
         string already = missing.Length == plan.Runs.Count ? "" : $", {plan.Runs.Count - missing.Length} are there already";
-        progress.Note(FormattableString.Invariant(
-            $"{missing.Length} runs of {plan.Scenarios.Count} scenarios{already}; about {Math.Ceiling(expected.TotalMinutes)} min"));
+        string runs = missing.Length == 1 ? "1 run" : $"{missing.Length} runs";
+        progress.Note(FormattableString.Invariant($"{runs}{already}; about {Math.Ceiling(expected.TotalMinutes)} min"));
         if (missing.Any(r => r.Scenario.BrokerWarmup > TimeSpan.Zero))
         {
             progress.Note("The first run of each broker takes longer, because it includes the broker's warm-up.");
