@@ -93,14 +93,15 @@ internal sealed class PartitionWriter(
         }
 
         // Every node must be able to decompress the batches that compaction and tables read.
-        return codec == CompressionCodec.Gzip && partition.Replica!.Topic.Config.IsCompacted && !features.Supports(ClusterFeature.Codecs)
-            ? Submit(partition.Replica, command with { IsForFirstRelease = true }, batch, callback)
-            : Submit(partition.Replica!, command, batch, callback);
+        PartitionReplica replica = partition.Replica!;
+        return codec == CompressionCodec.Gzip && replica.LatestTopic.Config.IsCompacted && !features.Supports(ClusterFeature.Codecs)
+            ? Submit(replica, command with { IsForFirstRelease = true }, batch, callback)
+            : Submit(replica, command, batch, callback);
     }
 
     private ValueTask Submit(PartitionReplica replica, in ProduceCommand command, BatchBuffer batch, IProduceCallback callback)
     {
-        TopicInfo topic = replica.Topic;
+        TopicInfo topic = replica.LatestTopic;
         if (!topic.Config.EnforcesSchemas)
         {
             return replica.Produce(command, batch, callback, isInternal: false);

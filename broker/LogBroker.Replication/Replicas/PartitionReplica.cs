@@ -51,6 +51,7 @@ internal sealed class PartitionReplica
             Index = index,
             Number = number,
             Topic = topic,
+            LatestTopic = topic,
             TopicTag = new KeyValuePair<string, object?>("topic", topic.Name),
         };
         Inbox = new ReplicaInbox(_replica);
@@ -86,6 +87,9 @@ internal sealed class PartitionReplica
     public int Number => _replica.Number;
 
     public TopicInfo Topic => _replica.Topic;
+
+    /// <inheritdoc cref="ReplicaContext.LatestTopic"/>
+    public TopicInfo LatestTopic => _replica.LatestTopic;
 
     public TopicPartition Name => _replica.Name;
 
@@ -251,7 +255,13 @@ internal sealed class PartitionReplica
     public void StoreHighWatermark() => Scheduler.Post(_maintenance.StoreHighWatermark);
 
     /// <summary>Applies a new configuration, partition count or target assignment. Any thread.</summary>
-    public void Configure(TopicInfo topic) => Scheduler.Post(() =>
+    public void Configure(TopicInfo topic)
+    {
+        _replica.LatestTopic = topic;
+        Scheduler.Post(() => ApplyTopic(topic));
+    }
+
+    private void ApplyTopic(TopicInfo topic)
     {
         if (IsStopped)
         {
@@ -268,7 +278,7 @@ internal sealed class PartitionReplica
         }
 
         _replica.ApplyDurability();
-    });
+    }
 
     /// <summary>Returns true only to the first caller, which must then rebuild the damaged replica. Any thread.</summary>
     public bool TryBeginHealing() => Interlocked.Exchange(ref _isHealing, 1) == 0;

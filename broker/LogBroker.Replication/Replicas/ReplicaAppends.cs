@@ -27,7 +27,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
     /// <summary>Validates a batch in place and queues it. Any thread; the result goes to the callback.</summary>
     public ValueTask Produce(in ProduceCommand command, BatchBuffer batch, IProduceCallback callback, bool isInternal)
     {
-        TopicInfo topic = replica.Topic;
+        TopicInfo topic = replica.LatestTopic;
         ProduceEntry entry = EntryOf(command, callback);
         BatchRules rules = RulesOf(topic, command);
         entry.Error = ReserveAndValidate(batch, rules, isInternal, out BatchFacts facts);

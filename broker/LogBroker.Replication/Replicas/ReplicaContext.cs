@@ -59,12 +59,18 @@ internal sealed class ReplicaContext(
     /// <summary>Sequence number of this replica in the process, in the order of opening.</summary>
     public required int Number { get; init; }
 
-    /// <summary>The topic, as it is configured now.</summary>
+    /// <summary>The topic, as the replica has applied it in a poll.</summary>
     public required TopicInfo Topic
     {
         get => Volatile.Read(ref _topic);
         set => Volatile.Write(ref _topic, value);
     }
+
+    /// <summary>
+    /// The topic, as this node's metadata has it; up to one poll newer than <see cref="Topic"/>. Batches are validated against it, so a
+    /// change of settings applies once it is acknowledged. Any thread.
+    /// </summary>
+    public required TopicInfo LatestTopic { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     public TopicPartition Name => new(Topic.Name, Index);
 

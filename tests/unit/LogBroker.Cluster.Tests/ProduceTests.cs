@@ -201,6 +201,22 @@ public sealed class ProduceTests
         await broker.ProduceOk("b", 0, TestBatches.Of(1, 30_000));
     }
 
+    /// <summary>A change is acknowledged when the node has applied it, which can be before the replica's next poll.</summary>
+    [Fact]
+    public async Task ABatchIsValidatedWithNewSettingsBeforeTheReplicaHasPolled()
+    {
+        await using TestBroker broker = await TestBroker.Open();
+        await broker.Create("a", 1, ("max.message.bytes", "1000"));
+        PartitionReplica replica = broker.Broker.Hosted.Find("a")!.Partitions[0].Replica!;
+        byte[] batch = TestBatches.Of(1, 2_000);
+
+        replica.Configure(replica.Topic with { Config = replica.Topic.Config with { BatchBytesMax = 10_000 } });
+        await broker.ProduceOk("a", 0, batch);
+
+        replica.Configure(replica.Topic with { Config = replica.Topic.Config with { BatchBytesMax = 1_000 } });
+        Assert.Equal(ErrorCode.RecordTooLarge, (await broker.Produce("a", 0, batch)).Error?.Code);
+    }
+
     [Fact]
     public async Task Rows12To19_BadBatchesAreRefusedAndNothingIsWritten()
     {
