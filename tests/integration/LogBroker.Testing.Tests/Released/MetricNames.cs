@@ -13,8 +13,9 @@ namespace LogBroker.Testing.Tests.Released;
 /// </summary>
 internal static partial class MetricNames
 {
-    /// <summary>Said a second after a group has its partitions, and last.</summary>
-    private const string LastToCome = "logbroker_consumer_group_lag_seconds{";
+    /// <summary>They appear last, a second after a group has its partitions. That can be in the middle of a scrape.</summary>
+    private static readonly string[] LagSeries =
+        ["logbroker_consumer_group_lag{", "logbroker_consumer_group_lag_max{", "logbroker_consumer_group_lag_seconds{"];
 
     public static async Task<IReadOnlyList<string>> AfterWorkAsync(CancellationToken cancellation)
     {
@@ -46,7 +47,7 @@ internal static partial class MetricNames
         await using IAsyncEnumerator<ConsumedRecord> records = consumer.ConsumeAsync(cancellation).GetAsyncEnumerator(cancellation);
         Assert.True(await records.MoveNextAsync());
         var text = new StringBuilder();
-        while (!text.ToString().Contains(LastToCome, StringComparison.Ordinal))
+        while (!LagSeries.All(series => text.ToString().Contains(series, StringComparison.Ordinal)))
         {
             await Task.Delay(20, cancellation); // because the figures of groups are those of a second ago
             text.Clear();
