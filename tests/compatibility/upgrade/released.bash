@@ -8,17 +8,9 @@ cluster=$work/cluster
 end_others() { "$logbroker" dev down --wipe --dir "$cluster" > /dev/null 2>&1 || true; }
 
 if [ -z "${RELEASED_SERVER:-}" ] || [ -z "${RELEASED_CLI:-}" ]; then
-  if ! git -C "$root" cat-file -e "$released^{commit}" 2>/dev/null; then
-    echo "SKIP: commit $released is not in this clone; \`git fetch --unshallow\` brings it"
-    exit 0
-  fi
-  mkdir "$work/released"
-  git -C "$root" archive "$released" | tar -x -C "$work/released"
-  printf '<Solution><Project Path="%s" /><Project Path="%s" /></Solution>\n' \
-    broker/LogBroker.Server/LogBroker.Server.csproj client/LogBroker.Cli/LogBroker.Cli.csproj > "$work/released/programs.slnx"
-  dotnet build "$work/released/programs.slnx" -c Release --nologo -v quiet -p:RunAnalyzers=false -p:Precompiled=false >&2
-  RELEASED_SERVER=$work/released/broker/LogBroker.Server/bin/Release/net10.0/logbrokerd
-  RELEASED_CLI=$work/released/client/LogBroker.Cli/bin/Release/net10.0/logbroker
+  programs=$("$root/tests/compatibility/upgrade/build-release.sh" "$released")
+  RELEASED_SERVER=$programs/server/logbrokerd
+  RELEASED_CLI=$programs/cli/logbroker
 fi
 released_directory=$(dirname "$RELEASED_SERVER")
 
