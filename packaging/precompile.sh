@@ -1,15 +1,17 @@
 #!/usr/bin/env bash
 # Replaces assemblies in a program's output by precompiled ones; Precompile.targets calls it.
-#   precompile.sh compile|reuse CACHE OUTPUT LIST COMPILER [OPTION...]
-# LIST is a file that names the assemblies. The programs share CACHE, so each assembly is compiled once. `reuse` compiles nothing.
+#   precompile.sh compile|reuse OUTPUT LIST COMPILER [OPTION...]
+# LIST is a file that names the assemblies. All clones share the user's cache, so each assembly is compiled once. `reuse` compiles nothing.
 set -euo pipefail
-mode=$1 cache=$2 output=$3 list=$4
-shift 4
+# shellcheck source=packaging/cache.bash
+source "$(dirname "$0")/cache.bash"
+mode=$1 output=$2 list=$3
+shift 3
 compiler=("$@")
-mkdir -p "$cache"
+cache=$(cache_directory precompiled)
 
-# The directory of an assembly in the cache is named by the hash of its bytes and of the compiler's path.
-directory_of() { echo "$cache/$({ echo "${compiler[0]}" && cat "$1"; } | sha256sum | cut -c 1-32)"; }
+# The directory of an assembly in the cache is named by the hash of its bytes and of the compiler's command, which has the SDK's version.
+directory_of() { echo "$cache/$({ echo "${compiler[*]}" && cat "$1"; } | sha256sum | cut -c 1-32)"; }
 
 compile() (
   directory=$(directory_of "$1")

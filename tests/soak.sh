@@ -46,7 +46,7 @@ while [ "$SECONDS" -lt "$end" ]; do
     --report "$kept/membership.md"
   search "storm" env NO_BUILD=1 bash tests/integration/chaos/run.sh --storm --nodes 3 --seconds 300 --seed "$seed" --report "$kept/storm.md"
   search "mixed group" env NO_BUILD=1 bash tests/integration/chaos/run.sh --storm --clients mixed --seconds 300 --seed "$seed" --report "$kept/mixed.md"
-  search "bench" env LOGBROKER_TEST_EFFORT=2 dotnet test tests/unit/LogBroker.Bench.Tests -c Release --no-build
+  search "bench" env LOGBROKER_TEST_EFFORT=2 dotnet test tests/integration/LogBroker.Bench.Tests -c Release --no-build
   search "everything" env NO_BUILD=1 bash tests/integration/chaos/run.sh --soak --seed "$seed" --report "$kept/everything.md"
   seed=$((seed + seeds_per_round))
 done

@@ -8,8 +8,11 @@ namespace LogBroker;
 [AttributeUsage(AttributeTargets.Method, AllowMultiple = true)]
 internal sealed class HeavyDataAttribute(params object?[] data) : DataAttribute
 {
-    public override ValueTask<IReadOnlyCollection<ITheoryDataRow>> GetData(MethodInfo testMethod, DisposalTracker disposalTracker) =>
-        new([new TheoryDataRow(data) { Skip = TestEffort.IsHigh ? null : TestEffort.Skipped }]);
+    public override ValueTask<IReadOnlyCollection<ITheoryDataRow>> GetData(MethodInfo testMethod, DisposalTracker disposalTracker)
+    {
+        var row = new TheoryDataRow(data) { Skip = TestEffort.IsHigh ? null : TestEffort.Skipped };
+        return new([row.WithTrait(TestTraits.Category, TestTraits.Heavy)]);
+    }
 
     public override bool SupportsDiscoveryEnumeration() => true;
 }

@@ -1,10 +1,11 @@
 using System.Runtime.CompilerServices;
+using Xunit.v3;
 
 namespace LogBroker;
 
 /// <summary>An expensive test that other tests or the simulator mostly cover. Runs with LOGBROKER_TEST_EFFORT=2 or more.</summary>
 [AttributeUsage(AttributeTargets.Method)]
-internal sealed class HeavyFactAttribute : FactAttribute
+internal sealed class HeavyFactAttribute : FactAttribute, ITraitAttribute
 {
     public HeavyFactAttribute([CallerFilePath] string? sourceFilePath = null, [CallerLineNumber] int sourceLineNumber = -1)
         : base(sourceFilePath, sourceLineNumber)
@@ -13,4 +14,6 @@ internal sealed class HeavyFactAttribute : FactAttribute
         SkipType = typeof(TestEffort);
         SkipUnless = nameof(TestEffort.IsHigh);
     }
+
+    public IReadOnlyCollection<KeyValuePair<string, string>> GetTraits() => [new(TestTraits.Category, TestTraits.Heavy)];
 }

@@ -24,8 +24,14 @@ internal static class TestEffort
     /// <summary>The same for a heavy test, which uses the default number at effort 2.</summary>
     public static int HeavySeeds(int few) => checked(few * Math.Max(1, Factor - 1));
 
-    /// <summary>The stride of an exhaustive search: 1 from effort <paramref name="wide"/> on, larger below that.</summary>
-    public static int Stride(int wide) => Math.Max(1, wide / Factor);
+    /// <summary>The same, but a quarter of them at effort 1. The test needs the trait <see cref="TestTraits.Sampled"/>.</summary>
+    public static int Sample(int seeds) => IsHigh ? HeavySeeds(seeds) : (seeds + 3) / 4;
+
+    /// <summary>
+    /// The stride of an exhaustive search: the given one at effort 2, four times as wide at effort 1, and 1 from effort
+    /// 100 on. The test needs the trait <see cref="TestTraits.CrashPoints"/>.
+    /// </summary>
+    public static int Stride(int stride) => IsHigh ? Math.Max(1, stride / (Factor - 1)) : 4 * stride;
 
     /// <summary>Scales a default duration by the effort.</summary>
     public static TimeSpan Length(TimeSpan brief) => brief * Factor;

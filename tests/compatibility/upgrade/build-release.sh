@@ -21,7 +21,7 @@ build() (
   printf '<Solution><Project Path="%s" /><Project Path="%s" /></Solution>\n' \
     broker/LogBroker.Server/LogBroker.Server.csproj client/LogBroker.Cli/LogBroker.Cli.csproj > programs.slnx
   # The compiler's server outlives the build, and must not hold the lock.
-  dotnet build programs.slnx -c Release --nologo -v quiet -p:RunAnalyzers=false -p:Precompiled=false 9>&-
+  DOTNET_TieredPGO=0 dotnet build programs.slnx -c Release --nologo -v quiet -p:RunAnalyzers=false -p:Precompiled=false 9>&-
   rm -rf "$programs.unfinished"
   mkdir "$programs.unfinished"
   cp -r broker/LogBroker.Server/bin/Release/net10.0 "$programs.unfinished/server"

@@ -1,5 +1,4 @@
 using LogBroker.Client;
-using LogBroker.EndToEnd.Tests;
 using LogBroker.Testing;
 using static Microsoft.Playwright.Assertions;
 

@@ -1,6 +1,5 @@
 using System.Text;
 using LogBroker.Client;
-using LogBroker.EndToEnd.Tests;
 using LogBroker.Protocol;
 
 namespace LogBroker.WebConsole.Tests;

@@ -1,5 +1,4 @@
 using LogBroker.Client;
-using LogBroker.EndToEnd.Tests;
 using LogBroker.Protocol;
 using static Microsoft.Playwright.Assertions;
 

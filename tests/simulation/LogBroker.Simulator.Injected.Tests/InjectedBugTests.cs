@@ -89,7 +89,7 @@ public sealed class InjectedBugTests
 
     [Theory]
     [MemberData(nameof(Bugs))]
-    public void ItIsFound(int script, string mixture, int first, int seedsMax) =>
+    public void TheSimulatorFindsTheBug(int script, string mixture, int first, int seedsMax) =>
         AssertIsFound(script, seed => SwarmOf(mixture, seed), first, Enumerable.Range(1, seedsMax), name => name != "SimulatorWorks");
 
     /// <summary>These need several features or events at once, and must break the invariant that speaks of their harm.</summary>

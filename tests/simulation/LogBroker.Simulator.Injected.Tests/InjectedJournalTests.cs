@@ -18,8 +18,7 @@ public sealed class InjectedJournalTests
         {
             XunitException found = Assert.ThrowsAny<XunitException>(() =>
             {
-                long operations = JournalScript.CountOperations(kind);
-                for (long at = 1; at <= operations; at++)
+                foreach (long at in JournalScript.CrashPointsOf(kind).Sample(stride: 1, LossMode.LoseUnsynced))
                 {
                     JournalScript.CheckCrashAt(kind, at, LossMode.LoseUnsynced);
                 }

@@ -14,7 +14,7 @@ public sealed class CommandTests
         Assert.Contains("0 seeds broke something", output.ToString(), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [HeavyFact]
     public void TheSummaryNamesThePairsThatNeverMetAndThoseThatAreRefused()
     {
         var output = new StringWriter();

@@ -14,7 +14,7 @@ public sealed class DeletionTests
     /// had been acknowledged.
     /// </summary>
     [Fact]
-    public void WhatAMajorityDeletedIsNotServedByALeaderThatStillHasToFlush()
+    public void RecordsThatAMajorityDeletedAreNotServedByALeaderThatStillHasToFlush()
     {
         for (ulong seed = 1; seed <= 12; seed++)
         {

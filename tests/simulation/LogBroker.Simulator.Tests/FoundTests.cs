@@ -158,7 +158,7 @@ public sealed class FoundTests
     /// had gone quiet kept old segments for ever.
     /// </summary>
     [Fact]
-    public void WhatWasDeletedStaysDeletedUnderTheNextLeader()
+    public void DeletedRecordsStayDeletedUnderTheNextLeader()
     {
         Script script = Script.Start(3);
         script.Create("t");
@@ -184,7 +184,7 @@ public sealed class FoundTests
     /// A log start that a majority has is taken over by the one that was away and is elected: it is told by the fetches of the others.
     /// </summary>
     [Fact]
-    public void ALeaderThatWasAwayLearnsTheLogStartFromItsFollowers()
+    public void ALeaderThatWasDownLearnsTheLogStartFromItsFollowers()
     {
         Script script = Script.Start(3);
         script.Create("t");
@@ -305,7 +305,7 @@ public sealed class FoundTests
     /// of those it spoke of. Memory 1753: producers were stored as of records that then went with the power, and the replica never knew
     /// its producers again, nor deleted anything.
     /// </summary>
-    [Theory]
+    [HeavyTheory]
     [InlineData("wipes", 21UL)]
     [InlineData("wipes", 253UL)]
     [InlineData("wipes", 305UL)]

@@ -101,7 +101,7 @@ public sealed class MembershipTests
 
     /// <summary>R34: the old nodes go on by themselves, and the move can be cancelled.</summary>
     [Fact]
-    public void NewNodesThatDieInTheMiddleOfAChangeStopNothing()
+    public void NewNodesThatDieDuringAMoveDoNotStopThePartition()
     {
         var scenario = new MoveScript(nodes: 3, spares: 2);
         scenario.Add(4, 5);
@@ -196,7 +196,7 @@ public sealed class MembershipTests
 
     /// <summary>R44: a node of the version before would take a row with lists for damage.</summary>
     [Fact]
-    public void NothingChangesWhileANodeRunsAnOlderVersion()
+    public void MovesAreRefusedWhileANodeRunsAnOlderVersion()
     {
         var scenario = new MoveScript(nodes: 3, spares: 0);
         Restart(scenario.Node(3), [.. ClusterFeatureName.All.Except([ClusterFeature.Membership])]);
@@ -216,10 +216,11 @@ public sealed class MembershipTests
 
     /// <summary>The node that takes a step of the change loses power right behind it, or in one of its next disk operations.</summary>
     [Fact]
-    public void APowerCutAtAnyStepOfAMoveStopsNothing()
+    [Trait(TestTraits.Category, TestTraits.CrashPoints)]
+    public void AMoveCompletesDespiteAPowerCutAtAnyStep()
     {
         bool wasCut = true;
-        for (int step = 0; wasCut; step += TestEffort.Stride(wide: 4))
+        for (int step = 0; wasCut; step += TestEffort.Stride(4))
         {
             var scenario = new MoveScript(nodes: 2, spares: 1, seed: (ulong)step);
             scenario.Add(3);

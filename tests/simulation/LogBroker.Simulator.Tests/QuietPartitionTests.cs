@@ -76,7 +76,7 @@ public sealed class QuietPartitionTests
     }
 
     /// <summary>R56. Otherwise the fastest node would lead most of them, and hand them back for minutes.</summary>
-    [Fact]
+    [HeavyFact]
     public void ManyNewPartitionsWaitForTheirSlowPreferredLeader()
     {
         Script script = Script.Start(3, isChecked: false);

@@ -2,16 +2,17 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator.Tests;
 
-/// <summary>Some seeds of each mixture in every run of the tests; <c>.ci/run</c> goes on behind them, with the command.</summary>
+/// <summary>The first seeds of each mixture. <c>.ci/run --full</c> draws other ones.</summary>
+[Trait(TestTraits.Category, TestTraits.Sampled)]
 public sealed class SeedTests
 {
-    private static readonly int SeedsPerCase = TestEffort.Seeds(10);
+    private static readonly int SeedsPerCase = TestEffort.Sample(10);
 
     public static TheoryData<ulong> FirstSeeds => [.. Enumerable.Range(0, 4).Select(i => (ulong)(1 + (i * SeedsPerCase)))];
 
     [Theory]
     [MemberData(nameof(FirstSeeds))]
-    public void NothingIsBroken(ulong first)
+    public void InvariantsHoldWithAllFeaturesAndFaults(ulong first)
     {
         SimulationResult[] results = RunAll(first, DefaultMix.Of);
 
@@ -25,7 +26,7 @@ public sealed class SeedTests
     /// Groups: one owner at a time, no commit of an old epoch, no commit that moves back, nothing skipped, whoever coordinates.
     /// </summary>
     [Fact]
-    public void NothingIsBrokenWhereGroupsRead()
+    public void InvariantsHoldWithConsumerGroups()
     {
         ClientCounts done = Done(RunAll(1, Swarm.OfAllGroups));
         Assert.InRange(done.GroupCommits, 20 * SeedsPerCase, long.MaxValue);
@@ -35,7 +36,7 @@ public sealed class SeedTests
 
     /// <summary>Tables are folds of their logs, linearizable reads see everything, and conditions that hold do so once.</summary>
     [Fact]
-    public void NothingIsBrokenWhereTablesAreReadAndConditionsJudged()
+    public void InvariantsHoldWithTablesAndConditionalAppends()
     {
         ClientCounts done = Done(RunAll(1, Swarm.OfTables));
         Assert.InRange(done.TableAnswers, 80 * SeedsPerCase, long.MaxValue);
@@ -45,7 +46,7 @@ public sealed class SeedTests
 
     /// <summary>Transactions count whole or not at all, copy each input once, and never hang.</summary>
     [Fact]
-    public void NothingIsBrokenWhereTransactionsCopy()
+    public void InvariantsHoldWithTransactions()
     {
         ClientCounts done = Done(RunAll(1, TransactionMix.Of));
         Assert.InRange(done.TransactionsCommitted, 10 * SeedsPerCase, long.MaxValue);
@@ -54,7 +55,7 @@ public sealed class SeedTests
 
     /// <summary>A queue loses nothing, gives a record to one worker at a time, keeps keys in order, and writes one dead letter.</summary>
     [Fact]
-    public void NothingIsBrokenWhereWorkersShareAQueue()
+    public void InvariantsHoldWithQueues()
     {
         ClientCounts done = Done(RunAll(1, QueueMix.Of));
         Assert.InRange(done.QueueDeliveries, 100 * SeedsPerCase, long.MaxValue);
@@ -64,7 +65,7 @@ public sealed class SeedTests
 
     /// <summary>With a store that fails, no record leaves the disks before it is archived, and no reader skips one.</summary>
     [Fact]
-    public void NothingIsBrokenWhereRecordsAreArchived()
+    public void InvariantsHoldWithTheArchive()
     {
         ClientCounts done = Done(RunAll(1, ArchiveMix.Of));
         Assert.InRange(done.Uploads, 10 * SeedsPerCase, long.MaxValue);
@@ -73,12 +74,12 @@ public sealed class SeedTests
 
     /// <summary>A lost majority: the survivors serve what they have, old directories are fenced, and all replicas return.</summary>
     [Fact]
-    public void NothingIsBrokenWhereTheLastCopyIsRecovered() =>
+    public void InvariantsHoldWhenTheLastCopyIsRecovered() =>
         Assert.InRange(RunAll(1, MajorityLoss.SwarmOf).Sum(r => r.Acknowledged), 40 * SeedsPerCase, int.MaxValue);
 
     /// <summary>Compacted topics: replicas compact at different times, and no newest record of a key is ever gone.</summary>
     [Fact]
-    public void NothingIsBrokenWhereReplicasCompact()
+    public void InvariantsHoldWithCompaction()
     {
         Assert.InRange(RunAll(1, Swarm.OfCompaction).Sum(r => r.Compactions), 4 * SeedsPerCase, int.MaxValue);
     }
@@ -87,16 +88,16 @@ public sealed class SeedTests
     /// Topics that are acknowledged in memory: a power cut of a majority takes records, and nothing else goes wrong, then or later.
     /// </summary>
     [Fact]
-    public void NothingElseIsBrokenWhereRecordsGoWithThePower()
+    public void InvariantsHoldWhenPowerCutsLoseRecordsOfMemoryTopics()
     {
         Assert.InRange(RunAll(1, Swarm.OfMemory).Sum(r => r.Lost), 4 * SeedsPerCase, int.MaxValue);
     }
 
     /// <summary>Nodes come and go and partitions move, under all other faults: nothing is lost, and every change ends.</summary>
     [Fact]
-    public void NothingIsBrokenWhereVotersChange()
+    public void InvariantsHoldWhenVotersChange()
     {
-        SimulationResult[] results = RunAll(1, MembershipMix.Of, SeedsPerCase / 2);
+        SimulationResult[] results = RunAll(1, MembershipMix.Of, (SeedsPerCase + 1) / 2);
         MoveCounts done = results.Aggregate(default(MoveCounts), (sum, result) => sum.Plus(result.Moves));
         Assert.InRange(done.Finished, 2 * results.Length, long.MaxValue);
         Assert.InRange(done.Deleted, results.Length, long.MaxValue);
@@ -107,9 +108,9 @@ public sealed class SeedTests
 
     [Theory]
     [InlineData(2UL, 3)]
-    [InlineData(7UL, 3)]
-    [InlineData(31UL, 5)]
-    [InlineData(44UL, 1)]
+    [HeavyData(7UL, 3)]
+    [HeavyData(31UL, 5)]
+    [HeavyData(44UL, 1)]
     public void TheSameSeedTwiceGivesTheSameTrace(ulong seed, int nodes)
     {
         var narrowing = new Narrowing { Nodes = nodes, With = new HashSet<Factor> { Factor.Index, Factor.RecreatedTopics } };
@@ -121,7 +122,7 @@ public sealed class SeedTests
         Assert.NotEqual(first.TraceHash, Simulation.Run(seed + 1, DefaultMix.Of(seed + 1, narrowing)).TraceHash);
     }
 
-    [Theory]
+    [HeavyTheory]
     [InlineData(3UL)]
     [InlineData(12UL)]
     public void TheSameSeedTwiceGivesTheSameTraceWithGroupsAndTables(ulong seed)
@@ -136,7 +137,7 @@ public sealed class SeedTests
     }
 
     [Fact]
-    public void EachKindOfFaultComesUp()
+    public void TheSeedsDrawEveryKindOfFault()
     {
         Swarm[] swarms = [.. Enumerable.Range(1, 200).Select(s => DefaultMix.Of((ulong)s))];
         Assert.All(

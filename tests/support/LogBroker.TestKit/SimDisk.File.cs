@@ -57,7 +57,7 @@ public sealed partial class SimDisk
             {
                 Invariant.Require(!_closed);
                 disk.ThrowFault("pwrite", path);
-                bool stops = disk.Machine.StopsAtNext();
+                bool stops = disk.Machine.StopsAtNext("pwrite", path);
                 int fitting = Fitting(at, bytes.Length);
                 int before = file.Pages.Count;
                 file.Write(at, bytes[..fitting]);
@@ -100,7 +100,7 @@ public sealed partial class SimDisk
             {
                 Invariant.Require(!_closed);
                 disk.ThrowFault("ftruncate", path);
-                bool stops = disk.Machine.StopsAtNext();
+                bool stops = disk.Machine.StopsAtNext("ftruncate", path);
                 int before = file.Pages.Count;
                 file.SetLength(length);
                 disk._pages += file.Pages.Count - before;
@@ -156,7 +156,7 @@ public sealed partial class SimDisk
                     throw fault;
                 }
 
-                disk.ThrowIf(disk.Machine.StopsAtNext());
+                disk.ThrowIf(disk.Machine.StopsAtNext(operation, path));
                 file.Sync();
                 disk.Syncs++;
             }

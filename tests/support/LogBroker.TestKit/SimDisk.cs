@@ -75,7 +75,7 @@ public sealed partial class SimDisk : IDisk, ISimulatedDevice
                 return new Handle(this, file, path);
             }
 
-            bool stops = Machine.StopsAtNext();
+            bool stops = Machine.StopsAtNext("create", path);
             (SimDirectory parent, string name) = Parent(path);
             if (parent.Seen.ContainsKey(name))
             {
@@ -130,7 +130,7 @@ public sealed partial class SimDisk : IDisk, ISimulatedDevice
                 return;
             }
 
-            bool stops = Machine.StopsAtNext();
+            bool stops = Machine.StopsAtNext("mkdir");
             parent.Change(new KeyValuePair<string, object?>(name, new SimDirectory()));
             ThrowIf(stops);
         }
@@ -141,7 +141,7 @@ public sealed partial class SimDisk : IDisk, ISimulatedDevice
         lock (_gate)
         {
             ThrowFault("rmdir", path);
-            bool stops = Machine.StopsAtNext();
+            bool stops = Machine.StopsAtNext("rmdir");
             if (Find(path) is not SimDirectory { Seen.Count: 0 })
             {
                 throw new DiskFailedException("rmdir", path, 39, "not an empty directory");
@@ -163,7 +163,7 @@ public sealed partial class SimDisk : IDisk, ISimulatedDevice
                 return;
             }
 
-            bool stops = Machine.StopsAtNext();
+            bool stops = Machine.StopsAtNext("unlink", path);
             (SimDirectory parent, string name) = Parent(path);
             parent.Change(new KeyValuePair<string, object?>(name, null));
             file.Names--;
@@ -177,7 +177,7 @@ public sealed partial class SimDisk : IDisk, ISimulatedDevice
         lock (_gate)
         {
             ThrowFault("rename", from);
-            bool stops = Machine.StopsAtNext();
+            bool stops = Machine.StopsAtNext("rename", to);
             (SimDirectory parent, string name) = Parent(from);
             (SimDirectory other, string newName) = Parent(to);
             Invariant.Require(ReferenceEquals(parent, other));
@@ -198,7 +198,7 @@ public sealed partial class SimDisk : IDisk, ISimulatedDevice
         lock (_gate)
         {
             ThrowFault("fsync", path);
-            ThrowIf(Machine.StopsAtNext());
+            ThrowIf(Machine.StopsAtNext("fsync of a directory"));
             SimDirectory found = Find(path) as SimDirectory ?? throw new DiskFailedException("open", path, 2, "no such directory");
             found.Sync();
         }

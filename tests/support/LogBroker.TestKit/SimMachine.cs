@@ -44,10 +44,13 @@ public sealed class SimMachine
     /// <summary>True from the crash to the restart.</summary>
     public bool IsDown { get; private set; }
 
+    /// <summary>If set, receives each operation from now on.</summary>
+    public SimCrashPoints? Recorder { get; set; }
+
     public void Add(ISimulatedDevice device) => _devices.Add(device);
 
     /// <summary>Counts an operation. True if the machine stops during it; the caller must then throw <see cref="Stopped"/>.</summary>
-    public bool StopsAtNext()
+    public bool StopsAtNext(string call, string? path = null)
     {
         lock (_gate)
         {
@@ -57,6 +60,7 @@ public sealed class SimMachine
             }
 
             Operations++;
+            Recorder?.Add(Operations, call, path);
             IsDown = Operations == CrashAt;
             return IsDown;
         }

@@ -52,7 +52,7 @@ public sealed class SimStateStore : IStateStore, ISimulatedDevice
                 throw fault;
             }
 
-            bool stops = _machine.StopsAtNext();
+            bool stops = _machine.StopsAtNext(sync ? "synced write of state" : "write of state");
             KeyValuePair<byte[], byte[]?>[] changes =
                 [.. batch.Changes.Select(c => new KeyValuePair<byte[], byte[]?>([.. c.Key], c.Value?.ToArray()))];
             _unsynced.Add(changes);

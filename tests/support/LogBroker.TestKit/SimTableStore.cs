@@ -98,7 +98,7 @@ internal sealed class SimTableStore : ITableStore, ISimulatedDevice
 
     private void Do(Action<MemoryTableStore> change)
     {
-        bool stops = _machine.StopsAtNext();
+        bool stops = _machine.StopsAtNext("write of a table");
         change(_seen);
         _unsynced.Enqueue(change);
         if (stops)

@@ -63,7 +63,7 @@ public sealed class FailoverCallTests
     }
 
     [Fact]
-    public async Task ADeletionWhoseAnswerIsLostIsUnknown()
+    public async Task ADeletionWhoseResponseIsLostHasAnUnknownOutcome()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
         await using LogBrokerClient client = cluster.Client();

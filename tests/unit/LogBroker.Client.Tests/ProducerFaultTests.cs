@@ -153,7 +153,7 @@ public sealed class ProducerFaultTests
     }
 
     [Fact]
-    public async Task SilenceUntilTheDeadlineIsAnUnknownOutcomeAndTheNextRecordFollowsInOrder()
+    public async Task NoResponseUntilTheDeadlineIsAnUnknownOutcomeAndTheNextRecordFollowsInOrder()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         broker.Judge = (n, _) => n == 1 ? Verdict.WriteAndKeepSilent : Verdict.Serve;
@@ -309,7 +309,7 @@ public sealed class ProducerFaultTests
     }
 
     [Fact]
-    public async Task ARefusalAfterALostAnswerIsAnUnknownOutcome()
+    public async Task ARefusalAfterALostResponseIsAnUnknownOutcome()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         broker.Refusal = ErrorCode.InvalidTimestamp;

@@ -128,7 +128,7 @@ public sealed class ReaderTests
     }
 
     [Fact]
-    public async Task DamagedBytesAreNeverHandedOver()
+    public async Task DamagedBytesNeverReachTheApplication()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);

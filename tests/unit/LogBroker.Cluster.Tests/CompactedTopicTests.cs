@@ -150,7 +150,7 @@ public sealed class CompactedTopicTests
 
     /// <summary>The windows of producers are in the log as empty batches: a node that lost all it knew still tells a duplicate.</summary>
     [Fact]
-    public async Task DuplicatesAreKnownBehindACompactionEvenWithoutTheStateStore()
+    public async Task DuplicatesAreDetectedAfterACompactionEvenWithoutTheStateStore()
     {
         await using TestBroker broker = await TestBroker.Open();
         await broker.Create("table", 1, Compacted);

@@ -6,6 +6,7 @@ namespace LogBroker.Cluster.Tests;
 /// Fault 2 for a whole broker: one life is run to count its disk operations, then again for each of them with a
 /// crash there, in every loss mode; what comes back is held against what was acknowledged.
 /// </summary>
+[Trait(TestTraits.Category, TestTraits.CrashPoints)]
 public sealed class CrashEverywhereTests
 {
     [Theory]

@@ -19,11 +19,12 @@ internal abstract class CrashableLife
     public static async Task CrashEverywhere(Func<CrashableLife> begin, LossMode mode, long operationsMin, long operationsMax)
     {
         CrashableLife whole = begin();
+        var points = new SimCrashPoints();
+        whole.Node.Machine.Recorder = points;
         Assert.True(await whole.Run(crashAt: null));
         long operations = whole.Operations;
         Assert.InRange(operations, operationsMin, operationsMax);
-        int stride = TestEffort.Stride(4);
-        for (long at = 1 + ((int)mode % stride); at <= operations; at += stride)
+        foreach (long at in points.Sample(TestEffort.Stride(4), mode))
         {
             CrashableLife life = begin();
             bool ended = await life.Run(at);

@@ -130,10 +130,11 @@ public sealed class ForgottenProducerTests
 
     /// <summary>A replica that has not forgotten the producer sees its sequences jump, in either direction.</summary>
     [Fact]
+    [Trait(TestTraits.Category, TestTraits.Sampled)]
     public void OnlyWhatWasWrittenIsADuplicateWhateverJumpsAndSnapshotsThereAre()
     {
         int duplicates = 0;
-        for (int seed = 0; seed < 200; seed++)
+        for (int seed = 0; seed < TestEffort.Sample(200); seed++)
         {
             var random = new Random(seed);
             var table = new ProducerTable(10, long.MaxValue);

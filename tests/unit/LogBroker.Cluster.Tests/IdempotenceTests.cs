@@ -92,7 +92,7 @@ public sealed class IdempotenceTests
     }
 
     [Fact]
-    public async Task StateSurvivesTheDeletionOfItsRecords()
+    public async Task ProducerStateSurvivesTheDeletionOfItsRecords()
     {
         await using TestBroker broker = await TestBroker.Open();
         await broker.Create("a");
@@ -317,7 +317,7 @@ public sealed class IdempotenceTests
     }
 
     [Fact]
-    public async Task SilentProducersAreForgottenByRunningTimeNotByTheClock()
+    public async Task IdleProducersExpireByMonotonicTimeNotByTheWallClock()
     {
         await using TestBroker broker = await TestBroker.Open(with: s => s with { ProducerExpiryMs = 3_600_000, RetentionCheckMs = 1_000 });
         await broker.Create("a");

@@ -19,10 +19,11 @@ public sealed class MetadataSnapshotTests
 
     /// <summary>Compares all fields by reflection, so that state which the snapshot lacks fails here.</summary>
     [Fact]
+    [Trait(TestTraits.Category, TestTraits.Sampled)]
     public void ASnapshotAndTheRecordsAfterItEqualAFullReplay()
     {
         HashSet<Type> drawn = [typeof(SnapshotPart)];
-        for (ulong seed = 1; seed <= 20; seed++)
+        for (ulong seed = 1; seed <= (ulong)TestEffort.Sample(20); seed++)
         {
             var random = new RandomMetadata(seed);
             MetadataState replayed = NewState();

@@ -85,7 +85,7 @@ public sealed class ProduceTests
     }
 
     [Fact]
-    public async Task AFullQueueAnswersBusyAndTheNodeLives()
+    public async Task AFullQueueRespondsBusyAndTheNodeKeepsRunning()
     {
         await using TestBroker broker = await TestBroker.Open(with: s => s with { ProduceQueueBatchesMax = 10 });
         await broker.Create("a");

@@ -53,7 +53,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public async Task ADirectoryThatNobodyKnowsIsReportedAndLeft()
+    public async Task AnUnknownDirectoryIsReportedAndKept()
     {
         var log = new RecordingLoggers();
         TestBroker broker = TestBroker.New();

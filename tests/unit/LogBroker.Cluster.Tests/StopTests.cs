@@ -77,6 +77,8 @@ public sealed class StopTests
     [Fact]
     public async Task CallersThatRaceTheStopAreAllAnswered()
     {
+        // As a connection limits its calls. Without a limit, the callers outran a broker on a busy machine until the test timed out.
+        const int InFlightMax = 100;
         TestBroker broker = await TestBroker.Open(isThreaded: true);
         await broker.Create("a");
         var stopped = new TaskCompletionSource();
@@ -104,6 +106,10 @@ public sealed class StopTests
                 sent.Add(outcome);
                 var command = new ProduceCommand(new TopicPartition("a", 0), outcome.Id, RequiredAcks.Quorum, 30_000, Epoch.None);
                 await broker.Broker.Produce(command, BatchBuffer.CopyOf(new ReadOnlySequence<byte>(TestBatches.Of(1))), stream);
+                if (sent.Count > InFlightMax)
+                {
+                    await sent[^InFlightMax].Value.WaitAsync(Deadline);
+                }
             }
 
             return sent;
@@ -116,6 +122,10 @@ public sealed class StopTests
             {
                 sent.Add(broker.DeleteRecords("a", 0, validateOnly: true));
                 await Task.Yield();
+                if (sent.Count > InFlightMax)
+                {
+                    await sent[^InFlightMax].WaitAsync(Deadline);
+                }
             }
 
             return sent;

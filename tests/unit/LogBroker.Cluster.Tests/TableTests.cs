@@ -337,7 +337,7 @@ public sealed class TableTests
     }
 
     [Fact]
-    public async Task OnThreeNodesALinearizableReadSeesWhatWasAcknowledgedAndFollowersAnswerWhereTheyMay()
+    public async Task OnThreeNodesALinearizableReadSeesAcknowledgedWritesAndFollowersServeOtherReads()
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create("t", 1, ("cleanup.policy", "compact"));

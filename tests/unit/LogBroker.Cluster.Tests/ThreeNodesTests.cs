@@ -42,7 +42,7 @@ public sealed class ThreeNodesTests
     }
 
     [Fact]
-    public async Task With_one_of_three_nothing_is_acknowledged_and_with_two_it_goes_on()
+    public async Task With_one_node_of_three_nothing_is_acknowledged_and_with_two_writes_resume()
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create("orders", 1);
@@ -60,7 +60,7 @@ public sealed class ThreeNodesTests
         Assert.True(again.BaseOffset >= new Offset(3));
     }
 
-    [Fact]
+    [HeavyFact]
     public async Task What_a_stopping_node_hands_over_is_not_given_back_to_it_because_it_is_preferred()
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
@@ -130,7 +130,7 @@ public sealed class ThreeNodesTests
 
     /// <summary>It asks again every half second, and said so each time.</summary>
     [Fact]
-    public async Task A_follower_without_room_says_once_that_it_takes_nothing_and_catches_up_when_there_is_some()
+    public async Task A_follower_with_a_full_disk_logs_it_once_and_catches_up_when_space_is_free()
     {
         var log = new RecordingLoggers();
         await using ThreeNodes cluster = await ThreeNodes.Start(log);
@@ -228,7 +228,7 @@ public sealed class ThreeNodesTests
     }
 
     [Fact]
-    public async Task A_node_that_stops_in_good_order_hands_over_what_it_leads_and_nothing_acknowledged_is_lost()
+    public async Task A_clean_shutdown_transfers_leadership_and_loses_no_acknowledged_record()
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create("orders", 1);

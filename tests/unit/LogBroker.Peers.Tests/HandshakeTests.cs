@@ -132,7 +132,7 @@ public sealed class HandshakeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Input44_what_comes_without_a_proof_goes_nowhere()
+    public async Task Input44_frames_from_an_unauthenticated_peer_are_not_delivered()
     {
         foreach (var message in (PeerMessage[])[PeerSamples.Vote, PeerSamples.Fetch])
         {

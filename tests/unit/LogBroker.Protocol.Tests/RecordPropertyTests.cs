@@ -71,13 +71,14 @@ public sealed class RecordPropertyTests
     }).Check(50);
 
     [Fact]
+    [Trait(TestTraits.Category, TestTraits.Sampled)]
     public void The_walk_agrees_with_the_reference_parser_on_damaged_records()
     {
         var random = new Random(23);
         byte[][] seeds = [.. Batch.Sample(40).Select(m => Build(m, CompressionCodec.None))];
         BatchRules rules = Batches.Rules with { TimestampType = TimestampType.LogAppendTime };
         int valid = 0;
-        int rounds = TestEffort.Seeds(1_000);
+        int rounds = TestEffort.Sample(1_000);
         for (int i = 0; i < rounds; i++)
         {
             byte[] seed = seeds[random.Next(seeds.Length)];
@@ -151,7 +152,7 @@ public sealed class RecordPropertyTests
     }
 
     [Fact]
-    public void Every_flipped_bit_behind_the_stamps_is_found()
+    public void Every_flipped_bit_outside_the_offset_and_epoch_is_detected()
     {
         byte[] good = Batches.OfValues("one", "two");
         for (int bit = BatchHeader.BatchLengthAt * 8; bit < good.Length * 8; bit++)

@@ -68,7 +68,7 @@ public sealed class RandomWalkTests
     /// none any more by what it asks and answers.
     /// </summary>
     [Fact]
-    public void AllAgreeWithoutBeingToldWhoLeads()
+    public void ReplicasAgreeOnALeaderWithoutNodeHeartbeats()
     {
         for (int seed = 6000; seed < 6000 + TestEffort.Seeds(15); seed++)
         {

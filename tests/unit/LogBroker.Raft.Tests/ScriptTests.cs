@@ -11,5 +11,5 @@ public sealed class ScriptTests
 
     [Theory]
     [MemberData(nameof(Scripts))]
-    public void TheTranscriptIsAsPinned(string script) => Script.Passes(script);
+    public void TheTranscriptMatchesTheRecordedOne(string script) => Script.Passes(script);
 }

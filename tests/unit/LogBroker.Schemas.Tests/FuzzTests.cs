@@ -19,7 +19,7 @@ public sealed partial class FuzzTests
 
     public static TheoryData<SchemaFormat> Types => [.. Enum.GetValues<SchemaFormat>()];
 
-    [Theory]
+    [HeavyTheory]
     [MemberData(nameof(Types))]
     public void A_mutated_schema_is_refused_or_works(SchemaFormat type)
     {
@@ -29,7 +29,7 @@ public sealed partial class FuzzTests
         Assert.InRange(accepted, 20, TestEffort.Seeds(1400));
     }
 
-    [Fact]
+    [HeavyFact]
     public void A_mutated_descriptor_is_refused_or_works()
     {
         ParsedSchema original = Samples.ProtoOf(Samples.Shop);

@@ -59,7 +59,7 @@ public sealed class LimitTests
     public void A_dotted_name_in_nested_messages_of_one_name_is_resolved_without_backtracking() => AssertInvalid(
         "is not defined", () => ProtoOf(Times(30, _ => "message A {") + Times(100, _ => "A.") + "X x = 1;" + new string('}', 30)));
 
-    [Fact]
+    [HeavyFact]
     public void Long_chains_of_named_types_do_not_use_the_stack()
     {
         ParsedSchema avro = AvroOf("[{'type':'fixed','name':'T0','size':0}"
@@ -73,7 +73,7 @@ public sealed class LimitTests
         Assert.Equal(avro.LookupKey(), AvroOf(avro.Text).LookupKey());
     }
 
-    [Fact]
+    [HeavyFact]
     public void Choices_that_multiply_end_at_the_limit_of_steps()
     {
         ParsedSchema choices = JsonOf("{'allOf':[" + Times(60, _ => "{'anyOf':[{},{}]},") + "{}]}");
@@ -86,7 +86,7 @@ public sealed class LimitTests
         Assert.Contains("too many steps", unions.Refusal(Times(60, _ => "{'a':") + "1" + new string('}', 60)));
     }
 
-    [Fact]
+    [HeavyFact]
     public void Wide_schemas_and_large_records_work()
     {
         ParsedSchema wide =

@@ -7,14 +7,13 @@ namespace LogBroker.Storage.Tests;
 /// A life with compactions, merges, tombstones that go, a log start that moves and an orderly restart, ended at every operation of the
 /// disk: the log opens, holds what was durable, and stands for the same table.
 /// </summary>
+[Trait(TestTraits.Category, TestTraits.CrashPoints)]
 public sealed class CompactionCrashTests
 {
-    private static readonly Lazy<(long First, long Last)> Operations = new(() =>
+    private static readonly Lazy<SimCrashPoints> Points = new(() =>
     {
         KeyedLog log = New();
-        long first = log.World.Machine.Operations + 1;
-        Live(log);
-        return (first, log.World.Machine.Operations);
+        return SimCrashPoints.Of(log.World.Machine, () => Live(log));
     });
 
     [Theory]
@@ -24,10 +23,8 @@ public sealed class CompactionCrashTests
     [InlineData(LossMode.Reordered)]
     public void Every_operation_may_be_the_last(LossMode mode)
     {
-        (long first, long last) = Operations.Value;
-        Assert.InRange(last - first, 200, 3_000);
-        int stride = TestEffort.Stride(4);
-        for (long at = first + ((int)mode % stride); at <= last; at += stride)
+        Assert.InRange(Points.Value.Count, 200, 3_000);
+        foreach (long at in Points.Value.Sample(TestEffort.Stride(4), mode))
         {
             try
             {
@@ -44,20 +41,19 @@ public sealed class CompactionCrashTests
             }
             catch (Exception e)
             {
-                Assert.Fail($"{mode}, operation {at} of {first} to {last}: {e}");
+                Assert.Fail($"{mode}, operation {at}: {e}");
             }
         }
     }
 
-    [Theory]
+    [HeavyTheory]
     [InlineData(LossMode.Torn)]
     [InlineData(LossMode.Reordered)]
     public void Recovery_may_crash_at_every_operation_too(LossMode mode)
     {
-        (long first, long last) = Operations.Value;
-        for (long at = first; at <= last; at += TestEffort.Stride(20))
+        foreach (long at in Points.Value.Sample(TestEffort.Stride(20), mode))
         {
-            for (int inRecovery = 1; inRecovery < 80; inRecovery++)
+            for (int inRecovery = 1; ; inRecovery++)
             {
                 KeyedLog log = CrashAt(at);
                 Offset durable = log.Log.Bounds.Flushed;

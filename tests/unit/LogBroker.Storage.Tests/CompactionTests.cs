@@ -7,7 +7,7 @@ namespace LogBroker.Storage.Tests;
 public sealed class CompactionTests
 {
     [Fact]
-    public void Superseded_records_go_the_newest_stay_and_no_offset_changes()
+    public void Superseded_records_are_removed_the_newest_stay_and_no_offset_changes()
     {
         KeyedLog log = Filled(keys: 5, batches: 60);
         long before = log.Log.SizeBytes;
@@ -42,7 +42,7 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public void The_open_segment_and_what_is_not_committed_or_not_durable_stay()
+    public void The_active_segment_and_uncommitted_or_unsynced_records_are_not_compacted()
     {
         KeyedLog log = Filled(keys: 1, batches: 30);
         Assert.Null(log.CompactUnflushed());

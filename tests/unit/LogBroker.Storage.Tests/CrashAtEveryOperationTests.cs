@@ -3,13 +3,13 @@ using LogBroker.TestKit;
 namespace LogBroker.Storage.Tests;
 
 /// <summary>Faults 2, 3 (simulated), 6, 7 and 8.</summary>
+[Trait(TestTraits.Category, TestTraits.CrashPoints)]
 public sealed class CrashAtEveryOperationTests
 {
-    private static readonly Lazy<long> Operations = new(() =>
+    private static readonly Lazy<SimCrashPoints> Points = new(() =>
     {
         var script = new CrashScript();
-        script.Run();
-        return script.Machine.Operations;
+        return SimCrashPoints.Of(script.Machine, script.Run);
     });
 
     [Theory]
@@ -19,14 +19,13 @@ public sealed class CrashAtEveryOperationTests
     [InlineData(LossMode.Reordered)]
     public void Fault2_every_operation_may_be_the_last(LossMode mode)
     {
-        Assert.InRange(Operations.Value, 200, 2_000);
-        int stride = TestEffort.Stride(4);
-        for (int at = 1 + ((int)mode % stride); at <= Operations.Value; at += stride)
+        Assert.InRange(Points.Value.Count, 200, 2_000);
+        foreach (int at in Points.Value.Sample(TestEffort.Stride(4), mode))
         {
             CrashScript script = CrashAt(at, mode, seed: at);
             script.Open();
             script.CheckRestarted($"{mode}, operation {at}");
-            if (at / stride % 2 == 0)
+            if (at % 2 == 0)
             {
                 // What a recovery calls durable is durable at once.
                 script.Crash(LossMode.LoseUnsynced, seed: at);
@@ -46,9 +45,9 @@ public sealed class CrashAtEveryOperationTests
     [InlineData(LossMode.Reordered)]
     public void Fault2_recovery_may_crash_at_every_operation_too(LossMode mode)
     {
-        for (int at = 3; at <= Operations.Value; at += TestEffort.Stride(44))
+        foreach (int at in Points.Value.Sample(TestEffort.Stride(44), mode))
         {
-            for (int inRecovery = 1; inRecovery < 60; inRecovery++)
+            for (int inRecovery = 1; ; inRecovery++)
             {
                 CrashScript script = CrashAt(at, mode, seed: at);
                 script.Machine.CrashAt = script.Machine.Operations + inRecovery;

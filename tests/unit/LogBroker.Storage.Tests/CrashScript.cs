@@ -96,7 +96,15 @@ internal sealed class CrashScript : IFlushListener
 
     public void Crash(LossMode mode, int seed)
     {
-        Log?.Dispose();
+        try
+        {
+            Log?.Dispose();
+        }
+        catch (SimulatedCrashException)
+        {
+            // Closing can need the disk, and the machine is down.
+        }
+
         Log = null;
         Machine.Restart(mode, new Random(seed));
     }

@@ -11,7 +11,7 @@ public sealed class DamageTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Fault6_an_end_torn_at_any_byte_is_cut_exactly(bool byZeros)
+    public void Fault6_a_tail_torn_at_any_byte_is_truncated_exactly(bool byZeros)
     {
         byte[][] last = [TestBatches.Of(2, 20), TestBatches.Of(1, 33), TestBatches.Of(3, 5)];
         int whole = last.Sum(b => b.Length);
@@ -108,7 +108,7 @@ public sealed class DamageTests
     }
 
     [Fact]
-    public void Fault13_a_flip_in_a_closed_segment_is_never_served()
+    public void Fault13_a_flipped_bit_in_a_closed_segment_is_never_served()
     {
         string path = ClosedSegment(Rolled());
         int length = Rolled().Disk.ReadAll(path).Length;
@@ -293,7 +293,7 @@ public sealed class DamageTests
     }
 
     [Fact]
-    public void Fault13_a_live_flip_in_the_open_segment_is_found_before_it_is_served()
+    public void Fault13_a_bit_flipped_in_the_active_segment_is_detected_before_it_is_served()
     {
         var world = new LogWorld();
         world.Row(1);

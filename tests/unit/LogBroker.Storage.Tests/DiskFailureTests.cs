@@ -32,7 +32,7 @@ public sealed class DiskFailureTests
     }
 
     [Fact]
-    public void Fault9_after_a_failed_fsync_the_next_start_writes_the_doubtful_bytes_again()
+    public void Fault9_after_a_failed_fsync_the_next_start_rewrites_the_unsynced_bytes()
     {
         var world = new LogWorld();
         world.Row(1);

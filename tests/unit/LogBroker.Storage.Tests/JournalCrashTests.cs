@@ -3,6 +3,7 @@ using LogBroker.TestKit;
 namespace LogBroker.Storage.Tests;
 
 /// <summary>J1 to J5 of docs/internals/storage.md, with a crash at every operation.</summary>
+[Trait(TestTraits.Category, TestTraits.CrashPoints)]
 public sealed class JournalCrashTests
 {
     public static MatrixTheoryData<string, LossMode> KindsAndLosses =>
@@ -12,24 +13,22 @@ public sealed class JournalCrashTests
     [MemberData(nameof(KindsAndLosses))]
     public void Every_operation_may_be_the_last(string kind, LossMode mode)
     {
-        long operations = JournalScript.CountOperations(kind);
-        Assert.InRange(operations, 200, 2_000);
-        int stride = TestEffort.Stride(8);
-        for (long at = 1 + ((int)mode % stride); at <= operations; at += stride)
+        SimCrashPoints points = JournalScript.CrashPointsOf(kind);
+        Assert.InRange(points.Count, 200, 2_000);
+        foreach (long at in points.Sample(TestEffort.Stride(4), mode))
         {
             JournalScript.CheckCrashAt(kind, at, mode);
         }
     }
 
-    [Theory]
+    [HeavyTheory]
     [InlineData(LossMode.KeepAll)]
     [InlineData(LossMode.LoseUnsynced)]
     [InlineData(LossMode.Torn)]
     [InlineData(LossMode.Reordered)]
     public void The_replay_may_crash_at_every_operation_too(LossMode mode)
     {
-        long operations = JournalScript.CountOperations(JournalScript.Lazy);
-        for (long at = 70; at <= operations; at += TestEffort.Stride(100))
+        foreach (long at in JournalScript.CrashPointsOf(JournalScript.Lazy).Sample(TestEffort.Stride(100), mode))
         {
             for (int inStart = 1; ; inStart++)
             {

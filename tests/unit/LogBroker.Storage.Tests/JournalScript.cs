@@ -28,11 +28,10 @@ internal static class JournalScript
         };
     }
 
-    public static long CountOperations(string kind)
+    public static SimCrashPoints CrashPointsOf(string kind)
     {
         JournalNode node = NodeOf(kind);
-        Run(node);
-        return node.Machine.Operations;
+        return SimCrashPoints.Of(node.Machine, () => Run(node));
     }
 
     /// <summary>Runs the script up to an operation, and cuts the power there.</summary>

@@ -85,7 +85,7 @@ public sealed class LackOfSpaceTests
     }
 
     [Fact]
-    public void Fault11_a_full_disk_is_told_from_one_with_room_without_a_producer()
+    public void Fault11_a_full_disk_and_new_free_space_are_detected_without_a_write()
     {
         var disk = new SimDisk(new SimMachine()) { TotalBytes = 1 << 20 };
         var guard = new DiskSpaceGuard(disk, "/", headroomBytes: 512 * 1024);

@@ -170,11 +170,11 @@ public sealed class OpenFilesTests
     [InlineData(LossMode.KeepAll)]
     [InlineData(LossMode.LoseUnsynced)]
     [InlineData(LossMode.Reordered)]
+    [Trait(TestTraits.Category, TestTraits.CrashPoints)]
     public void Fault2_any_operation_may_be_the_last_with_one_open_file_too(LossMode mode)
     {
         var whole = new CrashScript(openFilesMax: 1);
-        whole.Run();
-        for (int at = 1; at <= whole.Machine.Operations; at += 7)
+        foreach (int at in SimCrashPoints.Of(whole.Machine, whole.Run).Sample(TestEffort.Stride(7), mode))
         {
             var script = new CrashScript(openFilesMax: 1);
             script.Machine.CrashAt = at;

@@ -25,7 +25,7 @@ public sealed class RetentionTests
     }
 
     [Fact]
-    public void Time_counts_from_the_append_and_not_from_the_clients_clock()
+    public void Retention_counts_from_the_append_time_and_not_from_the_clients_timestamp()
     {
         var config = new TopicConfig { SegmentBytesMax = 4096, IndexIntervalBytes = 256, RetentionMs = HourMs };
         var world = new LogWorld(config);

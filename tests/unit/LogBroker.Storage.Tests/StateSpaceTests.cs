@@ -26,7 +26,7 @@ public sealed class StateSpaceTests : IDisposable
     }
 
     [Fact]
-    public async Task Fault11_a_write_without_room_waits_and_goes_on_when_there_is_some()
+    public async Task Fault11_a_write_on_a_full_disk_waits_and_resumes_when_space_is_free()
     {
         using (RocksStateStore store = RocksStateStore.Open(_root + "/state"))
         {

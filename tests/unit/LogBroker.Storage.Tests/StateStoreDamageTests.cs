@@ -35,7 +35,7 @@ public sealed class StateStoreDamageTests : IDisposable
     [InlineData("CURRENT")]
     [InlineData("OPTIONS-*")]
     [InlineData("SYNCED")]
-    public void Fault13_a_flipped_bit_loses_nothing_synced_in_silence(string files)
+    public void Fault13_a_flipped_bit_never_loses_synced_state_unreported(string files)
     {
         foreach (string file in Directory.GetFiles(_killed, files))
         {

@@ -10,7 +10,7 @@ public sealed class CutNetworkTests
     private static readonly TimeSpan CallTime = TimeSpan.FromSeconds(5);
 
     [HeavyFact]
-    public async Task Fault21_22_23_25_in_namespaces_isolated_unheard_separated_and_narrow_nodes_lose_nothing_and_others_lead()
+    public async Task Fault21_22_23_25_full_one_way_and_partial_partitions_and_slow_links_lose_no_record()
     {
         var network = await ScenarioTest.OrSkipAsync(NamespaceNetwork.MakeAsync());
         await ScenarioTest.RunAsync(ScenarioTest.Small with { Network = network }, faults: 5, leaderChanges: 2, async scenario =>
@@ -27,7 +27,7 @@ public sealed class CutNetworkTests
     }
 
     [HeavyFact]
-    public Task Fault22_a_leader_that_hears_nobody_or_is_heard_by_nobody_is_replaced() =>
+    public Task Fault22_a_leader_that_cannot_receive_or_cannot_send_is_replaced() =>
         ScenarioTest.RunAsync(ScenarioTest.Small with { HasProxies = true }, faults: 2, leaderChanges: 2, async scenario =>
         {
             var random = new Random(Seed);
@@ -49,7 +49,7 @@ public sealed class CutNetworkTests
         });
 
     [Fact]
-    public Task Fault26_27_lost_answers_and_late_requests_duplicate_nothing() =>
+    public Task Fault26_27_lost_responses_and_late_requests_cause_no_duplicates() =>
         ScenarioTest.RunAsync(ScenarioTest.Small with { HasProxies = true }, faults: 2, leaderChanges: 1, async scenario =>
         {
             int leader = await scenario.LeaderAsync();

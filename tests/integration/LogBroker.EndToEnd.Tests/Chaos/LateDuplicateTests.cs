@@ -18,7 +18,7 @@ public sealed class LateDuplicateTests
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public Task Fault26_an_answer_lost_after_the_commit_is_asked_for_again_and_there_is_one_copy() =>
+    public Task Fault26_a_retry_after_a_lost_acknowledgement_stores_one_copy() =>
         ScenarioTest.RunAsync(ScenarioTest.Small with { HasProxies = true }, faults: 1, leaderChanges: 0, async scenario =>
         {
             await using var client = scenario.Load.NewClient("test");

@@ -7,7 +7,7 @@ namespace LogBroker.EndToEnd.Tests;
 public sealed class LostDiskTests
 {
     [HeavyFact]
-    public Task Fault16_a_wiped_node_comes_back_and_has_everything_again() =>
+    public Task Fault16_a_wiped_node_rejoins_and_copies_all_records() =>
         ScenarioTest.RunAsync(ScenarioTest.Small, faults: 2, leaderChanges: 1, async scenario =>
         {
             int leader = await scenario.LeaderAsync();

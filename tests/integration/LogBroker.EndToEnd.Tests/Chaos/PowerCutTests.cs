@@ -92,7 +92,7 @@ public sealed class PowerCutTests
     /// acknowledged records then, and stayed split for good (NATS#7567): it had acknowledged what B had not synced.
     /// </summary>
     [HeavyFact]
-    public Task Fault5_S27_one_power_cut_between_pauses_splits_nothing_and_loses_nothing() =>
+    public Task Fault5_S27_a_power_cut_between_pauses_causes_no_divergence_and_no_loss() =>
         ScenarioTest.RunAsync(ScenarioTest.Small with { HasImages = true }, faults: 1, leaderChanges: 1, async scenario =>
         {
             int a = await scenario.LeaderAsync();

@@ -6,7 +6,7 @@ namespace LogBroker.EndToEnd.Tests;
 public sealed class ScheduledFaultsTests
 {
     [HeavyFact]
-    public async Task A_run_under_faults_by_a_seed_is_clean()
+    public async Task A_run_under_seeded_random_faults_has_no_anomaly()
     {
         var settings = new RunSettings
         {

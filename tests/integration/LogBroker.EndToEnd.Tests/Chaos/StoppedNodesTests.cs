@@ -17,7 +17,7 @@ public sealed class StoppedNodesTests
         });
 
     [Fact]
-    public Task Fault19_a_leader_that_was_stopped_is_fenced_when_it_goes_on() =>
+    public Task Fault19_a_paused_leader_is_fenced_when_it_resumes() =>
         ScenarioTest.RunAsync(ScenarioTest.Small, faults: 1, leaderChanges: 1, async scenario =>
         {
             int leader = await scenario.LeaderAsync();
@@ -31,7 +31,7 @@ public sealed class StoppedNodesTests
         });
 
     [Fact]
-    public Task Fault20_a_stopped_follower_and_a_consumer_that_takes_nothing_hold_nobody_up() =>
+    public Task Fault20_a_paused_follower_and_a_stalled_consumer_do_not_delay_others() =>
         ScenarioTest.RunAsync(ScenarioTest.Small, faults: 2, leaderChanges: 0, async scenario =>
         {
             int follower = ChaosScenario.Others(await scenario.LeaderAsync())[0];

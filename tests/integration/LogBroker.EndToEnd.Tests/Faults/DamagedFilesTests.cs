@@ -1,4 +1,3 @@
-using LogBroker.EndToEnd.Tests.Cli;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 

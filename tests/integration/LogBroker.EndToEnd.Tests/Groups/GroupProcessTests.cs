@@ -101,7 +101,7 @@ public sealed class GroupProcessTests(Cli.CliBroker broker)
         await using (ProgramRun reading = Start("consume", topic, "-g", group))
         {
             await reading.WaitForOutputAsync(static line => line == "19", Deadline);
-            Cli.CliRun refused = await broker.Run("group", "reset", group, "--to", "start", "--apply");
+            CliRun refused = await broker.Run("group", "reset", group, "--to", "start", "--apply");
             Assert.Equal(4, refused.ExitCode);
             Assert.Contains("1 active member", refused.Error);
             Assert.Contains("logbroker-cli", refused.Error);
@@ -109,7 +109,7 @@ public sealed class GroupProcessTests(Cli.CliBroker broker)
             Assert.Equal(130, await reading.WaitForExitAsync(Deadline));
         }
 
-        Cli.CliRun plan = (await broker.Run("group", "reset", group, "--to", "start")).MustSucceed();
+        CliRun plan = (await broker.Run("group", "reset", group, "--to", "start")).MustSucceed();
         Assert.Equal($"{topic}\t0\t20\t0\t-20\n", plan.Output);
         (await broker.Run("group", "reset", group, "--to", "start", "--apply")).MustSucceed();
         Assert.Equal("0\n", (await broker.Run("consume", topic, "-g", group, "-n", "1")).MustSucceed().Output);

@@ -12,7 +12,7 @@ public sealed class RebalanceStormTests
     [HeavyTheory]
     [InlineData(1)]
     [InlineData(3)]
-    public async Task Fault35_no_record_is_skipped_and_a_zombie_commits_nothing(int nodes)
+    public async Task Fault35_no_record_is_skipped_and_a_fenced_member_cannot_commit(int nodes)
     {
         var settings = new StormSettings { Seed = 35, Time = TestEffort.Length(TimeSpan.FromSeconds(8)), NodesCount = nodes };
         using var progress = new StringWriter();

@@ -1,5 +1,4 @@
 using LogBroker.Cli;
-using LogBroker.EndToEnd.Tests.Cli;
 
 namespace LogBroker.EndToEnd.Tests;
 

@@ -1,5 +1,3 @@
-using LogBroker.EndToEnd.Tests.Cli;
-
 namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>A real broker with its trimmed copy of RocksDbSharp.</summary>

@@ -1,4 +1,3 @@
-using LogBroker.EndToEnd.Tests.Cli;
 using LogBroker.Protocol;
 
 namespace LogBroker.EndToEnd.Tests;

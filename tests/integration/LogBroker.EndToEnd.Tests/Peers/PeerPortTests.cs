@@ -8,7 +8,7 @@ namespace LogBroker.EndToEnd.Tests;
 public sealed class PeerPortTests(ServerFixture fixture)
 {
     [Fact]
-    public async Task The_port_of_clients_has_no_links_between_nodes()
+    public async Task The_client_port_does_not_serve_peers()
     {
         await using var channel = GrpcChannel.ForAddress(fixture.Server.GrpcUri);
         using var call = channel.Duplex(PeerMethods.Link(new PeerFrameMarshaller()));

@@ -1,7 +1,6 @@
 using System.Text.RegularExpressions;
 using LogBroker.Cli;
 using LogBroker.Client;
-using LogBroker.EndToEnd.Tests.Cli;
 using LogBroker.Protocol;
 using LogBroker.Replication;
 using LogBroker.Server.Configuration;

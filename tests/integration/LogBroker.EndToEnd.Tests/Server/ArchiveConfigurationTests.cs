@@ -3,7 +3,6 @@ using System.Net;
 using System.Net.Sockets;
 using LogBroker.Archive;
 using LogBroker.Client;
-using LogBroker.EndToEnd.Tests.Cli;
 using LogBroker.Protocol.V1;
 using LogBroker.Server.Configuration;
 using LogBroker.Server.Services;

@@ -36,7 +36,7 @@ public sealed class BadGroupTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Input38_old_epochs_and_unknown_members()
+    public async Task Input38_old_epochs_and_unknown_members_are_refused()
     {
         await _client.CreateTopicAsync("row38");
         await _client.ProduceAsync("row38", 0, "a");

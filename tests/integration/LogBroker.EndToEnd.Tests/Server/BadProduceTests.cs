@@ -59,7 +59,7 @@ public sealed class BadProduceTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Input18_a_wrong_checksum()
+    public async Task Input18_a_wrong_checksum_is_refused()
     {
         string topic = await TopicAsync();
         byte[] batch = TestClient.Batch("a").ToByteArray();

@@ -158,7 +158,7 @@ public sealed class ExhaustionTests
     }
 
     [HeavyFact]
-    public async Task Fault31_a_storm_of_large_batches_under_a_memory_cap()
+    public async Task Fault31_the_broker_survives_many_large_batches_under_a_memory_limit()
     {
         await using var server = await ServerProcess.StartAsync(
             arguments: ["--limits:maxbytesinflighttotal", "32MiB", "--limits:maxbytesinflight", "4MiB"],
@@ -215,7 +215,7 @@ public sealed class ExhaustionTests
     }
 
     [Fact]
-    public async Task Fault28_idle_and_slow_connections_do_not_shut_others_out()
+    public async Task Fault28_idle_and_slow_connections_do_not_block_other_clients()
     {
         await using var server = await ServerProcess.StartAsync(
             arguments: ["--limits:maxconnections", "64", "--limits:handshaketimeout", "3s"]);

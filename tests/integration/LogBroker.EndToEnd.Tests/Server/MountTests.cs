@@ -10,7 +10,7 @@ public sealed class MountTests
     private static readonly TimeSpan ResumeTime = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public async Task Fault11_a_full_disk_refuses_producers_and_nothing_else_and_resumes_by_itself()
+    public async Task Fault11_a_full_disk_refuses_only_producers_and_writes_resume_without_a_restart()
     {
         using var directory = new TestDirectory();
         await using var mount = await MountAsync(directory.File("m"), "-t", "tmpfs", "-o", "size=48m", "tmpfs");
@@ -52,7 +52,7 @@ public sealed class MountTests
     }
 
     [Fact]
-    public async Task Fault10_a_disk_that_loses_what_it_took_ends_the_process()
+    public async Task Fault10_a_disk_that_fails_accepted_writes_ends_the_process()
     {
         if (!File.Exists("/usr/sbin/mkfs.ext4"))
         {

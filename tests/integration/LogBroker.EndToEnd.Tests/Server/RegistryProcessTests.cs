@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>The schema registry in a real logbrokerd. Its API is tested in tests/integration/LogBroker.Testing.Tests/Registry.</summary>
+/// <summary>The schema registry in a real logbrokerd. Its API is tested in tests/features/LogBroker.Features.Tests/Registry.</summary>
 public sealed partial class RegistryProcessTests
 {
     private const string Parsers = @"(LogBroker\.Schemas|/Avro|protobuf-net[.\w]*)\.dll";
@@ -81,7 +81,7 @@ public sealed partial class RegistryProcessTests
                 ["no_proxy"] = "127.0.0.1",
                 ["PATH"] = $"{Path.GetDirectoryName(Cli.CliBroker.ProgramPath)}:{Environment.GetEnvironmentVariable("PATH")}",
                 ["LOGBROKER_SERVERS"] = server.GrpcAddress,
-                ["LOGBROKER_TIMEOUT"] = Cli.CliRun.Timeout,
+                ["LOGBROKER_TIMEOUT"] = CliRun.Timeout,
             });
             Assert.Contains(step.Groups[2].Value, typed.Output, StringComparison.Ordinal);
         }

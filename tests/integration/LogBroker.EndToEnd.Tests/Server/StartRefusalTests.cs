@@ -40,7 +40,7 @@ public sealed class StartRefusalTests
     }
 
     [Fact]
-    public async Task Input50_a_foreign_directory_is_left_as_it_is()
+    public async Task Input50_a_foreign_directory_is_refused_and_left_unchanged()
     {
         using var directory = new TestDirectory();
         File.WriteAllText(directory.File("letters.txt"), "mine");
@@ -52,7 +52,7 @@ public sealed class StartRefusalTests
     }
 
     [Fact]
-    public async Task Input51_a_newer_version_and_another_node()
+    public async Task Input51_a_directory_of_a_newer_version_or_another_node_is_refused()
     {
         using var directory = new TestDirectory();
         string data = directory.File("data");
@@ -76,7 +76,7 @@ public sealed class StartRefusalTests
     }
 
     [Fact]
-    public async Task Fault38_a_second_process_on_one_directory()
+    public async Task Fault38_a_second_process_on_one_directory_is_refused()
     {
         await using var first = await ServerProcess.StartAsync();
         string line = OneLine(await RunAsync(first.DataDirectory), 78);
@@ -88,7 +88,7 @@ public sealed class StartRefusalTests
     }
 
     [Fact]
-    public async Task Fault38_the_copied_directory_of_another_node()
+    public async Task Fault38_the_copied_directory_of_another_node_is_refused()
     {
         using var directory = new TestDirectory();
         string original = directory.File("first");

@@ -31,9 +31,9 @@ public sealed class TableCommandTests(Cli.CliBroker broker)
         Assert.False((await stock.GetAsync("fruit/08")).HasValue);
         Assert.Equal(49, await stock.ScanAsync("fruit/").CountAsync());
 
-        Cli.CliRun got = (await broker.Run("table", "get", "stock", "fruit/07", "--linearizable")).MustSucceed();
+        CliRun got = (await broker.Run("table", "get", "stock", "fruit/07", "--linearizable")).MustSucceed();
         Assert.StartsWith($"fruit/07\tseven\t{newest.Partition}\t{newest.Offset}\t", got.Output);
-        Cli.CliRun missing = await broker.Run("table", "get", "stock", "fruit/08", "-l");
+        CliRun missing = await broker.Run("table", "get", "stock", "fruit/08", "-l");
         Assert.Equal(3, missing.ExitCode);
         Assert.Empty(missing.Output);
         using JsonDocument all = JsonDocument.Parse(
@@ -46,7 +46,7 @@ public sealed class TableCommandTests(Cli.CliBroker broker)
     public async Task A_topic_that_is_not_compacted_is_no_table()
     {
         string topic = await broker.NewTopic();
-        Cli.CliRun refused = await broker.Run("table", "get", topic, "k");
+        CliRun refused = await broker.Run("table", "get", topic, "k");
         Assert.Equal(4, refused.ExitCode);
         Assert.Contains("cleanup.policy", refused.Error);
     }

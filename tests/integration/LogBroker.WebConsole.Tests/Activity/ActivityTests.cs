@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using LogBroker.Client;
-using LogBroker.EndToEnd.Tests;
 using LogBroker.Protocol;
 using static Microsoft.Playwright.Assertions;
 

@@ -1,5 +1,4 @@
 using LogBroker.Client;
-using LogBroker.EndToEnd.Tests;
 
 namespace LogBroker.WebConsole.Tests;
 

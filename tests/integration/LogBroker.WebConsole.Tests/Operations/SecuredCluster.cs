@@ -1,6 +1,5 @@
 using System.Text.Json;
 using LogBroker.Client;
-using LogBroker.EndToEnd.Tests;
 using LogBroker.Protocol;
 using LogBroker.Testing;
 using static Microsoft.Playwright.Assertions;

@@ -20,7 +20,7 @@ public sealed class AgeingTests(ITestOutputHelper output)
     /// <summary>These do grow: an election leaves a marker until the log start passes it, which in a compacted log is never.</summary>
     private static readonly string[] EpochMarkers = ["EpochMarkers", "EpochTable._markers", "LogEpochs._markers"];
 
-    [Fact]
+    [HeavyFact]
     public void AClusterIsNoLargerAfterTwelveRoundsThanAfterTwo() => Age(tenantsPerRound: TenantsAtOnce);
 
     [HeavyFact]

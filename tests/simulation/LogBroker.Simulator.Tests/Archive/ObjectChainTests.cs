@@ -9,7 +9,7 @@ public sealed class ObjectChainTests
 {
     private const string Prefix = "cluster/topic/log-1/0/";
 
-    [Fact]
+    [HeavyFact]
     public void A23_AMillionObjectsTakeFourThousandEntriesAndAnUploadCopiesNoneOfThem()
     {
         const int Objects = 1_000_000;

@@ -193,7 +193,7 @@ public sealed class RestoreTests
     }
 
     /// <summary>A simulated metadata batch has 64 KiB. A real one overflows at about 8,000 partitions with five replicas.</summary>
-    [Fact]
+    [HeavyFact]
     public void A19_ATopicWhoseOffsetsAndPlacementsExceedOneMetadataBatchIsRestored()
     {
         const int Partitions = 2_200;

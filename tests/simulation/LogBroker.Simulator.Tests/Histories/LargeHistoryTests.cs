@@ -8,7 +8,7 @@ public sealed class LargeHistoryTests
     private const int PartitionsCount = 4;
     private const int PollRecordsCount = 500;
 
-    [Fact]
+    [HeavyFact]
     public void A_large_history_is_checked_whole_and_one_loss_in_it_is_found()
     {
         int recordsCount = int.Parse(Environment.GetEnvironmentVariable("LOGBROKER_CHECKER_RECORDS") ?? "100000");

@@ -35,7 +35,7 @@ public sealed class OrderTests
     }
 
     [Fact]
-    public void An_ack_at_or_below_what_was_acknowledged_before_the_send_is_stale() =>
+    public void An_offset_at_or_below_one_acknowledged_before_the_send_is_reported() =>
         new Scenario().Wrote(1, 1, 5).Wrote(2, 2, 3).Shows(Anomaly.StaleAck, Anomaly.RealtimeCycle);
 
     [Fact]
@@ -51,7 +51,7 @@ public sealed class OrderTests
         new Scenario().Sends(1, 1).Sends(2, 2).Acked(1, 1, 5).Acked(2, 2, 5).Shows(Anomaly.AckedTwice, Anomaly.InconsistentOffsets);
 
     [Fact]
-    public void A_send_without_outcome_in_front_of_what_was_acknowledged_before_it_is_a_cycle() =>
+    public void A_send_with_unknown_outcome_stored_before_an_earlier_acknowledged_record_is_reported() =>
         new Scenario().Wrote(1, 2, 1).Sends(2, 1).Unknown(2, 1)
             .PolledRecords(9, OpType.Ok, new PlacedRecord(0, 0, Scenario.Value(1, 2)), new PlacedRecord(0, 1, Scenario.Value(2)))
             .Shows(Anomaly.RealtimeCycle);
@@ -99,14 +99,14 @@ public sealed class OrderTests
     }
 
     [Fact]
-    public void A_watermark_that_falls_for_one_client_is_found()
+    public void A_high_watermark_that_decreases_for_one_client_is_reported()
     {
         new Scenario().Told(9, 5).Told(9, 4).Shows(Anomaly.WatermarkRegressed);
         new Scenario().Told(9, 5).Told(8, 4).Told(9, 5).Shows();
     }
 
     [Fact]
-    public void A_record_at_the_watermark_or_behind_it_is_found()
+    public void A_record_read_at_or_after_the_high_watermark_is_reported()
     {
         new Scenario().Sends(1, 1).Told(9, 0).Polled(9, (0, 1)).Shows(Anomaly.ReadBeyondWatermark);
         new Scenario().Sends(1, 1).Told(9, 1).Polled(9, (0, 1)).Shows();

@@ -19,9 +19,9 @@ public sealed class TwoImplementationsTests
     }
 
     [Theory]
-    [InlineData(0.02)]
+    [HeavyData(0.02)]
     [InlineData(0.1)]
-    [InlineData(0.4)]
+    [HeavyData(0.4)]
     public void Both_find_the_same_kinds(double lies)
     {
         var found = new HashSet<Anomaly>();

@@ -8,7 +8,7 @@ namespace LogBroker.Simulator.Tests;
 
 /// <summary>
 /// Queues with a filter, through changes of leader and of filter. A filter here is a number, which matches the values that it divides; a
-/// record's value is its offset. The server's own filters are tested in LogBroker.Testing.Tests.
+/// record's value is its offset. The server's own filters are tested in LogBroker.Features.Tests.
 /// </summary>
 public sealed class QueueFilterTests
 {

@@ -13,7 +13,7 @@ public sealed class AbortedIndexTests : IDisposable
 
     public void Dispose() => _state.Dispose();
 
-    [Theory]
+    [HeavyTheory]
     [InlineData(0)]
     [InlineData(255)]
     [InlineData(256)]

@@ -98,6 +98,7 @@ public sealed class CoordinatorStoreTests
     [InlineData(LossMode.LoseUnsynced)]
     [InlineData(LossMode.Torn)]
     [InlineData(LossMode.Reordered)]
+    [Trait(TestTraits.Category, TestTraits.CrashPoints)]
     public Task NoCrashLosesWhatWasAnswered(LossMode mode) =>
         CrashableLife.CrashEverywhere(() => new Life(), mode, operationsMin: 50, operationsMax: 2_000);
 

@@ -30,7 +30,7 @@ public sealed class ThreeNodesGroupTests
     }
 
     [Fact]
-    public async Task FailoverKeepsEveryAnsweredCommitAndTheMembersPlaces()
+    public async Task FailoverKeepsEveryAcknowledgedCommitAndTheAssignments()
     {
         await using ThreeNodes cluster = await Start();
         int first = await cluster.WaitForLeader(Place);
@@ -72,7 +72,7 @@ public sealed class ThreeNodesGroupTests
     }
 
     [Fact]
-    public async Task CommitWithoutAMajorityIsNotAnswered()
+    public async Task CommitWithoutAMajorityIsNotAcknowledged()
     {
         await using ThreeNodes cluster = await Start();
         int at = await cluster.WaitForLeader(Place);
@@ -87,7 +87,7 @@ public sealed class ThreeNodesGroupTests
     }
 
     [Fact]
-    public async Task HandedOverCoordinatorSendsItsMembersOn()
+    public async Task ACoordinatorThatTransfersLeadershipRedirectsItsMembers()
     {
         await using ThreeNodes cluster = await Start();
         int first = await cluster.WaitForLeader(Place);

@@ -51,7 +51,7 @@ public sealed class GroupCommitTests
     }
 
     [Fact]
-    public void AZombieCommitsNothing()
+    public void AFencedMemberCannotCommit()
     {
         _script.Join("a");
         _script.Pass(45_000);

@@ -58,7 +58,7 @@ public sealed class GroupInstanceTests
     }
 
     [Fact]
-    public void AZombieCommitsNothing()
+    public void AFencedMemberCannotCommit()
     {
         var script = new GroupScript(Orders);
         script.Join("a1", j => j with { InstanceId = "a" });

@@ -9,9 +9,10 @@ public sealed class GroupWalkTests
     [Theory]
     [InlineData(1, 40)]
     [InlineData(10_000, 40)]
+    [Trait(TestTraits.Category, TestTraits.Sampled)]
     public void TheInvariantsHoldAtEveryStep(int firstSeed, int few)
     {
-        int seeds = TestEffort.Seeds(few);
+        int seeds = TestEffort.Sample(few);
         int commits = 0, refusals = 0, failovers = 0, fences = 0, moves = 0, replacements = 0;
         for (int seed = firstSeed; seed < firstSeed + seeds; seed++)
         {

@@ -13,6 +13,7 @@ public sealed class MirrorCrashTests
     [InlineData(LossMode.LoseUnsynced)]
     [InlineData(LossMode.Torn)]
     [InlineData(LossMode.Reordered)]
+    [Trait(TestTraits.Category, TestTraits.CrashPoints)]
     public Task TheCopyContinuesWhereverItWasInterrupted(LossMode mode) =>
         CrashableLife.CrashEverywhere(() => new MirrorLife(), mode, operationsMin: 100, operationsMax: 1_000);
 

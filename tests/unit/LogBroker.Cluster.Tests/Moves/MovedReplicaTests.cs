@@ -17,26 +17,24 @@ public sealed class MovedReplicaTests
     [InlineData(LossMode.LoseUnsynced)]
     [InlineData(LossMode.Torn)]
     [InlineData(LossMode.Reordered)]
-    public void ACrashAtAnyIoLeavesNoVoteWithoutTheRecordsAndNoFilesWithoutAWish(LossMode mode)
+    [Trait(TestTraits.Category, TestTraits.CrashPoints)]
+    public void ACrashAtAnyIoLeavesNoVoterWithoutItsRecordsAndNoUnassignedReplica(LossMode mode)
     {
-        long operations;
+        SimCrashPoints points;
         using (ScriptedHost whole = Prepared())
         {
-            long before = whole.Machine.Operations;
-            Live(whole);
-            operations = whole.Machine.Operations - before;
+            points = SimCrashPoints.Of(whole.Machine, () => Live(whole));
         }
 
-        Assert.InRange(operations, 30, 300);
-        int stride = TestEffort.Stride(4);
-        for (int at = 1 + ((int)mode % stride); at <= operations; at += stride)
+        Assert.InRange(points.Count, 30, 300);
+        foreach (int at in points.Sample(TestEffort.Stride(4), mode))
         {
             using ScriptedHost host = Prepared();
-            host.Machine.CrashAt = host.Machine.Operations + at;
+            host.Machine.CrashAt = at;
             Assert.Throws<SimulatedCrashException>(() => Live(host));
             host.Kill(mode, seed: at);
             Exception? failure = Record.Exception(() => Recover(host));
-            Assert.True(failure is null, $"{mode}, crash at operation {at} of {operations}: {failure}");
+            Assert.True(failure is null, $"{mode}, crash at operation {at}: {failure}");
         }
     }
 
@@ -114,7 +112,7 @@ public sealed class MovedReplicaTests
     }
 
     [Fact]
-    public void AListSaysWhyAMoveWaitsAndHowItEnded()
+    public void TheListOfMovesReportsWhyAMoveWaitsAndHowItEnded()
     {
         using ScriptedHost host = Prepared();
         PartitionMove Listed() => Assert.Single(host.Ask(() => host.Broker.Moves.List(CancellationToken.None)).Moves);
@@ -135,7 +133,7 @@ public sealed class MovedReplicaTests
     }
 
     [Fact]
-    public void ARequestThatChangesNothingKeepsTheWayBackToOlderVersions()
+    public void ARequestThatChangesNothingStillAllowsADowngrade()
     {
         using var host = new ScriptedHost();
         host.Start();

@@ -12,7 +12,7 @@ public sealed class RenewalTests
     private static readonly TopicPartition Place = new(OffsetsTopic.Name, CoordinatorKeys.PartitionOf(Group, 3));
 
     [Fact]
-    public async Task ProducersReadersAndMembersNoticeNothingWhileVotersGoAndCome()
+    public async Task ProducersReadersAndMembersContinueWhileVotersAreReplaced()
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create(Data.Topic, 1);

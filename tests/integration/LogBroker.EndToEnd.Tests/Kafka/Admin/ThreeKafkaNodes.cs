@@ -1,4 +1,3 @@
-using LogBroker.EndToEnd.Tests.Cli;
 using LogBroker.Kafka;
 using LogBroker.KafkaWire;
 using LogBroker.Testing;

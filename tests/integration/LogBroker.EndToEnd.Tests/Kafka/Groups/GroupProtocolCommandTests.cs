@@ -1,5 +1,4 @@
 using System.Text.Json;
-using LogBroker.EndToEnd.Tests.Cli;
 
 namespace LogBroker.EndToEnd.Tests;
 

@@ -1,0 +1,101 @@
+using System.Collections;
+using System.Net.Sockets;
+using System.Text;
+using Grpc.HealthCheck;
+using LogBroker.Metadata;
+using LogBroker.Server;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Process;
+using LogBroker.Server.Stopping;
+
+namespace LogBroker.Features.Tests.Daemon;
+
+/// <summary>What systemd hears of a start, and what its unit tells the broker.</summary>
+public sealed class SystemdTests
+{
+    private const string DataDirectory = "Storage:DataDirectory";
+
+    /// <summary>One large partition took longer than the time-out of the unit, and nothing was said until it was open.</summary>
+    [Fact]
+    public async Task A_long_start_asks_for_time_at_once_and_until_it_is_over()
+    {
+        string path = Path.Combine(Directory.CreateTempSubdirectory("logbroker-notify-").FullName, "socket");
+        using var socket = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
+        socket.Bind(new UnixDomainSocketEndPoint(path));
+        Environment.SetEnvironmentVariable(SystemdNotify.SocketVariable, path);
+        try
+        {
+            var health = new NodeHealth(new HealthServiceImpl());
+            using var progress = new StartProgress(health, TimeSpan.FromMilliseconds(5));
+            Assert.Equal("EXTEND_TIMEOUT_USEC=60000000\nSTATUS=starting", await ReceiveAsync(socket));
+            progress.Report(new RecoveryProgress(1, 4, 0) { PartsRead = 0.75 });
+            const string Asked = "EXTEND_TIMEOUT_USEC=60000000\nSTATUS=recovering, 43 %";
+            for (int asked = 0; asked < 3;)
+            {
+                asked += (await ReceiveAsync(socket)).StartsWith(Asked, StringComparison.Ordinal) ? 1 : 0;
+            }
+
+            Assert.Contains("43%", health.Startup().Text, StringComparison.Ordinal);
+            progress.Ready("serving");
+            string last = "";
+            while (socket.Available > 0)
+            {
+                last = await ReceiveAsync(socket);
+            }
+
+            Assert.Equal("READY=1\nSTATUS=serving", last);
+        }
+        finally
+        {
+            Environment.SetEnvironmentVariable(SystemdNotify.SocketVariable, null);
+            Directory.Delete(Path.GetDirectoryName(path)!, recursive: true);
+        }
+    }
+
+    [Theory]
+    [InlineData("LOGBROKER__Storage__DataDirectory")]
+    [InlineData("LOGBROKER__STORAGE__DATADIRECTORY")]
+    [InlineData("logbroker__storage__datadirectory")]
+    [InlineData("LOGBROKER__storage__dataDirectory")]
+    public void The_environment_file_wins_over_the_unit(string variable)
+    {
+        string[] unit = File.ReadAllLines(Path.Combine(RepositoryRoot.Path, "packaging/systemd/logbrokerd.service"));
+        Assert.Contains("ExecStart=/opt/logbroker/logbrokerd", unit);
+        Dictionary<string, string> environment = unit.Where(line => line.StartsWith("Environment=", StringComparison.Ordinal))
+            .Select(line => line.Split('=', 3))
+            .ToDictionary(parts => parts[1], parts => parts[2]);
+        Assert.Equal("%S/logbroker", Load(environment)[ConfigTable.DataDirectory].Text);
+        environment[variable] = "/srv/log";
+        Assert.Equal("/srv/log", Load(environment)[ConfigTable.DataDirectory].Text);
+    }
+
+    [Fact]
+    public void What_has_no_effect_is_known_with_its_place()
+    {
+        var environment = new Dictionary<string, string>
+        {
+            ["LOGBROKER__Storage__DataDirectory"] = "/srv/log",
+            ["LOGBROKER__Node__Rack"] = "a",
+        };
+        EffectiveConfig config = Load(environment, (DataDirectory, "/var/lib/logbroker"), ("Node:Rack", "a"));
+        ConfigValue beaten = Assert.Single(config.Overridden);
+        Assert.Equal("/srv/log", beaten.Text);
+        Assert.Equal("environment variable LOGBROKER__Storage__DataDirectory", beaten.Source);
+        Assert.Equal("/var/lib/logbroker", config[beaten.Key].Text);
+    }
+
+    private static EffectiveConfig Load(Dictionary<string, string> environment, params (string Key, string Value)[] flags)
+    {
+        IEnumerable<RawConfigValue> written = flags.Select(f => new RawConfigValue(f.Key, f.Value, ConfigOrigin.Flag, "flag " + f.Key));
+        EffectiveConfig? config = ConfigLoader.Load(null, new Hashtable(environment), written, out IReadOnlyList<ConfigError> faults);
+        Assert.Empty(faults);
+        return config!;
+    }
+
+    private static async Task<string> ReceiveAsync(Socket socket)
+    {
+        byte[] buffer = new byte[4096];
+        int bytes = await socket.ReceiveAsync(buffer, ServerTests.Cancellation).AsTask().WaitAsync(TimeSpan.FromSeconds(30));
+        return Encoding.UTF8.GetString(buffer, 0, bytes);
+    }
+}

@@ -1,0 +1,48 @@
+using System.Net;
+using System.Net.Sockets;
+
+namespace LogBroker.Features.Tests;
+
+/// <summary>Nodes found their ports taken: whoever else started meanwhile, or dialed while one was away, could be given them.</summary>
+public sealed class HeldPortsTests
+{
+    [Fact]
+    public async Task AServerMayListenOnAHeldPortAgainAndAgain()
+    {
+        using var ports = new HeldPorts(1);
+        for (int i = 0; i < 3; i++)
+        {
+            using (var refused = new TcpClient())
+            {
+                var error = await Assert.ThrowsAsync<SocketException>(() => refused.ConnectAsync(IPAddress.Loopback, ports.Numbers[0]));
+                Assert.Equal(SocketError.ConnectionRefused, error.SocketErrorCode);
+            }
+
+            using var server = new TcpListener(IPAddress.Loopback, ports.Numbers[0]);
+            server.Start();
+            using var near = new TcpClient();
+            await near.ConnectAsync(IPAddress.Loopback, ports.Numbers[0]);
+            using TcpClient far = await server.AcceptTcpClientAsync();
+        }
+    }
+
+    [Fact]
+    public async Task NobodyElseIsGivenAHeldPort()
+    {
+        using var ports = new HeldPorts(500);
+        var held = ports.Numbers.ToHashSet();
+        Assert.Equal(500, held.Count);
+        using var server = new TcpListener(IPAddress.Loopback, 0);
+        server.Start();
+        for (int i = 0; i < 1_000; i++)
+        {
+            using var any = new TcpListener(IPAddress.Loopback, 0);
+            any.Start();
+            Assert.DoesNotContain(((IPEndPoint)any.LocalEndpoint).Port, held);
+            using var near = new TcpClient();
+            await near.ConnectAsync((IPEndPoint)server.LocalEndpoint);
+            Assert.DoesNotContain(((IPEndPoint)near.Client.LocalEndPoint!).Port, held);
+            using TcpClient far = await server.AcceptTcpClientAsync();
+        }
+    }
+}

@@ -1,0 +1,23 @@
+using LogBroker.Client;
+
+namespace LogBroker.Features.Tests;
+
+/// <summary>A topic that is only validated is told as it would be.</summary>
+public sealed class PlannedTopicTests
+{
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task It_has_the_partitions_that_would_be_and_does_not_exist(int nodes)
+    {
+        await using LogBrokerTestServer broker = await ServerTests.StartAsync(new LogBrokerTestServerOptions { Nodes = nodes });
+        await using LogBrokerClient client = broker.CreateClient();
+        TopicDescription planned = await client.Topics.CreateAsync(
+            "t", t => t.Partitions = 6, validateOnly: true, cancellationToken: ServerTests.Cancellation);
+        Assert.Equal(Enumerable.Range(0, 6), planned.Partitions.Select(p => p.Partition));
+        Assert.Equal(Enumerable.Range(1, nodes), planned.Partitions.Select(p => p.LeaderNodeId).Distinct().Order());
+        Assert.Equal(
+            Protocol.ErrorCode.UnknownTopicOrPartition,
+            (await Assert.ThrowsAsync<LogBrokerException>(() => client.Topics.GetAsync("t", ServerTests.Cancellation))).Reason);
+    }
+}

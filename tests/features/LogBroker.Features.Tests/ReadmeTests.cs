@@ -1,0 +1,21 @@
+namespace LogBroker.Features.Tests;
+
+/// <summary>The tests that the README of the package shows are some of these tests.</summary>
+public sealed class ReadmeTests
+{
+    [Theory]
+    [InlineData("OrderTests")]
+    [InlineData("TakeoverTests")]
+    public void The_test_of_the_readme_is_the_test_that_runs(string test)
+    {
+        string[] readme = File.ReadAllLines(Path.Combine(RepositoryRoot.Path, "client", "LogBroker.Testing", "README.md"));
+        string[] code = File.ReadAllLines(
+            Path.Combine(RepositoryRoot.Path, "tests", "features", "LogBroker.Features.Tests", $"{test}.cs"));
+        string[] shown = Between([.. readme.SkipWhile(l => !l.Contains($"`{test}`", StringComparison.Ordinal))], "```csharp", "```");
+        Assert.NotEmpty(shown);
+        Assert.Equal(Between(code, "// snippet", "// end"), shown);
+    }
+
+    private static string[] Between(string[] lines, string begin, string end) =>
+        [.. lines.SkipWhile(l => l.Trim() != begin).Skip(1).TakeWhile(l => l.Trim() != end)];
+}

@@ -1,0 +1,97 @@
+using System.Reflection;
+using Grpc.HealthCheck;
+using LogBroker.Cli;
+using LogBroker.Client;
+using LogBroker.Client.Extensions;
+using LogBroker.Protocol;
+using LogBroker.Rpc;
+using LogBroker.Server;
+using LogBroker.Server.Configuration;
+using LogBroker.Server.Http;
+using LogBroker.Server.Metrics;
+using LogBroker.Server.Security;
+using LogBroker.Server.Settings;
+using LogBroker.Server.Stopping;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace LogBroker.Features.Tests.Released;
+
+/// <summary>What programs, scripts and dashboards hold on to stays as it was released; see <see cref="ReleasedList"/>.</summary>
+public sealed class ReleasedSurfaceTests
+{
+    private static readonly Dictionary<string, Assembly> Packages = new()
+    {
+        ["LogBroker.Client"] = typeof(LogBrokerClient).Assembly,
+        ["LogBroker.Client.ConfluentSerdes"] = Assembly.Load("LogBroker.Client.ConfluentSerdes"),
+        ["LogBroker.Client.Extensions"] = typeof(LogBrokerHealth).Assembly,
+        ["LogBroker.Protocol"] = typeof(Offset).Assembly,
+        ["LogBroker.Rpc"] = typeof(RpcException).Assembly,
+        ["LogBroker.Testing"] = typeof(LogBrokerTestServer).Assembly,
+    };
+
+    public static TheoryData<string> PackageNames => [.. Packages.Keys];
+
+    [Fact]
+    public void What_is_gone_is_named()
+    {
+        var failure = Assert.ThrowsAny<Xunit.Sdk.XunitException>(() => ReleasedList.IsKept("pages", ["GET /"]));
+        Assert.Contains("GET /healthz/ready: text/plain", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [MemberData(nameof(PackageNames))]
+    public void Public_api_of_each_package(string package) => ReleasedList.IsKept(package, PublicApi.Of(Packages[package]));
+
+    [Fact]
+    public void Messages_and_services_of_the_wire() => ReleasedList.IsKept("protos", ProtoFiles.Of(typeof(Offset).Assembly));
+
+    [Fact]
+    public void Commands_and_options() => ReleasedList.IsKept(
+        "commands", CommandLines.Of("logbroker", new CommandTree().Root).Concat(CommandLines.Of("logbrokerd", CommandLine.Tree())));
+
+    [Fact]
+    public void Configuration_keys_and_their_defaults() => ReleasedList.IsKept("configuration", ConfigurationKeys.All());
+
+    [Fact]
+    public async Task Metrics_and_their_labels() =>
+        ReleasedList.IsKept("metrics", await MetricNames.AfterWorkAsync(ServerTests.Cancellation));
+
+    [Fact]
+    public void Routes_of_the_schema_registry()
+    {
+        Type table = Assembly.Load("LogBroker.Registry").GetType("LogBroker.Registry.RestRoutes", throwOnError: true)!;
+        var routes = (object[])table.GetField("All", BindingFlags.NonPublic | BindingFlags.Static)!.GetValue(null)!;
+        ReleasedList.IsKept(
+            "registry", routes.Select(route => $"{Of(route, "Method")} /{string.Join('/', (string[])Of(route, "Segments"))}"));
+
+        static object Of(object route, string property) => route.GetType().GetProperty(property)!.GetValue(route)!;
+    }
+
+    [Fact]
+    public void Routes_of_the_records_over_http() => ReleasedList.IsKept(
+        "http-records",
+        WebConsole.HttpApiApplication.Routes.SelectMany(
+            route => route.Parameters.Select(name => $"{route.Method} {route.Path}?{name}").Prepend($"{route.Method} {route.Path}")));
+
+    [Fact]
+    public async Task Pages_of_the_http_port()
+    {
+        var flags = new[] { new RawConfigValue("Listen:Http", "127.0.0.1:0", Server.Configuration.ConfigOrigin.Flag, "the test") };
+        EffectiveConfig config = ConfigLoader.Load(null, new Dictionary<string, string>(), flags, out _)!;
+        using var gate = new Authenticator(new SecurityOptions(), TimeProvider.System, NullLoggerFactory.Instance);
+        await using var http = new HttpServer(BrokerOptions.From(config, null, out _)!, gate, NullLoggerFactory.Instance);
+        using var collector = new MetricsCollector();
+        ServerNode.AddPages(http, new NodeHealth(new HealthServiceImpl()), new MetricsPages(collector));
+        await http.StartAsync();
+        using var client = new HttpClient { BaseAddress = new Uri($"http://{http.BoundEndPoints[0]}") };
+        string index = await client.GetStringAsync("/", ServerTests.Cancellation);
+        var pages = new List<string>();
+        foreach (string path in index.Split('\n').Where(line => line.StartsWith('/')).Append("/"))
+        {
+            using HttpResponseMessage response = await client.GetAsync(path, ServerTests.Cancellation);
+            pages.Add($"GET {path}: {response.Content.Headers.ContentType}");
+        }
+
+        ReleasedList.IsKept("pages", pages);
+    }
+}

@@ -1,0 +1,27 @@
+using LogBroker.Client;
+
+namespace LogBroker.Features.Tests;
+
+public sealed class SmallSegmentTests
+{
+    private const int Records = 2_000;
+
+    /// <summary>
+    /// Segments of 64 KiB hold smaller batches than max.message.bytes says. Producers were told the latter, and what had gathered during a
+    /// pause was refused as one batch that is too large, though each record was small.
+    /// </summary>
+    [Fact]
+    public async Task WhatGathersDuringAPauseIsSentInBatchesThatFitIntoASegment()
+    {
+        await using LogBrokerTestServer broker = await LogBrokerTestServer.StartAsync();
+        await using LogBrokerClient client = broker.CreateClient();
+        await client.Topics.EnsureAsync("small", topic => (topic.Partitions, topic.Config["segment.bytes"]) = (1, "65536"));
+        await using Producer producer = client.CreateProducer();
+        broker.Nodes[0].PauseDisk();
+        Task<ProduceReceipt>[] sent =
+            [.. Enumerable.Range(0, Records).Select(_ => producer.ProduceAsync("small", new ProducerRecord(null, new byte[400])).AsTask())];
+        broker.Nodes[0].ResumeDisk();
+        ProduceReceipt[] receipts = await Task.WhenAll(sent);
+        Assert.Equal(Enumerable.Range(0, Records).Select(i => (long)i), receipts.Select(r => r.Offset));
+    }
+}
