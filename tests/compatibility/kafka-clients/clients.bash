@@ -26,7 +26,7 @@ install_clients() {
   if [ -n "${KAFKA_HOME:-}" ]; then
     clients+=(java)
   else
-    echo "without Kafka's own clients: KAFKA_HOME names no distribution"
+    echo "SKIP Kafka's own clients: KAFKA_HOME names no distribution"
   fi
 }
 

@@ -124,7 +124,7 @@ count_words_through_a_kill() {
     franz_go=$!
     children+=("$franz_go")
   else
-    echo "without franz-go: KGO_BENCH names no kgo-bench"
+    echo "SKIP franz-go: KGO_BENCH names no kgo-bench"
   fi
 
   wait_for "a sixth of the lines is written" has_written lines 1000

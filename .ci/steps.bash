@@ -1,0 +1,181 @@
+# Sourced by run: the steps. Each is a function step_NAME that runs in a subshell.
+# shellcheck shell=bash
+: "${root:?}" "${results:?}"
+# shellcheck source=.ci/checks.bash
+source .ci/checks.bash
+# shellcheck source=tests/support/minio.bash
+source tests/support/minio.bash
+
+use_dummy_aws_account
+export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 MSBUILDDISABLENODEREUSE=1 NO_BUILD=1
+# Compilers and test hosts live too briefly to gain from instrumented code.
+export DOTNET_TieredPGO=0
+# Brokers on a rather full disk are healthy too.
+export LOGBROKER__Storage__DiskLowWatermark=1%
+unset LOGBROKER_TEST_EFFORT
+
+steps=()
+declare -A tier summary
+# add NAME always|full SUMMARY
+add() {
+  steps+=("$1")
+  tier[$1]=$2
+  summary[$1]=$3
+}
+
+list_steps() {
+  local name
+  for name in "${steps[@]}"; do
+    printf '%-20s %-7s %s\n' "$name" "${tier[$name]}" "${summary[$name]}"
+  done
+}
+
+# The first three run alone. The others start in this order: long ones first, and those that compute beside those that wait.
+add tools always "installs the programs that tests need, and the history of a shallow clone"
+add build always "the whole solution, with analyzers; warnings are errors"
+add tests always "the README's test command"
+add process-tests always "the server, the command line and the benchmark tool as real processes"
+add injected-bugs always "the simulator and Raft's tests find bugs that were put into a copy of the broker"
+add guarantee-tests always "the heavy process tests that guarantees.md names"
+add heavy-tests always "the heavy tests of the first tier's projects: more seeds, larger scenarios"
+add kafka-clients always "Kafka's clients on three nodes through kill -9"
+add upgrade always "a rolling upgrade from the latest release, and back"
+add security always "a secured cluster in three network namespaces"
+add lint always "layers, names, documents and line lengths; ShellCheck, ESLint and tsc"
+add membership always "a chaos run in which nodes come and go, and partitions move"
+add real-input always "Debian's package index through kill -9, on one node and on three"
+add smoke always "a broker without configuration, and the README's three nodes"
+add crash-points full "a crash at every I/O of the log, the journal, compaction and moves, and of their recovery"
+add seeds full "1,000 seeds of the simulator"
+add packages full "builds the packages, and uses them, the containers and the README as a user does"
+add heavy-process-tests full "the other heavy process tests"
+add console full "the web console in Chromium"
+add aot full "the SDK as a native program, and the trim analyzers on generated code"
+add aspire full "an Aspire AppHost"
+add older-upgrades full "rolling upgrades from the three older releases, and back"
+add chaos full "chaos runs: random faults, a mixed group, a sick node, queue workers, the archive in MinIO"
+add last-copy full "two of three disks are lost, and the last copy is served"
+add mirror full "a Kafka is moved through kill -9"
+add registry full "schema registry clients and enforced schemas through kill -9"
+add guides full "the guides to filters and HTTP, on three nodes through kill -9"
+add monitoring full "the dashboard and the alerts, by Prometheus' own tool"
+
+end_to_end=tests/integration/LogBroker.EndToEnd.Tests
+bench=tests/integration/LogBroker.Bench.Tests
+
+# All steps that install do it here, so that no two use apt at once.
+step_tools() {
+  local need missing=()
+  for need in strace:strace cc:gcc prlimit:util-linux ip:iproute2 mkfs.ext4:e2fsprogs pgrep:procps curl:curl kcat:kcat node:nodejs npm:npm \
+    systemd-analyze:systemd; do
+    PATH=$PATH:/usr/sbin command -v "${need%:*}" > /dev/null || missing+=("${need#*:}")
+  done
+  if [ "${#missing[@]}" -gt 0 ]; then
+    if [ "$(id -u)" -ne 0 ] || ! command -v apt-get > /dev/null; then
+      echo "FAIL: install the packages ${missing[*]}, or run this as root on Debian"
+      return 1
+    fi
+    within 300 apt-get -qq update || return
+    DEBIAN_FRONTEND=noninteractive within 600 apt-get -o DPkg::Lock::Timeout=300 -qq install -y --no-install-recommends \
+      "${missing[@]}" > /dev/null || return
+  fi
+  if [ "$(git rev-parse --is-shallow-repository)" = true ]; then
+    within 600 git fetch --quiet --unshallow || return
+  fi
+  install_minio
+}
+
+step_build() { within 2400 dotnet build LogBroker.sln -c Release; }
+
+step_tests() { install_minio && run_tests LogBroker.sln; }
+
+step_process_tests() { install_minio && all run_built_tests "$end_to_end" "$bench"; }
+
+# These projects compile the broker a second time, so the solution leaves them out.
+step_injected_bugs() { all build_and_run_tests tests/simulation/*.Injected.Tests; }
+
+build_and_run_tests() { within 900 dotnet build "$1" -c Release --no-dependencies -p:RunAnalyzers=true && run_built_tests "$1"; }
+
+step_guarantee_tests() { run_heavy_tests "$end_to_end" "$(guarantee_filter '~' '|')"; }
+
+step_heavy_tests() { run_heavy_tests LogBroker.sln; }
+
+step_kafka_clients() { run_script tests/compatibility/kafka-clients/run.sh; }
+
+step_upgrade() { run_script tests/compatibility/upgrade/latest.sh; }
+
+step_security() { run_script tests/integration/security/run.sh; }
+
+step_lint() {
+  local code=0
+  run_built_tests tests/lint/LogBroker.Lint.Tests || code=1
+  within 600 .ci/lint || code=1
+  return "$code"
+}
+
+step_membership() { run_chaos '--membership --seconds 30'; }
+
+step_real_input() { all real_input 1 3; }
+
+real_input() { run_script tests/integration/real-input/run.sh --nodes "$1"; }
+
+step_smoke() { all run_script tests/integration/smoke/{run,three-nodes}.sh; }
+
+# From this effort on, every stride is 1.
+step_crash_points() { test_seconds=10800 LOGBROKER_TEST_EFFORT=100 run_built_tests LogBroker.sln --filter Category=CrashPoints; }
+
+step_seeds() {
+  local simulator=tests/simulation/LogBroker.Simulator
+  within 7200 env -u DOTNET_TieredPGO "$simulator/bin/Release/net10.0/LogBroker.Simulator" --quiet --from "${seed:?}" --seeds 1000 && return
+  echo "FAIL: to repeat one of these seeds: dotnet run -c Release --project $simulator -- --seed N --trace"
+  return 1
+}
+
+# No cache holds this version. The effort adds the chart's longer scenarios.
+step_packages() {
+  export LOGBROKER_PACKAGES=$root/artifacts/test-packages LOGBROKER_TEST_EFFORT=3
+  rm -rf "$LOGBROKER_PACKAGES"
+  within 2400 packaging/build.sh --out "$LOGBROKER_PACKAGES" --version "999.0.0-test.$(date +%s)" --quick nuget \
+    "deb-$(dpkg --print-architecture)" && run_built_tests tests/integration/LogBroker.Packaging.Tests
+}
+
+step_heavy_process_tests() {
+  local code=0
+  run_heavy_tests "$end_to_end" "$(guarantee_filter '!~' '&')" || code=1
+  run_heavy_tests "$bench" || code=1
+  return "$code"
+}
+
+step_console() { run_script tests/integration/LogBroker.WebConsole.Tests/run.sh; }
+
+# Build output of its own, because other steps use the solution's. LogBroker.Kafka refers to LogBroker.Protocol.
+step_aot() {
+  within 900 dotnet build protos/LogBroker.Kafka -c Release --artifacts-path artifacts/trim-analysis -p:RunAnalyzers=true -p:AnalyzeTrimming=true \
+    && run_script tests/integration/aot-smoke/run.sh
+}
+
+step_aspire() { run_script tests/integration/aspire/run.sh; }
+
+step_older_upgrades() { all run_script tests/compatibility/upgrade/{format-4,format-2,run}.sh; }
+
+step_chaos() { all run_chaos '--seconds 60' '--storm --clients mixed --seconds 30' --sick-node --queues --archive; }
+
+# run_chaos 'OPTION...'
+run_chaos() {
+  local options
+  read -r -a options <<< "$1"
+  run_script tests/integration/chaos/run.sh "${options[@]}" --seed "${seed:?}"
+}
+
+step_last_copy() { run_script tests/integration/operations/last-copy.sh; }
+
+step_mirror() { run_script tests/compatibility/mirror/run.sh; }
+
+step_registry() { all run_script tests/compatibility/registry/{run,enforcement}.sh; }
+
+step_guides() { all run_script tests/integration/smoke/{filters,http}.sh; }
+
+step_monitoring() { run_script tests/integration/monitoring/run.sh; }
+
+# Follows a run of all steps of a tier.
+step_guarantees() { awk -f .ci/guarantees.awk -f .ci/missing.awk docs/reference/guarantees.md "$results/cases" "$results/scripts"; }
