@@ -28,6 +28,9 @@ all() {
   return "$code"
 }
 
+# count_cases CASES OUTCOME
+count_cases() { cut -f 4 "$1" | grep -cx "$2"; }
+
 # judge CASES: prints the verdicts of verdict.awk on these cases, and records the skips.
 judge() {
   awk -f .ci/guarantees.awk -f .ci/verdict.awk docs/reference/guarantees.md "$1" > "$1.verdicts" || return
@@ -46,7 +49,7 @@ run_tests() {
   grep -vE '^ +Skipped |\[SKIP\]$|^No test matches|^A total of |^Results File|^Test run for|^$' "$into/output"
   find "$into" -name '*.trx' -exec awk -f .ci/trx.awk {} + > "$into/cases"
   flock "$results/cases.lock" cat "$into/cases" >> "$results/cases"
-  count passed "$(cut -f 4 "$into/cases" | grep -c passed)"
+  count passed "$(count_cases "$into/cases" passed)"
   judge "$into/cases" || failed=1
 
   while IFS=$'\t' read -r program method; do
@@ -59,11 +62,11 @@ run_tests() {
     fi
   done < <(sed -n 's/^retry\t//p' "$into/cases.verdicts")
 
-  if ! cut -f 4 "$into/cases" | grep -q passed; then
+  if [ "$(count_cases "$into/cases" passed)" -eq 0 ]; then
     echo "FAIL: no test passed in: dotnet test $*"
     failed=1
   elif grep -qE 'Catastrophic failure|Cleanup Failure|[Tt]est [Rr]un (was )?[Aa]borted|^FAIL: stopped' "$into/output" \
-    || { [ "$code" -ne 0 ] && ! cut -f 4 "$into/cases" | grep -q failed; }; then
+    || { [ "$code" -ne 0 ] && [ "$(count_cases "$into/cases" failed)" -eq 0 ]; }; then
     echo "FAIL: a test host or a fixture failed, with exit code $code: dotnet test $*"
     failed=1
   fi

@@ -48,9 +48,10 @@ add smoke always "a broker without configuration, and the README's three nodes"
 add crash-points full "a crash at every I/O of the log, the journal, compaction and moves, and of their recovery"
 add seeds full "1,000 seeds of the simulator"
 add packages full "builds the packages, and uses them, the containers and the README as a user does"
-add heavy-process-tests full "the other heavy process tests"
+add long-tests full "the other heavy tests"
 add console full "the web console in Chromium"
-add aot full "the SDK as a native program, and the trim analyzers on generated code"
+add aot full "the SDK as a native program"
+add slow-analyzers full "the trim analyzers on generated code, and all analyzers on the projects with injected bugs"
 add aspire full "an Aspire AppHost"
 add older-upgrades full "rolling upgrades from the three older releases, and back"
 add chaos full "chaos runs: random faults, a mixed group, a sick node, queue workers, the archive in MinIO"
@@ -94,11 +95,11 @@ step_process_tests() { install_minio && all run_built_tests "$end_to_end" "$benc
 # These projects compile the broker a second time, so the solution leaves them out.
 step_injected_bugs() { all build_and_run_tests tests/simulation/*.Injected.Tests; }
 
-build_and_run_tests() { within 900 dotnet build "$1" -c Release --no-dependencies -p:RunAnalyzers=true && run_built_tests "$1"; }
+build_and_run_tests() { within 900 dotnet build "$1" -c Release --no-dependencies && run_built_tests "$1"; }
 
 step_guarantee_tests() { run_heavy_tests "$end_to_end" "$(guarantee_filter '~' '|')"; }
 
-step_heavy_tests() { run_heavy_tests LogBroker.sln; }
+step_heavy_tests() { run_heavy_tests LogBroker.sln 'Category!=Long'; }
 
 step_kafka_clients() { run_script tests/compatibility/kafka-clients/run.sh; }
 
@@ -139,8 +140,9 @@ step_packages() {
     "deb-$(dpkg --print-architecture)" && run_built_tests tests/integration/LogBroker.Packaging.Tests
 }
 
-step_heavy_process_tests() {
+step_long_tests() {
   local code=0
+  run_heavy_tests LogBroker.sln Category=Long || code=1
   run_heavy_tests "$end_to_end" "$(guarantee_filter '!~' '&')" || code=1
   run_heavy_tests "$bench" || code=1
   return "$code"
@@ -149,10 +151,11 @@ step_heavy_process_tests() {
 step_console() { run_script tests/integration/LogBroker.WebConsole.Tests/run.sh; }
 
 # Build output of its own, because other steps use the solution's. LogBroker.Kafka refers to LogBroker.Protocol.
-step_aot() {
-  within 900 dotnet build protos/LogBroker.Kafka -c Release --artifacts-path artifacts/trim-analysis -p:RunAnalyzers=true -p:AnalyzeTrimming=true \
-    && run_script tests/integration/aot-smoke/run.sh
-}
+step_slow_analyzers() { all analyze protos/LogBroker.Kafka tests/simulation/*.Injected.Tests; }
+
+analyze() { within 1200 dotnet build "$1" -c Release --artifacts-path artifacts/analysis -p:RunAnalyzers=true -p:AnalyzeTrimming=true; }
+
+step_aot() { run_script tests/integration/aot-smoke/run.sh; }
 
 step_aspire() { run_script tests/integration/aspire/run.sh; }
 

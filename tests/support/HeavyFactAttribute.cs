@@ -3,7 +3,7 @@ using Xunit.v3;
 
 namespace LogBroker;
 
-/// <summary>An expensive test that other tests or the simulator mostly cover. Runs with LOGBROKER_TEST_EFFORT=2 or more.</summary>
+/// <summary>A test that is too slow for the first tier. Runs with LOGBROKER_TEST_EFFORT=2 or more, as in .ci/run.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class HeavyFactAttribute : FactAttribute, ITraitAttribute
 {

@@ -15,7 +15,7 @@ internal static class TestEffort
 
     public static int Factor { get; } = Read(Environment.GetEnvironmentVariable(Variable));
 
-    /// <summary>Whether to run the expensive tests that the simulator or smaller tests mostly cover.</summary>
+    /// <summary>Whether to run the heavy tests.</summary>
     public static bool IsHigh => Factor >= 2;
 
     /// <summary>Scales a default number of seeds, scenarios or rounds by the effort.</summary>

@@ -8,6 +8,9 @@ internal static class TestTraits
     /// <summary>Set by the attributes of heavy tests.</summary>
     public const string Heavy = "Heavy";
 
+    /// <summary>For heavy tests of the first tier's projects that only <c>.ci/run --full</c> runs.</summary>
+    public const string Long = "Long";
+
     /// <summary>For tests that choose the number of their seeds by <see cref="TestEffort.Sample"/>.</summary>
     public const string Sampled = "Sampled";
 

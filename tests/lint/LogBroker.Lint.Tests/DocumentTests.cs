@@ -59,7 +59,8 @@ public sealed partial class DocumentTests
     {
         ILookup<string, string> tests = Repository.SourceFiles
             .Where(f => f.StartsWith("tests/", StringComparison.Ordinal))
-            .ToLookup(f => Path.GetFileNameWithoutExtension(f));
+            .SelectMany(f => TestClass().Matches(Repository.Read(f)).Select(match => (Class: match.Groups[1].Value, File: f)))
+            .ToLookup(test => test.Class, test => test.File);
         var missing = new List<string>();
         foreach (string document in Repository.Files.Where(f => f.EndsWith(".md", StringComparison.Ordinal)))
         {
@@ -115,6 +116,9 @@ public sealed partial class DocumentTests
     // In backticks, a test class and, behind a dot, one of its tests.
     [GeneratedRegex(@"`([A-Z][A-Za-z0-9]*Tests)(?:\.([A-Za-z0-9_]+))?`")]
     private static partial Regex NamedTest();
+
+    [GeneratedRegex(@"\bclass (\w+Tests)\b")]
+    private static partial Regex TestClass();
 
     [GeneratedRegex(@"\]\(([^)\s]+)\)")]
     private static partial Regex Link();

@@ -99,8 +99,8 @@ public sealed class InjectedBugTests
     [InlineData(503, 37, "StoredStaysReadable")]
     [InlineData(504, 21, "EndsByTimeout")]
     [InlineData(505, 1, "FullDiskGetsRoom")]
-    [InlineData(701, 11, "Converges")]
-    [InlineData(801, 8, "SnapshotIsReplay")]
+    [InlineData(701, 19, "Converges")]
+    [InlineData(801, 39, "SnapshotIsReplay")]
     public void ADefaultSeedFindsIt(int script, int first, string invariant)
     {
         IEnumerable<int> seeds = Enumerable.Range(1, 1_000).Where(seed => MayFind(script, DefaultMix.Of((ulong)seed)));

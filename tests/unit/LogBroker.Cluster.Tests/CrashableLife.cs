@@ -13,8 +13,8 @@ internal abstract class CrashableLife
     protected TestBroker Node { get; } = TestBroker.New();
 
     /// <summary>
-    /// Runs a life to count its operations, then others with a crash at one of them; every one must recover to what it was promised. With
-    /// the lowest effort each of the four modes takes the operations that the others leave out.
+    /// Runs a life to count its operations, then others with a crash at one of them; every one must recover to what it was promised. At
+    /// effort 2, each of the four modes takes the operations that the others leave out.
     /// </summary>
     public static async Task CrashEverywhere(Func<CrashableLife> begin, LossMode mode, long operationsMin, long operationsMax)
     {

@@ -26,7 +26,7 @@ public sealed partial class FuzzTests
         (string text, string record) = Samples.Of(type);
         var original = ParsedSchema.Parse(type, text);
         int accepted = Count(1500, random => TryUse(type, MutateTokens(text, random), original, record));
-        Assert.InRange(accepted, 20, TestEffort.Seeds(1400));
+        Assert.InRange(accepted, 20, TestEffort.HeavySeeds(1400));
     }
 
     [HeavyFact]
@@ -39,7 +39,7 @@ public sealed partial class FuzzTests
             bytes[random.Next(bytes.Length)] = (byte)random.Next(random.Next(2) == 0 ? 20 : 128);
             return TryUse(SchemaFormat.Protobuf, Convert.ToBase64String(bytes), original, "{}");
         });
-        Assert.InRange(accepted, 20, TestEffort.Seeds(1900));
+        Assert.InRange(accepted, 20, TestEffort.HeavySeeds(1900));
     }
 
     [Theory]
@@ -60,7 +60,7 @@ public sealed partial class FuzzTests
             Assert.DoesNotContain((byte)'\n', json.WrittenSpan.ToArray());
             return isDecoded && JsonElement.Parse(json.WrittenSpan).ValueKind != JsonValueKind.Undefined;
         });
-        Assert.InRange(decoded, 100, TestEffort.Seeds(9000));
+        Assert.InRange(decoded, 100, TestEffort.HeavySeeds(9000));
     }
 
     [Theory]
@@ -78,10 +78,10 @@ public sealed partial class FuzzTests
             Assert.Equal(schema.Show(payload), schema.Show(TryEncode(schema, schema.Show(payload))));
             return true;
         });
-        Assert.InRange(accepted, 20, TestEffort.Seeds(2900));
+        Assert.InRange(accepted, 20, TestEffort.HeavySeeds(2900));
     }
 
-    private static int Count(int seeds, Func<Random, bool> run) => Enumerable.Range(0, TestEffort.Seeds(seeds)).Count(seed =>
+    private static int Count(int seeds, Func<Random, bool> run) => Enumerable.Range(0, TestEffort.HeavySeeds(seeds)).Count(seed =>
     {
         try
         {

@@ -11,6 +11,7 @@ public sealed class DamagedLastCopyTests
     [HeavyTheory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait(TestTraits.Category, TestTraits.Long)]
     public async Task It_stays_as_it_is_until_the_operator_repairs_it_or_moves_it_away(bool isMovedAway)
     {
         using var directory = GoldenDirectory.Copy(DataDirectoryV2Tests.Name);

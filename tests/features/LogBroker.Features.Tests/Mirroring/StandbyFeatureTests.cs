@@ -34,6 +34,7 @@ public sealed class StandbyFeatureTests : StandbyScenario
 
     [HeavyTheory]
     [MemberData(nameof(Rows))]
+    [Trait(TestTraits.Category, TestTraits.Long)]
     public async Task A_feature_works_after_a_switch(string feature, bool isForced)
     {
         _gap = isForced ? ForcedPromotion.GapDefault : 0;

@@ -137,6 +137,7 @@ public sealed class QueueAdminTests(HandlerBroker broker)
     }
 
     [HeavyFact]
+    [Trait(TestTraits.Category, TestTraits.Long)]
     public async Task Lists_and_redrives_span_several_requests()
     {
         string topic = await broker.TopicAsync(3, [.. Enumerable.Range(0, 2_500).Select(i => $"{i % 10}")]);

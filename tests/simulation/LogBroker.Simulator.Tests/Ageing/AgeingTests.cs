@@ -24,6 +24,7 @@ public sealed class AgeingTests(ITestOutputHelper output)
     public void AClusterIsNoLargerAfterTwelveRoundsThanAfterTwo() => Age(tenantsPerRound: TenantsAtOnce);
 
     [HeavyFact]
+    [Trait(TestTraits.Category, TestTraits.Long)]
     public void ThousandsOfEverythingLeaveNothingBehind() => Age(tenantsPerRound: 168);
 
     private static void RunRound(AgeingCluster cluster, IEnumerable<int> numbers)
