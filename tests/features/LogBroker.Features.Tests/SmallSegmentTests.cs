@@ -10,7 +10,7 @@ public sealed class SmallSegmentTests
     /// Segments of 64 KiB hold smaller batches than max.message.bytes says. Producers were told the latter, and what had gathered during a
     /// pause was refused as one batch that is too large, though each record was small.
     /// </summary>
-    [Fact]
+    [HeavyFact]
     public async Task WhatGathersDuringAPauseIsSentInBatchesThatFitIntoASegment()
     {
         await using LogBrokerTestServer broker = await LogBrokerTestServer.StartAsync();

@@ -177,7 +177,7 @@ public sealed class CompactedTopicTests
         Assert.True(next.Error is null && !next.IsDuplicate);
     }
 
-    [Fact]
+    [HeavyFact]
     public async Task ReplicasCompactOnTheirOwnAndOneThatWasAwayCatchesUpOverWhatIsGone()
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();

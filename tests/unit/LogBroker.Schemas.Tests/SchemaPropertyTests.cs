@@ -9,11 +9,11 @@ public sealed partial class SchemaPropertyTests
 {
     public static TheoryData<SchemaFormat> Types => [.. Enum.GetValues<SchemaFormat>()];
 
-    [Theory]
+    [HeavyTheory]
     [MemberData(nameof(Types))]
     public void A_schema_is_compatible_with_itself_and_equal_to_its_printed_forms(SchemaFormat type)
     {
-        for (int seed = 0; seed < TestEffort.Seeds(type == SchemaFormat.Protobuf ? 40 : 200); seed++)
+        for (int seed = 0; seed < TestEffort.HeavySeeds(type == SchemaFormat.Protobuf ? 40 : 200); seed++)
         {
             string text = new RandomSchemas(new Random(seed)).Of(type);
             var schema = ParsedSchema.Parse(type, text);
@@ -30,12 +30,12 @@ public sealed partial class SchemaPropertyTests
     }
 
     /// <summary>Without <c>oneOf</c>, which the check takes for <c>anyOf</c>.</summary>
-    [Fact]
+    [HeavyFact]
     public void A_changed_JSON_Schema_that_is_called_compatible_accepts_the_old_values()
     {
         int accepted = 0;
         int refused = 0;
-        for (int seed = 0; seed < TestEffort.Seeds(400); seed++)
+        for (int seed = 0; seed < TestEffort.HeavySeeds(400); seed++)
         {
             var random = new Random(seed);
             var schemas = new RandomSchemas(random);

@@ -7,7 +7,7 @@ public sealed class SchemaFormsTests : OneRegistry
 {
     private static readonly string Faulty = Record("Order", "id:long", "city:string=null");
 
-    [Fact]
+    [HeavyFact]
     public async Task G20_A_schema_with_its_references_written_out_finds_the_version_that_has_them()
     {
         static string Order(string to) => $$"""{"type":"record","name":"Order","fields":[{"name":"to","type":{{to}}}]}""";

@@ -64,7 +64,7 @@ public sealed class NewestFirstTests(SearchedBroker broker) : IClassFixture<Sear
         Assert.Equal((await Client.FindAsync("long", "absent")).Progress.BytesSearched, progress.BytesSearched);
     }
 
-    [Fact]
+    [HeavyFact]
     public async Task A_batch_with_more_matches_than_one_response_holds_is_returned_from_its_end()
     {
         await Client.Topics.EnsureAsync(
@@ -105,7 +105,7 @@ public sealed class NewestFirstTests(SearchedBroker broker) : IClassFixture<Sear
         Assert.True(events[^1].Progress is { RecordsDeleted: 1_003, RecordsSearched: 1_997, IsFinished: true });
     }
 
-    [Fact]
+    [HeavyFact]
     public async Task It_continues_when_the_leader_dies()
     {
         await using LogBrokerTestServer cluster = await LogBrokerTestServer.StartAsync(new LogBrokerTestServerOptions { Nodes = 3 });
@@ -137,7 +137,7 @@ public sealed class NewestFirstTests(SearchedBroker broker) : IClassFixture<Sear
                 .Concat(rest.Matches).Order());
     }
 
-    [Theory]
+    [HeavyTheory]
     [InlineData(1)]
     [InlineData(7_000)]
     public async Task I7_Counts_are_those_of_the_matches(int intervalMs)

@@ -100,7 +100,7 @@ public sealed class QueryMatchingTests
     }
 
     /// <summary>The values are damaged JSON with broken escapes and invalid UTF-8, and the searches are pieces of them.</summary>
-    [Fact]
+    [HeavyFact]
     public void I5_A_record_that_matches_has_every_required_word()
     {
         byte[][] pieces =
@@ -111,7 +111,7 @@ public sealed class QueryMatchingTests
         ];
         var random = new Random(5);
         int checkedMatches = 0;
-        for (int round = 0; round < TestEffort.Seeds(40_000); round++)
+        for (int round = 0; round < TestEffort.HeavySeeds(40_000); round++)
         {
             byte[] body = [.. random.GetItems(pieces, 1 + random.Next(8)).SelectMany(piece => piece)];
             byte[] value =

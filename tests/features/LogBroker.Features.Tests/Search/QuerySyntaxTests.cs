@@ -93,7 +93,7 @@ public sealed class QuerySyntaxTests
         Assert.True(new Sieve(query: string.Join(" or ", Enumerable.Range(1, 1_024).Select(i => $"id{i}"))).Matches("id1024"));
     }
 
-    [Fact]
+    [HeavyFact]
     public void No_text_breaks_the_parser_or_the_matcher()
     {
         string[] pieces =
@@ -104,7 +104,7 @@ public sealed class QuerySyntaxTests
         ];
         var random = new Random(41);
         int parsed = 0;
-        for (int round = 0; round < TestEffort.Seeds(30_000); round++)
+        for (int round = 0; round < TestEffort.HeavySeeds(30_000); round++)
         {
             string text = string.Concat(random.GetItems(pieces, 1 + random.Next(10)));
             long allocated = GC.GetAllocatedBytesForCurrentThread();

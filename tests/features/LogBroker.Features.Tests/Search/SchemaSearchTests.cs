@@ -111,7 +111,7 @@ public sealed class SchemaSearchTests(SearchedBroker broker) : IClassFixture<Sea
         Assert.Equal([(0, 1)], (await Client.FindAsync(topic, "value.state = PAID")).Matches);
     }
 
-    [Fact]
+    [HeavyFact]
     public async Task I12_A_schema_that_is_imported_or_deleted_after_indexing_changes_the_results_as_it_does_without_an_index()
     {
         const int Id = 90_001;

@@ -13,7 +13,7 @@ public sealed class ThreeNodesLagTests
 
     private static readonly TopicPartition Place = new(OffsetsTopic.Name, CoordinatorKeys.PartitionOf(Group, 3));
 
-    [Theory]
+    [HeavyTheory]
     [InlineData(1)]
     [InlineData(3)]
     public async Task TheLagOfPartitionsThatOthersLeadIsAskedForAndNeverZeroUntilThen(int replicas)

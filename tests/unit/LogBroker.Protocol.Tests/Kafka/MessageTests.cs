@@ -35,7 +35,7 @@ public sealed class MessageTests
     }
 
     /// <summary>A reader that is given nonsense says so, and never takes more memory than a full frame could need.</summary>
-    [Theory]
+    [HeavyTheory]
     [MemberData(nameof(Messages))]
     public void Mutated_bytes_are_read_or_refused(Type type)
     {
