@@ -13,16 +13,20 @@ public sealed class ResumeHintTests
         string directory = Directory.CreateTempSubdirectory("logbroker-hint-").FullName;
         using var removed = new Removal(directory);
         string file = Path.Combine(directory, "it's my input");
-        string[] lines = [.. Enumerable.Range(0, 400).Select(i => $"k{i}:v{i}")];
+        string[] lines = [.. Enumerable.Range(0, 2_000).Select(i => $"k{i}:v{i}")];
         await File.WriteAllLinesAsync(file, lines);
         using var interrupted = new CancellationTokenSource();
+
+        // At this rate the file outlasts the wait, so the interruption cannot come too late on a busy machine.
         Task<CliCall> running = CliCall.RunAsync(
-            broker, ["produce", "t", file, "-K", ":", "-H", "from:a b", "--header=x:$y", "--rate", "1k"], interrupted.Token);
-        await Wait.UntilAsync(() => broker.Partition("t").End >= 20);
+            broker, ["produce", "t", file, "-K", ":", "-H", "from:a b", "--header=x:$y", "--rate", "20/s"], interrupted.Token);
+        await Wait.UntilAsync(() => broker.Partition("t").End >= 5);
         await interrupted.CancelAsync();
         CliCall run = await running;
         Assert.Equal(130, run.ExitCode);
-        (await CliCall.RunAsync(broker, await TypedAsync(run.Error))).MustSucceed();
+        string[] resumed = await TypedAsync(run.Error);
+        Assert.Contains("20/s", resumed);
+        (await CliCall.RunAsync(broker, [.. resumed.Select(word => word == "20/s" ? "100k" : word)])).MustSucceed();
         CliCall all = (await CliCall.RunAsync(broker, ["consume", "t", "-f", "%k:%v %h"])).MustSucceed();
         Assert.Equal(lines.Select(static l => l + " from=a b,x=$y"), all.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries));
     }
