@@ -67,6 +67,9 @@ public sealed class QueueHandlerTests(HandlerBroker broker)
         await Wait.UntilAsync(async () => await client.Queues.ListEntriesAsync("jobs", "jobs", 0) is [{ Failures: 1 }]);
         await server.Nodes[0].KillAsync();
         await server.Nodes[0].StartAsync();
+
+        // The list shows a failure before it is committed. If the kill lost it, its hour begins when the worker reports it again.
+        await client.UntilAsync("jobs", c => c is { Held: 0, Waiting: 1 });
         Assert.Equal(["now/1", "later/1"], worker.Begun);
         server.AdvanceQueueClock(TimeSpan.FromHours(1));
         await client.UntilAsync("jobs", c => c.Accepted == 2);
