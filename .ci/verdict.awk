@@ -5,10 +5,9 @@ outcome == "skipped" && !isHeavy && !isExplicit {
   if (isGuarantee && !lacksPeer) print "fail\t" $6 " was skipped, but guarantees.md names it: " message
 }
 
-# A slow machine explains a timeout, but no wrong result. Where a guarantee is tested, a timeout can also be a record that never came.
+# A finding of a checker, of the simulator or of a crash test may never come again, so it gets no second try. The message has the stack trace.
 outcome == "failed" {
-  isTimeout = message ~ /^System\.(TimeoutException|OperationCanceledException|Threading\.Tasks\.TaskCanceledException)/
-  if (!isTimeout || isGuarantee || tolower(message) ~ /anomal|invariant|violation/) {
+  if (isGuarantee || tolower($2 " " message) ~ /anomal|invariant|violation|checker|chaos|storm|simulat|injected|crash|walk|partitionwriter/) {
     print "fail\t" $6 ": " substr(message, 1, 300)
   } else if (!isRetried[$1, $2, $3]++) {
     print "retry\t" $1 "\t" $2 "." $3

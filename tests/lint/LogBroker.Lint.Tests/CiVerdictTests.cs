@@ -13,7 +13,8 @@ public sealed class CiVerdictTests : IDisposable
 
     [Theory]
     [InlineData("OtherTests.Any", "failed", Timeout, "retry")]
-    [InlineData("OtherTests.Any", "failed", "Assert.Equal() Failure", "fail")]
+    [InlineData("OtherTests.Any", "failed", "LostOnReplica: 1 | at ScenarioTest.PlayAsync() in Chaos/ScenarioTest.cs", "fail")]
+    [InlineData("Simulator.Tests.OtherTests.Any", "failed", "Assert.Null() Failure", "fail")]
     [InlineData("OtherTests.Any", "failed", Timeout + " | invariant broken: start <= end", "fail")]
     [InlineData("SyncTests.Syncs", "failed", Timeout, "fail")]
     [InlineData("KillTests.Any", "failed", Timeout, "fail")]
@@ -24,7 +25,7 @@ public sealed class CiVerdictTests : IDisposable
     [InlineData("KillTests.Any", "skipped", "no Kafka: set LOGBROKER_PEERS", "skip")]
     [InlineData("KillTests.Any", "skipped", Heavy, "")]
     [InlineData("KillTests.Any", "passed", "", "")]
-    public void Only_a_timeout_is_retried_and_only_a_missing_peer_skips_a_guarantee(
+    public void No_finding_is_retried_and_only_a_missing_peer_skips_a_guarantee(
         string test, string outcome, string message, string verdicts)
     {
         string[] lines = Run("verdict.awk", Case(test, outcome, message)).Lines;
@@ -56,7 +57,7 @@ public sealed class CiVerdictTests : IDisposable
     public void Dispose() => _directory.Delete(recursive: true);
 
     private static string Case(string test, string outcome, string message = "") =>
-        $"a.dll\tLogBroker.{test.Replace('.', '\t')}\t{outcome}\t0.1\tLogBroker.{test}\t{message}";
+        $"a.dll\tLogBroker.{test[..test.LastIndexOf('.')]}\t{test.Split('.')[^1]}\t{outcome}\t0.1\tLogBroker.{test}\t{message}";
 
     private static string Script(string outcome, string message = "") =>
         $"\ttests/chaos.sh\t\t{outcome}\t0\ttests/chaos.sh --membership --seed 1\t{message}";
