@@ -43,6 +43,7 @@ judge() {
 # Runs `dotnet test` with these arguments. A test that hangs is named after five minutes.
 run_tests() {
   local into code=0 failed=0 program method
+  install_minio || return
   into=$(mktemp -d "$results/${step:?}.XXXX")
   within "${test_seconds:-2400}" dotnet test "$@" --logger trx --results-directory "$into" \
     -- xUnit.DiagnosticMessages=true xUnit.LongRunningTestSeconds=300 > "$into/output" 2>&1 || code=$?
@@ -78,12 +79,12 @@ run_built_tests() { DOTNET_TC_CallCountThreshold=400 run_tests "$@" -c Release -
 
 # run_heavy_tests PROJECT [FILTER]: the tests that effort 1 skips, or runs with a sample of their seeds or crash points.
 run_heavy_tests() {
-  install_minio && LOGBROKER_TEST_EFFORT=2 run_built_tests "$1" --filter "(Category=Heavy|Category=Sampled|Category=CrashPoints)${2:+&($2)}"
+  LOGBROKER_TEST_EFFORT=2 run_built_tests "$1" --filter "(Category=Heavy|Category=Sampled|Category=CrashPoints)${2:+&($2)}"
 }
 
 # guarantee_filter OPERATOR SEPARATOR: a filter of `dotnet test` that compares a test's name with each that guarantees.md has.
 guarantee_filter() {
-  grep -oP '\x60\K[A-Z][A-Za-z0-9]*Tests(\.\w+)?(?=\x60)' docs/reference/guarantees.md | sort -u \
+  awk -f .ci/guarantees.awk -f <(echo 'END { for (name in isNamed) print name }') docs/reference/guarantees.md | grep -v / | sort \
     | sed "/\./! s/$/./; s/^/FullyQualifiedName$1./" | paste -sd "$2"
 }
 

@@ -51,7 +51,7 @@ add packages full "builds the packages, and uses them, the containers and the RE
 add long-tests full "the other heavy tests"
 add console full "the web console in Chromium"
 add aot full "the SDK as a native program"
-add slow-analyzers full "the trim analyzers on generated code, and all analyzers on the projects with injected bugs"
+add slow-analyzers full "the trim analyzers on the projects with generated code"
 add aspire full "an Aspire AppHost"
 add older-upgrades full "rolling upgrades from the three older releases, and back"
 add chaos full "chaos runs: random faults, a mixed group, a sick node, queue workers, the archive in MinIO"
@@ -64,21 +64,23 @@ add monitoring full "the dashboard and the alerts, by Prometheus' own tool"
 end_to_end=tests/integration/LogBroker.EndToEnd.Tests
 bench=tests/integration/LogBroker.Bench.Tests
 
-# All steps that install do it here, so that no two use apt at once.
+# Only this step takes the locks of apt, so that no two steps meet there. The others only download, by the lists that it has updated.
 step_tools() {
   local need missing=()
   for need in strace:strace cc:gcc prlimit:util-linux ip:iproute2 mkfs.ext4:e2fsprogs pgrep:procps curl:curl kcat:kcat node:nodejs npm:npm \
     systemd-analyze:systemd; do
     PATH=$PATH:/usr/sbin command -v "${need%:*}" > /dev/null || missing+=("${need#*:}")
   done
-  if [ "${#missing[@]}" -gt 0 ]; then
-    if [ "$(id -u)" -ne 0 ] || ! command -v apt-get > /dev/null; then
-      echo "FAIL: install the packages ${missing[*]}, or run this as root on Debian"
-      return 1
-    fi
+  if is_selected console && ! command -v chromium-headless-shell chromium > /dev/null; then
+    missing+=(chromium-headless-shell fonts-dejavu-core fonts-inter)
+  fi
+  if [ "$(id -u)" -eq 0 ] && command -v apt-get > /dev/null; then
     within 300 apt-get -qq update || return
     DEBIAN_FRONTEND=noninteractive within 600 apt-get -o DPkg::Lock::Timeout=300 -qq install -y --no-install-recommends \
       "${missing[@]}" > /dev/null || return
+  elif [ "${#missing[@]}" -gt 0 ]; then
+    echo "FAIL: install the packages ${missing[*]}, or run this as root on Debian"
+    return 1
   fi
   if [ "$(git rev-parse --is-shallow-repository)" = true ]; then
     within 600 git fetch --quiet --unshallow || return
@@ -88,14 +90,14 @@ step_tools() {
 
 step_build() { within 2400 dotnet build LogBroker.sln -c Release; }
 
-step_tests() { install_minio && run_tests LogBroker.sln; }
+step_tests() { run_tests LogBroker.sln; }
 
-step_process_tests() { install_minio && all run_built_tests "$end_to_end" "$bench"; }
+step_process_tests() { all run_built_tests "$end_to_end" "$bench"; }
 
 # These projects compile the broker a second time, so the solution leaves them out.
 step_injected_bugs() { all build_and_run_tests tests/simulation/*.Injected.Tests; }
 
-build_and_run_tests() { within 900 dotnet build "$1" -c Release --no-dependencies && run_built_tests "$1"; }
+build_and_run_tests() { within 900 dotnet build "$1" -c Release --no-dependencies -p:RunAnalyzers=true && run_built_tests "$1"; }
 
 step_guarantee_tests() { run_heavy_tests "$end_to_end" "$(guarantee_filter '~' '|')"; }
 
@@ -151,9 +153,9 @@ step_long_tests() {
 step_console() { run_script tests/integration/LogBroker.WebConsole.Tests/run.sh; }
 
 # Build output of its own, because other steps use the solution's. LogBroker.Kafka refers to LogBroker.Protocol.
-step_slow_analyzers() { all analyze protos/LogBroker.Kafka tests/simulation/*.Injected.Tests; }
-
-analyze() { within 1200 dotnet build "$1" -c Release --artifacts-path artifacts/analysis -p:RunAnalyzers=true -p:AnalyzeTrimming=true; }
+step_slow_analyzers() {
+  within 1200 dotnet build protos/LogBroker.Kafka -c Release --artifacts-path artifacts/analysis -p:RunAnalyzers=true -p:AnalyzeTrimming=true
+}
 
 step_aot() { run_script tests/integration/aot-smoke/run.sh; }
 

@@ -31,7 +31,12 @@ internal static class TestEffort
     /// The stride of an exhaustive search: the given one at effort 2, four times as wide at effort 1, and 1 from effort
     /// 100 on. The test needs the trait <see cref="TestTraits.CrashPoints"/>.
     /// </summary>
-    public static int Stride(int stride) => IsHigh ? Math.Max(1, stride / (Factor - 1)) : 4 * stride;
+    public static int Stride(int stride) => Factor switch
+    {
+        1 => 4 * stride,
+        < 100 => Math.Max(1, stride / (Factor - 1)),
+        _ => 1,
+    };
 
     /// <summary>Scales a default duration by the effort.</summary>
     public static TimeSpan Length(TimeSpan brief) => brief * Factor;
