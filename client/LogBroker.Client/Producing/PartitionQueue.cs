@@ -320,7 +320,9 @@ internal sealed class PartitionQueue
 
             _sent.OnError(batch, error);
             mustSchedule = AfterResponse();
-            mustRefresh = _backoff.LeaderMayBeStale;
+
+            // A partition is unknown if its topic was created again with fewer.
+            mustRefresh = _backoff.LeaderMayBeStale || error.Reason == ErrorCode.UnknownTopicOrPartition;
         }
 
         NotifyAndSchedule(mustSchedule);

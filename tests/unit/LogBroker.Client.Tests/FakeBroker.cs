@@ -350,7 +350,12 @@ internal sealed partial class FakeBroker : IAsyncDisposable
     private bool Serve(
         ProduceBatch batch, HashSet<(string, int, long)> failed, System.Threading.Channels.ChannelWriter<ProduceResponse> acks)
     {
-        FakePartition partition = _topics[batch.Topic][batch.Partition];
+        if (_topics[batch.Topic].ElementAtOrDefault(batch.Partition) is not { } partition)
+        {
+            Google.Rpc.Status unknown = ErrorOf(batch.Topic, batch.Partition, ErrorCode.UnknownTopicOrPartition);
+            return acks.TryWrite(new ProduceResponse { Ack = new ProduceAck { CorrelationId = batch.CorrelationId, Error = unknown } });
+        }
+
         var header = new RecordBatch(batch.Records.Span);
         (string, int, long) row = (batch.Topic, batch.Partition, header.ProducerId.Value);
         Verdict verdict = Judge(Interlocked.Increment(ref _batchesSeen), partition);

@@ -65,12 +65,17 @@ public sealed class ProducerEdgeTests
 
         broker.AddTopic("t", 2);
 
-        // Of this one it may be found out too late where it should have gone.
-        await Assert.ThrowsAnyAsync<LogBrokerException>(
-            () => producer.ProduceAsync("t", Record("lost") with { Partition = 3 }).AsTask().WaitAsync(Patience));
-        LogBrokerException e = await Assert.ThrowsAsync<LogBrokerException>(
-            () => producer.ProduceAsync("t", Record("none") with { Partition = 3 }).AsTask().WaitAsync(Patience));
-        Assert.Equal(ErrorCode.UnknownTopicOrPartition, e.Reason);
+        // The broker refuses these records, until the producer has refreshed its metadata and refuses them itself.
+        using var patience = new CancellationTokenSource(Patience);
+        LogBrokerException refusal;
+        do
+        {
+            refusal = await Assert.ThrowsAsync<LogBrokerException>(
+                () => producer.ProduceAsync("t", Record("none") with { Partition = 3 }).AsTask().WaitAsync(patience.Token));
+            Assert.Equal(ErrorCode.UnknownTopicOrPartition, refusal.Reason);
+        }
+        while (refusal.Endpoint is not null);
+
         for (int i = 0; i < 20; i++)
         {
             byte[] key = [(byte)i];
