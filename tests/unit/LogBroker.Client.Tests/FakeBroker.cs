@@ -54,6 +54,8 @@ internal sealed partial class FakeBroker : IAsyncDisposable
     /// <summary>What refused batches are answered with.</summary>
     public ErrorCode Refusal { get; set; } = ErrorCode.Busy;
 
+    public ErrorCode MissingPartitionError { get; set; } = ErrorCode.UnknownTopicOrPartition;
+
     /// <summary>While it is not null, acks wait for it.</summary>
     public Task? AckGate { get; set; }
 
@@ -352,7 +354,7 @@ internal sealed partial class FakeBroker : IAsyncDisposable
     {
         if (_topics[batch.Topic].ElementAtOrDefault(batch.Partition) is not { } partition)
         {
-            Google.Rpc.Status unknown = ErrorOf(batch.Topic, batch.Partition, ErrorCode.UnknownTopicOrPartition);
+            Google.Rpc.Status unknown = ErrorOf(batch.Topic, batch.Partition, MissingPartitionError);
             return acks.TryWrite(new ProduceResponse { Ack = new ProduceAck { CorrelationId = batch.CorrelationId, Error = unknown } });
         }
 

@@ -70,11 +70,12 @@ public sealed class ProducerEdgeTests
         LogBrokerException refusal;
         do
         {
-            refusal = await Assert.ThrowsAsync<LogBrokerException>(
+            refusal = await Assert.ThrowsAnyAsync<LogBrokerException>(
                 () => producer.ProduceAsync("t", Record("none") with { Partition = 3 }).AsTask().WaitAsync(patience.Token));
-            Assert.Equal(ErrorCode.UnknownTopicOrPartition, refusal.Reason);
         }
-        while (refusal.Endpoint is not null);
+        while (refusal is OutcomeUnknownException or { Endpoint: not null }); // one may be in flight at that moment
+
+        Assert.Equal(ErrorCode.UnknownTopicOrPartition, refusal.Reason);
 
         for (int i = 0; i < 20; i++)
         {
@@ -97,6 +98,7 @@ public sealed class ProducerEdgeTests
         await producer.ProduceAsync("t", Record("known")).AsTask().WaitAsync(Patience);
         broker.Judge = static (_, _) => Verdict.Refuse;
         broker.Refusal = ErrorCode.NotLeader;
+        broker.MissingPartitionError = ErrorCode.NotLeader; // the first record keeps its memory until the producer knows
         var large = new ProducerRecord(new byte[70_000]) { Partition = 3 };
         Task first = producer.ProduceAsync("t", large).AsTask();
         Task second = producer.ProduceAsync("t", large).AsTask();
