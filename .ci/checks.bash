@@ -79,7 +79,7 @@ run_built_tests() { DOTNET_TC_CallCountThreshold=400 run_tests "$@" -c Release -
 
 # run_heavy_tests PROJECT [FILTER]: the tests that effort 1 skips, or runs with a sample of their seeds or crash points.
 run_heavy_tests() {
-  LOGBROKER_TEST_EFFORT=2 run_built_tests "$1" --filter "(Category=Heavy|Category=Sampled|Category=CrashPoints)${2:+&($2)}"
+  LOGBROKER_TEST_EFFORT=2 run_built_tests "$1" --filter "(Category=Heavy|Category=Sampled|Category=CrashPoints|Category=Damages)${2:+&($2)}"
 }
 
 # guarantee_filter OPERATOR SEPARATOR: a filter of `dotnet test` that compares a test's name with each that guarantees.md has.

@@ -46,6 +46,7 @@ add membership always "a chaos run in which nodes come and go, and partitions mo
 add real-input always "Debian's package index through kill -9, on one node and on three"
 add smoke always "a broker without configuration, and the README's three nodes"
 add crash-points full "a crash at every I/O of the log, the journal, compaction and moves, and of their recovery"
+add damages full "each kind of file is missing, empty, cut short, changed, older or unreadable, on one node and on all"
 add seeds full "1,000 seeds of the simulator"
 add packages full "builds the packages, and uses them, the containers and the README as a user does"
 add long-tests full "the other heavy tests"
@@ -56,6 +57,7 @@ add aspire full "an Aspire AppHost"
 add older-upgrades full "rolling upgrades from the three older releases, and back"
 add chaos full "chaos runs: random faults, a mixed group, a sick node, queue workers, the archive in MinIO"
 add last-copy full "two of three disks are lost, and the last copy is served"
+add repairs full "restores, repairs and recoveries of a cluster with every kind of data"
 add mirror full "a Kafka is moved through kill -9"
 add registry full "schema registry clients and enforced schemas through kill -9"
 add guides full "the guides to filters and HTTP, on three nodes through kill -9"
@@ -127,6 +129,8 @@ step_smoke() { all run_script tests/integration/smoke/{run,three-nodes}.sh; }
 # From this effort on, every stride is 1.
 step_crash_points() { test_seconds=10800 LOGBROKER_TEST_EFFORT=100 run_built_tests LogBroker.sln --filter Category=CrashPoints; }
 
+step_damages() { LOGBROKER_TEST_EFFORT=100 run_built_tests LogBroker.sln --filter Category=Damages; }
+
 step_seeds() {
   local simulator=tests/simulation/LogBroker.Simulator
   within 7200 env -u DOTNET_TieredPGO "$simulator/bin/Release/net10.0/LogBroker.Simulator" --quiet --from "${seed:?}" --seeds 1000 && return
@@ -173,6 +177,8 @@ run_chaos() {
 }
 
 step_last_copy() { run_script tests/integration/operations/last-copy.sh; }
+
+step_repairs() { run_script tests/integration/operations/run.sh repairs; }
 
 step_mirror() { run_script tests/compatibility/mirror/run.sh; }
 

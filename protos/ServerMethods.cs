@@ -77,6 +77,7 @@ internal static class ClusterMethods
     public static Method<ReassignRequest, MovePlanInfo> Reassign => Of(ref field, Service);
     public static Method<CancelMovesRequest, MovePlanInfo> CancelMoves => Of(ref field, Service);
     public static Method<ThrottleMovesRequest, ThrottleMovesResponse> ThrottleMoves => Of(ref field, Service);
+    public static Method<RecoverPartitionRequest, RecoverPartitionResponse> RecoverPartition => Of(ref field, Service);
     public static Method<ListMovesRequest, ListMovesResponse> ListMoves => Of(ref field, Service);
     public static Method<ListLatestSamplesRequest, ListLatestSamplesResponse> ListLatestSamples => Of(ref field, Service);
     public static Method<GetSampleHistoryRequest, GetSampleHistoryResponse> GetSampleHistory => Of(ref field, Service);

@@ -21,6 +21,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
     private readonly TopicCommands _topics;
     private readonly ProducerIdAllocator _producerIds;
     private readonly Leaderships _leaderships;
+    private readonly PartitionRecoveries _recoveries;
     private readonly PartitionWriter _writer;
     private readonly PartitionReader _reader;
     private readonly PartitionLookup _lookup;
@@ -47,7 +48,9 @@ public sealed class Broker : IBroker, IAsyncDisposable
 
         // Features with state in each replica.
         var router = new TransactionRouter(self, peers, cluster);
-        var participants = new TransactionParticipants(self, logs, directory, router, () => cluster.Hosted.Replicas);
+        var participants = new TransactionParticipants(
+            self, logs, directory, router, () => cluster.Hosted.Replicas,
+            isFeatureInUse: () => cluster.FeaturesInUse.Contains(ClusterFeature.Transactions));
         var transactions = new TransactionCoordinators(self, settings.Transactions, metrics.Meter, threads, cluster, participants);
         _coordinators = new GroupCoordinators(self, settings.Groups, metrics, threads, cluster, router);
         _cleaning = new Cleaning(self, logs, threads, () => cluster.Hosted.Replicas, () => Supports(ClusterFeature.Transactions));
@@ -59,8 +62,8 @@ public sealed class Broker : IBroker, IAsyncDisposable
         // Hosting of partitions.
         var opener = new PartitionOpener(env, threads, directory, Plugins);
         var hosting = new TopicHosting(self, logs, peers, threads, directory, cluster, opener, Plugins);
-        _metadata = new MetadataFollower(self, logs, threads, directory, _changes, cluster, opener, hosting);
-        var renewal = new DiskRenewal(self, logs, peers, threads, directory, _changes, cluster, opener, _metadata);
+        _metadata = new MetadataFollower(self, logs, peers, threads, directory, _changes, cluster, opener, hosting);
+        var renewal = new DiskRenewal(self, logs, peers, threads, directory, _changes, cluster, _metadata);
 
         // The controller, and the cluster's members and features.
         var watches = new TickWatches(self, _changes);
@@ -135,9 +138,16 @@ public sealed class Broker : IBroker, IAsyncDisposable
 
         // Recovery from a lost majority.
         var recovery = new SurvivorRecovery(
-            self, logs, peers, threads, directory, _changes, opener, _metadata, archive.OpenForRecovery(_changes));
+            self, logs, peers, threads, directory, _changes, _metadata, archive.OpenForRecovery(_changes));
         _messages.On<RecoveryReported>((from, message) => recovery.Receive(from, message.Report));
         _messages.On<RecoveryDecided>((_, message) => recovery.Receive(message.Decision));
+
+        // Repair of damaged replicas, and the recovery of one partition.
+        var replicaLogs = new ReplicaLogs(self, logs, directory);
+        var states = new ReplicaStates(env, threads, _changes, cluster, replicaLogs, watches);
+        var repairs = new ReplicaRepairs(env, threads, _changes, cluster, hosting, _metadata, replicaLogs, states);
+        _recoveries = new PartitionRecoveries(self, peers, cluster, controller, Features, states);
+        _messages.On<ReplicaStatesMessage>((from, message) => states.Receive(from, message.Frame));
 
         // Requests of clients, and those that other nodes forward.
         var imports = new MirrorImports(cluster, env.Budget, barrier);
@@ -153,14 +163,14 @@ public sealed class Broker : IBroker, IAsyncDisposable
         _messages.On<ForwardedResponse>((_, response) => _calls.Handle(response));
 
         // The tick. The state of the peers comes first, because the replicas depend on it.
-        var replicas = new ReplicaTicks(self, logs, peers, threads, _changes, cluster, hosting, renewal);
+        var replicas = new ReplicaTicks(self, logs, peers, threads, _changes, cluster, hosting, repairs);
         var health = new HealthMonitor(self, logs, peers, threads, cluster);
         _ticks = new NodeTicks(self, _changes);
         _ticks.Add(() => health.Tick((int)_ticks.Interval.TotalMilliseconds));
         if (!self.IsStandalone)
         {
             _ticks.Add(membership.Tick, recovery.Tick, Features.Tick, renewal.Tick, () => peers.Tick(self.MonotonicMs));
-            _ticks.Add(watches.Tick, _registry.Tick, _calls.Tick, _leaderships.Tick, moves.Tick, balance.Tick);
+            _ticks.Add(watches.Tick, _registry.Tick, _calls.Tick, _leaderships.Tick, moves.Tick, balance.Tick, repairs.Tick);
         }
 
         _ticks.Add(replicas.Tick, TickPlugins, replicas.Maintain);
@@ -335,6 +345,9 @@ public sealed class Broker : IBroker, IAsyncDisposable
 
     public ValueTask<Result<NodeId>> TransferLeader(TopicPartition partition, NodeId to, CancellationToken cancellation) =>
         _leaderships.Transfer(partition, to, cancellation);
+
+    public Task<Result<PartitionRecoveryPlan>> RecoverPartition(RecoverPartitionCommand command, CancellationToken cancellation) =>
+        _recoveries.Recover(command, cancellation);
 
     public ValueTask<BrokerError?> SetDraining(NodeId node, bool isDraining, CancellationToken cancellation) =>
         _leaderships.SetDraining(node, isDraining, cancellation);

@@ -14,7 +14,7 @@ internal static partial class BrokerLog
 
     [LoggerMessage(3001, LogLevel.Warning,
         "The state store was lost: votes, log starts and producer snapshots are rebuilt from the segments; "
-        + "this single node continues in higher epochs")]
+        + "a partition's only voter continues in higher epochs, and other replicas cannot vote until they are readmitted")]
     public static partial void StateLost(ILogger log);
 
     [LoggerMessage(3010, LogLevel.Information, "Stopping: draining in-flight requests of {Partitions} partitions")]

@@ -82,6 +82,13 @@ internal sealed class BrokerStart
         {
             return new BrokerError(ErrorCode.DiskFull, e.Message);
         }
+        catch (DiskReadException e)
+        {
+            return new BrokerError(
+                ErrorCode.InvalidConfig,
+                $"{e.Message}; no record was deleted. Start again once it can be read. If it never can, move it out of the data directory "
+                + "(docs/operations/damaged-data.md)");
+        }
         finally
         {
             while (start._owned.TryPop(out IDisposable? owned))
@@ -134,7 +141,7 @@ internal sealed class BrokerStart
             : new BrokerThreads(logs, settings.PartitionLoops);
         _owned.Push(new ThreadStopper(threads));
         DirectoryId disk = directory.Meta.DirectoryId;
-        var self = new LocalNode(deps.Time)
+        var self = new LocalNode(deps.Time, hasPeers: settings.Cluster is not null)
         {
             Settings = settings,
             Id = directory.Meta.NodeId,
@@ -143,7 +150,9 @@ internal sealed class BrokerStart
             Log = log,
         };
         var cluster = new ClusterView();
-        PeerRouter peers = CreatePeers(deps, directory, state, threads.HardStates, isNewDisk, nodes);
+        var boot = new BootId(settings.NewId());
+        NodeDisks? disks = nodes is null ? null : NodeDisks.Begin(state, threads.HardStates, boot, nodes.Peers, directory, isNewDisk);
+        var peers = new PeerRouter(self, boot, deps.Peers ?? new NoPeers(), nodes, disks);
         var env = new ReplicaEnvironment(self, logs, threads, peers, metrics)
         {
             ClientAddressOf = cluster.ClientAddressOf,
@@ -174,13 +183,14 @@ internal sealed class BrokerStart
         BrokerDependencies deps, DataDirectory directory, IStateStore state, ILogger log, out bool isNewDisk, out KnownNodes? nodes)
     {
         StateCondition condition = directory.Attach(state);
-        bool hasLostVotes = directory.RecoverJournal(state, deps.Loggers.CreateLogger("LogBroker.Storage"));
-        isNewDisk = condition != StateCondition.Intact || hasLostVotes;
-        nodes = null;
         if (condition == StateCondition.Lost)
         {
             BrokerLog.StateLost(log);
         }
+
+        bool hasLostVotes = directory.RecoverJournal(state, deps.Loggers.CreateLogger("LogBroker.Storage"));
+        isNewDisk = condition != StateCondition.Intact || hasLostVotes;
+        nodes = null;
 
         if (deps.Settings.Cluster is null)
         {
@@ -206,15 +216,6 @@ internal sealed class BrokerStart
         }
 
         return recovery.Error;
-    }
-
-    private static PeerRouter CreatePeers(
-        BrokerDependencies deps, DataDirectory directory, IStateStore state, HardStateQueue store, bool isNewDisk, KnownNodes? nodes)
-    {
-        var boot = new BootId(deps.Settings.NewId());
-        MetaFile meta = directory.Meta;
-        NodeDisks? disks = nodes is null ? null : NodeDisks.Begin(state, store, boot, nodes.Peers, directory, isNewDisk);
-        return new PeerRouter(deps.Settings.Cluster, meta.NodeId, boot, deps.Peers ?? new NoPeers(), nodes, disks);
     }
 
     private T Own<T>(T owned)

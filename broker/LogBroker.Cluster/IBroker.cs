@@ -133,6 +133,9 @@ public interface IBroker
     /// </summary>
     ValueTask<Result<NodeId>> TransferLeader(TopicPartition partition, NodeId to, CancellationToken cancellation);
 
+    /// <summary>Lets an offline partition continue from its best replica, which may lose records. Only on the controller.</summary>
+    Task<Result<PartitionRecoveryPlan>> RecoverPartition(RecoverPartitionCommand command, CancellationToken cancellation);
+
     /// <summary>
     /// Starts or stops draining a node of its leaderships. Only the controller can, because it writes to the metadata log.
     /// </summary>

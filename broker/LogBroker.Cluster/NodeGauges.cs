@@ -29,6 +29,9 @@ internal sealed class NodeGauges(
         Gauge(
             "logbroker_move_left_bytes", "By", "Bytes that new replicas of partitions led here have still to copy.",
             () => cluster.Hosted.Replicas.Sum(r => r.Move?.BytesLeft ?? 0));
+        Gauge(
+            "logbroker_clock_offset_seconds", "s", "How far this machine's clock is ahead of the majority's; 0 within five seconds.",
+            () => self.ClockOffsetMs / 1000);
         Gauge("logbroker_disk_free_bytes", "By", "Free space on the data disk.", () => logs.Space.Space.FreeBytes);
         Gauge("logbroker_disk_total_bytes", "By", "Size of the data disk.", () => logs.Space.Space.TotalBytes);
         Gauge("logbroker_segments", null, "Segments of all logs.", () => cluster.Hosted.Replicas.Sum(r => r.Log.SegmentCount));

@@ -10,7 +10,7 @@ namespace LogBroker.Cluster;
 /// </summary>
 internal sealed class ReplicaTicks(
     LocalNode self, LogEnvironment logs, PeerRouter peers, IBrokerThreads threads, ChangeLock changes, ClusterView cluster,
-    TopicHosting hosting, DiskRenewal renewal)
+    TopicHosting hosting, ReplicaRepairs repairs)
 {
     /// <summary>Sweeps between two repairs of silently lost messages.</summary>
     private const int RepairSweeps = 3;
@@ -173,5 +173,5 @@ internal sealed class ReplicaTicks(
         return true;
     }
 
-    private void Heal(PartitionReplica replica) => threads.Start(() => renewal.Heal(replica));
+    private void Heal(PartitionReplica replica) => threads.Start(() => repairs.Close(replica));
 }

@@ -33,4 +33,7 @@ public sealed record RaftConfig(NodeId Self, DirectoryId SelfDirectory, IReadOnl
 
     /// <summary>The epoch of the recovery that made this replica a voter. It campaigns only once its log has that epoch (R47).</summary>
     public Epoch RecoveryEpoch { get; init; }
+
+    /// <summary>The greatest epoch to which a recovery or a restore is known to have jumped. A message near it is plausible (R1).</summary>
+    public Epoch RecordedEpoch { get; init; }
 }

@@ -5,8 +5,11 @@ namespace LogBroker.Raft;
 /// <summary>Dispatches incoming messages, after checking their epochs (R1). Rules: docs/internals/replication.md.</summary>
 public sealed partial class RaftCore
 {
-    /// <summary>A message whose epoch is further ahead than this is ignored: that many elections would take years.</summary>
-    private const int EpochJumpMax = 1_000_000;
+    /// <summary>
+    /// A message whose epoch is further ahead than this is ignored: that many elections would take years. The recovery of a partition jumps
+    /// further, and so fences the replicas that have not applied it (R59).
+    /// </summary>
+    public const int EpochJumpMax = 1_000_000;
 
     /// <summary>Handles a message other than a <see cref="FetchResult"/>. It may be late, repeated or out of order.</summary>
     public void Receive(in RaftSender from, RaftMessage message)
@@ -88,7 +91,7 @@ public sealed partial class RaftCore
 
     private bool IsImplausible(Epoch epoch)
     {
-        if ((long)epoch.Value - Epoch.Value <= EpochJumpMax)
+        if ((long)epoch.Value - Math.Max(Epoch.Value, _config.RecordedEpoch.Value) <= EpochJumpMax)
         {
             return false;
         }

@@ -53,8 +53,9 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
     {
         ClusterFinding[] findings =
         [
-            .. ForeignNodes(view).Concat(view.IsFormed ? FormedFindings(view) : NotFormed(view)).Concat(Disks(view)).Concat(Drains(view))
-                .Concat(Removals(view)).Concat(EvenReplicas(view)).Concat(DifferingSettings(view)).OrderByDescending(f => f.Severity),
+            .. ForeignNodes(view).Concat(OfflinePartitions.Findings(view)).Concat(view.IsFormed ? FormedFindings(view) : NotFormed(view))
+                .Concat(Disks(view)).Concat(Drains(view)).Concat(Removals(view)).Concat(EvenReplicas(view)).Concat(DifferingSettings(view))
+                .OrderByDescending(f => f.Severity),
         ];
         return new ClusterHealth(findings, SummaryOf(view, findings));
     }

@@ -160,6 +160,7 @@ internal static class ClusterMerge
                 _ => detail,
             },
             QuarantinedOn = damaged,
+            WithoutVoteOn = [.. reports.Where(s => s.Reported.LacksVotingRights).Select(s => s.Sender.NodeId)],
             Claims = claims.Length > 1 ? [.. claims.Select(c => (c.Sender.NodeId, c.Reported.LeaderEpoch))] : [],
         };
     }

@@ -84,6 +84,9 @@ internal sealed record PartitionView
     /// <summary>Nodes whose replica is damaged.</summary>
     public IReadOnlyList<int> QuarantinedOn { get; init; } = [];
 
+    /// <summary>Nodes whose replica waits for its voting rights.</summary>
+    public IReadOnlyList<int> WithoutVoteOn { get; init; } = [];
+
     /// <summary>The nodes that claim leadership, with their epochs; empty unless there are several.</summary>
     public IReadOnlyList<(int NodeId, int Epoch)> Claims { get; init; } = [];
 
@@ -91,6 +94,10 @@ internal sealed record PartitionView
     public bool IsUnderReplicated => Progress.Any(replica => !replica.IsInSync);
 
     public bool IsLeaderless => LeaderNodeId == 0;
+
+    /// <summary>True if the intact replicas with voting rights are no majority, when those on these nodes are left out too.</summary>
+    public bool LacksMajorityWithout(IEnumerable<int> nodes) => ReplicaNodeIds.Count > 0
+        && 2 * ReplicaNodeIds.Except(QuarantinedOn).Except(WithoutVoteOn).Except(nodes).Count() <= ReplicaNodeIds.Count;
 
     /// <summary><c>orders/0</c>.</summary>
     public string Name => $"{Topic}/{Partition}";

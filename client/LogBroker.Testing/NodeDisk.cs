@@ -67,6 +67,8 @@ internal sealed class NodeDisk(IDisk disk) : IDisk, IDisposable
         return disk.DirectoryExists(path);
     }
 
+    public bool IsLinkOrMountPoint(string path) => disk.IsLinkOrMountPoint(path);
+
     public IReadOnlyList<DiskEntry> List(string directory)
     {
         BeginIo("readdir", directory);

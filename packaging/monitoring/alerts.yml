@@ -114,6 +114,16 @@ groups:
           description: >-
             Enlarge the disk, shorten retention.ms or retention.bytes of a topic, or run "logbroker topic trim". No restart is needed.
 
+      - alert: LogBrokerClockIsOff
+        expr: abs(logbroker_clock_offset_seconds) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The clock of {{ $labels.instance }} differs from the other nodes' clocks."
+          description: >-
+            Set it, and check its time service. Meanwhile the node uses the majority's time.
+
       - alert: LogBrokerDiskLow
         expr: logbroker_disk_free_bytes / logbroker_disk_total_bytes < 0.1
         for: 10m

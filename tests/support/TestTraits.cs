@@ -16,4 +16,7 @@ internal static class TestTraits
 
     /// <summary>For tests that choose their crash points by <see cref="TestEffort.Stride"/>.</summary>
     public const string CrashPoints = "CrashPoints";
+
+    /// <summary>Damages each kind of file in each way, or a sample of them: see <see cref="TestEffort.Stride"/>.</summary>
+    public const string Damages = "Damages";
 }

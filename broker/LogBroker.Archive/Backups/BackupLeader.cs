@@ -146,6 +146,11 @@ internal sealed class BackupLeader : LeaderWork
     /// <summary>Returns why a backup is of another history than the log, or null (A7).</summary>
     private async Task<string?> FindMismatch(Backup backup)
     {
+        if (FollowsLogStart && Log.MissingBefore == Log.Bounds.LogStart && backup.Chain.Start < Log.MissingBefore)
+        {
+            return $"the log has lost its segments before offset {Log.MissingBefore}, and the backup starts at {backup.Chain.Start}";
+        }
+
         // It is noted, because the log may grow past the backup, and compaction removes the batch that differs.
         string prefix = Node.Store.Keys.Backup(Replica.Id, backup.Id);
         if (Node.Store.Notes.MismatchOf(prefix) is { } noted)

@@ -21,7 +21,7 @@ internal sealed class MirrorCheck(PartitionReplica replica, ClusterView cluster)
             return MirrorErrors.CheckSource(cluster, replica.Topic.Name, import.Source);
         }
 
-        if (!replica.Topic.Config.IsMirror || new RecordBatch(entry.Buffer.Span).IsControl)
+        if (!replica.LatestTopic.Config.IsMirror || new RecordBatch(entry.Buffer.Span).IsControl)
         {
             return null;
         }

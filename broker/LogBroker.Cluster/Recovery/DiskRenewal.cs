@@ -4,14 +4,14 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Reopens replicas under a new directory id, without a restart: one whose log is damaged, or all of them when a peer reports the data
-/// directory as stale (restored from an old copy). Ticks run on the tick thread, everything else under <see cref="ChangeLock"/>. Invariant:
-/// such a replica has lost votes and acknowledged records, so it neither votes nor counts until its leader readmits it, that is, restores
-/// its voting rights (R21 to R24). Rules: docs/internals/replication.md.
+/// Reopens all replicas under a new directory id, without a restart, when a peer reports the data directory as stale (restored from an old
+/// copy). Ticks run on the tick thread, everything else under <see cref="ChangeLock"/>. Invariant: such a replica has lost votes and
+/// acknowledged records, so it neither votes nor counts until its leader readmits it, that is, restores its voting rights (R23, R24).
+/// Rules: docs/internals/replication.md.
 /// </summary>
 internal sealed class DiskRenewal(
     LocalNode self, LogEnvironment logs, PeerRouter peers, IBrokerThreads threads, DataDirectory directory, ChangeLock changes,
-    ClusterView cluster, PartitionOpener opener, MetadataFollower metadata)
+    ClusterView cluster, MetadataFollower metadata)
 {
     /// <summary>Tick thread only.</summary>
     private bool _isRenewing;
@@ -70,40 +70,9 @@ internal sealed class DiskRenewal(
         foreach (PartitionReplica replica in cluster.Hosted.Replicas.ToArray())
         {
             HostedTopic topic = cluster.Hosted.Find(replica.Topic.Name)!;
-            await Reopen(topic, replica, "the data directory is stale: reopening the replica under a new directory id", damage: null);
+            await metadata.Reopen(new PartitionInfo(topic.Info, replica.Index), "the data directory is stale", replica.Log.Damage);
         }
 
         disk.Renew(self.ReplicaDirectory);
     });
-
-    /// <summary>Reopens a damaged replica under a new directory id and without voting rights, to be rebuilt from peers (R21).</summary>
-    public Task Heal(PartitionReplica damaged) => changes.Run(async () =>
-    {
-        HostedTopic? topic = cluster.Hosted.Find(damaged.Topic.Name);
-        if (topic is null || topic.Partitions.ElementAtOrDefault(damaged.Index)?.Replica != damaged)
-        {
-            return;
-        }
-
-        await Reopen(topic, damaged, "the replica is damaged and is being rebuilt", damaged.Log.Damage);
-    });
-
-    /// <summary>Closes a replica and opens it again under a new identity.</summary>
-    private async Task Reopen(HostedTopic topic, PartitionReplica current, string why, LogDamage? damage)
-    {
-        peers.Remove(current);
-        await threads.Until(current.Retire(why));
-        HostedPartition opened = opener.Open(topic.Info, current.Index, out _, damage);
-        if (opened.Replica is { } replica)
-        {
-            await opener.StartElections([replica]);
-            if (topic.Info.Id == MetadataPartition.TopicId)
-            {
-                metadata.ResumeWith(replica);
-            }
-        }
-
-        HostedPartition[] partitions = [.. topic.Partitions.Select(p => p.Index == current.Index ? opened : p)];
-        cluster.Hosted = cluster.Hosted.With([topic with { Partitions = partitions }]);
-    }
 }

@@ -14,7 +14,7 @@ internal sealed class SurvivingLogs
     private readonly LocalNode _self;
     private readonly LogEnvironment _logs;
     private readonly DataDirectory _directory;
-    private readonly PartitionOpener _opener;
+    private readonly ReplicaLogs _replicaLogs;
     private readonly Dictionary<PartitionId, string> _paths = [];
     private readonly MetadataReplay _replay;
 
@@ -22,17 +22,15 @@ internal sealed class SurvivingLogs
     /// <param name="self">The node.</param>
     /// <param name="logs">Its disk and state store.</param>
     /// <param name="directory">Its data directory.</param>
-    /// <param name="opener">Opens the logs.</param>
     /// <param name="metadataLimit">That offset.</param>
     /// <param name="decided">The partitions of the decision, if there is one.</param>
     public SurvivingLogs(
-        LocalNode self, LogEnvironment logs, DataDirectory directory, PartitionOpener opener, Offset metadataLimit,
-        IEnumerable<PartitionId> decided)
+        LocalNode self, LogEnvironment logs, DataDirectory directory, Offset metadataLimit, IEnumerable<PartitionId> decided)
     {
         _self = self;
         _logs = logs;
         _directory = directory;
-        _opener = opener;
+        _replicaLogs = new ReplicaLogs(self, logs, directory);
         _replay = NewReplay();
         ReadMetadata(metadataLimit);
 
@@ -93,7 +91,8 @@ internal sealed class SurvivingLogs
             }
 
             int greatestEpoch = Math.Max(entry.Replica?.Epoch ?? 0, HardStateStore.Load(_logs.State, id)?.Epoch.Value ?? 0);
-            report.Epoch = Math.Max(report.Epoch, greatestEpoch);
+            int recoveredEpoch = Metadata.Topic(id.Topic)?.LastRecoveryOf(id.Index)?.Position.Epoch.Value ?? 0;
+            report.Epoch = Math.Max(report.Epoch, Math.Max(greatestEpoch, recoveredEpoch));
             report.Partitions.Add(entry);
         }
 
@@ -145,7 +144,7 @@ internal sealed class SurvivingLogs
             + "directory (docs/operations/recovery.md), and start the node again";
 
     /// <summary>
-    /// A log that was reset and has not copied its whole snapshot yet holds no metadata. It is emptied, so that it is not chosen for its
+    /// A log that was reset and has not copied its whole snapshot yet holds no metadata. It is set aside, so that it is not chosen for its
     /// position (R52 in docs/internals/replication.md).
     /// </summary>
     private void ReadMetadata(Offset limit)
@@ -159,9 +158,7 @@ internal sealed class SurvivingLogs
         });
         if (withoutSnapshot is not null)
         {
-            var options = new LogOpenOptions(_self.WallClockMs, null);
-            PartitionLog.OpenEmptied(_logs, MetadataPartition.PartitionId, withoutSnapshot, Metadata.MetadataTopic.Config, options)
-                .Log?.Dispose();
+            _replicaLogs.Of(MetadataPartition.PartitionId, withoutSnapshot, Metadata.MetadataTopic.Config).SetAside();
         }
     }
 
@@ -171,7 +168,7 @@ internal sealed class SurvivingLogs
         string path = _paths.GetValueOrDefault(id)
             ?? _directory.CreatePartition(topic?.Name ?? throw new RecoveryException($"the files of {id} are gone"), id.Topic, id.Index);
         identity = ReplicaIdentityStore.Load(_logs.State, id, _self.Id, _self.ReplicaDirectory, BootstrapVoters(id));
-        LogOpening opening = _opener.OpenLastCopy(topic?.Config ?? _self.Settings.TopicDefaults, id, path, NameOf(id), ref identity);
+        LogOpening opening = _replicaLogs.OpenLastCopy(id, path, topic?.Config ?? _self.Settings.TopicDefaults, ref identity);
         PartitionLog log = opening.Log ?? throw new RecoveryException(DamageMessage(opening.Damage!, path));
         log.MayUseHeadroom = true;
         return log;

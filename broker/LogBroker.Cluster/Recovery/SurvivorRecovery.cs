@@ -13,7 +13,7 @@ namespace LogBroker.Cluster;
 /// </summary>
 internal sealed class SurvivorRecovery(
     LocalNode self, LogEnvironment logs, PeerRouter peers, IBrokerThreads threads, DataDirectory directory, ChangeLock changes,
-    PartitionOpener opener, MetadataFollower metadata, RecoveryStore store)
+    MetadataFollower metadata, RecoveryStore store)
 {
     private const int RepeatTicks = 20;
 
@@ -140,7 +140,7 @@ internal sealed class SurvivorRecovery(
 
     private async Task<RecoveryReport> Report(RecoveryRequest request)
     {
-        var surviving = new SurvivingLogs(self, logs, directory, opener, new Offset(long.MaxValue), decided: []);
+        var surviving = new SurvivingLogs(self, logs, directory, new Offset(long.MaxValue), decided: []);
         RecoveryReport report = surviving.Report(request, Nodes.CurrentMembers!.FencedAt);
         try
         {
@@ -179,7 +179,7 @@ internal sealed class SurvivorRecovery(
     {
         // The node whose metadata log continues may have appended to it before a crash, so it reads only up to the old end.
         var limit = new Offset(decision.Partitions[0].Source == self.Id.Value ? decision.Change() : long.MaxValue);
-        SurvivingLogs Open() => new(self, logs, directory, opener, limit, decision.Partitions.Select(partition => partition.Partition()));
+        SurvivingLogs Open() => new(self, logs, directory, limit, decision.Partitions.Select(partition => partition.Partition()));
         SurvivingLogs surviving = Open();
         try
         {

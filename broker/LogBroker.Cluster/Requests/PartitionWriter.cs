@@ -68,7 +68,7 @@ internal sealed class PartitionWriter(
     {
         HostedPartition partition = null!;
         BrokerError? error = Check(command) ?? cluster.Find(command.Partition, out partition) ?? validationError;
-        if (error is null && partition.Replica!.Topic.Config.IsMirror)
+        if (error is null && partition.Replica!.LatestTopic.Config.IsMirror)
         {
             // The refusal is final, so it must not rest on metadata from before a promotion. Nodes that support mirrors read all codecs.
             return ProduceWhenEnabled(new ValueTask<BrokerError?>(barrier.Pass()), command, partition, batch, callback);

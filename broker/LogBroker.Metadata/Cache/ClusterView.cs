@@ -39,6 +39,12 @@ internal sealed class ClusterView
     /// <summary>True while this node leads the metadata log and serves it.</summary>
     public bool IsController => _metadata?.Replica.AdvertisedView.Serves == true;
 
+    /// <summary>The metadata's topic, while damage that was found at startup keeps its log from being opened; else null.</summary>
+    public HostedTopics? QuarantinedMetadata { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>All partitions that this node has tried to open.</summary>
+    public HostedTopics HostedOrQuarantined => QuarantinedMetadata ?? Hosted;
+
     /// <summary>
     /// The leader of the metadata log, or none. The only source for it: the replica's own view is stale while this node's disk hangs.
     /// </summary>
@@ -103,6 +109,14 @@ internal sealed class ClusterView
     {
         get
         {
+            if (QuarantinedMetadata?.Find(MetadataPartition.PartitionId) is { } damaged)
+            {
+                return new BrokerError(
+                    ErrorCode.NotLeader,
+                    $"the metadata log is damaged, and waits for a controller to repair it: {damaged.Detail}. If the other nodes have no "
+                    + "majority, use: logbroker storage recover");
+            }
+
             if (_notServingReason is { } why)
             {
                 return new BrokerError(ErrorCode.NotLeader, why);

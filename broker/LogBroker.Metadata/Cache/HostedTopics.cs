@@ -7,15 +7,18 @@ namespace LogBroker.Metadata;
 /// <summary>A partition on this node: its replica, or the reason there is none.</summary>
 /// <param name="Index">Its index in the topic.</param>
 /// <param name="Replica">The replica, or null.</param>
-/// <param name="Damage">The damage that quarantined it at startup, or null.</param>
+/// <param name="Damage">The damage that quarantined it and keeps it closed, or null.</param>
 /// <param name="Detail">Why there is no replica, in one sentence.</param>
 internal sealed record HostedPartition(int Index, PartitionReplica? Replica, LogDamage? Damage, string Detail)
 {
     /// <summary>Its location if this node holds no replica of it; otherwise null.</summary>
     public RemotePartition? RemoteState { get; init; }
 
+    /// <summary>Where clients are sent while this node's replica is quarantined; null if it is the only one.</summary>
+    public RemotePartition? OtherReplicas { get; init; }
+
     /// <summary>Its leadership as this node knows it, even while its loop is stuck; null if its replica could not be opened.</summary>
-    public ReplicaView? View => Replica?.AdvertisedView ?? RemoteState?.View;
+    public ReplicaView? View => Replica?.AdvertisedView ?? (RemoteState ?? OtherReplicas)?.View;
 
     /// <summary>Its leader as this node knows it, or none.</summary>
     public NodeId Leader => View?.Leader ?? NodeId.None;
@@ -46,6 +49,7 @@ internal sealed record HostedPartition(int Index, PartitionReplica? Replica, Log
     {
         { Replica: not null } => null,
         { RemoteState: { } remote } => remote.NotLeader(name),
+        { OtherReplicas: { } others } => others.NotLeader(name),
         { Damage: { } damage } => PartitionErrors.Quarantined(name, damage),
         _ => PartitionErrors.NotLeader(name, ReplicaView.Starting with { Detail = Detail }),
     };
@@ -61,7 +65,7 @@ internal sealed record HostedPartition(int Index, PartitionReplica? Replica, Log
         if (Replica is null)
         {
             string detail = Damage?.ToString() ?? Detail;
-            return new PartitionDescription(Index, NodeId.None, Epoch.None, Offset.Zero, Offset.Zero, 0, State, detail);
+            return new PartitionDescription(Index, Leader, View?.Epoch ?? Epoch.None, Offset.Zero, Offset.Zero, 0, State, detail);
         }
 
         ReplicaView view = Replica.AdvertisedView;

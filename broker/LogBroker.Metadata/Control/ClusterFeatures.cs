@@ -221,6 +221,7 @@ internal sealed class ClusterFeatures(LocalNode self, PeerRouter peers, ClusterV
         ClusterFeature.Filters => "filters of groups and queues",
         ClusterFeature.ConsumerGroupSettings => "settings of consumer groups",
         ClusterFeature.Snapshots => "snapshots of the metadata",
+        ClusterFeature.PartitionRecovery => "recoveries of partitions",
         _ => $"requests that use {ClusterFeatureName.Of(feature)}",
     };
 

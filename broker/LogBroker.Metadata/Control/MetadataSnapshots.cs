@@ -27,8 +27,13 @@ internal sealed class MetadataSnapshots(
 
     private long _nextRoundMs;
 
+    /// <summary>Whatever another replica reports, the metadata log never starts after its newest whole snapshot (R51).</summary>
     public void Attach(PartitionReplica replica)
     {
+        if (replica.Context.IsMetadata)
+        {
+            replica.LogStart.AdoptedStartMax = () => DurableSnapshotStart(replica.Log);
+        }
     }
 
     public void Tick()
@@ -55,12 +60,13 @@ internal sealed class MetadataSnapshots(
     /// <summary>The start of the newest snapshot, if all of it is on this node's disk and the log begins earlier.</summary>
     private Offset? StartToTrimTo()
     {
-        MetadataLog metadata = cluster.Metadata;
-        LogBounds bounds = metadata.Replica.Log.Bounds;
-        return metadata.Snapshot is { } snapshot && snapshot.Start > bounds.LogStart && snapshot.End <= bounds.Flushed
-            ? snapshot.Start
-            : null;
+        PartitionLog log = cluster.Metadata.Replica.Log;
+        Offset start = DurableSnapshotStart(log);
+        return start > log.Bounds.LogStart ? start : null;
     }
+
+    private Offset DurableSnapshotStart(PartitionLog log) =>
+        cluster.MetadataIfBootstrapped?.Snapshot is { } snapshot && snapshot.End <= log.Bounds.Flushed ? snapshot.Start : Offset.Zero;
 
     /// <summary>A large state waits for as many bytes of changes, so snapshots are at most about half of what is written.</summary>
     private bool IsSnapshotDue()

@@ -9,12 +9,15 @@ namespace LogBroker.Metadata;
 /// loop.
 /// </summary>
 internal sealed class MetadataFollower(
-    LocalNode self, LogEnvironment logs, IBrokerThreads threads, DataDirectory directory, ChangeLock changes,
+    LocalNode self, LogEnvironment logs, PeerRouter peers, IBrokerThreads threads, DataDirectory directory, ChangeLock changes,
     ClusterView cluster, PartitionOpener opener, TopicHosting hosting) : IReplicaHook
 {
     private int _applyDue;
 
     public bool ReadsCommittedRecords => true;
+
+    /// <summary>With peers, a damaged log does not stop the start, because they may repair it.</summary>
+    private bool HasPeers => peers.Nodes?.Peers.Others.Count > 0;
 
     /// <summary>Opens the metadata log and the partitions it lists. A single-node cluster waits until all are serving.</summary>
     public async Task<BrokerError?> Start(IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
@@ -22,13 +25,20 @@ internal sealed class MetadataFollower(
         TopicInfo topic = MetadataPartition.TopicWith(
             self.Settings.MetadataSegmentBytes, self.IsStandalone ? [new FormedVoter(self.Id, self.Directory)] : directory.Meta.FormedWith);
         HostedPartition partition = opener.Open(topic, 0, out _);
+        if (partition.Damage is not null && HasPeers)
+        {
+            cluster.QuarantinedMetadata = new HostedTopics([new HostedTopic(topic, [partition])]); // its repair calls this again
+            return null;
+        }
+
         if (partition.Replica is not { } replica)
         {
             return partition.IsMissing
                 ? new BrokerError(ErrorCode.DiskFull, partition.Detail)
-                : partition.Refusal(new TopicPartition(MetadataPartition.TopicName, 0));
+                : PartitionErrors.Quarantined(new TopicPartition(MetadataPartition.TopicName, 0), partition.Damage!);
         }
 
+        cluster.QuarantinedMetadata = null;
         var metadata = new MetadataLog(replica, threads, self.Settings);
         await opener.StartElections([replica]);
         if (self.IsStandalone && !replica.View.Serves)
@@ -38,7 +48,7 @@ internal sealed class MetadataFollower(
                 $"{MetadataPartition.TopicName} is not available: {replica.View.Detail}");
         }
 
-        if (metadata.CatchUp() is { } error)
+        if (metadata.CatchUp() is { } error && (replica.Log.Damage is null || !HasPeers))
         {
             return error;
         }
@@ -63,11 +73,24 @@ internal sealed class MetadataFollower(
         return null;
     }
 
-    /// <summary>Resumes from a reopened replica. Applied records stay applied, because the refetched log is identical.</summary>
-    public void ResumeWith(PartitionReplica replica)
+    /// <summary>
+    /// Reopens any replica, as <see cref="TopicHosting.Reopen"/> does. If it is the metadata's, applied records stay applied, because the
+    /// refetched log is identical.
+    /// </summary>
+    public async Task Reopen(PartitionInfo partition, string why, LogDamage? damage)
     {
-        cluster.Metadata = cluster.Metadata.With(replica);
-        Follow(replica);
+        if (cluster.QuarantinedMetadata is not null)
+        {
+            if (await Start(progress: null, CancellationToken.None) is { } error)
+            {
+                ControlLog.MetadataUnreadable(self.Log, error.Message);
+            }
+        }
+        else if (await hosting.Reopen(partition, why, damage) is { Replica: { } replica } && partition.IsMetadata)
+        {
+            cluster.Metadata = cluster.Metadata.With(replica);
+            Follow(replica);
+        }
     }
 
     private void Follow(PartitionReplica replica)

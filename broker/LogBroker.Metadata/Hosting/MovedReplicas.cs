@@ -38,7 +38,9 @@ internal sealed class MovedReplicas(
         var toDelete = new List<PartitionInfo>();
         foreach (PartitionInfo partition in partitions)
         {
-            if (partition.Topic.Assignments.ContainsKey(partition.Index) && cluster.Hosted.Find(partition) is { RemoteState: null } hosted)
+            // A quarantined log cannot show its voter sets, so it waits for its repair.
+            if (partition.Topic.Assignments.ContainsKey(partition.Index)
+                && cluster.Hosted.Find(partition) is { RemoteState: null, Damage: null } hosted)
             {
                 long storedMoveId = _identities.Of(partition).ReassignmentId;
                 long requiredMoveId = HostingRule.RequiredMoveId(partition, self.Id);

@@ -17,7 +17,12 @@ internal sealed class PartitionOpener(
     private const int OpensPerSecondMin = 500;
 
     private readonly ReplicaIdentities _identities = new(env.Self, env.Logs, directory);
+    private readonly ReplicaLogs _logs = new(env.Self, env.Logs, directory);
+    private readonly RecoveredReplicas _recovered = new(env.Self, env.Logs, directory, plugins);
     private int _opened;
+
+    /// <summary>True if the partition was recovered, and this node's replica must be opened again to apply that (R59).</summary>
+    public bool IsRecoveryDue(PartitionInfo partition) => _recovered.IsDue(partition);
 
     /// <summary>Recovers one partition. A full disk postpones it; damage quarantines it.</summary>
     public HostedPartition Open(TopicInfo topic, int index, out long scannedBytes, LogDamage? damage = null, bool isDirectoryNew = false)
@@ -31,30 +36,9 @@ internal sealed class PartitionOpener(
             return HostedPartition.Remote(id, env.Peers, env.ClientAddressOf);
         }
 
-        string path = directory.PathOf(topic.Name, topic.Id, index);
-        try
-        {
-            if (!isDirectoryNew)
-            {
-                _identities.CreateForTargets([partition]);
-                CreateDirectories([partition]);
-            }
-        }
-        catch (DiskException e) when (e is DiskFullException or DiskBusyException)
-        {
-            ControlLog.NotHosted(env.Self.Log, name.ToString(), e.Message);
-            return new HostedPartition(index, null, null, e.Message);
-        }
-
-        ReplicaIdentity identity = _identities.Of(partition);
-        LogOpening opening = OpenLog(topic.Config, id, path, name, damage, ref identity, isDirectoryNew);
+        LogOpening opening = OpenLog(partition, damage, isDirectoryNew);
         scannedBytes = opening.Report.ScannedBytes;
-        if (!identity.HasVotingRights && partition.Nodes.Any(node => node != env.Self.Id) && MayStartInsideBatch(opening.Log))
-        {
-            opening.Log!.Dispose();
-            opening = PartitionLog.OpenEmptied(env.Logs, id, path, topic.Config, OptionsOf(id));
-        }
-
+        LogTruncation(name, opening);
         if (opening.Damage is { IsTransient: true } full)
         {
             ControlLog.NotHosted(env.Self.Log, name.ToString(), full.ToString());
@@ -64,9 +48,13 @@ internal sealed class PartitionOpener(
         if (opening.Log is not { } log)
         {
             ControlLog.Quarantined(env.Self.Log, name.ToString(), opening.Damage!.ToString());
-            return new HostedPartition(index, null, opening.Damage, opening.Damage.ToString());
+            return new HostedPartition(index, null, opening.Damage, opening.Damage.ToString())
+            {
+                OtherReplicas = partition.Nodes.Count > 1 ? new RemotePartition(id, env.Peers, env.ClientAddressOf) : null,
+            };
         }
 
+        ReplicaIdentity identity = _identities.Of(partition);
         if (identity.HasVotingRights)
         {
             RestoredLog.BeginIfNew(env.Logs, topic, log);
@@ -194,88 +182,28 @@ internal sealed class PartitionOpener(
         }
     }
 
-    /// <summary>
-    /// Opens a log. If it is damaged and other voters exist, the replica first durably gives up its voting rights by taking a new directory
-    /// id, keeps the intact prefix and fetches the rest (R21). A single-node cluster leaves the damage to the operator.
-    /// </summary>
-    public LogOpening OpenLog(
-        TopicConfig config, PartitionId id, string path, TopicPartition name, LogDamage? known, ref ReplicaIdentity identity,
-        bool isDirectoryNew = false)
+    private LogOpening OpenLog(PartitionInfo partition, LogDamage? known, bool isDirectoryNew)
     {
-        if (known is { IsTailAbandoned: true })
+        try
         {
-            known = null;
-            env.Logs.StoreState(new StateBatch().Delete(StateKey.Of(id, StateKind.HighWatermark)), "high watermark of lost records");
-        }
+            if (!isDirectoryNew)
+            {
+                _identities.CreateForTargets([partition]);
+                CreateDirectories([partition]);
+            }
 
-        LogOpenOptions options = OptionsOf(id) with { IsDirectoryNew = isDirectoryNew };
-        LogOpening? firstAttempt = known is null ? PartitionLog.Open(env.Logs, id, path, config, options) : null;
-        if (firstAttempt is { Damage: null } opening)
+            return _logs.Open(partition, _recovered.IsDue(partition) ? _recovered.Apply(partition, known) : known, isDirectoryNew);
+        }
+        catch (DiskFailedException e)
         {
-            LogTruncation(name, opening);
-            return opening;
+            env.Logs.Fatal.Fail($"opening of partition {partition.Name}", e);
+            throw;
         }
-
-        LogDamage damage = known ?? firstAttempt!.Damage!;
-        if (env.Self.IsStandalone || damage.IsTransient)
+        catch (DiskException e)
         {
-            return firstAttempt!;
+            return new LogOpening(null, new LogDamage(e.Path, 0, e.Message) { IsTransient = true }, new RecoveryReport());
         }
-
-        if (!damage.IsAbandoned)
-        {
-            ControlLog.Healing(env.Self.Log, name.ToString(), damage.ToString());
-        }
-
-        GiveUpVotingRights(id, ref identity);
-        opening = PartitionLog.OpenDamaged(env.Logs, id, path, config, options, damage.IsAbandoned);
-        LogTruncation(name, opening);
-        return opening;
     }
-
-    /// <summary>
-    /// Opens a log that may be the last copy. The usual repair (R21) deletes data that other replicas are assumed to have, so here a
-    /// damaged log is left untouched. The exception is a log that only lacks its last segments or has none, because an operator repairs a
-    /// log by removing them.
-    /// </summary>
-    public LogOpening OpenLastCopy(TopicConfig config, PartitionId id, string path, TopicPartition name, ref ReplicaIdentity identity)
-    {
-        if (LogTail.SegmentsOf(env.Logs.Disk, path).LastOrDefault() is not { } last)
-        {
-            return OpenLog(config, id, path, name, known: null, ref identity);
-        }
-
-        LogOpening opening = PartitionLog.Open(env.Logs, id, path, config, OptionsOf(id));
-        if (opening.Damage is { IsTransient: false } damage && string.CompareOrdinal(damage.File, last) > 0
-            && Path.GetExtension(damage.File) == Path.GetExtension(last))
-        {
-            GiveUpVotingRights(id, ref identity);
-            PartitionLog.ForgetCheckpoint(env.Logs, id);
-            opening = PartitionLog.Open(env.Logs, id, path, config, OptionsOf(id));
-        }
-
-        LogTruncation(name, opening);
-        return opening;
-    }
-
-    /// <summary>
-    /// A log start may lie inside a batch. A log that has lost all its segments would fetch from there, and the leader would take the
-    /// batch that begins earlier for damage of its own (R21).
-    /// </summary>
-    private static bool MayStartInsideBatch(PartitionLog? log) => log is { SegmentCount: 0 } && log.Bounds.LogStart > Offset.Zero;
-
-    private void GiveUpVotingRights(PartitionId id, ref ReplicaIdentity identity)
-    {
-        identity = _identities.NewIdentity(identity.ReassignmentId);
-        var batch = new StateBatch();
-        ReplicaIdentityStore.Put(batch, id, identity);
-        env.Logs.StoreState(batch, "new identity of a damaged partition");
-    }
-
-    // A single-node cluster wrote every epoch marker (the log entry that starts a leader epoch) itself. There, a marker above the stored
-    // epoch only means that the state store is older than the log.
-    private LogOpenOptions OptionsOf(PartitionId id) =>
-        new(env.Self.WallClockMs, env.Self.IsStandalone ? null : HardStateStore.Load(env.Logs.State, id)?.Epoch);
 
     private void LogTruncation(TopicPartition name, LogOpening opening)
     {

@@ -51,8 +51,8 @@ internal sealed class ReplicaIdentities(LocalNode self, LogEnvironment logs, Dat
     }
 
     /// <summary>
-    /// Durably revokes the voting rights of replicas that are about to be deleted. Their reassignment ids stay, so that after a crash the
-    /// same assignment deletes the remains.
+    /// Durably revokes the voting rights of replicas whose logs are about to be shortened or deleted. Their reassignment ids stay, so
+    /// that after a crash the same assignment deletes the remains.
     /// </summary>
     public void RevokeVotes(IEnumerable<PartitionInfo> partitions)
     {
@@ -62,7 +62,7 @@ internal sealed class ReplicaIdentities(LocalNode self, LogEnvironment logs, Dat
             ReplicaIdentityStore.Put(batch, partition.Id, NewIdentity(Of(partition).ReassignmentId));
         }
 
-        logs.StoreState(batch, "identity of replicas that have moved away");
+        logs.StoreState(batch, "identity of replicas that give up their voting rights");
     }
 
     /// <summary>Raises the data directory's format version. Call it before storing an identity with a reassignment id (R44).</summary>

@@ -34,6 +34,33 @@ internal sealed class TopicHosting(
         Publish();
     }
 
+    /// <summary>Closes a hosted replica unless it is closed, and opens it again.</summary>
+    /// <param name="partition">The partition.</param>
+    /// <param name="why">What its waiting requests are told.</param>
+    /// <param name="damage">Its known damage, or null.</param>
+    public async Task<HostedPartition> Reopen(PartitionInfo partition, string why, LogDamage? damage)
+    {
+        if (cluster.Hosted.Find(partition)!.Replica is { } current)
+        {
+            peers.Remove(current);
+            await threads.Until(current.Retire(why));
+        }
+
+        HostedPartition opened = opener.Open(partition.Topic, partition.Index, out _, damage);
+        if (opened.Replica is { } replica)
+        {
+            await opener.StartElections([replica]);
+        }
+
+        HostedTopic topic = cluster.Hosted.Find(partition.Topic.Name)!;
+        HostedPartition[] partitions = [.. topic.Partitions.Select(p => p.Index == partition.Index ? opened : p)];
+        cluster.Hosted = cluster.Hosted.With([topic with { Partitions = partitions }]);
+        return opened;
+    }
+
+    /// <summary>Applies the reassignments that a replica has missed in quarantine.</summary>
+    public Task ApplyAssignments(PartitionInfo partition) => _moved.ApplyAssignments([partition]);
+
     private void Publish()
     {
         cluster.Queues = cluster.Metadata.State.Queues;
@@ -60,6 +87,14 @@ internal sealed class TopicHosting(
         HashSet<PartitionId> postponed = _moved.TakePostponed();
         TopicInfo[] changed = [.. catalog.Topics.Append(state.MetadataTopic).Where(t => postponed.Count > 0 || IsChanged(t, hosted))];
         PartitionInfo[] touched = [.. changed.SelectMany(PartitionInfo.AllOf).Where(p => IsTouched(p, hosted) || postponed.Contains(p.Id))];
+        foreach (PartitionInfo recovered in touched.Where(opener.IsRecoveryDue))
+        {
+            if (hosted.Find(recovered) is { RemoteState: null } current)
+            {
+                await Reopen(recovered, "the partition was recovered", current.Damage ?? current.Replica?.Log.Damage);
+            }
+        }
+
         if (changed.Length > 0)
         {
             await Open(changed, touched, progress, cancellation);

@@ -52,6 +52,9 @@ internal sealed class ClusterDescriber(LocalNode self, LogEnvironment logs, Peer
                 logs.Space.IsFull)
             {
                 PartitionsUnderReplicated = underReplicated,
+                ClockOffsetMs = self.ClockOffsetMs,
+                ClockSpreadMs = self.Clock.Estimate.SpreadMs,
+                MetadataDamage = cluster.QuarantinedMetadata?.Find(MetadataPartition.PartitionId)?.Detail,
             };
         }
     }
@@ -141,6 +144,9 @@ internal sealed class ClusterDescriber(LocalNode self, LogEnvironment logs, Peer
                 ? [new ReplicaProgress(self.Id, true, 0, 0, true)]
                 : partition.Replica?.Progress ?? [],
             described.State,
-            described.Detail);
+            described.Detail)
+        {
+            LacksVotingRights = partition.Replica is { HasVotingRights: false },
+        };
     }
 }

@@ -48,7 +48,11 @@ public sealed record ClusterPartition(
     IReadOnlyList<NodeId> Replicas,
     IReadOnlyList<ReplicaProgress> Progress,
     PartitionState State,
-    string Detail);
+    string Detail)
+{
+    /// <summary>True if this node has a replica that waits for its voting rights.</summary>
+    public bool LacksVotingRights { get; init; }
+}
 
 /// <summary>A node that clients can be sent to.</summary>
 /// <param name="Node">The node.</param>
@@ -70,4 +74,13 @@ public sealed record BrokerStatus(
 {
     /// <summary>Partitions led here with replicas that are not in sync.</summary>
     public int PartitionsUnderReplicated { get; init; }
+
+    /// <summary>How far this machine's clock is ahead of the time that a majority agrees on; 0 within a few seconds of it.</summary>
+    public long ClockOffsetMs { get; init; }
+
+    /// <summary>By how much the clocks of the reachable nodes differ, while no majority has agreed on the time; else 0.</summary>
+    public long ClockSpreadMs { get; init; }
+
+    /// <summary>The damage that keeps this node from opening its metadata log, or null.</summary>
+    public string? MetadataDamage { get; init; }
 }

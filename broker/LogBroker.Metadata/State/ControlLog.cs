@@ -51,6 +51,16 @@ internal static partial class ControlLog
         "Partition {Partition} is damaged at {Damage}: the replica gives up its vote and is rebuilt from the leader")]
     public static partial void Healing(ILogger log, string partition, string damage);
 
+    [LoggerMessage(3210, LogLevel.Warning, "Partition {Partition} was recovered, and continues from this replica at offset {Offset}")]
+    public static partial void RecoveredHere(ILogger log, string partition, long offset);
+
+    [LoggerMessage(3211, LogLevel.Warning,
+        "Partition {Partition} was recovered from node {Source}. This node's files may have other records, and are kept in {Path}")]
+    public static partial void ReplicaFenced(ILogger log, string partition, int source, string path);
+
+    [LoggerMessage(3212, LogLevel.Error, "Partition {Partition} continues at offset {Offset}: every replica lacks the segments before it")]
+    public static partial void StartLost(ILogger log, string partition, long offset);
+
     [LoggerMessage(3071, LogLevel.Information,
         "The feature {Feature} is now in use: nodes of older versions that do not support it can no longer join")]
     public static partial void FeatureUsed(ILogger log, string feature);

@@ -38,6 +38,8 @@ namespace LogBroker.Metadata;
 ///  22 gaps added           16 bytes topic id | i16 count, then i32 partition | i64 from | i64 until; needs the feature "gaps"
 ///  23 snapshot part        i64 offset of the first part | i32 index | i32 count | bytes; this kind and 24 need the feature "snapshots"
 ///  24 deletions forgotten  i64 offset
+///  25 replica chosen       16 bytes topic id | i32 partition | i32 epoch | i64 offset at which it begins | i32 node
+///                          | 16 bytes directory id | i64 log start | i32 last epoch | i64 reassignment id; needs "partition-recovery"
 /// </code>
 /// A reader that finds another version or kind stops: the log was written by a newer version. Immutable.
 /// </summary>
@@ -74,6 +76,7 @@ public abstract record MetadataRecord
         GapsAdded = 22,
         SnapshotPart = 23,
         DeletionsForgotten = 24,
+        ReplicaChosen = 25,
     }
 
     /// <summary>Creates a topic.</summary>
@@ -139,6 +142,9 @@ public abstract record MetadataRecord
     /// <summary>Records that a partition that lost its majority was recovered at this position, on these nodes.</summary>
     public sealed record PartitionRecovered(PartitionId Partition, IReadOnlyList<NodeId> Nodes, long ReassignmentId, LogPosition At)
         : MetadataRecord;
+
+    /// <summary>Decides that an offline partition continues at this position, from one replica.</summary>
+    public sealed record ReplicaChosen(PartitionId Partition, LogPosition At, RecoverySource Source) : MetadataRecord;
 
     /// <summary>Creates, replaces or deletes the definition of a queue.</summary>
     public sealed record QueueChanged(QueueInfo Queue) : MetadataRecord;
@@ -254,6 +260,18 @@ public abstract record MetadataRecord
                 WriteInt32(bytes, recovered.At.Epoch.Value);
                 WriteInt64(bytes, recovered.At.Offset.Value);
                 break;
+            case ReplicaChosen chosen:
+                bytes.WriteByte((byte)Kind.ReplicaChosen);
+                WriteId(bytes, chosen.Partition.Topic);
+                WriteInt32(bytes, chosen.Partition.Index);
+                WriteInt32(bytes, chosen.At.Epoch.Value);
+                WriteInt64(bytes, chosen.At.Offset.Value);
+                WriteInt32(bytes, chosen.Source.Replica.Node.Value);
+                WriteGuid(bytes, chosen.Source.Replica.Directory.Value);
+                WriteInt64(bytes, chosen.Source.Start.Value);
+                WriteInt32(bytes, chosen.Source.LastEpoch.Value);
+                WriteInt64(bytes, chosen.Source.ReassignmentId);
+                break;
             case MovesThrottled throttled:
                 bytes.WriteByte((byte)Kind.MovesThrottled);
                 WriteInt64(bytes, throttled.BytesPerSecond);
@@ -352,6 +370,10 @@ public abstract record MetadataRecord
             Kind.GapsAdded => new GapsAdded(reader.Id(), reader.Gaps()),
             Kind.SnapshotPart => new SnapshotPart(new Offset(reader.Int64()), reader.Int32(), reader.Int32(), reader.Rest()),
             Kind.DeletionsForgotten => new DeletionsForgotten(reader.Int64()),
+            Kind.ReplicaChosen => new ReplicaChosen(
+                new PartitionId(reader.Id(), reader.Int32()),
+                new LogPosition(new Epoch(reader.Int32()), new Offset(reader.Int64())),
+                new RecoverySource(reader.Voter(), new Offset(reader.Int64()), new Epoch(reader.Int32()), reader.Int64())),
             _ => null,
         };
         if (record is null)
@@ -503,6 +525,8 @@ public abstract record MetadataRecord
 
         public Guid Guid() => new(Take(16), bigEndian: true);
 
+        public FormedVoter Voter() => new(new NodeId(Int32()), new DirectoryId(Guid()));
+
         public NodeRecord Node() =>
             new(new NodeId(Int32()), new DirectoryId(Guid()), String(), String(), String(), String());
 
@@ -514,7 +538,7 @@ public abstract record MetadataRecord
                 var voters = new List<FormedVoter>();
                 for (int votersLeft = Int16(); votersLeft > 0 && !_isTruncated; votersLeft--)
                 {
-                    voters.Add(new FormedVoter(new NodeId(Int32()), new DirectoryId(Guid())));
+                    voters.Add(Voter());
                 }
 
                 placements.Add(new PartitionPlacement(voters));

@@ -116,6 +116,11 @@ public sealed partial class MetadataState(TopicConfig topicDefaults, TopicInfo m
                 Put(partition.WithRecovery(
                     new ReplicaAssignment(recovered.Nodes, recovered.ReassignmentId), new RecoveredEnd(recovered.At, timeMs)));
                 break;
+            case MetadataRecord.ReplicaChosen { Source: var source } chosen when Find(chosen.Partition) is { } partition:
+                Put(partition.WithRecovery(
+                    new ReplicaAssignment([source.Replica.Node], source.ReassignmentId),
+                    new RecoveredEnd(chosen.At, timeMs) { Source = source }));
+                break;
             case MetadataRecord.DeletionsForgotten forgotten:
                 Deleted = Deleted.RemoveRange(Deleted.Where(topic => topic.Value.Offset < forgotten.Before).Select(topic => topic.Key));
                 _schemas = _schemas?.ForgetDeleted(forgotten.Before);

@@ -94,17 +94,31 @@ internal static class TopicSnapshotCodec
     private static ReplicaAssignment Read(Stored.Assignment stored) =>
         new([.. stored.Nodes.Select(node => new NodeId(node))], stored.ReassignmentId);
 
-    private static Stored.Recoveries Write(IReadOnlyList<RecoveredEnd> ends) => new()
-    {
-        Recoveries_ =
-        {
-            ends.Select(
-                end => new Stored.Recovery { Epoch = end.Position.Epoch.Value, Offset = end.Position.Offset.Value, TimeMs = end.AtMs }),
-        },
-    };
+    private static Stored.Recoveries Write(IReadOnlyList<RecoveredEnd> ends) => new() { Recoveries_ = { ends.Select(Write) } };
 
-    private static IReadOnlyList<RecoveredEnd> Read(Stored.Recoveries stored) =>
-        [.. stored.Recoveries_.Select(end => new RecoveredEnd(new LogPosition(new Epoch(end.Epoch), new Offset(end.Offset)), end.TimeMs))];
+    private static IReadOnlyList<RecoveredEnd> Read(Stored.Recoveries stored) => [.. stored.Recoveries_.Select(Read)];
+
+    private static Stored.Recovery Write(RecoveredEnd end)
+    {
+        var stored = new Stored.Recovery { Epoch = end.Position.Epoch.Value, Offset = end.Position.Offset.Value, TimeMs = end.AtMs };
+        if (end.Source is { } source)
+        {
+            stored.Source = Write(source.Replica.Node, source.Replica.Directory);
+            stored.SourceStart = source.Start.Value;
+            stored.SourceEpoch = source.LastEpoch.Value;
+            stored.ReassignmentId = source.ReassignmentId;
+        }
+
+        return stored;
+    }
+
+    private static RecoveredEnd Read(Stored.Recovery stored) =>
+        new(new LogPosition(new Epoch(stored.Epoch), new Offset(stored.Offset)), stored.TimeMs)
+        {
+            Source = stored.Source is null
+                ? null
+                : new(Read(stored.Source), new Offset(stored.SourceStart), new Epoch(stored.SourceEpoch), stored.ReassignmentId),
+        };
 
     private static Stored.Gaps Write(IReadOnlyList<OffsetGap> gaps) =>
         new() { Bounds = { gaps.SelectMany(gap => new[] { gap.From, gap.Until }) } };

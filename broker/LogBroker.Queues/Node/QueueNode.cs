@@ -23,7 +23,7 @@ internal sealed class QueueNode(LocalNode self, QueueSettings settings, ClusterV
     public Func<SearchExpression, IScanFilter>? OpenFilter { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>The time for schedules and backoff, in Unix milliseconds. It follows a large forward jump only after a delay.</summary>
-    public long NowMs => self.DeletionClockMs + Volatile.Read(ref _advancedMs);
+    public long NowMs => self.SteadyClockMs + Volatile.Read(ref _advancedMs);
 
     public long MemoryBytes => Volatile.Read(ref _memoryBytes);
 

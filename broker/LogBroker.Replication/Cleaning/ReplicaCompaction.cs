@@ -45,7 +45,9 @@ internal sealed class ReplicaCompaction(PartitionReplica replica, Cleaning clean
         }));
     });
 
-    private bool CanCompact => replica.Context.Lifecycle == ReplicaLifecycle.Running && replica.Log.Damage is null;
+    /// <summary>A compaction stores when its tombstones expire, so it needs the time.</summary>
+    private bool CanCompact =>
+        replica.Context.Lifecycle == ReplicaLifecycle.Running && replica.Log.Damage is null && replica.Self.Clock.Estimate.IsKnown;
 
     private CompactionPlan? Plan()
     {
@@ -102,6 +104,7 @@ internal sealed class ReplicaCompaction(PartitionReplica replica, Cleaning clean
             return;
         }
 
+        replica.Log.SetUnknownAppendTimes(replica.Self.WallClockMs);
         int segments = replica.Log.SegmentCount;
         DirtyStats stats = replica.Log.MeasureDirty(replica.Self.WallClockMs);
         if (replica.Log.SegmentCount > segments)

@@ -82,6 +82,9 @@ public enum ClusterFeature
 
     /// <summary>The gRPC listener accepts the tickets of HTTP callers. Stores no data, so it is never marked as in use.</summary>
     CallerTickets,
+
+    /// <summary>The recovery of one partition while the cluster runs: metadata records of kind 25, and a peer message (R58).</summary>
+    PartitionRecovery,
 }
 
 /// <summary>The feature names used in the metadata log and on the wire. They never change.</summary>
@@ -91,7 +94,7 @@ public static class ClusterFeatureName
     [
         "codecs", "classic-groups", "access", "membership", "topic-settings", "recovery", "peer-secret-tls", "transactions", "queues",
         "mirror", "schemas", "archive", "mirror-origins", "gaps", "any-first-sequence", "consumer-group-settings", "snapshots",
-        "schema-enforcement", "filters", "caller-tickets",
+        "schema-enforcement", "filters", "caller-tickets", "partition-recovery",
     ];
 
     /// <summary>The features that this version supports.</summary>

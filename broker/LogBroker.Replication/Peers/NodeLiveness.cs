@@ -88,6 +88,15 @@ internal sealed class NodeLiveness
         }
     }
 
+    /// <summary>True if a peer's heartbeats are those of version 0.3.0 or older. Unlike its registration, they need no metadata.</summary>
+    public bool RunsOlderVersion(NodeId node)
+    {
+        lock (_lock)
+        {
+            return _peers.GetValueOrDefault(node.Value)?.IsOlder == true;
+        }
+    }
+
     /// <summary>Advances one tick and returns the heartbeats that are due. The caller fills in the leadership digest and count.</summary>
     /// <param name="nowMs">Monotonic time, used only to timestamp sent heartbeats.</param>
     public List<(NodeId To, Heartbeat Heartbeat)>? Tick(long nowMs)
@@ -147,17 +156,20 @@ internal sealed class NodeLiveness
             peer.IsLeaving = heartbeat is { IsLeaving: true, Condition: NodeCondition.Healthy };
             peer.Condition = heartbeat.Condition;
             peer.Disk = heartbeat.Disk;
+            peer.IsOlder = heartbeat.Clocks == default;
             peer.ReceivedSequence = Math.Max(peer.ReceivedSequence, heartbeat.Sequence);
             peer.ReceivedTick = _tick;
             bool isEcho = heartbeat.EchoBoot == self
                 && heartbeat.EchoSequence > 0
                 && heartbeat.EchoSequence <= peer.Sequence
                 && heartbeat.EchoSequence > peer.Sequence - SentHistorySize;
+            long echoedMs = 0;
             if (isEcho)
             {
                 (long tick, long ms) = peer.SentAt[heartbeat.EchoSequence % SentHistorySize];
                 peer.EchoTick = Math.Max(peer.EchoTick ?? 0, tick);
                 peer.EchoedSendMs = Math.Max(peer.EchoedSendMs, ms);
+                echoedMs = ms;
             }
 
             UpdateReachable();
@@ -175,7 +187,7 @@ internal sealed class NodeLiveness
                 peer.ListRequestedTick = _tick;
             }
 
-            return new HeartbeatResult(isRestarted, isListDue);
+            return new HeartbeatResult(isRestarted, isListDue, echoedMs);
         }
     }
 
@@ -429,6 +441,8 @@ internal sealed class NodeLiveness
 
         public bool IsGone { get; set; }
 
+        public bool IsOlder { get; set; }
+
         public bool IsLeaving { get; set; }
 
         public NodeCondition Condition { get; set; }
@@ -452,7 +466,8 @@ internal sealed class NodeLiveness
 /// <summary>The result of processing a heartbeat.</summary>
 /// <param name="IsRestarted">The sender has restarted, so it has lost all its leaderships.</param>
 /// <param name="IsListDue">Its leadership digest does not match the known list, so request the list.</param>
-internal readonly record struct HeartbeatResult(bool IsRestarted, bool IsListDue);
+/// <param name="EchoedMs">When this node sent the heartbeat that it echoes, in monotonic time; 0 if it echoes none.</param>
+internal readonly record struct HeartbeatResult(bool IsRestarted, bool IsListDue, long EchoedMs);
 
 /// <summary>A leader and its epoch; none when there is no leader.</summary>
 internal readonly record struct LedBy(NodeId Node, Epoch Epoch)

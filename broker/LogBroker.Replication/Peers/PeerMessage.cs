@@ -51,6 +51,9 @@ public sealed record Heartbeat(
 
     /// <summary>The sender's condition. If it is not healthy, <see cref="IsLeaving"/> is set too, only for older receivers.</summary>
     public NodeCondition Condition { get; init; }
+
+    /// <summary>The sender's clocks (R60).</summary>
+    public ClockReport Clocks { get; init; }
 }
 
 /// <summary>One partition that a node leads.</summary>
@@ -99,6 +102,9 @@ public sealed record MetadataEndMessage(Protocol.Peer.V1.MetadataEndFrame Frame)
 
 /// <summary>Asks how far the metadata is applied, or responds. Sent once <see cref="ClusterFeature.Snapshots"/> is in use.</summary>
 public sealed record MetadataAppliedMessage(Protocol.Peer.V1.MetadataAppliedFrame Frame) : PeerMessage;
+
+/// <summary>Requests the state of replicas, or responds. Sent only to nodes with <see cref="ClusterFeature.PartitionRecovery"/>.</summary>
+public sealed record ReplicaStatesMessage(Protocol.Peer.V1.ReplicaStatesFrame Frame) : PeerMessage;
 
 /// <summary>A change of the schema registry, or the response. Sent only to nodes with <see cref="ClusterFeature.Schemas"/>.</summary>
 public sealed record RegistryMessage(Protocol.Peer.V1.RegistryFrame Frame) : PeerMessage;

@@ -21,6 +21,7 @@ internal sealed class PeerRouter : IPeerReceiver
 
     private const int SuspectChecks = 2;
 
+    private readonly LocalNode _self;
     private readonly ClusterSettings? _settings;
     private readonly IPeerTransport _transport;
     private readonly ConcurrentDictionary<PartitionId, PartitionReplica> _replicas = new();
@@ -38,16 +39,17 @@ internal sealed class PeerRouter : IPeerReceiver
     /// <summary>A leader that its node did not list at so many checks, the last with this <see cref="NodeLiveness.ReportsOf"/>.</summary>
     private readonly record struct Suspicion(LedBy Leader, int Checks, long Reports);
 
-    public PeerRouter(ClusterSettings? settings, NodeId self, BootId boot, IPeerTransport transport, KnownNodes? nodes, NodeDisks? disks)
+    public PeerRouter(LocalNode self, BootId boot, IPeerTransport transport, KnownNodes? nodes, NodeDisks? disks)
     {
+        _self = self;
         Nodes = nodes;
         Disks = disks;
-        _settings = settings;
+        _settings = self.Settings.Cluster;
         _transport = transport;
-        Self = self;
+        Self = self.Id;
         Boot = boot;
-        Liveness = settings is null ? null : new NodeLiveness(settings, self);
-        _leaderships = new OwnLeaderships(self, _replicas);
+        Liveness = _settings is null ? null : new NodeLiveness(_settings, Self);
+        _leaderships = new OwnLeaderships(Self, _replicas);
     }
 
     public NodeId Self { get; }
@@ -194,6 +196,11 @@ internal sealed class PeerRouter : IPeerReceiver
     /// <summary>Sends heartbeats and checks the leaders. Runs on the tick thread; <paramref name="nowMs"/> is monotonic time.</summary>
     public void Tick(long nowMs)
     {
+        if (Nodes?.CurrentMembers is not null)
+        {
+            _self.CompareClocks(Nodes.Peers.Others);
+        }
+
         if (Liveness?.Tick(nowMs) is { } due)
         {
             Send(due);
@@ -315,9 +322,10 @@ internal sealed class PeerRouter : IPeerReceiver
     private void Send(List<(NodeId To, Heartbeat Heartbeat)> due)
     {
         (int count, ulong digest, ulong laggingDigest) = _leaderships.Summary();
+        ClockReport clocks = _self.ReportClocks();
         foreach ((NodeId to, Heartbeat heartbeat) in due)
         {
-            Heartbeat filled = heartbeat with { LedDigest = digest, LedCount = count, LaggingDigest = laggingDigest };
+            Heartbeat filled = heartbeat with { LedDigest = digest, LedCount = count, LaggingDigest = laggingDigest, Clocks = clocks };
             _transport.Send(to, Disks?.AddDiskFields(to, filled) ?? filled);
         }
     }
@@ -357,6 +365,7 @@ internal sealed class PeerRouter : IPeerReceiver
 
         Disks?.OnHeartbeat(from, heartbeat);
         HeartbeatResult result = Liveness.OnHeartbeat(from, Boot, heartbeat);
+        _self.Clock.OnHeartbeat(from.Node, heartbeat.Clocks, result.EchoedMs, _self.MonotonicMs);
         if (result.IsRestarted)
         {
             LeaderGone(from.Node);

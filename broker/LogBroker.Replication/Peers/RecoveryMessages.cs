@@ -28,6 +28,9 @@ public static class RecoveryMessages
 
     internal static PartitionId Partition(this RecoveryReport.Types.Partition entry) => new(new TopicId(entry.TopicId.ToId()), entry.Index);
 
+    internal static PartitionId Partition(this Protocol.Peer.V1.ReplicaState state) =>
+        new(new TopicId(state.TopicId.ToIdOrEmpty()), state.Index);
+
     internal static PartitionId Partition(this RecoveryDecision.Types.Partition entry) =>
         new(new TopicId(entry.TopicId.ToId()), entry.Index);
 

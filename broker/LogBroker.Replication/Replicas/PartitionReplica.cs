@@ -142,6 +142,9 @@ internal sealed class PartitionReplica
     /// <summary>True when this replica serves, or follows a reachable leader. Any thread.</summary>
     public bool HasLeader => _replica.HasLeader;
 
+    /// <summary>Any thread; may be slightly stale.</summary>
+    public bool HasVotingRights => Core.HasVotingRights;
+
     /// <summary>Schedules this replica's polls. Any thread.</summary>
     public ReplicaScheduler Scheduler => _replica.Scheduler;
 
@@ -280,7 +283,7 @@ internal sealed class PartitionReplica
         _replica.ApplyDurability();
     }
 
-    /// <summary>Returns true only to the first caller, which must then rebuild the damaged replica. Any thread.</summary>
+    /// <summary>Returns true only to the first caller, which must then close the damaged replica. Any thread.</summary>
     public bool TryBeginHealing() => Interlocked.Exchange(ref _isHealing, 1) == 0;
 
     /// <summary>Rejects new batches; completes when all pending ones have a result. Any thread.</summary>

@@ -68,7 +68,7 @@ internal sealed class ReplicaContext(
 
     /// <summary>
     /// The topic, as this node's metadata has it; up to one poll newer than <see cref="Topic"/>. Batches are validated against it, so a
-    /// change of settings applies once it is acknowledged. Any thread.
+    /// change of settings applies as soon as this node has it. Any thread.
     /// </summary>
     public required TopicInfo LatestTopic { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 

@@ -34,8 +34,18 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
     /// <summary>True while this replica still exposes committed records that other replicas have deleted.</summary>
     public bool IsBehindOthers => replica.Core.LogStart < Offset.Min(HighestReportedStart, replica.Core.HighWatermark);
 
-    /// <summary>The highest log start that other replicas have reported.</summary>
-    private Offset HighestReportedStart => Offset.Max(_leadersStart, replica.Core.PeersLogStart);
+    /// <summary>Bounds the start that is adopted from other replicas; null for no bound. Set before the first poll.</summary>
+    public Func<Offset>? AdoptedStartMax { get; set; }
+
+    /// <summary>The highest log start that other replicas have reported, as far as it may be adopted.</summary>
+    private Offset HighestReportedStart
+    {
+        get
+        {
+            Offset reported = Offset.Max(_leadersStart, replica.Core.PeersLogStart);
+            return AdoptedStartMax is null ? reported : Offset.Min(reported, AdoptedStartMax());
+        }
+    }
 
     /// <summary>
     /// Advances the log start to an offset; -1 means the last stable offset. Waits up to 20 seconds for the earlier records to be flushed

@@ -12,6 +12,11 @@ internal sealed class ReplicaMaintenance(ReplicaContext replica, ReplicaProducer
             return;
         }
 
+        if (replica.Self.Clock.Estimate.Basis != ClockBasis.None)
+        {
+            replica.Log.SetUnknownAppendTimes(replica.Self.WallClockMs);
+        }
+
         producers.Expire();
         if (replica.View.Serves)
         {

@@ -50,9 +50,18 @@ internal static class ReplicaRecovery
         {
             BatchStart = log.EntryStartOf(bounds.LogStart),
         };
-        var core = new RaftCore(ConfigOf(env, log.Id, identity, voters), recovered);
+        Epoch recorded = RecordedEpochOf(env.Peers, topic, log.Id.Index);
+        var core = new RaftCore(ConfigOf(env, log.Id, identity, voters) with { RecordedEpoch = recorded }, recovered);
         core.CommitBeforeFsync(topic.Config.Durability == TopicDurability.Memory);
         return core;
+    }
+
+    /// <summary>See <see cref="RaftConfig.RecordedEpoch"/>.</summary>
+    public static Epoch RecordedEpochOf(PeerRouter peers, TopicInfo topic, int index)
+    {
+        int ofCluster = peers.Nodes?.CurrentMembers?.Recovery.Epoch.Value ?? 0;
+        int ofPartition = topic.LastRecoveryOf(index)?.Position.Epoch.Value ?? 0;
+        return new Epoch(Math.Max(Math.Max(ofCluster, ofPartition), topic.Archive.RestoredPartition(index)?.Epoch ?? 0));
     }
 
     /// <summary>The log's epoch markers in the form that the core needs: the first is the one in effect where the files start.</summary>

@@ -59,6 +59,8 @@ public sealed record TopicInfo(
     /// <summary>A partition's gaps. Allocates nothing.</summary>
     public IReadOnlyList<OffsetGap> GapsOf(int partition) => Gaps.TryGetValue(partition, out IReadOnlyList<OffsetGap>? gaps) ? gaps : [];
 
+    public RecoveredEnd? LastRecoveryOf(int partition) => RecoveredEnds.GetValueOrDefault(partition) is [.., var last] ? last : null;
+
     /// <summary>Adds gaps, oldest first. Each replaces what its partition had from its first offset on.</summary>
     public TopicInfo WithGaps(IEnumerable<(int Partition, OffsetGap Gap)> added)
     {

@@ -22,7 +22,7 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
     {
         _replica = replica;
         _participants = participants;
-        _index = new ReplicaTransactionIndex(replica.Context, () => participants.FormatHasTransactions);
+        _index = new ReplicaTransactionIndex(replica.Context, () => participants.MayHaveTransactions);
         Publish();
     }
 
@@ -103,7 +103,7 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
 
     public void Maintain()
     {
-        if (_participants.FormatHasTransactions && _replica.Log.Damage is null)
+        if (_participants.MayHaveTransactions && _replica.Log.Damage is null)
         {
             _isStoreDue = !_index.TryStore();
             Publish();
@@ -256,7 +256,7 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         _replica.Context.Stable = new StableLog(stable, readable, _index.Index.Aborted)
         {
             UnindexedFrom = unindexed,
-            MayHaveMarkers = _participants.FormatHasTransactions,
+            MayHaveMarkers = _participants.MayHaveTransactions,
             MarkersCommitted = _markers?.AllCommitted ?? Task.CompletedTask,
         };
 

@@ -11,19 +11,19 @@ namespace LogBroker.Replication;
 internal sealed class ReplicaTransactionIndex
 {
     private readonly ReplicaContext _replica;
-    private readonly Func<bool> _formatHasTransactions;
+    private readonly Func<bool> _isInUse;
     private readonly StoredTransactionIndex _store;
     private Offset _readUntil; // no transactional batch is at or after it
     private Offset _storedUpTo;
 
     /// <param name="replica">The replica, just opened.</param>
-    /// <param name="hasFormat">False while the data directory's format has no transactions.</param>
-    public ReplicaTransactionIndex(ReplicaContext replica, Func<bool> hasFormat)
+    /// <param name="isInUse">False while no log of this node can have a transaction.</param>
+    public ReplicaTransactionIndex(ReplicaContext replica, Func<bool> isInUse)
     {
-        bool mayHaveTransactions = hasFormat();
+        bool mayHaveTransactions = isInUse();
         LogBounds bounds = replica.Log.Bounds;
         _replica = replica;
-        _formatHasTransactions = hasFormat;
+        _isInUse = isInUse;
         _readUntil = mayHaveTransactions ? bounds.End : Offset.Zero;
         _store = new StoredTransactionIndex(replica.Env.Logs.State, replica.Id);
         TransactionIndex? stored = mayHaveTransactions ? _store.Load() : null;
@@ -72,7 +72,7 @@ internal sealed class ReplicaTransactionIndex
     /// <summary>Forgets everything and reads again from the log start, because the log has lost records that the index covers.</summary>
     public void Restart()
     {
-        if (_formatHasTransactions())
+        if (_isInUse())
         {
             var batch = new StateBatch();
             _store.Delete(batch);

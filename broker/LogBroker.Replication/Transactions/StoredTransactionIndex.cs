@@ -31,6 +31,18 @@ internal sealed class StoredTransactionIndex(IStateStore state, PartitionId part
     /// <summary>Adds the index of a log that has no transactions before an offset.</summary>
     public static void PutEmpty(StateBatch batch, PartitionId partition, Offset covered) => PutOpen(batch, partition, Version, covered, []);
 
+    /// <summary>Adds the deletion of all partitions' indexes, which are then rebuilt from the logs.</summary>
+    public static void DeleteAll(IStateStore state, StateBatch batch)
+    {
+        foreach ((byte[] key, _) in state.Scan(StateKey.OfPartitions()))
+        {
+            if (StateKey.KindOf(key) is StateKind.OpenTransactions or StateKind.AbortedTransaction or StateKind.AbortedBlock)
+            {
+                batch.Delete(key);
+            }
+        }
+    }
+
     /// <summary>The stored index, or null if there is none.</summary>
     public TransactionIndex? Load()
     {

@@ -12,21 +12,34 @@ internal interface ITransactionParticipant
 /// <summary>Attaches <see cref="PartitionTransactions"/> to the replicas of user topics, and drives their timers. Thread-safe.</summary>
 /// <remarks>Rule numbers refer to docs/internals/transactions.md.</remarks>
 internal sealed class TransactionParticipants(
-    LocalNode self, LogEnvironment logs, DataDirectory directory, ITransactionRouter router, Func<IEnumerable<PartitionReplica>> replicas)
+    LocalNode self,
+    LogEnvironment logs,
+    DataDirectory directory,
+    ITransactionRouter router,
+    Func<IEnumerable<PartitionReplica>> replicas,
+    Func<bool> isFeatureInUse)
     : IReplicaPlugin
 {
-    private readonly Lock _formatLock = new();
+    private readonly TransactionUse _use = new(logs, directory, replicas);
     private readonly OrderedDictionary<PartitionTransactions, PartitionReplica> _ticking = [];
 
     public ITransactionRouter Router => router;
 
-    /// <summary>True once the data directory may hold transactions.</summary>
+    /// <summary>False while no log of this node can have a transaction, so that none needs an index.</summary>
+    public bool MayHaveTransactions => _use.HasBegun;
+
+    /// <summary>True once transactions may be written to the data directory.</summary>
     public bool FormatHasTransactions => directory.Meta.FormatVersion >= MetaFile.TransactionsFormatVersion;
 
     public void Attach(PartitionReplica replica)
     {
         if (!replica.Topic.IsInternal)
         {
+            if (isFeatureInUse() || replica.Log.RecoveredTransactions)
+            {
+                _use.Begin();
+            }
+
             var transactions = new PartitionTransactions(replica, this);
             replica.Hooks.Add(transactions);
             replica.Hooks.AddCheck(transactions);
@@ -65,10 +78,7 @@ internal sealed class TransactionParticipants(
         }
     }
 
-    /// <summary>
-    /// Call before anything transactional is stored (T25). The first call also stores an empty index for every log, so that no log must be
-    /// scanned after a crash. Returns false if the disk is full.
-    /// </summary>
+    /// <summary>Call before anything transactional is stored (T25). Returns false if the disk is full.</summary>
     public bool TryRaiseFormat()
     {
         if (FormatHasTransactions)
@@ -76,26 +86,7 @@ internal sealed class TransactionParticipants(
             return true;
         }
 
-        lock (_formatLock)
-        {
-            return FormatHasTransactions || TryRaiseFormatNow();
-        }
-    }
-
-    private bool TryRaiseFormatNow()
-    {
-        var batch = new StateBatch();
-        foreach (PartitionReplica replica in replicas().Where(static r => !r.Topic.IsInternal && !r.IsStopped))
-        {
-            LogBounds bounds = replica.Log.Bounds;
-            Offset covered = Offset.Min(bounds.HighWatermark, bounds.Flushed);
-            if (covered > bounds.LogStart)
-            {
-                StoredTransactionIndex.PutEmpty(batch, replica.Id, covered);
-            }
-        }
-
-        logs.StoreState(batch, "empty transaction indexes");
+        _use.Begin();
         try
         {
             directory.RaiseFormatTo(MetaFile.TransactionsFormatVersion);

@@ -119,6 +119,7 @@ internal sealed class GrpcPeerTransport : IPeerTransport
             RegistryMessage => ClusterFeature.Schemas,
             ArchiveMessage => ClusterFeature.Archive,
             MetadataAppliedMessage => ClusterFeature.Snapshots,
+            ReplicaStatesMessage => ClusterFeature.PartitionRecovery,
             _ => null,
         };
         if (_connections?.NodeOf(to)?.LinkOf(frame.IsResponse ? LinkSide.Accepted : LinkSide.Dialed) is { } link

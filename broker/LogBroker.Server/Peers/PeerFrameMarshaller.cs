@@ -93,6 +93,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             PeerFrameKind.Compaction => Translate(kind, Parse(Wire.CompactionFrame.Parser, member)),
             PeerFrameKind.Queue => Translate(kind, Parse(Wire.QueueFrame.Parser, member)),
             PeerFrameKind.MetadataApplied => Translate(kind, Parse(Wire.MetadataAppliedFrame.Parser, member)),
+            PeerFrameKind.ReplicaStates => Translate(kind, Parse(Wire.ReplicaStatesFrame.Parser, member)),
             PeerFrameKind.MetadataEnd => Translate(kind, Parse(Wire.MetadataEndFrame.Parser, member)),
             PeerFrameKind.Registry => Translate(kind, Parse(Wire.RegistryFrame.Parser, member)),
             PeerFrameKind.Archive => Translate(kind, Parse(Wire.PartitionsArchived.Parser, member)),
@@ -265,6 +266,8 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             NotedAge = heartbeat.EchoDisk.Disk.Generation,
             IsOldCopy = heartbeat.EchoDisk.IsStale,
             Condition = (int)heartbeat.Condition,
+            ClockMs = heartbeat.Clocks.OwnMs,
+            AgreedClockMs = heartbeat.Clocks.AgreedMs,
             LaggingDigest = heartbeat.LaggingDigest,
         };
     }
@@ -353,6 +356,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
                 new DiskGeneration(new DirectoryId(heartbeat.NotedDisk), PeerChecks.NonNegative(heartbeat.NotedAge, "noted_age")),
                 heartbeat.IsOldCopy),
             Condition = (NodeCondition)Math.Clamp(heartbeat.Condition, 0, (int)NodeCondition.Unhealthy),
+            Clocks = new ClockReport(heartbeat.ClockMs, heartbeat.AgreedClockMs),
             LaggingDigest = heartbeat.LaggingDigest,
         };
     }

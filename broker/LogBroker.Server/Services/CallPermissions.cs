@@ -62,6 +62,8 @@ internal static class CallPermissions
         PlanMovesRequest r => caller.CheckCluster(Describe) ?? CheckUserTopics(caller, r.Topics),
         ReassignRequest r => caller.CheckCluster(Alter) ?? CheckUserTopics(caller, r.Partitions.Select(p => p.Topic)),
         CancelMovesRequest r => caller.CheckCluster(Alter) ?? CheckUserTopics(caller, r.Partitions.Select(p => p.Topic)),
+        RecoverPartitionRequest r => caller.CheckCluster(Alter)
+            ?? (TopicName.IsInternal(r.Topic) ? null : caller.CheckTopic(Delete, r.Topic)),
         ListMovesRequest => caller.CheckCluster(Describe),
 
         GetArchiveStatusRequest or ListUnknownObjectsRequest => caller.CheckCluster(Describe),

@@ -47,6 +47,7 @@ internal static class ClusterMessages
             LeaderEpoch = partition.LeaderEpoch.Value,
             State = (Partition.Types.State)partition.State,
             Detail = partition.Detail,
+            LacksVotingRights = partition.LacksVotingRights,
         };
         message.ReplicaNodeIds.Add(partition.Replicas.Select(node => node.Value));
         message.Replicas.Add(partition.Progress.Select(replica => new ReplicaInfo

@@ -32,6 +32,7 @@ internal static class ClusterProblems
             Add(problems, Problem.Types.Scope.Node, false, NodesCommand, $"the disk is nearly full: {freePercent} % free");
         }
 
+        AddClock(problems, status);
         if (certProblem is not null)
         {
             Add(problems, Problem.Types.Scope.Node, false, "logbroker certs list", $"{certProblem}");
@@ -47,6 +48,11 @@ internal static class ClusterProblems
         if (broker.Health.Stall is { } stall)
         {
             Add(problems, Problem.Types.Scope.Node, true, NodesCommand, $"{stall}");
+        }
+        else if (broker.Status.MetadataDamage is { } damage)
+        {
+            Add(problems, Problem.Types.Scope.Node, true, "logbroker storage recover --help",
+                $"the metadata log is damaged, and is repaired once the other nodes have a controller: {damage}");
         }
         else if (broker.NotReady is not null && broker.Controller != NodeId.None)
         {
@@ -96,6 +102,28 @@ internal static class ClusterProblems
         0 => FormattableString.Invariant($"healthy: {status.Topics} topics, {status.Partitions} partitions, all online"),
         1 => problems[0].Sentence,
         _ => $"{problems.Count} problems: {problems[0].Sentence}",
+    };
+
+    private static void AddClock(List<Problem> problems, BrokerStatus status)
+    {
+        if (status.ClockOffsetMs != 0)
+        {
+            string direction = status.ClockOffsetMs > 0 ? "ahead of" : "behind";
+            Add(problems, Problem.Types.Scope.Node, false, NodesCommand,
+                $"the clock is {Duration(Math.Abs(status.ClockOffsetMs))} {direction} the majority's, which is used instead: set it");
+        }
+        else if (status.ClockSpreadMs != 0)
+        {
+            Add(problems, Problem.Types.Scope.Node, false, NodesCommand,
+                $"the nodes' clocks differ by {Duration(status.ClockSpreadMs)}, and compaction waits until a majority agrees: set them");
+        }
+    }
+
+    private static FormattableString Duration(long ms) => TimeSpan.FromMilliseconds(ms) switch
+    {
+        { TotalDays: >= 2 } time => (FormattableString)$"{time.TotalDays:0} days",
+        { TotalMinutes: >= 2 } time => $"{time.TotalMinutes:0} minutes",
+        var time => $"{time.TotalSeconds:0} s",
     };
 
     private static void AddCluster(List<Problem> problems, BrokerStatus status, ClusterDescription cluster)

@@ -35,6 +35,7 @@ internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
         table.Unary(ClusterMethods.TransferLeader, TransferLeader);
         table.Unary(ClusterMethods.SetNodeDraining, SetNodeDraining);
         new ReassignmentMethods(broker, _recent).AddTo(table);
+        table.Unary(ClusterMethods.RecoverPartition, new RecoverPartitionMethod(broker).Handle);
     }
 
     private Task<GetMetadataResponse> GetMetadata(GetMetadataRequest request, ServerCallContext context)

@@ -61,7 +61,7 @@ public sealed class LogCleaner(LogEnvironment env, long mapBytes)
         }
         catch (DiskReadException e)
         {
-            plan.Log.ReportDamage(new LogDamage(e.Path, 0, e.Message));
+            plan.Log.ReportDamage(LogDamage.Unreadable(e.Path, e));
         }
         catch (DiskException e) when (e is DiskFullException or DiskBusyException)
         {

@@ -55,6 +55,11 @@ public sealed partial class DataDirectory
     {
         using var contents = new JournalContents(_disk, journal, id);
         long bytes = contents.Replay(TopicsPath);
+        if (contents.ReadError is { } error)
+        {
+            throw error; // the journal stays for the next start
+        }
+
         StorageLog.JournalReplayed(log, bytes, contents.Segments.Count);
         if (contents.Damage is null)
         {

@@ -39,6 +39,14 @@ public sealed partial class DataDirectory
     private static BrokerError? Examine(IDisk disk, string path, DataDirectoryOptions options, out MetaFile? meta)
     {
         meta = null;
+        string journal = new JournalDirectory(disk, path).Path;
+        if (disk.IsLinkOrMountPoint(journal))
+        {
+            return MetaFile.Refusal(
+                $"{journal} is a link or a mount point, but the journal must be on the disk of its segments; nothing was changed. Put a "
+                + "plain directory in its place, with any *.journal files that it has");
+        }
+
         if (MetaFile.TryRead(disk, path) is not { } read)
         {
             return disk.List(path).FirstOrDefault(e => !IsAllowedInNewDirectory(disk, path, e)) is { Name: { } foreign }

@@ -203,7 +203,7 @@ public sealed partial class DataDirectory : IDisposable
         }
         catch (StateStoreDamagedException)
         {
-            DirectoryTree.Delete(_disk, path);
+            DirectoryTree.Delete(_disk, path, OwnFiles.IsOfRocksDb);
             return RocksTableStore.Open(path);
         }
     }
@@ -228,7 +228,7 @@ public sealed partial class DataDirectory : IDisposable
         if (!isIntact && _disk.DirectoryExists(Path + "/" + TablesName))
         {
             // The record of dropped tombstones is lost, so a materialized table may have missed one.
-            DirectoryTree.Delete(_disk, Path + "/" + TablesName);
+            DirectoryTree.Delete(_disk, Path + "/" + TablesName, OwnFiles.IsOfRocksDb);
         }
 
         // Synced even when nothing changes: a killed process may have left votes and log starts that only the page cache knows,
@@ -338,9 +338,22 @@ public sealed partial class DataDirectory : IDisposable
         }
 
         string kept = OrphanPathOf(partition, recovery);
+        if (_disk.DirectoryExists(kept))
+        {
+            kept = DirectoryTree.UnusedName(_disk, kept + ".", "");
+        }
+
         _disk.Rename(partition.Path, kept);
         _disk.SyncDirectory(TopicsPath + "/" + partition.TopicDirectory);
         return kept;
+    }
+
+    /// <summary>As <see cref="DeletePartition"/>, but keeps the files in a directory that is never opened. Returns its path.</summary>
+    public string MoveReplicaAside(string topic, PartitionId id, IStateStore state, Epoch recovery)
+    {
+        DeleteState(state, StateKey.OfPartition(id), kept: StateKind.ReplicaIdentity);
+        var partition = new PartitionDirectory(NameOf(topic, id.Topic), id.Index, PathOf(topic, id.Topic, id.Index));
+        return MoveAside(partition, id: null, state, recovery);
     }
 
     /// <summary>True if this recovery has moved earlier files of a partition aside, so that the present ones are its own.</summary>
@@ -399,6 +412,7 @@ public sealed partial class DataDirectory : IDisposable
         lock (_metaGate)
         {
             MetaFile changed = change(_meta) with { HasChecksum = true };
+            Invariant.RequireAtMost(_meta.FormatVersion, changed.FormatVersion);
             changed.Write(_disk, Path);
             _meta = changed;
         }
@@ -410,7 +424,7 @@ public sealed partial class DataDirectory : IDisposable
     /// </summary>
     private void BecomeClusterOfOne() => ChangeMeta(meta => meta with
     {
-        FormatVersion = MetaFile.MembershipFormatVersion,
+        FormatVersion = Math.Max(meta.FormatVersion, MetaFile.MembershipFormatVersion),
         IsSingleNode = false,
         FormedWith = [new FormedVoter(meta.NodeId, meta.DirectoryId)],
     });

@@ -151,7 +151,8 @@ public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId Nod
             e is JsonException or KeyNotFoundException or FormatException or InvalidOperationException or ArgumentNullException)
         {
             string shown = ShownValue.Of(Encoding.UTF8.GetString(text));
-            return Refusal($"{path} cannot be read, topic data is untouched: {e.Message}; its text is {shown}");
+            return Refusal(
+                $"{path} cannot be read, topic data is untouched: {e.Message}; its text is {shown}; restore the file from a backup");
         }
     }
 

@@ -53,9 +53,13 @@ internal sealed class TopicDirectories(IDisk disk, string root)
         string path = PathOf(topic, id);
         if (disk.DirectoryExists(path))
         {
-            disk.Rename(path, path + DeletedSuffix);
+            // An earlier directory of this topic remains if it had foreign files.
+            string deleted = disk.DirectoryExists(path + DeletedSuffix)
+                ? DirectoryTree.UnusedName(disk, path + ".", DeletedSuffix)
+                : path + DeletedSuffix;
+            disk.Rename(path, deleted);
             disk.SyncDirectory(root);
-            DirectoryTree.Delete(disk, path + DeletedSuffix);
+            DirectoryTree.Delete(disk, deleted, OwnFiles.IsOfTopic);
         }
     }
 
@@ -67,7 +71,7 @@ internal sealed class TopicDirectories(IDisk disk, string root)
             string deleted = DirectoryTree.UnusedName(disk, path + ".", DeletedSuffix); // an earlier replica's directory may remain
             disk.Rename(path, deleted);
             disk.SyncDirectory(PathOf(topic, id));
-            DirectoryTree.Delete(disk, deleted);
+            DirectoryTree.Delete(disk, deleted, OwnFiles.IsOfTopic);
             DeleteIfEmpty(PathOf(topic, id));
         }
     }
@@ -102,7 +106,7 @@ internal sealed class TopicDirectories(IDisk disk, string root)
             string path = root + "/" + entry.Name;
             if (IsDeleted(entry))
             {
-                DirectoryTree.Delete(disk, path);
+                DirectoryTree.Delete(disk, path, OwnFiles.IsOfTopic);
             }
             else if (IsTopicDirectory(entry))
             {
@@ -114,7 +118,7 @@ internal sealed class TopicDirectories(IDisk disk, string root)
                 IReadOnlyList<DiskEntry> partitions = disk.List(path);
                 foreach (DiskEntry partition in partitions.Where(IsDeleted))
                 {
-                    DirectoryTree.Delete(disk, path + "/" + partition.Name);
+                    DirectoryTree.Delete(disk, path + "/" + partition.Name, OwnFiles.IsOfTopic);
                 }
 
                 if (partitions.All(IsDeleted))
@@ -145,7 +149,7 @@ internal sealed class TopicDirectories(IDisk disk, string root)
         {
             if (disk.DirectoryExists(topicPath) && disk.List(topicPath).Count == 0)
             {
-                DirectoryTree.Delete(disk, topicPath);
+                DirectoryTree.Delete(disk, topicPath, OwnFiles.IsOfTopic);
             }
         }
     }

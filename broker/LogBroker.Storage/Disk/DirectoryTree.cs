@@ -11,21 +11,26 @@ internal static class DirectoryTree
         .First(path => !disk.DirectoryExists(path));
 
     /// <summary>
-    /// Removes a directory. If the volume has put its own entries into it (an open file on NFS, a NAS index), it stays and the next start
-    /// tries again.
+    /// Deletes the broker's own entries of a directory, and then the directory. It stays if it is a link or a mount point, or has other
+    /// entries: an operator's copy, an open file on NFS, a NAS index.
     /// </summary>
-    public static void Delete(IDisk disk, string path)
+    public static void Delete(IDisk disk, string path, Func<DiskEntry, bool> isOwn)
     {
-        foreach (DiskEntry entry in disk.List(path).Where(e => !VolumeEntry.IsKnown(e.Name)))
+        foreach (DiskEntry entry in disk.List(path).Where(isOwn))
         {
             if (entry.IsDirectory)
             {
-                Delete(disk, path + "/" + entry.Name);
+                Delete(disk, path + "/" + entry.Name, isOwn);
             }
             else
             {
                 disk.DeleteFile(path + "/" + entry.Name);
             }
+        }
+
+        if (disk.IsLinkOrMountPoint(path))
+        {
+            return;
         }
 
         try
@@ -34,7 +39,7 @@ internal static class DirectoryTree
         }
         catch (DiskFailedException e) when (e.Errno == LinuxErrno.Enotempty)
         {
-            // The directory stays because the volume has its own entries in it.
+            // It has entries that the broker did not write.
         }
     }
 }

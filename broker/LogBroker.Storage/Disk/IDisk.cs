@@ -42,6 +42,9 @@ public interface IDisk
     /// <summary>True when there is a directory of this name.</summary>
     bool DirectoryExists(string path);
 
+    /// <summary>True for a symbolic link, even a broken one, and for a directory on which a file system is mounted.</summary>
+    bool IsLinkOrMountPoint(string path) => false;
+
     /// <summary>The names in a directory, in ordinal order.</summary>
     IReadOnlyList<DiskEntry> List(string directory);
 

@@ -33,6 +33,19 @@ public sealed class OsDisk : IDisk
 
     public bool DirectoryExists(string path) => Directory.Exists(path);
 
+    /// <summary>Linux marks the root of a mount since 5.8. Before that only another device shows it, which a bind mount may lack.</summary>
+    public bool IsLinkOrMountPoint(string path)
+    {
+        if (new FileInfo(path).LinkTarget is not null)
+        {
+            return true;
+        }
+
+        return Posix.StatX(Posix.AtWorkingDirectory, path, 0, 0, out Posix.FileStatus own) == 0
+            && Posix.StatX(Posix.AtWorkingDirectory, path + "/..", 0, 0, out Posix.FileStatus parent) == 0
+            && ((own.Attributes & Posix.StatMountRoot) != 0 || own.Device != parent.Device);
+    }
+
     public IReadOnlyList<DiskEntry> List(string directory)
     {
         var entries = new List<DiskEntry>();

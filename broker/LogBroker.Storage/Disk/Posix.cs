@@ -36,6 +36,7 @@ internal static unsafe partial class Posix
 
     public const int AtWorkingDirectory = -100;
     public const uint StatBirth = 0x800;
+    public const ulong StatMountRoot = 0x2000;
 
     public const int ProtectNone = 0;
     public const int ProtectRead = 1;
@@ -95,11 +96,18 @@ internal static unsafe partial class Posix
         [FieldOffset(0)]
         public uint Mask;
 
+        [FieldOffset(8)]
+        public ulong Attributes;
+
         [FieldOffset(80)]
         public long BirthSeconds;
 
         [FieldOffset(88)]
         public uint BirthNanoseconds;
+
+        /// <summary>The major and the minor number of the file system's device.</summary>
+        [FieldOffset(136)]
+        public ulong Device;
     }
 
     /// <summary>The part of the result of <see cref="StatFs"/> that is used.</summary>

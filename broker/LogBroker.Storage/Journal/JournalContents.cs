@@ -31,12 +31,15 @@ internal sealed class JournalContents : IDisposable
         catch (DiskReadException e)
         {
             _entries.Clear();
-            Damage = e.Message;
+            OnReadError(e);
         }
     }
 
     /// <summary>Why acknowledged records may be missing (J6), or null. <see cref="PiecesOf"/> may find a reason too.</summary>
     public string? Damage { get; private set; }
+
+    /// <summary>The first read that failed, or null. It counts as <see cref="Damage"/> too, but may succeed another time.</summary>
+    public DiskReadException? ReadError { get; private set; }
 
     /// <summary>The paths below <c>topics/</c> of the segments that have entries.</summary>
     public IReadOnlyCollection<string> Segments => _entries.Keys;
@@ -97,6 +100,12 @@ internal sealed class JournalContents : IDisposable
         {
             file.Dispose();
         }
+    }
+
+    private void OnReadError(DiskReadException error)
+    {
+        ReadError ??= error;
+        Damage ??= error.Message;
     }
 
     /// <summary>Null if an operator has removed the segment. Any other failure is thrown, so that the journal stays.</summary>
@@ -212,7 +221,7 @@ internal sealed class JournalContents : IDisposable
         }
         catch (DiskReadException e)
         {
-            Damage ??= e.Message;
+            OnReadError(e);
         }
 
         return false;
@@ -232,7 +241,7 @@ internal sealed class JournalContents : IDisposable
         }
         catch (DiskReadException e)
         {
-            Damage ??= e.Message;
+            OnReadError(e);
             return null;
         }
     }

@@ -125,6 +125,6 @@ internal sealed class JournalDirectory(IDisk disk, string dataDirectory)
         }
 
         disk.SyncDirectory(Path);
-        DirectoryTree.Delete(disk, Path);
+        DirectoryTree.Delete(disk, Path, entry => Path + "/" + entry.Name == DonePath);
     }
 }

@@ -56,6 +56,12 @@ public sealed record LogDamage(string File, long Position, string Reason)
     /// <summary>True when no damage is known: recovery ran out of disk space or file descriptors, and a retry may succeed.</summary>
     public bool IsTransient { get; init; }
 
+    /// <summary>True when a read of <see cref="File"/> failed. Its bytes may be intact.</summary>
+    public bool IsUnreadable { get; private init; }
+
+    /// <summary>Set when the log's files begin at this offset, and no stored log start explains that.</summary>
+    public Offset? MissingBefore { get; init; }
+
     /// <summary>True when nothing is damaged, but the whole log must be discarded: see <see cref="PartitionLog.Abandon"/>.</summary>
     public bool IsAbandoned { get; init; }
 
@@ -64,6 +70,8 @@ public sealed record LogDamage(string File, long Position, string Reason)
     /// watermark, so that they can be truncated: see <see cref="PartitionLog.Abandon"/>.
     /// </summary>
     public bool IsTailAbandoned { get; init; }
+
+    internal static LogDamage Unreadable(string file, DiskException error) => new(file, 0, error.Message) { IsUnreadable = true };
 
     public override string ToString() => $"{File} at byte {Position}: {Reason}";
 }

@@ -191,7 +191,7 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
         }
         catch (DiskReadException e)
         {
-            return QuarantineUnlessGone(segment, from.Offset, new LogDamage(segment.Path, 0, e.Message));
+            return QuarantineUnlessGone(segment, from.Offset, LogDamage.Unreadable(segment.Path, e));
         }
         catch (DiskBusyException e)
         {

@@ -4,9 +4,10 @@ namespace LogBroker.Storage;
 
 /// <summary>Advances the log start durably, then deletes the segments before it (R26). Used only by the log's single writer.</summary>
 /// <remarks>R26 is in docs/internals/replication.md.</remarks>
-internal sealed class LogRetention(PublishedLog log, SegmentRoller roller, LogFlush flush, LogCheckpoint checkpoint)
+internal sealed class LogRetention(
+    PublishedLog log, SegmentRoller roller, LogFlush flush, LogCheckpoint checkpoint, EpochRow? startToBackUp)
 {
-    private EpochRow? _pendingStartBackup;
+    private EpochRow? _pendingStartBackup = startToBackUp;
 
     public void Advance(Offset offset)
     {
@@ -97,15 +98,29 @@ internal sealed class LogRetention(PublishedLog log, SegmentRoller roller, LogFl
         return dropCount > 0 ? Offset.Max(log.Bounds.LogStart, map.Segments[dropCount].Base) : log.Bounds.LogStart;
     }
 
-    /// <summary>Writes a mid-segment log start to its backup file. Deferred on a full disk: the deletion may free space.</summary>
-    private void BackUpLogStart(EpochRow start)
+    public void SetUnknownAppendTimes(long nowMs)
+    {
+        foreach (Segment segment in log.Map.Segments)
+        {
+            if (segment.LastAppendMs >= 0 || segment.NextOffset == segment.Base)
+            {
+                continue;
+            }
+
+            if (segment.FirstAppendMs < 0)
+            {
+                segment.FirstAppendMs = nowMs;
+            }
+
+            segment.LastAppendMs = nowMs;
+            checkpoint.OnSegmentsChanged();
+        }
+    }
+
+    /// <summary>Writes the log start to its backup file. Deferred on a full disk: the deletion may free space.</summary>
+    public void BackUpLogStart(EpochRow start)
     {
         _pendingStartBackup = null;
-        if (log.Map.Segments.Any(s => s.Base == start.Start))
-        {
-            return;
-        }
-
         try
         {
             LogStartFile.Store(log.Env.Disk, log.Directory, start);

@@ -4,8 +4,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// The file <c>log-start</c>: a backup of a log start that lies inside a segment. It keeps deleted records deleted if the state store,
-/// which has the primary copy, is lost or damaged. A log start at a segment boundary needs no backup.
+/// The file <c>log-start</c>: a backup of the log start. If the state store, which has the primary copy, is lost or damaged, it keeps
+/// deleted records deleted, and shows that their segments are not just missing.
 /// <code>u8 version = 1 | i32 epoch | i64 offset | voter sets, if the epoch has any | u32 CRC-32C of the above</code>
 /// </summary>
 /// <remarks>A damaged file is ignored. The greater of the two copies is the log start.</remarks>

@@ -100,7 +100,7 @@ internal sealed class LogTruncator(
                 {
                     if (i == 0 && old.Segments.Length > 1)
                     {
-                        log.Env.Disk.SyncDirectory(log.Directory); // a later file that alone survived would be taken for the log start
+                        log.Env.Disk.SyncDirectory(log.Directory); // a later file that alone survived would look like damage
                     }
 
                     log.Delete(old.Segments[i]);

@@ -32,6 +32,8 @@ public sealed class PartitionLog : IDisposable
     {
         _log = new PublishedLog(env, id, directory, config, recovered);
         _compacted = new CompactedPart(_log);
+        RecoveredTransactions = recovered.HasTransactions;
+        MissingBefore = recovered.MissingBefore;
         _appendTimes = AppendTimes.Load(env.State, id, recovered.Map, recovered.Bounds.End);
         Flush = new LogFlush(_log);
         Checkpoint = new LogCheckpoint(_log, _appendTimes);
@@ -46,7 +48,7 @@ public sealed class PartitionLog : IDisposable
         _timestampSearch = new TimestampSearch(_log, indexes);
 
         _truncator = new LogTruncator(_log, indexes, Flush, Checkpoint, _compacted, _appendTimes);
-        _retention = new LogRetention(_log, roller, Flush, Checkpoint);
+        _retention = new LogRetention(_log, roller, Flush, Checkpoint, recovered.StartToBackUp);
         _compaction = new LogCompaction(_log, roller, Flush, Checkpoint, _compacted);
     }
 
@@ -113,6 +115,12 @@ public sealed class PartitionLog : IDisposable
     /// <summary>The number of compactions that replaced segments since the log was opened. Any thread.</summary>
     public int Compactions => _compaction.Compactions;
 
+    /// <summary>True if recovery has read a transactional batch. It reads only what the checkpoint does not cover.</summary>
+    public bool RecoveredTransactions { get; }
+
+    /// <summary>The last start that the log took because earlier segments were missing, which is no deletion (R57); otherwise 0.</summary>
+    public Offset MissingBefore { get; }
+
     internal LogEnvironment Env => _log.Env;
 
     /// <summary>The flush thread's work on this log.</summary>
@@ -129,40 +137,6 @@ public sealed class PartitionLog : IDisposable
         LogOpening opening = new LogRecovery(env, id, directory, config, options).Run();
         env.Metrics.RecoverySeconds.Record(env.Time.GetElapsedTime(started).TotalSeconds);
         return opening;
-    }
-
-    /// <summary>
-    /// Opens a log whose <see cref="Open"/> reported damage, for a replica that has durably given up its voting rights (R21). It keeps the
-    /// intact prefix and truncates the rest; when valid batches follow the damage, the bytes are saved in <c>.cut</c> files. The log starts
-    /// empty if it has no intact prefix or was abandoned.
-    /// </summary>
-    public static LogOpening OpenDamaged(
-        LogEnvironment env, PartitionId id, string directory, TopicConfig config, LogOpenOptions options, bool wasAbandoned = false)
-    {
-        ForgetCheckpoint(env, id);
-        if (!wasAbandoned && Open(env, id, directory, config, options) is { Damage: null } opening)
-        {
-            return opening;
-        }
-
-        return OpenEmptied(env, id, directory, config, options);
-    }
-
-    /// <summary>Removes a closed log, and opens an empty one that begins at 0. The replica must have no voting rights.</summary>
-    public static LogOpening OpenEmptied(LogEnvironment env, PartitionId id, string directory, TopicConfig config, LogOpenOptions options)
-    {
-        LogRecovery.RemoveAll(env, id, directory);
-        return Open(env, id, directory, config, options);
-    }
-
-    /// <summary>
-    /// Makes the next <see cref="Open"/> scan the log and accept a shorter one. The replica must have no voting rights.
-    /// </summary>
-    public static void ForgetCheckpoint(LogEnvironment env, PartitionId id)
-    {
-        var batch = new StateBatch();
-        RecoveryCheckpoint.Clear(batch, id);
-        env.State.Write(batch, sync: true);
     }
 
     /// <summary>
@@ -295,8 +269,12 @@ public sealed class PartitionLog : IDisposable
     /// <summary>Empties the log and begins it at a leader's log start (R26, <em>reset</em>). Durable when it returns.</summary>
     /// <param name="start">The new log start.</param>
     /// <param name="lists">The voter sets of the epoch of <paramref name="start"/>, if it has any (R31).</param>
-    public void Reset(LogPosition start, VoterLists? lists = null) =>
-        _truncator.Reset(new EpochRow(start.Epoch, start.Offset) { Lists = lists });
+    public void Reset(LogPosition start, VoterLists? lists = null)
+    {
+        var marker = new EpochRow(start.Epoch, start.Offset) { Lists = lists };
+        _truncator.Reset(marker);
+        _log.RunOrExit("reset", () => _retention.BackUpLogStart(marker));
+    }
 
     /// <summary>
     /// Abandons the log, because the other replicas lost part of it and continue without that part. It refuses reads and writes as if it
@@ -321,6 +299,9 @@ public sealed class PartitionLog : IDisposable
     /// <param name="nowMs">The broker's clock.</param>
     /// <returns>Segments deleted.</returns>
     public int ApplyRetention(long nowMs) => _retention.Apply(nowMs);
+
+    /// <summary>Gives this append time to the records that recovery left without one, and that could not expire so far.</summary>
+    public void SetUnknownAppendTimes(long nowMs) => _retention.SetUnknownAppendTimes(nowMs);
 
     /// <summary>
     /// Returns the log start that retention.bytes and retention.ms (by append time) call for; the current one if nothing is due. First

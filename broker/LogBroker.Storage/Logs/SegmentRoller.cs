@@ -121,7 +121,7 @@ internal sealed class SegmentRoller(PublishedLog log, TailWriter tailWriter, Log
 
     /// <summary>
     /// Syncs the directory entry of a first segment that no flush has covered yet. Otherwise a power failure could keep only the second
-    /// segment; recovery would take it for the log start, and the other replicas would adopt that (R26).
+    /// segment; recovery would report the first one as lost (R57).
     /// </summary>
     private void SyncFirstSegmentName()
     {

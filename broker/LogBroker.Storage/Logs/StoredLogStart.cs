@@ -8,8 +8,9 @@ namespace LogBroker.Storage;
 /// still has them (R31 in docs/internals/replication.md). A reset empties the log and restarts it at the leader's log start. Each line
 /// shows a key's <see cref="StateKind"/> and its value, with big-endian numbers:
 /// <code>
-///   LogStart    int32 epoch, int64 offset, then the <see cref="VoterLists"/> of that epoch if it has any
-///   ResetBegun  int8 version 1; present only during a reset, and marks all existing segment files as obsolete
+///   LogStart       int32 epoch, int64 offset, then the <see cref="VoterLists"/> of that epoch if it has any
+///   MissingBefore  the same, for the last start that was stored because earlier segments were missing
+///   ResetBegun     int8 version 1; present only during a reset, and marks all existing segment files as obsolete
 /// </code>
 /// </summary>
 internal static class StoredLogStart
@@ -22,6 +23,16 @@ internal static class StoredLogStart
 
     public static void Put(StateBatch batch, PartitionId partition, EpochRow start) =>
         batch.Put(StateKey.Of(partition, StateKind.LogStart), Encode(start));
+
+    /// <summary>Adds a start that passes missing segments. If they come back, they are kept.</summary>
+    public static void PutAfterMissing(StateBatch batch, PartitionId partition, EpochRow start)
+    {
+        Put(batch, partition, start);
+        batch.Put(StateKey.Of(partition, StateKind.MissingBefore), Encode(start));
+    }
+
+    public static Offset LoadMissingBefore(IStateStore state, PartitionId partition) =>
+        Decode(state.Get(StateKey.Of(partition, StateKind.MissingBefore)))?.Start ?? Offset.Zero;
 
     /// <summary>Adds the new log start of a reset, and a flag that marks the current files as obsolete.</summary>
     public static void BeginReset(StateBatch batch, PartitionId partition, EpochRow start)

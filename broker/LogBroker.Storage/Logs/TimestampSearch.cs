@@ -109,7 +109,7 @@ internal sealed class TimestampSearch(PublishedLog log, LogIndexes indexes)
             }
             catch (DiskReadException e)
             {
-                return log.Quarantine(new LogDamage(segment.Path, 0, e.Message));
+                return log.Quarantine(LogDamage.Unreadable(segment.Path, e));
             }
             catch (DiskBusyException e)
             {

@@ -38,6 +38,9 @@ public sealed class PortableDisk : IDisk
 
     public bool DirectoryExists(string path) => Directory.Exists(SystemPath(path));
 
+    /// <summary>.NET reports links and junctions, but no mount points.</summary>
+    public bool IsLinkOrMountPoint(string path) => new DirectoryInfo(path).LinkTarget is not null;
+
     public IReadOnlyList<DiskEntry> List(string directory)
     {
         try

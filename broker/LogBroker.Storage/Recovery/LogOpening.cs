@@ -3,12 +3,34 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>The inputs of recovery besides the files.</summary>
-/// <param name="NowMs">The broker's clock; used for segments whose append times are unknown.</param>
+/// <param name="NowMs">The broker's clock; used for segments whose append times are unknown. -1 leaves them unknown.</param>
 /// <param name="EpochMax">The stored epoch of the partition: no marker may be above it. Null when it is not known.</param>
 public sealed record LogOpenOptions(long NowMs, Epoch? EpochMax = null)
 {
     /// <summary>True if this process has just created the directory, so that no change in it can wait for a sync.</summary>
     public bool IsDirectoryNew { get; init; }
+
+    /// <summary>True if missing first segments are damage, because another replica may have them. Else they are only reported.</summary>
+    public bool RequiresStart { get; init; }
+
+    /// <summary>What happens at a corrupt entry that no checkpoint covers.</summary>
+    public CorruptEntryPolicy OnCorruptEntry { get; init; }
+}
+
+/// <summary>What recovery does at a corrupt entry above the checkpoint.</summary>
+public enum CorruptEntryPolicy
+{
+    /// <summary>Truncates the log. If valid batches follow, it first saves them in <c>.cut</c> files.</summary>
+    SaveAndTruncate,
+
+    /// <summary>The same in the last segment. In an earlier one it reports damage, and changes nothing.</summary>
+    TruncateOnlyLastSegment,
+
+    /// <summary>Truncates the log and saves nothing, because a leader has the records.</summary>
+    Truncate,
+
+    /// <summary>Reports damage, and changes nothing.</summary>
+    Report,
 }
 
 /// <summary>An opened log, or the damage that quarantines its partition. With damage, nothing was changed on disk.</summary>
@@ -37,4 +59,14 @@ public sealed record RecoveryReport
 }
 
 /// <summary>The initial state of a log after recovery.</summary>
-internal sealed record RecoveredLog(SegmentMap Map, LogEpochs Epochs, LogBounds Bounds);
+internal sealed record RecoveredLog(SegmentMap Map, LogEpochs Epochs, LogBounds Bounds)
+{
+    /// <summary>A stored log start that <see cref="LogStartFile"/> lacks, or null.</summary>
+    public EpochRow? StartToBackUp { get; init; }
+
+    /// <summary>See <see cref="PartitionLog.MissingBefore"/>.</summary>
+    public Offset MissingBefore { get; init; }
+
+    /// <summary>See <see cref="PartitionLog.RecoveredTransactions"/>.</summary>
+    public bool HasTransactions { get; init; }
+}

@@ -16,21 +16,23 @@ namespace LogBroker.Storage;
 internal sealed class LogRecovery
 {
     private readonly RecoveringLog _log;
+    private readonly RecoveredStart _start;
     private readonly TrustedSegments _trusted;
     private readonly TailTruncation _truncation;
     private readonly LogScan _scan;
     private readonly RecoveredTail _tail;
-    private readonly bool _isDirectoryNew;
+    private readonly LogOpenOptions _options;
     private bool _stateWasLost;
 
     public LogRecovery(LogEnvironment env, PartitionId id, string directory, TopicConfig config, LogOpenOptions options)
     {
         _log = new RecoveringLog(env, id, directory, config);
         _trusted = new TrustedSegments(_log);
-        _truncation = new TailTruncation(_log);
+        _truncation = new TailTruncation(_log, savesBytes: options.OnCorruptEntry != CorruptEntryPolicy.Truncate);
+        _start = new RecoveredStart(_log, options.RequiresStart);
         _scan = new LogScan(_log, _truncation, options);
         _tail = new RecoveredTail(_log);
-        _isDirectoryNew = options.IsDirectoryNew;
+        _options = options;
     }
 
     public LogOpening Run()
@@ -47,7 +49,7 @@ internal sealed class LogRecovery
         }
         catch (DiskReadException e)
         {
-            return Quarantined(new LogDamage(e.Path, 0, e.Message));
+            return Quarantined(LogDamage.Unreadable(e.Path, e));
         }
         catch (DiskFullException e)
         {
@@ -64,53 +66,49 @@ internal sealed class LogRecovery
         }
     }
 
-    /// <summary>Removes the files and the state of the log, except saved cuts. The log that opens next is empty and begins at 0.</summary>
-    public static void RemoveAll(LogEnvironment env, PartitionId id, string directory)
+    /// <summary>Scans the log whatever its checkpoint says, and returns the part before the first damage. Truncates nothing.</summary>
+    public IntactPrefix FindIntactPrefix()
     {
-        var batch = new StateBatch();
-        RecoveryCheckpoint.Clear(batch, id);
-        batch.Delete(StateKey.Of(id, StateKind.LogStart));
-        batch.Delete(StateKey.Of(id, StateKind.SupersededUpto));
-        batch.Delete(StateKey.Of(id, StateKind.ProducerSnapshot));
-        batch.Delete(StateKey.Of(id, StateKind.HighWatermark));
-        string[] names =
-        [
-            .. env.Disk.List(directory).Where(e => !e.IsDirectory).Select(e => e.Name)
-                .Where(name => !VolumeEntry.IsKnown(name) && !name.EndsWith(SegmentName.Cut, StringComparison.Ordinal)),
-        ];
-        string? first = Array.Find(names, name => SegmentName.TryParse(name, SegmentName.Log) is not null);
-        foreach (string name in names.Where(n => n != first).Reverse())
+        Invariant.Require(_options is { OnCorruptEntry: CorruptEntryPolicy.Report, RequiresStart: false });
+        try
         {
-            env.Disk.DeleteFile(directory + "/" + name);
+            List<Offset> baseOffsets = ListBases();
+            _start.Find(baseOffsets);
+            _scan.ScanFrom(baseOffsets, first: 0);
+        }
+        catch (LogDamageException)
+        {
+            // The prefix ends here.
+        }
+        catch (DiskReadException)
+        {
+            // The unreadable segment is given up as a whole.
+            _log.End = _log.Segments.LastOrDefault()?.Base ?? Offset.Zero;
+            _log.Epochs = LogEpochs.Of(_log.Epochs.Markers.Where(marker => marker.Start < _log.End));
+        }
+        finally
+        {
+            RetireSegments();
         }
 
-        env.Disk.SyncDirectory(directory);
-        if (first is not null)
-        {
-            // Deleted last: if only a later segment survived a power failure, it would be taken for the log start.
-            env.Disk.DeleteFile(directory + "/" + first);
-            env.Disk.SyncDirectory(directory);
-        }
-
-        env.State.Write(batch, sync: true);
+        return _log.Epochs.Markers.IsEmpty || _log.End < _log.Start.Offset
+            ? new IntactPrefix(_log.Start.Offset, _log.Start, _log.StartMarker.Lists)
+            : new IntactPrefix(_log.Start.Offset, new LogPosition(_log.Epochs.Last, _log.End), _log.Epochs.LastVoters);
     }
 
     private RecoveredLog Recover()
     {
         _log.Checkpoint = RecoveryCheckpoint.Load(_log.Env.State, _log.Id);
-        EpochRow? storedStart = StoredLogStart.Load(_log.Env.State, _log.Id);
         List<Offset> baseOffsets = ListBases();
         FinishReset(baseOffsets);
-        _stateWasLost = _log.Checkpoint is null && storedStart is null && baseOffsets.Count > 0;
-        _log.StartMarker = FindStart(storedStart, baseOffsets);
-        _log.End = _log.Start.Offset;
-        RemoveBelowStart(baseOffsets);
-        CheckRequiredSegmentsExist(baseOffsets);
+        _start.Find(baseOffsets);
+        _stateWasLost = _log.Checkpoint is null && !_start.IsInStateStore && baseOffsets.Count > 0;
+        CheckFlushedSegmentExists(baseOffsets);
         int first = _trusted.Accept(baseOffsets);
         _scan.ScanFrom(baseOffsets, first);
         RemoveAllIfBelowStart();
         _tail.Rewrite();
-        _tail.Open(wasTrusted: _trusted.HasTail || _isDirectoryNew);
+        _tail.Open(wasTrusted: _trusted.HasTail || _options.IsDirectoryNew);
         LowerCleanedUpto();
         RaiseSupersededUpto();
         return Assemble();
@@ -134,22 +132,6 @@ internal sealed class LogRecovery
         var batch = new StateBatch();
         StoredLogStart.EndReset(batch, _log.Id);
         _log.Env.State.Write(batch, sync: true);
-    }
-
-    /// <summary>
-    /// The greater of the two stored log starts. Without the state store, the first segment's base offset may be greater still, because a
-    /// log start at a segment boundary is not written to <see cref="LogStartFile"/>.
-    /// </summary>
-    private EpochRow FindStart(EpochRow? stored, List<Offset> baseOffsets)
-    {
-        EpochRow? backup = LogStartFile.Load(_log.Env.Disk, _log.Directory);
-        if (stored is { } known)
-        {
-            return backup is { } later && later.Position > known.Position ? later : known;
-        }
-
-        EpochRow start = backup ?? default;
-        return baseOffsets.Count > 0 && baseOffsets[0] > start.Start ? _log.RepeatedMarkerOf(baseOffsets[0]) : start;
     }
 
     /// <summary>After a lost state store, assumes that compaction may have removed superseded records up to the log end.</summary>
@@ -199,13 +181,17 @@ internal sealed class LogRecovery
         _log.End = _log.Start.Offset;
     }
 
-    private LogOpening Quarantined(LogDamage damage)
+    private void RetireSegments()
     {
         foreach (Segment segment in _log.Segments)
         {
             _ = segment.Retire();
         }
+    }
 
+    private LogOpening Quarantined(LogDamage damage)
+    {
+        RetireSegments();
         _log.Env.Metrics.CorruptBatches.Add(1);
         StorageLog.Quarantined(_log.Env.Log, _log.Id, damage.File, damage.Position, damage.Reason);
         return new LogOpening(null, damage, Report());
@@ -229,7 +215,7 @@ internal sealed class LogRecovery
             {
                 baseOffsets.Add(baseOffset);
             }
-            else if (entry.Name.EndsWith(SegmentName.Temporary, StringComparison.Ordinal))
+            else if (entry.Name.EndsWith(SegmentName.Temporary, StringComparison.Ordinal) && OwnFiles.IsOfLog(entry.Name))
             {
                 _log.Env.Disk.DeleteFile(_log.Directory + "/" + entry.Name);
             }
@@ -238,29 +224,8 @@ internal sealed class LogRecovery
         return baseOffsets;
     }
 
-    private void RemoveBelowStart(List<Offset> baseOffsets)
+    private void CheckFlushedSegmentExists(List<Offset> baseOffsets)
     {
-        int below = 0;
-        while (below + 1 < baseOffsets.Count && baseOffsets[below + 1] <= _log.Start.Offset)
-        {
-            _log.DeleteFiles(baseOffsets[below]);
-            below++;
-        }
-
-        if (below > 0)
-        {
-            _log.Env.Disk.SyncDirectory(_log.Directory);
-            baseOffsets.RemoveRange(0, below);
-        }
-    }
-
-    private void CheckRequiredSegmentsExist(List<Offset> baseOffsets)
-    {
-        if (baseOffsets.Count > 0 && baseOffsets[0] > _log.Start.Offset)
-        {
-            throw RecoveringLog.Damaged(_log.Directory, 0, $"the segment that holds the log start {_log.Start.Offset} is missing");
-        }
-
         if (_log.Checkpoint is null)
         {
             return;
@@ -300,6 +265,11 @@ internal sealed class LogRecovery
         var appended = new LogPosition(_log.Epochs.Last, _log.End);
         Segment? tail = _log.Segments.Count > 0 ? _log.Segments[^1] : null;
         var bounds = new LogBounds(_log.Start, _log.Start.Offset, appended, appended, tail?.Base ?? Offset.None, tail?.Bytes ?? 0);
-        return new RecoveredLog(new SegmentMap([.. _log.Segments]), _log.Epochs, bounds);
+        return new RecoveredLog(new SegmentMap([.. _log.Segments]), _log.Epochs, bounds)
+        {
+            StartToBackUp = _start.ToBackUp,
+            MissingBefore = _start.MissingBefore,
+            HasTransactions = _scan.HasTransactions,
+        };
     }
 }

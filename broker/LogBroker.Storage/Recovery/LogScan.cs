@@ -17,6 +17,9 @@ internal sealed class LogScan(RecoveringLog log, TailTruncation truncation, LogO
     /// <summary>Bytes of log that were read and checked.</summary>
     public long ScannedBytes { get; private set; }
 
+    /// <summary>True if a batch that was read belongs to a transaction.</summary>
+    public bool HasTransactions { get; private set; }
+
     /// <summary>Verifies all batches from a file on, and continuity across files. A failure above the checkpoint truncates.</summary>
     public void ScanFrom(List<Offset> bases, int first)
     {
@@ -33,7 +36,7 @@ internal sealed class LogScan(RecoveringLog log, TailTruncation truncation, LogO
 
             if (Scan(segment, bases, i) is { } fault)
             {
-                if (IsBelowCheckpoint(segment.Base, fault.Position))
+                if (IsBelowCheckpoint(segment.Base, fault.Position) || !MayTruncate(isLastSegment: i == bases.Count - 1))
                 {
                     throw new LogDamageException(fault);
                 }
@@ -43,6 +46,13 @@ internal sealed class LogScan(RecoveringLog log, TailTruncation truncation, LogO
             }
         }
     }
+
+    private bool MayTruncate(bool isLastSegment) => options.OnCorruptEntry switch
+    {
+        CorruptEntryPolicy.Report => false,
+        CorruptEntryPolicy.TruncateOnlyLastSegment => isLastSegment,
+        _ => true,
+    };
 
     /// <summary>Reads all entries of a file. Returns the first fault, or null.</summary>
     private LogDamage? Scan(Segment segment, List<Offset> bases, int at)
@@ -169,7 +179,11 @@ internal sealed class LogScan(RecoveringLog log, TailTruncation truncation, LogO
 
             if (options.EpochMax is { } max && batch.LeaderEpoch > max)
             {
-                return $"a marker of epoch {batch.LeaderEpoch}, above the stored epoch {max}";
+                // No crash leaves this (R2). The state store may be older than an intact log, so it is no torn tail.
+                string reason = $"a marker of epoch {batch.LeaderEpoch}, above the stored epoch {max}";
+                return options.OnCorruptEntry == CorruptEntryPolicy.Truncate
+                    ? reason
+                    : throw RecoveringLog.Damaged(segment.Path, position, reason);
             }
 
             EpochRow marker = EpochRow.Of(batch);
@@ -189,6 +203,7 @@ internal sealed class LogScan(RecoveringLog log, TailTruncation truncation, LogO
 
         segment.Index.Add(batch, position, log.Config.IndexIntervalBytes);
         log.End = batch.NextOffset;
+        HasTransactions |= batch.IsTransactional;
         return null;
     }
 

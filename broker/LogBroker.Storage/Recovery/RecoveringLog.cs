@@ -57,6 +57,27 @@ internal sealed class RecoveringLog(LogEnvironment env, PartitionId id, string d
         Env.Disk.DeleteFile(PathOf(baseOffset));
     }
 
+    /// <summary>Takes a segment out of the log, and keeps its bytes. Returns their path. The caller syncs the directory.</summary>
+    public string RenameToCut(Offset baseOffset)
+    {
+        string kept = UnusedCutPath(baseOffset, 0);
+        Env.Disk.Rename(PathOf(baseOffset), kept);
+        return kept;
+    }
+
+    /// <summary>Names the file for the bytes of a segment from a position on. It never replaces an earlier one.</summary>
+    public string UnusedCutPath(Offset baseOffset, long from)
+    {
+        string stem = SegmentName.PathOf(Directory, baseOffset, FormattableString.Invariant($".{from}"));
+        string path = stem + SegmentName.Cut;
+        for (int number = 2; Env.Disk.FileExists(path); number++)
+        {
+            path = FormattableString.Invariant($"{stem}.{number}{SegmentName.Cut}");
+        }
+
+        return path;
+    }
+
     public string PathOf(Offset baseOffset) => SegmentName.PathOf(Directory, baseOffset, SegmentName.Log);
 
     public static LogDamageException Damaged(string path, long position, string reason) =>

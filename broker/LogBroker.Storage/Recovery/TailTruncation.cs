@@ -1,4 +1,3 @@
-using System.Globalization;
 using LogBroker.Protocol;
 
 namespace LogBroker.Storage;
@@ -7,7 +6,7 @@ namespace LogBroker.Storage;
 /// Truncates a log at the first corrupt entry above the checkpoint. If a valid batch follows, it is damage rather than a torn tail, and the
 /// bytes are first saved in <c>.cut</c> files. R-numbers refer to docs/internals/replication.md.
 /// </summary>
-internal sealed class TailTruncation(RecoveringLog log)
+internal sealed class TailTruncation(RecoveringLog log, bool savesBytes)
 {
     private const int CopyBytes = 256 * 1024;
 
@@ -24,7 +23,7 @@ internal sealed class TailTruncation(RecoveringLog log)
     {
         long position = segment.Bytes;
         long dataEnd = SegmentTail.FindDataEnd(segment.File, position, stopAtFirst: false);
-        bool isDamage = laterBases.Count > 0 || SegmentTail.HasValidBatchAfter(segment.File, position, dataEnd);
+        bool isDamage = savesBytes && (laterBases.Count > 0 || SegmentTail.HasValidBatchAfter(segment.File, position, dataEnd));
         if (isDamage && dataEnd > position)
         {
             SaveCutFile(segment, position, dataEnd);
@@ -41,7 +40,11 @@ internal sealed class TailTruncation(RecoveringLog log)
         }
 
         Fault = fault;
-        Report(segment, fault, dataEnd - position, isDamage);
+        if (savesBytes)
+        {
+            Report(segment, fault, dataEnd - position, isDamage);
+        }
+
         if (position == 0)
         {
             RemoveEmpty(segment);
@@ -80,7 +83,7 @@ internal sealed class TailTruncation(RecoveringLog log)
     /// <summary>Durably copies the bytes to be truncated into a separate file.</summary>
     private void SaveCutFile(Segment segment, long from, long to)
     {
-        string path = CutPath(segment.Base, from);
+        string path = log.UnusedCutPath(segment.Base, from);
         string temporary = path + SegmentName.Temporary;
         log.Env.Disk.DeleteFile(temporary);
         using (IDiskFile kept = log.Env.Disk.Open(temporary, DiskAccess.CreateNew))
@@ -111,16 +114,11 @@ internal sealed class TailTruncation(RecoveringLog log)
             hasBytes = SegmentTail.HasBytes(file, 0);
         }
 
-        if (hasBytes)
+        if (hasBytes && savesBytes)
         {
-            string kept = CutPath(baseOffset, 0);
-            log.Env.Disk.Rename(path, kept);
-            _files.Add(kept);
+            _files.Add(log.RenameToCut(baseOffset));
         }
 
         log.DeleteFiles(baseOffset);
     }
-
-    private string CutPath(Offset baseOffset, long from) =>
-        SegmentName.PathOf(log.Directory, baseOffset, "." + from.ToString(CultureInfo.InvariantCulture) + SegmentName.Cut);
 }

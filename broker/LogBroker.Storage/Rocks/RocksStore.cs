@@ -6,7 +6,7 @@ namespace LogBroker.Storage;
 internal sealed class RocksStore : IDisposable
 {
     /// <summary>A file that records detected damage, so that the next open reports it instead of failing on it again later.</summary>
-    private const string DamagedName = "DAMAGED";
+    public const string DamagedName = "DAMAGED";
 
     private readonly string _directory;
 

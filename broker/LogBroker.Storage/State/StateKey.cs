@@ -93,6 +93,9 @@ public enum StateKind : byte
     /// <summary>Log start. Written by the log, synced before files are deleted.</summary>
     LogStart = (byte)'l',
 
+    /// <summary>The log start was moved here because earlier segments were missing. Written by the log, in one batch with it.</summary>
+    MissingBefore = (byte)'M',
+
     /// <summary>Present while the log is being emptied (reset). Written by the log, synced with the new log start.</summary>
     ResetBegun = (byte)'r',
 

@@ -44,6 +44,16 @@ internal static partial class StorageLog
         + "In a cluster its replicas do not vote until they have caught up. The journal is kept in {Directory}")]
     public static partial void JournalDamaged(ILogger logger, string reason, string directory);
 
+    [LoggerMessage(
+        2009,
+        LogLevel.Error,
+        "{Directory} lacks the records from offset {From} up to {First}, and no stored log start says that they were deleted. The log "
+        + "begins at its first segment")]
+    public static partial void StartMissing(ILogger logger, string directory, long from, long first);
+
+    [LoggerMessage(2010, LogLevel.Warning, "Partition {Partition}: a segment is no longer part of the log, and is kept as {CutFile}")]
+    public static partial void SegmentKept(ILogger logger, PartitionId partition, string cutFile);
+
     [LoggerMessage(2020, LogLevel.Information, "Reads are mapped, at most {Count} segments at once: {Reason}")]
     public static partial void ReadsMapped(ILogger logger, int count, string reason);
 

@@ -299,7 +299,7 @@ internal sealed class IndexUpdater(ReplicaIndex index, LogEnvironment logs)
     };
 
     private IEnumerable<string> FileNames() => (logs.Disk.DirectoryExists(index.Directory) ? logs.Disk.List(index.Directory) : [])
-        .Where(static entry => !entry.IsDirectory && entry.Name.EndsWith(IndexHeader.Extension, StringComparison.Ordinal))
+        .Where(static entry => !entry.IsDirectory && OwnFiles.IsOfSearchIndex(entry.Name))
         .Select(static entry => entry.Name);
 
     private string PathOf(string name) => index.Directory + "/" + name;

@@ -103,6 +103,35 @@ public sealed partial class ClusterAdmin
         return _calls.CallAsync(ClusterMethods.ThrottleMoves, request, ControllerRules(isChange: true), cancellationToken);
     }
 
+    /// <summary>
+    /// Lets a partition that cannot elect a leader continue from its best replica. Acknowledged records that this replica lacks are lost,
+    /// and new records get their offsets. A partition that has its majority is left as it is.
+    /// </summary>
+    /// <param name="topic">The topic.</param>
+    /// <param name="partition">The partition.</param>
+    /// <param name="validateOnly">True to return the plan and change nothing.</param>
+    /// <param name="lostNodeIds">The unreachable nodes whose replicas are given up. A replica on any other fails the call.</param>
+    /// <param name="cancellationToken">Ends the wait; the change may still be made.</param>
+    public async Task<PartitionRecovery> RecoverPartitionAsync(
+        string topic, int partition, bool validateOnly, IEnumerable<int>? lostNodeIds = null, CancellationToken cancellationToken = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(topic);
+        Check.Range(partition, 0, int.MaxValue, nameof(partition));
+        var request = new RecoverPartitionRequest { Topic = topic, Partition = partition, ValidateOnly = validateOnly };
+        request.LostNodeIds.Add(lostNodeIds ?? []);
+        (RecoverPartitionResponse plan, _) = await _calls
+            .CallAsync(ClusterMethods.RecoverPartition, request, ControllerRules(isChange: !validateOnly), cancellationToken)
+            .ConfigureAwait(false);
+        return new PartitionRecovery(
+            plan.SourceNodeId,
+            plan.StartOffset,
+            plan.EndOffset,
+            plan.CommittedEndOffset,
+            plan.Complete,
+            plan.MayBeArchived,
+            [.. plan.Replicas.Select(r => new PartitionRecoveryReplica(r.NodeId, r.StartOffset, r.EndOffset, r.CanVote, r.Damage))]);
+    }
+
     /// <summary>Lists running and recently finished moves. The controller responds, or another node if it is unavailable.</summary>
     public async Task<MovesReport> ListMovesAsync(CancellationToken cancellationToken = default)
     {

@@ -186,5 +186,8 @@ public sealed partial class ClusterAdmin
         [.. partition.Replicas.Select(r => new ReplicaProgress(
             r.NodeId, r.InSync, r.LagRecords, TimeSpan.FromMilliseconds(r.LagMs), r.Readmitted))],
         (PartitionState)partition.State,
-        partition.Detail);
+        partition.Detail)
+    {
+        LacksVotingRights = partition.LacksVotingRights,
+    };
 }

@@ -69,7 +69,11 @@ public sealed record ClusterPartition(
     IReadOnlyList<int> ReplicaNodeIds,
     IReadOnlyList<ReplicaProgress> Replicas,
     PartitionState State,
-    string Detail);
+    string Detail)
+{
+    /// <summary>True if the responding node has a replica that waits for its voting rights, as after a lost disk.</summary>
+    public bool LacksVotingRights { get; init; }
+}
 
 /// <summary>The replication progress of a replica, as its leader sees it.</summary>
 /// <param name="NodeId">The node that has it.</param>

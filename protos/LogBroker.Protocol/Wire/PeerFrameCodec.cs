@@ -109,6 +109,9 @@ public enum PeerFrameKind
 
     /// <summary>Asks a node how far it has applied the metadata log, or responds to that.</summary>
     MetadataApplied = 34,
+
+    /// <summary>Requests the state of replicas, or responds to that.</summary>
+    ReplicaStates = 35,
 }
 
 /// <summary>
@@ -150,7 +153,7 @@ public static class PeerFrameCodec
         }
 
         uint field = tag >> 3;
-        if (field is 0 or > (uint)PeerFrameKind.MetadataApplied)
+        if (field is 0 or > (uint)PeerFrameKind.ReplicaStates)
         {
             return false;
         }

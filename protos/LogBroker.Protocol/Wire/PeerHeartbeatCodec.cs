@@ -27,6 +27,12 @@ public readonly record struct PeerHeartbeat(
 
     /// <summary>The sender's write health: 0 healthy, 1 recovering, 2 slow, 3 sick.</summary>
     public int Condition { get; init; }
+
+    /// <summary>The clock of the sender's machine, in milliseconds since 1970-01-01; 0 from older versions.</summary>
+    public long ClockMs { get; init; }
+
+    /// <summary>The time that the sender has from a majority of the nodes, or 0.</summary>
+    public long AgreedClockMs { get; init; }
 }
 
 /// <summary>A manual codec for <c>Heartbeat</c> frames: the same bytes as the generated one. Pure and thread-safe.</summary>
@@ -45,6 +51,8 @@ public static class PeerHeartbeatCodec
     private const int NotedOldCopyField = 11;
     private const int LaggingDigestField = 12;
     private const int ConditionField = 13;
+    private const int ClockField = 14;
+    private const int AgreedClockField = 15;
     private const int FlagBytes = 2;
 
     /// <summary>Bytes of the whole frame.</summary>
@@ -68,6 +76,8 @@ public static class PeerHeartbeatCodec
         writer.Field(NotedOldCopyField, heartbeat.IsOldCopy ? 1 : 0);
         writer.Field(LaggingDigestField, (long)heartbeat.LaggingDigest);
         writer.Field(ConditionField, heartbeat.Condition);
+        writer.Field(ClockField, heartbeat.ClockMs);
+        writer.Field(AgreedClockField, heartbeat.AgreedClockMs);
         Invariant.Require(writer.Written == destination.Length);
     }
 
@@ -87,6 +97,8 @@ public static class PeerHeartbeatCodec
         bool isReceiverStale = false;
         ulong laggingDigest = 0;
         int condition = 0;
+        long clockMs = 0;
+        long agreedClockMs = 0;
         var reader = new WireReader(body);
         bool isValid = true;
         while (isValid && !reader.IsAtEnd)
@@ -106,6 +118,8 @@ public static class PeerHeartbeatCodec
                 NotedOldCopyField << 3 => reader.TryReadBool(out isReceiverStale),
                 LaggingDigestField << 3 => reader.TryReadVarint(out laggingDigest),
                 ConditionField << 3 => reader.TryReadInt32(out condition),
+                ClockField << 3 => reader.TryReadInt64(out clockMs),
+                AgreedClockField << 3 => reader.TryReadInt64(out agreedClockMs),
                 _ => reader.TrySkip(tag),
             };
         }
@@ -119,6 +133,8 @@ public static class PeerHeartbeatCodec
             IsOldCopy = isReceiverStale,
             LaggingDigest = laggingDigest,
             Condition = condition,
+            ClockMs = clockMs,
+            AgreedClockMs = agreedClockMs,
         };
         return isValid;
     }
@@ -136,5 +152,7 @@ public static class PeerHeartbeatCodec
         + WireFormat.FieldSize(heartbeat.NotedAge)
         + (heartbeat.IsOldCopy ? FlagBytes : 0)
         + WireFormat.FieldSize(heartbeat.LaggingDigest)
-        + WireFormat.FieldSize(heartbeat.Condition);
+        + WireFormat.FieldSize(heartbeat.Condition)
+        + WireFormat.FieldSize(heartbeat.ClockMs)
+        + WireFormat.FieldSize(heartbeat.AgreedClockMs);
 }

@@ -178,6 +178,21 @@ tests:
               description: >-
                 Enlarge the disk, shorten retention.ms or retention.bytes of a topic, or run "logbroker topic trim". No restart is needed.
 
+  - name: ClockIsOff
+    interval: 1m
+    input_series:
+      - { series: 'logbroker_clock_offset_seconds{job="logbroker",instance="host1:7080"}', values: '0x9 -7200x60' }
+    alert_rule_test:
+      - { alertname: LogBrokerClockIsOff, eval_time: 9m }
+      - alertname: LogBrokerClockIsOff
+        eval_time: 27m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: "logbroker", instance: "host1:7080" }
+            exp_annotations:
+              summary: "The clock of host1:7080 differs from the other nodes' clocks."
+              description: >-
+                Set it, and check its time service. Meanwhile the node uses the majority's time.
+
   - name: DiskLow
     interval: 1m
     input_series:

@@ -1,10 +1,13 @@
 #!/usr/bin/env bash
 # Types the commands of docs/operations/running.md and changing-nodes.md as printed, section by section, on hosts in network namespaces, and shows what they answer.
 # `run.sh dead` replaces a dead machine; `run.sh others` does the other changes of nodes. Without a word it does both.
+# `run.sh repairs` restores, repairs and recovers data directories. All content is compared after each procedure.
 set -euo pipefail
 hosts_count=5
 # shellcheck source=tests/integration/security/hosts.bash
 source "$(dirname "$0")/../security/hosts.bash"
+source "$root/tests/integration/operations/content.bash"
+source "$root/tests/integration/operations/repairs.bash"
 cd "$work"
 records=${RECORDS:-3000}
 export LOGBROKER_TIMEOUT=2m LOGBROKER__Node__Rack=west
@@ -36,6 +39,7 @@ type_section() {
   mapfile -t commands < <(printed "$1")
   [ "${#commands[@]}" -gt 0 ] || fail "the page has no commands under \"$1\""
   for command in "${commands[@]}"; do type_command "$command"; done
+  [ "$1" = "A cluster" ] || content_is_unchanged "\"$1\""
 }
 
 write_orders() {
@@ -43,6 +47,7 @@ write_orders() {
   seq -f '%0100g' "$records" > expected
   logbroker produce orders expected
   logbroker consume orders --group billing --count 100 > /dev/null
+  populate
 }
 
 orders_are_there() { logbroker consume orders | sort | cmp - expected || fail "records are lost or doubled $1"; }
@@ -114,6 +119,7 @@ other_changes() {
 case ${1:-both} in
   dead) three_nodes; dead_machine ;;
   others) three_nodes; other_changes ;;
+  repairs) three_nodes; repairs; destroy 1 2 3; single_node_repairs ;;
   both) three_nodes; dead_machine; destroy 1 2 4; three_nodes; other_changes ;;
-  *) echo "usage: tests/integration/operations/run.sh [dead|others]" >&2; exit 2 ;;
+  *) echo "usage: tests/integration/operations/run.sh [dead|others|repairs]" >&2; exit 2 ;;
 esac

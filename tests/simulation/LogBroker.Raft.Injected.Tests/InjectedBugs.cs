@@ -34,6 +34,7 @@ namespace LogBroker.Raft.Injected.Tests;
 /// 602 a truncation leaves the entries of its segment; 603 the journal is freed before its segments are synced.
 /// Of snapshots of the metadata: 801 a node that was reset applies the records after the gap to the state that it has.
 /// Of quiet partitions: 701 a leader does not remind a quiet follower that has lost a message.
+/// Of lost files: 901 a log's first file counts as its start; 902 a damaged log is deleted before a leader is confirmed.
 /// </summary>
 public static class InjectedBugs
 {

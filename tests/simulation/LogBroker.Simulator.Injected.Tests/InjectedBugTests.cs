@@ -101,6 +101,8 @@ public sealed class InjectedBugTests
     [InlineData(505, 1, "FullDiskGetsRoom")]
     [InlineData(701, 19, "Converges")]
     [InlineData(801, 39, "SnapshotIsReplay")]
+    [InlineData(901, 4, "LastCopyIsKept")]
+    [InlineData(902, 4, "LastCopyIsKept")]
     public void ADefaultSeedFindsIt(int script, int first, string invariant)
     {
         IEnumerable<int> seeds = Enumerable.Range(1, 1_000).Where(seed => MayFind(script, DefaultMix.Of((ulong)seed)));
@@ -116,6 +118,7 @@ public sealed class InjectedBugTests
         504 => swarm is { Transactions: not null, HasOfflinePartition: true },
         701 => swarm is { Nodes: > 1, Network.Loss: > 0, SweepTicks: < SimCluster.SweepTicksUsual },
         801 => swarm is { SnapshotPartBytes: not null, Nodes: > 1 },
+        901 or 902 => swarm.HasDamagedPartition,
         _ => swarm is { Queues: not null, FillsDisksWithBacklog: true },
     };
 

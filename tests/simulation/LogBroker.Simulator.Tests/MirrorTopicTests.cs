@@ -134,6 +134,19 @@ public sealed class MirrorTopicTests
     }
 
     /// <summary>Node 1 is the controller, and node 2 leads the mirror topic.</summary>
+    /// <summary>The node has the new setting up to one poll before the replica applies it.</summary>
+    [Fact]
+    public void ATopicThatHasJustBecomeAMirrorRefusesProducers()
+    {
+        Script script = Start();
+        SimNode leader = LeaderOf(script);
+        PartitionReplica replica = ReplicaAt(leader)!;
+        replica.Context.Topic = replica.Topic with { Config = replica.Topic.Config with { MirrorSource = "" } };
+        Response response = Send(leader, new(Topic, 0, RequiredAcks.Quorum, 5_000, Epoch.None), script.Batch(1));
+        script.RunUntil(() => response.Outcome is not null);
+        Assert.Equal(ErrorCode.MirrorTopic, response.Outcome?.Error?.Code);
+    }
+
     private static Script Start(ulong seed = 1)
     {
         Script script = Script.Start(3, seed);

@@ -149,6 +149,7 @@ public sealed class SeedTests
                 s => s.Wipes, s => s.Restores, s => s.Flips, s => s.Network.Loss, s => s.Network.Duplication, s => s.Network.Reordering,
                 s => s.ClientLoss, s => s.ChangesPerSecond, s => s.Members, s => s.TableReaders, s => s.Conditionals,
                 s => s.IsInMemory ? 1 : 0, s => s.OldVersions, s => s.SurvivorDownSeconds,
+                s => s.LostFiles, s => s.ReadErrors, s => s.WrongClocks,
             },
             rate => Assert.InRange(swarms.Count(s => rate(s) > 0), 10, 190));
         Assert.Contains(swarms, s => s.Losses.Contains(LossMode.Torn) && s.Losses.Contains(LossMode.Reordered));

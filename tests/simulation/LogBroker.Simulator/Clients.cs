@@ -172,7 +172,7 @@ internal sealed class Clients(SimCluster cluster, Swarm swarm, SimRandom random)
         if (outcome.Error is null)
         {
             Acknowledged++;
-            if (!cluster.IsChecked || name.Topic == RecreatedTopic.Name)
+            if (!cluster.IsChecked || name.Topic == RecreatedTopic.Name || cluster.Checks.UncheckedTopics.Contains(name.Topic))
             {
                 return; // there is no model, or the name may stand for several
             }

@@ -25,6 +25,8 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
     /// <summary>Faults that happened, by kind.</summary>
     public SortedDictionary<string, int> Counts { get; } = new(StringComparer.Ordinal);
 
+    private Accidents Accidents => field ??= new Accidents(cluster, swarm, Count);
+
     public void Begin()
     {
         cluster.Scheduler.After(BeatTicks, Beat);
@@ -66,9 +68,14 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
         long after = SimScheduler.Ms(random.Between(5, (long)(swarm.DownSecondsMax * 1_000)));
         cluster.Scheduler.After(after, () =>
         {
-            if (node.State == SimNodeState.Down && node == Victim && node.IsInService && !_isOver)
+            if (node.State == SimNodeState.Down && node.IsInService && !_isOver)
             {
-                DamageAtRest(node);
+                if (node == Victim)
+                {
+                    DamageAtRest(node);
+                }
+
+                Accidents.BeforeStart(node, isVictim: node == Victim);
             }
 
             StartIfDown(node);

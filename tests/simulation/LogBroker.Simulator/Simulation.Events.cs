@@ -30,6 +30,12 @@ internal sealed partial class Simulation
             _events.Add(Factor.OfflinePartition);
         }
 
+        if (_swarm.HasDamagedPartition && _cluster.InService.Count >= 3)
+        {
+            RunHealthy(() => _clients.RunToEnd(new DamagedPartition(_clients).Run()));
+            _events.Add(Factor.DamagedPartition);
+        }
+
         if (_swarm.FillsDisksWithBacklog)
         {
             RunHealthy(() => _clients.RunToEnd(new FullDisks(_clients, _queue, _archive).Run()));

@@ -146,6 +146,11 @@ internal sealed partial class Simulation
 
         if (_swarm.LosesMajority || _swarm.RestoresAllNodes)
         {
+            if (_swarm.WrongClocks > 0)
+            {
+                _faults.Victim.WallOffsetTicks = 0; // it may be the only survivor
+            }
+
             _events.UnionWith(Rollback.Run(_clients, _changes, _archive?.Store, _queue?.Checks, trace));
         }
     }

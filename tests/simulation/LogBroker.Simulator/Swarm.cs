@@ -80,6 +80,18 @@ internal sealed record Swarm
     /// <summary>The fraction of the victim's starts with a flipped bit in a segment.</summary>
     public double Flips { get; init; }
 
+    /// <summary>The chance that the victim has lost a file of a partition when it restarts.</summary>
+    public double LostFiles { get; init; }
+
+    /// <summary>The chance that a node cannot read one of its files for a while after it restarts.</summary>
+    public double ReadErrors { get; init; }
+
+    /// <summary>The chance that the victim restarts with its clock a month ahead or behind.</summary>
+    public double WrongClocks { get; init; }
+
+    /// <summary>True if a partition loses its majority to damage after the healing, and is recovered.</summary>
+    public bool HasDamagedPartition { get; init; }
+
     public int Topics { get; init; } = 1;
 
     public int PartitionsMax { get; init; } = 2;

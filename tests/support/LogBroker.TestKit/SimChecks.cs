@@ -22,6 +22,9 @@ internal sealed class SimChecks(SimCluster cluster)
 
     public SimMetadataChecks Metadata { get; } = new();
 
+    /// <summary>Topics that the model leaves out, because an operator overrides their majority.</summary>
+    public HashSet<string> UncheckedTopics { get; } = [];
+
     /// <summary>Replicas that were deleted while their topics still existed.</summary>
     public int ReplicasDeleted { get; private set; }
 
@@ -177,7 +180,7 @@ internal sealed class SimChecks(SimCluster cluster)
 
         foreach (PartitionReplica replica in hosted.Replicas)
         {
-            if (live.Exists(r => r.Live == replica))
+            if (live.Exists(r => r.Live == replica) || UncheckedTopics.Contains(replica.Topic.Name))
             {
                 continue;
             }

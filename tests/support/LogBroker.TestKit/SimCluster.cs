@@ -198,7 +198,8 @@ internal sealed class SimCluster
     {
         BrokerSettings settings = Settings with { NodeId = node.Id, NewId = NextId, Cluster = ClusterOf(node) };
         IPeerTransport? peers = IsStandalone ? null : Network.Attach(node);
-        return new BrokerDependencies(settings, node.Disk, node.Store, time, new SimLog(Trace, node.Id.Value), node.Fatal, peers)
+        var log = new SimLog(Trace, node.Id.Value, node.Warnings);
+        return new BrokerDependencies(settings, node.Disk, node.Store, time, log, node.Fatal, peers)
         {
             Tables = node.Tables,
         };

@@ -237,7 +237,8 @@ internal sealed class SimNetwork
             _cluster.Trace.Note(
                 "got", to, from.Node.Value, items?.Length ?? 0, text: NameOf(message), details: DetailsOf(message));
             bool isOld = OfOldVersion.Contains(from.Node) || OfOldVersion.Contains(receiver.Node.Id);
-            PeerMessage read = isOld && message is Heartbeat beat ? beat with { Disk = default, EchoDisk = default, LaggingDigest = 0 }
+            PeerMessage read = isOld && message is Heartbeat beat
+                ? beat with { Disk = default, EchoDisk = default, LaggingDigest = 0, Clocks = default }
                 : isOld && message is LedPartitions led ? new LedPartitions([.. led.Partitions.Select(p => p with { Lagging = [] })])
                 : With(message, items);
             receiver.Receiver!.Received(from, read);

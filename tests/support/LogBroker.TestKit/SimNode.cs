@@ -76,6 +76,9 @@ internal sealed class SimNode
 
     public RecordedFailure Fatal { get; private set; } = new();
 
+    /// <summary>The event ids of the warnings and errors that it has logged.</summary>
+    public HashSet<int> Warnings { get; } = [];
+
     public SimPace Pace { get; set; } = new();
 
     /// <summary>While true, no sync of a log or of a hard state finishes.</summary>
@@ -230,6 +233,7 @@ internal sealed class SimNode
         Wipes++;
         Disk.Fault = null;
         Disk.DeleteFile(path);
+        Disk.SyncDirectory(Path.GetDirectoryName(path)!);
     }
 
     /// <summary>Takes a snapshot of its disks, whether it is running or not.</summary>

@@ -16,6 +16,7 @@ public sealed class DamagedStateTests : IDisposable
     private const int Deleted = 7;
 
     private static readonly TopicPartition Orders = new("orders", 0);
+    private static readonly TopicPartition Prices = new("prices", 0);
 
     private readonly string _root = Directory.CreateTempSubdirectory("logbroker-state-").FullName;
 
@@ -44,6 +45,37 @@ public sealed class DamagedStateTests : IDisposable
         await AssertWhole(killed);
     }
 
+    /// <summary>The files of RocksDB, which the simulator's table of damages lacks.</summary>
+    [Theory]
+    [Trait("Category", TestTraits.Damages)]
+    [InlineData("state")]
+    [InlineData("tables")]
+    public async Task NoDamageToAFileOfAStoreLosesARecordOrADeletion(string store)
+    {
+        string older = _root + "/older";
+        string killed = await Killed(live => Copy($"{live}/{store}", older));
+        (string Name, Action<string> Apply)[] harms =
+        [
+            ("missing", File.Delete),
+            ("empty", file => File.WriteAllBytes(file, [])),
+            ("cut short", file => Rewrite(file, bytes => bytes[..(bytes.Length / 2)])),
+            ("flipped", file => Rewrite(file, bytes => [.. bytes.Select((b, at) => at == bytes.Length / 2 ? (byte)(b ^ 4) : b)])),
+            ("older", file => Rewrite(file, _ => [.. Directory.GetFiles(older, Path.GetFileName(file)).SelectMany(File.ReadAllBytes)])),
+        ];
+        var damages = Directory.GetFiles($"{killed}/{store}").Order()
+            .SelectMany(file => harms.Select(harm => (Path.GetFileName(file), harm)));
+        foreach ((string? file, (string harm, Action<string> apply)) in damages.Where((_, index) => index % TestEffort.Stride(6) == 0))
+        {
+            string damaged = $"{_root}/{file} {harm}";
+            Copy(killed, damaged);
+            apply($"{damaged}/{store}/{file}");
+            Exception? failure = await Record.ExceptionAsync(() => AssertWhole(damaged));
+            Assert.True(failure is null, $"{file} is {harm}: {failure}");
+        }
+
+        static void Rewrite(string file, Func<byte[], byte[]> change) => File.WriteAllBytes(file, change(File.ReadAllBytes(file)));
+    }
+
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
     /// <summary>
@@ -57,12 +89,14 @@ public sealed class DamagedStateTests : IDisposable
         var topic = new CreateTopicCommand("orders", 1, 0, new Dictionary<string, string>(), "", false);
         Assert.True((await first.CreateTopic(topic, CancellationToken.None)).IsOk);
         await Produce(first, 0, Records / 2);
+        await CreateTable(first);
         await first.StopAsync(CancellationToken.None);
         betweenLives(live);
         Broker second = await Open(live);
         try
         {
             await Produce(second, Records / 2, Records);
+            await AssertTableHasItsKey(second);
             Assert.True((await second.DeleteRecords(Orders, new Offset(Deleted), false, CancellationToken.None)).IsOk);
             Copy(live, _root + "/killed");
         }
@@ -92,11 +126,31 @@ public sealed class DamagedStateTests : IDisposable
 
             Assert.Equal(Enumerable.Range(Deleted, Records - Deleted).Select(i => (long)i), found);
             await Produce(broker, Records, Records + 1);
+            await AssertTableHasItsKey(broker);
         }
         finally
         {
             await broker.StopAsync(CancellationToken.None);
         }
+    }
+
+    private static async Task CreateTable(Broker broker)
+    {
+        var config = new Dictionary<string, string> { ["cleanup.policy"] = "compact" };
+        var topic = new CreateTopicCommand(Prices.Topic, 1, 0, config, "", false);
+        Assert.True((await broker.CreateTopic(topic, CancellationToken.None)).IsOk);
+        var written = new AwaitableProduce();
+        var command = new ProduceCommand(Prices, 0, RequiredAcks.Quorum, 30_000, Epoch.None);
+        await broker.Produce(command, BatchBuffer.CopyOf(new ReadOnlySequence<byte>(TestBatches.Keyed([("tea", "3")]))), written);
+        Assert.Null((await written.Done).Error);
+        await AssertTableHasItsKey(broker);
+    }
+
+    private static async Task AssertTableHasItsKey(Broker broker)
+    {
+        Result<TableGetResult> found = await broker.GetTable(new TableGet(Prices, ["tea"u8.ToArray()]), CancellationToken.None);
+        Assert.Null(found.Error);
+        Assert.Equal("3"u8, found.Value.Entries[0].Value.Span);
     }
 
     private static async Task<Broker> Open(string directory)

@@ -41,6 +41,10 @@ internal sealed class RandomMetadata(ulong seed)
             19 => new MoveCompleted(partition, Nodes(), earlier),
             20 => new MovesThrottled(earlier),
             21 => new RecompressionEnabled(topic.Id),
+            22 when _random.Chance(0.5) => new ReplicaChosen(
+                partition,
+                new LogPosition(new Epoch(9), new Offset(offset)),
+                new RecoverySource(new FormedVoter(new NodeId(2), new(topic.Id.Value)), new Offset(earlier), new Epoch(3), offset)),
             22 => new PartitionRecovered(partition, Nodes(), earlier, new LogPosition(new Epoch(7), new Offset(earlier))),
             23 => new QueueChanged(_random.Chance(0.7)
                 ? new QueueInfo(Name(), Exists: true, Config(), [new QueueTopic(topic.Id, -1, [new QueueStart(-1, earlier)])])

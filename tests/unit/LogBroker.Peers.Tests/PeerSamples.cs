@@ -53,6 +53,7 @@ internal static class PeerSamples
             Disk = new DiskGeneration(new DirectoryId(Guid.NewGuid()), 7),
             EchoDisk = new StoredGeneration(new DiskGeneration(new DirectoryId(Guid.NewGuid()), 8), true),
             LaggingDigest = ulong.MaxValue,
+            Clocks = new ClockReport(1_800_000_000_000, 1_700_000_000_000),
         },
         new Heartbeat(1, default, 0, 0, 0, false),
         new LedPartitions(
@@ -74,6 +75,8 @@ internal static class PeerSamples
         new VotersReport([new ReportedVoters(Partition, new SettledVoters(Seven, new ReplicaAssignment(Ids(4, 2, 9), 812)))]),
         new MetadataAppliedMessage(new()),
         new MetadataAppliedMessage(new() { Applied = 812 }),
+        new ReplicaStatesMessage(
+            new() { IsResponse = true, Replicas = { new Protocol.Peer.V1.ReplicaState { End = 7, Damage = "a gap" } } }),
         new LoadsQuery(3, OnlyMoving: true),
         new LoadsReport(3, [new PartitionLoad(Partition, 9, true, null), new PartitionLoad(Partition, 0, false, Copying)], IsLast: true),
     ];

@@ -95,6 +95,8 @@ public sealed class PeerCodecTests
             NotedAge = notedAge,
             IsOldCopy = old,
             LaggingDigest = unchecked((ulong)lagging),
+            ClockMs = lagging,
+            AgreedClockMs = lagging / 2,
             Condition = (int)(lagging & 3),
         };
 
@@ -314,6 +316,8 @@ public sealed class PeerCodecTests
         NotedAge = h.NotedAge,
         NotedOldCopy = h.IsOldCopy,
         LaggingDigest = h.LaggingDigest,
+        ClockMs = h.ClockMs,
+        AgreedClockMs = h.AgreedClockMs,
         Condition = h.Condition,
     };
 

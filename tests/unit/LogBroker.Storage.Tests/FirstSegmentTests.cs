@@ -35,7 +35,7 @@ public sealed class FirstSegmentTests
         world =>
         {
             world.Log.Dispose();
-            _ = PartitionLog.OpenDamaged(world.Env, LogWorld.Id, LogWorld.Directory, world.Config, new(world.NowMs), wasAbandoned: true);
+            new ClosedLog(world.Env, LogWorld.Id, LogWorld.Directory, world.Config, world.NowMs).Delete();
         },
         Offset.Zero);
 

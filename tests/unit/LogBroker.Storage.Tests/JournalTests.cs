@@ -244,7 +244,7 @@ public sealed class JournalTests
                 node.Disk.CorruptLength(FirstFile, EndOfCommits(node) - Block);
                 break;
             case "no journal":
-                DirectoryTree.Delete(node.Disk, JournalNode.JournalPath);
+                DirectoryTree.Delete(node.Disk, JournalNode.JournalPath, _ => true);
                 break;
             default:
                 node.Disk.Corrupt(node.TailOf(0), bytes => bytes.AsSpan().Replace((byte)'x', (byte)'y'));

@@ -175,7 +175,7 @@ public sealed class VoterListsTests
         string first = world.Disk.AllFiles.First(f => f.EndsWith(".log", StringComparison.Ordinal));
         world.Disk.Corrupt(first, b => b[EpochRow.Bytes + 12] ^= 1);
         Assert.Contains(Findings(world), f => f is { Severity: VerifySeverity.Damage, Position: 0 } && f.File == first);
-        PartitionLog healed = PartitionLog.OpenDamaged(world.Env, LogWorld.Id, LogWorld.Directory, world.Config, new(world.NowMs)).Log!;
+        PartitionLog healed = new ClosedLog(world.Env, LogWorld.Id, LogWorld.Directory, world.Config, world.NowMs).KeepIntactPrefix().Log!;
         Assert.Equal([new EpochRow(new Epoch(7), start) { Lists = TestLists.Of(7) }], healed.Epochs.Markers);
     }
 

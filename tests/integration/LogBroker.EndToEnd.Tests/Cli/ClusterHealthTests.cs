@@ -19,6 +19,19 @@ public sealed class ClusterHealthTests
     }
 
     [Theory]
+    [InlineData(2, true)]
+    [InlineData(3, false)]
+    public void A_replica_without_a_vote_needs_a_recovery_if_no_majority_is_left(int replicas, bool isOffline)
+    {
+        NodeReport[] responses = Sayings.Healthy;
+        ClusterPartition orders = Sayings.Led("orders", 0, 1) with { ReplicaNodeIds = [.. Enumerable.Range(1, replicas)] };
+        responses[0] = Sayings.Answer(1, Sayings.Three, [Sayings.Metadata(1), orders]);
+        responses[1] = Sayings.Answer(2, Sayings.Three, [Sayings.Metadata(1), orders with { LacksVotingRights = true }]);
+        string summary = Sayings.HealthOf(responses).Summary;
+        Assert.Equal(isOffline, summary.EndsWith("see: logbroker cluster recover-partition orders/0", StringComparison.Ordinal));
+    }
+
+    [Theory]
     [InlineData(2, "2 replicas is unavailable when either node fails: orders/0")]
     [InlineData(4, "4 replicas survives the failure of only 1 node: orders/0")]
     public void What_an_even_number_of_replicas_survives_is_noted(int replicas, string expected)

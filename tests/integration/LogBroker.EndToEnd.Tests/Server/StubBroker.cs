@@ -62,6 +62,9 @@ internal sealed class StubBroker(int nodeId) : IBroker
     /// <summary>What changes of nodes and replicas do.</summary>
     public IMoves Moves { get => field ?? throw new NotSupportedException(); set; }
 
+    public Task<Result<PartitionRecoveryPlan>> RecoverPartition(RecoverPartitionCommand command, CancellationToken cancellation) =>
+        throw new NotSupportedException();
+
     public INodeCalls NodeCalls => throw new NotSupportedException();
 
     /// <summary>So many questions for the status come too early.</summary>

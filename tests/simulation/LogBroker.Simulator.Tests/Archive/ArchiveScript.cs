@@ -24,9 +24,10 @@ internal sealed class ArchiveScript : IDisposable
     /// <param name="seed">Another seed gives another cluster id.</param>
     /// <param name="with">Changes the settings.</param>
     /// <param name="prepare">Changes the cluster before its nodes start.</param>
+    /// <param name="isChecked">False if the test itself destroys committed records.</param>
     public ArchiveScript(
         int nodes = 3, SortedDictionary<string, byte[]>? objects = null, ulong seed = 1,
-        Func<ArchiveSettings, ArchiveSettings>? with = null, Action<SimCluster>? prepare = null)
+        Func<ArchiveSettings, ArchiveSettings>? with = null, Action<SimCluster>? prepare = null, bool isChecked = true)
     {
         var settings = new ArchiveSettings
         {
@@ -38,7 +39,7 @@ internal sealed class ArchiveScript : IDisposable
             Paging = new ObjectPaging(PageObjects: 3, KeptObjects: 1),
             ListIntervalMs = 10_000,
         };
-        Script = Script.Start(nodes, seed, spares: nodes > 1 ? 1 : 0, isChecked: objects is null, prepare: cluster =>
+        Script = Script.Start(nodes, seed, spares: nodes > 1 ? 1 : 0, isChecked: isChecked && objects is null, prepare: cluster =>
         {
             Store = new SimObjectStore(cluster.Scheduler, new SimRandom(seed))
             {

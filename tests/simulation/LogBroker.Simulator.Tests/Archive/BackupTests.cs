@@ -46,6 +46,26 @@ public sealed class BackupTests
         Assert.Equal(["first", "kept"], s.Read(Table).Select(KeyOf).Distinct());
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void R57_ABackupKeepsTheRecordsOfASegmentThatAllReplicasLost(int nodes)
+    {
+        using var s = new ArchiveScript(nodes, isChecked: false);
+        s.Script.Create(Table.Topic, 1, Pairs("cleanup.policy=compact min.compaction.lag.ms=86400000"));
+        s.Write(Table, 150, i => $"key {i}");
+        s.UntilUploaded();
+        string table = $"/{s.Cluster.Newest!.Topics.Find(Table.Topic)!.Id}/";
+        string[] Keys() => [.. s.Store.Objects.Keys.Where(key => key.Contains(table, StringComparison.Ordinal))];
+        string[] before = Keys();
+
+        int[] all = [.. Enumerable.Range(1, nodes)];
+        new AccidentScript(s.Script).Restart(all, node => node.LoseFile(SimFiles.SegmentsOf(node, Table.Topic)[0]));
+        s.Until(() => s.Status(Table).Problem.Contains("has lost its segments", StringComparison.Ordinal));
+        s.Script.Run(25_000);
+        Assert.Equal(before, Keys());
+    }
+
     [Fact]
     public void A7_MondaysDiskLeavesFridaysBackupAloneAfterCompactionHasRemovedTheDifference()
     {

@@ -9,6 +9,7 @@ internal sealed class DefaultMix
     private static readonly Factor[] NeedPeers =
     [
         Factor.Cuts, Factor.Wipes, Factor.OldCopy, Factor.Moves, Factor.Recovery, Factor.Upgrades, Factor.OfflinePartition, Factor.SickNode,
+        Factor.DamagedPartition,
     ];
 
     private readonly ulong _seed;
@@ -16,6 +17,7 @@ internal sealed class DefaultMix
     private readonly SimRandom _journalRandom; // separate, so that a seed without the journal has the same faults as with it
     private readonly SimRandom _snapshotRandom; // likewise
     private readonly SimRandom _quietRandom; // likewise
+    private readonly SimRandom _accidentRandom; // likewise
     private readonly HashSet<Factor> _factors;
 
     private DefaultMix(ulong seed, Narrowing narrowing)
@@ -25,6 +27,7 @@ internal sealed class DefaultMix
         _journalRandom = new SimRandom(seed ^ 0x10A1_0000_10A1_0000);
         _snapshotRandom = new SimRandom(seed ^ 0x5AA9_0000_5AA9_0000);
         _quietRandom = new SimRandom(seed ^ 0x901E_0000_901E_0000);
+        _accidentRandom = new SimRandom(seed ^ 0xACC1_0000_ACC1_0000);
         _factors = [.. Factors.All.Where(factor => RandomOf(factor).Chance(ChanceOf(factor)))];
         _factors.UnionWith(narrowing.With);
         _factors.ExceptWith(narrowing.Without);
@@ -56,7 +59,7 @@ internal sealed class DefaultMix
     {
         var mix = new DefaultMix(seed, narrowing);
         Swarm swarm = mix.WithFeatures(mix.WithFaults(mix.Background()));
-        return mix.WithOperations(mix.WithMoves(swarm, keepsNodes: narrowing.Nodes is not null));
+        return mix.WithAccidents(mix.WithOperations(mix.WithMoves(swarm, keepsNodes: narrowing.Nodes is not null)));
     }
 
     /// <summary>Factors that take long, or that take other faults away, are rarer.</summary>
@@ -66,6 +69,7 @@ internal sealed class DefaultMix
         Factor.Archive or Factor.Trims or Factor.StoreOutages or Factor.Snapshots or Factor.Quiet => 0.5,
         Factor.Memory or Factor.Recovery or Factor.OldCopiesOfAll or Factor.Upgrades or Factor.OfflinePartition => 0.2,
         Factor.SickNode => 0.12,
+        Factor.DamagedPartition => 0.25,
         _ => 0.33,
     };
 
@@ -91,6 +95,7 @@ internal sealed class DefaultMix
         Factor.Journal => _journalRandom,
         Factor.Snapshots => _snapshotRandom,
         Factor.Quiet => _quietRandom,
+        Factor.DamagedPartition => _accidentRandom,
         _ => _random,
     };
 
@@ -249,6 +254,22 @@ internal sealed class DefaultMix
             LosesMajorityAfterHealing = needsHealing || _random.Chance(0.15),
             SurvivorDownSeconds = _random.Chance(0.6) ? 1 + _random.UpTo(5) : 0,
         };
+    }
+
+    /// <summary>Adds what happens to one node's files and clock.</summary>
+    private Swarm WithAccidents(Swarm swarm)
+    {
+        swarm = swarm with { HasDamagedPartition = Has(Factor.DamagedPartition), ReadErrors = _accidentRandom.Chance(0.25) ? 0.5 : 0 };
+        if (swarm is { DamagesAtRest: true, IsInMemory: false } && _accidentRandom.Chance(0.5))
+        {
+            // As with a flipped bit, only a checkpoint tells a lost last segment from a torn write (R21).
+            JournalSettings? journal = swarm.Journal is { } drawn ? drawn with { RecoveryCheckpointDelay = TimeSpan.Zero } : null;
+            swarm = swarm with { LostFiles = 0.7, Journal = journal };
+        }
+
+        // The other clocks must be right, and stay a majority.
+        bool hasWrongClock = swarm is { Nodes: >= 3, Membership: null } && _accidentRandom.Chance(0.3);
+        return hasWrongClock ? swarm with { WrongClocks = 0.7, ClockJumpsPerSecond = 0 } : swarm;
     }
 }
 

@@ -32,6 +32,7 @@ internal enum Factor
     Upgrades,
     OfflinePartition,
     SickNode,
+    DamagedPartition,
 }
 
 /// <summary>The names of factors on the command line, and the pairs that the product refuses.</summary>

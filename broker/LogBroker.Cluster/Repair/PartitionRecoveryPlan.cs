@@ -1,0 +1,31 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Cluster;
+
+/// <summary>Asks to recover an offline partition.</summary>
+/// <param name="Partition">The partition.</param>
+/// <param name="Lost">The unreachable nodes whose replicas the operator gives up.</param>
+/// <param name="ValidateOnly">True to return the plan and change nothing.</param>
+public sealed record RecoverPartitionCommand(TopicPartition Partition, IReadOnlyList<NodeId> Lost, bool ValidateOnly);
+
+/// <summary>What the recovery of a partition keeps (R58 in docs/internals/replication.md).</summary>
+/// <param name="Source">The node whose log the partition continues from; none if it has its majority, and needs no recovery.</param>
+/// <param name="Start">The first offset of that log.</param>
+/// <param name="End">The offset after its last intact record, which the next record gets.</param>
+/// <param name="CommittedEnd">The greatest high watermark that a replica knows. Later records may have been committed too.</param>
+/// <param name="IsComplete">True if that log certainly has every committed record.</param>
+/// <param name="Replicas">The replicas on reachable nodes.</param>
+public sealed record PartitionRecoveryPlan(
+    NodeId Source, Offset Start, Offset End, Offset CommittedEnd, bool IsComplete, IReadOnlyList<SurvivingReplica> Replicas)
+{
+    /// <summary>True if the archive's store may have records of the partition. The recovery does not read it.</summary>
+    public bool MayBeArchived { get; init; }
+}
+
+/// <summary>A replica of an offline partition.</summary>
+/// <param name="Node">Its node.</param>
+/// <param name="Start">Its first offset.</param>
+/// <param name="End">The offset after its last intact record.</param>
+/// <param name="CanVote">True if it is intact and has voting rights.</param>
+/// <param name="Damage">Why it is quarantined, or "".</param>
+public sealed record SurvivingReplica(NodeId Node, Offset Start, Offset End, bool CanVote, string Damage);

@@ -1,0 +1,203 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using LogBroker.Protocol;
+using LogBroker.Protocol.Peer.V1;
+using LogBroker.Storage;
+
+namespace LogBroker.Cluster;
+
+/// <summary>The state of one node's replica, and the id of that node's data directory.</summary>
+internal sealed record ReportedReplica(NodeId Node, DirectoryId Directory, ReplicaState State)
+{
+    public bool IsDamaged => State.Damage.Length > 0;
+
+    public bool CanVote => State.HasVote && !IsDamaged;
+
+    public LogPosition End => new(new Epoch(State.EndEpoch), new Offset(State.End));
+}
+
+/// <summary>
+/// Requests the state of replicas from other nodes, and responds to such requests. Messages may be lost, so the requester waits up to a
+/// timeout and uses what has arrived. Thread-safe.
+/// </summary>
+internal sealed class ReplicaStates(
+    ReplicaEnvironment env, IBrokerThreads threads, ChangeLock changes, ClusterView cluster, ReplicaLogs logs, TickWatches watches)
+{
+    /// <summary>The number of partitions in one request.</summary>
+    public const int PartitionsMax = 500;
+
+    private const int LeadershipCheckMs = 1_000;
+    private const int ResponseMs = 2 * LeadershipCheckMs;
+
+    private readonly ConcurrentDictionary<Guid, ConcurrentDictionary<NodeId, ReplicaStatesFrame>> _responses = new();
+
+    /// <summary>A leader without a majority never ends a check, so requests share one.</summary>
+    private readonly ConditionalWeakTable<PartitionReplica, Task<bool>> _checks = [];
+
+    /// <summary>A scan may outlast its request. The repeated request then finds the result.</summary>
+    private readonly ConditionalWeakTable<LogDamage, IntactPrefix> _scans = [];
+
+    /// <summary>Queries those of the nodes that are reachable; this node may be one of them.</summary>
+    /// <param name="nodes">The nodes.</param>
+    /// <param name="partitions">At most <see cref="PartitionsMax"/>.</param>
+    /// <param name="scanAt">See <c>scan_at_metadata_offset</c> in recovery.proto.</param>
+    public async Task<ILookup<PartitionId, ReportedReplica>> Query(
+        IEnumerable<NodeId> nodes, IEnumerable<PartitionId> partitions, Offset? scanAt = null)
+    {
+        Guid id = env.Self.Settings.NewId();
+        var request = new ReplicaStatesFrame { RequestId = id.ToBytes(), Replicas = { partitions.Select(EmptyStateOf) } };
+        if (scanAt is { } offset)
+        {
+            request.ScanAtMetadataOffset = offset.Value;
+        }
+
+        var responses = new ConcurrentDictionary<NodeId, ReplicaStatesFrame>();
+        _responses[id] = responses;
+        NodeId[] asked = [.. nodes.Where(node => env.Peers.IsReachable(node) && !env.Peers.Liveness!.RunsOlderVersion(node))];
+        foreach (NodeId node in asked)
+        {
+            Send(node, request);
+        }
+
+        await watches.Until(() => asked.All(node => responses.ContainsKey(node) || !env.Peers.IsReachable(node)), ResponseMs);
+        _responses.TryRemove(id, out _);
+        return asked.Where(responses.ContainsKey)
+            .SelectMany(node => ReplicasOf(node, responses[node]))
+            .ToLookup(replica => replica.State.Partition());
+    }
+
+    public void Receive(NodeId from, ReplicaStatesFrame frame)
+    {
+        if (!frame.IsResponse)
+        {
+            threads.Start(() => Respond(from, frame));
+        }
+        else if (_responses.TryGetValue(frame.RequestId.ToIdOrEmpty(), out var responses))
+        {
+            responses[from] = frame;
+        }
+    }
+
+    private static ReplicaState EmptyStateOf(PartitionId id) => new() { TopicId = id.Topic.Value.ToBytes(), Index = id.Index };
+
+    private static IEnumerable<ReportedReplica> ReplicasOf(NodeId node, ReplicaStatesFrame response) =>
+        response.Replicas.Select(state => new ReportedReplica(node, new DirectoryId(response.DirectoryId.ToIdOrEmpty()), state));
+
+    private static void Describe(ReplicaState state, IntactPrefix log)
+    {
+        state.Start = log.Start.Value;
+        state.EndEpoch = log.End.Epoch.Value;
+        state.End = log.End.Offset.Value;
+        state.Voters.Add((log.VoterSets?.Voters ?? []).Select(node => node.Value));
+        state.NextVoters.Add((log.VoterSets?.Next ?? []).Select(node => node.Value));
+    }
+
+    private void Send(NodeId to, ReplicaStatesFrame frame)
+    {
+        if (to == env.Self.Id)
+        {
+            Receive(to, frame);
+        }
+        else
+        {
+            env.Peers.Send(to, new ReplicaStatesMessage(frame));
+        }
+    }
+
+    private async Task Respond(NodeId to, ReplicaStatesFrame request)
+    {
+        PartitionId[] ids = [.. request.Replicas.Take(PartitionsMax).Select(state => state.Partition()).Distinct()];
+        Dictionary<PartitionReplica, Task<bool>> checks = ids.Select(id => cluster.Hosted.Find(id)?.Replica)
+            .OfType<PartitionReplica>()
+            .Where(replica => replica.View.Serves)
+            .ToDictionary(replica => replica, CheckLeadership);
+        await watches.Until(() => checks.Values.All(check => check.IsCompleted), LeadershipCheckMs);
+        HashSet<PartitionReplica> confirmed = [];
+        foreach ((PartitionReplica replica, Task<bool> check) in checks)
+        {
+            if (check.IsCompleted && await check)
+            {
+                confirmed.Add(replica);
+            }
+        }
+
+        await changes.Run(() =>
+        {
+            var response = new ReplicaStatesFrame
+            {
+                RequestId = request.RequestId,
+                IsResponse = true,
+                DirectoryId = env.Self.ReplicaDirectory.Value.ToBytes(),
+            };
+            if (env.Peers.MayParticipate && cluster.AppliedOffset.Value >= request.ScanAtMetadataOffset)
+            {
+                response.Replicas.Add(ids.Select(id => StateOf(id, confirmed, request.HasScanAtMetadataOffset)).OfType<ReplicaState>());
+            }
+
+            Send(to, response);
+            return Task.CompletedTask;
+        });
+    }
+
+    private Task<bool> CheckLeadership(PartitionReplica replica)
+    {
+        if (!_checks.TryGetValue(replica, out Task<bool>? check) || check.IsCompleted)
+        {
+            check = replica.ConfirmLeadership();
+            _checks.AddOrUpdate(replica, check);
+        }
+
+        return check;
+    }
+
+    /// <summary>Null for a partition that is unknown here, or that is about to be opened or closed.</summary>
+    private ReplicaState? StateOf(PartitionId id, HashSet<PartitionReplica> confirmed, bool scans)
+    {
+        HostedTopics topics = cluster.HostedOrQuarantined;
+        if (topics.Find(id) is not { IsMissing: false } hosted || hosted.Replica?.Log.Damage is not null)
+        {
+            return null;
+        }
+
+        ReplicaState state = EmptyStateOf(id);
+        state.Epoch = logs.StoredEpochOf(id)?.Value ?? 0;
+        if (hosted.Replica is { } replica)
+        {
+            LogBounds bounds = replica.Log.Bounds;
+            Describe(state, new IntactPrefix(bounds.LogStart, bounds.Durable, replica.VoterConfig));
+            state.HasVote = replica.HasVotingRights;
+            state.IsConfirmedLeader = confirmed.Contains(replica);
+            state.HighWatermark = bounds.HighWatermark.Value;
+        }
+        else if (hosted.Damage is { } damage)
+        {
+            state.Damage = damage.ToString();
+            state.Start = damage.MissingBefore?.Value ?? 0;
+            state.HighWatermark = HardStateStore.LoadHighWatermark(env.Logs.State, id).Value;
+            if (scans && !TryDescribeIntactPrefix(state, new PartitionInfo(topics.Catalog.Find(id.Topic)!, id.Index), damage))
+            {
+                return null;
+            }
+        }
+
+        return state;
+    }
+
+    private bool TryDescribeIntactPrefix(ReplicaState state, PartitionInfo partition, LogDamage damage)
+    {
+        try
+        {
+            Describe(state, _scans.GetValue(damage, _ => logs.Of(partition).FindIntactPrefix()));
+            return true;
+        }
+        catch (DiskException e) when (e is DiskFullException or DiskBusyException)
+        {
+            return false;
+        }
+        catch (DiskException e)
+        {
+            env.Logs.Fatal.Fail($"scan of partition {partition.Name}", e);
+            throw;
+        }
+    }
+}

@@ -1,0 +1,111 @@
+using LogBroker.Protocol;
+using LogBroker.Raft;
+using LogBroker.Storage;
+
+namespace LogBroker.Metadata;
+
+/// <summary>
+/// Applies the recovery of one partition to this node's closed replica (R59 in docs/internals/replication.md). The recovery's epoch is
+/// stored last, and shows that it was applied; after a crash all steps are repeated. Stateless. Throws the disk's failures.
+/// </summary>
+internal sealed class RecoveredReplicas(LocalNode self, LogEnvironment logs, DataDirectory directory, List<IReplicaPlugin> plugins)
+{
+    private readonly ReplicaIdentities _identities = new(self, logs, directory);
+    private readonly ReplicaLogs _replicaLogs = new(self, logs, directory);
+
+    public bool IsDue(PartitionInfo partition) => partition.Topic.LastRecoveryOf(partition.Index) is { Source: not null } recovery
+        && (_replicaLogs.StoredEpochOf(partition.Id) ?? Epoch.None) < recovery.Position.Epoch;
+
+    /// <summary>Returns null if the replica can be opened now, or else the damage that remains.</summary>
+    /// <param name="partition">A partition for which <see cref="IsDue"/> is true.</param>
+    /// <param name="known">The damage that its last replica found, or null.</param>
+    public LogDamage? Apply(PartitionInfo partition, LogDamage? known)
+    {
+        RecoveredEnd recovery = partition.Topic.LastRecoveryOf(partition.Index)!.Value;
+        ClosedLog closed = _replicaLogs.Of(partition);
+        LogOpening opening = closed.Open(closed.Options with { OnCorruptEntry = CorruptEntryPolicy.TruncateOnlyLastSegment });
+        LogBounds? bounds = opening.Log?.Bounds;
+        opening.Log?.Dispose();
+        if (opening.Damage is { IsTransient: true })
+        {
+            return opening.Damage;
+        }
+
+        bool isIntact = bounds is not null && known is null;
+        Epoch last = (bounds?.Appended ?? closed.TryReadTail()?.End ?? LogPosition.Zero).Epoch;
+        if (recovery.Source!.Replica == new FormedVoter(self.Id, self.ReplicaDirectory) && last <= recovery.Position.Epoch)
+        {
+            return Continue(partition, recovery, isIntact);
+        }
+
+        if (last >= recovery.Position.Epoch)
+        {
+            return known; // the log is from after the recovery, and only its state was lost
+        }
+
+        Fence(partition, recovery, keepsLog: isIntact && IsPrefix(bounds!, recovery));
+        return null;
+    }
+
+    /// <summary>True if the chosen log has all that this one has.</summary>
+    private static bool IsPrefix(LogBounds bounds, RecoveredEnd recovery) => bounds.Appended == LogPosition.Zero
+        || (bounds.Appended.Epoch == recovery.Source!.LastEpoch
+            && bounds.End <= recovery.Position.Offset
+            && bounds.LogStart == recovery.Source.Start);
+
+    /// <summary>Appends the marker that makes this replica the only voter.</summary>
+    private LogDamage? Continue(PartitionInfo partition, RecoveredEnd recovery, bool isIntact)
+    {
+        _identities.RaiseFormat();
+        _identities.RevokeVotes([partition]);
+        ClosedLog closed = _replicaLogs.Of(partition);
+        LogOpening opening = isIntact ? closed.Open(closed.Options) : _replicaLogs.KeepIntactPrefix(partition);
+        using PartitionLog? log = opening.Log;
+        if (log is null)
+        {
+            return opening.Damage;
+        }
+
+        Epoch epoch = recovery.Position.Epoch;
+        long reassignmentId = recovery.Source!.ReassignmentId;
+        if (log.Epochs.Last < epoch && log.AppendMarker(epoch, self.WallClockMs, VoterLists.Of([self.Id], reassignmentId)) is { } error)
+        {
+            return new LogDamage(log.Directory, 0, error.Message) { IsTransient = true };
+        }
+
+        log.Close();
+        var batch = new StateBatch();
+        ReplicaIdentityStore.Put(batch, partition.Id, _identities.NewIdentity(reassignmentId) with { HasVotingRights = true });
+        StoreEpoch(batch, partition.Id, epoch);
+        ControlLog.RecoveredHere(self.Log, partition.Name.ToString(), log.Bounds.End.Value);
+        return null;
+    }
+
+    private void Fence(PartitionInfo partition, RecoveredEnd recovery, bool keepsLog)
+    {
+        _identities.RevokeVotes([partition]);
+        if (keepsLog)
+        {
+            _replicaLogs.ForgetCommitted(partition.Id);
+        }
+        else
+        {
+            foreach (IReplicaPlugin plugin in plugins)
+            {
+                plugin.OnDeleted(partition.Id);
+            }
+
+            string kept = directory.MoveReplicaAside(partition.Topic.Name, partition.Id, logs.State, recovery.Position.Epoch);
+            ControlLog.ReplicaFenced(self.Log, partition.Name.ToString(), recovery.Source!.Replica.Node.Value, kept);
+            directory.CreatePartition(partition.Topic.Name, partition.Topic.Id, partition.Index);
+        }
+
+        StoreEpoch(new StateBatch(), partition.Id, recovery.Position.Epoch);
+    }
+
+    private void StoreEpoch(StateBatch batch, PartitionId id, Epoch epoch)
+    {
+        HardStateStore.Put(batch, id, new HardState(epoch, NodeId.None, default));
+        logs.StoreState(batch, "epoch of a recovered partition");
+    }
+}

@@ -1,0 +1,189 @@
+using LogBroker.Protocol;
+using LogBroker.Raft;
+using LogBroker.Storage;
+
+namespace LogBroker.Metadata;
+
+/// <summary>
+/// Opens and repairs the logs of closed replicas. A damaged log stays as it is until its caller has evidence that allows a change (R21, R40
+/// and R57 in docs/internals/replication.md). Stateless; never called concurrently for the same partition. Throws the disk's failures.
+/// Invariant: a replica durably gives up its voting rights before its log gets shorter.
+/// </summary>
+internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirectory directory)
+{
+    private readonly ReplicaIdentities _identities = new(self, logs, directory);
+
+    /// <summary>A clock that no peer has confirmed must not date records: if it is behind, they would expire at once (R60).</summary>
+    private long NowMs => self.Clock.Estimate.IsKnown ? self.WallClockMs : -1;
+
+    public ClosedLog Of(PartitionInfo partition) =>
+        Of(partition.Id, directory.PathOf(partition.Topic.Name, partition.Topic.Id, partition.Index), partition.Topic.Config);
+
+    public ClosedLog Of(PartitionId id, string path, TopicConfig config) => new(logs, id, path, config, NowMs);
+
+    public Epoch? StoredEpochOf(PartitionId id) => HardStateStore.Load(logs.State, id)?.Epoch;
+
+    /// <summary>Returns the log, or the damage that quarantines it.</summary>
+    /// <param name="partition">The partition.</param>
+    /// <param name="known">The reason for which its last replica was closed, or null.</param>
+    /// <param name="isDirectoryNew">See <see cref="LogOpenOptions.IsDirectoryNew"/>.</param>
+    public LogOpening Open(PartitionInfo partition, LogDamage? known, bool isDirectoryNew)
+    {
+        ClosedLog closed = Of(partition);
+        LogOpenOptions options = closed.Options with { IsDirectoryNew = isDirectoryNew };
+        if (self.IsStandalone)
+        {
+            // It wrote every epoch marker itself, so one above the stored epoch only means that the state store is older than the log.
+            return closed.Open(options);
+        }
+
+        switch (known)
+        {
+            case { IsTailAbandoned: true }:
+                logs.StoreState(
+                    new StateBatch().Delete(StateKey.Of(partition.Id, StateKind.HighWatermark)), "high watermark of lost records");
+                break;
+            case { IsAbandoned: true }:
+                _identities.RevokeVotes([partition]);
+                closed.Delete();
+                break;
+            case not null:
+                return new LogOpening(null, known, new RecoveryReport());
+        }
+
+        // A replica without voting rights may have lost its checkpoint, which tells damage from a torn tail.
+        bool hasVote = _identities.Of(partition).HasVotingRights;
+        options = options with
+        {
+            EpochMax = StoredEpochOf(partition.Id),
+            RequiresStart = true,
+            OnCorruptEntry = hasVote ? CorruptEntryPolicy.SaveAndTruncate : CorruptEntryPolicy.TruncateOnlyLastSegment,
+        };
+        LogOpening opening = closed.Open(options);
+        if (opening.Log is { } log && log.Epochs.Last > options.EpochMax)
+        {
+            // A crash has interrupted the recovery of this partition. It is repeated once the node has read that record again (R59).
+            log.Dispose();
+            string reason = $"it ends in epoch {log.Epochs.Last}, above the stored epoch {options.EpochMax}";
+            return new LogOpening(null, new LogDamage(closed.Directory, 0, reason), opening.Report);
+        }
+
+        if (opening.Damage is { IsTransient: false, IsUnreadable: false } && IsSoleVoter(partition))
+        {
+            return OpenAsSoleVoter(partition, options, opening);
+        }
+
+        if (!hasVote && partition.Nodes.Any(node => node != self.Id) && MayStartInsideBatch(opening.Log))
+        {
+            opening.Log!.Dispose();
+            closed.Delete();
+            return closed.Open(options);
+        }
+
+        return opening;
+    }
+
+    /// <summary>
+    /// Opens a log for a recovery from a lost majority. Damage leaves it untouched. The exception is a log that only lacks its last
+    /// segments or has none, because an operator repairs a log by removing them.
+    /// </summary>
+    public LogOpening OpenLastCopy(PartitionId id, string path, TopicConfig config, ref ReplicaIdentity identity)
+    {
+        ClosedLog closed = Of(id, path, config);
+        string last = LogTail.SegmentsOf(logs.Disk, path).LastOrDefault("");
+        LogOpening opening = closed.Open(closed.Options);
+        if (opening.Damage is not { IsTransient: false, IsUnreadable: false } damage || string.CompareOrdinal(damage.File, last) <= 0)
+        {
+            return opening;
+        }
+
+        identity = _identities.NewIdentity(identity.ReassignmentId);
+        var batch = new StateBatch();
+        ReplicaIdentityStore.Put(batch, id, identity);
+        logs.StoreState(batch, "new identity of a damaged partition");
+        return closed.KeepIntactPrefix();
+    }
+
+    /// <summary>Frees the damaged part of a log, so that it is fetched again. Call only once a leader is confirmed (R21).</summary>
+    /// <param name="partition">The partition.</param>
+    /// <param name="leadersHighWatermark">If this replica knows of later commits, the leader lacks them, and the files are kept.</param>
+    public void PrepareRefetch(PartitionInfo partition, Offset leadersHighWatermark)
+    {
+        _identities.RevokeVotes([partition]);
+        if (HardStateStore.LoadHighWatermark(logs.State, partition.Id) > leadersHighWatermark
+            && partition.Topic.Config.Durability != TopicDurability.Memory)
+        {
+            Of(partition).SetAside();
+        }
+        else
+        {
+            Of(partition).DeleteFromDamage(StoredEpochOf(partition.Id));
+        }
+    }
+
+    /// <summary>Opens the intact prefix of a log whose rest no other replica will bring back.</summary>
+    public LogOpening KeepIntactPrefix(PartitionInfo partition)
+    {
+        ForgetCommitted(partition.Id);
+        return Of(partition).KeepIntactPrefix();
+    }
+
+    /// <summary>Deletes the state that was derived from committed records, because new records may get their offsets.</summary>
+    public void ForgetCommitted(PartitionId id)
+    {
+        var batch = new StateBatch();
+        RestoredCluster.ForgetCommitted(logs.State, StateKey.OfPartition(id), batch);
+        logs.StoreState(batch, "state of lost records");
+    }
+
+    /// <summary>False for a metadata log that has no whole snapshot after its missing segments, and so no topics (R52).</summary>
+    public bool IsUsableWithoutStart(PartitionInfo partition)
+    {
+        if (!partition.IsMetadata)
+        {
+            return true;
+        }
+
+        ClosedLog closed = Of(partition);
+        using PartitionLog? log = closed.Open(closed.Options with { OnCorruptEntry = CorruptEntryPolicy.TruncateOnlyLastSegment }).Log;
+        if (log is null)
+        {
+            return false;
+        }
+
+        var replay = MetadataReplay.Begin(self.Settings.TopicDefaults, self.Settings.MetadataSegmentBytes, directory.Meta.FormedWith);
+        log.RaiseHighWatermark(log.Bounds.End); // only to make the whole log readable; not stored
+        return replay.Apply(log, log.Bounds.End) is null && replay.Snapshot is not null;
+    }
+
+    /// <summary>Either the log or the metadata may be the older one, so both must say it. Reads the last segment.</summary>
+    private bool IsSoleVoter(PartitionInfo partition)
+    {
+        if ((!partition.IsMetadata && partition.Nodes.Count > 1) || Of(partition).TryReadTail() is not { } tail)
+        {
+            return false;
+        }
+
+        VoterLists sets = tail.VoterSets ?? VoterLists.Of(partition.Topic.Placements[partition.Index].Nodes);
+        return sets.IsOnly(self.Id) && partition.ReassignmentId <= sets.Change;
+    }
+
+    /// <summary>
+    /// A log start may lie inside a batch. A log that has lost all its segments would fetch from there, and the leader would take the
+    /// batch that begins earlier for damage of its own (R21).
+    /// </summary>
+    private static bool MayStartInsideBatch(PartitionLog? log) => log is { SegmentCount: 0 } && log.Bounds.LogStart > Offset.Zero;
+
+    /// <summary>No other replica can help. It goes on without its first segments (R57), or without what its journal had (R40).</summary>
+    private LogOpening OpenAsSoleVoter(PartitionInfo partition, LogOpenOptions options, LogOpening damaged)
+    {
+        if (damaged.Damage!.MissingBefore is not null)
+        {
+            return IsUsableWithoutStart(partition) ? Of(partition).Open(options with { RequiresStart = false }) : damaged;
+        }
+
+        ReplicaIdentity identity = _identities.Of(partition);
+        bool hasLostJournal = !identity.HasVotingRights && DataDirectory.HasLostJournal(logs.State, identity.Directory);
+        return hasLostJournal ? KeepIntactPrefix(partition) : damaged;
+    }
+}

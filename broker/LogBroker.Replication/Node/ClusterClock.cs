@@ -1,0 +1,149 @@
+using LogBroker.Protocol;
+using LogBroker.Raft;
+
+namespace LogBroker.Replication;
+
+/// <summary>The clocks in a heartbeat, in milliseconds since 1970-01-01. Older versions send neither.</summary>
+/// <param name="OwnMs">The clock of the sender's machine, or 0.</param>
+/// <param name="AgreedMs">The time that the sender has from a majority, or 0.</param>
+public readonly record struct ClockReport(long OwnMs, long AgreedMs);
+
+/// <summary>What a node's time rests on.</summary>
+internal enum ClockBasis
+{
+    /// <summary>Too few clocks are known since the node started. Nothing expires.</summary>
+    None,
+
+    /// <summary>The clocks of a majority are known, but differ. Stamps take the later time, and expiry the earlier one.</summary>
+    Disputed,
+
+    /// <summary>This machine's clock alone, because the node has no peers or they run an older version.</summary>
+    Own,
+
+    /// <summary>The clocks of a majority agree, or did so earlier.</summary>
+    Agreed,
+}
+
+/// <summary>
+/// The time that a majority of the nodes agrees on (R60 in docs/internals/replication.md). Each clock is kept as its offset from this
+/// process's monotonic time. Reads no clock itself. Thread-safe; <see cref="Estimate"/> takes no lock.
+/// </summary>
+internal sealed class ClusterClock(ClockBasis initial)
+{
+    /// <summary>A node uses its own clock while it is this close to the majority's.</summary>
+    public const long ToleranceMs = 5_000;
+
+    /// <summary>Clocks that differ by more than this do not agree.</summary>
+    public const long AgreementMs = 60_000;
+
+    /// <summary>A heartbeat that may have been in flight for longer says nothing about its sender's clock.</summary>
+    private const long RoundTripMsMax = 2_000;
+
+    private const long ReportAgeMsMax = 3_000;
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<NodeId, (ClockReport Report, long ReceivedMs)> _peers = [];
+    private readonly List<long> _offsets = [];
+    private volatile ClockEstimate _estimate = new(initial, 0, 0, long.MaxValue);
+
+    public ClockEstimate Estimate => _estimate;
+
+    /// <param name="from">The peer.</param>
+    /// <param name="report">The clocks in its heartbeat.</param>
+    /// <param name="echoedMs">When this node sent the heartbeat that the peer echoes, in monotonic time; 0 if it echoes none.</param>
+    /// <param name="monotonicMs">Now.</param>
+    public void OnHeartbeat(NodeId from, ClockReport report, long echoedMs, long monotonicMs)
+    {
+        if (monotonicMs - echoedMs <= RoundTripMsMax)
+        {
+            lock (_lock)
+            {
+                _peers[from] = (report, monotonicMs);
+            }
+        }
+    }
+
+    /// <summary>Compares this machine's clock with those of the cluster's other members.</summary>
+    public void Update(IReadOnlyList<ClusterNode> others, long ownMs, long monotonicMs)
+    {
+        lock (_lock)
+        {
+            _offsets.Clear();
+            _offsets.Add(ownMs - monotonicMs);
+            long? peersAgreed = null;
+            bool hasOlderPeer = false;
+            for (int i = 0; i < others.Count; i++)
+            {
+                if (!_peers.TryGetValue(others[i].Node, out (ClockReport Report, long ReceivedMs) peer))
+                {
+                    continue;
+                }
+
+                hasOlderPeer |= peer.Report.OwnMs == 0;
+                if (peer.Report.OwnMs != 0 && monotonicMs - peer.ReceivedMs <= ReportAgeMsMax)
+                {
+                    _offsets.Add(peer.Report.OwnMs - peer.ReceivedMs);
+                    peersAgreed ??= peer.Report.AgreedMs != 0 ? peer.Report.AgreedMs - peer.ReceivedMs : null;
+                }
+            }
+
+            _offsets.Sort();
+            _estimate = Decide(Quorum.Majority(others.Count + 1), ownMs - monotonicMs, peersAgreed, hasOlderPeer);
+        }
+    }
+
+    private ClockEstimate Decide(int majority, long own, long? peersAgreed, bool hasOlderPeer)
+    {
+        // A majority says that it is at least the earliest time, and a majority that it is at most the latest.
+        bool hasMajority = _offsets.Count >= majority;
+        long earliest = hasMajority ? _offsets[^majority] : _offsets[0];
+        long latest = hasMajority ? _offsets[majority - 1] : _offsets[^1];
+        if (hasMajority && latest - earliest <= AgreementMs)
+        {
+            long agreed = own >= earliest - ToleranceMs && own <= latest + ToleranceMs ? own : earliest;
+            return Reuse(ClockBasis.Agreed, agreed, agreed, ToleranceMs);
+        }
+
+        if ((_estimate.Basis == ClockBasis.Agreed ? _estimate.EarliestOffsetMs : peersAgreed) is { } last)
+        {
+            return Reuse(ClockBasis.Agreed, last, last, ownWithinMs: 0);
+        }
+
+        if (hasMajority)
+        {
+            return Reuse(ClockBasis.Disputed, earliest, latest, ownWithinMs: 0);
+        }
+
+        return hasOlderPeer ? Reuse(ClockBasis.Own, 0, 0, long.MaxValue) : Reuse(ClockBasis.None, earliest, latest, ownWithinMs: 0);
+    }
+
+    /// <summary>An idle node allocates nothing: its two clocks differ by a millisecond of rounding from tick to tick.</summary>
+    private ClockEstimate Reuse(ClockBasis basis, long earliest, long latest, long ownWithinMs)
+    {
+        ClockEstimate last = _estimate;
+        bool isSame = last.Basis == basis
+            && last.OwnWithinMs == ownWithinMs
+            && Math.Abs(last.EarliestOffsetMs - earliest) <= 1
+            && Math.Abs(last.LatestOffsetMs - latest) <= 1;
+        return isSame ? last : new ClockEstimate(basis, earliest, latest, ownWithinMs);
+    }
+}
+
+/// <summary>The earliest and the latest time that it may be, as offsets from monotonic time. They are equal unless clocks differ.</summary>
+/// <param name="Basis">What they rest on.</param>
+/// <param name="EarliestOffsetMs">For expiry.</param>
+/// <param name="LatestOffsetMs">For stamps.</param>
+/// <param name="OwnWithinMs">The machine's clock is used in their place while it is this close.</param>
+internal sealed record ClockEstimate(ClockBasis Basis, long EarliestOffsetMs, long LatestOffsetMs, long OwnWithinMs)
+{
+    /// <summary>True if the time may be stored, for a later expiry to count from it.</summary>
+    public bool IsKnown => Basis is ClockBasis.Own or ClockBasis.Agreed;
+
+    public long SpreadMs => Basis == ClockBasis.Disputed ? LatestOffsetMs - EarliestOffsetMs : 0;
+
+    public long EarliestMs(long ownMs, long monotonicMs) => OwnIfClose(ownMs, monotonicMs + EarliestOffsetMs);
+
+    public long LatestMs(long ownMs, long monotonicMs) => OwnIfClose(ownMs, monotonicMs + LatestOffsetMs);
+
+    private long OwnIfClose(long ownMs, long estimatedMs) => Math.Abs(ownMs - estimatedMs) <= OwnWithinMs ? ownMs : estimatedMs;
+}

@@ -1,0 +1,179 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Storage;
+
+/// <summary>The part of a log before its first damage.</summary>
+/// <param name="Start">Its first offset.</param>
+/// <param name="End">The position after its last entry.</param>
+/// <param name="VoterSets">The voter sets of its last epoch marker, if that has any.</param>
+public sealed record IntactPrefix(Offset Start, LogPosition End, VoterLists? VoterSets);
+
+/// <summary>
+/// Examines and repairs the files of a log that is not open. The caller decides whether records may go (R21 and R57 in
+/// docs/internals/replication.md), and first takes the voting rights of a replica whose log gets shorter. Every change is durable when it
+/// returns, and safe to repeat after a crash. Throws the disk's failures. One thread at a time.
+/// </summary>
+public sealed class ClosedLog(LogEnvironment env, PartitionId id, string directory, TopicConfig config, long nowMs)
+{
+    private readonly RecoveringLog _files = new(env, id, directory, config);
+
+    public string Directory => directory;
+
+    /// <summary>The options for an only copy, whatever the stored epoch.</summary>
+    public LogOpenOptions Options { get; } = new(nowMs);
+
+    public LogOpening Open(LogOpenOptions options) => PartitionLog.Open(env, id, directory, config, options);
+
+    /// <summary>Reads the whole log, and returns what <see cref="KeepIntactPrefix"/> would leave of it.</summary>
+    public IntactPrefix FindIntactPrefix() =>
+        new LogRecovery(env, id, directory, config, Options with { OnCorruptEntry = CorruptEntryPolicy.Report }).FindIntactPrefix();
+
+    /// <summary>Reads the last segment; null if that fails.</summary>
+    public LogTail? TryReadTail()
+    {
+        try
+        {
+            return LogTail.Read(env.Disk, directory);
+        }
+        catch (DiskException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>True if all of a file, or the log's directory, can be read now.</summary>
+    public bool CanRead(string path)
+    {
+        try
+        {
+            if (path == directory)
+            {
+                _ = ListBases();
+                return true;
+            }
+
+            using IDiskFile file = env.Disk.Open(path, DiskAccess.ReadOnly);
+            var buffer = new byte[SegmentWindow.BytesMax];
+            long at = 0;
+            while (file.Read(at, buffer) == buffer.Length)
+            {
+                at += buffer.Length;
+            }
+
+            return true;
+        }
+        catch (DiskException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Stores the beginning of the first segment as the log start. Returns false if that is damaged.</summary>
+    public bool TryStartAt(Offset firstSegment)
+    {
+        if (_files.FindRepeatedMarker(firstSegment) is not { } start)
+        {
+            return false;
+        }
+
+        var batch = new StateBatch();
+        StoredLogStart.PutAfterMissing(batch, id, start);
+        env.State.Write(batch, sync: true);
+        return true;
+    }
+
+    /// <summary>Opens the intact prefix, and keeps the records after it in <c>.cut</c> files.</summary>
+    public LogOpening KeepIntactPrefix()
+    {
+        ForgetCheckpoint();
+        while (true)
+        {
+            LogOpening opening = Open(Options);
+            if (opening.Damage is not { IsTransient: false } damage
+                || SegmentName.TryParse(Path.GetFileName(damage.File), SegmentName.Log) is not { } damaged
+                || !TrySetAsideFrom(damaged))
+            {
+                return opening;
+            }
+        }
+    }
+
+    /// <summary>Deletes everything from the first damage on, to be fetched again; all if the first segments are missing.</summary>
+    /// <param name="epochMax">See <see cref="LogOpenOptions.EpochMax"/>.</param>
+    public void DeleteFromDamage(Epoch? epochMax)
+    {
+        ForgetCheckpoint();
+        LogOpening opening = Open(Options with { EpochMax = epochMax, RequiresStart = true, OnCorruptEntry = CorruptEntryPolicy.Truncate });
+        if (opening.Log is { } log)
+        {
+            log.Close();
+        }
+        else
+        {
+            Delete();
+        }
+    }
+
+    /// <summary>As <see cref="Delete"/>, but keeps the segments as <c>.cut</c> files.</summary>
+    public void SetAside()
+    {
+        _ = TrySetAsideFrom(Offset.Zero);
+        Delete();
+    }
+
+    /// <summary>Deletes the files and the state of the log, except saved cuts. The log that opens next is empty and begins at 0.</summary>
+    public void Delete()
+    {
+        ForgetCheckpoint();
+        string[] names =
+        [
+            .. env.Disk.List(directory).Select(entry => entry.Name)
+                .Where(name => OwnFiles.IsOfLog(name) && !name.EndsWith(SegmentName.Cut, StringComparison.Ordinal)),
+        ];
+        string? first = Array.Find(names, name => SegmentName.TryParse(name, SegmentName.Log) is not null);
+        foreach (string name in names.Where(name => name != first).Reverse())
+        {
+            env.Disk.DeleteFile(directory + "/" + name);
+        }
+
+        env.Disk.SyncDirectory(directory);
+        if (first is not null)
+        {
+            // Deleted last, so that a power failure leaves no log whose first segment seems to be lost.
+            env.Disk.DeleteFile(directory + "/" + first);
+            env.Disk.SyncDirectory(directory);
+        }
+
+        var batch = new StateBatch();
+        batch.Delete(StateKey.Of(id, StateKind.LogStart));
+        batch.Delete(StateKey.Of(id, StateKind.SupersededUpto));
+        batch.Delete(StateKey.Of(id, StateKind.ProducerSnapshot));
+        batch.Delete(StateKey.Of(id, StateKind.HighWatermark));
+        env.State.Write(batch, sync: true);
+    }
+
+    /// <summary>Makes the next <see cref="Open"/> scan the log and accept a shorter one.</summary>
+    private void ForgetCheckpoint()
+    {
+        var batch = new StateBatch();
+        RecoveryCheckpoint.Clear(batch, id);
+        env.State.Write(batch, sync: true);
+    }
+
+    /// <summary>Returns false if no segment begins at or after the offset.</summary>
+    private bool TrySetAsideFrom(Offset from)
+    {
+        Offset[] baseOffsets = [.. ListBases().Where(baseOffset => baseOffset >= from).Reverse()];
+        foreach (Offset baseOffset in baseOffsets)
+        {
+            StorageLog.SegmentKept(env.Log, id, _files.RenameToCut(baseOffset));
+            _files.DeleteFiles(baseOffset);
+        }
+
+        env.Disk.SyncDirectory(directory);
+        return baseOffsets.Length > 0;
+    }
+
+    private IEnumerable<Offset> ListBases() =>
+        env.Disk.List(directory).Select(entry => SegmentName.TryParse(entry.Name, SegmentName.Log)).OfType<Offset>();
+}

@@ -1,0 +1,136 @@
+using System.CommandLine;
+using LogBroker.Client;
+using LogBroker.Protocol;
+
+namespace LogBroker.Cli;
+
+/// <summary><c>cluster recover-partition</c>: brings offline partitions back while the cluster runs.</summary>
+internal sealed class RecoverPartitionCommand
+{
+    private readonly Argument<string?> _partition = new("partition")
+    {
+        HelpName = "TOPIC/PARTITION",
+        Description = "The partition, such as orders/0.",
+        Arity = ArgumentArity.ZeroOrOne,
+    };
+
+    private readonly Option<bool> _all = Options.Switch("--all", null, "Every partition that has no majority.");
+    private readonly Option<string?> _lost = Options.Text("--lost", null, "NODES", "Give up the replicas on these unreachable nodes.");
+    private readonly Option<bool> _apply = Options.Switch("--apply", null, "Recover. Without it nothing changes.");
+
+    public static CliCommand Create()
+    {
+        var it = new RecoverPartitionCommand();
+        return new CliCommand("recover-partition", "Let a partition that has lost its majority continue from its best replica.")
+        {
+            Arguments = { it._partition },
+            Options = { it._all, it._lost, it._apply },
+            Examples =
+            [
+                ("cluster recover-partition orders/0", "what each replica has, and what may be lost"),
+                ("cluster recover-partition orders/0 --apply", "recover it"),
+                ("cluster recover-partition --all --lost 3", "the plan for all that node 3 has taken offline"),
+            ],
+            Details = "Acknowledged records that the best replica lacks are lost, and new records get their offsets. No file with other\n"
+                + "records is deleted. The other replicas then copy the log. Without a controller, use: logbroker storage recover",
+            Run = it.RunAsync,
+        };
+    }
+
+    private static OutputRecord ToRecord(string topic, int partition, PartitionRecovery plan, bool applies)
+    {
+        (string outlook, string description) = plan switch
+        {
+            { SourceNodeId: 0 } => ("online", "has its majority; needs no recovery"),
+            { IsComplete: true } => ("complete", "nothing is lost"),
+            _ when plan.EndOffset == plan.StartOffset => ("empty", "ALL its records are lost"),
+            _ when plan.CommittedEndOffset > plan.EndOffset =>
+                ("tail-lost", $"loses the offsets {plan.EndOffset} to {plan.CommittedEndOffset - 1}, and any later ones"),
+            _ => ("tail-at-risk", $"loses any records from offset {plan.EndOffset} on"),
+        };
+        return new OutputRecord
+        {
+            { "topic", topic },
+            { "partition", partition },
+            { "source", plan.SourceNodeId, plan.SourceNodeId == 0 ? "-" : null },
+            { "start", plan.StartOffset },
+            { "end", plan.EndOffset },
+            { "recovered", applies && plan.SourceNodeId != 0 },
+            { "outlook", outlook, description },
+        };
+    }
+
+    private static void Explain(CommandContext context, string name, PartitionRecovery plan)
+    {
+        foreach (PartitionRecoveryReplica replica in plan.Replicas)
+        {
+            string has = replica.EndOffset > replica.StartOffset
+                ? $"offsets {replica.StartOffset} to {replica.EndOffset - 1}"
+                : "no record";
+            string state = replica switch
+            {
+                { CanVote: true } => "intact",
+                { Damage: "" } => "without voting rights",
+                _ => $"then damage: {OutputText.EscapeControlChars(replica.Damage)}",
+            };
+            context.Info($"{name} on node {replica.NodeId}: {has}, {state}");
+        }
+
+        if (plan.Replicas.Any(replica => replica.NodeId == plan.SourceNodeId && replica.Damage.Length > 0))
+        {
+            context.Info("records after the damage are kept in .cut files; to serve those instead, see docs/operations/damaged-data.md");
+        }
+
+        if (plan is { MayBeArchived: true, IsComplete: false })
+        {
+            context.Info($"warning: the archive may have more of {name}. Only logbroker storage recover continues from there");
+        }
+    }
+
+    private async Task<ExitCode> RunAsync(CommandContext context, CancellationToken ct)
+    {
+        bool applies = context.Arguments.GetValue(_apply);
+        int[] lost = context.Arguments.GetValue(_lost) is { } list ? NodeIdArguments.ParseList(list, _lost.Name) : [];
+        (string Topic, int Partition)[] partitions = await FindPartitionsAsync(context, lost, ct);
+        await using LogBrokerClient client = context.CreateClient();
+        var records = new List<OutputRecord>();
+        bool isNeeded = false;
+        foreach ((string topic, int partition) in partitions)
+        {
+            PartitionRecovery plan = await client.Cluster.RecoverPartitionAsync(topic, partition, !applies, lost, ct);
+            records.Add(ToRecord(topic, partition, plan, applies));
+            if (plan.SourceNodeId != 0)
+            {
+                isNeeded = true;
+                Explain(context, $"{topic}/{partition}", plan);
+            }
+        }
+
+        context.Output.List("partitions", records);
+        context.Host.Stdout.Flush();
+        context.Info((isNeeded, applies) switch
+        {
+            (false, _) => "nothing needs a recovery; see: logbroker cluster status",
+            (true, false) => "nothing was changed; to recover, repeat this with --apply",
+            (true, true) => "recovered; any other replicas now copy the log: logbroker cluster moves --wait",
+        });
+        return ExitCode.Ok;
+    }
+
+    private async Task<(string Topic, int Partition)[]> FindPartitionsAsync(CommandContext context, int[] lost, CancellationToken ct)
+    {
+        string? named = context.Arguments.GetValue(_partition);
+        if (context.Arguments.GetValue(_all) == (named is not null))
+        {
+            throw CliException.Usage("give either TOPIC/PARTITION or --all", "logbroker cluster status names the offline partitions");
+        }
+
+        if (named is not null)
+        {
+            return [ClusterLeaderCommands.ParsePartition(named)];
+        }
+
+        SurveyView view = await ClusterQuery.RunAsync(context, topic: null, ct);
+        return [.. OfflinePartitions.Without(view, lost).Select(p => (p.Topic, p.Partition))];
+    }
+}

@@ -1,0 +1,127 @@
+using LogBroker.Cluster;
+using LogBroker.Protocol;
+using LogBroker.TestKit;
+
+namespace LogBroker.Simulator;
+
+/// <summary>
+/// Creates a topic with one to three replicas, and takes segments from some of them. No other record may be deleted. If the partition has
+/// lost its majority, an operator recovers it while a node crashes, and it must then serve what the plan said. Not thread-safe.
+/// </summary>
+internal sealed class DamagedPartition(Clients clients)
+{
+    private const int Records = 12;
+    private const int ValueBytes = 15_000;
+    private const int SettleMs = 3_000;
+    private static readonly TopicPartition Partition = new("damaged", 0);
+
+    private readonly RetryingClient _client = new(clients);
+    private readonly List<byte[]> _values = [];
+
+    private SimCluster Cluster => clients.Cluster;
+
+    private SimRandom Random => clients.Random;
+
+    public async Task Run()
+    {
+        SimNode[] nodes = [.. Cluster.InService.OrderBy(_ => Random.Next()).Take(1 + Random.Next(3))];
+        Cluster.Checks.UncheckedTopics.Add(Partition.Topic);
+        var defaults = new Dictionary<string, string>();
+        await _client.Create(new CreateTopicCommand(Partition.Topic, 1, nodes.Length, defaults, Partition.Topic, false)
+        {
+            Replicas = [[.. nodes.Select(node => node.Id)]],
+        });
+        for (int i = 0; i < Records; i++)
+        {
+            await _client.Write(Partition, NewBatch);
+        }
+
+        List<RecordId> written = await _client.ReadAll(Partition);
+        await UntilInSync(nodes);
+        await clients.Sleep(SettleMs); // for the checkpoints
+
+        SimNode[] damaged = [.. nodes.Take(1 + Random.Next(nodes.Length))];
+        LoseSegments(damaged);
+        HashSet<byte[]> intact = SimFiles.ValuesOn(nodes, Partition.Topic, _values);
+        await clients.Sleep(SettleMs);
+
+        PartitionRecoveryPlan plan = await Recover(nodes);
+        RecordId[] later = await _client.Write(Partition, NewBatch);
+        await UntilInSync(nodes);
+        if (SimFiles.ValuesOn(nodes, Partition.Topic, intact).Count < intact.Count)
+        {
+            throw new SimViolation("LastCopyIsKept", $"{Partition}: intact records are on no disk any more, after {plan}");
+        }
+
+        IEnumerable<RecordId> due = written.Where(r => damaged.Length < nodes.Length || (r.Offset >= plan.Start && r.Offset < plan.End));
+        if (due.Concat(later).Except(await _client.ReadAll(Partition)).ToArray() is [var lost, ..])
+        {
+            throw new SimViolation("OnlyDecisionsDelete", $"{Partition}: offset {lost.Offset} is not served, after {plan}");
+        }
+
+        await _client.Ask<bool>("the deletion of the damaged topic", async broker =>
+            (await broker.DeleteTopic(Partition.Topic, null, false, default)).Error is { Code: not ErrorCode.UnknownTopicOrPartition } error
+                ? error
+                : true);
+    }
+
+    private byte[] NewBatch()
+    {
+        var value = new byte[ValueBytes];
+        Random.NextBytes(value.AsSpan(0, 16));
+        _values.Add(value[..16]);
+        using var builder = new BatchBuilder(Limits.BatchBytesMax);
+        Invariant.Require(builder.TryAppend(1_000, OptionalBytes.Null, value));
+        return builder.Finish().ToArray();
+    }
+
+    /// <summary>The nodes restart by themselves.</summary>
+    private void LoseSegments(SimNode[] nodes)
+    {
+        bool losesFirst = Random.Chance(0.4);
+        foreach (SimNode node in nodes)
+        {
+            node.Kill(LossMode.KeepAll);
+            string[] segments = SimFiles.SegmentsOf(node, Partition.Topic);
+            node.Disk.DeleteFile(losesFirst ? segments[0] : Random.Pick(segments));
+            node.Disk.SyncDirectory(Path.GetDirectoryName(segments[0])!);
+        }
+    }
+
+    private async Task<PartitionRecoveryPlan> Recover(SimNode[] nodes)
+    {
+        PartitionRecoveryPlan plan = await Ask(validateOnly: true);
+        if (plan.Source != NodeId.None && Random.Chance(0.7))
+        {
+            Random.Pick(nodes).KillInOperation(1 + Random.Next(40), clients.Swarm.IsInMemory ? LossMode.KeepAll : LossMode.LoseUnsynced);
+        }
+
+        await Ask(validateOnly: false);
+        return plan;
+    }
+
+    private Task<PartitionRecoveryPlan> Ask(bool validateOnly) => _client.Ask<PartitionRecoveryPlan>(
+        $"the recovery of {Partition}",
+        async broker => await broker.RecoverPartition(new RecoverPartitionCommand(Partition, [], validateOnly), default));
+
+    private async Task UntilInSync(SimNode[] nodes)
+    {
+        for (int ms = 0; !IsInSync(nodes); ms += 100)
+        {
+            if (ms > 60_000)
+            {
+                throw new SimViolation("Converges", $"{Partition} does not have its {nodes.Length} replicas after a minute");
+            }
+
+            await clients.Sleep(100);
+        }
+    }
+
+    private static bool IsInSync(SimNode[] nodes)
+    {
+        var replicas = nodes.Select(node => node.Broker?.Hosted.Find(Partition.Topic)?.Partitions[0].Replica).ToList();
+        return replicas.All(replica => replica is { HasVotingRights: true, VoterConfig.IsJoint: false }
+            && replica.Voters.Count == nodes.Length
+            && replica.Log.Bounds.Durable == replicas[0]!.Log.Bounds.Appended);
+    }
+}

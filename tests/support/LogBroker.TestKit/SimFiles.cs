@@ -1,0 +1,19 @@
+namespace LogBroker.TestKit;
+
+/// <summary>Looks into the files of a topic on simulated disks, whatever the brokers think of them.</summary>
+internal static class SimFiles
+{
+    public static string[] Of(SimNode node, string topic) =>
+        [.. node.Disk.AllFiles.Where(file => file.StartsWith($"/data/topics/{topic}~", StringComparison.Ordinal))];
+
+    /// <summary>The segments of the topic's first partition, oldest first.</summary>
+    public static string[] SegmentsOf(SimNode node, string topic) =>
+        [.. Of(node, topic).Where(file => Path.GetExtension(file) == ".log" && file.Split('/')[4] == "0")];
+
+    /// <summary>Those of the values that any file of the topic has, also one that was set aside.</summary>
+    public static HashSet<byte[]> ValuesOn(IEnumerable<SimNode> nodes, string topic, IEnumerable<byte[]> values)
+    {
+        byte[][] files = [.. nodes.SelectMany(node => Of(node, topic).Select(node.Disk.ReadAll))];
+        return [.. values.Where(value => files.Any(file => file.AsSpan().IndexOf(value) >= 0))];
+    }
+}
