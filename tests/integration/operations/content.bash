@@ -41,7 +41,7 @@ content() {
     && logbroker group describe audit -o json | grep '"committed"' \
     && logbroker table scan prices -o jsonl \
     && logbroker queue peek jobs -o jsonl | grep -o 'job-[0-9]' \
-    && logbroker schema get names-value
+    && logbroker schema show names-value
 }
 
 content_is_unchanged() {
