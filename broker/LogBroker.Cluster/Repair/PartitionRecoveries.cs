@@ -37,7 +37,7 @@ internal sealed class PartitionRecoveries(
         ReportedReplica best = replicas.Where(replica => replica.CanVote || !isComplete)
             .MaxBy(replica => (replica.State.EndEpoch, replica.State.End, -replica.State.Start, !replica.IsDamaged))!;
         PartitionRecoveryPlan plan = PlanOf(partition, best, replicas, isComplete);
-        if (HaveMajority(replicas))
+        if (HaveMajority(replicas) || replicas.Any(replica => replica.State.IsConfirmedLeader))
         {
             return plan with { Source = NodeId.None };
         }
@@ -53,7 +53,7 @@ internal sealed class PartitionRecoveries(
         return command.ValidateOnly
             ? plan
             : await controller.RunReconciled<PartitionRecoveryPlan>(
-                cancellation, async () => await Commit(partition, best, replicas) is { } error ? error : plan);
+                cancellation, async () => (Find(command).Error ?? await Commit(partition, best, replicas)) is { } error ? error : plan);
     }
 
     /// <summary>True if the replicas that can vote are a majority by the most advanced of their logs, and so elect a leader.</summary>

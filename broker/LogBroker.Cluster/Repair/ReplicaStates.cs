@@ -190,8 +190,9 @@ internal sealed class ReplicaStates(
             Describe(state, _scans.GetValue(damage, _ => logs.Of(partition).FindIntactPrefix()));
             return true;
         }
-        catch (DiskException e) when (e is DiskFullException or DiskBusyException)
+        catch (DiskException e) when (e is DiskFullException or DiskBusyException or { Operation: "open" })
         {
+            ControlLog.NotHosted(env.Self.Log, partition.Name.ToString(), e.Message);
             return false;
         }
         catch (DiskException e)

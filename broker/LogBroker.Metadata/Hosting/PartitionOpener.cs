@@ -22,7 +22,7 @@ internal sealed class PartitionOpener(
     private int _opened;
 
     /// <summary>True if the partition was recovered, and this node's replica must be opened again to apply that (R59).</summary>
-    public bool IsRecoveryDue(PartitionInfo partition) => _recovered.IsDue(partition);
+    public bool IsRecoveryDue(PartitionInfo partition) => _logs.IsRecoveryDue(partition);
 
     /// <summary>Recovers one partition. A full disk postpones it; damage quarantines it.</summary>
     public HostedPartition Open(TopicInfo topic, int index, out long scannedBytes, LogDamage? damage = null, bool isDirectoryNew = false)
@@ -192,7 +192,7 @@ internal sealed class PartitionOpener(
                 CreateDirectories([partition]);
             }
 
-            return _logs.Open(partition, _recovered.IsDue(partition) ? _recovered.Apply(partition, known) : known, isDirectoryNew);
+            return _logs.Open(partition, IsRecoveryDue(partition) ? _recovered.Apply(partition, known) : known, isDirectoryNew);
         }
         catch (DiskFailedException e)
         {

@@ -13,11 +13,8 @@ internal sealed class RecoveredReplicas(LocalNode self, LogEnvironment logs, Dat
     private readonly ReplicaIdentities _identities = new(self, logs, directory);
     private readonly ReplicaLogs _replicaLogs = new(self, logs, directory);
 
-    public bool IsDue(PartitionInfo partition) => partition.Topic.LastRecoveryOf(partition.Index) is { Source: not null } recovery
-        && (_replicaLogs.StoredEpochOf(partition.Id) ?? Epoch.None) < recovery.Position.Epoch;
-
     /// <summary>Returns null if the replica can be opened now, or else the damage that remains.</summary>
-    /// <param name="partition">A partition for which <see cref="IsDue"/> is true.</param>
+    /// <param name="partition">A partition for which <see cref="ReplicaLogs.IsRecoveryDue"/> is true.</param>
     /// <param name="known">The damage that its last replica found, or null.</param>
     public LogDamage? Apply(PartitionInfo partition, LogDamage? known)
     {
@@ -32,10 +29,27 @@ internal sealed class RecoveredReplicas(LocalNode self, LogEnvironment logs, Dat
         }
 
         bool isIntact = bounds is not null && known is null;
-        Epoch last = (bounds?.Appended ?? closed.TryReadTail()?.End ?? LogPosition.Zero).Epoch;
+        LogPosition? end = bounds?.Appended ?? closed.TryReadTail()?.End;
+        Epoch last = (end ?? LogPosition.Zero).Epoch;
         if (recovery.Source!.Replica == new FormedVoter(self.Id, self.ReplicaDirectory) && last <= recovery.Position.Epoch)
         {
-            return Continue(partition, recovery, isIntact);
+            if ((bounds?.End ?? closed.FindIntactPrefix().End.Offset) >= recovery.Position.Offset)
+            {
+                return Continue(partition, recovery, isIntact);
+            }
+
+            // It has less than it was chosen for. A read error may pass; otherwise the operator must decide again.
+            if (isIntact)
+            {
+                Fence(partition, recovery, keepsLog: true);
+            }
+
+            return opening.Damage ?? known;
+        }
+
+        if (end is null)
+        {
+            return opening.Damage; // the log may be from before the recovery or from after it
         }
 
         if (last >= recovery.Position.Epoch)

@@ -23,6 +23,10 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
 
     public Epoch? StoredEpochOf(PartitionId id) => HardStateStore.Load(logs.State, id)?.Epoch;
 
+    /// <summary>True if the stored epoch does not show that this replica has applied the partition's last recovery (R59).</summary>
+    public bool IsRecoveryDue(PartitionInfo partition) => partition.Topic.LastRecoveryOf(partition.Index) is { Source: not null } recovery
+        && (StoredEpochOf(partition.Id) ?? Epoch.None) < recovery.Position.Epoch;
+
     /// <summary>Returns the log, or the damage that quarantines it.</summary>
     /// <param name="partition">The partition.</param>
     /// <param name="known">The reason for which its last replica was closed, or null.</param>
@@ -110,8 +114,9 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
     public void PrepareRefetch(PartitionInfo partition, Offset leadersHighWatermark)
     {
         _identities.RevokeVotes([partition]);
-        if (HardStateStore.LoadHighWatermark(logs.State, partition.Id) > leadersHighWatermark
-            && partition.Topic.Config.Durability != TopicDurability.Memory)
+        bool knowsLaterCommits = HardStateStore.LoadHighWatermark(logs.State, partition.Id) > leadersHighWatermark
+            && partition.Topic.Config.Durability != TopicDurability.Memory;
+        if (knowsLaterCommits || IsRecoveryDue(partition))
         {
             Of(partition).SetAside();
         }

@@ -28,9 +28,10 @@ internal sealed class MemberListSync(
 
     private bool IsInUse => cluster.FeaturesInUse.Contains(ClusterFeature.Membership);
 
-    private bool HasMetadataChanged => !ReferenceEquals(cluster.Members, _followed.Members)
-        || !ReferenceEquals(cluster.Removed, _followed.Removed)
-        || IsInUse != _followed.IsInUse;
+    private bool HasMetadataChanged => cluster.MetadataIfBootstrapped is not null
+        && (!ReferenceEquals(cluster.Members, _followed.Members)
+            || !ReferenceEquals(cluster.Removed, _followed.Removed)
+            || IsInUse != _followed.IsInUse);
 
     /// <summary>Loads the member list at startup (null without a cluster). Returns an error if this node was removed.</summary>
     public static BrokerError? Load(IDisk disk, DataDirectory directory, ILogger log, out ClusterMembers? members)

@@ -88,6 +88,10 @@ internal sealed class Membership(
                 SendRegistration(cluster.Controller);
             }
         }
+        else if (cluster.QuarantinedMetadata is not null)
+        {
+            _memberListSync.Tick(); // its peers may say that it is fenced or removed
+        }
         else if (Nodes.CurrentMembers is null)
         {
             QueryEmptyPeers();

@@ -41,7 +41,7 @@ public sealed class ClosedLog(LogEnvironment env, PartitionId id, string directo
         }
     }
 
-    /// <summary>True if all of a file, or the log's directory, can be read now.</summary>
+    /// <summary>False while reading a file, or the log's directory, fails. A missing file is left to recovery.</summary>
     public bool CanRead(string path)
     {
         try
@@ -52,7 +52,12 @@ public sealed class ClosedLog(LogEnvironment env, PartitionId id, string directo
                 return true;
             }
 
-            using IDiskFile file = env.Disk.Open(path, DiskAccess.ReadOnly);
+            if (!env.Disk.FileExists(path))
+            {
+                return true;
+            }
+
+            using IDiskFile file = env.Disk.Open(path, DiskAccess.ReadWrite);
             var buffer = new byte[SegmentWindow.BytesMax];
             long at = 0;
             while (file.Read(at, buffer) == buffer.Length)
@@ -89,9 +94,7 @@ public sealed class ClosedLog(LogEnvironment env, PartitionId id, string directo
         while (true)
         {
             LogOpening opening = Open(Options);
-            if (opening.Damage is not { IsTransient: false } damage
-                || SegmentName.TryParse(Path.GetFileName(damage.File), SegmentName.Log) is not { } damaged
-                || !TrySetAsideFrom(damaged))
+            if (opening.Damage is not { IsTransient: false } damage || SegmentOf(damage) is not { } damaged || !TrySetAsideFrom(damaged))
             {
                 return opening;
             }
@@ -108,7 +111,16 @@ public sealed class ClosedLog(LogEnvironment env, PartitionId id, string directo
         {
             log.Close();
         }
-        else
+        else if (opening.Damage is { IsUnreadable: true } damage && SegmentOf(damage) is { } unreadable && unreadable > ListBases().Min())
+        {
+            foreach (Offset baseOffset in ListBases().Where(baseOffset => baseOffset >= unreadable).Reverse())
+            {
+                _files.DeleteFiles(baseOffset);
+            }
+
+            env.Disk.SyncDirectory(directory);
+        }
+        else if (!opening.Damage!.IsTransient)
         {
             Delete();
         }
@@ -151,6 +163,8 @@ public sealed class ClosedLog(LogEnvironment env, PartitionId id, string directo
         batch.Delete(StateKey.Of(id, StateKind.HighWatermark));
         env.State.Write(batch, sync: true);
     }
+
+    private static Offset? SegmentOf(LogDamage damage) => SegmentName.TryParse(Path.GetFileName(damage.File), SegmentName.Log);
 
     /// <summary>Makes the next <see cref="Open"/> scan the log and accept a shorter one.</summary>
     private void ForgetCheckpoint()

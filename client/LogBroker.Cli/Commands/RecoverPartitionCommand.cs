@@ -81,6 +81,11 @@ internal sealed class RecoverPartitionCommand
             context.Info("records after the damage are kept in .cut files; to serve those instead, see docs/operations/damaged-data.md");
         }
 
+        if (!plan.IsComplete && plan.Replicas.Any(replica => replica.StartOffset < Math.Min(plan.StartOffset, replica.EndOffset)))
+        {
+            context.Info($"warning: {name} also loses its records before offset {plan.StartOffset}, which node {plan.SourceNodeId} lacks");
+        }
+
         if (plan is { MayBeArchived: true, IsComplete: false })
         {
             context.Info($"warning: the archive may have more of {name}. Only logbroker storage recover continues from there");
@@ -95,20 +100,43 @@ internal sealed class RecoverPartitionCommand
         await using LogBrokerClient client = context.CreateClient();
         var records = new List<OutputRecord>();
         bool isNeeded = false;
+        LogBrokerException? failure = null;
         foreach ((string topic, int partition) in partitions)
         {
-            PartitionRecovery plan = await client.Cluster.RecoverPartitionAsync(topic, partition, !applies, lost, ct);
-            records.Add(ToRecord(topic, partition, plan, applies));
-            if (plan.SourceNodeId != 0)
+            try
             {
-                isNeeded = true;
-                Explain(context, $"{topic}/{partition}", plan);
+                PartitionRecovery plan = await client.Cluster.RecoverPartitionAsync(topic, partition, !applies, lost, ct);
+                records.Add(ToRecord(topic, partition, plan, applies));
+                if (plan.SourceNodeId != 0)
+                {
+                    isNeeded = true;
+                    Explain(context, $"{topic}/{partition}", plan);
+                }
+            }
+            catch (LogBrokerException e) when (partitions.Length > 1)
+            {
+                context.Info($"{topic}/{partition} failed: {e.Message}");
+                failure = e;
+                if (e.Reason != ErrorCode.InvalidArgument)
+                {
+                    break; // the others would fail alike
+                }
             }
         }
 
         context.Output.List("partitions", records);
         context.Host.Stdout.Flush();
-        context.Info((isNeeded, applies) switch
+        if (isNeeded && lost.Length > 0)
+        {
+            context.Info("warning: one node alone acknowledges writes until the lost ones are back, or: logbroker cluster reassign");
+        }
+
+        if (failure is not null)
+        {
+            throw failure;
+        }
+
+context.Info((isNeeded, applies) switch
         {
             (false, _) => "nothing needs a recovery; see: logbroker cluster status",
             (true, false) => "nothing was changed; to recover, repeat this with --apply",

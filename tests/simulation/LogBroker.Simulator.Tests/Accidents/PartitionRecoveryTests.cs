@@ -68,6 +68,36 @@ public sealed class PartitionRecoveryTests
     }
 
     [Fact]
+    public void APassingReadErrorAfterThePlanCutsNoMoreThanThePlanSaid()
+    {
+        using var script = Start(3, [3]);
+        script.LoseSegment([3], ^1);
+        Assert.Equal(8, script.Recover(T, validateOnly: true).End.Value);
+        script.Node(3).Disk.Fault = Accidents.ReadErrorOf(script.Segments(3)[^1]);
+        script.Recover(T);
+        script.Script.Run(5_000);
+        script.Restart([3], node => node.Disk.Fault = null);
+        script.AssertServes(0, 8);
+    }
+
+    [Fact]
+    public void ARecoveredLogSurvivesAStartWithoutItsStateAndWithAReadError()
+    {
+        using var script = Start(3, [3]);
+        script.LoseSegment([3], ^1);
+        script.Recover(T);
+        script.Write(2);
+        script.Restart([3], node =>
+        {
+            node.Wipe(disk: false, store: true);
+            node.Disk.Fault = Accidents.ReadErrorOf(script.Segments(3)[^1]);
+        });
+        script.Script.Run(5_000);
+        script.Node(3).Disk.Fault = null;
+        script.AssertServes(0, 10);
+    }
+
+    [Fact]
     public void WithoutAnyReplicaThePartitionRestartsEmpty()
     {
         using var script = Start(3, [3]);
