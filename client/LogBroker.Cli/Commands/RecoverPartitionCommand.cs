@@ -136,7 +136,7 @@ internal sealed class RecoverPartitionCommand
             throw failure;
         }
 
-context.Info((isNeeded, applies) switch
+        context.Info((isNeeded, applies) switch
         {
             (false, _) => "nothing needs a recovery; see: logbroker cluster status",
             (true, false) => "nothing was changed; to recover, repeat this with --apply",
