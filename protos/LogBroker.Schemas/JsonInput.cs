@@ -64,6 +64,12 @@ internal static class JsonInput
         return properties;
     }
 
+    /// <summary>Returns a property that is a string; null for anything else.</summary>
+    public static string? TextOf(JsonElement value, string name) => value.ValueKind == JsonValueKind.Object
+        && value.TryGetProperty(name, out JsonElement text) && text.ValueKind == JsonValueKind.String
+            ? text.GetString()
+            : null;
+
     /// <summary>Writes a value with the keys of all its objects in order.</summary>
     public static void WriteSorted(JsonElement value, Utf8JsonWriter writer)
     {

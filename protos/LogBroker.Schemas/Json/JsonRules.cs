@@ -1,5 +1,4 @@
 using System.Text.Json;
-using System.Text.RegularExpressions;
 
 namespace LogBroker.Schemas;
 
@@ -28,57 +27,6 @@ internal readonly record struct JsonBound(string Keyword, JsonKinds Kinds, doubl
         Kinds == other.Kinds && IsUpper == other.IsUpper && (other.Admits(Limit) || (Limit == other.Limit && IsExclusive));
 
     public override string ToString() => FormattableString.Invariant($"{Keyword} {Limit}");
-}
-
-/// <summary>A regular expression of a schema. It is compiled at its first use, and a match has a time limit.</summary>
-internal sealed class JsonPattern(string text, Deadline? deadline)
-{
-    private const int CharsMax = 10_000;
-
-    /// <summary>.NET's parser recurses for each subtraction from a character class, and does not check its stack.</summary>
-    private const int SubtractionsMax = 100;
-
-    private Regex? _regex;
-
-    public string Text { get; } = text;
-
-    /// <exception cref="SchemaMismatchException">The expression is not valid in .NET, or takes too long.</exception>
-    public bool IsMatch(string input)
-    {
-        deadline?.Check();
-        try
-        {
-            return (_regex ??= Compile()).IsMatch(input);
-        }
-        catch (RegexMatchTimeoutException)
-        {
-            throw new SchemaMismatchException(
-                $"the pattern {MessageText.Short(Text)} takes more than a second to match; change the schema");
-        }
-    }
-
-    /// <exception cref="SchemaMismatchException">The expression is not valid in .NET, or exceeds a limit.</exception>
-    public Regex Compile()
-    {
-        string? translated = Text.Length <= CharsMax ? JsonPatternSyntax.ToDotNet(Text) : null;
-        if (translated is null || translated.AsSpan().Count("-[") > SubtractionsMax)
-        {
-            throw new SchemaMismatchException(
-                $"the pattern {MessageText.Short(Text)} exceeds the limit of {CharsMax} characters, or of {SubtractionsMax} times \"-[\"");
-        }
-
-        try
-        {
-            return new Regex(translated, RegexOptions.None, TimeSpan.FromSeconds(1));
-        }
-        catch (RegexParseException e)
-        {
-            string problem = e.Error is RegexParseError.UnrecognizedUnicodeProperty or RegexParseError.InvalidUnicodePropertyEscape
-                ? @"has a Unicode property that is not supported; use a general category such as \p{L}, or a range of characters"
-                : $"is not a valid regular expression in .NET ({e.Error}); change the schema";
-            throw new SchemaMismatchException($"the pattern {MessageText.Short(Text)} {problem}");
-        }
-    }
 }
 
 /// <summary>One schema within a JSON Schema, in the same form for all drafts. Only <see cref="JsonRulesParser"/> changes it.</summary>
@@ -113,7 +61,18 @@ internal sealed class JsonRules(JsonElement source)
 
     public (JsonRules If, JsonRules Then, JsonRules Else)? Condition { get; set; }
 
-    /// <summary>Keywords that restrict values in a way that is not modelled, so that they must not change.</summary>
+    /// <summary>This and the next three are set only in the rules for checking values.</summary>
+    public JsonRules? UnevaluatedProperties { get; set; }
+
+    public JsonRules? UnevaluatedItems { get; set; }
+
+    /// <summary>The anchor of a <c>$dynamicRef</c>, and its target if no enclosing resource has that anchor.</summary>
+    public (string Anchor, JsonRules Target)? DynamicRef { get; set; }
+
+    /// <summary>The dynamic anchors of its resource; null if that has none.</summary>
+    public Dictionary<string, JsonRules>? DynamicAnchors { get; set; }
+
+    /// <summary>Keywords that the compatibility check does not model, so that they must not change.</summary>
     public List<string> Opaque { get; } = [];
 
     public bool Has(string keyword) => Source.ValueKind == JsonValueKind.Object && Source.TryGetProperty(keyword, out _);

@@ -6,7 +6,9 @@ namespace LogBroker.Schemas;
 /// Builds the rules of a JSON Schema of draft 4 to 2020-12. It works through a queue, because references can chain to any depth.
 /// Keywords that no draft defines are annotations.
 /// </summary>
-internal sealed class JsonRulesParser(Deadline? deadline)
+/// <param name="deadline">Ends slow matches of patterns.</param>
+/// <param name="isForValues">True adds the rules that only <see cref="JsonValidator"/> understands.</param>
+internal sealed class JsonRulesParser(Deadline? deadline, bool isForValues = false)
 {
     private static readonly (string Keyword, JsonKinds Kinds)[] BoundKeywords =
     [
@@ -18,13 +20,33 @@ internal sealed class JsonRulesParser(Deadline? deadline)
 
     private static readonly string[] Combinators = ["allOf", "anyOf", "oneOf", "$ref", "if", "dependentSchemas"];
 
+    private static readonly string[] ValidationKeywords =
+    [
+        .. BoundKeywords.Select(bound => bound.Keyword),
+        "type", "const", "enum", "multipleOf", "pattern", "uniqueItems", "minContains", "maxContains", "required", "dependentRequired",
+    ];
+
     private readonly Dictionary<(JsonSchemaFile, int), JsonRules> _known = [];
     private readonly Dictionary<(JsonSchemaFile, int), Dictionary<string, JsonElement>> _members = [];
     private readonly Queue<(JsonRules Rules, Place Place)> _pending = [];
+    private readonly Dictionary<JsonResource, Dictionary<string, JsonRules>> _dynamicAnchors = [];
     private Dictionary<string, JsonElement> _keys = [];
     private Place _place = null!;
 
     public static JsonRules Parse(JsonSchemaFile file, Deadline? deadline = null) => new JsonRulesParser(deadline).ParseRoot(file);
+
+    /// <exception cref="SchemaMismatchException">A keyword that only values are checked against is invalid.</exception>
+    public static JsonRules ParseForValues(JsonSchemaFile file)
+    {
+        try
+        {
+            return new JsonRulesParser(deadline: null, isForValues: true).ParseRoot(file);
+        }
+        catch (InvalidSchemaException e)
+        {
+            throw new SchemaMismatchException(e.Message);
+        }
+    }
 
     /// <summary>Returns the patterns of values and of property names that a schema uses, each once.</summary>
     public static IEnumerable<JsonPattern> PatternsOf(JsonSchemaFile file)
@@ -106,15 +128,14 @@ internal sealed class JsonRulesParser(Deadline? deadline)
 
     private void Fill(JsonRules rules, Place place)
     {
-        _keys = JsonInput.Properties(rules.Source);
-        _place = Is("$id", JsonValueKind.String) && !_keys["$id"].GetString()!.StartsWith('#')
-            ? place with { Resource = rules.Source }
-            : place;
+        _keys = KeywordsOf(rules.Source, place.File);
+        _place = JsonInput.TextOf(rules.Source, "$id") is [] or [not '#', ..] ? place with { WithId = rules.Source } : place;
+        JsonResource resource = place.File.Resources.Of(rules.Source);
         FillValues(rules);
         rules.AllOf.AddRange(Schemas("allOf") ?? []);
         if (Get("$ref", JsonValueKind.String) is { } reference)
         {
-            rules.AllOf.Add(Resolve(reference.GetString()!));
+            rules.AllOf.Add(Resolve("$ref", reference.GetString()!, resource).Rules);
         }
 
         if (Schemas("anyOf") is { } any)
@@ -134,7 +155,7 @@ internal sealed class JsonRulesParser(Deadline? deadline)
         }
 
         // Without combinators, "unevaluated" means the same as "additional".
-        bool isPlain = !Combinators.Any(_keys.ContainsKey);
+        bool isPlain = !isForValues && !Combinators.Any(_keys.ContainsKey);
         if (_keys.Keys.Any(k => k.EndsWith("roperties", StringComparison.Ordinal) || k.StartsWith("depend", StringComparison.Ordinal)
             || k is "required" or "propertyNames"))
         {
@@ -148,6 +169,50 @@ internal sealed class JsonRulesParser(Deadline? deadline)
 
         rules.Opaque.AddRange(_keys.Keys.Where(k => k is "$dynamicRef" or "$recursiveRef"
             || (k is "unevaluatedProperties" or "unevaluatedItems" && !isPlain && !Is(k, JsonValueKind.True))));
+        if (isForValues)
+        {
+            rules.UnevaluatedProperties = Schema("unevaluatedProperties");
+            rules.UnevaluatedItems = Schema("unevaluatedItems");
+            FillDynamic(rules, resource);
+        }
+    }
+
+    /// <summary>The keywords that count in the file's dialect.</summary>
+    private Dictionary<string, JsonElement> KeywordsOf(JsonElement schema, JsonSchemaFile file)
+    {
+        Dictionary<string, JsonElement> all = JsonInput.Properties(schema);
+        if (isForValues && file.IgnoresSiblingsOfRef && all.TryGetValue("$ref", out JsonElement reference))
+        {
+            return new() { ["$ref"] = reference };
+        }
+
+        return isForValues && file.LacksValidation ? all.ExceptBy(ValidationKeywords, keyword => keyword.Key).ToDictionary() : all;
+    }
+
+    private void FillDynamic(JsonRules rules, JsonResource resource)
+    {
+        if (resource.DynamicAnchors.Count > 0 && !_dynamicAnchors.ContainsKey(resource))
+        {
+            _dynamicAnchors[resource] = resource.DynamicAnchors.ToDictionary(a => a.Key, a => Child(a.Value, a.Key));
+        }
+
+        rules.DynamicAnchors = _dynamicAnchors.GetValueOrDefault(resource);
+        string keyword = _keys.ContainsKey("$recursiveRef") ? "$recursiveRef" : "$dynamicRef";
+        if (Get(keyword, JsonValueKind.String)?.GetString() is not { } reference)
+        {
+            return;
+        }
+
+        // Unless its target is a dynamic anchor, it is an ordinary reference.
+        (JsonRules target, JsonResource? targetResource) = Resolve(keyword, reference, resource);
+        if (reference.Split('#', 2) is [_, var anchor] && targetResource?.DynamicAnchors.ContainsKey(anchor) == true)
+        {
+            rules.DynamicRef = (anchor, target);
+        }
+        else
+        {
+            rules.AllOf.Add(target);
+        }
     }
 
     private void FillValues(JsonRules rules)
@@ -222,21 +287,25 @@ internal sealed class JsonRulesParser(Deadline? deadline)
             Number("maxContains") ?? double.PositiveInfinity);
     }
 
-    private JsonRules Resolve(string reference)
+    private (JsonRules Rules, JsonResource? Resource) Resolve(string keyword, string reference, JsonResource from)
     {
         string[] parts = reference.Split('#', 2);
         string fragment = parts.Length == 2 ? Uri.UnescapeDataString(parts[1]) : "";
         (JsonSchemaFile File, JsonElement Root)? resource = parts[0].Length == 0
-            ? (_place.File, _place.Resource)
-            : _place.File.FindResource(parts[0]);
-        if (resource is var (file, root) && (Follow(file, root, fragment) ?? Follow(file, file.Root, fragment)) is { } target)
+            ? (_place.File, from.Root)
+            : _place.File.FindResource(parts[0], from);
+        if (resource is var (file, root)
+            && (Follow(file, root, fragment) ?? (parts[0].Length == 0 ? Follow(file, _place.WithId, fragment) : null)
+                ?? Follow(file, file.Root, fragment)) is { } target)
         {
-            return RulesOf(target, new Place(file, root, MessageText.Short(reference)));
+            var place = new Place(file, parts[0].Length == 0 ? _place.WithId : root, MessageText.Short(reference));
+            return (RulesOf(target, place), file.Resources.Of(target));
         }
 
+        bool isWholeMetaSchema = reference.TrimEnd('#').EndsWith("/schema", StringComparison.Ordinal);
         return resource is null && parts[0].Contains("://json-schema.org/", StringComparison.Ordinal)
-            ? JsonRules.Anything
-            : throw new InvalidSchemaException($"{_place.Path}: \"$ref\": \"{MessageText.Short(reference)}\" " + (resource is null
+            ? (isForValues && isWholeMetaSchema ? JsonMetaSchema.Rules : JsonRules.Anything, null)
+            : throw new InvalidSchemaException($"{_place.Path}: \"{keyword}\": \"{MessageText.Short(reference)}\" " + (resource is null
                 ? "is not among the references, and addresses are never fetched; register that schema, and add a reference with this name"
                 : "names a place that does not exist"));
     }
@@ -245,7 +314,7 @@ internal sealed class JsonRulesParser(Deadline? deadline)
     {
         if (fragment is [not '/', ..])
         {
-            return file.FindAnchor(fragment);
+            return file.FindAnchor(at, fragment);
         }
 
         foreach (string step in fragment.Split('/').Skip(1))
@@ -271,6 +340,6 @@ internal sealed class JsonRulesParser(Deadline? deadline)
         return at;
     }
 
-    /// <summary>Where a schema stands. <c>Resource</c> is the nearest enclosing schema with an <c>$id</c>.</summary>
-    private sealed record Place(JsonSchemaFile File, JsonElement Resource, string Path);
+    /// <summary>Where a schema stands. Bundles rely on the nearest <c>$id</c> even where their draft ignores it.</summary>
+    private sealed record Place(JsonSchemaFile File, JsonElement WithId, string Path);
 }

@@ -42,6 +42,7 @@ internal sealed class JsonSchema : ParsedSchema
     {
         try
         {
+            _ = JsonRulesParser.ParseForValues(_file);
             foreach (JsonPattern pattern in JsonRulesParser.PatternsOf(_file))
             {
                 pattern.Compile();
@@ -115,7 +116,7 @@ internal sealed class JsonSchema : ParsedSchema
     /// <exception cref="SchemaMismatchException">The check exceeds a limit.</exception>
     private Mismatch? Validate(JsonElement value)
     {
-        _rules ??= JsonRulesParser.Parse(_file);
+        _rules ??= JsonRulesParser.ParseForValues(_file);
         return new JsonValidator(1_000_000 + (50L * JsonMarshal.GetRawUtf8Value(value).Length)).Check(_rules, value);
     }
 

@@ -16,10 +16,27 @@ internal sealed class JsonSchemaFile
     {
         Root = root;
         _references = references;
+        Dialect = JsonInput.TextOf(root, "$schema") ?? "";
+        IgnoresSiblingsOfRef = Dialect.Contains("://json-schema.org/draft-0", StringComparison.Ordinal);
+        Resources = new JsonResources(this);
         Collect(root);
+        LacksValidation = Array.Find(references, r => r.Name == Dialect).File?.Root is { ValueKind: JsonValueKind.Object } meta
+            && meta.TryGetProperty("$vocabulary", out JsonElement vocabularies)
+            && !vocabularies.GetRawText().Contains("/vocab/validation", StringComparison.Ordinal);
     }
 
     public JsonElement Root { get; }
+
+    /// <summary>Its <c>$schema</c>, or "".</summary>
+    public string Dialect { get; }
+
+    /// <summary>True if it declares a draft up to 7.</summary>
+    public bool IgnoresSiblingsOfRef { get; }
+
+    /// <summary>True if its meta-schema is among its references, and leaves out the vocabulary for validation.</summary>
+    public bool LacksValidation { get; }
+
+    public JsonResources Resources { get; }
 
     /// <summary>Returns the offset of an element in the text, which identifies it.</summary>
     public int OffsetOf(JsonElement element)
@@ -29,13 +46,18 @@ internal sealed class JsonSchemaFile
     }
 
     /// <summary>
-    /// Finds a schema by its <c>$id</c> or by the name of a reference. A relative address matches the end of an absolute one.
+    /// Finds a schema by the name of a reference or by its <c>$id</c>. Failing that, an address matches the end of a longer one.
     /// </summary>
-    public (JsonSchemaFile File, JsonElement Root)? FindResource(string address)
+    public (JsonSchemaFile File, JsonElement Root)? FindResource(string address, JsonResource from)
     {
         if (Array.Find(_references, r => r.Name == address).File is { } named)
         {
             return (named, named.Root);
+        }
+
+        if (from.Resolve(address) is { } absolute && FindExactly(absolute) is { } exact)
+        {
+            return (exact.File, exact.Root);
         }
 
         if (_identified.TryGetValue(address, out JsonElement own))
@@ -61,7 +83,15 @@ internal sealed class JsonSchemaFile
             : null;
     }
 
-    public JsonElement? FindAnchor(string name) => _identified.TryGetValue("#" + name, out JsonElement found) ? found : null;
+    /// <summary>Looks in a resource first, and then in the whole file.</summary>
+    public JsonElement? FindAnchor(JsonElement resource, string name) =>
+        Resources.Of(resource).Anchors.TryGetValue(name, out JsonElement found) || _identified.TryGetValue("#" + name, out found)
+            ? found
+            : null;
+
+    private JsonResource? FindExactly(Uri address) => Resources.Find(address) ?? _references
+        .Select(r => r.Name == address.AbsoluteUri ? r.File.Resources.Of(r.File.Root) : r.File.Resources.Find(address))
+        .FirstOrDefault(found => found is not null);
 
     private static bool EndsWithPath(string whole, string end)
     {

@@ -4,33 +4,78 @@ using System.Text.Json;
 namespace LogBroker.Schemas;
 
 /// <summary>
-/// Checks a value against a JSON Schema. It does not check <c>format</c> or the keywords in <see cref="JsonRules.Opaque"/>.
+/// Checks a value against a JSON Schema. It does not check <c>format</c>. Used by one thread.
 /// </summary>
 internal sealed class JsonValidator(long steps, Deadline? deadline = null)
 {
     private const int DepthMax = 512;
 
-    private long _stepsLeft = steps;
-    private int _depth;
+    private readonly TimeSpan _patternTimeMax = PatternTime.OnThisThread + PatternTime.Max;
 
+    /// <summary>The dynamic anchors of the resources that the check has entered, outermost first.</summary>
+    private readonly List<Dictionary<string, JsonRules>?> _scopes = [];
+    private long _stepsLeft = steps;
+
+    /// <param name="rules">The schema.</param>
+    /// <param name="value">The value.</param>
+    /// <param name="evaluated">If the value fits, receives the names or indexes of its members that the schema has evaluated.</param>
     /// <exception cref="SchemaMismatchException">The check exceeds a limit.</exception>
-    public Mismatch? Check(JsonRules rules, JsonElement value)
+    public Mismatch? Check(JsonRules rules, JsonElement value, HashSet<string>? evaluated = null)
+    {
+        TakeStep();
+        _scopes.Add(rules.DynamicAnchors);
+        JsonRules? rest = value.ValueKind switch
+        {
+            JsonValueKind.Object => rules.UnevaluatedProperties,
+            JsonValueKind.Array => rules.UnevaluatedItems,
+            _ => null,
+        };
+        HashSet<string>? own = evaluated is null && rest is null ? null : [];
+        Mismatch? mismatch = Scalar(rules, value) ?? value.ValueKind switch
+        {
+            JsonValueKind.Object => Properties(rules.Object, value, own),
+            JsonValueKind.Array => Items(rules.Array, value, own),
+            _ => null,
+        };
+        mismatch ??= Combined(rules, value, own) ?? (rest is null ? null : Unevaluated(rest, value, own!));
+        _scopes.RemoveAt(_scopes.Count - 1);
+        if (mismatch is null)
+        {
+            _stepsLeft -= own?.Count ?? 0;
+            evaluated?.UnionWith(own!);
+        }
+
+        return mismatch;
+    }
+
+    private void TakeStep()
     {
         deadline?.Check();
-        if (--_stepsLeft < 0 || ++_depth > DepthMax || !RuntimeHelpers.TryEnsureSufficientExecutionStack())
+        if (--_stepsLeft < 0 || _scopes.Count >= DepthMax || !RuntimeHelpers.TryEnsureSufficientExecutionStack())
         {
             throw new SchemaMismatchException("checking the value takes too many steps, or the schema refers to itself without an end");
         }
 
-        Mismatch? mismatch = Scalar(rules, value) ?? value.ValueKind switch
+        if (deadline is null && PatternTime.OnThisThread > _patternTimeMax)
         {
-            JsonValueKind.Object => Properties(rules.Object, value),
-            JsonValueKind.Array => Items(rules.Array, value),
-            _ => null,
-        } ?? Combined(rules, value);
-        _depth--;
-        return mismatch;
+            throw new SchemaMismatchException($"its patterns take more than {PatternTime.Max.TotalSeconds} s; {PatternTime.Remedy}");
+        }
     }
+
+    private Mismatch? Unevaluated(JsonRules rest, JsonElement value, HashSet<string> evaluated)
+    {
+        Mismatch? CheckMember(JsonElement member, string kind) =>
+            rest.Kinds == JsonKinds.None ? new Mismatch($"the schema allows no such {kind}") : Check(rest, member);
+
+        IEnumerable<Mismatch?> results = value.ValueKind == JsonValueKind.Object
+            ? JsonInput.Properties(value).Where(p => evaluated.Add(p.Key)).Select(p => CheckMember(p.Value, "property")?.In(p.Key))
+            : value.EnumerateArray().Index().Where(i => evaluated.Add($"{i.Index}")).Select(i => CheckMember(i.Item, "item")?.At(i.Index));
+        return results.FirstOrDefault(mismatch => mismatch is not null);
+    }
+
+    private Mismatch? Dynamic(JsonRules rules, JsonElement value, HashSet<string>? evaluated) => rules.DynamicRef is var (anchor, target)
+        ? Check(_scopes.Find(anchors => anchors?.ContainsKey(anchor) == true)?[anchor] ?? target, value, evaluated)
+        : null;
 
     private static Mismatch? Scalar(JsonRules rules, JsonElement value)
     {
@@ -39,19 +84,19 @@ internal sealed class JsonValidator(long steps, Deadline? deadline = null)
         return expected is null ? null : Mismatch.Expected(expected, value);
     }
 
-    private Mismatch? First(IEnumerable<JsonRules> all, JsonElement value) =>
-        all.Select(r => Check(r, value)).FirstOrDefault(m => m is not null);
+    private Mismatch? First(IEnumerable<JsonRules> all, JsonElement value, HashSet<string>? evaluated = null) =>
+        all.Select(r => Check(r, value, evaluated)).FirstOrDefault(m => m is not null);
 
-    private Mismatch? Combined(JsonRules rules, JsonElement value)
+    private Mismatch? Combined(JsonRules rules, JsonElement value, HashSet<string>? evaluated)
     {
-        if (First(rules.AllOf, value) is { } mismatch)
+        if ((First(rules.AllOf, value, evaluated) ?? Dynamic(rules, value, evaluated)) is { } mismatch)
         {
             return mismatch;
         }
 
         foreach ((JsonRules[] branches, bool isExclusive) in rules.Choices)
         {
-            Mismatch?[] results = [.. branches.Select(branch => Check(branch, value))];
+            Mismatch?[] results = [.. branches.Select(branch => Check(branch, value, evaluated))];
             int matches = results.Count(r => r is null);
             if (matches == 0 && results.MaxBy(r => r!.Path.Length) is { Path.Length: > 0 } closest)
             {
@@ -70,11 +115,11 @@ internal sealed class JsonValidator(long steps, Deadline? deadline = null)
         }
 
         return rules.Condition is var (condition, then, otherwise)
-            ? Check(Check(condition, value) is null ? then : otherwise, value)
+            ? Check(Check(condition, value, evaluated) is null ? then : otherwise, value, evaluated)
             : null;
     }
 
-    private Mismatch? Properties(JsonObjectRules rules, JsonElement value)
+    private Mismatch? Properties(JsonObjectRules rules, JsonElement value, HashSet<string>? evaluated)
     {
         if (ReferenceEquals(rules, JsonObjectRules.Open))
         {
@@ -92,7 +137,13 @@ internal sealed class JsonValidator(long steps, Deadline? deadline = null)
 
         foreach ((string name, JsonElement member) in given)
         {
+            TakeStep();
             List<JsonRules> own = rules.For(name);
+            if (own.Count > 0)
+            {
+                evaluated?.Add(name);
+            }
+
             Mismatch? mismatch = own is [{ Kinds: JsonKinds.None }]
                 ? new Mismatch($"the schema allows no such property; it has {MessageText.List(rules.Properties.Keys)}")
                 : First(own, member) ?? (rules.Names is { } names ? Check(names, JsonElement.Parse(JsonOutput.Quote(name))) : null);
@@ -102,10 +153,10 @@ internal sealed class JsonValidator(long steps, Deadline? deadline = null)
             }
         }
 
-        return First(given.Keys.Select(rules.DependentSchemas.GetValueOrDefault).OfType<JsonRules>(), value);
+        return First(given.Keys.Select(rules.DependentSchemas.GetValueOrDefault).OfType<JsonRules>(), value, evaluated);
     }
 
-    private Mismatch? Items(JsonArrayRules rules, JsonElement value)
+    private Mismatch? Items(JsonArrayRules rules, JsonElement value, HashSet<string>? evaluated)
     {
         HashSet<string> seen = [];
         int contained = 0;
@@ -121,9 +172,11 @@ internal sealed class JsonValidator(long steps, Deadline? deadline = null)
                 return Mismatch.Expected("an item that is unique", item).At(index);
             }
 
-            if (rules.Contains is { } contains && Check(contains, item) is null)
+            bool isContained = rules.Contains is { } contains && Check(contains, item) is null;
+            contained += isContained ? 1 : 0;
+            if (isContained || index < rules.Prefix.Length || rules.Rest is not null)
             {
-                contained++;
+                evaluated?.Add($"{index}");
             }
         }
 

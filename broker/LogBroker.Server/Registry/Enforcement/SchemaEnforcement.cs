@@ -22,7 +22,7 @@ internal sealed class SchemaEnforcement(IBroker broker) : IRecordChecks
             _checks.AddOrUpdate(topic, check);
         }
 
-        return check;
+        return check.MayMatchPatterns ? new TimedBatchCheck(check) : check;
     }
 
     private sealed class TopicCheck(TopicInfo topic, SchemaCatalog catalog, SchemaDecoders decoders) : IRecordCheck
@@ -34,6 +34,8 @@ internal sealed class SchemaEnforcement(IBroker broker) : IRecordChecks
             topic.Config.RequiresValueSchema || topic.Config.ValidatesContent ? new(topic, isKey: false, catalog, decoders) : null;
 
         public SchemaCatalog Catalog => catalog;
+
+        public bool MayMatchPatterns => _key?.ChecksJson == true || _value?.ChecksJson == true;
 
         public string? FindFault(in RecordParts record) =>
             _key?.FindFault(record.Key, record.LastHeader("__key_schema_id"u8))

@@ -20,6 +20,15 @@ internal sealed class SubjectCheck(TopicInfo topic, bool isKey, SchemaCatalog ca
 
     /// <summary>Neighbouring records nearly always have the same schema.</summary>
     private KnownSchema? _last;
+    private bool? _checksJson;
+
+    /// <summary>True if content may be checked against a JSON Schema.</summary>
+    public bool ChecksJson => _checksJson ??= _checksContent && Subjects.SelectMany(subject => subject.Visible(includeDeleted: false))
+        .Any(version => catalog.SchemaOf(version).Schema.Definition.Format == SchemaFormat.Json);
+
+    private IEnumerable<SubjectInfo> Subjects => _strategy == SubjectNameStrategy.TopicName
+        ? [catalog.Subject(TopicSubject)]
+        : catalog.Subjects.Where(subject => subject.Name.StartsWith(SubjectOf(recordName: ""), StringComparison.Ordinal));
 
     private string Part => isKey ? "key" : "value";
 
