@@ -43,6 +43,7 @@ add upgrade always "a rolling upgrade from the latest release, and back"
 add security always "a secured cluster in three network namespaces"
 add lint always "layers, names, documents and line lengths; ShellCheck, ESLint and tsc"
 add membership always "a chaos run in which nodes come and go, and partitions move"
+add service always "a chaos run of a hosted service behind a load balancer"
 add real-input always "Debian's package index through kill -9, on one node and on three"
 add smoke always "a broker without configuration, and the README's three nodes"
 add crash-points full "a crash at every I/O of the log, the journal, compaction and moves, and of their recovery"
@@ -119,6 +120,8 @@ step_lint() {
 }
 
 step_membership() { run_chaos '--membership --seconds 30'; }
+
+step_service() { run_chaos --service; }
 
 step_real_input() { all real_input 1 3; }
 

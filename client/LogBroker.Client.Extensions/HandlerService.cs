@@ -24,5 +24,10 @@ internal sealed class HandlerService(HandlerSetup setup, Func<CancellationToken,
         {
             // Stopped.
         }
+        catch
+        {
+            ProcessExit.SetFailed();
+            throw;
+        }
     }
 }

@@ -11,10 +11,10 @@ public static class LogBrokerRegistration
 {
     /// <summary>
     /// Registers one <see cref="LogBrokerClient"/> for the whole application. It is made when first requested, and disposed of with the
-    /// container (by <c>DisposeAsync</c>). It uses the application's <see cref="ILoggerFactory"/> and <see cref="TimeProvider"/>. Settings
+    /// container. It uses the application's <see cref="ILoggerFactory"/>, and the date of its <see cref="TimeProvider"/>. Settings
     /// are checked when a host starts, or when the client is made; an <see cref="OptionsValidationException"/> names what is wrong.
     /// <para>It also registers one <see cref="Producer"/>, as itself and as <see cref="IProducer"/>. It is flushed when the
-    /// container is disposed of.</para>
+    /// host stops, and when the container is disposed of.</para>
     /// </summary>
     /// <param name="services">The collection.</param>
     /// <param name="configuration">The section with the settings; see <see cref="LogBrokerSettings"/>.</param>
@@ -51,6 +51,7 @@ public static class LogBrokerRegistration
         ArgumentNullException.ThrowIfNull(services);
         ArgumentException.ThrowIfNullOrEmpty(key);
         AddSettings(services, key, configuration, configure);
+        AddShutdown(services);
         services.TryAddKeyedSingleton(key, static (provider, name) => Make(provider, (string)name!));
         services.TryAddKeyedSingleton(key, static (provider, name) => MakeProducer(new ClusterServices(provider, (string)name!)));
         services.TryAddKeyedSingleton<IProducer>(key, static (provider, name) => provider.GetRequiredKeyedService<Producer>(name));
@@ -59,14 +60,26 @@ public static class LogBrokerRegistration
 
     private static IServiceCollection AddClient(IServiceCollection services)
     {
+        AddShutdown(services);
         services.TryAddSingleton(static provider => Make(provider, Options.DefaultName));
         services.TryAddSingleton(static provider => MakeProducer(new ClusterServices(provider, null)));
         services.TryAddSingleton<IProducer>(static provider => provider.GetRequiredService<Producer>());
         return services;
     }
 
-    private static Producer MakeProducer(ClusterServices cluster) =>
-        cluster.Client.CreateProducer(cluster.Settings.Producers.TryGetValue("Default", out ProducerOptions? options) ? options : null);
+    private static Producer MakeProducer(ClusterServices cluster)
+    {
+        Producer producer =
+            cluster.Client.CreateProducer(cluster.Settings.Producers.TryGetValue("Default", out ProducerOptions? options) ? options : null);
+        cluster.Provider.GetRequiredService<ProducerShutdown>().Add(producer, cluster.Client.Options.LoggerFactory);
+        return producer;
+    }
+
+    private static void AddShutdown(IServiceCollection services)
+    {
+        services.TryAddSingleton(static _ => new ProducerShutdown());
+        services.AddHostedService(static provider => provider.GetRequiredService<ProducerShutdown>());
+    }
 
     private static void AddSettings(
         IServiceCollection services, string name, IConfiguration? configuration, Action<LogBrokerSettings>? configure)

@@ -94,6 +94,6 @@ public sealed class LogBrokerSettings
         RetryBackoff = RetryBackoff,
         RetryBackoffMax = RetryBackoffMax,
         LoggerFactory = logs ?? Defaults.LoggerFactory,
-        TimeProvider = time ?? Defaults.TimeProvider,
+        TimeProvider = time is null ? Defaults.TimeProvider : new ApplicationClock(time),
     };
 }

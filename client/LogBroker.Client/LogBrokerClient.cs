@@ -11,10 +11,10 @@ namespace LogBroker.Client;
 /// ProduceReceipt at = await producer.ProduceAsync("key", "value");
 /// await foreach (ConsumedRecord r in client.ReadAsync("orders", Position.Start, until: Position.End)) { … }
 /// </code></example>
-public sealed partial class LogBrokerClient : IAsyncDisposable
+public sealed partial class LogBrokerClient : IAsyncDisposable, IDisposable
 {
     private readonly BrokerCalls _calls;
-    private readonly NodeRefresh _nodeRefresh;
+    private readonly PeriodicRefresh _nodeRefresh;
 
     /// <summary>Creates a client for the bootstrap servers <c>host:port,host:port</c> with default options.</summary>
     /// <exception cref="FormatException">The list is empty or an entry is not <c>host:port</c>.</exception>
@@ -38,7 +38,7 @@ public sealed partial class LogBrokerClient : IAsyncDisposable
         Cluster = new ClusterAdmin(_calls);
         Groups = new GroupsAdmin(_calls, Metadata);
         Access = new AccessAdmin(_calls);
-        _nodeRefresh = new NodeRefresh(_calls);
+        _nodeRefresh = NodeRefresh.Start(_calls);
     }
 
     /// <summary>The options that the client was created with.</summary>
@@ -175,9 +175,15 @@ public sealed partial class LogBrokerClient : IAsyncDisposable
     /// <summary>Closes the connections. Calls in flight fail.</summary>
     public ValueTask DisposeAsync()
     {
+        Dispose();
+        return ValueTask.CompletedTask;
+    }
+
+    /// <inheritdoc cref="DisposeAsync"/>
+    public void Dispose()
+    {
         _nodeRefresh.Dispose();
         _calls.Dispose();
-        return ValueTask.CompletedTask;
     }
 
     /// <summary>Follows partitions of a topic, each from its own offset.</summary>

@@ -30,23 +30,15 @@ internal sealed class ReadAheadStream(Stream inner) : Stream
         set => throw new NotSupportedException();
     }
 
-    /// <summary>Connects as SocketsHttpHandler itself would.</summary>
+    /// <summary>Connects for SocketsHttpHandler.</summary>
     public static async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellationToken)
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        try
+        Socket socket =
+            await HostConnector.ConnectAsync(context.DnsEndPoint.Host, context.DnsEndPoint.Port, cancellationToken).ConfigureAwait(false);
+        return new ReadAheadStream(new NetworkStream(socket, ownsSocket: true))
         {
-            await socket.ConnectAsync(context.DnsEndPoint, cancellationToken).ConfigureAwait(false);
-            return new ReadAheadStream(new NetworkStream(socket, ownsSocket: true))
-            {
-                _expectsSettings = context.InitialRequestMessage.RequestUri?.Scheme == Uri.UriSchemeHttp,
-            };
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
+            _expectsSettings = context.InitialRequestMessage.RequestUri?.Scheme == Uri.UriSchemeHttp,
+        };
     }
 
     public override int Read(Span<byte> buffer)

@@ -59,7 +59,12 @@ internal sealed class ClusterRestore(
             {
                 offsets.Where(offset => IsRestored(offset.Partition)).GroupBy(offset => offset.Group)
                     .OrderBy(group => group.Key, StringComparer.Ordinal)
-                    .Select(group => new RestoredGroup { Group = group.Key, Offsets = { group.Select(o => Cut(o.Partition, o.Entry)) } }),
+                    .Select(group => new RestoredGroup
+                    {
+                        Group = group.Key,
+                        Filter = source.FilterOf(group.Key),
+                        Offsets = { group.Select(o => Cut(o.Partition, o.Entry)) },
+                    }),
             },
         };
     }

@@ -11,8 +11,10 @@ internal sealed class SourceCluster(
     ArchiveNode node, ChainReader reader, ArchiveKeys keys, TopicConfig defaults, CancellationToken cancellation)
 {
     private const int ParallelPartitions = 16;
+    private const short GroupEpochKeyVersion = 3;
 
     private readonly MetadataReplay _replay = MetadataReplay.Begin(defaults, node.Self.Settings.MetadataSegmentBytes, voters: []);
+    private ConcurrentDictionary<string, string> _filters = [];
 
     public ArchiveKeys Keys => keys;
 
@@ -68,6 +70,9 @@ internal sealed class SourceCluster(
         select (stored.Key.Group, stored.Key.Partition, stored.Value!.AfterRecoveries(read, stored.Key.Partition.Partition)),
     ];
 
+    /// <summary>The filter of a group, or "". Known after <see cref="ReadOffsets"/>.</summary>
+    public string FilterOf(string group) => _filters.GetValueOrDefault(group, "");
+
     private BrokerError? ApplyMetadata(LogRecord logged)
     {
         MetadataState before = State;
@@ -95,9 +100,14 @@ internal sealed class SourceCluster(
             all.AddRange((await Waiting.All([.. some.Select(i => ReadOffsetsOf(new PartitionId(topic!.Id, i)))])).SelectMany(read => read));
         }
 
-        return all.Count == 0 && State.Archive.Restore is { } restore
-            ? await (await Read(node, reader, ArchiveKeys.Of(restore.SourceClusterId), cancellation)).ReadStoredOffsets()
-            : all;
+        if (all.Count == 0 && State.Archive.Restore is { } restore)
+        {
+            SourceCluster earlier = await Read(node, reader, ArchiveKeys.Of(restore.SourceClusterId), cancellation);
+            all = await earlier.ReadStoredOffsets();
+            _filters = earlier._filters;
+        }
+
+        return all;
     }
 
     private async Task<Dictionary<(string, TopicPartition), CommittedEntry?>> ReadOffsetsOf(PartitionId id)
@@ -110,6 +120,11 @@ internal sealed class SourceCluster(
             {
                 offsets[(CoordinatorKeys.HeadOf(key)!.Value.Id, partition)] =
                     logged.Value is { } value ? OffsetRecord.Read(value.Span) : null;
+            }
+            else if (GroupRecord.VersionOf(key) == GroupEpochKeyVersion
+                && GroupRecord.Read(key, logged.Value.GetValueOrDefault().Span, logged.Value is null) is { IsOk: true } read)
+            {
+                _filters[read.Value.Group] = (read.Value as GroupRecord.GroupEpochRecord)?.Filter ?? "";
             }
 
             return null;

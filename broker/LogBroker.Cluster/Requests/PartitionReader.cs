@@ -306,11 +306,19 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
         return new FetchAttempt(new FetchedSlices(items), bytes, isFinal, isDownloading);
     }
 
+    private static BrokerError? CheckTopicId(PartitionReplica replica, in FetchItem request) =>
+        request.TopicId == Guid.Empty || request.TopicId == replica.Id.Topic.Value
+            ? null
+            : new BrokerError(
+                ErrorCode.UnknownTopicOrPartition,
+                $"topic {request.Partition.Topic} was deleted and created again, so offset {request.Offset} is gone; start a new read");
+
     private FetchedItem FetchOne(
         HostedTopics hosted, FetchCommand command, int index, long bytesLeft, bool isFirst, bool isConfirmed, ref bool isFinal)
     {
         FetchItem request = command.Items[index];
         if ((cluster.Find(hosted, request.Partition, out HostedPartition partition)
+            ?? CheckTopicId(partition.Replica!, request)
             ?? RedirectAtEnd(partition.Replica!, request)) is { } error)
         {
             isFinal = true;

@@ -29,6 +29,7 @@ internal sealed class GroupDescriptions(LocalNode self, CoordinatorRuntime runti
                 g.Id, g.Classic?.Phase ?? g.Machine.Phase, g.MembersCount, g.Classic?.Generation ?? g.Machine.Epoch)
             {
                 Kafka = g.Kafka,
+                Filter = g.Machine.Filter,
             }),
         ];
         if (runtime.Writer.Uncommitted.LastOrDefault() is { } newest)

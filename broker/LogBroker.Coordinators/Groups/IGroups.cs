@@ -128,6 +128,9 @@ public sealed record GroupListing(string Group, GroupPhase Phase, int Members, i
 {
     /// <summary>The group as Kafka's tools show it.</summary>
     public KafkaGroupInfo Kafka { get; init; } = KafkaGroupInfo.Of(Phase);
+
+    /// <summary>The filter that all members must have, or "".</summary>
+    public string Filter { get; init; } = "";
 }
 
 /// <summary>A group with its partitions.</summary>

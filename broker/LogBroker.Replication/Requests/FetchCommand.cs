@@ -11,6 +11,9 @@ public readonly record struct FetchItem(TopicPartition Partition, Offset Offset,
 
     /// <summary>If set, only the first batch may reach beyond this offset.</summary>
     public Offset? Until { get; init; }
+
+    /// <summary>The id that the topic must have; empty for any.</summary>
+    public Guid TopicId { get; init; }
 }
 
 /// <summary>A long poll. Rules: docs/internals/replication.md and docs/internals/transactions.md.</summary>

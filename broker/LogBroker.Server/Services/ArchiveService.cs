@@ -31,7 +31,8 @@ internal sealed class ArchiveService(IBroker broker)
         IEnumerable<RestoreClusterResponse> items = report.Topics.Select(topic => new RestoreClusterResponse { Topics = { topic } }).Concat(
             from g in report.Groups
             from offsets in g.Offsets.Chunk(OffsetsPerPartMax)
-            select new RestoreClusterResponse { Groups = { new RestoredGroup { Group = g.Group, Offsets = { offsets } } } });
+            let some = new RestoredGroup { Group = g.Group, Filter = g.Filter, Offsets = { offsets } }
+            select new RestoreClusterResponse { Groups = { some } });
         RestoreClusterResponse part = new();
         int bytes = 0;
         foreach (RestoreClusterResponse item in items)

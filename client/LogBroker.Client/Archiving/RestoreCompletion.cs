@@ -16,6 +16,9 @@ internal sealed class RestoreCompletion(BrokerCalls calls, MetadataCache metadat
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
+    private readonly Dictionary<string, string> _filters =
+        report.Groups.DistinctBy(static g => g.Group).ToDictionary(static g => g.Group, static g => g.Filter);
+
     public async Task<GroupRestore[]> RunAsync(RestoreOptions options, CancellationToken cancellation)
     {
         IGrouping<string, RestoredGroup.Types.Offset>[] groups =
@@ -93,6 +96,14 @@ internal sealed class RestoreCompletion(BrokerCalls calls, MetadataCache metadat
         try
         {
             HashSet<(string, int)> present = await CommittedAsync(coordinator, group.Group, cancellation).ConfigureAwait(false);
+            if (present.Count == 0 && _filters[group.Group] is { Length: > 0 } filter)
+            {
+                // Before the offsets, which show a repeated restore that this was done.
+                var set = new SetGroupFilterRequest { Group = group.Group, Filter = filter };
+                await coordinator.CallAsync(GroupMethods.SetGroupFilter, () => set, calls.Options.RequestTimeout, cancellation)
+                    .ConfigureAwait(false);
+            }
+
             IEnumerable<CommittedOffset> missing = offsets.Where(o => !present.Contains((o.Topic, o.Partition))).Select(ToCommit);
             foreach (CommittedOffset[] some in missing.Chunk(OffsetsPerCommitMax))
             {

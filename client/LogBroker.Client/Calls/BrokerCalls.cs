@@ -22,9 +22,12 @@ internal sealed class BrokerCalls : IDisposable
         _log = new GuardedLog(options.LoggerFactory.CreateLogger(SdkTelemetry.Name));
         Servers = new KnownServers(ServerList.Parse(options.Servers), options.TimeProvider);
         Channels = new ChannelPool(options, _log);
+        Advertised = new AdvertisedAddresses(this);
     }
 
     public KnownServers Servers { get; }
+
+    public AdvertisedAddresses Advertised { get; }
 
     public ChannelPool Channels { get; }
 

@@ -25,6 +25,7 @@ internal static class ClusterDiscovery
             [.. m.Topics.Select(Describe)]);
         calls.Servers.Learn(metadata.NodeId, server, metadata.Nodes);
         calls.Servers.Forget(m.RemovedNodeIds);
+        await calls.Advertised.ConfirmAsync(m.ClusterId).WaitAsync(cancellation).ConfigureAwait(false);
         return (metadata, server);
     }
 
@@ -38,6 +39,7 @@ internal static class ClusterDiscovery
             [.. response.Nodes.Where(n => n.GrpcAddress.Length > 0).Select(n => new BrokerNode(n.NodeId, n.GrpcAddress, n.Rack))];
         calls.Servers.Learn(response.NodeId, server, nodes);
         calls.Servers.Forget(response.RemovedNodeIds);
+        await calls.Advertised.ConfirmAsync(response.ClusterId).WaitAsync(cancellation).ConfigureAwait(false);
         return (response, server);
     }
 

@@ -46,7 +46,7 @@ internal sealed class KnownServers
 
     /// <summary>
     /// Updates the nodes from a metadata response. An advertised address may be unreachable from here, so the responding node keeps the
-    /// address that worked until it advertises a different one.
+    /// address that worked until the advertised one works too, or changes.
     /// </summary>
     public void Learn(int responderId, string responderAddress, IReadOnlyList<BrokerNode> nodes)
     {
@@ -56,9 +56,12 @@ internal sealed class KnownServers
             {
                 _nodes.TryGetValue(node.NodeId, out NodeAddress? known);
                 string? advertised = ServerList.TryParseOne(node.Address) ?? known?.Advertised;
-                string? verified = node.NodeId == responderId ? responderAddress
-                    : known is not null && known.Advertised == advertised ? known.Verified
-                    : null;
+                string? verified = known is not null && known.Advertised == advertised ? known.Verified : null;
+                if (node.NodeId == responderId && (verified is null || verified != advertised || nodes.Count == 1))
+                {
+                    verified = responderAddress;
+                }
+
                 Put(node.NodeId, new NodeAddress(advertised, verified, node.Rack));
             }
         }
@@ -78,6 +81,25 @@ internal sealed class KnownServers
             if (known?.Advertised != parsed)
             {
                 Put(nodeId, new NodeAddress(parsed, null, known?.Rack ?? string.Empty));
+            }
+        }
+    }
+
+    /// <summary>The nodes that are called at another address than they advertise. None if there is only one node.</summary>
+    public IEnumerable<(int NodeId, string Advertised)> Unconfirmed() => _nodes.Count <= 1
+        ? []
+        : _nodes.Where(static n => n.Value.Advertised is not null && n.Value.Address != n.Value.Advertised)
+            .Select(static n => (n.Key, n.Value.Advertised!));
+
+    /// <summary>Notes that a node has responded at the address that it advertises.</summary>
+    public void Confirm(int nodeId, string advertised)
+    {
+        lock (_lock)
+        {
+            if (_nodes.TryGetValue(nodeId, out NodeAddress? known) && known.Advertised == advertised)
+            {
+                _nodes[nodeId] = known with { Verified = advertised };
+                _lastResponder = _lastResponder == known.Verified ? advertised : _lastResponder;
             }
         }
     }

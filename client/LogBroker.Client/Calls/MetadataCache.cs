@@ -21,6 +21,9 @@ internal sealed class MetadataCache(BrokerCalls calls)
     /// <summary>Raised outside of any lock, after a partition's new leader is visible in the cache.</summary>
     public event Action<TopicPartition>? LeaderChanged;
 
+    /// <summary>True if the topic existed when it was last requested.</summary>
+    public bool Has(string topic) => _topics.ContainsKey(topic);
+
     /// <summary>Returns the cached topic, or refreshes it if it has expired.</summary>
     /// <exception cref="LogBrokerException">It does not exist, or no broker is reachable.</exception>
     public ValueTask<TopicMetadata> GetAsync(string topic, CancellationToken cancellation) =>

@@ -316,7 +316,7 @@ internal sealed class ConsumerCore
 
     private async Task CloseOnceAsync()
     {
-        await Task.Yield();
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         GroupSession? membership = _membership;
         if (membership is not null)
         {

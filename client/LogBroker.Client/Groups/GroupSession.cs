@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Rpc;
@@ -46,6 +47,7 @@ internal sealed class GroupSession
     /// <summary>Never fails. The caller gets a permanent failure at its next request.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
+        Activity.Current = null; // this outlives the call that has started it
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
         Task reporting = new WaitReporter(_core, this).RunAsync(ended.Token);
         try

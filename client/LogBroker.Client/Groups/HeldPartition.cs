@@ -39,6 +39,12 @@ internal sealed class HeldPartition(PartitionKey key)
     public PendingCommit Committable =>
         Work?.FirstPending is { } pending && pending < Processed ? new(this, pending, -1) : new(this, Processed, ProcessedEpoch);
 
+    /// <summary>What earlier owners have finished after the committed offset. Null if no such list is kept, as after a seek.</summary>
+    public FinishedOffsets? FinishedBefore { get; set; }
+
+    /// <summary>The list of finished offsets in the last commit, or "".</summary>
+    public string CommittedMetadata { get; set; } = "";
+
     /// <summary>The group's committed offset; -1 for none.</summary>
     public long Committed { get; set; } = -1;
 
@@ -67,10 +73,20 @@ internal sealed class HeldPartition(PartitionKey key)
 
     /// <summary>True when it may be read, once its position is known.</summary>
     public bool IsReadable => !IsPaused && !IsRevoked && !IsLost;
+
+    /// <summary>As <see cref="Committable"/>, with the list of the later records that are finished.</summary>
+    public PendingCommit CommittableWithFinished(string source)
+    {
+        PendingCommit commit = Committable;
+        return FinishedBefore is { } before
+            ? commit with { Metadata = (Work?.Finished() ?? before).ToMetadata(source, commit.Offset) }
+            : commit;
+    }
 }
 
 /// <summary>An offset that is being committed.</summary>
 /// <param name="Held">The partition.</param>
 /// <param name="Offset">The next offset to read.</param>
 /// <param name="LeaderEpoch">The leader epoch of the previous record; -1 when it is not known.</param>
-internal readonly record struct PendingCommit(HeldPartition Held, long Offset, int LeaderEpoch);
+/// <param name="Metadata">See <see cref="FinishedOffsets"/>.</param>
+internal readonly record struct PendingCommit(HeldPartition Held, long Offset, int LeaderEpoch, string Metadata = "");

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 
@@ -17,6 +18,7 @@ internal sealed class OffsetCommitter(ConsumerCore core)
     /// <summary>Commits the processed offsets periodically until it is stopped. Failures are logged and retried on the next tick.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
+        Activity.Current = null; // this outlives the call that has started it
         using var timer = new PeriodicTimer(core.Options.CommitInterval, core.Calls.Options.TimeProvider);
         try
         {
@@ -233,7 +235,7 @@ internal sealed class OffsetCommitter(ConsumerCore core)
             else
             {
                 outcome.Stored++;
-                core.Partitions.SetCommitted(commit.Held, commit.Offset);
+                core.Partitions.SetCommitted(commit.Held, commit.Offset, commit.Metadata);
             }
         }
     }
@@ -253,6 +255,7 @@ internal sealed class OffsetCommitter(ConsumerCore core)
             Partition = p.Held.Id.Partition,
             Offset = p.Offset,
             LeaderEpoch = p.LeaderEpoch,
+            Metadata = p.Metadata,
         }));
         return request;
     }

@@ -11,6 +11,7 @@ internal sealed class OwnedCursors(Fetcher fetcher)
             held.Cursor = new PartitionCursor(held.Id, held.Position, long.MaxValue)
             {
                 Held = held,
+                TopicId = held.Key.TopicId,
                 LastFetchedEpoch = held.LastFetchedEpoch,
             };
             fetcher.Begin([held.Cursor]);

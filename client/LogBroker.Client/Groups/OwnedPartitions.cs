@@ -34,6 +34,9 @@ internal sealed class OwnedPartitions
 
     public CurrentRecords Current { get; }
 
+    /// <summary>True if commits list the <see cref="FinishedOffsets"/> of a handler. Set before the first poll.</summary>
+    public bool KeepsFinished { get; set; }
+
     /// <summary>All partitions, including those that are being revoked.</summary>
     public List<HeldPartition> All
     {
@@ -199,7 +202,7 @@ internal sealed class OwnedPartitions
     }
 
     /// <summary>Sets the start position of a new partition, unless a seek came first.</summary>
-    public void SetStartPosition(HeldPartition held, long position, long committed)
+    public void SetStartPosition(HeldPartition held, long position, long committed, string metadata = "")
     {
         lock (_lock)
         {
@@ -210,8 +213,11 @@ internal sealed class OwnedPartitions
                 held.Committed = committed;
             }
 
+            FinishedOffsets? finished = KeepsFinished ? FinishedOffsets.Parse(metadata, SourceOf(held), committed) : null;
+            held.CommittedMetadata = finished is { Ranges.Length: > 0 } ? metadata : "";
             if (held.Position < 0)
             {
+                held.FinishedBefore = finished;
                 held.Position = position;
                 held.Processed = position;
                 held.RewindTo = position;
@@ -227,6 +233,7 @@ internal sealed class OwnedPartitions
         lock (_lock)
         {
             Current.Drop(held);
+            held.FinishedBefore = null;
             held.IsStarted = true;
             held.Position = position;
             held.Processed = position;
@@ -335,8 +342,8 @@ internal sealed class OwnedPartitions
         {
             return
             [
-                .. (some ?? _held.Values).Where(static h => !h.IsLost).Select(static h => h.Committable)
-                    .Where(static c => c.Offset >= 0 && c.Offset != c.Held.Committed),
+                .. (some ?? _held.Values).Where(static h => !h.IsLost).Select(h => h.CommittableWithFinished(SourceOf(h)))
+                    .Where(static c => c.Offset >= 0 && (c.Offset != c.Held.Committed || c.Metadata != c.Held.CommittedMetadata)),
             ];
         }
     }
@@ -359,11 +366,12 @@ internal sealed class OwnedPartitions
         }
     }
 
-    public void SetCommitted(HeldPartition held, long offset)
+    public void SetCommitted(HeldPartition held, long offset, string metadata = "")
     {
         lock (_lock)
         {
             held.Committed = offset;
+            held.CommittedMetadata = metadata;
             held.RewindTo = offset;
         }
     }
@@ -375,4 +383,6 @@ internal sealed class OwnedPartitions
             held.HighWatermark = offset;
         }
     }
+
+    private string SourceOf(HeldPartition held) => FinishedOffsets.SourceOf(held.Key.TopicId, _fetcher.Options.Filter);
 }

@@ -9,8 +9,8 @@ namespace LogBroker.Client;
 /// </summary>
 internal sealed class RecordPump(ConsumerCore core)
 {
-    private readonly CompletedFetch _iterator = new(core.Options.Read.InflatedBytesMax);
-    private long _delivered;
+    private readonly Stack<CompletedFetch> _unused = new();
+    private CompletedFetch _iterator = new(core.Options.Read.InflatedBytesMax);
 
     /// <summary>True when the current record was put back and is returned next.</summary>
     private bool _isPutBack;
@@ -19,6 +19,11 @@ internal sealed class RecordPump(ConsumerCore core)
     private PrefetchedItem? _deferredFailure;
 
     public ConsumedRecord Current => _iterator.Current;
+
+    public int CurrentLeaderEpoch => _iterator.LeaderEpoch;
+
+    /// <summary>Null returns the parts whole, in the order of their arrival. Set before the first poll.</summary>
+    public InterleavedParts? Interleaved { get; set; }
 
     /// <summary>The partition of <see cref="Current"/>.</summary>
     public HeldPartition CurrentPartition => _iterator.Cursor.Held!;
@@ -36,6 +41,11 @@ internal sealed class RecordPump(ConsumerCore core)
     {
         EndsBatch = false;
         ThrowFault(forBatch);
+        if (Interleaved is not null && HasPart && Interleaved.TrySuspend(_iterator))
+        {
+            _iterator = _unused.TryPop(out CompletedFetch? unused) ? unused : new(core.Options.Read.InflatedBytesMax);
+        }
+
         while (!EndsBatch && (HasPart || TryTakePart(forBatch)))
         {
             if (TryNextInPart(forBatch))
@@ -67,7 +77,7 @@ internal sealed class RecordPump(ConsumerCore core)
     /// <summary>Removes the current record from the result of this poll, so that the next poll returns it first.</summary>
     public void PutBack()
     {
-        _delivered--;
+        _iterator.Delivered--;
         _isPutBack = true;
         core.Partitions.Current.PutBack(_iterator.Cursor, _iterator.Offset);
         FinishReplacedPart();
@@ -85,6 +95,7 @@ internal sealed class RecordPump(ConsumerCore core)
     /// <summary>Releases the buffers when the consumer is disposed of.</summary>
     public void Close()
     {
+        Interleaved?.Close();
         if (HasPart)
         {
             FinishPart();
@@ -112,7 +123,7 @@ internal sealed class RecordPump(ConsumerCore core)
                     : core.Partitions.Current.TryDeliver(_iterator.Cursor, _iterator.Offset + 1, _iterator.LeaderEpoch);
                 if (isDelivered)
                 {
-                    _delivered++;
+                    _iterator.Delivered++;
                     return true;
                 }
             }
@@ -169,8 +180,15 @@ internal sealed class RecordPump(ConsumerCore core)
 
     private bool TryTakePart(bool forBatch)
     {
-        while (!EndsBatch && TryTakeItem(out PrefetchedItem item))
+        while (!EndsBatch && TryTakeItem(out PrefetchedItem item, out CompletedFetch? suspended))
         {
+            if (suspended is not null)
+            {
+                _unused.Push(_iterator);
+                _iterator = suspended;
+                return true;
+            }
+
             if (item.Cursor is null)
             {
                 ThrowFault(forBatch);
@@ -225,8 +243,9 @@ internal sealed class RecordPump(ConsumerCore core)
         return false;
     }
 
-    private bool TryTakeItem(out PrefetchedItem item)
+    private bool TryTakeItem(out PrefetchedItem item, out CompletedFetch? suspended)
     {
+        suspended = null;
         if (_deferredFailure is { } kept)
         {
             _deferredFailure = null;
@@ -234,7 +253,7 @@ internal sealed class RecordPump(ConsumerCore core)
             return true;
         }
 
-        return core.Fetcher.Items.TryRead(out item);
+        return Interleaved is null ? core.Fetcher.Items.TryRead(out item) : Interleaved.TryTake(out item, out suspended);
     }
 
     private void FinishPart()
@@ -242,17 +261,18 @@ internal sealed class RecordPump(ConsumerCore core)
         PartitionCursor cursor = _iterator.Cursor;
         _isPutBack = false;
         FetchedPart part = _iterator.End();
-        if (_delivered > 0)
+        if (_iterator.Delivered > 0)
         {
             if (SdkTelemetry.ConsumedMessages.Enabled)
             {
                 TagList tags = SdkTelemetry.GroupTags(
                     "receive", "receive", core.Options.GroupId, cursor.Topic, cursor.Partition, part.Server);
                 SdkTelemetry.Report(
-                    core.Calls.Log, (Count: _delivered, Tags: tags), static s => SdkTelemetry.ConsumedMessages.Add(s.Count, s.Tags));
+                    core.Calls.Log, (Count: _iterator.Delivered, Tags: tags),
+                    static s => SdkTelemetry.ConsumedMessages.Add(s.Count, s.Tags));
             }
 
-            _delivered = 0;
+            _iterator.Delivered = 0;
         }
 
         Discard(part);

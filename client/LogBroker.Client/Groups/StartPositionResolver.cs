@@ -57,7 +57,7 @@ internal sealed class StartPositionResolver(ConsumerCore core)
                 _ = PrefetchMetadataAsync(topic[0].Id.Topic, stop);
             }
 
-            var committed = new Dictionary<TopicPartition, long>();
+            var committed = new Dictionary<TopicPartition, CommittedOffset>();
             await RetryAsync(partitions, async () => committed = await FetchCommittedAsync(partitions, stop).ConfigureAwait(false), stop)
                 .ConfigureAwait(false);
             await Task.WhenAll(topics.Select(t => RetryAsync(t, () => BeginTopicAsync(t, committed, stop), stop))).ConfigureAwait(false);
@@ -114,7 +114,8 @@ internal sealed class StartPositionResolver(ConsumerCore core)
         }
     }
 
-    private async Task BeginTopicAsync(List<HeldPartition> topic, Dictionary<TopicPartition, long> committed, CancellationToken stop)
+    private async Task BeginTopicAsync(
+        List<HeldPartition> topic, Dictionary<TopicPartition, CommittedOffset> committed, CancellationToken stop)
     {
         List<HeldPartition> open = topic.FindAll(NeedsPosition);
         if (open.Count == 0)
@@ -133,21 +134,22 @@ internal sealed class StartPositionResolver(ConsumerCore core)
 
         foreach (HeldPartition held in open)
         {
-            if (committed.TryGetValue(held.Id, out long offset) && offset >= 0)
+            if (committed.TryGetValue(held.Id, out CommittedOffset? commit) && commit.Offset >= 0)
             {
-                core.Partitions.SetStartPosition(held, offset, offset);
+                core.Partitions.SetStartPosition(held, commit.Offset, commit.Offset, commit.Metadata);
             }
         }
 
-        await BeginByResetAsync(open.FindAll(h => committed.GetValueOrDefault(h.Id, -1) < 0), committed, stop).ConfigureAwait(false);
+        List<HeldPartition> fresh = open.FindAll(h => committed.GetValueOrDefault(h.Id) is not { Offset: >= 0 });
+        await BeginByResetAsync(fresh, committed, stop).ConfigureAwait(false);
     }
 
     private static bool NeedsPosition(HeldPartition held) => held is { IsResolved: false, IsRevoked: false, IsLost: false };
 
-    private async Task<Dictionary<TopicPartition, long>> FetchCommittedAsync(
+    private async Task<Dictionary<TopicPartition, CommittedOffset>> FetchCommittedAsync(
         IReadOnlyList<HeldPartition> open, CancellationToken cancellation)
     {
-        var committed = new Dictionary<TopicPartition, long>();
+        var committed = new Dictionary<TopicPartition, CommittedOffset>();
         foreach (HeldPartition[] some in open.Chunk(CoordinatorCalls.OffsetsPerRequestMax))
         {
             var request = new FetchCommittedRequest { Group = core.Options.GroupId };
@@ -160,7 +162,7 @@ internal sealed class StartPositionResolver(ConsumerCore core)
                 GroupMethods.FetchCommitted, () => request, core.Calls.Options.RequestTimeout, cancellation).ConfigureAwait(false);
             foreach (CommittedOffset offset in response.Offsets.Where(CommittedPositions.IsUsable))
             {
-                committed[new TopicPartition(offset.Topic, offset.Partition)] = offset.Offset;
+                committed[new TopicPartition(offset.Topic, offset.Partition)] = offset;
                 if (offset.LostOffset > 0)
                 {
                     LogEvents.TailLost(core.Calls.Log, offset.Topic, offset.Partition, offset.Offset, offset.LostOffset);
@@ -173,7 +175,7 @@ internal sealed class StartPositionResolver(ConsumerCore core)
 
     /// <summary>Starts partitions that have no committed offset, or only a logical one.</summary>
     private async Task BeginByResetAsync(
-        List<HeldPartition> fresh, Dictionary<TopicPartition, long> committed, CancellationToken cancellation)
+        List<HeldPartition> fresh, Dictionary<TopicPartition, CommittedOffset> committed, CancellationToken cancellation)
     {
         // A seek also sets the start position.
         foreach (HeldPartition started in fresh.FindAll(static h => h.IsStarted))
@@ -193,7 +195,8 @@ internal sealed class StartPositionResolver(ConsumerCore core)
         }
 
         Position reset = core.Options.AutoOffsetReset == AutoOffsetReset.Latest ? Position.End : Position.Start;
-        Position StartOf(TopicPartition id) => committed.TryGetValue(id, out long logical) ? CommittedPositions.OfLogical(logical) : reset;
+        Position StartOf(TopicPartition id) =>
+            committed.TryGetValue(id, out CommittedOffset? logical) ? CommittedPositions.OfLogical(logical.Offset) : reset;
         IReadOnlyList<ListedOffset> listed = await new OffsetFinder(core.Calls, core.Metadata) { Isolation = core.Options.Read.Isolation }
             .ListAsync([.. fresh.Select(h => (h.Id, StartOf(h.Id)))], cancellation).ConfigureAwait(false);
         for (int i = 0; i < fresh.Count; i++)

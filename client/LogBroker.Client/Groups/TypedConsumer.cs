@@ -6,7 +6,7 @@ namespace LogBroker.Client;
 /// A <see cref="Consumer"/> that deserializes keys and values, with the same guarantees. A record that cannot be deserialized throws an
 /// exception with its offset and is not marked as processed.
 /// </summary>
-public sealed class Consumer<TKey, TValue> : IConsumer<TKey, TValue>, IAsyncDisposable
+public sealed class Consumer<TKey, TValue> : IConsumer<TKey, TValue>, IAsyncDisposable, IDisposable
 {
     private readonly IDeserializer<TKey> _keys;
     private readonly IDeserializer<TValue> _values;
@@ -57,4 +57,7 @@ public sealed class Consumer<TKey, TValue> : IConsumer<TKey, TValue>, IAsyncDisp
 
     /// <summary>Commits the processed records and leaves the group; see <see cref="Consumer.DisposeAsync"/>.</summary>
     public ValueTask DisposeAsync() => Untyped.DisposeAsync();
+
+    /// <summary>As <see cref="DisposeAsync"/>, but blocks the thread.</summary>
+    public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 }

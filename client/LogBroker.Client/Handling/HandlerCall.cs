@@ -38,6 +38,9 @@ internal sealed class HandlerCall<TKey, TValue>(
     IDeserializer<TValue> values,
     Func<Record<TKey, TValue>, CancellationToken, Task> handler) : IHandlerCall
 {
+    /// <summary>The calls that have not returned their task yet.</summary>
+    private int _blockingCalls;
+
     public async Task<AttemptFailure?> TryAsync(PendingRecord pending, int attempt, CancellationToken abort)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(abort);
@@ -78,7 +81,8 @@ internal sealed class HandlerCall<TKey, TValue>(
     {
         try
         {
-            await handler(record, token).ConfigureAwait(false);
+            bool needsThread = HandlerThreads.NeedsOwnThreads && Volatile.Read(ref _blockingCalls) > 0;
+            await (needsThread ? StartOnOwnThread(record, token) : Start(record, token)).ConfigureAwait(false);
             return null;
         }
         catch (OperationCanceledException e) when (token.IsCancellationRequested && !abort.IsCancellationRequested)
@@ -89,6 +93,22 @@ internal sealed class HandlerCall<TKey, TValue>(
         catch (Exception e)
         {
             return new AttemptFailure(e, IsUnreadable: false);
+        }
+    }
+
+    private Task StartOnOwnThread(Record<TKey, TValue> record, CancellationToken token) => Task.Factory
+        .StartNew(() => Start(record, token), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).Unwrap();
+
+    private Task Start(Record<TKey, TValue> record, CancellationToken token)
+    {
+        Interlocked.Increment(ref _blockingCalls);
+        try
+        {
+            return handler(record, token);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _blockingCalls);
         }
     }
 

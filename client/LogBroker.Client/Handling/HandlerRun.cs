@@ -36,6 +36,8 @@ internal sealed class HandlerRun
                 : consumer.CommitInterval,
         });
         Core.Committer.Transactions = options.ExactlyOnce ? new HandlerTransactions(client, consumer.GroupId, Fail) : null;
+        Core.Partitions.KeepsFinished = !options.ExactlyOnce; // else a record is finished only by the commit of its results
+        Core.Pump.Interleaved = new InterleavedParts(Core.Fetcher);
     }
 
     /// <summary>The dead letters to handle when this is a replay; else null.</summary>
@@ -49,6 +51,7 @@ internal sealed class HandlerRun
     {
         // The caller's span must not become the parent of the handlers' spans.
         Activity.Current = null;
+        using var threads = new HandlerThreads(_options.Concurrency);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _failed.Token);
 
         // Close immediately, so that no record is started while the loop is ending.
@@ -125,6 +128,11 @@ internal sealed class HandlerRun
         if (Replay?.EndsBefore(record) == true)
         {
             work.Drop(record.Offset);
+            return;
+        }
+
+        if (!work.OnRead(record.Offset, Core.Pump.CurrentLeaderEpoch))
+        {
             return;
         }
 

@@ -3,8 +3,8 @@ namespace LogBroker.Client;
 /// <summary>
 /// Tracks the records of one owned partition that are read but not yet handled. Nothing is committed past the first one. Thread-safe.
 /// <para>
-/// On revocation, a cutoff is set after the last started record. Records up to the cutoff are finished, so that the next owner repeats
-/// none. A record that fails meanwhile moves the cutoff before itself.
+/// On revocation, a cutoff is set after the last started record. Records up to the cutoff are finished, so that the commit passes
+/// all. A record that fails meanwhile moves the cutoff before itself.
 /// </para>
 /// </summary>
 internal sealed class PartitionWork(HeldPartition held, PendingBudget budget)
@@ -30,7 +30,16 @@ internal sealed class PartitionWork(HeldPartition held, PendingBudget budget)
     private long? _cutoff;
     private int _running;
 
+    /// <summary>The offset after the last record that became pending, and the leader epoch of the last one that was read.</summary>
+    private long _addedEnd;
+    private int _leaderEpoch;
+    private FinishedOffsets _finishedBefore = held.FinishedBefore ?? FinishedOffsets.None;
+    private FinishedOffsets? _finishedAtClose;
+
     public HeldPartition Held => held;
+
+    /// <summary>The number of records that are not done. Read without the lock.</summary>
+    public int PendingCount => _pending.Count;
 
     /// <summary>The records that an exactly-once handler has produced for the finished input records.</summary>
     public UncommittedResults Results { get; } = new(budget);
@@ -43,6 +52,39 @@ internal sealed class PartitionWork(HeldPartition held, PendingBudget budget)
 
     /// <summary>Fires when running attempts are aborted; their results no longer count.</summary>
     public CancellationToken Aborted => _abort.Token;
+
+    /// <summary>Notes a record that was read. False if an earlier owner has finished it.</summary>
+    public bool OnRead(long offset, int leaderEpoch)
+    {
+        lock (_lock)
+        {
+            _leaderEpoch = leaderEpoch;
+            if (leaderEpoch > _finishedBefore.LeaderEpoch || held.FinishedBefore is null)
+            {
+                _finishedBefore = FinishedOffsets.None;
+            }
+
+            return !_finishedBefore.Contains(offset);
+        }
+    }
+
+    /// <summary>The gaps between the pending records, and what earlier owners have finished after those.</summary>
+    public FinishedOffsets Finished()
+    {
+        lock (_lock)
+        {
+            if (_finishedAtClose is not null)
+            {
+                return _finishedAtClose;
+            }
+
+            IEnumerable<(long First, long End)> gaps =
+                _pending.Select(record => (record.Offset + 1, record.Node.Next?.Value.Offset ?? _addedEnd));
+            return new FinishedOffsets(
+                Math.Max(_leaderEpoch, _finishedBefore.LeaderEpoch),
+                [.. gaps.Where(static gap => gap.First < gap.End), .. _finishedBefore.From(_addedEnd)]);
+        }
+    }
 
     /// <summary>Adds the next record. True if it waits for no other record, so the caller must start a task for its ordering key.</summary>
     public bool Add(PendingRecord record)
@@ -57,6 +99,7 @@ internal sealed class PartitionWork(HeldPartition held, PendingBudget budget)
 
             budget.Reserve(record.Bytes);
             _pending.AddLast(record.Node);
+            _addedEnd = record.Offset + 1;
             UpdateProgress();
             if (record.OrderingKey is not { } key)
             {
@@ -148,6 +191,10 @@ internal sealed class PartitionWork(HeldPartition held, PendingBudget budget)
             UpdateProgress();
         }
 
+        // A frequent key may have more records than fit the time. Its last call should end by itself, and the commit lists the others.
+        using ITimer? halfTime = held.FinishedBefore is null
+            ? null
+            : clock.CreateTimer(_ => StartNoMore(), null, drainTimeout / 2, Timeout.InfiniteTimeSpan);
         _ = _closing.CancelAsync();
         await _drained.Task.WaitAsync(drainTimeout, clock, cancelDrain).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         DropAll();
@@ -159,10 +206,20 @@ internal sealed class PartitionWork(HeldPartition held, PendingBudget budget)
         return Volatile.Read(ref _running);
     }
 
+    private void StartNoMore()
+    {
+        lock (_lock)
+        {
+            _cutoff = -1;
+            UpdateProgress();
+        }
+    }
+
     private void DropAll()
     {
         lock (_lock)
         {
+            _finishedAtClose = Finished();
             _cutoff = -1;
             _firstDropped = _firstPending;
             foreach (PendingRecord record in _pending)

@@ -6,7 +6,7 @@ namespace LogBroker.Client;
 internal sealed class BatchPool(ProducerOptions options) : IDisposable
 {
     private readonly ConcurrentQueue<OutgoingBatch> _free = new();
-    private readonly int _freeMax = (int)Math.Clamp(options.BufferBytes / options.BatchBytes, 4, 256);
+    private readonly int _freeMax = (int)Math.Clamp(options.BufferBytes / options.BatchBytes, 4, options.PooledBatchesMax);
     private volatile bool _isDisposed;
 
     public OutgoingBatch Rent(int bytesMax)

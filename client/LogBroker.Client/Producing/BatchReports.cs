@@ -5,10 +5,7 @@ namespace LogBroker.Client;
 /// <summary>Counts batches in flight and reports their results to the log, telemetry and the next flush. Thread-safe.</summary>
 internal sealed class BatchReports(ProducerCore core)
 {
-    private readonly Lock _lock = new();
-    private LogBrokerException? _firstFailure;
     private LogBrokerException? _firstFailureEver;
-    private long _failedRecords;
     private int _inFlight;
 
     public bool IsAnythingInFlight => Volatile.Read(ref _inFlight) > 0;
@@ -48,62 +45,12 @@ internal sealed class BatchReports(ProducerCore core)
             SdkTelemetry.Tags("send", "send", s.Batch.Owner.Topic, s.Batch.Owner.Partition, s.Batch.Server, s.Reason.ToString())));
     }
 
-    /// <summary>Throws if records without a delivery callback or task have failed since the last call.</summary>
-    /// <exception cref="LogBrokerException">The first failure, with the number of records.</exception>
-    public void ThrowFailures()
-    {
-        LogBrokerException? first;
-        long count;
-        lock (_lock)
-        {
-            first = _firstFailure;
-            _firstFailure = null;
-            count = _failedRecords;
-            _failedRecords = 0;
-        }
-
-        if (first is null)
-        {
-            return;
-        }
-
-        string message = $"{count} records that were enqueued since the last flush failed; the first: {first.Message}";
-        throw first switch
-        {
-            OutcomeUnknownException => new OutcomeUnknownException(message, first)
-            {
-                Topic = first.Topic,
-                Partition = first.Partition,
-                Endpoint = first.Endpoint,
-                Elapsed = first.Elapsed,
-            },
-            ServerUnreachableException => new ServerUnreachableException(message, first)
-            {
-                Topic = first.Topic,
-                Partition = first.Partition,
-                Endpoint = first.Endpoint,
-                Elapsed = first.Elapsed,
-            },
-            _ => new LogBrokerException(first.Reason, message, first)
-            {
-                Topic = first.Topic,
-                Partition = first.Partition,
-                Endpoint = first.Endpoint,
-                Elapsed = first.Elapsed,
-            },
-        };
-    }
-
     private void KeepForFlush(LogBrokerException failure, int unobserved)
     {
         Interlocked.CompareExchange(ref _firstFailureEver, failure, null);
         if (unobserved > 0)
         {
-            lock (_lock)
-            {
-                _firstFailure ??= failure;
-                _failedRecords += unobserved;
-            }
+            core.FlushFailures.Add(failure, unobserved);
         }
     }
 

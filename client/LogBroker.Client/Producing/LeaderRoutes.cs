@@ -79,6 +79,15 @@ internal sealed class LeaderRoutes
         }
     }
 
+    /// <summary>Refreshes idle topics too, so that their next record may go to an added partition. Never fails.</summary>
+    public async Task RefreshAllAsync()
+    {
+        foreach (TopicQueue topic in _core.Topics.Where(topic => _core.Metadata.Has(topic.Name) && !_closing.IsCancellationRequested))
+        {
+            await RefreshAsync(topic.Name, useOtherServer: false).ConfigureAwait(false);
+        }
+    }
+
     /// <summary>Opens a stream to a node that will lead a partition of a topic, so that no batch waits for that. Never fails.</summary>
     public async Task ConnectAheadAsync(int nodeId, string topic)
     {

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Threading.Channels;
 using LogBroker.Protocol;
 using LogBroker.Rpc;
@@ -111,6 +112,7 @@ internal sealed class NodeSender
 
     private async Task RunAsync()
     {
+        Activity.Current = null; // this outlives the call that has started it
         ChannelReader<PartitionQueue?> ready = _ready.Reader;
         bool hasServed = false;
         while (!ready.Completion.IsCompleted)

@@ -9,7 +9,7 @@ namespace LogBroker.Client;
 /// Nothing was written when a call fails, unless the failure is an <see cref="OutcomeUnknownException"/>.
 /// <see cref="ProducerOptions.BufferBytes"/> bounds the memory: when it is full, calls wait.
 /// </remarks>
-public sealed class Producer : IProducer, IAsyncDisposable
+public sealed class Producer : IProducer, IAsyncDisposable, IDisposable
 {
     private readonly LogBrokerClient _client;
     private readonly ProducerCore _core;
@@ -98,15 +98,25 @@ public sealed class Producer : IProducer, IAsyncDisposable
     }
 
     /// <summary>Sends everything now and waits until every buffered record is acknowledged or has failed.</summary>
-    /// <exception cref="LogBrokerException">Records that were enqueued without a callback failed since the last flush; this is the
-    /// first failure, and its message says how many there were.</exception>
+    /// <exception cref="LogBrokerException">Records that were enqueued without a callback have failed. A caller learns of its own,
+    /// even if another has flushed in between. It may be told of other callers' records too.</exception>
     public Task FlushAsync(CancellationToken cancellationToken = default) => _core.FlushAsync(cancellationToken);
 
     /// <summary>
     /// Flushes and closes the streams. It may take up to <see cref="ProducerOptions.DeliveryTimeout"/>, and throws like
     /// <see cref="FlushAsync"/>.
     /// </summary>
-    public ValueTask DisposeAsync() => _core.DisposeAsync();
+    public ValueTask DisposeAsync() => new(CloseAsync(CancellationToken.None));
+
+    /// <summary>As <see cref="DisposeAsync"/>, but blocks the thread.</summary>
+    public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
+
+    /// <summary>As <see cref="DisposeAsync"/>. Once the token is cancelled, unacknowledged records fail, and are logged.</summary>
+    public Task CloseAsync(CancellationToken cancellationToken)
+    {
+        _core.FlushFailures.ForgetCaller();
+        return _core.FlushAndCloseAsync(cancellationToken);
+    }
 
     private ValueTask<ProduceReceipt> Produce(string topic, in ProducerRecord record, CancellationToken cancel) =>
         Results is { } results ? results.AddAsync(_core, topic, record, cancel) : _core.ProduceAsync(topic, record, cancel);

@@ -8,7 +8,7 @@ namespace LogBroker.Client;
 /// Owns a producer's components and accepts its records. Most records go straight into a batch of their partition; those that have to wait
 /// go through <see cref="WaitingAppends"/>. Thread-safe.
 /// </summary>
-internal sealed class ProducerCore : IAsyncDisposable
+internal sealed class ProducerCore
 {
     /// <summary>
     /// Added to the ack timeout before an unresponsive stream is aborted, because the server may take that whole timeout.
@@ -20,6 +20,7 @@ internal sealed class ProducerCore : IAsyncDisposable
 
     private readonly ConcurrentDictionary<string, TopicQueue> _topics = new(StringComparer.Ordinal);
     private readonly WaitingAppends _waiting;
+    private readonly PeriodicRefresh _metadataRefresh;
     private TopicQueue? _lastTopic;
     private volatile LogBrokerException? _fencedError;
     private volatile bool _isDisposed;
@@ -42,9 +43,11 @@ internal sealed class ProducerCore : IAsyncDisposable
         _waiting = new WaitingAppends(this);
         Batches = new BatchPool(options);
         Reports = new BatchReports(this);
+        FlushFailures = new FlushFailures(Clock);
         Identities = new ProducerIdentities(this);
         Sweeper = new ProducerSweeper(this);
         Routes = new LeaderRoutes(this);
+        _metadataRefresh = new PeriodicRefresh(Clock, client.Options.MetadataMaxAge, Routes.RefreshAllAsync);
     }
 
     public ProducerOptions Options { get; }
@@ -80,6 +83,8 @@ internal sealed class ProducerCore : IAsyncDisposable
     public BatchPool Batches { get; }
 
     public BatchReports Reports { get; }
+
+    public FlushFailures FlushFailures { get; }
 
     public ProducerIdentities Identities { get; }
 
@@ -161,6 +166,11 @@ internal sealed class ProducerCore : IAsyncDisposable
         }
 
         RecordChecks.Check(record);
+        if (onDelivered is null && TransactionalId is null)
+        {
+            FlushFailures.OnEnqueue();
+        }
+
         var delivery = new Delivery(onDelivered, state);
         if (TryAppendNow(topic, record, delivery, out LogBrokerException? failure))
         {
@@ -174,7 +184,16 @@ internal sealed class ProducerCore : IAsyncDisposable
     public ValueTask<int> ChoosePartitionAsync(string topic, in ProducerRecord record, CancellationToken cancellation) =>
         _waiting.ChoosePartitionAsync(GetTopic(topic), record, cancellation);
 
-    public async Task FlushAsync(CancellationToken cancellation)
+    public Task FlushAsync(CancellationToken cancellation) =>
+        TransactionalId is null ? FlushFailures.FlushAsync(WaitForRecordsAsync, cancellation) : FlushAsOnlyCallerAsync(cancellation);
+
+    private async Task FlushAsOnlyCallerAsync(CancellationToken cancellation)
+    {
+        await WaitForRecordsAsync(cancellation).ConfigureAwait(false);
+        FlushFailures.ThrowUnreported();
+    }
+
+    private async Task WaitForRecordsAsync(CancellationToken cancellation)
     {
         foreach (TopicQueue topic in Topics)
         {
@@ -194,7 +213,6 @@ internal sealed class ProducerCore : IAsyncDisposable
         }
 
         await Task.WhenAll(ends).WaitAsync(cancellation).ConfigureAwait(false);
-        Reports.ThrowFailures();
     }
 
     /// <summary>Stops the producer and fails all its records, because a newer epoch of it exists.</summary>
@@ -217,7 +235,8 @@ internal sealed class ProducerCore : IAsyncDisposable
         }
     }
 
-    public async ValueTask DisposeAsync()
+    /// <summary>Flushes until it is cancelled, fails the records that are left, and closes the streams.</summary>
+    public async Task FlushAndCloseAsync(CancellationToken cancellation)
     {
         if (_isDisposed)
         {
@@ -227,12 +246,18 @@ internal sealed class ProducerCore : IAsyncDisposable
         _isDisposed = true;
         try
         {
-            await FlushAsync(CancellationToken.None).ConfigureAwait(false);
+            await WaitForRecordsAsync(cancellation).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            CloseTopics(new LogBrokerException(ErrorCode.ShuttingDown, "the producer was closed before the broker acknowledged them"));
         }
         finally
         {
             await CloseAsync().ConfigureAwait(false);
         }
+
+        FlushFailures.ThrowUnreported();
     }
 
     /// <summary>Fails all records instead of flushing them, and closes the streams.</summary>
@@ -245,6 +270,7 @@ internal sealed class ProducerCore : IAsyncDisposable
 
     private async Task CloseAsync()
     {
+        _metadataRefresh.Dispose();
         await Routes.CloseAsync().ConfigureAwait(false);
 
         // Fail the records that arrived during disposal, because nothing else would complete them.

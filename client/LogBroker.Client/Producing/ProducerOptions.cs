@@ -33,6 +33,9 @@ public sealed record ProducerOptions
     /// </summary>
     public long BufferBytes { get; init; } = 64L * 1024 * 1024;
 
+    /// <summary>The most batches whose memory is kept for reuse.</summary>
+    internal int PooledBatchesMax { get; init; } = 256;
+
     /// <summary>How many batches of a partition may be in flight, 1 to 5 (the broker remembers five). Default 5.</summary>
     public int BatchesInFlightMax { get; init; } = Limits.ProducerWindowBatches;
 

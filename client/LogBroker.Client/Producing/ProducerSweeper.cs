@@ -19,6 +19,7 @@ internal sealed class ProducerSweeper : IAsyncDisposable
         // With a linger of zero, only retries depend on the timer.
         TimeSpan shortestWait = core.Options.Linger > TimeSpan.Zero ? core.Options.Linger : core.Calls.Options.RetryBackoff / 2;
         _period = TimeSpan.FromMilliseconds(Math.Clamp(shortestWait.TotalMilliseconds / 2, 1, 20));
+        using AsyncFlowControl detached = ExecutionContext.SuppressFlow(); // from the trace of the producer's creator
         _timer = core.Clock.CreateTimer(
             static sweeper => ((ProducerSweeper)sweeper!).Sweep(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
@@ -82,10 +83,6 @@ internal sealed class ProducerSweeper : IAsyncDisposable
         else
         {
             topic.ResetRefreshBackoff();
-            if (hasWork && _core.Elapsed(topic.MetadataAt) > _core.Calls.Options.MetadataMaxAge)
-            {
-                _ = _core.Routes.RefreshAsync(topic.Name, useOtherServer: false);
-            }
         }
 
         return hasWork;

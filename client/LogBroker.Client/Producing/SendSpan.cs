@@ -7,6 +7,21 @@ internal static class SendSpan
 {
     public static void Emit(OutgoingBatch batch, DateTimeOffset end, TimeSpan duration, string clientId, string? error)
     {
+        // A span without a parent would take the current one, which belongs to whichever caller has completed the batch.
+        Activity? caller = Activity.Current;
+        Activity.Current = null;
+        try
+        {
+            EmitAsRoot(batch, end, duration, clientId, error);
+        }
+        finally
+        {
+            Activity.Current = caller is { IsStopped: false } ? caller : null;
+        }
+    }
+
+    private static void EmitAsRoot(OutgoingBatch batch, DateTimeOffset end, TimeSpan duration, string clientId, string? error)
+    {
         string topic = batch.Owner.Topic;
         using Activity? span = SdkTelemetry.Source.CreateActivity(
             "send " + topic,

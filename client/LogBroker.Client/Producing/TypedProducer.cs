@@ -7,7 +7,7 @@ namespace LogBroker.Client;
 /// A typed <see cref="Producer"/> for one topic, with the same guarantees. Serializers run on the caller's thread, and their exceptions
 /// reach the caller.
 /// </summary>
-public sealed class Producer<TKey, TValue> : IProducer<TKey, TValue>, IAsyncDisposable
+public sealed class Producer<TKey, TValue> : IProducer<TKey, TValue>, IAsyncDisposable, IDisposable
 {
     private readonly ISerializer<TKey> _keys;
     private readonly ISerializer<TValue> _values;
@@ -77,6 +77,9 @@ public sealed class Producer<TKey, TValue> : IProducer<TKey, TValue>, IAsyncDisp
 
     /// <summary>Flushes and closes; see <see cref="Producer.DisposeAsync"/>. A view does nothing.</summary>
     public ValueTask DisposeAsync() => _isView ? ValueTask.CompletedTask : Untyped.DisposeAsync();
+
+    /// <summary>As <see cref="DisposeAsync"/>, but blocks the thread.</summary>
+    public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 
     private static async ValueTask FinishAsync(ValueTask enqueued, SerializedRecord bytes)
     {

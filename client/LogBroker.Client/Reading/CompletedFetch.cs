@@ -21,6 +21,11 @@ internal sealed class CompletedFetch(int inflatedBytesMax)
 
     public PartitionCursor Cursor => _cursor!;
 
+    /// <summary>The records of the part that a group's member has returned.</summary>
+    public long Delivered { get; set; }
+
+    public int DecompressedBytes => _decompressed.Capacity;
+
     public long Offset => _records.CurrentOffset.Value;
 
     public long TimestampMs => _records.CurrentTimestampMs;

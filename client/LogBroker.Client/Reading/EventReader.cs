@@ -99,9 +99,11 @@ internal sealed class EventReader : IAsyncDisposable
     private async Task BeginAsync()
     {
         var partitions = new List<TopicPartition>();
+        var topicIds = new Dictionary<string, string>();
         foreach (string topic in _plan.Topics.Distinct(StringComparer.Ordinal))
         {
             TopicMetadata known = await _metadata.RefreshAsync(topic, _token).ConfigureAwait(false);
+            topicIds[topic] = known.TopicId;
             int[] wanted = _plan.Partitions ?? [.. known.Partitions.Select(p => p.Partition)];
             foreach (int partition in wanted)
             {
@@ -117,7 +119,11 @@ internal sealed class EventReader : IAsyncDisposable
             ? await lookup.ListAsync([.. partitions.Select(p => (p, UntilOnWire(end)))], _token).ConfigureAwait(false)
             : null;
         var cursors = partitions
-            .Select((p, i) => new PartitionCursor(p, from[i].Offset, UntilOf(i, until)) { LastFetchedEpoch = from[i].LeaderEpoch })
+            .Select((p, i) => new PartitionCursor(p, from[i].Offset, UntilOf(i, until))
+            {
+                TopicId = topicIds[p.Topic],
+                LastFetchedEpoch = from[i].LeaderEpoch,
+            })
             .ToList();
         _openPartitions = cursors.Count;
         _fetcher.Begin(cursors);

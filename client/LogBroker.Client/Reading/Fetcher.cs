@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using LogBroker.Protocol;
 
 namespace LogBroker.Client;
@@ -115,6 +116,7 @@ internal sealed class Fetcher : IAsyncDisposable
     public Protocol.V1.FetchPartition RequestFor(PartitionCursor cursor) => new()
     {
         Topic = cursor.Topic,
+        TopicId = cursor.TopicId,
         Partition = cursor.Partition,
         Offset = cursor.FetchOffset,
         LastFetchedEpoch = cursor.LastFetchedEpoch,
@@ -241,6 +243,11 @@ internal sealed class Fetcher : IAsyncDisposable
     /// <summary>Gives partitions to the loops of their servers, waiting for leaders if need be. Never fails.</summary>
     private async Task RouteAsync(List<PartitionCursor> cursors, LogBrokerException? why)
     {
+        if (cursors is [{ Held: not null }, ..])
+        {
+            Activity.Current = null; // a member's fetches outlive the call that has resumed its partition
+        }
+
         if (why is { IsRetriable: true, Endpoint: { } left })
         {
             cursors.RemoveAll(c => TryRedirect(c, left));

@@ -20,6 +20,9 @@ internal sealed class PartitionCursor(TopicPartition partition, long from, long 
     /// <summary>The owned partition, if a group consumer reads it; else null.</summary>
     public HeldPartition? Held { get; init; }
 
+    /// <summary>The id of the topic that its offsets belong to; empty if unknown.</summary>
+    public string TopicId { get; init; } = "";
+
     /// <summary>The next offset to return.</summary>
     public long Next { get; set; } = from;
 

@@ -14,7 +14,7 @@ namespace LogBroker.Client;
 /// It finds keys whichever of the <see cref="StockPartitioners"/> wrote them. Writers of the same key must use the same partitioner,
 /// because partitions have no common order: see <see cref="TableReadOptions.Partitioner"/>.
 /// </remarks>
-public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
+public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable, IDisposable
 {
     private readonly TableCalls _calls;
     private readonly KeyFinder _finder;
@@ -108,6 +108,9 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
 
     /// <summary>Flushes what was written.</summary>
     public ValueTask DisposeAsync() => _producer.IsValueCreated ? _producer.Value.DisposeAsync() : ValueTask.CompletedTask;
+
+    /// <summary>As <see cref="DisposeAsync"/>, but blocks the thread.</summary>
+    public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 
     private async ValueTask<ProduceReceipt> DeleteEverywhereAsync(byte[] key, CancellationToken cancellation)
     {

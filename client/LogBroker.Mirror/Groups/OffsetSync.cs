@@ -21,6 +21,8 @@ internal sealed class OffsetSync(MirrorClusters clusters)
     /// <summary>An unchanged offset is stored again at this age, so that it does not expire in the target.</summary>
     private static readonly TimeSpan RenewalAge = TimeSpan.FromMinutes(10);
 
+    private readonly ConcurrentDictionary<string, string> _copiedFilters = [];
+
     public static MirrorNote Note(string group, string text, bool isError = false) => new("group " + ShownValue.Of(group), text, isError);
 
     /// <summary>Reads the selected groups, with their offsets in some partitions.</summary>
@@ -69,7 +71,7 @@ internal sealed class OffsetSync(MirrorClusters clusters)
                 }
             }
 
-            MirrorNote? note = read.Note ?? await CommitAsync(read.Group.Id, offsets, token);
+            MirrorNote? note = read.Note ?? await CommitAsync(read.Group.Id, offsets, token) ?? await CopyFilterAsync(read.Group, token);
             results.Add(new SyncedGroup(read.Group, note is null ? ahead : null, note));
         }, ct);
         return [.. results.OrderBy(g => g.Group.Id, StringComparer.Ordinal)];
@@ -83,6 +85,30 @@ internal sealed class OffsetSync(MirrorClusters clusters)
             .Select(o => new MirroredOffset(new(o.Topic, o.Partition), o.Offset, o.Metadata));
         MirroredOffset[] changed = [.. offsets.Except(recent)];
         return changed.Length == 0 || await clusters.Target.Mirrors.CommitOffsetsAsync(group, changed, ct) == MirrorCommitResult.Stored;
+    }
+
+    /// <summary>The offsets pass records that the filter has left out, so a member without it must not get them.</summary>
+    private async Task<MirrorNote?> CopyFilterAsync(SourceGroup group, CancellationToken ct)
+    {
+        if (group.Filter is not { } filter || _copiedFilters.GetValueOrDefault(group.Id) == filter)
+        {
+            return null;
+        }
+
+        try
+        {
+            if (((await clusters.Target.Groups.DescribeAsync(group.Id, ct)).Filter ?? "") != filter)
+            {
+                await clusters.Target.Groups.SetFilterAsync(group.Id, filter, ct);
+            }
+
+            _copiedFilters[group.Id] = filter;
+            return null;
+        }
+        catch (LogBrokerException e) when (e.IsRefusal() || e.Reason == ErrorCode.GroupNotEmpty)
+        {
+            return Note(group.Id, "its filter is not copied: " + e.Message, isError: e.Reason != ErrorCode.GroupNotEmpty);
+        }
     }
 
     private async Task<MirrorNote?> CommitAsync(string group, List<MirroredOffset> offsets, CancellationToken ct)

@@ -94,6 +94,7 @@ internal sealed class QueuePromotion(LogBrokerClient target, Action<string> noti
     private async Task ResetAsync(QueueSnapshot queue, CancellationToken ct)
     {
         Dictionary<TopicPartition, Position> positions = [];
+        bool hasUnfinished = false;
         foreach (string topic in queue.Topics)
         {
             IReadOnlyList<ListedOffset> firsts = await target.ListOffsetsAsync(topic, Position.Start, null, ct);
@@ -103,10 +104,17 @@ internal sealed class QueuePromotion(LogBrokerClient target, Action<string> noti
                 var partition = new TopicPartition(topic, first.Partition);
                 long start = Math.Min(queue.Starts.GetValueOrDefault(partition), end.Offset);
                 positions[partition] = start > first.Offset ? Position.At(start) : Position.Start;
+                hasUnfinished |= Math.Max(start, first.Offset) < end.Offset;
             }
         }
 
         await target.Queues.ResetPartitionsAsync(queue.Name, positions, validateOnly: false, ct);
+        if (hasUnfinished && queue.Settings.GetValueOrDefault(QueueSetting.Filter) is { Length: > 0 } filter)
+        {
+            string text = $"its filter {ShownValue.Of(filter)} now applies to all unfinished records. If it was set or changed while jobs "
+                + "were waiting, those that it does not match are skipped; to run them, widen it and use: logbroker queue reset";
+            notify(QueueSnapshot.Note(queue.Name, text).ToString());
+        }
     }
 
     private async Task ConfigureAsync(QueueSnapshot queue, QueueDefinition definition, CancellationToken ct)

@@ -17,6 +17,7 @@ internal sealed class MirrorRun : IAsyncDisposable
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly MirrorClusters _clusters;
+    private readonly OffsetSync _offsetSync;
     private readonly CopyPipeline _pipeline;
     private readonly ConcurrentDictionary<TopicPartition, PartitionCopy> _partitions = [];
     private readonly CancellationTokenSource _disposed = new();
@@ -34,6 +35,7 @@ internal sealed class MirrorRun : IAsyncDisposable
     public MirrorRun(MirrorClusters clusters)
     {
         _clusters = clusters;
+        _offsetSync = new OffsetSync(clusters);
         _schemaSync = new SchemaSync(clusters, _disposed.Token);
         _queueSync = new QueueSync(clusters, _partitions.ContainsKey, EndOf, _disposed.Token);
         _pipeline = new CopyPipeline(
@@ -174,7 +176,7 @@ internal sealed class MirrorRun : IAsyncDisposable
 
     private async Task<IEnumerable<MirrorNote>> SyncOffsetsAsync(CancellationToken ct)
     {
-        _groups = await new OffsetSync(_clusters).RunAsync(EndOf, ct);
+        _groups = await _offsetSync.RunAsync(EndOf, ct);
         return _groups.Select(g => g.Note).OfType<MirrorNote>();
     }
 

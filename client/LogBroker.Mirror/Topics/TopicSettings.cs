@@ -28,8 +28,7 @@ internal static class TopicSettings
     /// </summary>
     public static IReadOnlyList<SourceSetting> WithOrigin(IReadOnlyList<SourceSetting> settings, TopicPair pair)
     {
-        bool isLogBroker = settings.Any(s => s.Name == MirrorsAdmin.SourceKey);
-        if (!isLogBroker)
+        if (!IsOfLogBroker(settings))
         {
             return settings;
         }
@@ -69,6 +68,16 @@ internal static class TopicSettings
         return source.Where(s => s.Value is not null && !NeverCopied.Contains(s.Name) && NeedsChange(s))
             .ToDictionary(s => s.Name, s => s.Value!);
     }
+
+    public static bool IsOfLogBroker(IEnumerable<SourceSetting> settings) => settings.Any(s => s.Name == MirrorsAdmin.SourceKey);
+
+    /// <summary>Explains the settings that make the target refuse records whose schemas it lacks.</summary>
+    public static IEnumerable<string> WarningsWithoutSchemas(string topic, IEnumerable<SourceSetting> settings) =>
+        from setting in settings
+        where setting.Name is "confluent.key.schema.validation" or "confluent.value.schema.validation" or "schema.content.validation"
+        where string.Equals(setting.Value, "true", StringComparison.OrdinalIgnoreCase)
+        select $"it has {setting.Name}=true, but no schemas are copied, so the target will refuse its producers. Import the schemas, "
+            + $"or run this after the promotion: logbroker topic alter {topic} --set {setting.Name}=false";
 
     /// <summary>Explains a setting that the target accepts but does not fully apply; otherwise null.</summary>
     public static string? WarningOf(SourceSetting setting) => setting switch

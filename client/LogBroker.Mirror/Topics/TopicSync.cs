@@ -112,6 +112,11 @@ internal sealed class TopicSync(MirrorClusters clusters, bool validateOnly = fal
         }
 
         List<MirrorNote> notes = [.. settings.Select(TopicSettings.WarningOf).OfType<string>().Select(text => pair.Note(text))];
+        if (!clusters.Options.CopiesSchemas || (clusters.Options.Registry is null && !TopicSettings.IsOfLogBroker(settings)))
+        {
+            notes.AddRange(TopicSettings.WarningsWithoutSchemas(pair.Name, settings).Select(text => pair.Note(text)));
+        }
+
         TopicDescription before = pair.Target ?? await ApplyAsync(pair, [], isValidation: true, ct);
         Dictionary<string, string> changes = TopicSettings.ChangesOf(settings, before);
         if (action != TopicAction.Continue)

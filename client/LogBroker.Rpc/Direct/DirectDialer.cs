@@ -19,9 +19,9 @@ internal static class DirectDialer
         {
             // Not cancelled with the call: the server would log a handshake that is broken off.
             using var timeout = new CancellationTokenSource(channel.Options.ConnectTimeout, channel.Options.TimeProvider);
-            var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+            Socket socket =
+                await HostConnector.ConnectAsync(channel.Address.IdnHost, channel.Address.Port, timeout.Token).ConfigureAwait(false);
             opened = socket;
-            await socket.ConnectAsync(channel.Address.IdnHost, channel.Address.Port, timeout.Token).ConfigureAwait(false);
             KeepAlive(socket);
             Stream stream = new NetworkStream(socket, ownsSocket: true);
             if (channel.Address.Scheme == Uri.UriSchemeHttps)

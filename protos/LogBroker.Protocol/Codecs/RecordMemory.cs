@@ -13,6 +13,9 @@ public sealed class RecordMemory : IDisposable
     /// <summary>Bytes written.</summary>
     internal int Length { get; private set; }
 
+    /// <summary>The bytes that it holds.</summary>
+    public int Capacity => _array.Length;
+
     /// <summary>The written bytes; valid until the next write or <see cref="Dispose"/>.</summary>
     internal Memory<byte> Written => _array.AsMemory(0, Length);
 

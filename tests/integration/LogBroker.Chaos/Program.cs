@@ -36,6 +36,11 @@ if (args is ["--archive", .. var archive])
     return await ArchiveProgram.RunAsync(archive);
 }
 
+if (args is ["--service", .. var service])
+{
+    return await ServiceProgram.RunAsync(service);
+}
+
 if (args is ["--soak", .. var soak])
 {
     return await SoakProgram.RunAsync(soak);
@@ -46,7 +51,7 @@ const string Usage = """
     the members of a consumer group. With --membership: nodes come and go, and partitions move. With --sick-node: clients must
     make progress while one node is sick. With --queues: the workers and nodes of a work queue are killed.
     With --archive: nodes and MinIO are killed, and the cluster is restored from its bucket. With --soak: all features for an hour,
-    without growth. --help after any of these says more.
+    without growth. With --service: a hosted service behind a load balancer. --help after any of these says more.
 
       --seconds N      how long faults are made; default 600
       --seed N         what is broken, in which order; default: the time

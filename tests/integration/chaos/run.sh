@@ -6,6 +6,7 @@
 # run.sh --sick-node [--seed N] [--only TEXT] [--report FILE] checks that clients make progress while one node is sick.
 # run.sh --queues [--seconds 20] [--seed N] [--report FILE] kills the workers and nodes of a work queue; with KAFKA_HOME, Java's too.
 # run.sh --archive [--seconds 10] [--seed N] [--report FILE] kills nodes and MinIO, then restores the cluster from its bucket.
+# run.sh --service [--rounds 4] [--seed N] [--report FILE] kills nodes under a hosted service, and restarts its instances.
 # run.sh --soak [--seconds 3600] [--seed N] [--report FILE] uses all features at once, and checks that a node's needs do not grow.
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../.." && pwd)

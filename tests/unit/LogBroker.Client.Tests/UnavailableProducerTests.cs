@@ -130,7 +130,8 @@ public sealed class UnavailableProducerTests
         var clock = new FakeTimeProvider();
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker, clock);
-        await using var core = new ProducerCore(client, Hasty with { EnableIdempotence = false });
+        await using Producer owner = client.CreateProducer(Hasty with { EnableIdempotence = false });
+        ProducerCore core = owner.Core;
 
         // The sender of the producer is left in the middle of connecting, and this one does its work.
         using var deaf = new TcpListener(IPAddress.Loopback, 0);

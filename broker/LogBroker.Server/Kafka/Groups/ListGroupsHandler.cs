@@ -15,6 +15,7 @@ internal sealed class ListGroupsHandler(IBroker broker, ShareGroupCoordinator sh
             ProtocolType = g.Kafka.ProtocolType,
             GroupState = g.Kafka.State,
             GroupType = GroupCodes.NameOf(g.Kafka.Kind),
+            RecordFilter = request.WithRecordFilters ? g.Filter : null, // tagged fields of our own, for the mirror
         });
         var sharing = (await shareGroups.ListAsync(call.Aborted)).Select(name => new ListGroupsResponse.ListedGroup
         {

@@ -66,6 +66,7 @@ internal static class FetchRequests
         new Epoch(partition.LeaderEpoch))
     {
         LastFetchedEpoch = new Epoch(partition.LastFetchedEpoch),
+        TopicId = Guid.TryParseExact(partition.TopicId, "N", out Guid id) ? id : Guid.Empty,
     };
 
     public static int BytesMinOf(int minBytes) => Math.Clamp(minBytes, 1, Limits.FetchBytesMax);
@@ -79,7 +80,10 @@ internal static class FetchRequests
 
     private static BrokerError? Check(FetchPartition partition, string list, int index) =>
         CheckNotNegative(list, index, "max_bytes", partition.MaxBytes)
-        ?? CheckNotNegative(list, index, "leader_epoch", partition.LeaderEpoch);
+        ?? CheckNotNegative(list, index, "leader_epoch", partition.LeaderEpoch)
+        ?? (partition.TopicId.Length == 0 || Guid.TryParseExact(partition.TopicId, "N", out _)
+            ? null
+            : ErrorMap.Invalid(FieldOf(list, index, "topic_id"), ShownValue.Of(partition.TopicId), "is not 32 hex digits"));
 
     /// <summary>Builds the field name only on error, because every fetch calls this twice per partition.</summary>
     private static BrokerError? CheckNotNegative(string list, int index, string field, int value) =>

@@ -27,6 +27,7 @@ internal sealed class WorkerRun(LogBrokerClient client, QueueSubscription subscr
 
         // The caller's span must not become the parent of the handlers' spans.
         Activity.Current = null;
+        using var threads = new HandlerThreads(options.Concurrency);
         var attempts = new QueueAttempts(client.Calls, subscription, options, call, _stop.Token);
         var state = new WorkerState(client.Calls, subscription.Queue, options, attempts, Fail, _stop.Token);
         var routes = new WorkerRoutes(client.Calls, client.Metadata, subscription.Queue, state, Fail);

@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using LogBroker.Mirror.Source.Configuration;
+using LogBroker.Rpc;
 
 namespace LogBroker.Mirror.Source.Client;
 
@@ -10,14 +11,14 @@ internal static class BrokerConnector
 {
     public static async Task<BrokerConnection> ConnectAsync(BrokerAddress address, SourceOptions options, CancellationToken cancellation)
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        IDisposable? opened = socket;
+        IDisposable? opened = null;
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         deadline.CancelAfter(options.ConnectTimeout);
         string advice = "check the address, and that the broker is running";
         try
         {
-            await socket.ConnectAsync(address.Host, address.Port, deadline.Token);
+            Socket socket = await HostConnector.ConnectAsync(address.Host, address.Port, deadline.Token);
+            opened = socket;
             Stream stream = new NetworkStream(socket, ownsSocket: true);
             advice = "check that this is a Kafka port; if it expects TLS, set security.protocol=SSL or SASL_SSL in --command-config";
             if (options.Tls is { } tls)

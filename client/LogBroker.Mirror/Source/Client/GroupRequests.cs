@@ -43,11 +43,12 @@ internal sealed class GroupRequests(BrokerRouter brokers)
     {
         for (int attempt = 1; ; attempt++)
         {
-            var response = await brokers.CallAsync<ListGroupsResponse>(broker, KafkaApi.ListGroups, new ListGroupsRequest(), cancellation);
+            var request = new ListGroupsRequest { WithRecordFilters = true };
+            var response = await brokers.CallAsync<ListGroupsResponse>(broker, KafkaApi.ListGroups, request, cancellation);
             if (!SourceErrors.IsTransient((KafkaError)response.ErrorCode) || attempt == SourceErrors.AttemptsMax)
             {
                 SourceErrors.ThrowIfAny(KafkaApi.ListGroups, response.ErrorCode);
-                return response.Groups.Select(group => (new SourceGroup(group.GroupId, group.ProtocolType, group.GroupState), broker));
+                return response.Groups.Select(g => (new SourceGroup(g.GroupId, g.ProtocolType, g.GroupState, g.RecordFilter), broker));
             }
 
             await SourceErrors.BackOffAsync(attempt, cancellation);

@@ -280,8 +280,8 @@ public sealed class DisasterFeatureTests : IAsyncDisposable
         {
             await _site.ProduceAsync("t -K :", "a:a3 b:b3");
             Assert.Equal("a2 a3", await _site.WorkAsync("work", "t"));
-            Assert.Equal($"3=b2 {5 + Gap}=b3", await _site.RunAsync("consume t -g billing --filter key=b -n 2 -f %o=%v"));
             Assert.Contains("this member has no filter", (await _site.TryAsync("consume t -g billing -n 1")).Error);
+            Assert.Equal($"3=b2 {5 + Gap}=b3", await _site.RunAsync("consume t -g billing --filter key=b -n 2 -f %o=%v"));
         };
     }
 

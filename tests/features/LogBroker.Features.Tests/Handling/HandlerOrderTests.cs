@@ -92,6 +92,17 @@ public sealed class HandlerOrderTests(HandlerBroker broker)
         Assert.Equal(1, await broker.CommittedAsync(topic));
     }
 
+    /// <summary>The keys a and d go to different partitions. Whichever is read first cannot end before the other has begun.</summary>
+    [Fact]
+    public async Task The_backlog_of_one_partition_does_not_keep_another_waiting()
+    {
+        string topic = await broker.TopicAsync(2, [.. from key in "ad" from i in Enumerable.Range(0, 1_000) select $"{key}{i}"]);
+        await using var handler = new RunningHandler(
+            broker, topic, (v, c) => v[1..] == "900" ? Hang(c) : Wait.ForAsync(TimeSpan.FromMilliseconds(10), c),
+            Quick with { Order = HandlingOrder.Partition, PendingRecordsMax = 50 });
+        await Wait.UntilAsync(() => handler.Done.Contains("a5") && handler.Done.Contains("d5"));
+    }
+
     [Fact]
     public async Task Retries_may_outlast_the_poll_interval()
     {

@@ -173,8 +173,8 @@ public sealed class StandbyFeatureTests : StandbyScenario
         {
             await West.ProduceAsync("t -K :", "a:a3 b:b3");
             Assert.Equal("a2 a3", await West.WorkAsync("work", "t"));
-            Assert.Equal($"3=b2 {5 + _gap}=b3", await West.RunAsync("consume t -g billing --filter key=b -n 2 -f %o=%v"));
             Assert.Contains("this member has no filter", (await West.TryAsync("consume t -g billing -n 1")).Error);
+            Assert.Equal($"3=b2 {5 + _gap}=b3", await West.RunAsync("consume t -g billing --filter key=b -n 2 -f %o=%v"));
         };
     }
 

@@ -12,7 +12,7 @@ internal sealed class TcpProxy : IAsyncDisposable
     private const int PieceBytes = 64 * 1024;
 
     private readonly Lock _gate = new();
-    private readonly IPEndPoint _target;
+    private readonly Func<int> _targetPort;
     private readonly Dictionary<CancellationTokenSource, Valve?> _links = [];
     private readonly Func<int, Valve?>? _valveOfDialer;
     private Socket? _listener;
@@ -21,10 +21,16 @@ internal sealed class TcpProxy : IAsyncDisposable
     /// <param name="targetPort">The port to forward to.</param>
     /// <param name="valveOfDialer">Looks up an extra valve for both directions by source port; null for none.</param>
     public TcpProxy(int port, int targetPort, Func<int, Valve?>? valveOfDialer = null)
+        : this(port, () => targetPort, valveOfDialer)
+    {
+    }
+
+    /// <summary>Chooses the target for each connection, as a load balancer does.</summary>
+    public TcpProxy(int port, Func<int> targetPort, Func<int, Valve?>? valveOfDialer = null)
     {
         _valveOfDialer = valveOfDialer;
         Port = port;
-        _target = new IPEndPoint(IPAddress.Loopback, targetPort);
+        _targetPort = targetPort;
         Listen();
     }
 
@@ -114,7 +120,7 @@ internal sealed class TcpProxy : IAsyncDisposable
         try
         {
             dialed.NoDelay = true;
-            await target.ConnectAsync(_target, end.Token);
+            await target.ConnectAsync(IPAddress.Loopback, _targetPort(), end.Token);
             Valve[] own = ofDialer is null ? [] : [ofDialer];
             var first = await Task.WhenAny(
                 PumpAsync(dialed, target, [Up, .. own], end.Token), PumpAsync(target, dialed, [Down, .. own], end.Token));

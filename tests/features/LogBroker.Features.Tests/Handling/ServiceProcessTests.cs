@@ -1,0 +1,123 @@
+using System.Collections.Concurrent;
+using LogBroker.Client;
+using LogBroker.Client.Extensions;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Time.Testing;
+using static LogBroker.Features.Tests.Handling.RunningHandler;
+
+namespace LogBroker.Features.Tests.Handling;
+
+/// <summary>How a service runs and ends. They run alone, because they change the exit code and the thread pool of the process.</summary>
+[CollectionDefinition(nameof(ServiceProcessTests), DisableParallelization = true)]
+[Collection(nameof(ServiceProcessTests))]
+public sealed class ServiceProcessTests(HandlerBroker broker) : IClassFixture<HandlerBroker>, IDisposable
+{
+    public void Dispose() => Environment.ExitCode = 0;
+
+    [Fact]
+    public async Task Calls_that_block_their_threads_all_get_one()
+    {
+        const int Calls = 200;
+        string topic = await broker.TopicAsync(1, [.. Enumerable.Repeat("a", Calls)]);
+        using var all = new Barrier(Calls);
+        await using var handler = new RunningHandler(
+            broker, topic, (_, c) => FailIf(!all.SignalAndWait(TimeSpan.FromSeconds(30), c)),
+            Quick with { Order = HandlingOrder.None, Concurrency = Calls, Attempts = 1 });
+        await Wait.UntilAsync(() => handler.Done.Count == Calls);
+    }
+
+    [Fact]
+    public async Task Without_a_broker_a_host_stops_at_its_timeout_and_logs_what_was_not_sent()
+    {
+        await using var own = new HandlerBroker();
+        await own.InitializeAsync();
+        string topic = await own.TopicAsync(1);
+        using var log = new ErrorLog();
+        using IHost host = Build(own, services => services
+            .Configure<HostOptions>(options => options.ShutdownTimeout = TimeSpan.FromMilliseconds(100))
+            .AddSingleton<ILoggerProvider>(log));
+        await host.StartAsync();
+        Producer<string, string> orders = host.Services.GetRequiredService<Producer>().For<string, string>(topic);
+        await orders.ProduceAsync("a", "written");
+        await own.Server.Nodes[0].KillAsync();
+        await orders.EnqueueAsync("a", "lost");
+
+        await host.StopAsync();
+        Assert.Contains(log.Lines, line => line.Contains("1 records", StringComparison.Ordinal));
+        Assert.Contains(log.Lines, line => line.Contains("the producer was closed", StringComparison.Ordinal));
+        Assert.Equal(1, Environment.ExitCode);
+    }
+
+    [Fact]
+    public async Task A_handler_that_fails_for_good_sets_the_exit_code()
+    {
+        string topic = await broker.TopicAsync(1);
+        await broker.Client.Groups.SetFilterAsync(topic, "key = a");
+        await Build(broker, services => services.AddLogBrokerHandler<Accepting>(topic, topic)).RunAsync();
+        Assert.Equal(1, Environment.ExitCode);
+    }
+
+    [Fact]
+    public async Task A_clock_that_stands_still_dates_records_and_stops_no_commit()
+    {
+        string topic = await broker.TopicAsync(1);
+        var clock = new FakeTimeProvider();
+        var often = new ConsumerOptions { GroupId = topic, CommitInterval = TimeSpan.FromMilliseconds(20) };
+        using IHost host = Build(broker, services => services.AddSingleton<TimeProvider>(clock)
+            .Configure<LogBrokerSettings>(settings => settings.Consumers[topic] = often)
+            .AddLogBrokerHandler<Accepting>(topic, topic));
+        await host.StartAsync();
+        ProduceReceipt receipt = await host.Services.GetRequiredService<Producer>().For<string, string>(topic).ProduceAsync("a", "b");
+        Assert.Equal(clock.GetUtcNow(), receipt.Timestamp);
+        await broker.UntilCommittedAsync(topic, 1);
+        await host.StopAsync();
+        Assert.Equal(0, Environment.ExitCode);
+    }
+
+    [Fact]
+    public async Task A_container_that_is_disposed_of_synchronously_flushes()
+    {
+        string topic = await broker.TopicAsync(1);
+        using (ServiceProvider services = new ServiceCollection().AddLogBroker(settings => settings.Servers = broker.Server.Servers)
+            .AddLogBrokerProducer<string, string>(topic).AddLogBrokerTable<string, string>(topic)
+            .AddLogBrokerConsumer<string, string>(topic, topic).BuildServiceProvider())
+        {
+            services.GetRequiredService<ITable<string, string>>();
+            services.GetRequiredService<IConsumer<string, string>>();
+            await services.GetRequiredService<IProducer<string, string>>().EnqueueAsync("a", "b");
+        }
+
+        Assert.Single(await broker.ReadAsync(topic));
+    }
+
+    private static IHost Build(HandlerBroker at, Action<IServiceCollection> add)
+    {
+        Environment.ExitCode = 0;
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        add(builder.Services.AddLogBroker(settings => settings.Servers = at.Server.Servers));
+        return builder.Build();
+    }
+
+    private sealed class Accepting : IRecordHandler<string, string>
+    {
+        public Task HandleAsync(Record<string, string> record, CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+
+    private sealed class ErrorLog : ILoggerProvider, ILogger
+    {
+        public ConcurrentQueue<string> Lines { get; } = [];
+
+        public ILogger CreateLogger(string categoryName) => this;
+
+        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Error;
+
+        public void Log<T>(LogLevel logLevel, EventId eventId, T state, Exception? exception, Func<T, Exception?, string> formatter) =>
+            Lines.Enqueue(formatter(state, exception));
+
+        public void Dispose() => Lines.Clear();
+
+        IDisposable? ILogger.BeginScope<T>(T state) => null;
+    }
+}

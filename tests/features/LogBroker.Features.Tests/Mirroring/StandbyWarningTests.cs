@@ -1,0 +1,19 @@
+namespace LogBroker.Features.Tests.Mirroring;
+
+/// <summary>What a switch cannot carry over is named.</summary>
+public sealed class StandbyWarningTests : StandbyScenario
+{
+    [Fact]
+    public async Task A_check_without_its_schemas_and_a_filter_over_unfinished_jobs_are_named()
+    {
+        Options = Options with { CopiesSchemas = false };
+        await East.RunAsync("topic create orders -p 1 -c confluent.value.schema.validation=true");
+        await East.RunAsync("queue create pay -p 1 --filter key=a");
+        await East.ProduceAsync("pay -K :", "a:refund");
+        await CopyAsync();
+        Messages.Clear();
+        await PromoteAsync();
+        Assert.Contains(Messages, text => text.Contains("--set confluent.value.schema.validation=false", StringComparison.Ordinal));
+        Assert.Contains(Messages, text => text.Contains("now applies to all unfinished records", StringComparison.Ordinal));
+    }
+}

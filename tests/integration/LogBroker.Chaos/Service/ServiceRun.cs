@@ -1,0 +1,95 @@
+using System.Net;
+using LogBroker.Client;
+using LogBroker.Testing;
+using Microsoft.Extensions.Hosting;
+
+namespace LogBroker.Chaos;
+
+/// <summary>Kills nodes under two instances of <see cref="OrderService"/>, restarts the instances, and checks the history.</summary>
+internal sealed class ServiceRun(ChaosCluster cluster, LogBrokerClient client, string bootstrap, CancellationToken stop)
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+
+    private readonly OrderHistory _history = new();
+
+    public static async Task<(string Report, bool IsValid)> RunAsync(int seed, int rounds, CancellationToken stop)
+    {
+        await using var stage = await ChaosEnvironment.StartAsync(new ScenarioSettings { Network = new DirectNetwork(servesKafka: false) });
+        await using var client = new LogBrokerClient(
+            new LogBrokerClientOptions { Servers = stage.Cluster.Servers, RequestTimeout = Patience });
+        await client.Topics.EnsureAsync(OrderService.Topic, topic => (topic.Partitions, topic.ReplicationFactor) = (6, 3), stop);
+
+        int[] nodePorts = [.. stage.Cluster.Servers.Split(',').Select(server => IPEndPoint.Parse(server).Port)];
+        int connections = 0;
+        using var port = new HeldPorts(1);
+        await using var balancer = new TcpProxy(port.Numbers[0], () => nodePorts[Interlocked.Increment(ref connections) % 3]);
+        var run = new ServiceRun(stage.Cluster, client, balancer.Address, stop);
+        await run.KillAndRestartAsync(new Random(seed), rounds);
+        return await run.DrainAndCheckAsync(seed);
+    }
+
+    private static async Task StopAsync(IHost instance)
+    {
+        using (instance)
+        {
+            await instance.StopAsync();
+        }
+    }
+
+    private async Task KillAndRestartAsync(Random random, int rounds)
+    {
+        IHost[] instances = [await OrderService.StartAsync(bootstrap, _history), await OrderService.StartAsync(bootstrap, _history)];
+        for (int round = 0; round < rounds; round++)
+        {
+            await UntilWorkingAsync();
+            int failed = _history.Failed.Count;
+            int[] victims = round % 4 == 1 ? [1, 2, 3] : [random.Next(1, 4)];
+            await Task.WhenAll(victims.Select(cluster.KillAsync));
+            await Wait.UntilAsync(() => victims.Length == 1 || _history.Failed.Count >= failed + 16, Patience).WaitAsync(stop);
+            await Task.WhenAll(victims.Select(cluster.StartAsync));
+
+            await UntilWorkingAsync();
+            await StopAsync(instances[round % 2]);
+            instances[round % 2] = await OrderService.StartAsync(bootstrap, _history);
+        }
+
+        await Task.WhenAll(instances.Select(StopAsync));
+    }
+
+    /// <summary>A stop is clean only if the coordinator can store its commit.</summary>
+    private async Task UntilWorkingAsync()
+    {
+        int flushed = _history.Flushed.Count;
+        int handled = _history.Handled.Count;
+        await Wait.UntilAsync(() => _history.Flushed.Count > flushed + 60 && _history.Handled.Count > handled + 20, Patience)
+            .WaitAsync(stop);
+        await client.Groups.GetCommittedAsync("billing", stop);
+    }
+
+    private async Task<(string Report, bool IsValid)> DrainAndCheckAsync(int seed)
+    {
+        IHost last = await OrderService.StartAsync(bootstrap, _history, takesOrders: false);
+        List<long> log = await client.ReadAsync<string, long>(OrderService.Topic, Position.Start, Position.End)
+            .Select(record => record.Value).ToListAsync(stop);
+        await Wait.UntilAsync(
+            async () => (await client.Groups.GetCommittedAsync("billing", stop)).Sum(o => o.Offset) >= log.Count, Patience);
+        await StopAsync(last);
+
+        string[] faults = [.. cluster.UnexpectedEnds, .. _history.Check(log)];
+        string report = $"""
+            # A service through kill -9, seed {seed}
+
+            | what | count |
+            |---|---|
+            | orders whose flush succeeded | {_history.Flushed.Count} |
+            | orders whose flush failed | {_history.Failed.Count} |
+            | records in the log | {log.Count} |
+            | calls of the handler | {_history.Handled.Count} |
+            | anomalies | {faults.Length} |
+
+            {string.Join('\n', faults.Take(20).Select(fault => "- " + fault))}
+
+            """;
+        return (report, faults.Length == 0);
+    }
+}
