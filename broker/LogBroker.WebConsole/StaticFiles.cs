@@ -21,7 +21,7 @@ internal sealed class StaticFiles
         Assembly assembly = typeof(StaticFiles).Assembly;
 
         // A build on Windows names the folders with backslashes.
-        IEnumerable<string> names = assembly.GetManifestResourceNames().Where(name => name is not (ChartPackage or HttpRoutes.Document));
+        IEnumerable<string> names = assembly.GetManifestResourceNames().Where(name => name != ChartPackage);
         var files = names.ToDictionary(name => name.Replace('\\', '/'), name =>
         {
             using Stream stream = assembly.GetManifestResourceStream(name)!;

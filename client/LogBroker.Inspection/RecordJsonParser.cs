@@ -5,12 +5,14 @@ using LogBroker.Protocol;
 namespace LogBroker.Inspection;
 
 /// <summary>
-/// Parses a record in the form of <see cref="RecordJson"/>. Every field is optional, and unknown fields are rejected. A value that is a
+/// Parses a record in the form of <see cref="RecordJson"/>. Fields may be missing or null; unknown ones are rejected. A value that is a
 /// JSON object, array, number or boolean is taken as its text. <c>topic</c> and <c>offset</c> are ignored; <c>timestampMs</c> becomes the
 /// record's time. Not thread-safe.
 /// </summary>
 internal sealed class RecordJsonParser
 {
+    private const int NameBytesMax = 255;
+
     /// <summary>The default depth of 64 would refuse values that the broker stores and searches.</summary>
     public static readonly JsonReaderOptions ReaderOptions = new() { MaxDepth = int.MaxValue };
 
@@ -69,7 +71,8 @@ internal sealed class RecordJsonParser
         var json = new Utf8JsonReader(line, ReaderOptions);
         json.Read();
         Expect(json.TokenType == JsonTokenType.StartObject, "expected {");
-        ReadOnlyMemory<byte>? key = Defaults.Key;
+        ReadOnlyMemory<byte>? key = null;
+        bool hasKey = false;
         ReadOnlyMemory<byte>? value = null;
         int? partition = Defaults.Partition;
         long? timestampMs = null;
@@ -79,10 +82,14 @@ internal sealed class RecordJsonParser
         List<RecordHeader>? headers = Defaults.Headers is { } fixedHeaders ? [.. fixedHeaders] : null;
         while (json.Read() && json.TokenType == JsonTokenType.PropertyName)
         {
-            string name = json.GetString()!;
+            string name = NameOf(ref json);
             json.Read();
             switch (name)
             {
+                case "partition" or "timestampMs" or "keySchemaId" or "valueSchemaId" or "keyBranches" or "valueBranches" or "keyBase64"
+                    or "valueBase64" when json.TokenType == JsonTokenType.Null:
+                case "key" or "keyBase64" when IsUnsetBeside(key, json):
+                case "value" or "valueBase64" when IsUnsetBeside(value, json):
                 case "topic" or "offset" or "keyError" or "valueError":
                     json.Skip();
                     break;
@@ -113,9 +120,13 @@ internal sealed class RecordJsonParser
                     ValueTypes = ValueTypes with { Branches = Branches(ref json, name) };
                     break;
                 case "key" or "keyBase64":
+                    hasKey = true;
+                    KeyTypes = KeyTypes with { IsString = name == "key" && !isKeyDecoded && json.TokenType == JsonTokenType.String };
                     key = isKeyDecoded ? RawJson(ref json, line) : Bytes(ref json, line, name == "keyBase64");
                     break;
                 case "value" or "valueBase64":
+                    bool isString = name == "value" && !isValueDecoded && json.TokenType == JsonTokenType.String;
+                    ValueTypes = ValueTypes with { IsString = isString };
                     value = isValueDecoded ? RawJson(ref json, line) : Bytes(ref json, line, name == "valueBase64");
                     break;
                 case "headers":
@@ -133,13 +144,21 @@ internal sealed class RecordJsonParser
             throw new FormatException($"it has {headers.Count} headers, and at most {Limits.HeadersPerRecordMax} can be written");
         }
 
-        return new ProducerRecord(key, value)
+        return new ProducerRecord(hasKey ? key : Defaults.Key, value)
         {
             Partition = partition,
             TimestampMs = timestampMs,
             Headers = headers,
         };
     }
+
+    /// <summary>Generated clients write both the text and the Base64 field, and the unset one as null or "".</summary>
+    private static bool IsUnsetBeside(ReadOnlyMemory<byte>? given, in Utf8JsonReader json) =>
+        given is not null && json is { TokenType: JsonTokenType.Null } or { TokenType: JsonTokenType.String, ValueSpan.IsEmpty: true };
+
+    private static string NameOf(ref Utf8JsonReader json) => json.ValueSpan.Length <= NameBytesMax
+        ? json.GetString()!
+        : throw new FormatException($"unknown field with a name of {json.ValueSpan.Length} bytes; expected {string.Join(", ", Names)}");
 
     private static Dictionary<string, string> Branches(ref Utf8JsonReader json, string field)
     {
@@ -171,7 +190,7 @@ internal sealed class RecordJsonParser
             ReadOnlyMemory<byte>? value = null;
             while (json.Read() && json.TokenType == JsonTokenType.PropertyName)
             {
-                string name = json.GetString()!;
+                string name = NameOf(ref json);
                 json.Read();
                 switch (name)
                 {
@@ -179,7 +198,7 @@ internal sealed class RecordJsonParser
                         key = json.GetString();
                         break;
                     case "value" or "valueBase64":
-                        value = Bytes(ref json, line, name == "valueBase64");
+                        value = IsUnsetBeside(value, json) ? value : Bytes(ref json, line, name == "valueBase64");
                         break;
                     default:
                         throw new FormatException($"unknown field '{name}' in headers");

@@ -24,24 +24,17 @@ internal sealed class SchemaEncoder(LoadedSchema schema, SchemaVersion version, 
 
     /// <summary>Sets <see cref="Bytes"/> and returns null, or returns why the JSON does not fit. The option's message wins.</summary>
     public string? Encode(ReadOnlyMemory<byte> json, TypeNames types) =>
+        types.IsString && TryEncodeText(json, types) ? null : EncodeJson(json, types);
+
+    /// <summary>As <see cref="Encode"/>, but a string needs no quotes.</summary>
+    public string? EncodeJsonOrText(ReadOnlyMemory<byte> text, TypeNames types = default) =>
+        Encode(text, types) is { } problem && !TryEncodeText(text, types) ? problem : null;
+
+    private bool TryEncodeText(ReadOnlyMemory<byte> text, TypeNames types) => RecordJson.IsText(text.Span)
+        && EncodeJson((byte[])[(byte)'"', .. JsonEncodedText.Encode(text.Span).EncodedUtf8Bytes, (byte)'"'], types) is null;
+
+    private string? EncodeJson(ReadOnlyMemory<byte> json, TypeNames types) =>
         schema.Encode(json, types with { Message = messageName ?? types.Message }, _framed) is { } problem
             ? $"does not fit version {version.Version} of {ShownValue.Of(version.Subject)}: {ControlChars.Escape(problem)}"
             : null;
-
-    /// <summary>As <see cref="Encode"/>, but a string needs no quotes.</summary>
-    public string? EncodeJsonOrText(ReadOnlyMemory<byte> text, TypeNames types = default)
-    {
-        if (Encode(text, types) is not { } problem)
-        {
-            return null;
-        }
-
-        if (!RecordJson.IsText(text.Span))
-        {
-            return problem;
-        }
-
-        byte[] quoted = [(byte)'"', .. JsonEncodedText.Encode(text.Span).EncodedUtf8Bytes, (byte)'"'];
-        return Encode(quoted, types) is null ? null : problem;
-    }
 }

@@ -11,7 +11,7 @@ internal static class Suggestions
         string? best = null;
         int bestDistance = int.MaxValue;
         string bare = word.TrimStart('-');
-        foreach (string candidate in candidates)
+        foreach (string candidate in candidates.Where(candidate => bare.Length <= 2 * candidate.Length))
         {
             string bareCandidate = candidate.TrimStart('-');
             int distance = bareCandidate.StartsWith(bare, StringComparison.OrdinalIgnoreCase) && bare.Length >= 2

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Runtime.CompilerServices;
+using LogBroker.HttpApi;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Server.Configuration;
@@ -19,6 +20,9 @@ internal sealed class ConsoleHost(BrokerOptions options, Authenticator auth, Fun
     public int NodeId => (int)options.Config.Number(ConfigTable.NodeId);
 
     public string Version => ServerVersion.Text;
+
+    /// <summary>The client id with which a caller's connection counts against the quotas of its user; null if it does not.</summary>
+    public string? QuotaClientId { get; init; }
 
     public IReadOnlyList<string> Methods =>
         options.Security.DefaultListener.Security is { AllowsAnonymous: false } security ? security.Accepted(auth.Options.Methods) : [];
@@ -43,8 +47,8 @@ internal sealed class ConsoleHost(BrokerOptions options, Authenticator auth, Fun
         var limits = new HttpApiLimits(
             BodyBytesMax: (int)options.Config.Number(HttpKeys.MaxBodyBytes),
             StreamsMax: (int)Math.Max(1, options.Config.Number(ConfigTable.MaxHttpConnections) / 2));
-        var records = new HttpApiApplication(
-            new ConsoleHost(options, auth, grpc), limits, auth.Time, loggers.CreateLogger("LogBroker.HttpApi"));
+        var host = new ConsoleHost(options, auth, grpc) { QuotaClientId = HttpApiApplication.ClientId };
+        var records = new HttpApiApplication(host, limits, auth.Time, loggers.CreateLogger("LogBroker.HttpApi"));
         return (records.ServeAsync, records);
     }
 
@@ -85,6 +89,12 @@ internal sealed class ConsoleHost(BrokerOptions options, Authenticator auth, Fun
         }
 
         Result<Caller> caller = await HeaderAuth.CallerOfAsync(request.Features);
+        if (caller.IsOk && QuotaClientId is { } clientId && auth.Options.Authenticates
+            && await caller.Value.Connection.ApplyClientQuotasAsync(caller.Value, clientId) is { } tooManyOfUser)
+        {
+            return new BrokerError(ErrorCode.Busy, tooManyOfUser);
+        }
+
         return caller.IsOk ? new HttpUser(caller.Value, request.Request.Headers.Authorization.ToString()) : caller.Error;
     }
 

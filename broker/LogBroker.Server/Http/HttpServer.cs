@@ -29,6 +29,7 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
 {
     private const string ProbesPath = "/healthz/";
     private const string PlainText = "text/plain; charset=utf-8";
+    private const string Events = "text/event-stream";
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(1);
 
     private readonly KestrelServer _kestrel;
@@ -180,7 +181,9 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
 
         var error = JsonEncodedText.Encode(message, JavaScriptEncoder.UnsafeRelaxedJsonEscaping);
         string body = $$"""{"error":"{{error}}","code":"{{ErrorCatalogue.Get(code).Reason}}","written":"none"}""";
-        return new HttpPage(status, "application/json", body + "\n");
+        bool mustReconnect = status == StatusCodes.Status503ServiceUnavailable
+            && request.Method == HttpMethods.Get && request.Headers.Accept == Events; // an EventSource does so only after status 200
+        return mustReconnect ? new HttpPage(200, Events, $": {body}\n") : new HttpPage(status, "application/json", body + "\n");
     }
 
     private static HttpPage Refusal(BrokerError error) => new(

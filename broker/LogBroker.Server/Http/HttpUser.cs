@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
 using System.Text;
+using LogBroker.HttpApi;
 using LogBroker.Protocol;
 using LogBroker.Server.Security;
-using LogBroker.WebConsole;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 

@@ -53,7 +53,9 @@ internal sealed class AuthorizedCall(Caller caller, string clientId) : IAuthoriz
         }
 
         string clientId = Uri.UnescapeDataString(context.Request.Headers[AccessMessages.ClientIdHeader].ToString());
-        if (await caller.Value.Connection.ApplyClientQuotasAsync(caller.Value, clientId) is { } tooMany)
+        // An HTTP caller's own connection counts, and not those that a node keeps open on its behalf.
+        if (caller.Value.Identity.ForwardedFor is null
+            && await caller.Value.Connection.ApplyClientQuotasAsync(caller.Value, clientId) is { } tooMany)
         {
             return Unavailable(tooMany);
         }

@@ -74,11 +74,12 @@ internal static class TableCommands
                 await using Table<ReadOnlyMemory<byte>, byte[]?> table = client.OpenTable(name, Serde.Memory, Serde.Bytes, options);
                 var decoder = DecodeOption.Read(context, decode);
                 KeyEncodings? encodings = context.Arguments.GetValue(keySchema) is { } subject
-                    ? await KeyEncodings.FetchAsync(client, subject, ct)
+                    ? await KeyEncodings.FetchAsync(
+                        client, subject, await SchemaEncoders.FetchAsync(client, subject, SchemaVersion.Latest, null, ct), ct)
                     : null;
                 IReadOnlyList<TableEntry<ReadOnlyMemory<byte>, byte[]?>> found = encodings is null
                     ? await table.GetManyAsync(wanted, cancellationToken: ct)
-                    : await encodings.GetNewestAsync(context, table, wanted, ct);
+                    : await encodings.GetNewestAsync(table, wanted, context.Info, ct);
                 List<OutputRecord> entries = [];
                 foreach (TableEntry<ReadOnlyMemory<byte>, byte[]?> entry in found.Where(e => e.HasValue))
                 {

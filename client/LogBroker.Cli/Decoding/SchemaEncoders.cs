@@ -8,11 +8,11 @@ internal static class SchemaEncoders
 {
     /// <exception cref="CliException">There is no such subject or message.</exception>
     public static async Task<SchemaEncoder> FetchAsync(
-        LogBrokerClient client, string subject, int version, string? messageName, CancellationToken ct, bool includesDeleted = false)
+        LogBrokerClient client, string subject, int version, string? messageName, CancellationToken ct)
     {
         try
         {
-            SchemaVersionDescription found = await client.Schemas.GetVersionAsync(subject, version, includesDeleted, ct);
+            SchemaVersionDescription found = await client.Schemas.GetVersionAsync(subject, version, cancellationToken: ct);
             var schema = new LoadedSchema(found.Resolved);
             return schema.CheckMessageName(messageName) is { } problem
                 ? throw CliException.Usage($"{ShownValue.Of(subject)}: {OutputText.EscapeControlChars(problem)}")

@@ -29,10 +29,11 @@ public sealed class LayeringTests
         ["LogBroker.Server"] =
         [
             "LogBroker.Cluster", "LogBroker.Registry", "LogBroker.Raft", "LogBroker.Storage", "LogBroker.Protocol", "LogBroker.Schemas",
-            "LogBroker.Rpc", "LogBroker.Rpc.Server", "LogBroker.Kafka", "LogBroker.WebConsole", "LogBroker.Archive.S3",
+            "LogBroker.Rpc", "LogBroker.Rpc.Server", "LogBroker.Kafka", "LogBroker.HttpApi", "LogBroker.WebConsole", "LogBroker.Archive.S3",
         ],
         // A client like any other: it knows nothing of the broker that serves it.
-        ["LogBroker.WebConsole"] = ["LogBroker.Client", "LogBroker.Inspection", "LogBroker.Protocol"],
+        ["LogBroker.HttpApi"] = ["LogBroker.Client", "LogBroker.Inspection", "LogBroker.Protocol"],
+        ["LogBroker.WebConsole"] = ["LogBroker.HttpApi", "LogBroker.Client", "LogBroker.Inspection", "LogBroker.Protocol"],
         ["LogBroker.Client"] = ["LogBroker.Protocol", "LogBroker.Rpc"],
         ["LogBroker.Inspection"] = ["LogBroker.Client", "LogBroker.Protocol", "LogBroker.Schemas"],
         ["LogBroker.Mirror"] = ["LogBroker.Client", "LogBroker.Kafka", "LogBroker.Protocol"],

@@ -25,6 +25,7 @@ public sealed class HttpJobTests(ServerFixture fixture) : HttpScenario(fixture)
         (await Http.PostAsync($"{jobs}/{second["receipt"]}/renew")).Ok();
         Assert.Equal("done", (await Http.PostAsync($"{jobs}/{second["receipt"]}/accept")).Ok()["outcome"]);
         Assert.Equal("already-finished", (await Http.PostAsync($"{jobs}/{second["receipt"]}/accept")).Ok()["outcome"]);
+        (await Http.PostAsync($"{jobs}/{first["receipt"]}/renew")).Fails(409, "LOCK_LOST");
         Assert.Equal(204, (await Http.PostAsync(jobs + "?wait=0")).Status);
     }
 

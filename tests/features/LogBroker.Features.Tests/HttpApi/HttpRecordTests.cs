@@ -1,6 +1,6 @@
 using System.Text.Json;
 using LogBroker.Client;
-using LogBroker.WebConsole;
+using LogBroker.HttpApi;
 
 namespace LogBroker.Features.Tests;
 
@@ -235,6 +235,29 @@ public sealed class HttpRecordTests(ServerFixture fixture) : HttpScenario(fixtur
         string topic = await TopicAsync();
         await Http.WriteAsync(topic, "value");
         Assert.Equal("value", (await Client.ReadAsync<string?, string>(topic, Position.Start).FirstAsync()).Value);
+    }
+
+    [Fact]
+    public async Task A_raw_write_keeps_the_named_headers_and_never_credentials()
+    {
+        string topic = await TopicAsync();
+        Http.With("X-Event", "push").With("X-Signature", "sha256=5f").With("Cookie", "id=1");
+        (await Http.PostAsync($"topics/{topic}/records/raw?keepHeaders=x-event,cookie")).Fails(400, "credentials are never stored");
+        (await Http.PostAsync($"topics/{topic}/records/raw?keepHeaders=x-event,X-Missing,X-Signature")).Ok();
+        Assert.Equal(
+            """[{"key":"x-event","value":"push"},{"key":"X-Signature","value":"sha256=5f"}]""",
+            (await Http.GetAsync($"topics/{topic}/records"))["headers"]);
+    }
+
+    [HeavyFact]
+    public async Task A_batch_whose_patterns_take_too_long_is_refused_without_checking_all()
+    {
+        string topic = await TopicAsync(1, "schema.content.validation=true");
+        await Client.Schemas.RegisterAsync(topic + "-value", new(Protocol.SchemaFormat.Json, """{"items":{"pattern":"^(?!X)(a+ ?)*$"}}"""));
+        string body = string.Concat(Enumerable.Repeat($$"""{"value":["{{new string('a', 60)}}."]}""", 1_000));
+        HttpResult refused = await Http.PostAsync($"topics/{topic}/records", body);
+        Assert.Equal("none", refused["written"]);
+        Assert.Contains("for its batch", refused.Body);
     }
 
     [Fact]

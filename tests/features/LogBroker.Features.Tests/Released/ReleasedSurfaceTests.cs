@@ -70,7 +70,7 @@ public sealed class ReleasedSurfaceTests
     [Fact]
     public void Routes_of_the_records_over_http() => ReleasedList.IsKept(
         "http-records",
-        WebConsole.HttpApiApplication.Routes.SelectMany(
+        HttpApi.HttpApiApplication.Routes.SelectMany(
             route => route.Parameters.Select(name => $"{route.Method} {route.Path}?{name}").Prepend($"{route.Method} {route.Path}")));
 
     [Fact]

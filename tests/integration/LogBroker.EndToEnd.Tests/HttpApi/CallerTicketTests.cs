@@ -1,10 +1,10 @@
 using System.Net;
+using LogBroker.HttpApi;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Replication;
 using LogBroker.Server.Http;
 using LogBroker.Server.Security;
-using LogBroker.WebConsole;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LogBroker.EndToEnd.Tests;

@@ -107,5 +107,21 @@ public sealed class HttpSecurityTests(SecuredServer secured)
         await first.WriteAsync(user, "b");
     }
 
+    [Fact]
+    public async Task Only_the_open_connections_of_a_user_count_and_a_browser_may_try_again()
+    {
+        string user = await secured.UserAsync("http-functions");
+        await secured.Admin.Access.SetQuotaAsync(new(user), QuotaKeys.MaxConnections, 1);
+        using HttpCaller second = Caller("127.0.0.9").With("Authorization", SecuredServer.Basic(user));
+        using (HttpCaller first = Caller("127.0.0.8").With("Authorization", SecuredServer.Basic(user)))
+        {
+            await first.WriteAsync(user, "a");
+            (await second.GetAsync($"topics/{user}/records")).Fails(503, "is used up");
+            Assert.StartsWith(": ", (await second.With("Accept", "text/event-stream").GetAsync($"topics/{user}/events")).Ok().Body);
+        }
+
+        await Wait.UntilAsync(async () => (await second.PostAsync($"topics/{user}/records/raw")).Status == 200);
+    }
+
     private HttpCaller Caller(string from = "127.0.0.1") => new(secured.Server.HttpAddress, secured.Tls(), from);
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using LogBroker.HttpApi;
 using LogBroker.Protocol;
 using LogBroker.WebConsole;
 using Microsoft.AspNetCore.Http;

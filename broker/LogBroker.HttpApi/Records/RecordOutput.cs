@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Text.Json;
 
-namespace LogBroker.WebConsole;
+namespace LogBroker.HttpApi;
 
 /// <summary>
 /// Buffers a response that has records. A flush waits for the client, so a slow one holds only this buffer and the reader's prefetch.

@@ -2,7 +2,7 @@ using LogBroker.Client;
 using LogBroker.Protocol;
 using Microsoft.AspNetCore.Http;
 
-namespace LogBroker.WebConsole;
+namespace LogBroker.HttpApi;
 
 /// <summary>A request's hold on a session. Dispose of it once.</summary>
 internal sealed class SessionUse(Session session, Action? release) : IDisposable

@@ -5,21 +5,23 @@ using LogBroker.Protocol;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace LogBroker.WebConsole;
+namespace LogBroker.HttpApi;
 
 /// <summary>
 /// Reads bodies into memory, and bounds the bytes of all that are in use. They count as they arrive, so announcing a body reserves
-/// nothing. One user gets at most half, because a quota may keep its bodies here for long. Thread-safe.
+/// nothing. One user gets at most half, because a quota may keep its bodies here for long. An offline partition does that too, so a
+/// quarter more is open to the user's topics that hold no more than one body's bytes. Thread-safe.
 /// </summary>
 internal sealed class RequestBodies(int bytesMax)
 {
     private const long BodiesMax = 32;
 
     private readonly Dictionary<string, long> _bytesByUser = [];
+    private readonly Dictionary<string, long> _bytesByTopic = [];
     private long _bytes;
 
     /// <summary>Reads the whole body, and passes it to a function.</summary>
-    public async Task UseAsync(HttpContext context, string user, Func<ReadOnlyMemory<byte>, Task> use)
+    public async Task UseAsync(HttpContext context, string user, string topic, Func<ReadOnlyMemory<byte>, Task> use)
     {
         if (context.Request.Headers.ContentEncoding.ToString() is not ("" or "identity"))
         {
@@ -42,7 +44,7 @@ internal sealed class RequestBodies(int bytesMax)
                 {
                     int length = (int)read.Buffer.Length;
                     CheckSize(context, (long)body.WrittenCount + length);
-                    Reserve(user, length);
+                    Reserve(user, topic, length);
                     read.Buffer.CopyTo(body.GetSpan(length));
                     body.Advance(length);
                 }
@@ -57,7 +59,7 @@ internal sealed class RequestBodies(int bytesMax)
         }
         finally
         {
-            Release(user, body.WrittenCount);
+            Release(user, topic, body.WrittenCount);
         }
     }
 
@@ -66,6 +68,14 @@ internal sealed class RequestBodies(int bytesMax)
         context.Response.Headers.Connection = "close";
         ErrorCode code = status == StatusCodes.Status413PayloadTooLarge ? ErrorCode.LimitExceeded : ErrorCode.InvalidArgument;
         return new HttpApiException(status, ErrorCatalogue.Get(code).Reason, message);
+    }
+
+    private static void Subtract(Dictionary<string, long> sums, string key, int bytes)
+    {
+        if (sums.Remove(key, out long held) && held > bytes)
+        {
+            sums[key] = held - bytes;
+        }
     }
 
     private void CheckSize(HttpContext context, long bytes)
@@ -79,30 +89,31 @@ internal sealed class RequestBodies(int bytesMax)
         }
     }
 
-    private void Reserve(string user, int bytes)
+    private void Reserve(string user, string topic, int bytes)
     {
         lock (_bytesByUser)
         {
             long ofUser = _bytesByUser.GetValueOrDefault(user) + bytes;
-            if (_bytes + bytes > BodiesMax * bytesMax || ofUser > BodiesMax / 2 * bytesMax)
+            long ofTopic = _bytesByTopic.GetValueOrDefault(topic) + bytes;
+            long bodiesOfUserMax = ofTopic <= bytesMax ? BodiesMax * 3 / 4 : BodiesMax / 2;
+            if (_bytes + bytes > BodiesMax * bytesMax || ofUser > bodiesOfUserMax * bytesMax)
             {
                 throw new LogBrokerException(ErrorCode.Busy, $"this node holds {_bytes} bytes of unfinished writes over HTTP; try again");
             }
 
             _bytes += bytes;
             _bytesByUser[user] = ofUser;
+            _bytesByTopic[topic] = ofTopic;
         }
     }
 
-    private void Release(string user, int bytes)
+    private void Release(string user, string topic, int bytes)
     {
         lock (_bytesByUser)
         {
             _bytes -= bytes;
-            if (_bytesByUser.Remove(user, out long held) && held > bytes)
-            {
-                _bytesByUser[user] = held - bytes;
-            }
+            Subtract(_bytesByUser, user, bytes);
+            Subtract(_bytesByTopic, topic, bytes);
         }
     }
 }

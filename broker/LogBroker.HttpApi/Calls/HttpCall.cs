@@ -4,7 +4,7 @@ using LogBroker.Client;
 using LogBroker.Protocol;
 using Microsoft.AspNetCore.Http;
 
-namespace LogBroker.WebConsole;
+namespace LogBroker.HttpApi;
 
 /// <summary>A request to a route of the HTTP API, and the parameters that several routes have.</summary>
 /// <param name="Api">The session and the query.</param>
@@ -47,6 +47,12 @@ internal sealed record HttpCall(ApiCall Api, string[] Names, RequestBodies Bodie
 
     /// <summary>The partitions to read, separated by commas; null for all.</summary>
     public int[]? Partitions => Api.Text("partition")?.Split(',').Select(PartitionOf).Distinct().ToArray();
+
+    /// <summary>The partitioner that the query names, or null.</summary>
+    public IPartitioner? Partitioner => Api.Text("partitioner") is { } name
+        ? StockPartitioners.Find(name) ?? throw new ArgumentException(
+            $"partitioner is {ShownValue.Of(name)}; it must be one of {string.Join(", ", StockPartitioners.Names)}")
+        : null;
 
     /// <summary>A parameter that is true, false, or given without a value for true.</summary>
     public bool? Flag(string name) => (string?)Context.Request.Query[name] switch

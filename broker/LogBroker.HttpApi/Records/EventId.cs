@@ -4,7 +4,7 @@ using System.Text;
 using System.Text.Unicode;
 using LogBroker.Protocol;
 
-namespace LogBroker.WebConsole;
+namespace LogBroker.HttpApi;
 
 /// <summary>
 /// The position of an event stream: the topic's id and the next offset of each partition, as in <c>5f0c…/0:17,1:4</c>. The topic's id

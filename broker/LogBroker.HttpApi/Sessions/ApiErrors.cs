@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.WebConsole;
+namespace LogBroker.HttpApi;
 
 /// <summary>Turns the failure of a call into an error and an HTTP status.</summary>
 internal static partial class ApiErrors

@@ -6,7 +6,7 @@ using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using Microsoft.AspNetCore.Http;
 
-namespace LogBroker.WebConsole;
+namespace LogBroker.HttpApi;
 
 /// <summary>
 /// Takes one job of a queue. It tries the leaders of the queue's partitions one after the other, and then waits at all of them at once. A

@@ -2,7 +2,7 @@ using System.Buffers;
 using LogBroker.Client;
 using Microsoft.AspNetCore.Http;
 
-namespace LogBroker.WebConsole;
+namespace LogBroker.HttpApi;
 
 /// <summary>Reads a range of a topic, and a key of a table. Both return only committed records.</summary>
 internal static class RecordReads
@@ -16,6 +16,7 @@ internal static class RecordReads
         FetchMaxBytes = PrefetchBytes,
         PartitionMaxBytes = PrefetchBytes / 4,
         UnreachableTimeout = ApiErrors.CallTimeout,
+        FailOnTruncation = true,
         Filter = call.Api.Text("filter"),
     };
 
@@ -30,17 +31,23 @@ internal static class RecordReads
         Position from = call.PositionOf("from") ?? Position.Start;
         Position until = call.PositionOf("until") ?? Position.End;
         using var output = new RecordOutput(call, HttpResponses.JsonLines);
-        await foreach (ConsumedRecord record in
-            call.Client.ReadAsync(call.Topic, from, until, call.Partitions, OptionsOf(call), call.Cancellation))
+        bool awaitsRecords = false;
+        await foreach (ReadEvent read in
+            call.Client.ReadEventsAsync([call.Topic], from, until, call.Partitions, OptionsOf(call), call.Cancellation))
         {
-            await output.AddAsync(ShownRecord.Of(record));
-            output.Buffer.Write("\n"u8);
-            if (--left == 0)
+            if (read.Kind == ReadEventKind.Record)
             {
-                break;
+                await output.AddAsync(ShownRecord.Of(read.Record));
+                output.Buffer.Write("\n"u8);
+                if (--left == 0)
+                {
+                    break;
+                }
             }
 
-            if (output.IsFull)
+            // The range ends after the last record of a partition, so the next event may be far off.
+            awaitsRecords |= read.Kind == ReadEventKind.CaughtUp;
+            if (output.IsFull || (awaitsRecords && read.Kind is ReadEventKind.CaughtUp or ReadEventKind.End))
             {
                 await output.FlushAsync();
             }
@@ -53,24 +60,23 @@ internal static class RecordReads
     public static async Task GetAsync(HttpCall call)
     {
         byte[] key = call.Key ?? throw new ArgumentException("the parameter key is missing");
-        if (await call.EncoderAsync("keySchema") is { } encoder)
-        {
-            key = encoder.EncodeJsonOrText(key) is { } problem
-                ? throw new ArgumentException($"the key {problem}")
-                : encoder.Bytes.ToArray();
-        }
-
+        KeyEncodings? encodings = await call.EncoderAsync("keySchema") is { } latest
+            ? await KeyEncodings.FetchAsync(call.Client, call.Api.Required("keySchema"), latest, call.Cancellation)
+            : null;
         using var output = new RecordOutput(call, HttpResponses.Json);
-        await using var table = call.Client.OpenTable(call.Topic, Serde.Bytes, Serde.Bytes);
-        var options = new TableReadOptions { Linearizable = call.Flag("linearizable") ?? true };
-        TableEntry<byte[]?, byte[]?> entry = await table.GetAsync(key, options, call.Cancellation);
+        var options = new TableReadOptions { Linearizable = call.Flag("linearizable") ?? true, Partitioner = call.Partitioner };
+        await using var table = call.Client.OpenTable(call.Topic, Serde.Memory, Serde.Bytes, options);
+        TableEntry<ReadOnlyMemory<byte>, byte[]?> entry = encodings is null
+            ? await table.GetAsync(key, options, call.Cancellation)
+            : (await encodings.GetNewestAsync(table, [key], warn: null, call.Cancellation))[0];
         if (!entry.HasValue)
         {
             throw new HttpApiException(StatusCodes.Status404NotFound, "UNKNOWN_KEY", $"the table {call.Topic} has no such key");
         }
 
         long timestampMs = entry.Timestamp?.ToUnixTimeMilliseconds() ?? -1;
-        await output.AddAsync(new ShownRecord(call.Topic, entry.Partition, entry.Offset, timestampMs) { Key = key, Value = entry.Value });
+        await output.AddAsync(
+            new ShownRecord(call.Topic, entry.Partition, entry.Offset, timestampMs) { Key = entry.Key, Value = entry.Value });
         output.Buffer.Write("\n"u8);
         await output.FlushAsync();
     }

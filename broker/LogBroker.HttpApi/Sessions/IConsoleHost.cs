@@ -1,7 +1,7 @@
 using LogBroker.Protocol;
 using Microsoft.AspNetCore.Http;
 
-namespace LogBroker.WebConsole;
+namespace LogBroker.HttpApi;
 
 /// <summary>The node that serves the console and the record routes. They read everything else as an ordinary client.</summary>
 public interface IConsoleHost

@@ -2,7 +2,7 @@ using System.Globalization;
 using LogBroker.Client;
 using LogBroker.Protocol;
 
-namespace LogBroker.WebConsole;
+namespace LogBroker.HttpApi;
 
 /// <summary>An API call that has a session.</summary>
 /// <param name="Exchange">The request and response.</param>

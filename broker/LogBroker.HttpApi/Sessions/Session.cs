@@ -1,12 +1,13 @@
 using LogBroker.Client;
 using LogBroker.Protocol;
 
-namespace LogBroker.WebConsole;
+namespace LogBroker.HttpApi;
 
 /// <summary>The SDK clients of one user at one address, or of all users on a node without authentication. Thread-safe.</summary>
 internal sealed class Session : IAsyncDisposable
 {
-    private const int BufferBytes = 8 * 1024 * 1024;
+    /// <summary><see cref="RequestBodies"/> bounds the memory. In a full buffer, all writes would wait for one partition.</summary>
+    private const int BufferBytes = 1024 * 1024 * 1024;
 
     private readonly CancellationTokenSource _ended = new();
     private readonly IForwardedCaller? _forwarded;
@@ -33,7 +34,8 @@ internal sealed class Session : IAsyncDisposable
         });
         FastClient = new LogBrokerClient(
             Client.Options with { ConnectTimeout = TimeSpan.FromSeconds(2), RequestTimeout = TimeSpan.FromSeconds(3) });
-        _producer = new(() => Client.CreateProducer(new() { DeliveryTimeout = Client.Options.RequestTimeout, BufferBytes = BufferBytes }));
+        _producer = new(() => Client.CreateProducer(
+            new() { DeliveryTimeout = Client.Options.RequestTimeout, BufferBytes = BufferBytes, PooledBatchesMax = 32 }));
     }
 
     /// <summary>The node that serves the console.</summary>

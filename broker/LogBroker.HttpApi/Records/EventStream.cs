@@ -2,7 +2,7 @@ using System.Buffers;
 using LogBroker.Client;
 using LogBroker.Protocol;
 
-namespace LogBroker.WebConsole;
+namespace LogBroker.HttpApi;
 
 /// <summary>
 /// Follows a topic as server-sent events. Each event has an <see cref="EventId"/>, from which any node resumes. The stream fails rather
@@ -66,7 +66,7 @@ internal sealed class EventStream(HttpCall call, RecordOutput output, EventId po
     private async Task SendUntilPartitionsChangeAsync()
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(call.Cancellation);
-        ReadOptions options = RecordReads.OptionsOf(call) with { FailOnTruncation = true };
+        ReadOptions options = RecordReads.OptionsOf(call);
         await using IAsyncEnumerator<ReadEvent> events =
             call.Client.FollowAsync(call.Topic, position.Offsets.ToDictionary(), options, stop.Token).GetAsyncEnumerator();
         Task<bool>? waiting = null;

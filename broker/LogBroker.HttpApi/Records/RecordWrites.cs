@@ -1,11 +1,10 @@
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using LogBroker.Client;
 using LogBroker.Protocol;
 using Microsoft.AspNetCore.Http;
 
-namespace LogBroker.WebConsole;
+namespace LogBroker.HttpApi;
 
 /// <summary>
 /// Writes the records of a request. All are parsed and encoded before the first is sent, so bad input writes nothing. From then on nothing
@@ -17,6 +16,7 @@ internal sealed class RecordWrites(HttpCall call, SchemaEncoder? keys, SchemaEnc
 
     private readonly List<ProducerRecord> _records = [];
     private readonly int? _partition = (int?)call.Api.Number("partition", int.MaxValue);
+    private readonly IPartitioner? _partitioner = call.Partitioner;
 
     private static ReadOnlySpan<byte> Whitespace => " \t\r\n"u8;
 
@@ -27,7 +27,7 @@ internal sealed class RecordWrites(HttpCall call, SchemaEncoder? keys, SchemaEnc
     public static Task WriteRawAsync(HttpCall call) => WriteAsync(call, static (writes, body) => writes.AddRaw(body));
 
     private static Task WriteAsync(HttpCall call, Action<RecordWrites, ReadOnlyMemory<byte>> add) =>
-        call.Bodies.UseAsync(call.Context, call.Api.Session.User.Name, async body =>
+        call.Bodies.UseAsync(call.Context, call.Api.Session.User.Name, call.Names[0], async body =>
         {
             long? version = call.Api.Number("schemaVersion", int.MaxValue);
             string? message = call.Api.Text("message");
@@ -42,13 +42,9 @@ internal sealed class RecordWrites(HttpCall call, SchemaEncoder? keys, SchemaEnc
             await writes.SendAsync();
         });
 
-    private static RecordHeader HeaderOf(string? text) => text?.Split(':', 2) is [var key, var value]
-        ? new RecordHeader(key, Encoding.UTF8.GetBytes(value))
-        : throw new ArgumentException($"header is {ShownValue.Of(text ?? "")}; it must be NAME:VALUE");
-
     private void AddRaw(ReadOnlyMemory<byte> body)
     {
-        RecordHeader[] headers = [.. call.Context.Request.Query["header"].Select(HeaderOf)];
+        RecordHeader[] headers = RawHeaders.Of(call);
         Add(new ProducerRecord(call.Key, null) { Value = body, Partition = _partition, Headers = headers }, default, default);
     }
 
@@ -169,7 +165,7 @@ internal sealed class RecordWrites(HttpCall call, SchemaEncoder? keys, SchemaEnc
             OffsetFinder.CheckPartition(known, partition);
         }
 
-        Outcome[] outcomes = await Task.WhenAll(_records.Select(record => ProduceAsync(topic, record)));
+        Outcome[] outcomes = await Task.WhenAll(_records.Select(record => ProduceAsync(topic, Place(record, known))));
         int first = Array.FindIndex(outcomes, outcome => outcome.Failure is not null);
         if (first < 0)
         {
@@ -190,6 +186,10 @@ internal sealed class RecordWrites(HttpCall call, SchemaEncoder? keys, SchemaEnc
             : $"{failed} of {outcomes.Length} records failed, first record {first + 1}: {error.Message}";
         await HttpResponses.WriteAsync(call.Context, error.Status, new { Error = message, error.Code, written, Records = outcomes });
     }
+
+    private ProducerRecord Place(ProducerRecord record, TopicMetadata topic) => record is { Partition: null, Key: { } key }
+        ? record with { Partition = _partitioner?.Choose(key.Span, topic.Partitions.Count) }
+        : record;
 
     /// <summary>Not cancelled, because only the producer's own result distinguishes "not written" from "outcome unknown".</summary>
     private async Task<Outcome> ProduceAsync(string topic, ProducerRecord record)

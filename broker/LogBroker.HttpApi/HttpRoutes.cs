@@ -1,7 +1,7 @@
 using LogBroker.Protocol;
 using Microsoft.AspNetCore.Http;
 
-namespace LogBroker.WebConsole;
+namespace LogBroker.HttpApi;
 
 /// <summary>A route of the HTTP API. A segment of its path in braces stands for a name.</summary>
 internal sealed record HttpRoute(string Method, string Path, Func<HttpCall, Task> Serve, IReadOnlyList<string> Parameters)
@@ -44,16 +44,16 @@ internal sealed record HttpRoute(string Method, string Path, Func<HttpCall, Task
 /// <summary>The routes under /v1. They are released names, and openapi.json describes them.</summary>
 internal static class HttpRoutes
 {
-    public const string Document = "openapi.json";
-
+    private const string Document = "openapi.json";
     private const string Job = "/v1/queues/{queue}/jobs/{receipt}";
 
-    private static readonly string[] Schemas = ["schema", "schemaVersion", "message", "keySchema"];
+    private static readonly string[] OfWrites = ["partition", "partitioner", "schema", "schemaVersion", "message", "keySchema"];
 
     public static IReadOnlyList<HttpRoute> All { get; } =
     [
-        new("POST", "/v1/topics/{topic}/records", RecordWrites.WriteJsonAsync, ["partition", "keepPartitions", .. Schemas]),
-        new("POST", "/v1/topics/{topic}/records/raw", RecordWrites.WriteRawAsync, ["key", "keyBase64", "header", "partition", .. Schemas]),
+        new("POST", "/v1/topics/{topic}/records", RecordWrites.WriteJsonAsync, ["keepPartitions", .. OfWrites]),
+        new("POST", "/v1/topics/{topic}/records/raw", RecordWrites.WriteRawAsync,
+            ["key", "keyBase64", "header", "keepHeaders", .. OfWrites]),
         new("GET", "/v1/topics/{topic}/records", RecordReads.ReadAsync, ["from", "until", "partition", "filter", "limit", "decode"])
         {
             IsStream = true,
@@ -62,7 +62,7 @@ internal static class HttpRoutes
         {
             IsStream = true,
         },
-        new("GET", "/v1/tables/{topic}", RecordReads.GetAsync, ["key", "keyBase64", "keySchema", "linearizable", "decode"]),
+        new("GET", "/v1/tables/{topic}", RecordReads.GetAsync, ["key", "keyBase64", "keySchema", "partitioner", "linearizable", "decode"]),
         new("POST", "/v1/queues/{queue}/jobs", JobTaking.TakeAsync, ["wait", "decode"]) { IsStream = true },
         new("POST", Job + "/accept", JobSettling.AcceptAsync, []),
         new("POST", Job + "/retry", JobSettling.RetryAsync, ["delay", "reason"]),

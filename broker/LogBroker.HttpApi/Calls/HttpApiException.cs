@@ -1,7 +1,7 @@
 using LogBroker.Protocol;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.WebConsole;
+namespace LogBroker.HttpApi;
 
 /// <summary>An error of the HTTP API. Its code is a reason of <see cref="ErrorCatalogue"/>, or one that only HTTP has.</summary>
 internal sealed class HttpApiException(int status, string code, string message) : Exception(message)

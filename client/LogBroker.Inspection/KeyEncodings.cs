@@ -2,7 +2,7 @@ using LogBroker.Client;
 using LogBroker.Protocol;
 using Entry = LogBroker.Client.TableEntry<System.ReadOnlyMemory<byte>, byte[]?>;
 
-namespace LogBroker.Cli;
+namespace LogBroker.Inspection;
 
 /// <summary>
 /// The bytes that a key has under each version of a subject. They begin with the schema's id, so a table has them as different keys.
@@ -10,14 +10,14 @@ namespace LogBroker.Cli;
 internal sealed class KeyEncodings(IReadOnlyList<SchemaEncoder> newestFirst)
 {
     /// <summary>Includes the soft-deleted versions, because their records remain.</summary>
-    /// <exception cref="CliException">There is no such subject.</exception>
-    public static async Task<KeyEncodings> FetchAsync(LogBrokerClient client, string subject, CancellationToken ct)
+    public static async Task<KeyEncodings> FetchAsync(LogBrokerClient client, string subject, SchemaEncoder latest, CancellationToken ct)
     {
-        List<SchemaEncoder> encoders = [await SchemaEncoders.FetchAsync(client, subject, SchemaVersion.Latest, null, ct)];
+        List<SchemaEncoder> encoders = [latest];
         IReadOnlyList<SchemaVersion> versions = await client.Schemas.ListVersionsAsync(subject, includeDeleted: true, ct);
         foreach (SchemaVersion other in versions.Reverse().Where(v => v.Version != encoders[0].Version))
         {
-            encoders.Add(await SchemaEncoders.FetchAsync(client, subject, other.Version, null, ct, includesDeleted: true));
+            SchemaVersionDescription found = await client.Schemas.GetVersionAsync(subject, other.Version, includeDeleted: true, ct);
+            encoders.Add(new SchemaEncoder(new LoadedSchema(found.Resolved), found.Version, messageName: null));
         }
 
         return new KeyEncodings(encoders);
@@ -25,7 +25,7 @@ internal sealed class KeyEncodings(IReadOnlyList<SchemaEncoder> newestFirst)
 
     /// <summary>Returns for each key the entry that was written last, whichever version of the schema it has.</summary>
     public async Task<IReadOnlyList<Entry>> GetNewestAsync(
-        CommandContext context, Table<ReadOnlyMemory<byte>, byte[]?> table, ReadOnlyMemory<byte>[] keys, CancellationToken ct)
+        Table<ReadOnlyMemory<byte>, byte[]?> table, ReadOnlyMemory<byte>[] keys, Action<string>? warn, CancellationToken ct)
     {
         var formsOfKeys = keys.Select((key, i) => Of(key, i + 1)).ToList();
         ReadOnlyMemory<byte>[] allForms = [.. formsOfKeys.SelectMany(forms => forms).Select(form => form.Bytes)];
@@ -44,7 +44,7 @@ internal sealed class KeyEncodings(IReadOnlyList<SchemaEncoder> newestFirst)
             newest.Add(stored.Count > 0 ? stored[0].Entry : entries[0].Entry);
             if (stored.Exists(form => form.Version != latest))
             {
-                context.Info($"key {newest.Count} is stored with version {string.Join(" and ", stored.Select(form => form.Version))} of "
+                warn?.Invoke($"key {newest.Count} is stored with version {string.Join(" and ", stored.Select(form => form.Version))} of "
                     + $"its schema, and the latest is {latest}; to the table, each version is another key");
             }
         }
@@ -53,7 +53,7 @@ internal sealed class KeyEncodings(IReadOnlyList<SchemaEncoder> newestFirst)
     }
 
     /// <summary>Returns the different encodings of a key, each with the newest version that gives it.</summary>
-    /// <exception cref="CliException">The key fits no version.</exception>
+    /// <exception cref="LogBrokerException">The key fits no version.</exception>
     private List<(int Version, ReadOnlyMemory<byte> Bytes)> Of(ReadOnlyMemory<byte> key, int number)
     {
         List<(int Version, ReadOnlyMemory<byte> Bytes)> encodings = [];
@@ -65,6 +65,8 @@ internal sealed class KeyEncodings(IReadOnlyList<SchemaEncoder> newestFirst)
             }
         }
 
-        return encodings.Count > 0 ? encodings : throw CliException.Usage($"key {number} {newestFirst[0].EncodeJsonOrText(key)}");
+        return encodings.Count > 0
+            ? encodings
+            : throw new LogBrokerException(ErrorCode.InvalidArgument, $"key {number} {newestFirst[0].EncodeJsonOrText(key)}");
     }
 }

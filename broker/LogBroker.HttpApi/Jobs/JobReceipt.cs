@@ -1,7 +1,7 @@
 using System.Globalization;
 using LogBroker.Protocol;
 
-namespace LogBroker.WebConsole;
+namespace LogBroker.HttpApi;
 
 /// <summary>Names one delivery of a job, so that any node can settle it. The random worker id holds the job's lock.</summary>
 internal sealed record JobReceipt(string Topic, int Partition, long Offset, int Attempt, long Generation, string WorkerId)

@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 
-namespace LogBroker.WebConsole;
+namespace LogBroker.HttpApi;
 
 /// <summary>The limits of the record routes on one node.</summary>
 /// <param name="BodyBytesMax">The largest body of a request.</param>
@@ -17,7 +17,10 @@ public sealed record HttpApiLimits(int BodyBytesMax, int StreamsMax);
 /// </summary>
 public sealed class HttpApiApplication(IConsoleHost host, HttpApiLimits limits, TimeProvider time, ILogger log) : IAsyncDisposable
 {
-    private readonly CallerSessions _sessions = new(host, "logbroker-http", time);
+    /// <summary>The client id of all callers, for quotas.</summary>
+    public const string ClientId = "logbroker-http";
+
+    private readonly CallerSessions _sessions = new(host, ClientId, time);
     private readonly RecordDecoder _decoder = new(time);
     private readonly RequestBodies _bodies = new(limits.BodyBytesMax);
     private readonly SemaphoreSlim _streams = new(limits.StreamsMax);

@@ -3,7 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Http;
 
-namespace LogBroker.WebConsole;
+namespace LogBroker.HttpApi;
 
 /// <summary>Writes the JSON responses and the errors of the HTTP API.</summary>
 internal static class HttpResponses
@@ -43,7 +43,14 @@ internal static class HttpResponses
     {
         bool writes = context.Request.Method == HttpMethods.Post && context.Request.Path.StartsWithSegments("/v1/topics");
         var body = new { Error = failure.Message, failure.Code, Written = writes ? "none" : null };
-        if (!context.Response.HasStarted)
+        bool isFromEventSource = context.Request.Method == HttpMethods.Get && context.Request.Headers.Accept == Events;
+        if (!context.Response.HasStarted && isFromEventSource && failure.Status == StatusCodes.Status503ServiceUnavailable)
+        {
+            // It reconnects only after status 200. This is a comment, because an event without an id may reset its position.
+            context.Response.ContentType = Events;
+            await context.Response.WriteAsync($": {JsonSerializer.Serialize(body, Options)}\n");
+        }
+        else if (!context.Response.HasStarted)
         {
             await WriteAsync(context, failure.Status, body);
         }

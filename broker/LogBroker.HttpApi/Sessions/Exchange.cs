@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace LogBroker.WebConsole;
+namespace LogBroker.HttpApi;
 
 /// <summary>One request and its JSON response: one object, or a stream with one object per line.</summary>
 internal sealed class Exchange(HttpContext context)

@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Http;
 using Outcome = LogBroker.Protocol.V1.SettledPartition.Types.Outcome;
 using SettleAction = LogBroker.Protocol.V1.SettleRange.Types.Action;
 
-namespace LogBroker.WebConsole;
+namespace LogBroker.HttpApi;
 
 /// <summary>Settles a job at the leader of its partition. Every route is safe to repeat.</summary>
 internal static class JobSettling
@@ -37,12 +37,13 @@ internal static class JobSettling
     private static async Task RespondAsync(HttpCall call, SettleRange range)
     {
         Outcome outcome = await SettleAsync(call.Client, call.Names[0], JobReceipt.Parse(call.Names[1]), range, call.Cancellation);
-        if (outcome is not (Outcome.Done or Outcome.AlreadyFinished))
+        bool isRepeated = outcome == Outcome.AlreadyFinished && range.Action != SettleAction.Renew;
+        if (outcome != Outcome.Done && !isRepeated)
         {
             throw new HttpApiException(
                 StatusCodes.Status409Conflict,
                 "LOCK_LOST",
-                "this receipt does not hold the job: it was retried, its lock has expired, or the queue was reset; take a job again");
+                "this receipt does not hold the job: it was settled, its lock has expired, or the queue was reset; take a job again");
         }
 
         await HttpResponses.WriteAsync(
