@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.IO.Compression;
-using System.IO.Hashing;
+using System.Security.Cryptography;
 using System.Text;
 
 namespace LogBroker.Client;
@@ -8,7 +8,7 @@ namespace LogBroker.Client;
 /// <summary>
 /// The offsets after a committed one whose records a handler has finished. They are kept in the commit's metadata:
 /// <code>
-///   finished-v1:TOPIC-ID[-CRC-OF-FILTER]:COMMITTED-OFFSET:BASE64
+///   finished-v1:TOPIC-ID[-HASH-OF-FILTER]:COMMITTED-OFFSET:BASE64
 /// </code>
 /// The last part is deflated varints: the leader epoch, then for each range its distance from the previous one and its length. Any other
 /// commit replaces the metadata, and a copy of it is ignored at another offset, topic id or filter. Immutable.
@@ -23,8 +23,9 @@ internal sealed record FinishedOffsets(int LeaderEpoch, (long First, long End)[]
     public static FinishedOffsets None { get; } = new(0, []);
 
     /// <summary>Names the records that a list is about. Those that a filter has left out count as finished only under it.</summary>
-    public static string SourceOf(string topicId, string? filter) =>
-        string.IsNullOrEmpty(filter) ? topicId : $"{topicId}-{Crc32.HashToUInt32(Encoding.UTF8.GetBytes(filter)):x8}";
+    public static string SourceOf(string topicId, string? filter) => string.IsNullOrEmpty(filter)
+        ? topicId
+        : $"{topicId}-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(filter)), 0, 8)}";
 
     /// <summary>Returns <see cref="None"/> for any other metadata.</summary>
     public static FinishedOffsets Parse(string metadata, string source, long committed)

@@ -7,12 +7,18 @@ namespace LogBroker.Client;
 /// </summary>
 internal sealed class InterleavedParts(Fetcher fetcher)
 {
+    /// <summary>A partition is read for this many records or this long. Changing after each record would slow a fast handler.</summary>
+    private const int TurnRecords = 256;
+    private static readonly TimeSpan TurnTime = TimeSpan.FromMilliseconds(1);
+
+    private readonly TimeProvider _clock = fetcher.Calls.Options.TimeProvider;
     private readonly Dictionary<PartitionCursor, Backlog> _byCursor = [];
 
     /// <summary>The one that was read last is at the end.</summary>
     private readonly LinkedList<Backlog> _backlogs = [];
     private Backlog? _current;
     private int _recordsLeft;
+    private long _turnBegin;
     private bool _isWoken;
 
     /// <summary>The decompressed batches of suspended parts, which the prefetch limit does not count.</summary>
@@ -21,7 +27,7 @@ internal sealed class InterleavedParts(Fetcher fetcher)
     /// <summary>Called before each further record of a part. True if it has kept the part, because another partition is due.</summary>
     public bool TrySuspend(CompletedFetch part)
     {
-        if (--_recordsLeft > 0)
+        if (--_recordsLeft > 0 && _clock.GetElapsedTime(_turnBegin) < TurnTime)
         {
             return false;
         }
@@ -62,7 +68,8 @@ internal sealed class InterleavedParts(Fetcher fetcher)
 
         _backlogs.Remove(_current.Node!);
         _backlogs.AddLast(_current.Node!);
-        _recordsLeft = _current.Pending / 2;
+        _recordsLeft = TurnRecords;
+        _turnBegin = _clock.GetTimestamp();
         (suspended, _current.Suspended) = (_current.Suspended, null);
         _suspendedBytes -= suspended?.DecompressedBytes ?? 0;
         return suspended is not null || _current.Items.TryDequeue(out item);
