@@ -20,7 +20,7 @@ internal sealed class RecoveredRecords
     {
         foreach (SimNode node in cluster.Nodes.Where(n => n is { Broker: not null, IsDamaged: false }))
         {
-            foreach (PartitionReplica replica in node.Broker!.Hosted.Replicas.Where(r => !r.Log.IsClosed && IsComparable(r)))
+            foreach (PartitionReplica replica in node.Broker!.Hosted.Replicas.Where(r => IsReadable(r.Log) && IsComparable(r)))
             {
                 SimPartition partition = cluster.Checks.Find(replica.Id)!;
                 uint intact = survivors.Where(n => cluster.Checks.Find(n, replica.Id)?.IsExcused != true)
@@ -83,6 +83,8 @@ internal sealed class RecoveredRecords
             throw new SimViolation("LastCopyIsServed", $"{replica.Name} begins at {bounds.LogStart}, and nobody deleted so much");
         }
     }
+
+    private static bool IsReadable(PartitionLog log) => log is { IsClosed: false, Damage: null };
 
     private static bool IsComparable(PartitionReplica replica) =>
         replica.Topic.Config is { IsCompacted: false, Durability: not TopicDurability.Memory };

@@ -58,6 +58,11 @@ internal sealed class Rollback
             return []; // no directory is left that a recovery could start from
         }
 
+        foreach (SimNode node in before.Cluster.Nodes)
+        {
+            node.Disk.Fault = null; // a read error is meant for the broker, and the checks read its logs now
+        }
+
         var batches = new RecoveredRecords();
         batches.NoteBeforeLoss(before.Cluster, survivors ?? []);
         var records = new AcknowledgedRecords(topics);
