@@ -99,7 +99,10 @@ internal sealed class KnownServers
             if (_nodes.TryGetValue(nodeId, out NodeAddress? known) && known.Advertised == advertised)
             {
                 _nodes[nodeId] = known with { Verified = advertised };
-                _lastResponder = _lastResponder == known.Verified ? advertised : _lastResponder;
+                if (_lastResponder == known.Verified)
+                {
+                    _lastResponder = advertised;
+                }
             }
         }
     }

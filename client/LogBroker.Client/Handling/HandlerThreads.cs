@@ -49,7 +49,11 @@ internal sealed class HandlerThreads : IDisposable
         Task probe = Task.CompletedTask;
         while (Adjust(isStarved: !probe.IsCompleted))
         {
-            probe = probe.IsCompleted ? Task.Run(static () => { }) : probe;
+            if (probe.IsCompleted)
+            {
+                probe = Task.Run(static () => { });
+            }
+
             Thread.Sleep(CheckIntervalMs);
         }
     }

@@ -93,7 +93,11 @@ internal sealed class InterleavedParts(Fetcher fetcher)
         Backlog? best = null;
         foreach (Backlog backlog in _backlogs)
         {
-            best = best is null || backlog.Pending < best.Pending ? backlog : best;
+            if (best is null || backlog.Pending < best.Pending)
+            {
+                best = backlog;
+            }
+
             if (best.Pending == 0)
             {
                 break;

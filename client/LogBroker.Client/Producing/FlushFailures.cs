@@ -42,9 +42,16 @@ internal sealed class FlushFailures(TimeProvider clock)
     {
         lock (_lock)
         {
-            _first = _failed == _reported ? failure : _first;
+            if (_failed == _reported)
+            {
+                _first = failure;
+            }
+
             Volatile.Write(ref _failed, _failed + records);
-            _lastUnknown = failure is OutcomeUnknownException ? (failure, _failed) : _lastUnknown;
+            if (failure is OutcomeUnknownException)
+            {
+                _lastUnknown = (failure, _failed);
+            }
         }
     }
 
@@ -143,7 +150,11 @@ internal sealed class FlushFailures(TimeProvider clock)
     {
         if (_failed > _reported)
         {
-            _failedBeforeRecent = HasRecent ? _failedBeforeRecent : _reported;
+            if (!HasRecent)
+            {
+                _failedBeforeRecent = _reported;
+            }
+
             _reported = _failed;
             _reportedAt = clock.GetTimestamp();
         }
