@@ -128,9 +128,9 @@ internal sealed class BrokerStart
         StorageMetrics storageMetrics = Own(new StorageMetrics());
         ClusterMetrics metrics = Own(new ClusterMetrics());
         var space = new DiskSpaceGuard(deps.Disk, directory.Path, settings.DiskHeadroomBytes);
-        var logs = new LogEnvironment(deps.Disk, state, deps.Fatal, space, storageMetrics, deps.Time, settings.OpenFilesMax)
+        Journal? journal = settings.Journal is { } sizes ? Own(directory.CreateJournal(sizes, space, storageMetrics, deps.Time)) : null;
+        var logs = new LogEnvironment(deps.Disk, state, deps.Fatal, space, storageMetrics, deps.Time, settings.OpenFilesMax, journal)
         {
-            Journal = settings.Journal is null ? null : Own(directory.CreateJournal(settings.Journal, space, storageMetrics, deps.Time)),
             Log = deps.Loggers.CreateLogger("LogBroker.Storage"),
             RaiseFormat = directory.RaiseFormat,
             DeletedSegments = { SliceAgeMsMax = settings.StalledReadMsMax },

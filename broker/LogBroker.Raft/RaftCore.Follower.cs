@@ -8,9 +8,11 @@ public sealed partial class RaftCore
 {
     private const int DroppedRetryTicks = 2;
     private const int RefusedRetryTicks = 10;
+    private const int FlushWaitTicksMax = 2;
 
     private long _seenLeadershipCheck;
     private bool _fetchDue;
+    private int _flushWaitTicks; // until the fetch that waits for a flush is sent without it
     private LogPosition? _requestedAt; // log entries were requested at this position
     private (int Ticks, LogPosition? At) _retry; // fetches again after this many ticks; with a position, only if the log still ends there
     private bool _isAppendRefused;
@@ -87,7 +89,11 @@ public sealed partial class RaftCore
     /// <param name="markers">The epoch markers appended, in order, without the copies that start a segment (R9 c).</param>
     /// <param name="end">The end of the log now.</param>
     /// <param name="isRefused">The log could not append all entries; the rest is requested after a delay.</param>
-    public void EntriesAppended(FetchResult result, IReadOnlyList<EpochRow> markers, Offset end, bool isRefused)
+    /// <param name="isSmall">
+    /// The entries are few, and a flush follows. A follower that was idle then sends one fetch after that flush, instead of one before
+    /// and one after it. It waits for at most two ticks.
+    /// </param>
+    public void EntriesAppended(FetchResult result, IReadOnlyList<EpochRow> markers, Offset end, bool isRefused, bool isSmall = false)
     {
         Invariant.Require(_isAppending);
         _isAppending = false;
@@ -104,7 +110,13 @@ public sealed partial class RaftCore
         RaiseHighWatermark(Offset.Min(result.HighWatermark, End)); // R13: capped at the local log end
         HasAllCommitted = HighWatermark == result.HighWatermark && Epochs.LastEpoch == Epoch && HighWatermark >= Epochs.LastStart;
         _requestsWatermark &= !HasAllCommitted;
-        _fetchDue |= AppendedPosition != before;
+        if (AppendedPosition != before)
+        {
+            bool awaitsFlush = isSmall && !CommitsBeforeFsync && markers.Count == 0 && Durable == before && End >= result.HighWatermark;
+            _flushWaitTicks = awaitsFlush ? FlushWaitTicksMax : 0;
+            _fetchDue |= !awaitsFlush;
+        }
+
         if (isRefused)
         {
             _isAppendRefused = true;
@@ -343,6 +355,11 @@ public sealed partial class RaftCore
 
     private void TickRetry()
     {
+        if (_flushWaitTicks > 0 && --_flushWaitTicks == 0)
+        {
+            _fetchDue = true;
+        }
+
         if (_retry.Ticks > 0 && --_retry.Ticks == 0 && (_retry.At is not { } at || at == AppendedPosition))
         {
             Refetch();
@@ -364,6 +381,7 @@ public sealed partial class RaftCore
         }
 
         _fetchDue = false;
+        _flushWaitTicks = 0;
         Offset known = _requestsWatermark ? LogStart : HighWatermark; // the leader sends only a high watermark above this
         Send(Leader, new FetchRequest(Epoch, AppendedPosition, Durable, known, _seenLeadershipCheck, HasVotingRights, wantsItems, LogStart)
         {

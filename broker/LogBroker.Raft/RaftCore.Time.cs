@@ -29,7 +29,7 @@ public sealed partial class RaftCore
             }
 
             bool isIdle = Leader != NodeId.None && _isLeaderReachable && !_timer.IsRunning && !_isPreVoting;
-            return _retry.Ticks > 0 || (!isIdle && (Leader != NodeId.None || IsVoter));
+            return _retry.Ticks > 0 || _flushWaitTicks > 0 || (!isIdle && (Leader != NodeId.None || IsVoter));
         }
     }
 

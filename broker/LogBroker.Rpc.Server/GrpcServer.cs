@@ -120,6 +120,7 @@ public sealed class GrpcServer : IAsyncDisposable
             new SocketListeners(_options.Descriptors, memory, _options.TimeProvider, loggers)
             {
                 DefersPipes = _options.OffersDirectConnections,
+                IsInline = _options.HasInlineTransport,
             });
         return builder.Build();
     }

@@ -93,6 +93,12 @@ public sealed record GrpcServerOptions
     /// <summary>Lets duplex calls that request it move their messages to a second socket, outside HTTP/2; default false.</summary>
     public bool OffersDirectConnections { get; init; }
 
+    /// <summary>
+    /// Lets Kestrel's transport send and receive on the thread that has the bytes, and keep a receive buffer for each connection; default
+    /// false. It saves two thread hops, and suits a few busy connections. Handlers still run on the thread pool.
+    /// </summary>
+    public bool HasInlineTransport { get; init; }
+
     /// <summary>Puts connection middleware, such as TLS, in front of each address; null for none.</summary>
     public Action<ListenOptions>? ConfigureListener { get; init; }
 

@@ -22,6 +22,9 @@ public sealed class SocketListeners(
     /// <summary>True makes each connection an <see cref="AcceptedConnection"/>; false starts Kestrel's pipes immediately.</summary>
     public bool DefersPipes { get; init; }
 
+    /// <summary>See <see cref="GrpcServerOptions.HasInlineTransport"/>.</summary>
+    public bool IsInline { get; init; }
+
     /// <summary>The memory pool for high-throughput connections: see <see cref="TransportMemoryPool"/>.</summary>
     public static IMemoryPoolFactory<byte> LargeBlocks() => new TransportMemoryPool.Factory();
 
@@ -46,7 +49,11 @@ public sealed class SocketListeners(
 
     private SocketConnectionFactoryOptions Options()
     {
-        var options = new SocketConnectionFactoryOptions();
+        var options = new SocketConnectionFactoryOptions
+        {
+            UnsafePreferInlineScheduling = IsInline,
+            WaitForDataBeforeAllocatingBuffer = !IsInline,
+        };
         if (memory is null)
         {
             return options;

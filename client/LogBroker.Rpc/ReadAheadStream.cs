@@ -4,12 +4,13 @@ using System.Runtime.CompilerServices;
 namespace LogBroker.Rpc;
 
 /// <summary>
-/// Reads a connection 64 KiB at a time. SocketsHttpHandler requests little more than one 16 KiB frame, which costs two receives and often a
-/// thread hop per frame; buffered data is returned synchronously. One reader and one writer at a time.
+/// Reads a connection 64 KiB at a time, or more once that fills the buffer. SocketsHttpHandler requests little more than one 16 KiB frame,
+/// which costs two receives and often a thread hop per frame; buffered data is returned synchronously. One reader and one writer at a time.
 /// </summary>
 internal sealed class ReadAheadStream(Stream inner) : Stream
 {
     private const int BufferBytes = 64 * 1024;
+    private const int BusyBufferBytes = 256 * 1024;
 
     private byte[] _buffer = [];
     private int _start;
@@ -102,7 +103,7 @@ internal sealed class ReadAheadStream(Stream inner) : Stream
         return CopyBuffered(buffer.Span);
     }
 
-    /// <summary>True if data is buffered. Otherwise allocates the buffer if the read needs one.</summary>
+    /// <summary>True if data is buffered. Otherwise allocates or enlarges the buffer if the read needs one.</summary>
     private bool HasDataOrPrepare(int wanted)
     {
         if (_end > _start)
@@ -110,9 +111,9 @@ internal sealed class ReadAheadStream(Stream inner) : Stream
             return true;
         }
 
-        if (_buffer.Length == 0 && wanted > 0)
+        if (_end == _buffer.Length && _buffer.Length < BusyBufferBytes && wanted > 0)
         {
-            _buffer = GC.AllocateUninitializedArray<byte>(BufferBytes);
+            _buffer = GC.AllocateUninitializedArray<byte>(_buffer.Length == 0 ? BufferBytes : BusyBufferBytes);
         }
 
         return false;

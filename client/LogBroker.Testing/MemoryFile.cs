@@ -119,7 +119,7 @@ internal sealed class MemoryFile
 
         public void Write(long at, ReadOnlySpan<byte> bytes) => file.Write(at, bytes);
 
-        public void Write(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts, bool isUncached = false)
+        public void Write(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts)
         {
             foreach (ReadOnlyMemory<byte> part in parts)
             {

@@ -201,11 +201,11 @@ internal sealed class NodeDisk(IDisk disk) : IDisk, IDisposable
             file.Write(at, bytes);
         }
 
-        public void Write(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts, bool isUncached = false)
+        public void Write(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts)
         {
             owner.BeginIo("pwritev", Path);
             owner.RequireSpace(needsSpace: true, "pwritev", Path);
-            file.Write(at, parts, isUncached);
+            file.Write(at, parts);
         }
 
         public void SetLength(long length)
@@ -232,7 +232,7 @@ internal sealed class NodeDisk(IDisk disk) : IDisk, IDisposable
             return file.FindData(from);
         }
 
-        public void Prefetch(long at, long bytes) => file.Prefetch(at, bytes);
+        public void Prefetch(long at, long bytes, DiskPacer pacer) => file.Prefetch(at, bytes, pacer);
 
         public bool? IsInMemory(long at, long bytes) => file.IsInMemory(at, bytes);
 

@@ -65,6 +65,20 @@ internal static class DefaultsScenarios
             Rounds = 3,
         };
 
+    /// <summary>The warm-up covers the start of the backfill's producers.</summary>
+    public static Scenario Backfill { get; } = New("BACKFILL", "small-topic", "200 small records/s while another topic is filled") with
+    {
+        Kind = LoadKind.FixedRate,
+        Consumers = 1,
+        RecordsPerSecond = 200,
+        ValueBytes = 100,
+        Linger = TimeSpan.Zero,
+        BackfillPartitions = 12,
+        BytesWrittenMax = 10_000_000_000,
+        Warmup = TimeSpan.FromSeconds(8),
+        Rounds = 3,
+    };
+
     public static Scenario Write { get; } = New("BULK", "write", "One producer at full speed, one partition") with { Rounds = 5 };
 
     public static Scenario WriteSmall { get; } = New("BULK", "write-100-bytes", "Two producers at full speed, records of 100 bytes") with

@@ -178,6 +178,9 @@ public sealed record Scenario
     /// <summary>Bytes written before the measured part, for a catch-up to read or a restart to recover.</summary>
     public long PreloadBytes { get; init; }
 
+    /// <summary>The partitions of a second topic that two producers fill at full speed during the load; 0 for none.</summary>
+    public int BackfillPartitions { get; init; }
+
     /// <summary>Nodes of the cluster.</summary>
     public int Nodes { get; init; } = 1;
 

@@ -29,6 +29,8 @@ public static class WorkloadCatalogue
             "Segments of 2 MiB, and a retention check every second. A run that deletes nothing fails.", [DefaultsScenarios.Retention]),
         new("BACKLOG", "How long does a record take while a consumer drains a backlog from the disk?",
             "The backlog is not in the page cache, and is read at 150 MB/s.", [DefaultsScenarios.Backlog]),
+        new("BACKFILL", "How long does a small record take while another topic is filled?",
+            "Two producers write to 12 other partitions at full speed, up to 10 GB.", [DefaultsScenarios.Backfill]),
         new("W11", "What do producers notice when a node is lost?",
             "The longest pause of one partition at 5,000 records/s, while its leader is stopped.",
             [DefaultsScenarios.LeaderKilled, DefaultsScenarios.LeaderStopped]),

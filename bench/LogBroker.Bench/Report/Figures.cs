@@ -42,7 +42,7 @@ internal static class Figures
     public static IReadOnlyList<Figure> CostsOf(Scenario scenario) => scenario switch
     {
         { IsSameClient: false } => [],
-        { Kind: LoadKind.FixedRate, RetentionBytes: 0, IsPreloaded: false } => [Cpu, Memory, DiskWrites],
+        { Kind: LoadKind.FixedRate, RetentionBytes: 0, IsPreloaded: false, BackfillPartitions: 0 } => [Cpu, Memory, DiskWrites],
         { Kind: LoadKind.Ingest or LoadKind.Tail } => [Cpu, Memory],
         _ => [],
     };

@@ -29,7 +29,8 @@ internal sealed class SingleRun(PlannedRun run, IProcessStarter processes, IInst
 
         double seconds = TimeLimitOfLoad(scenario).TotalSeconds;
         long rateBound = (long)(scenario.RecordsPerSecond * (double)scenario.ValueBytes * seconds);
-        long bytes = rateBound > 0 ? Math.Min(rateBound, scenario.BytesWrittenMax) : scenario.BytesWrittenMax;
+        bool isRateBound = rateBound > 0 && scenario.BackfillPartitions == 0;
+        long bytes = isRateBound ? Math.Min(rateBound, scenario.BytesWrittenMax) : scenario.BytesWrittenMax;
         return (bytes + (scenario.IsPreloaded ? scenario.PreloadBytes : 0)) * scenario.Nodes * 5 / 4;
 
         static TimeSpan TimeLimitOfLoad(Scenario scenario) => scenario.Kind == LoadKind.Failover

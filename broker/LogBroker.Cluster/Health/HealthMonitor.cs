@@ -21,7 +21,7 @@ internal sealed class HealthMonitor(LocalNode self, LogEnvironment logs, PeerRou
     private const int UnreachableMs = 3_000;
 
     private readonly StallTimer _loops = new(threads.Loops);
-    private readonly StallTimer _syncs = new([threads.Flushes, threads.HardStates]);
+    private readonly StallTimer _syncs = new([.. threads.Flushes.Workers, threads.HardStates]);
     private readonly ConditionTracker _tracker = new();
     private readonly LeaderEvacuation _evacuation = new(self, peers, cluster);
     private Dictionary<NodeId, long> _unreachableLeadersMs = [];

@@ -10,6 +10,9 @@ public readonly record struct ClusterNode(NodeId Node, string PeerAddress);
 /// <summary>How a node takes part in a cluster. Immutable. Rules: docs/internals/replication.md.</summary>
 public sealed record ClusterSettings
 {
+    /// <summary>Log entries of up to this many bytes overtake larger ones, on a link and on the way to a partition loop.</summary>
+    public const int SmallEntriesBytesMax = 64 * 1024;
+
     /// <summary>
     /// The configured nodes, including this one, in order of id; may be empty with <see cref="Join"/>. Empty nodes bootstrap a cluster
     /// from this list. After that the metadata log defines the members, and only the addresses here are used.

@@ -164,12 +164,8 @@ internal sealed class PeerRouter : IPeerReceiver
         }
     }
 
-    /// <summary>True if the send queue to a peer has capacity. Catch-up traffic gets an eighth, to favor up-to-date replicas.</summary>
-    public bool HasCapacity(NodeId to, bool isCatchUp)
-    {
-        long bytesMax = _settings!.PeerBytesMax;
-        return _transport.QueuedBytes(to) < (isCatchUp ? bytesMax / 8 : bytesMax);
-    }
+    /// <summary>The bytes of log entries in the send queue to a peer.</summary>
+    public long QueuedBytes(NodeId to) => _transport.QueuedBytes(to);
 
     /// <summary>Schedules the replica when the send queue has capacity again.</summary>
     public void WaitForCapacity(NodeId to, ReplicaScheduler replica)

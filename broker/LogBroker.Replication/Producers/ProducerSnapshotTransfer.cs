@@ -36,7 +36,7 @@ internal sealed class ProducerSnapshotTransfer(ReplicaContext replica, ReplicaPr
         }
 
         byte[] sent = ProducerSnapshot.Shorten(snapshot, SentBytesMax);
-        return sent.Length == 0 ? message : message with { Entries = new SnapshotSlice(sent) };
+        return sent.Length == 0 ? message : message with { Entries = new ArraySlice(sent, Offset.None, Offset.None) };
     }
 
     /// <summary>Keeps the snapshot that came with a fetch response, if any.</summary>
@@ -58,20 +58,4 @@ internal sealed class ProducerSnapshotTransfer(ReplicaContext replica, ReplicaPr
 
     /// <summary>Discards an unused snapshot after all messages of a poll have been handled.</summary>
     public void Drop() => _received = null;
-
-    /// <summary>A snapshot that is sent in place of log entries.</summary>
-    private sealed class SnapshotSlice(byte[] bytes) : LogSlice
-    {
-        public override int Length => bytes.Length;
-
-        public override Offset BaseOffset => Offset.None;
-
-        public override Offset NextOffset => Offset.None;
-
-        public override void CopyTo(int start, Span<byte> destination) => bytes.AsSpan(start, destination.Length).CopyTo(destination);
-
-        public override void Dispose()
-        {
-        }
-    }
 }

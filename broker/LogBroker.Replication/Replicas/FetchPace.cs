@@ -4,9 +4,9 @@ using LogBroker.Raft;
 namespace LogBroker.Replication;
 
 /// <summary>
-/// Pauses a replica's fetching while the reassignment throttle applies, or while it catches up faster than its disk syncs. All partitions
-/// on a disk share each group commit, so one backlog would delay the acknowledgements of all. One chunk is fetched while the previous one
-/// is synced. Used only from the partition's loop.
+/// Pauses a replica's fetching while the reassignment throttle applies, or while it catches up faster than its disk syncs. A larger
+/// backlog would reach the disk unpaced, and delay the acknowledgements of all partitions. One chunk is fetched while the previous one is
+/// synced. Used only from the partition's loop.
 /// </summary>
 internal sealed class FetchPace(ReplicaContext replica, LearnerPace throttle)
 {

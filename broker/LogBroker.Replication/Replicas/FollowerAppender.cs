@@ -21,6 +21,9 @@ internal sealed class FollowerAppender(
     PeerFaults faults,
     FetchPace pace)
 {
+    /// <summary>After more bytes the next fetch does not wait for their flush, so that network and disk work at the same time.</summary>
+    private const int DeferredFetchBytesMax = 8 * 1024;
+
     private static readonly EpochRow[] NoMarkers = [];
 
     /// <summary>
@@ -126,7 +129,9 @@ internal sealed class FollowerAppender(
         replica.Core.AcceptsDeferredWatermark = !reads.HasServedAsFollower && !replica.Hooks.ReadCommittedRecords;
         Offset end = outcome.Position.Offset;
         bool hasMarker = markers.Length > before.Length;
-        replica.Core.EntriesAppended(result, hasMarker ? [.. markers.Skip(before.Length)] : NoMarkers, end, outcome.Error is not null);
+        bool isSmall = entries.Length <= DeferredFetchBytesMax;
+        replica.Core.EntriesAppended(
+            result, hasMarker ? [.. markers.Skip(before.Length)] : NoMarkers, end, isRefused: outcome.Error is not null, isSmall);
         lag.OnResponse(result.HighWatermark);
         consistency.OnEntries(entries.Span);
         replica.Env.Metrics.ReplicatedBytes.Add(entries.Length);

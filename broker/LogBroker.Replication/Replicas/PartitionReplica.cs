@@ -64,7 +64,6 @@ internal sealed class PartitionReplica
         _snapshotTransfer = new ProducerSnapshotTransfer(_replica, _producers);
         Consistency = new ReplicaConsistency(_replica);
         LogStart = new ReplicaLogStart(_replica, _producers);
-        _appends = new ReplicaAppends(_replica, _producers, Reads, _acks);
         _leadership = new Leadership(_replica, _producers, Reads, _acks, Consistency, LogStart, Lag);
         _learnerCopies = new LearnerCopies(_replica);
         _voterChange = new VoterChange(_replica, _learnerCopies, _leadership.Transfer);
@@ -72,6 +71,7 @@ internal sealed class PartitionReplica
         _pace = new FetchPace(_replica, _learnerPace);
         _appender = new FollowerAppender(_replica, _producers, _snapshotTransfer, Reads, Consistency, Lag, LogStart, Faults, _pace);
         Outbox = new ReplicaOutbox(_replica, _snapshotTransfer, _learnerCopies);
+        _appends = new ReplicaAppends(_replica, _producers, Reads, _acks, Outbox);
         _vote = new ReplicaVote(_replica, _producers, _snapshotTransfer);
         _maintenance = new ReplicaMaintenance(_replica, _producers, LogStart);
         log.FlushListener = Inbox;

@@ -10,7 +10,8 @@ namespace LogBroker.Replication;
 /// each batch, appends the accepted ones in one write, and queues an acknowledgement for each, in order. Nothing is allocated per batch:
 /// lists and buffers are reused between polls. Rules: docs/internals/replication.md.
 /// </summary>
-internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers producers, ReplicaReads reads, PendingAcks acks)
+internal sealed class ReplicaAppends(
+    ReplicaContext replica, ReplicaProducers producers, ReplicaReads reads, PendingAcks acks, ReplicaOutbox outbox)
 {
     /// <summary>A larger batch is written by the loop, while its caller receives and checks the next one.</summary>
     private const int InlineBytesMax = 16 * 1024;
@@ -58,6 +59,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
         }
 
         entry.IsFromKafkaClient = command.IsFromKafka && !entry.Producer.Id.IsForDeadLetters;
+        replica.Scheduler.OnBytesWaiting(_queue.Bytes);
         _queue.Put(entry);
         if (command.IsOnlyInFlight && entry.Buffer.Length <= InlineBytesMax)
         {
@@ -86,6 +88,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
             batches.Return();
         }
 
+        replica.Scheduler.OnBytesWaiting(_queue.Bytes);
         _queue.Put(entry);
         replica.Scheduler.ScheduleSubmitted();
     }
@@ -109,6 +112,11 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
 
             RemoveHeld();
             AppendGroup();
+            if (_queue.Bytes > ClusterSettings.SmallEntriesBytesMax && replica.Lifecycle == ReplicaLifecycle.Running)
+            {
+                replica.Scheduler.ScheduleSubmitted(); // the rest is for the loop of bulk appends, after the other replicas' turns
+                return;
+            }
         }
     }
 
@@ -446,6 +454,11 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
     private void Write(int batches, int bytes, long records)
     {
         AppendOutcome outcome = replica.Log.Append(_batches.AsSpan(0, batches), replica.Core.Epoch, replica.Self.WallClockMs);
+        if (outcome.Error is null)
+        {
+            outbox.OnAppended(replica.Core.AppendedPosition, replica.Log.Bounds.End, _batches.AsSpan(0, batches), bytes);
+        }
+
         Array.Clear(_batches, 0, batches);
         if (outcome.Error is not null)
         {

@@ -31,6 +31,11 @@ internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener, IHa
             return;
         }
 
+        if (message.Received is { } entries)
+        {
+            replica.Scheduler.OnBytesWaiting(entries.Length);
+        }
+
         _messages.Enqueue(new InboundMessage(from, message));
         replica.Scheduler.ScheduleSubmitted();
     }
@@ -41,7 +46,7 @@ internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener, IHa
         replica.Scheduler.Schedule();
     }
 
-    /// <summary>A group commit made the log durable up to a mark. On the flush thread; a later mark supersedes an earlier one.</summary>
+    /// <summary>The log is durable up to a mark. On the thread of a flush lane; a later mark supersedes an earlier one.</summary>
     public void Flushed(PartitionLog log, FlushMark mark)
     {
         lock (_flushedLock)

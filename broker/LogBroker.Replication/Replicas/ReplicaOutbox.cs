@@ -18,6 +18,9 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, ProducerSnapshotTran
     /// <summary>A follower that lags by more bytes than this is in catch-up mode too. Estimated from the records sent last.</summary>
     private const long CatchUpBytes = 16 * 1024 * 1024;
 
+    private const int JustAppendedBytesMax = 8 * 1024;
+
+    private (LogPosition After, LogSlice Entries)? _justAppended;
     private bool _isColdReading;
     private long _recordBytes;
 
@@ -35,10 +38,34 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, ProducerSnapshotTran
         }
     }
 
+    /// <summary>
+    /// Keeps a small append until the end of this poll, if a follower waits for exactly that. It then need not be read back from the log.
+    /// </summary>
+    public void OnAppended(LogPosition before, Offset end, ReadOnlySpan<Memory<byte>> batches, int bytes)
+    {
+        _justAppended = null;
+        if (bytes > JustAppendedBytesMax || !IsAwaited(before))
+        {
+            return;
+        }
+
+        byte[] copy = GC.AllocateUninitializedArray<byte>(bytes);
+        Span<byte> rest = copy;
+        foreach (Memory<byte> batch in batches)
+        {
+            batch.Span.CopyTo(rest);
+            rest = rest[batch.Length..];
+        }
+
+        _justAppended = (before, new ArraySlice(copy, before.Offset, end));
+    }
+
     /// <summary>As leader, responds to each waiting follower for which a response is due.</summary>
     public void ServeFollowers()
     {
         copies.IsThrottled = false;
+        var justAppended = _justAppended;
+        _justAppended = null;
         if (!replica.Core.IsLeader || replica.Lifecycle == ReplicaLifecycle.Stopped)
         {
             return;
@@ -54,7 +81,7 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, ProducerSnapshotTran
 
             if (replica.Core.IsResponseDue(peers[i], mayReadmit: false))
             {
-                Serve(peers[i]);
+                Serve(peers[i], justAppended?.After == peers[i].Position ? justAppended?.Entries : null);
             }
         }
     }
@@ -76,7 +103,21 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, ProducerSnapshotTran
         }
     }
 
-    private void Serve(Progress peer)
+    private bool IsAwaited(LogPosition position)
+    {
+        IReadOnlyList<Progress> peers = replica.Core.Peers;
+        for (int i = 0; i < peers.Count; i++)
+        {
+            if (peers[i].WantsEntries && peers[i].Position == position)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private void Serve(Progress peer, LogSlice? justAppended)
     {
         bool hasEntries = peer.WantsEntries && peer.Position < replica.Core.AppendedPosition;
         if (!hasEntries)
@@ -86,7 +127,8 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, ProducerSnapshotTran
         }
 
         long lagRecords = replica.Core.End - peer.Position.Offset;
-        bool isCatchUp = lagRecords > CatchUpRecords || lagRecords * _recordBytes > CatchUpBytes;
+        long lagBytes = lagRecords * _recordBytes;
+        bool isCatchUp = lagRecords > CatchUpRecords || lagBytes > CatchUpBytes;
         ClusterSettings settings = replica.Self.Settings.Cluster!;
         int bytesMax = copies.BytesAllowed(peer, settings.FetchBytesMax);
         if (bytesMax == 0)
@@ -94,9 +136,15 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, ProducerSnapshotTran
             return;
         }
 
-        if (!replica.Env.Peers.HasCapacity(peer.Node, isCatchUp))
+        if (replica.Env.Peers.QueuedBytes(peer.Node) >= QueuedBytesMax(settings, isCatchUp, lagBytes))
         {
             replica.Env.Peers.WaitForCapacity(peer.Node, replica.Scheduler);
+            return;
+        }
+
+        if (justAppended is not null && justAppended.Length <= bytesMax)
+        {
+            SendEntries(peer, justAppended);
             return;
         }
 
@@ -113,6 +161,17 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, ProducerSnapshotTran
         }
 
         SendEntries(peer, replica.Log.ReadEntries(peer.Position, bytesMax));
+    }
+
+    /// <summary>How full a peer's send queue may be. Catching up yields to replicas at the tail, and those yield to small writes.</summary>
+    private static long QueuedBytesMax(ClusterSettings settings, bool isCatchUp, long lagBytes)
+    {
+        if (isCatchUp)
+        {
+            return settings.PeerBytesMax / 8;
+        }
+
+        return lagBytes <= ClusterSettings.SmallEntriesBytesMax ? 2 * settings.PeerBytesMax : settings.PeerBytesMax;
     }
 
     private void ReadCold(ColdReads cold, Progress peer, int bytesMax)

@@ -3,17 +3,19 @@ using System.Runtime.InteropServices;
 
 namespace LogBroker.Replication;
 
-/// <summary>A reference-counted pooled pinned buffer; the last release returns it to the pool. The count is thread-safe.</summary>
+/// <summary>A reference-counted pooled buffer; the last release returns it to its pool. The count is thread-safe.</summary>
 public sealed class SharedBuffer
 {
     private readonly Action<int>? _onReturned;
     private readonly byte[] _array;
+    private readonly bool _isPinned;
     private int _references = 1;
 
-    private SharedBuffer(int length, Action<int>? onReturned)
+    private SharedBuffer(byte[] array, bool isPinned, int length, Action<int>? onReturned)
     {
         _onReturned = onReturned;
-        _array = PinnedBufferPool.Shared.Rent(length);
+        _array = array;
+        _isPinned = isPinned;
         Length = length;
     }
 
@@ -26,7 +28,11 @@ public sealed class SharedBuffer
     /// <summary>Rents an uninitialized buffer, with one reference held by the caller.</summary>
     /// <param name="length">How many bytes; at most 128 MiB.</param>
     /// <param name="onReturned">Called with the length when the buffer returns to the pool.</param>
-    public static SharedBuffer Rent(int length, Action<int>? onReturned = null) => new(length, onReturned);
+    public static SharedBuffer Rent(int length, Action<int>? onReturned = null) =>
+        new(PinnedBufferPool.Shared.Rent(length), isPinned: true, length, onReturned);
+
+    /// <summary>Like <see cref="Rent"/>, but takes over a whole array of <see cref="ArrayPool{T}.Shared"/>.</summary>
+    public static SharedBuffer Adopt(byte[] pooled, Action<int> onReturned) => new(pooled, isPinned: false, pooled.Length, onReturned);
 
     /// <summary>
     /// Wraps part of this buffer as a batch without copying; the batch holds a reference until it is returned. Bytes from elsewhere are
@@ -46,10 +52,20 @@ public sealed class SharedBuffer
     /// <summary>Releases one reference.</summary>
     public void Release()
     {
-        if (Interlocked.Decrement(ref _references) == 0)
+        if (Interlocked.Decrement(ref _references) != 0)
+        {
+            return;
+        }
+
+        if (_isPinned)
         {
             PinnedBufferPool.Shared.Return(_array);
-            _onReturned?.Invoke(Length);
         }
+        else
+        {
+            ArrayPool<byte>.Shared.Return(_array);
+        }
+
+        _onReturned?.Invoke(Length);
     }
 }

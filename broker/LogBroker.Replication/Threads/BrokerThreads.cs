@@ -44,9 +44,10 @@ internal interface IBrokerThreads
     void StopLoops();
 }
 
-/// <summary>The threads of a real broker: one loop per core, one flush thread, and some for cold reads.</summary>
+/// <summary>The threads of a real broker: two loops per core, those of the flush lanes, and some for cold reads.</summary>
 internal sealed class BrokerThreads : IBrokerThreads
 {
+    private readonly LoopPair[] _pairs;
     private readonly PartitionLoop[] _loops;
     private readonly InlinePolls _inlinePolls;
     private readonly CleanerThread _cleaner;
@@ -56,14 +57,22 @@ internal sealed class BrokerThreads : IBrokerThreads
     {
         int count = loops > 0 ? loops : Environment.ProcessorCount;
         _inlinePolls = new InlinePolls(env.Fatal);
-        _loops = [.. Enumerable.Range(0, count).Select(i => new PartitionLoop(i, env.Fatal, _inlinePolls))];
+        _pairs = new LoopPair[count];
+        for (int i = 0; i < count; i++)
+        {
+            var small = new PartitionLoop($"partitions-{i}", env.Fatal, _inlinePolls);
+            var bulk = new PartitionLoop($"bulk-appends-{i}", env.Fatal, inlinePolls: null);
+            _pairs[i] = new LoopPair(small, bulk, _inlinePolls);
+        }
+
+        _loops = [.. _pairs.SelectMany(pair => pair.Loops)];
         Flushes = new FlushQueue(env, withThread: true);
         HardStates = new HardStateQueue(env, withThread: true);
         _cleaner = new CleanerThread(env.Fatal);
         _fatal = env.Fatal;
     }
 
-    public int ParallelOpens => _loops.Length;
+    public int ParallelOpens => _pairs.Length;
 
     public FlushQueue Flushes { get; }
 
@@ -91,7 +100,7 @@ internal sealed class BrokerThreads : IBrokerThreads
 
     public IDisposable StartTicks(TimeProvider time, TimeSpan interval, Action tick) => new TickThread(interval, tick, _fatal);
 
-    public IPartitionScheduler SchedulerOf(int number) => _loops[number % _loops.Length];
+    public IPartitionScheduler SchedulerOf(int number) => _pairs[number % _pairs.Length];
 
     public Task Until(Task task) => task;
 
@@ -230,7 +239,7 @@ internal sealed class PumpedThreads(LogEnvironment env, bool isClusterNode) : IB
 
     public bool WriteHardStates() => HardStates.RunCommit() > 0;
 
-    /// <summary>Runs a group commit; false if none was requested.</summary>
+    /// <summary>Runs both flush lanes; false if no log became durable.</summary>
     public bool Flush() => Flushes.RunFlush() > 0;
 
     private async Task RunOrFail(Func<Task> work)

@@ -44,7 +44,8 @@ internal sealed class CleanerThread(IFatalFailure fatal) : IDisposable
 
     private void Serve()
     {
-        LogCleaner.LowerThreadPriority();
+        HostSystem.LowerThreadPriority();
+        DiskPacer.PaceReadsOfThisThread();
         try
         {
             foreach (Action work in _work.GetConsumingEnumerable())

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using LogBroker.Storage;
 
 namespace LogBroker.Replication;
 
@@ -76,6 +77,7 @@ internal sealed class ColdReads(string name = "cold-reads") : IDisposable
 
     private void Serve()
     {
+        DiskPacer.PaceReadsOfThisThread();
         foreach (Action work in _work.GetConsumingEnumerable())
         {
             work();

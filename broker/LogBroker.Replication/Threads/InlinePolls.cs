@@ -30,6 +30,7 @@ internal sealed class InlinePolls(IFatalFailure fatal) : IWorker
         }
 
         Volatile.Write(ref _steps, _steps + 1);
+        Wakeups.Defer();
         try
         {
             return !_isClosed && replica.TryPollOnce();
@@ -37,12 +38,13 @@ internal sealed class InlinePolls(IFatalFailure fatal) : IWorker
         catch (Exception e)
         {
             fatal.Fail("poll of a partition", e);
-            throw;
+            return true;
         }
         finally
         {
             Volatile.Write(ref _steps, _steps + 1);
             _gate.Exit();
+            Wakeups.Deliver(mayBlock: false);
         }
     }
 

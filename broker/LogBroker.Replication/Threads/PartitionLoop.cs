@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using LogBroker.Storage;
 
 namespace LogBroker.Replication;
@@ -13,28 +14,35 @@ internal interface IPartitionScheduler
 }
 
 /// <summary>
-/// The thread for a share of the partitions, one per core. Polls scheduled replicas in order. An exception from a partition means a bug or
-/// a failed disk and terminates the process.
+/// A thread that polls scheduled replicas in order. An exception from a partition means a bug or a failed disk and terminates the process.
 /// </summary>
-internal sealed class PartitionLoop : IPartitionScheduler, IWorker, IDisposable
+internal sealed class PartitionLoop : IWorker, IWakeable, IDisposable
 {
+    /// <summary>The wake-ups of a long round of polls are delivered after this time.</summary>
+    private static readonly TimeSpan WakeupDelayMax = TimeSpan.FromMilliseconds(1);
+
     private readonly IFatalFailure _fatal;
-    private readonly InlinePolls _inlinePolls;
+    private readonly InlinePolls? _inlinePolls;
     private readonly Thread _thread;
     private readonly Lock _lock = new();
-    private readonly AutoResetEvent _wake = new(false);
+    private readonly WakeSignal _wake = new();
     private List<ReplicaScheduler> _scheduled = [];
     private List<ReplicaScheduler> _polling = [];
     private volatile bool _isStopping;
     private long _polls;
 
-    public PartitionLoop(int index, IFatalFailure fatal, InlinePolls inlinePolls)
+    /// <param name="name">The thread's name.</param>
+    /// <param name="fatal">Ends the process.</param>
+    /// <param name="inlinePolls">Null for a loop of bulk appends, which writes at a low priority and leaves no poll to others.</param>
+    public PartitionLoop(string name, IFatalFailure fatal, InlinePolls? inlinePolls)
     {
         _fatal = fatal;
         _inlinePolls = inlinePolls;
-        _thread = new Thread(Run) { IsBackground = true, Name = $"partitions-{index}" };
+        _thread = new Thread(Run) { IsBackground = true, Name = name };
         _thread.Start();
     }
+
+    public bool MayBlock => true;
 
     public bool HasWork
     {
@@ -51,25 +59,43 @@ internal sealed class PartitionLoop : IPartitionScheduler, IWorker, IDisposable
 
     public void Schedule(ReplicaScheduler replica)
     {
-        if (!replica.TryMarkScheduled())
+        if (replica.TryMarkScheduled())
         {
-            return;
+            lock (_lock)
+            {
+                _scheduled.Add(replica);
+            }
+        }
+        else if (!_wake.IsSleeping)
+        {
+            return; // otherwise the thread that scheduled it may still be deferring its wake-up
         }
 
-        bool isFirst;
-        lock (_lock)
-        {
-            isFirst = _scheduled.Count == 0;
-            _scheduled.Add(replica);
-        }
-
-        if (isFirst)
+        if (_inlinePolls is null)
         {
             _wake.Set();
         }
+        else
+        {
+            Wakeups.Wake(this);
+        }
     }
 
-    public bool TryPollHere(ReplicaScheduler replica) => _inlinePolls.TryPoll(replica);
+    /// <summary>Wakes the thread, unless the caller can poll the only scheduled replica itself.</summary>
+    public void Wake(bool mayRunInline)
+    {
+        if (!mayRunInline || TakeLoneReplica() is not { } replica)
+        {
+            _wake.Set();
+            return;
+        }
+
+        replica.ClearScheduled();
+        if (!_inlinePolls!.TryPoll(replica))
+        {
+            replica.ScheduleSubmitted();
+        }
+    }
 
     /// <summary>Stops the thread without polling the replicas that are still scheduled.</summary>
     public void Dispose()
@@ -79,36 +105,69 @@ internal sealed class PartitionLoop : IPartitionScheduler, IWorker, IDisposable
         _thread.Join();
     }
 
+    /// <summary>Posted actions stay on the loop, because they may take long, as retention does.</summary>
+    private ReplicaScheduler? TakeLoneReplica()
+    {
+        lock (_lock)
+        {
+            if (!_wake.IsSleeping || _scheduled is not [{ HasPosted: false, IsBulk: false } replica])
+            {
+                return null;
+            }
+
+            _scheduled.Clear();
+            return replica;
+        }
+    }
+
     private void Run()
     {
+        using LowPriorityWriter? writer = _inlinePolls is null ? new LowPriorityWriter() : null;
         try
         {
             while (true)
             {
-                _wake.WaitOne();
+                _wake.Wait();
                 if (_isStopping)
                 {
                     return;
                 }
 
-                lock (_lock)
-                {
-                    (_scheduled, _polling) = (_polling, _scheduled);
-                }
-
-                foreach (ReplicaScheduler replica in _polling)
-                {
-                    replica.ClearScheduled();
-                    replica.Poll();
-                    Volatile.Write(ref _polls, _polls + 1);
-                }
-
-                _polling.Clear();
+                PollScheduled();
             }
         }
         catch (Exception e)
         {
             _fatal.Fail($"{Thread.CurrentThread.Name} loop", e);
         }
+    }
+
+    private void PollScheduled()
+    {
+        lock (_lock)
+        {
+            (_scheduled, _polling) = (_polling, _scheduled);
+        }
+
+        long deliveredAt = Stopwatch.GetTimestamp();
+        foreach (ReplicaScheduler replica in _polling)
+        {
+            if (_inlinePolls is not null)
+            {
+                Wakeups.Defer();
+            }
+
+            replica.ClearScheduled();
+            replica.Poll();
+            Volatile.Write(ref _polls, _polls + 1);
+            if (Stopwatch.GetElapsedTime(deliveredAt) > WakeupDelayMax)
+            {
+                Wakeups.Deliver(mayBlock: false);
+                deliveredAt = Stopwatch.GetTimestamp();
+            }
+        }
+
+        Wakeups.Deliver(mayBlock: false);
+        _polling.Clear();
     }
 }

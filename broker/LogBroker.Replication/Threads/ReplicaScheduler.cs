@@ -16,6 +16,14 @@ internal sealed class ReplicaScheduler(IPartitionScheduler scheduler, Action wor
     private int _pollRequests;
     private volatile bool _isClosed;
 
+    /// <summary>True if many bytes were waiting when the last ones arrived.</summary>
+    public bool IsBulk { get; private set; }
+
+    public bool HasPosted => _posted.Count > 0;
+
+    /// <summary>Reports the bytes that wait to be appended, before their poll is scheduled.</summary>
+    public void OnBytesWaiting(long bytes) => IsBulk = bytes > ClusterSettings.SmallEntriesBytesMax;
+
     public void Schedule() => scheduler.Schedule(this);
 
     /// <summary>Schedules a poll for submitted work, which is completed even if the loop is gone.</summary>
@@ -62,7 +70,7 @@ internal sealed class ReplicaScheduler(IPartitionScheduler scheduler, Action wor
     /// <summary>For the scheduler, before a poll. A full fence: the poll sees the work of callers that found the flag set.</summary>
     public void ClearScheduled() => Interlocked.Exchange(ref _isScheduled, 0);
 
-    /// <summary>Does all pending work. Only the loop calls it, until the loop has stopped.</summary>
+    /// <summary>Does all pending work. Only loops call it, until they have stopped.</summary>
     public void Poll()
     {
         if (Interlocked.Increment(ref _pollRequests) != 1)
@@ -75,6 +83,11 @@ internal sealed class ReplicaScheduler(IPartitionScheduler scheduler, Action wor
         {
             seen = Volatile.Read(ref _pollRequests);
             work();
+            if (IsBulk && !_isClosed)
+            {
+                EndPoll(seen); // this may be the other loop, which must not go on with it
+                return;
+            }
         }
         while (Interlocked.Add(ref _pollRequests, -seen) != 0);
 
@@ -90,12 +103,7 @@ internal sealed class ReplicaScheduler(IPartitionScheduler scheduler, Action wor
         }
 
         work();
-        if (Interlocked.Exchange(ref _pollRequests, 0) != 1)
-        {
-            ScheduleSubmitted();
-        }
-
-        NotifyPolled();
+        EndPoll(served: 1);
         return true;
     }
 
@@ -111,6 +119,17 @@ internal sealed class ReplicaScheduler(IPartitionScheduler scheduler, Action wor
 
     /// <summary>Marks the replica as closed: from now on, a thread that submits work polls inline.</summary>
     public void Close() => _isClosed = true;
+
+    /// <summary>Leaves the requests that arrived during a poll to a loop.</summary>
+    private void EndPoll(int served)
+    {
+        if (Interlocked.Exchange(ref _pollRequests, 0) != served)
+        {
+            ScheduleSubmitted();
+        }
+
+        NotifyPolled();
+    }
 
     private void NotifyPolled()
     {

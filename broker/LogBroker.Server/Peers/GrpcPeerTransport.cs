@@ -9,11 +9,11 @@ namespace LogBroker.Server.Peers;
 
 /// <summary>
 /// The peer transport: gRPC on a dedicated port. Each node dials every other node, so two nodes share two links (authenticated streams). A
-/// node sends everything but responses on the link that it dialed, and responses on the link that carried the request. Messages for a
-/// disconnected peer are dropped. Lifecycle: <see cref="ListenAsync"/> binds the port but rejects all peers; <see cref="Start"/> begins to
-/// accept and dial. A node dials only while it listens, because peers take a refused connection to mean that the process has exited.
-/// <see cref="DisposeAsync"/> closes all links, and no callback follows. Failure policy: a peer or network failure only ends a link.
-/// Thread-safe.
+/// node sends everything but responses on the link that it dialed, and responses on the link that carried the request, unless
+/// <see cref="PeerNode.TryPostPastLargeFrames"/> takes them. Messages for a disconnected peer are dropped.
+/// Lifecycle: <see cref="ListenAsync"/> binds the port but rejects all peers; <see cref="Start"/> begins to accept and dial. A node dials
+/// only while it listens, because peers take a refused connection to mean that the process has exited. <see cref="DisposeAsync"/> closes
+/// all links, and no callback follows. Failure policy: a peer or network failure only ends a link. Thread-safe.
 /// </summary>
 internal sealed class GrpcPeerTransport : IPeerTransport
 {
@@ -44,7 +44,7 @@ internal sealed class GrpcPeerTransport : IPeerTransport
         _loggers = loggers;
         _log = loggers.CreateLogger("LogBroker.Peers");
         _peers = new PeerList("", [.. settings.Nodes.Where(n => n.Node != settings.Self)]);
-        _marshaller = new PeerFrameMarshaller { EntriesUnreadable = LogUnreadable };
+        _marshaller = new PeerFrameMarshaller { EntriesUnreadable = LogUnreadable, Received = settings.Received };
         _service = new PeerService(settings, _marshaller, _log);
         _port = new PeerPort(settings, ServerAt, _log);
     }
@@ -108,6 +108,11 @@ internal sealed class GrpcPeerTransport : IPeerTransport
     public void Send(NodeId to, PeerMessage message)
     {
         var frame = PeerFrame.Of(message);
+        PeerNode? node = _connections?.NodeOf(to);
+        if (node is not null && node.TryPostPastLargeFrames(frame))
+        {
+            return;
+        }
 
         // These messages can be sent before their feature is marked as in use, so the peer may just have been downgraded to a version
         // that cannot read them.
@@ -122,7 +127,7 @@ internal sealed class GrpcPeerTransport : IPeerTransport
             ReplicaStatesMessage => ClusterFeature.PartitionRecovery,
             _ => null,
         };
-        if (_connections?.NodeOf(to)?.LinkOf(frame.IsResponse ? LinkSide.Accepted : LinkSide.Dialed) is { } link
+        if (node?.LinkOf(frame.IsResponse ? LinkSide.Accepted : LinkSide.Dialed) is { } link
             && (needed is null || link.Features.Contains(ClusterFeatureName.Of(needed.Value))))
         {
             link.Post(frame);
@@ -201,6 +206,7 @@ internal sealed class GrpcPeerTransport : IPeerTransport
         ConnectionsMax = LinksMax,
         Descriptors = DescriptorBudget.ForPeersAndProbes,
         StreamsPerConnectionMax = 4,
+        HasInlineTransport = true,
         HandshakeTimeout = settings.HandshakeTimeout,
         ConnectionIdleTimeout = TimeSpan.FromMinutes(1),
         KeepAlivePingDelay = settings.PingDelay,

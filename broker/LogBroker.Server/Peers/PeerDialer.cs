@@ -36,6 +36,7 @@ internal sealed class PeerDialer(PeerTransportSettings settings, PeerHandshake h
             KeepAlivePingDelay = settings.PingDelay,
             KeepAlivePingTimeout = settings.PingTimeout,
             ReceiveBytesMax = settings.ResponseBytesMax,
+            StreamWindowBytes = settings.ResponseWindowBytes,
         });
 
     public AsyncDuplexStreamingCall<PeerFrame, PeerFrame> Call(GrpcChannel channel, CancellationToken stop) =>

@@ -24,6 +24,11 @@ internal sealed record PeerFrame(PeerFrameKind Kind, PeerMessage? Message, IMess
     public bool IsResponse =>
         Kind is PeerFrameKind.FetchAnswer or PeerFrameKind.DoorAnswered || Message is PartitionMessage { Message: VoteResult };
 
+    /// <summary>True for a fetch response, outgoing or received, with more than a few log entries.</summary>
+    public bool IsLarge => Message
+        is PartitionMessage { Entries.Length: > ClusterSettings.SmallEntriesBytesMax }
+        or PartitionMessage { Received.Length: > ClusterSettings.SmallEntriesBytesMax };
+
     /// <summary>Wraps a message in a frame for sending.</summary>
     public static PeerFrame Of(PeerMessage message) => message switch
     {
@@ -32,6 +37,29 @@ internal sealed record PeerFrame(PeerFrameKind Kind, PeerMessage? Message, IMess
         Heartbeat => new PeerFrame(PeerFrameKind.Heartbeat, message, null),
         _ => PeerTranslation.ToFrame(message),
     };
+
+    /// <summary>Moves the log entries into memory, so that writing the frame cannot wait for the disk. Null if unreadable.</summary>
+    public PeerFrame? TryLoad()
+    {
+        if (Message is not PartitionMessage { Entries: { } entries and not ArraySlice } message)
+        {
+            return this;
+        }
+
+        var bytes = new byte[entries.Length];
+        try
+        {
+            entries.CopyTo(0, bytes);
+        }
+        catch (IOException)
+        {
+            return null;
+        }
+
+        var loaded = new ArraySlice(bytes, entries.BaseOffset, entries.NextOffset);
+        entries.Dispose();
+        return this with { Message = message with { Entries = loaded } };
+    }
 
     /// <summary>Releases what the frame owns: the slice of an outgoing frame, or the buffer of a received one.</summary>
     public void Release()

@@ -11,14 +11,19 @@ using Wire = LogBroker.Protocol.Peer.V1;
 namespace LogBroker.Server.Peers;
 
 /// <summary>
-/// Serializes and parses peer frames. Log entries are copied once on each side: from the log slice into the fetch response, and from the
-/// received response into the append buffer. Malformed bytes only ever cause a <see cref="PeerViolation"/>. The frame kinds are named after
-/// the messages in protos/logbroker/peer/v1/peer.proto, which describes them. Thread-safe.
+/// Serializes and parses peer frames. The leader copies log entries from the log slice into the fetch response, and a follower appends
+/// large ones from the array that received them. Malformed bytes only ever cause a <see cref="PeerViolation"/>. The frame kinds are named
+/// after the messages in protos/logbroker/peer/v1/peer.proto, which describes them. Thread-safe.
 /// </summary>
 internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
 {
     /// <summary>Called when a message's log entries cannot be read. The frame is then flagged, and the receiver drops it.</summary>
     public Action<PartitionMessage, Exception>? EntriesUnreadable { get; init; }
+
+    /// <summary>Counts the buffers of large log entries until they are returned.</summary>
+    public ReceiveBudget Received { get; init; } = new(long.MaxValue);
+
+    public override bool TakesBody => true;
 
     public override int GetSize(PeerFrame frame) => frame.Kind switch
     {
@@ -36,7 +41,6 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             return;
         }
 
-        // Only the dialing side writes synchronously, and it sends no log entries.
         var message = (PartitionMessage)frame.Message!;
         WriteResponseHead(frame, output);
         SliceWriting.Write(message.Entries!, output);
@@ -54,7 +58,30 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
         return ValueTask.CompletedTask;
     }
 
-    public override PeerFrame Deserialize(in ReadOnlySequence<byte> body)
+    public override PeerFrame Deserialize(in ReadOnlySequence<byte> body) => Read(body, owner: null);
+
+    public override PeerFrame DeserializeTaken(byte[] pooled, int start, int length)
+    {
+        if (length <= ClusterSettings.SmallEntriesBytesMax)
+        {
+            return base.DeserializeTaken(pooled, start, length);
+        }
+
+        Received.Add(pooled.Length);
+        SharedBuffer owner = SharedBuffer.Adopt(pooled, Received.Return);
+        try
+        {
+            return Read(new ReadOnlySequence<byte>(pooled, start, length), owner);
+        }
+        finally
+        {
+            owner.Release();
+        }
+    }
+
+    public override void Release(PeerFrame frame) => frame.Release();
+
+    private static PeerFrame Read(in ReadOnlySequence<byte> body, SharedBuffer? owner)
     {
         if (!PeerFrameCodec.TryOpen(body, out var kind, out var member))
         {
@@ -64,7 +91,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
         return kind switch
         {
             PeerFrameKind.Fetch => new PeerFrame(kind, ReadFetch(member), null),
-            PeerFrameKind.FetchAnswer => new PeerFrame(kind, ReadResponse(member), null),
+            PeerFrameKind.FetchAnswer => new PeerFrame(kind, ReadResponse(member, owner), null),
             PeerFrameKind.Heartbeat => new PeerFrame(kind, ReadHeartbeat(member), null),
             PeerFrameKind.Hello => new PeerFrame(kind, null, Parse(Wire.Hello.Parser, member)),
             PeerFrameKind.Challenge => new PeerFrame(kind, null, Parse(Wire.Challenge.Parser, member)),
@@ -100,8 +127,6 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             _ => Translate(kind, Parse(Wire.Registration.Parser, member)),
         };
     }
-
-    public override void Release(PeerFrame frame) => frame.Release();
 
     private static void WriteWithoutEntries(PeerFrame frame, IBufferWriter<byte> output)
     {
@@ -295,7 +320,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
         });
     }
 
-    private static PartitionMessage? ReadResponse(in ReadOnlySequence<byte> body)
+    private static PartitionMessage? ReadResponse(in ReadOnlySequence<byte> body, SharedBuffer? owner)
     {
         if (!PeerFetchAnswerCodec.TryParse(body, out var response, out var items, out bool isIntact))
         {
@@ -333,7 +358,9 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             return message;
         }
 
-        return isIntact ? message with { Received = BatchBuffer.CopyOf(items), AppendedMs = Math.Max(0, response.AppendedMs) } : null;
+        return isIntact
+            ? message with { Received = owner?.BatchOf(items) ?? BatchBuffer.CopyOf(items), AppendedMs = Math.Max(0, response.AppendedMs) }
+            : null;
     }
 
     private static Heartbeat ReadHeartbeat(in ReadOnlySequence<byte> body)

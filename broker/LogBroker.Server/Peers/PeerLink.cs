@@ -1,6 +1,7 @@
 using LogBroker.Protocol;
 using LogBroker.Replication;
 using LogBroker.Rpc;
+using LogBroker.Storage;
 using Wire = LogBroker.Protocol.Peer.V1;
 
 namespace LogBroker.Server.Peers;
@@ -21,6 +22,12 @@ internal enum LinkSide
 /// </summary>
 internal sealed class PeerLink
 {
+    /// <summary>Frames that arrive together wake their partition loops once, but an endless run of them must do so too.</summary>
+    private const int FramesPerWakeupMax = 64;
+
+    /// <summary>How long a large frame may stay in the buffers of HTTP/2 and the sockets after it was written.</summary>
+    private static readonly TimeSpan LargeFrameTime = TimeSpan.FromMilliseconds(250);
+
     private readonly PeerTransportSettings _settings;
     private readonly IPeerReceiver _receiver;
     private readonly PeerOutbox _outbox;
@@ -33,6 +40,8 @@ internal sealed class PeerLink
     private readonly CancellationTokenSource _writeCancellation;
     private readonly Action<PeerLink, ClusterId> _onClusterJoined;
     private RpcException? _closeReason;
+    private readonly bool _allowsSmallResponses;
+    private long _largeWrittenAt; // 0 before the first large frame
 
     public PeerLink(
         LinkSide side, PeerInfo peer, PeerTransportSettings settings, IPeerReceiver receiver, Action<PeerLink, ClusterId> joined)
@@ -41,6 +50,8 @@ internal sealed class PeerLink
         Peer = peer.Identity;
         Cluster = peer.Cluster;
         Features = peer.Features;
+        _allowsSmallResponses = settings.Features.Contains(ClusterFeature.SmallFetchResponses)
+            && peer.Features.Contains(ClusterFeatureName.Of(ClusterFeature.SmallFetchResponses));
         _settings = settings;
         _receiver = receiver;
         _onClusterJoined = joined;
@@ -68,6 +79,21 @@ internal sealed class PeerLink
     /// <summary>Why this node closed the link, or null if it did not.</summary>
     public RpcException? CloseReason => Volatile.Read(ref _closeReason);
 
+    /// <summary>True if a new frame would probably wait behind large ones.</summary>
+    public bool CarriesLargeFrames
+    {
+        get
+        {
+            long writtenAt = Volatile.Read(ref _largeWrittenAt);
+            return writtenAt != 0
+                && (EntryBytes > ClusterSettings.SmallEntriesBytesMax || _settings.Time.GetElapsedTime(writtenAt) < LargeFrameTime);
+        }
+    }
+
+    /// <summary>True for a response that may travel with the requests of this link.</summary>
+    public bool AllowsAmongRequests(PeerFrame frame) =>
+        _allowsSmallResponses && frame is { Kind: PeerFrameKind.FetchAnswer, IsLarge: false };
+
     /// <summary>Queues a frame; the link takes ownership.</summary>
     public void Post(PeerFrame frame)
     {
@@ -90,7 +116,8 @@ internal sealed class PeerLink
     /// <returns>The failure that ended it, or null if either node closed it.</returns>
     public async Task<Exception?> RunAsync(IAsyncStreamReader<PeerFrame> input, IAsyncStreamWriter<PeerFrame> output)
     {
-        var reading = CaptureException(ReadAsync(input));
+        // Started as a task, because its thread may go on to poll a replica.
+        var reading = CaptureException(Task.Run(() => ReadAsync(input)));
         var writing = CaptureException(WriteAsync(output));
         if (await Task.WhenAny(reading, writing) == writing && IsOpen)
         {
@@ -133,13 +160,27 @@ internal sealed class PeerLink
     private async Task ReadAsync(IAsyncStreamReader<PeerFrame> input)
     {
         var token = _ended.Token;
-        while (await input.MoveNext(token))
+        try
         {
-            HandleFrame(input.Current);
-            while (IsOpen && input.TryRead(out var frame))
+            for (long frames = 1; await new DeliveringAwaiter(input.MoveNext(token)); frames++)
             {
-                HandleFrame(frame);
+                Wakeups.Defer();
+                HandleFrame(input.Current);
+                bool isLarge = input.Current.IsLarge;
+                if (isLarge || frames % FramesPerWakeupMax == 0)
+                {
+                    Wakeups.Deliver(mayBlock: false);
+                }
+
+                if (isLarge && _settings.Received.Capacity is { } capacity)
+                {
+                    await capacity.WaitAsync(token);
+                }
             }
+        }
+        finally
+        {
+            Wakeups.Deliver(mayBlock: false);
         }
     }
 
@@ -147,7 +188,7 @@ internal sealed class PeerLink
     {
         if (frame.Message is { } message)
         {
-            if (frame.IsResponse != (Side is LinkSide.Dialed))
+            if (frame.IsResponse != (Side is LinkSide.Dialed) && !AllowsAmongRequests(frame))
             {
                 frame.Release();
                 throw PeerViolation.Create($"a {frame.Kind} frame in the wrong direction");
@@ -169,19 +210,30 @@ internal sealed class PeerLink
     private async Task WriteAsync(IAsyncStreamWriter<PeerFrame> output)
     {
         var token = _writeCancellation.Token;
-        while (await _outbox.WaitAsync())
+        while (!_outbox.IsClosed)
         {
+            await _outbox.WaitAsync();
+            bool hasWritten = false;
             while (_outbox.TryTake(out var frame))
             {
                 int entryBytes = frame.EntryBytes;
+                if (frame.IsLarge)
+                {
+                    Volatile.Write(ref _largeWrittenAt, _settings.Time.GetTimestamp());
+                }
+
                 await output.WriteAsync(frame, WriteHint.Buffer, token);
+                hasWritten = true;
                 if (_outbox.OnWritten(entryBytes, _settings.EntryBytesMax))
                 {
                     _receiver.Drained(Peer.Node);
                 }
             }
 
-            await output.FlushAsync(token);
+            if (hasWritten)
+            {
+                await output.FlushAsync(token);
+            }
         }
     }
 }

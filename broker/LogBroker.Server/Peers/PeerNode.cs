@@ -11,6 +11,9 @@ namespace LogBroker.Server.Peers;
 /// </summary>
 internal sealed class PeerNode(ClusterNode node, PeerTransportSettings settings)
 {
+    /// <summary>The dialed link carries the heartbeats, so only this many bytes of log entries may wait for it.</summary>
+    private const int DialedEntryBytesMax = 256 * 1024;
+
     private readonly Lock _lock = new();
     private PeerLink? _dialed;
     private PeerLink? _accepted;
@@ -64,6 +67,24 @@ internal sealed class PeerNode(ClusterNode node, PeerTransportSettings settings)
 
     /// <summary>The link of a direction, or null.</summary>
     public PeerLink? LinkOf(LinkSide side) => side is LinkSide.Dialed ? Volatile.Read(ref _dialed) : Volatile.Read(ref _accepted);
+
+    /// <summary>
+    /// Sends a small fetch response on the dialed link while large ones fill the accepted link, so that it does not wait behind them.
+    /// </summary>
+    /// <returns>False if the frame must take its usual link.</returns>
+    public bool TryPostPastLargeFrames(PeerFrame frame)
+    {
+        if (LinkOf(LinkSide.Dialed) is not { EntryBytes: < DialedEntryBytesMax } dialed
+            || !dialed.AllowsAmongRequests(frame)
+            || LinkOf(LinkSide.Accepted) is not { CarriesLargeFrames: true }
+            || frame.TryLoad() is not { } loaded)
+        {
+            return false;
+        }
+
+        dialed.Post(loaded);
+        return true;
+    }
 
     /// <summary>Returns the id of another data directory that is connected under this node id, or null.</summary>
     public DirectoryId? FindConflictingDirectory(DirectoryId directory) =>

@@ -1,47 +1,56 @@
 using System.Diagnostics.CodeAnalysis;
 using LogBroker.Protocol;
+using LogBroker.Rpc;
+using LogBroker.Storage;
 
 namespace LogBroker.Server.Peers;
 
 /// <summary>
-/// The send queue of one stream. Log entries and the state of work queues have a lower priority, so that a vote does not wait for
-/// megabytes; message order carries no meaning. Any thread may add, without blocking; one thread takes. <see cref="Close"/> releases queued
-/// frames, and later ones are released immediately.
+/// The send queue of one stream. Control frames go first, then small log entries, then large ones and the state of work queues, so that
+/// neither a vote nor a small write waits for megabytes; message order carries no meaning. Any thread may add, without blocking; one thread
+/// takes. <see cref="Close"/> releases queued frames, and later ones are released immediately.
 /// </summary>
-internal sealed class PeerOutbox(int messagesMax)
+internal sealed class PeerOutbox(int messagesMax) : IWakeable
 {
+    /// <summary>After this many bytes of small entries a large frame is sent, so that those never starve.</summary>
+    private const int OvertakingBytesMax = 1024 * 1024;
+
+    private readonly AsyncSignal _signal = new();
+
     // All guarded by the lock.
     private readonly Lock _lock = new();
     private readonly Queue<PeerFrame> _control = new();
-    private readonly Queue<PeerFrame> _entries = new();
-    private TaskCompletionSource? _waiter;
+    private readonly Queue<PeerFrame> _small = new();
+    private readonly Queue<PeerFrame> _large = new();
+    private long _overtakingBytes;
     private bool _isClosed;
     private long _entryBytes;
 
     /// <summary>Bytes of log entries queued and not yet written.</summary>
     public long EntryBytes => Interlocked.Read(ref _entryBytes);
 
+    public bool IsClosed => Volatile.Read(ref _isClosed);
+
+    private int Count => _control.Count + _small.Count + _large.Count;
+
     /// <summary>Adds a frame and takes ownership of it. False when the queue is full: the link must be closed.</summary>
     public bool TryAdd(PeerFrame frame)
     {
         int bytes = frame.EntryBytes;
-        TaskCompletionSource? waiter = null;
         bool isAdded = false;
         bool isClosed;
         lock (_lock)
         {
             isClosed = _isClosed;
-            if (!isClosed && _control.Count + _entries.Count < messagesMax)
+            if (!isClosed && Count < messagesMax)
             {
                 isAdded = true;
                 _entryBytes += bytes;
-                (bytes > 0 || frame.Kind is PeerFrameKind.Queue or PeerFrameKind.Registry ? _entries : _control).Enqueue(frame);
-                waiter = _waiter;
-                _waiter = null;
+                QueueOf(frame).Enqueue(frame);
             }
         }
 
-        waiter?.SetResult();
+        Wakeups.Wake(this);
         if (!isAdded)
         {
             frame.Release();
@@ -50,37 +59,34 @@ internal sealed class PeerOutbox(int messagesMax)
         return isAdded || isClosed;
     }
 
-    /// <summary>Waits until there is something to take; false when the outbox was closed.</summary>
-    public async ValueTask<bool> WaitAsync()
-    {
-        while (true)
-        {
-            Task waiter;
-            lock (_lock)
-            {
-                if (_isClosed)
-                {
-                    return false;
-                }
+    /// <summary>Waits until there may be something to take, or the outbox was closed.</summary>
+    public ValueTask WaitAsync() => _signal.WaitAsync();
 
-                if (_control.Count + _entries.Count > 0)
-                {
-                    return true;
-                }
-
-                waiter = (_waiter ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
-            }
-
-            await waiter;
-        }
-    }
+    public void Wake(bool mayRunInline) => _signal.Set(inline: mayRunInline);
 
     /// <summary>Takes the next frame, if any. The caller owns it and must call <see cref="OnWritten"/> afterwards.</summary>
     public bool TryTake([MaybeNullWhen(false)] out PeerFrame frame)
     {
         lock (_lock)
         {
-            return _control.TryDequeue(out frame) || _entries.TryDequeue(out frame);
+            if (_control.TryDequeue(out frame))
+            {
+                return true;
+            }
+
+            if (_large.Count == 0)
+            {
+                return _small.TryDequeue(out frame);
+            }
+
+            if (_overtakingBytes < OvertakingBytesMax && _small.TryDequeue(out frame))
+            {
+                _overtakingBytes += frame.EntryBytes;
+                return true;
+            }
+
+            _overtakingBytes = 0;
+            return _large.TryDequeue(out frame);
         }
     }
 
@@ -114,7 +120,6 @@ internal sealed class PeerOutbox(int messagesMax)
     {
         PeerFrame[] dropped;
         bool hadEntries;
-        TaskCompletionSource? waiter;
         lock (_lock)
         {
             if (_isClosed)
@@ -123,16 +128,15 @@ internal sealed class PeerOutbox(int messagesMax)
             }
 
             _isClosed = true;
-            dropped = [.. _control, .. _entries];
+            dropped = [.. _control, .. _small, .. _large];
             _control.Clear();
-            _entries.Clear();
+            _small.Clear();
+            _large.Clear();
             hadEntries = _entryBytes > 0;
             _entryBytes = 0;
-            waiter = _waiter;
-            _waiter = null;
         }
 
-        waiter?.SetResult();
+        _signal.Set();
         foreach (var frame in dropped)
         {
             frame.Release();
@@ -140,6 +144,14 @@ internal sealed class PeerOutbox(int messagesMax)
 
         return hadEntries;
     }
+
+    private Queue<PeerFrame> QueueOf(PeerFrame frame) => frame switch
+    {
+        { Kind: PeerFrameKind.Queue or PeerFrameKind.Registry } => _large,
+        { IsLarge: true } => _large,
+        { EntryBytes: > 0 } => _small,
+        _ => _control,
+    };
 
     private static bool Crossed(long mark, long before, long after) => before >= mark && after < mark;
 }

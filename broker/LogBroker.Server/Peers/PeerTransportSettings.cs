@@ -2,6 +2,7 @@ using System.Net;
 using LogBroker.Protocol;
 using LogBroker.Replication;
 using LogBroker.Server.Security;
+using LogBroker.Storage;
 
 namespace LogBroker.Server.Peers;
 
@@ -37,6 +38,9 @@ internal sealed record PeerTransportSettings
     /// </summary>
     public long EntryBytesMax { get; init; } = 16L * 1024 * 1024;
 
+    /// <summary>The limit on received log entries, which all links share.</summary>
+    public ReceiveBudget Received { get; init; } = new(ReceiveBudget.BytesMaxDefault);
+
     /// <summary>The maximum number of queued messages on one link; one more closes it.</summary>
     public int MessagesMax { get; init; } = 100_000;
 
@@ -48,6 +52,9 @@ internal sealed record PeerTransportSettings
 
     /// <summary>The largest response, in bytes: a batch of maximum size and its envelope.</summary>
     public int ResponseBytesMax { get; init; } = Limits.RequestBytesMax;
+
+    /// <summary>HTTP/2's window for responses. Its reader sends an update after each eighth, so a small one costs many wake-ups.</summary>
+    public int ResponseWindowBytes { get; init; } = (int)Math.Max(1 << 20, MemoryBudget.Scale(4 << 20));
 
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(1);
 

@@ -18,26 +18,10 @@ namespace LogBroker.Storage;
 /// </remarks>
 public sealed class LogCleaner(LogEnvironment env, long mapBytes)
 {
-    /// <summary>Niceness of the thread that compacts.</summary>
-    private const int Niceness = 10;
-
     private readonly KeyHash _hash = new();
     private readonly BatchRewriter _rewriter = new();
     private KeyOffsets _map = null!;
     private long _bytesRead;
-
-    /// <summary>Lowers the calling thread's CPU and I/O priority. .NET thread priorities have no effect on Linux.</summary>
-    public static void LowerThreadPriority()
-    {
-        if (HostSystem.UsesLinuxCalls)
-        {
-            _ = Posix.SetPriority(which: 0, who: 0, Niceness);
-        }
-        else
-        {
-            Thread.CurrentThread.Priority = ThreadPriority.BelowNormal;
-        }
-    }
 
     /// <summary>
     /// Writes a plan's temporary files, and releases its segments. Returns null if the compaction was stopped or failed. Otherwise call

@@ -72,6 +72,8 @@ internal sealed class SegmentRewrite : IDisposable
 
     public long BytesBefore => _group.Sum(s => s.Bytes);
 
+    private DiskPacer Pacer => _plan.Log.Env.Pacer;
+
     /// <summary>Writes the file and makes it durable. Null when it would equal the old one, or when it cannot be completed.</summary>
     public Replacement? Run(out bool isComplete)
     {
@@ -97,6 +99,7 @@ internal sealed class SegmentRewrite : IDisposable
         FlushBuffer();
         Segment.OnRecovered(_bytes, _next, endsWithRecord: true);
         Segment.SetFileBytes(_bytes);
+        _file.WriteBack(Pacer);
         _file.Sync();
         Segment.FirstAppendMs = _group.Min(s => s.FirstAppendMs);
         Segment.LastAppendMs = _group.Max(s => s.LastAppendMs);
@@ -145,7 +148,13 @@ internal sealed class SegmentRewrite : IDisposable
                 RewriteEntry(scanner.CurrentMemory);
             }
 
-            _throttle.Throttle(bytes + _bytes - written); // waits only between batches, when no mapped bytes are in use
+            // Waits only between batches, when no mapped bytes are in use.
+            _throttle.Throttle(bytes + _bytes - written);
+            while (_bytes > written && _file.DirtyBytes >= Pacer.PieceBytes)
+            {
+                _ = _file.WriteBackPiece(Pacer);
+            }
+
             if (_bytes + _buffered > BytesMax)
             {
                 return false;

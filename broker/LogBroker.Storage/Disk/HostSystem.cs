@@ -14,6 +14,8 @@ public static class HostSystem
     /// <summary>The environment variable for <c>Storage:Disk</c>. Applies also to tests and the CLI, which read no configuration.</summary>
     private const string Variable = "LOGBROKER__Storage__Disk";
 
+    private const int BackgroundNiceness = 10;
+
     private static volatile bool _isPortable =
         string.Equals(Environment.GetEnvironmentVariable(Variable), Portable, StringComparison.OrdinalIgnoreCase);
 
@@ -26,6 +28,19 @@ public static class HostSystem
 
     /// <summary>Overrides the environment's setting. Call before any file is opened.</summary>
     public static void SetPortable(bool isPortable) => _isPortable = isPortable;
+
+    /// <summary>Lowers the calling thread's CPU and I/O priority. .NET thread priorities have no effect on Linux.</summary>
+    public static void LowerThreadPriority()
+    {
+        if (UsesLinuxCalls)
+        {
+            _ = Posix.SetPriority(which: 0, who: 0, BackgroundNiceness);
+        }
+        else
+        {
+            Thread.CurrentThread.Priority = ThreadPriority.BelowNormal;
+        }
+    }
 
     /// <summary>Ends the process with as little clean-up as the system allows.</summary>
     public static void ExitNow(int code)

@@ -136,17 +136,27 @@ public interface IDiskFile : IDisposable
     /// <exception cref="DiskFullException">The disk is full.</exception>
     void Write(long at, ReadOnlySpan<byte> bytes);
 
-    /// <summary>
-    /// Writes all parts one after the other, in one system call where possible. Failures as for one part. With
-    /// <paramref name="isUncached"/> the system may drop them from memory once they are on the disk. They need a sync all the same.
-    /// </summary>
-    void Write(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts, bool isUncached = false);
+    /// <summary>Writes all parts one after the other, in one system call where possible. Failures as for one part.</summary>
+    void Write(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts);
 
     /// <summary>Truncates the file, or extends it sparsely with zeros. The extension may be gone after reopening.</summary>
     void SetLength(long length);
 
     /// <summary>Hints that a sync follows, so that the system starts to write. Does not wait, and leaves failures to that sync.</summary>
     void StartWriteBack()
+    {
+    }
+
+    /// <summary>
+    /// Writes a range to the disk and waits for that, if the system can. It makes nothing durable, but leaves less to the next sync. It
+    /// fails as a sync does, and that sync would then succeed: never continue after a failure, and never run it beside a sync.
+    /// </summary>
+    void WriteBack(long at, long bytes)
+    {
+    }
+
+    /// <summary>Hints that the synced bytes before a position need not stay in memory.</summary>
+    void Evict(long end)
     {
     }
 
@@ -159,8 +169,13 @@ public interface IDiskFile : IDisposable
     /// <summary>Start of the first range at or after <paramref name="from"/> that may hold non-zero bytes; -1 if there is none.</summary>
     long FindData(long from);
 
-    /// <summary>Hints that a range will be read soon. Does not wait for it to load.</summary>
-    void Prefetch(long at, long bytes)
+    /// <summary>Hints that a range will be read soon. It is loaded in the background, at the pacer's speed.</summary>
+    void Prefetch(long at, long bytes, DiskPacer pacer)
+    {
+    }
+
+    /// <summary>Loads just this range into memory and waits for it, if the system can. Leaves failures to the read that follows.</summary>
+    void Load(long at, long bytes)
     {
     }
 

@@ -13,6 +13,9 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
 
     private const int SampleStepBytes = 512 * 1024;
 
+    /// <summary>The kernel shortens a longer request to load, depending on the device.</summary>
+    private const int AdviceBytesMax = 128 * 1024;
+
     private int _handle = handle;
 
     public string Path { get; } = path;
@@ -114,9 +117,9 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
         }
     }
 
-    public void Write(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts, bool isUncached = false)
+    public void Write(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts)
     {
-        if (parts.Length == 1 && !isUncached)
+        if (parts.Length == 1)
         {
             Write(at, parts[0].Span);
             return;
@@ -128,7 +131,7 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
             total += part.Length;
         }
 
-        if (total <= CopyTogetherBytesMax && !isUncached)
+        if (total <= CopyTogetherBytesMax)
         {
             WriteCopied(at, parts, (int)total);
             return;
@@ -137,7 +140,7 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
         while (!parts.IsEmpty)
         {
             int count = Math.Min(parts.Length, Posix.GatherPartsMax);
-            at += WriteGathered(at, parts[..count], isUncached);
+            at += WriteGathered(at, parts[..count]);
             parts = parts[count..];
         }
     }
@@ -155,6 +158,23 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
     }
 
     public void StartWriteBack() => _ = Posix.SyncFileRange(_handle, 0, 0, Posix.SyncRangeWrite);
+
+    public void WriteBack(long at, long bytes)
+    {
+        if (Posix.SyncFileRange(_handle, at, bytes, Posix.SyncRangeWriteAndWait) == 0)
+        {
+            return;
+        }
+
+        // A sandbox or a system call filter may refuse the call itself. It has then consumed no error.
+        int errno = Marshal.GetLastPInvokeError();
+        if (errno is not (LinuxErrno.Enosys or LinuxErrno.Eperm))
+        {
+            throw OsDisk.SyncFailure("sync_file_range", Path, errno);
+        }
+    }
+
+    public void Evict(long end) => _ = Posix.FAdvise(_handle, 0, end, Posix.AdviseDontNeed);
 
     public void SyncData()
     {
@@ -189,7 +209,26 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
         };
     }
 
-    public void Prefetch(long at, long bytes) => PageLoader.Load(_handle, at, bytes);
+    public void Prefetch(long at, long bytes, DiskPacer pacer)
+    {
+        // Duplicates the descriptor, so that the caller may close the file meanwhile.
+        int duplicate = Posix.FControl(_handle, Posix.DuplicateClosedOnExec, 0);
+        if (duplicate >= 0)
+        {
+            PageLoader.Load(new OsDiskFile(Path, duplicate), at, bytes, pacer);
+        }
+    }
+
+    public void Load(long at, long bytes)
+    {
+        for (long next = at; next < at + bytes; next += AdviceBytesMax)
+        {
+            _ = Posix.FAdvise(_handle, next, Math.Min(AdviceBytesMax, at + bytes - next), Posix.AdviseWillNeed);
+        }
+
+        byte last;
+        _ = Posix.PRead(_handle, &last, 1, at + bytes - 1);
+    }
 
     /// <summary>
     /// Probes single bytes with non-blocking reads, at both ends of the range and at steps in between. The result is unknown if the file
@@ -241,7 +280,7 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
     }
 
     /// <summary>One pwritev; what a short write left over follows part by part.</summary>
-    private long WriteGathered(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts, bool isUncached)
+    private long WriteGathered(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts)
     {
         var pins = new MemoryHandle[parts.Length];
         Posix.IoVector* vectors = stackalloc Posix.IoVector[parts.Length];
@@ -253,7 +292,7 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
                 vectors[i] = new Posix.IoVector { Base = (byte*)pins[i].Pointer, Length = parts[i].Length };
             }
 
-            nint written = WriteVectors(at, vectors, parts.Length, isUncached);
+            nint written = WriteVectors(at, vectors, parts.Length);
             long position = 0;
             foreach (ReadOnlyMemory<byte> part in parts)
             {
@@ -273,28 +312,18 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
         }
     }
 
-    /// <summary>
-    /// Writes the vectors. Falls back to a plain write if an old kernel, the file system or a system call filter refuses an uncached one;
-    /// such a refusal writes nothing.
-    /// </summary>
-    private nint WriteVectors(long at, Posix.IoVector* vectors, int count, bool isUncached)
+    private nint WriteVectors(long at, Posix.IoVector* vectors, int count)
     {
         while (true)
         {
-            nint written = isUncached
-                ? Posix.PWriteV2(_handle, vectors, count, at, Posix.WriteUncached)
-                : Posix.PWriteV(_handle, vectors, count, at);
+            nint written = Posix.PWriteV(_handle, vectors, count, at);
             if (written >= 0)
             {
                 return written;
             }
 
             int errno = Marshal.GetLastPInvokeError();
-            if (isUncached && errno is LinuxErrno.Eopnotsupp or LinuxErrno.Enosys or LinuxErrno.Einval or LinuxErrno.Eperm)
-            {
-                isUncached = false;
-            }
-            else if (errno != LinuxErrno.Eintr)
+            if (errno != LinuxErrno.Eintr)
             {
                 throw OsDisk.Failure("pwritev", Path, errno);
             }

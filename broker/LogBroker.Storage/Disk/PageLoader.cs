@@ -5,25 +5,23 @@ using System.Runtime.Versioning;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// Prefetches file ranges into the page cache on dedicated threads. It sends a range to /dev/null with sendfile, so the kernel reads ahead
-/// in large pieces and copies nothing. posix_fadvise loads page by page, which takes twice the CPU time.
+/// Prefetches file ranges into the page cache on dedicated threads, at the pacer's speed. It sends a range to /dev/null with sendfile, so
+/// the kernel reads ahead in large pieces and copies nothing. posix_fadvise loads page by page, which takes twice the CPU time.
 /// </summary>
 [SupportedOSPlatform("linux")]
-internal static unsafe class PageLoader
+internal static class PageLoader
 {
     private const int ThreadsCount = 2;
     private const int WaitingMax = 32;
 
     private static readonly Lazy<BlockingCollection<PrefetchRange>> Waiting = new(Start);
 
-    /// <summary>Queues a range, unless the backlog is already too long.</summary>
-    public static void Load(int file, long at, long bytes)
+    /// <summary>Queues a range, unless the backlog is already too long. Takes over the file.</summary>
+    public static void Load(OsDiskFile file, long at, long bytes, DiskPacer pacer)
     {
-        // Duplicates the descriptor, so that the caller may close the file meanwhile.
-        int duplicate = Posix.FControl(file, Posix.DuplicateClosedOnExec, 0);
-        if (duplicate >= 0 && !Waiting.Value.TryAdd(new PrefetchRange(duplicate, at, at + bytes)))
+        if (!Waiting.Value.TryAdd(new PrefetchRange(file, at, at + bytes, pacer)))
         {
-            _ = Posix.Close(duplicate);
+            file.Dispose();
         }
     }
 
@@ -43,15 +41,22 @@ internal static unsafe class PageLoader
         using SafeHandle devNull = File.OpenHandle("/dev/null", FileMode.Open, FileAccess.Write);
         foreach (PrefetchRange range in waiting.GetConsumingEnumerable())
         {
-            long at = range.At;
-            while (at < range.End && Posix.SendFile(devNull, range.File, &at, (nint)(range.End - at)) > 0)
+            using OsDiskFile file = range.File;
+            try
             {
-                // sendfile advances the position. Errors are left for the reader to hit.
+                for (long at = range.At; at < range.End;)
+                {
+                    using DiskPermit permit = range.Pacer.Acquire(range.End - at);
+                    _ = file.Send(devNull, at, permit.Bytes);
+                    at += permit.Bytes;
+                }
             }
-
-            _ = Posix.Close(range.File);
+            catch (DiskReadException)
+            {
+                // The reader hits the error too, and reports it.
+            }
         }
     }
 
-    private readonly record struct PrefetchRange(int File, long At, long End);
+    private readonly record struct PrefetchRange(OsDiskFile File, long At, long End, DiskPacer Pacer);
 }

@@ -24,13 +24,11 @@ internal static unsafe partial class Posix
     /// <summary>For <see cref="PReadV2"/>: fails instead of waiting for the disk (RWF_NOWAIT).</summary>
     public const int ReadNoWait = 8;
 
-    /// <summary>For <see cref="PWriteV2"/>: writeback starts immediately, and new pages are dropped after it (RWF_DONTCACHE).</summary>
-    public const int WriteUncached = 0x80;
-
     /// <summary>For <see cref="FControl"/>: duplicates a descriptor, with close-on-exec (F_DUPFD_CLOEXEC).</summary>
     public const int DuplicateClosedOnExec = 1030;
 
     public const uint SyncRangeWrite = 2;
+    public const uint SyncRangeWriteAndWait = 7;
     public const int LockSharedNonBlocking = 5;
     public const int LockExclusiveNonBlocking = 6;
 
@@ -43,6 +41,8 @@ internal static unsafe partial class Posix
     public const int MapShared = 1;
     public const int MapPrivateAnonymous = 0x22;
     public const int AdviseSequential = 2;
+    public const int AdviseWillNeed = 3;
+    public const int AdviseDontNeed = 4;
     public const int AdvisePopulateRead = 22;
 
     public const int SendNoWait = 0x40;
@@ -156,8 +156,8 @@ internal static unsafe partial class Posix
     [LibraryImport(LibC, EntryPoint = "pwritev", SetLastError = true)]
     public static partial nint PWriteV(int file, IoVector* parts, int count, long at);
 
-    [LibraryImport(LibC, EntryPoint = "pwritev2", SetLastError = true)]
-    public static partial nint PWriteV2(int file, IoVector* parts, int count, long at, int flags);
+    [LibraryImport(LibC, EntryPoint = "posix_fadvise")]
+    public static partial int FAdvise(int file, long at, long bytes, int advice);
 
     [LibraryImport(LibC, EntryPoint = "ftruncate", SetLastError = true)]
     public static partial int FTruncate(int file, long length);

@@ -12,9 +12,10 @@ internal sealed class SegmentFile : IDiskFile
     private const int NotOpen = -1;
 
     private readonly OpenFiles _files;
+    private readonly DirtyRange _dirty = new();
     private readonly Lock _gate = new(); // held while it is opened or closed
 
-    // Held during a sync, and taken before _gate. The kernel reports a failed write-back to only one of two concurrent syncs.
+    // Held during a sync or a write-back, and taken before _gate. The kernel reports a failure to only one of two concurrent calls.
     private readonly Lock _syncGate = new();
 
     // The number of calls in flight, or NotOpen. _file does not change during a call or while the gate is held.
@@ -26,6 +27,7 @@ internal sealed class SegmentFile : IDiskFile
     private volatile DiskFailedException? _syncFailure;
     private bool _isPinned; // guarded by _gate
     private long _journalSequence;
+    private long _evictedEnd;
 
     // Counts of the changes that need a sync of this file: all of them, and those that a completed sync covers.
     private int _changesToSync;
@@ -63,10 +65,10 @@ internal sealed class SegmentFile : IDiskFile
     /// <summary>True when something was written since the last sync.</summary>
     public bool IsUnsynced => _isUnsynced;
 
-    /// <summary>
-    /// True when a copy of its new bytes cannot stand for a sync: its length was set, or bytes were written uncached. The kernel drops
-    /// those even if it failed to write them, and only a sync reports that.
-    /// </summary>
+    /// <summary>The written bytes that neither a sync nor a write-back has sent to the disk.</summary>
+    public long DirtyBytes => _dirty.Bytes;
+
+    /// <summary>True when a copy of its new bytes cannot stand for a sync, because its length was set.</summary>
     public bool NeedsOwnSync => _changesSynced != Volatile.Read(ref _changesToSync);
 
     /// <summary>The last commit of the journal that has bytes of this file, or 0. Set under the journal's lock.</summary>
@@ -124,6 +126,7 @@ internal sealed class SegmentFile : IDiskFile
         try
         {
             file.Write(at, bytes);
+            _dirty.Add(at, bytes.Length);
         }
         finally
         {
@@ -131,23 +134,28 @@ internal sealed class SegmentFile : IDiskFile
         }
     }
 
-    public void Write(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts, bool isUncached = false)
+    public void Write(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts)
     {
+        long bytes = 0;
+        foreach (ReadOnlyMemory<byte> part in parts)
+        {
+            bytes += part.Length;
+        }
+
         IDiskFile file = Enter(toChange: true);
         try
         {
-            file.Write(at, parts, isUncached);
+            file.Write(at, parts);
+            _dirty.Add(at, bytes);
         }
         finally
         {
-            if (isUncached)
-            {
-                Interlocked.Increment(ref _changesToSync);
-            }
-
             ExitWritten();
         }
     }
+
+    /// <summary>Lets the next sync drop the bytes before a position from memory.</summary>
+    public void EvictAfterSync(long end) => Volatile.Write(ref _evictedEnd, end);
 
     public void SetLength(long length)
     {
@@ -169,6 +177,48 @@ internal sealed class SegmentFile : IDiskFile
         lock (_gate)
         {
             _file?.StartWriteBack();
+        }
+    }
+
+    /// <summary>Writes all but a few of the bytes that are dirty now to the disk, as <see cref="WriteBackPiece"/> does.</summary>
+    public void WriteBack(DiskPacer pacer)
+    {
+        long bytesLeft = DirtyBytes;
+        while (bytesLeft > 0 && DirtyBytes > pacer.UnpacedBytesMax)
+        {
+            bytesLeft -= WriteBackPiece(pacer);
+        }
+    }
+
+    /// <summary>
+    /// Waits for the pacer, writes the first dirty bytes to the disk, and returns their number. It counts as a sync under J3 in
+    /// docs/internals/storage.md, but makes nothing durable. Opens nothing: a closed file is synced. May run concurrently with Dispose.
+    /// </summary>
+    public long WriteBackPiece(DiskPacer pacer)
+    {
+        using DiskPermit permit = pacer.Acquire(DirtyBytes);
+        lock (_syncGate)
+        {
+            (long at, long bytes) = _dirty.Take(permit.Bytes);
+            if (bytes == 0 || TryEnterOpen() is not { } file)
+            {
+                return bytes;
+            }
+
+            try
+            {
+                file.WriteBack(at, bytes);
+                return bytes;
+            }
+            catch (DiskFailedException e)
+            {
+                _syncFailure = e;
+                throw;
+            }
+            finally
+            {
+                Exit();
+            }
         }
     }
 
@@ -201,12 +251,25 @@ internal sealed class SegmentFile : IDiskFile
         }
     }
 
-    public void Prefetch(long at, long bytes)
+    public void Prefetch(long at, long bytes, DiskPacer pacer)
     {
         IDiskFile file = Enter();
         try
         {
-            file.Prefetch(at, bytes);
+            file.Prefetch(at, bytes, pacer);
+        }
+        finally
+        {
+            Exit();
+        }
+    }
+
+    public void Load(long at, long bytes)
+    {
+        IDiskFile file = Enter();
+        try
+        {
+            file.Load(at, bytes);
         }
         finally
         {
@@ -338,7 +401,9 @@ internal sealed class SegmentFile : IDiskFile
     }
 
     /// <summary>Returns the file, reopening it if needed. It stays open until <see cref="Exit"/>.</summary>
-    private IDiskFile Enter(bool toChange = false)
+    private IDiskFile Enter(bool toChange = false) => TryEnterOpen() ?? Reopen(toChange);
+
+    private IDiskFile? TryEnterOpen()
     {
         int calls = Volatile.Read(ref _callsInFlight);
         while (calls != NotOpen)
@@ -353,7 +418,7 @@ internal sealed class SegmentFile : IDiskFile
             calls = seen;
         }
 
-        return Reopen(toChange);
+        return null;
     }
 
     private IDiskFile Reopen(bool toChange)
@@ -439,8 +504,14 @@ internal sealed class SegmentFile : IDiskFile
         try
         {
             int changes = Volatile.Read(ref _changesToSync);
+            long evictedEnd = Interlocked.Exchange(ref _evictedEnd, 0);
+            _dirty.Clear();
             sync(file);
             _changesSynced = changes;
+            if (evictedEnd > 0)
+            {
+                file.Evict(evictedEnd);
+            }
         }
         catch (DiskFailedException e)
         {

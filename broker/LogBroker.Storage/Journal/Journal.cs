@@ -146,7 +146,7 @@ public sealed class Journal : IDisposable
 
     /// <summary>Does one step of the background work: creates a file, starts the journal, or goes on with a checkpoint.</summary>
     /// <returns>Zero after a step; else the time until the next one is due, which may be infinite.</returns>
-    internal TimeSpan Maintain()
+    internal TimeSpan Maintain(DiskPacer pacer)
     {
         if (!IsWanted)
         {
@@ -155,14 +155,14 @@ public sealed class Journal : IDisposable
 
         try
         {
-            if (TryAddFile())
+            if (TryAddFile(pacer))
             {
                 return TimeSpan.Zero;
             }
 
             if (_isStarted)
             {
-                return Checkpoint();
+                return Checkpoint(pacer);
             }
 
             if (_files < FilesMin || IsPausedAfterRefusal())
@@ -218,7 +218,7 @@ public sealed class Journal : IDisposable
     private bool IsPausedAfterRefusal() => _refusedAt is { } refusedAt && _time.GetElapsedTime(refusedAt) < RetryPause;
 
     /// <summary>Keeps one file ready ahead of the commits, within the limits of size and free space.</summary>
-    private bool TryAddFile()
+    private bool TryAddFile(DiskPacer pacer)
     {
         if (_writer.FreeFiles > 0 || _files >= _filesMax || IsPausedAfterRefusal())
         {
@@ -231,7 +231,7 @@ public sealed class Journal : IDisposable
             return false;
         }
 
-        IDiskFile file = _directory.CreateFile(_files, _settings.FileBytes);
+        IDiskFile file = _directory.CreateFile(_files, _settings.FileBytes, pacer);
         try
         {
             _writer.AddFile(file);
@@ -248,7 +248,7 @@ public sealed class Journal : IDisposable
         return true;
     }
 
-    private TimeSpan Checkpoint()
+    private TimeSpan Checkpoint(DiskPacer pacer)
     {
         bool isFilling = _writer.FilledFiles > 0 && (IsNearlyFull || 2 * _writer.FilledFiles >= _filesMax);
         if (!_checkpoint.IsRunning && !isFilling && !_writer.HasMuchUnsynced)
@@ -267,7 +267,7 @@ public sealed class Journal : IDisposable
         }
 
         _unsyncedSince = null;
-        _checkpoint.Step();
+        _checkpoint.Step(IsNearlyFull ? null : pacer);
         return TimeSpan.Zero;
     }
 }

@@ -15,8 +15,10 @@ internal sealed class JournalCheckpoint(JournalWriter writer)
     public bool IsRunning => _isRunning;
 
     /// <summary>Begins a checkpoint unless one is running, and syncs its next segment. The last step ends it.</summary>
-    public void Step()
+    /// <param name="pacer">Null to write at full speed.</param>
+    public void Step(DiskPacer? pacer)
     {
+        SegmentFile? next;
         lock (_gate)
         {
             if (!_isRunning)
@@ -24,13 +26,23 @@ internal sealed class JournalCheckpoint(JournalWriter writer)
                 Begin();
             }
 
+            next = _segments.LastOrDefault();
+        }
+
+        if (pacer is not null)
+        {
+            next?.WriteBack(pacer); // without the lock, which a partition loop takes in RunWhole
+        }
+
+        lock (_gate)
+        {
             if (_segments.Count > 0)
             {
                 _segments[^1].SyncIfWritten();
                 _segments.RemoveAt(_segments.Count - 1);
             }
 
-            if (_segments.Count == 0)
+            if (_segments.Count == 0 && _isRunning)
             {
                 End();
             }

@@ -5,7 +5,7 @@ namespace LogBroker.Storage;
 /// <summary>The directory <c>journal/</c> and its files, which are numbered from 0. Stateless.</summary>
 internal sealed class JournalDirectory(IDisk disk, string dataDirectory)
 {
-    /// <summary>A new file is written and synced in pieces, so that a group commit never waits behind all of it.</summary>
+    /// <summary>A new file is written in pieces, so that a group commit never waits behind all of it.</summary>
     private const int PieceBytes = 256 * 1024;
 
     public string Path { get; } = dataDirectory + "/journal";
@@ -38,7 +38,7 @@ internal sealed class JournalDirectory(IDisk disk, string dataDirectory)
     /// returns. The caller disposes of it.
     /// </summary>
     /// <exception cref="DiskException">A file operation failed; after a full disk or at a limit it can be tried again.</exception>
-    public IDiskFile CreateFile(int number, int bytes)
+    public IDiskFile CreateFile(int number, int bytes, DiskPacer pacer)
     {
         if (number == 0)
         {
@@ -57,10 +57,12 @@ internal sealed class JournalDirectory(IDisk disk, string dataDirectory)
             var zeros = new byte[Math.Min(bytes, PieceBytes)];
             for (int at = 0; at < bytes; at += zeros.Length)
             {
-                file.Write(at, zeros.AsSpan(0, Math.Min(zeros.Length, bytes - at)));
-                file.SyncData();
+                int count = Math.Min(zeros.Length, bytes - at);
+                file.Write(at, zeros.AsSpan(0, count));
+                pacer.WriteBack(file, at, at + count);
             }
 
+            file.SyncData();
             disk.SyncDirectory(Path);
             return file;
         }

@@ -6,14 +6,17 @@ public sealed record JournalSettings
     /// <summary>The default of <see cref="BytesMax"/>.</summary>
     public const long BytesMaxDefault = 256L << 20;
 
+    /// <summary>The default of <see cref="EntryBytesMax"/>.</summary>
+    public const int EntryBytesMaxDefault = 64 << 10;
+
     /// <summary>The most that all its files may take. It also takes at most a thirty-second of the disk, and needs two files.</summary>
     public long BytesMax { get; init; } = BytesMaxDefault;
 
     /// <summary>The length of each file, a multiple of 4 KiB. One commit must fit into one file.</summary>
     public int FileBytes { get; init; } = 8 << 20;
 
-    /// <summary>A log with more unsynced bytes is synced directly, so that bulk writes are not written twice.</summary>
-    public int EntryBytesMax { get; init; } = 64 << 10;
+    /// <summary>A log with more unsynced bytes is synced in the bulk lane, so that bulk writes are not written twice.</summary>
+    public int EntryBytesMax { get; init; } = EntryBytesMaxDefault;
 
     /// <summary>The journal is created after it could have saved this many syncs, so a quiet node has none.</summary>
     public int SyncsBeforeStart { get; init; } = 1_000;

@@ -9,14 +9,16 @@ namespace LogBroker.Storage;
 internal sealed class JournalThread : IDisposable
 {
     private readonly Journal _journal;
+    private readonly DiskPacer _pacer;
     private readonly IFatalFailure _fatal;
     private readonly AutoResetEvent _wake = new(false);
     private readonly Thread _thread;
     private volatile bool _isStopping;
 
-    public JournalThread(Journal journal, IFatalFailure fatal)
+    public JournalThread(Journal journal, DiskPacer pacer, IFatalFailure fatal)
     {
         _journal = journal;
+        _pacer = pacer;
         _fatal = fatal;
         journal.NeedsMaintenance = () => _wake.Set();
         _thread = new Thread(Serve) { IsBackground = true, Name = "journal" };
@@ -40,7 +42,7 @@ internal sealed class JournalThread : IDisposable
             while (!_isStopping)
             {
                 long started = Stopwatch.GetTimestamp();
-                TimeSpan pause = _journal.Maintain();
+                TimeSpan pause = _journal.Maintain(_pacer);
                 if (pause == TimeSpan.Zero && !_journal.IsNearlyFull)
                 {
                     pause = Stopwatch.GetElapsedTime(started);

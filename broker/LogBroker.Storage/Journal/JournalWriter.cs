@@ -12,7 +12,7 @@ namespace LogBroker.Storage;
 internal sealed class JournalWriter(Guid id, int fileBytes, StorageMetrics metrics, TimeProvider time, Action needsMaintenance)
     : IDisposable
 {
-    /// <summary>A roll syncs its segment within a group commit, which all other logs wait for. So little may be left to write.</summary>
+    /// <summary>A log's acknowledgements wait while its rolled segment is synced. So little may be left to write.</summary>
     private const long UnsyncedBytesPerSegmentMax = 512 * 1024;
 
     private readonly Lock _gate = new();

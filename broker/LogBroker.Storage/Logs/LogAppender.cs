@@ -121,9 +121,13 @@ internal sealed class LogAppender(
             {
                 Segment tail = SegmentFor(batches[done].Span, nowMs);
                 int count = CountBatchesThatFit(tail, batches[done..]);
-                tailWriter.Write(tail, AsReadOnly(batches.Slice(done, count)), isBacklog);
+                tailWriter.Write(tail, AsReadOnly(batches.Slice(done, count)));
                 OnAppended(tail, batches.Slice(done, count), nowMs);
                 done += count;
+                if (isBacklog)
+                {
+                    tail.File.EvictAfterSync(tail.Bytes);
+                }
             }
         }
         catch (DiskFullException)

@@ -17,7 +17,8 @@ public sealed class LogEnvironment
         DiskSpaceGuard space,
         StorageMetrics metrics,
         TimeProvider time,
-        int openFilesMax = OpenFilesMaxDefault)
+        int openFilesMax = OpenFilesMaxDefault,
+        Journal? journal = null)
     {
         Disk = disk;
         State = state;
@@ -25,6 +26,8 @@ public sealed class LogEnvironment
         Space = space;
         Metrics = metrics;
         Time = time;
+        Journal = journal;
+        Pacer = new DiskPacer(time, windowBytesMin: 8 * SmallFlushBytesMax);
         DeletedSegments = new DeletedSegments(time);
         Files = new OpenFiles(disk, fatal, openFilesMax);
         Mappings = new MappingCache(this, MappingCache.CountMaxDefault);
@@ -67,7 +70,13 @@ public sealed class LogEnvironment
     public Action? RaiseFormat { get; init; }
 
     /// <summary>The node's journal; null if group commits always sync segments directly.</summary>
-    public Journal? Journal { get; init; }
+    public Journal? Journal { get; }
+
+    /// <summary>Paces all bulk I/O.</summary>
+    public DiskPacer Pacer { get; }
+
+    /// <summary>A flush of more bytes belongs to the bulk lane.</summary>
+    internal int SmallFlushBytesMax => Journal?.EntryBytesMax ?? JournalSettings.EntryBytesMaxDefault;
 
     /// <summary>Where recovery and damage are reported.</summary>
     public ILogger Log { get; init; } = NullLogger.Instance;

@@ -8,7 +8,7 @@ namespace LogBroker.Storage;
 /// </summary>
 /// <remarks>
 /// Used by one thread at a time, the writer. Any thread may use <see cref="Bounds"/>, <see cref="Epochs"/>, <see cref="Read"/>,
-/// <see cref="FindTimestamp"/>, <see cref="Damage"/>, <see cref="SizeBytes"/> and the flush thread's members. Readers work on published
+/// <see cref="FindTimestamp"/>, <see cref="Damage"/>, <see cref="SizeBytes"/> and the flush lanes' members. Readers work on published
 /// snapshots and never involve the writer.
 /// Failure policy: a full disk or a system limit is returned as an error and leaves the log unchanged. Any other failed write, and any
 /// failed sync, ends the process (<see cref="IFatalFailure"/>) without a retry. Damage found by a read quarantines the partition: it
@@ -93,7 +93,7 @@ public sealed class PartitionLog : IDisposable
         set => _log.MayUseHeadroom = value;
     }
 
-    /// <summary>Called on the flush thread after each group commit.</summary>
+    /// <summary>Called on a flush lane's thread after each flush.</summary>
     public IFlushListener? FlushListener { get; set; }
 
     /// <summary>The log is compacted up to this offset: each key occurs once before it, as far as this replica knows. Any thread.</summary>
@@ -123,7 +123,7 @@ public sealed class PartitionLog : IDisposable
 
     internal LogEnvironment Env => _log.Env;
 
-    /// <summary>The flush thread's work on this log.</summary>
+    /// <summary>The flush lanes' work on this log.</summary>
     internal LogFlush Flush { get; }
 
     internal LogCheckpoint Checkpoint { get; }

@@ -5,7 +5,7 @@ namespace LogBroker.Storage;
 /// <summary>The state that the components of <see cref="PartitionLog"/> share: bounds, epochs, segments and usability.</summary>
 /// <remarks>
 /// The log's single writer publishes new snapshots; any thread reads them. <see cref="FlushGate"/> serializes truncation with the flush
-/// thread.
+/// lanes.
 /// </remarks>
 internal sealed class PublishedLog(LogEnvironment env, PartitionId id, string directory, TopicConfig config, RecoveredLog recovered)
 {
@@ -30,7 +30,7 @@ internal sealed class PublishedLog(LogEnvironment env, PartitionId id, string di
     /// <summary>True for the broker's own partitions: they may use the disk's headroom (its reserve of free space).</summary>
     public bool MayUseHeadroom { get; set; }
 
-    /// <summary>Held during a group commit, and while segments are truncated, replaced or closed.</summary>
+    /// <summary>Held during a sync, and while segments are truncated, replaced or closed.</summary>
     public Lock FlushGate { get; } = new();
 
     public LogBounds Bounds => Volatile.Read(ref _bounds);

@@ -41,12 +41,19 @@ internal sealed class TailWriter(PublishedLog log)
         }
     }
 
-    /// <summary>Like the other overload, with one write for all batches. A backlog is not kept in the page cache.</summary>
-    public void Write(Segment tail, ReadOnlySpan<ReadOnlyMemory<byte>> batches, bool isBacklog)
+    /// <summary>Like the other overload, with one write for all batches.</summary>
+    public void Write(Segment tail, ReadOnlySpan<ReadOnlyMemory<byte>> batches)
     {
         try
         {
-            tail.File.Write(tail.Bytes, batches, isUncached: isBacklog);
+            if (LowPriorityWriter.Current is { } writer && log.Env.Pacer.HasSmallCommits)
+            {
+                writer.Write(tail.File, tail.Bytes, batches.ToArray());
+            }
+            else
+            {
+                tail.File.Write(tail.Bytes, batches);
+            }
         }
         catch (DiskFullException)
         {

@@ -41,6 +41,7 @@ internal struct MappedRange(Segment segment)
 
         // Never populate the preallocated rest of the file: a roll truncates it, and on tmpfs a populated hole takes space.
         long end = Math.Max(at + bytes, Math.Min(at + bytes + aheadBytes, _segment.Bytes));
+        _segment.LoadPaced(extendsRange ? _end : at, end);
         if (_mapping is null || _mapping.Pages.Length < end)
         {
             ReleaseMapping();

@@ -76,7 +76,7 @@ internal sealed class PortableFile(string path, SafeFileHandle handle) : IDiskFi
         }
     }
 
-    public void Write(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts, bool isUncached = false)
+    public void Write(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts)
     {
         byte[] piece = ArrayPool<byte>.Shared.Rent(PieceBytes);
         try

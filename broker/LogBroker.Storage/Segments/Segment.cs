@@ -4,7 +4,7 @@ namespace LogBroker.Storage;
 
 /// <summary>
 /// One segment file with its indexes and slices. Only its owner, the log's writer, appends to it, closes it and removes it. Readers take
-/// slices (ranges of batches) and the flush thread syncs; both hold the segment meanwhile. The file is closed when the log and the last
+/// slices (ranges of batches) and a flush lane syncs; both hold the segment meanwhile. The file is closed when the log and the last
 /// holder have released it.
 /// Failure policy: disk exceptions go to the caller, which ends the process on failed writes and syncs.
 /// </summary>
@@ -32,7 +32,7 @@ internal sealed class Segment
     private long _next;
     private RecentAppends _recent;
 
-    // Set by the owner after a write, cleared by the flush thread before its sync.
+    // Set by the owner after a write, cleared by a flush lane before its sync.
     private int _dirty;
     private int _nameUnsynced;
 
@@ -364,7 +364,33 @@ internal sealed class Segment
         Volatile.Write(ref _readAheadEnd, end);
         if (from < end && !(_file.IsInMemory(from, 1) is true && _file.IsInMemory(end - 1, 1) is true))
         {
-            _file.Prefetch(from, end - from);
+            _file.Prefetch(from, end - from, Env.Pacer);
+        }
+    }
+
+    /// <summary>
+    /// Loads a range at the pacer's speed before it is read, if this thread may wait and small commits need the disk. Otherwise the read
+    /// itself loads it. Call while holding the segment.
+    /// </summary>
+    public void LoadPaced(long at, long end)
+    {
+        DiskPacer pacer = Env.Pacer;
+        if (!DiskPacer.PacesReadsOfThisThread || !pacer.HasSmallCommits || IsJustWritten(at))
+        {
+            return;
+        }
+
+        while (at < end)
+        {
+            long bytes = Math.Min(pacer.PieceBytes, end - at);
+            if (_file.IsInMemory(at, bytes) is false)
+            {
+                using DiskPermit permit = pacer.Acquire(Math.Max(end, Bytes) - at);
+                bytes = permit.Bytes;
+                _file.Load(at, bytes);
+            }
+
+            at += bytes;
         }
     }
 

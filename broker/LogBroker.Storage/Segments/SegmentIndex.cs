@@ -205,6 +205,19 @@ internal sealed class SegmentIndex(string directory, Offset baseOffset)
         }
     }
 
+    /// <summary>Writes the files to the disk at the pacer's speed, so that <see cref="Sync"/> finds little to do.</summary>
+    public void WriteBack(IDisk disk, DiskPacer pacer)
+    {
+        foreach (string path in (ReadOnlySpan<string>)[OffsetPath, TimePath])
+        {
+            using IDiskFile? file = TryOpen(disk, path, DiskAccess.ReadWrite);
+            if (file is not null)
+            {
+                pacer.WriteBack(file, 0, file.Length);
+            }
+        }
+    }
+
     /// <summary>Removes both files.</summary>
     public void DeleteFiles(IDisk disk)
     {

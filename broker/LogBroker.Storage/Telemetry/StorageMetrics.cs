@@ -17,7 +17,12 @@ public sealed class StorageMetrics : IDisposable
     public StorageMetrics()
     {
         FsyncSeconds = Seconds("logbroker_fsync_duration_seconds", "One fdatasync of a segment or the journal.", SecondsBuckets.Latency);
-        GroupCommitSeconds = Seconds("logbroker_flush_turn_duration_seconds", "One flush of all dirty files.", SecondsBuckets.Latency);
+        GroupCommitSeconds = Seconds(
+            "logbroker_flush_turn_duration_seconds", "One group commit, or the final sync of a bulk flush.", SecondsBuckets.Latency);
+        SmallLaneSeconds = Seconds(
+            "logbroker_flush_small_wait_seconds", "From a group commit's oldest request until it is durable.", SecondsBuckets.Latency);
+        BulkLaneSeconds = Seconds(
+            "logbroker_flush_bulk_wait_seconds", "From the request of a bulk flush until it is durable.", SecondsBuckets.Latency);
         AppendSeconds = Seconds("logbroker_append_duration_seconds", "One group written to the page cache.", SecondsBuckets.Latency);
         AppendedBytes = _meter.CreateCounter<long>("logbroker_append_bytes_total", "By", "Bytes appended to logs.");
         JournalBytes = _meter.CreateCounter<long>("logbroker_journal_bytes_total", "By", "Bytes written to the journal.");
@@ -49,6 +54,12 @@ public sealed class StorageMetrics : IDisposable
 
     /// <summary>Duration of group commits.</summary>
     public Histogram<double> GroupCommitSeconds { get; }
+
+    /// <summary>The longest time that a log of each group commit has spent in the small lane.</summary>
+    public Histogram<double> SmallLaneSeconds { get; }
+
+    /// <summary>The time that each log has spent in the bulk lane.</summary>
+    public Histogram<double> BulkLaneSeconds { get; }
 
     /// <summary>Duration of appends; each writes a group of batches.</summary>
     public Histogram<double> AppendSeconds { get; }

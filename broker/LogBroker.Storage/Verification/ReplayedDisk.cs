@@ -101,7 +101,7 @@ public sealed class ReplayedDisk : IDisk, IDisposable
 
         public void Write(long at, ReadOnlySpan<byte> bytes) => throw ReadOnly();
 
-        public void Write(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts, bool isUncached = false) => throw ReadOnly();
+        public void Write(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts) => throw ReadOnly();
 
         public void SetLength(long length) => throw ReadOnly();
 

@@ -143,7 +143,7 @@ internal sealed class SearchIndexes(LocalNode self, LogEnvironment logs, Cluster
 
     private void Run(IRecordWords words)
     {
-        LogCleaner.LowerThreadPriority();
+        HostSystem.LowerThreadPriority();
         try
         {
             while (!_stop.IsCancellationRequested)

@@ -17,6 +17,7 @@ public sealed partial class SystemCallTests
         ["pread"] = "pread64",
         ["pwrite"] = "pwrite64",
         ["send"] = "sendto",
+        ["posix_fadvise"] = "fadvise64",
         ["getrlimit"] = "prlimit64",
         ["_exit"] = "exit_group",
     };

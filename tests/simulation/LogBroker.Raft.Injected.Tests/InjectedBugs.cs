@@ -31,7 +31,8 @@ namespace LogBroker.Raft.Injected.Tests;
 /// and new ones replace them; 504 a transaction opens, and cannot be aborted, while a marker of the last one is overdue; 505 dead letters
 /// may not use the disk's headroom.
 /// Of the journal, 600 plus the number of the rule in docs/internals/storage.md: 601 a commit is acknowledged before the journal's sync;
-/// 602 a truncation leaves the entries of its segment; 603 the journal is freed before its segments are synced.
+/// 602 a truncation leaves the entries of its segment; 603 the journal is freed before its segments are synced; 608 the acknowledgement
+/// of a small append overtakes its log's earlier large sync.
 /// Of snapshots of the metadata: 801 a node that was reset applies the records after the gap to the state that it has.
 /// Of quiet partitions: 701 a leader does not remind a quiet follower that has lost a message.
 /// Of lost files: 901 a log's first file counts as its start; 902 a damaged log is deleted before a leader is confirmed.

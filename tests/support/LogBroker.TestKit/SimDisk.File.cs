@@ -49,7 +49,13 @@ public sealed partial class SimDisk
             }
         }
 
-        public void Prefetch(long at, long bytes) => disk.WillBeNeeded?.Invoke(path, at, bytes);
+        public void Prefetch(long at, long bytes, DiskPacer pacer) => disk.WillBeNeeded?.Invoke(path, at, bytes);
+
+        public void Load(long at, long bytes) => disk.WasLoaded?.Invoke(at, bytes);
+
+        public void Evict(long end) => disk.Evictions++;
+
+        public void WriteBack(long at, long bytes) => Sync("sync_file_range", isDurable: false);
 
         public void Write(long at, ReadOnlySpan<byte> bytes)
         {
@@ -70,13 +76,8 @@ public sealed partial class SimDisk
             }
         }
 
-        public void Write(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts, bool isUncached = false)
+        public void Write(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts)
         {
-            if (isUncached)
-            {
-                disk.UncachedWrites++;
-            }
-
             int bytes = 0;
             foreach (ReadOnlyMemory<byte> part in parts)
             {
@@ -145,8 +146,9 @@ public sealed partial class SimDisk
             }
         }
 
-        private void Sync(string operation)
+        private void Sync(string operation, bool isDurable = true)
         {
+            disk.BeforeSync?.Invoke(operation, path);
             lock (disk._gate)
             {
                 Invariant.Require(!_closed);
@@ -157,8 +159,11 @@ public sealed partial class SimDisk
                 }
 
                 disk.ThrowIf(disk.Machine.StopsAtNext(operation, path));
-                file.Sync();
-                disk.Syncs++;
+                if (isDurable)
+                {
+                    file.Sync();
+                    disk.Syncs++;
+                }
             }
         }
 

@@ -34,8 +34,14 @@ public sealed partial class SimDisk : IDisk, ISimulatedDevice
     /// <summary>Receives read-ahead hints: path, position and length.</summary>
     public Action<string, long, long>? WillBeNeeded { get; set; }
 
-    /// <summary>The number of writes that asked not to be cached.</summary>
-    public int UncachedWrites { get; private set; }
+    /// <summary>Receives the position and length of each paced load.</summary>
+    public Action<long, long>? WasLoaded { get; set; }
+
+    /// <summary>Receives the operation and path of each sync and write-back. It may block without stopping other files.</summary>
+    public Action<string, string>? BeforeSync { get; set; }
+
+    /// <summary>The number of requests to drop bytes from the page cache.</summary>
+    public int Evictions { get; private set; }
 
     /// <summary>Number of files that are open.</summary>
     public int OpenFiles { get; private set; }

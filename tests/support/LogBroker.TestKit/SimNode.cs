@@ -39,6 +39,7 @@ internal sealed class SimNode
     private SimProcess? _process;
     private SimEvent? _work;
     private SimEvent? _flush;
+    private SimEvent? _bulk;
     private SimEvent? _store;
     private bool _isWorking;
     private bool _didWork;
@@ -359,6 +360,8 @@ internal sealed class SimNode
         _process = null;
         _work?.Cancel();
         _flush?.Cancel();
+        _bulk?.Cancel();
+        _bulk = null;
         _store?.Cancel();
         (_work, _flush, _store) = (null, null, null);
         _cluster.NodeDied(this, isSilent: mode != LossMode.KeepAll, isInStep);
@@ -380,6 +383,10 @@ internal sealed class SimNode
         _work ??= _cluster.Scheduler.After(_random.Between(0, Pace.WorkTicksMax), Work);
         _flush ??= _cluster.Scheduler.After(_random.Between(Pace.DiskTicksMin, Pace.DiskTicksMax), Flush);
         _store ??= _cluster.Scheduler.After(_random.Between(Pace.DiskTicksMin, Pace.DiskTicksMax), WriteHardStates);
+        if (Running?.Threads.Flushes.Bulk.HasWork == true)
+        {
+            _bulk ??= _cluster.Scheduler.After(_random.Between(Pace.DiskTicksMin, Pace.DiskTicksMax), FlushBulk);
+        }
     }
 
     private void Work()
@@ -399,7 +406,15 @@ internal sealed class SimNode
     private void Flush()
     {
         _flush = null;
-        Run(() => _didWork = !SyncsHang && ((PumpedThreads?)Running?.Threads)?.Flush() == true);
+        Run(() => _didWork = !SyncsHang && Running?.Threads.Flushes is { } lanes
+            && (lanes.Small.RunGroupCommit() > 0 || (lanes.Bulk.HasWork && _bulk is null)));
+    }
+
+    /// <summary>One piece or sync of the bulk lane. Its times are drawn apart from those of group commits.</summary>
+    private void FlushBulk()
+    {
+        _bulk = null;
+        Run(() => _didWork = !SyncsHang && Running?.Threads.Flushes.Bulk.RunStep() == true);
     }
 
     private void WriteHardStates()

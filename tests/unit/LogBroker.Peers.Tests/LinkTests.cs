@@ -62,7 +62,7 @@ public sealed class LinkTests
         await using var oneEnd = one;
         await using var twoEnd = two;
         var bad = FakeSlice.Random(1024 * 1024, failsAt: 300_000);
-        var good = FakeSlice.Random(1000);
+        var good = FakeSlice.Random(100_000); // a small one would overtake it
         two.Send(1, PeerSamples.Answer(bad));
         two.Send(1, PeerSamples.Answer(good));
         var told = await one.Receiver.WaitAsync<MessageEvent>();

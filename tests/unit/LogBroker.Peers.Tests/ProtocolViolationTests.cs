@@ -38,11 +38,11 @@ public sealed class ProtocolViolationTests : IAsyncLifetime
     public Task More_than_16_MiB_cut_the_link() => CutsTheLinkAsync(new byte[(16 * 1024 * 1024) + 1], StatusCode.ResourceExhausted);
 
     [Fact]
-    public async Task An_answer_that_goes_up_cuts_the_link_and_its_buffer_is_given_back()
+    public async Task A_large_answer_that_goes_up_cuts_the_link_and_its_buffer_is_given_back()
     {
         await using var raw = new RawPeer(Node, node: 2);
         await raw.ProveAsync();
-        await raw.SayAsync(PeerSamples.Answer(FakeSlice.Random(5000)));
+        await raw.SayAsync(PeerSamples.Answer(FakeSlice.Random(100_000)));
         var end = await raw.EndAsync();
         Assert.Equal(StatusCode.InvalidArgument, end.StatusCode);
         Assert.Contains("wrong direction", end.Detail, StringComparison.Ordinal);

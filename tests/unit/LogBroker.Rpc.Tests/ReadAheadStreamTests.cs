@@ -18,7 +18,7 @@ public sealed class ReadAheadStreamTests
         }
 
         Assert.Equal(sent, received);
-        Assert.InRange(source.Reads, 4, 5);
+        Assert.InRange(source.Reads, 2, 3);
     }
 
     [Fact]

@@ -85,14 +85,6 @@ public sealed class ColdRangeTests
         Assert.False(world.Log.IsProbablyCold(world.Log.Bounds.HighWatermark, 1000));
     }
 
-    /// <summary>A device refuses the flag on every kernel, as a file system without it does.</summary>
-    [Fact]
-    public void A_refused_uncached_write_is_made_as_a_plain_one_whose_failure_counts()
-    {
-        using IDiskFile file = new OsDisk().Open("/dev/full", DiskAccess.ReadWrite);
-        Assert.Throws<DiskFullException>(() => file.Write(0, [new byte[10]], isUncached: true));
-    }
-
     [Fact]
     public void What_was_just_written_is_resident_on_a_real_disk_and_hints_change_nothing()
     {
@@ -103,8 +95,10 @@ public sealed class ColdRangeTests
             byte[] bytes = new byte[3 * 1024 * 1024];
             new Random(3).NextBytes(bytes);
             file.Write(0, bytes);
-            file.Prefetch(0, bytes.Length);
-            file.Prefetch(bytes.Length - 10, 1 << 20);
+            var pacer = new DiskPacer(TimeProvider.System, 512 * 1024);
+            file.Prefetch(0, bytes.Length, pacer);
+            file.Prefetch(bytes.Length - 10, 1 << 20, pacer);
+            file.Load(bytes.Length - 10, 1 << 20);
             Assert.NotEqual(false, file.IsInMemory(0, bytes.Length));
             Assert.NotEqual(false, file.IsInMemory(bytes.Length - 1, 1 << 20));
             byte[] read = new byte[bytes.Length];

@@ -51,17 +51,19 @@ public abstract class DiskContractTests : IDisposable
         Assert.Equal(5 + ((long)count * bytes), file.Length);
     }
 
-    /// <summary>Each write begins inside the last page of the one before, which the sync between has dropped from memory.</summary>
+    /// <summary>Each write begins inside the last page of the one before, which was dropped from memory.</summary>
     [Fact]
-    public void Uncached_writes_go_on_where_others_ended()
+    public void Write_backs_and_evictions_change_no_byte()
     {
         using IDiskFile file = Disk.Open(Root + "/a", DiskAccess.CreateNew);
         var bytes = new byte[4 * 300_003];
         new Random(1).NextBytes(bytes);
         for (int at = 0; at < bytes.Length; at += 300_003)
         {
-            file.Write(at, [bytes.AsMemory(at, 3), bytes.AsMemory(at + 3, 300_000)], isUncached: true);
+            file.Write(at, [bytes.AsMemory(at, 3), bytes.AsMemory(at + 3, 300_000)]);
+            file.WriteBack(at, 100_000);
             file.SyncData();
+            file.Evict(at + 300_003);
         }
 
         var read = new byte[bytes.Length + 1];

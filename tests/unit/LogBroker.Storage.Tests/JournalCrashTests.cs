@@ -7,7 +7,7 @@ namespace LogBroker.Storage.Tests;
 public sealed class JournalCrashTests
 {
     public static MatrixTheoryData<string, LossMode> KindsAndLosses =>
-        new([JournalScript.Lazy, JournalScript.Eager, JournalScript.Tight], Enum.GetValues<LossMode>());
+        new([JournalScript.Lazy, JournalScript.Eager, JournalScript.Tight, JournalScript.Lanes], Enum.GetValues<LossMode>());
 
     [Theory]
     [MemberData(nameof(KindsAndLosses))]

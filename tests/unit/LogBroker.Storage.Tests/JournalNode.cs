@@ -15,7 +15,6 @@ internal sealed class JournalNode : IFlushListener
     private static readonly TopicId Topic = new(Guid.Parse("aaaaaaaa-0000-0000-0000-000000000001"));
 
     private readonly Model[] _models;
-    private FlushQueue _flushes = null!;
     private int _ids;
     private int _serial;
 
@@ -52,6 +51,8 @@ internal sealed class JournalNode : IFlushListener
 
     public PartitionLog[] Logs { get; }
 
+    public FlushQueue Flushes { get; private set; } = null!;
+
     /// <summary>True if the last start took the replicas' votes.</summary>
     public bool LostVotes { get; private set; }
 
@@ -73,11 +74,9 @@ internal sealed class JournalNode : IFlushListener
         var space = new DiskSpaceGuard(Disk, "/data", 0);
         var metrics = new StorageMetrics();
         Failure = new RecordedFailure();
-        Env = new LogEnvironment(Disk, State, Failure, space, metrics, Time, OpenFilesMax)
-        {
-            Journal = Directory.CreateJournal(Settings, space, metrics, Time),
-        };
-        _flushes = new FlushQueue(Env, withThread: false);
+        Journal journal = Directory.CreateJournal(Settings, space, metrics, Time);
+        Env = new LogEnvironment(Disk, State, Failure, space, metrics, Time, OpenFilesMax, journal);
+        Flushes = new FlushQueue(Env, withThread: false);
         for (int log = 0; log < Logs.Length; log++)
         {
             OpenLog(log);
@@ -147,10 +146,10 @@ internal sealed class JournalNode : IFlushListener
     {
         foreach (PartitionLog log in Logs.Where(log => log.IsDirty))
         {
-            _flushes.Request(log);
+            Flushes.Request(log);
         }
 
-        _ = _flushes.RunFlush();
+        _ = Flushes.RunFlush();
     }
 
     public void Flushed(PartitionLog log, FlushMark mark)

@@ -17,6 +17,9 @@ internal static class JournalScript
     /// <summary>Two files of two blocks are full at once, and segments are closed all the time.</summary>
     public const string Tight = "tight";
 
+    /// <summary>Large and small appends are mixed, and the two flush lanes take their steps in a random order.</summary>
+    public const string Lanes = "lanes";
+
     public static JournalNode NodeOf(string kind)
     {
         JournalSettings lazy = JournalNode.Small with { CheckpointInterval = TimeSpan.MaxValue };
@@ -24,6 +27,11 @@ internal static class JournalScript
         {
             Lazy => new() { Settings = lazy with { FileBytes = 32 * 1024, BytesMax = 128 * 1024 } },
             Eager => new() { Settings = lazy with { CheckpointInterval = TimeSpan.Zero, RecoveryCheckpointDelay = TimeSpan.Zero } },
+            Lanes => new()
+            {
+                Settings = lazy with { FileBytes = 32 * 1024, BytesMax = 128 * 1024, EntryBytesMax = 512 },
+                Config = new TopicConfig { SegmentBytesMax = 32 * 1024, IndexIntervalBytes = 128 },
+            },
             _ => new() { Settings = lazy with { FileBytes = 8 * 1024, BytesMax = 16 * 1024 }, OpenFilesMax = 2 },
         };
     }
@@ -31,7 +39,7 @@ internal static class JournalScript
     public static SimCrashPoints CrashPointsOf(string kind)
     {
         JournalNode node = NodeOf(kind);
-        return SimCrashPoints.Of(node.Machine, () => Run(node));
+        return SimCrashPoints.Of(node.Machine, () => Run(kind, node));
     }
 
     /// <summary>Runs the script up to an operation, and cuts the power there.</summary>
@@ -39,7 +47,7 @@ internal static class JournalScript
     {
         JournalNode node = NodeOf(kind);
         node.Machine.CrashAt = operation;
-        Assert.Throws<SimulatedCrashException>(() => Run(node));
+        Assert.Throws<SimulatedCrashException>(() => Run(kind, node));
         node.Crash(mode, (int)operation);
         return node;
     }
@@ -58,10 +66,54 @@ internal static class JournalScript
         node.Check(when + ", after two more crashes");
     }
 
-    private static void Run(JournalNode node)
+    private static void Run(string kind, JournalNode node)
     {
         node.Start().AppendToAll(times: 3);
+        if (kind == Lanes)
+        {
+            InterleaveLanes(node);
+        }
+        else
+        {
+            ChangeFiles(node);
+        }
+    }
 
+    private static void InterleaveLanes(JournalNode node)
+    {
+        var random = new Random(1);
+        for (int step = 1; step <= 240; step++)
+        {
+            int log = random.Next(node.Logs.Length);
+            switch (random.Next(3))
+            {
+                case 0:
+                    node.Append(log, valueBytes: random.Next(4) == 0 ? 7_000 : 90);
+                    node.Flushes.Request(node.Logs[log]);
+                    break;
+                case 1:
+                    _ = node.Flushes.Small.RunGroupCommit();
+                    break;
+                default:
+                    _ = node.Flushes.Bulk.RunStep();
+                    break;
+            }
+        }
+
+        // A truncation and a deletion, each between two pieces of a large flush.
+        foreach (Action change in (Action[])[() => node.Truncate(0, records: 1), () => node.Recreate(0)])
+        {
+            node.Flush();
+            node.Append(0, valueBytes: 7_000);
+            node.Flushes.Request(node.Logs[0]);
+            _ = node.Flushes.Bulk.RunStep();
+            change();
+            node.AppendToAll(times: 2);
+        }
+    }
+
+    private static void ChangeFiles(JournalNode node)
+    {
         // Truncations: one that leaves the log shorter, and one after which other records lie where the journal has the old ones.
         node.Truncate(0, records: 2);
         node.Truncate(1, records: 2);

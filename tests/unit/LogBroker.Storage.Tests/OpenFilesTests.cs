@@ -60,13 +60,13 @@ public sealed class OpenFilesTests
         Assert.NotNull(world.Failure.Cause);
     }
 
-    /// <summary>Otherwise a group commit could acknowledge such bytes through the journal while their sync is about to fail.</summary>
+    /// <summary>Otherwise a group commit could acknowledge bytes through the journal while that sync is about to fail.</summary>
     [Fact]
-    public void An_uncached_write_needs_its_own_sync_until_one_has_succeeded()
+    public void A_new_length_needs_its_own_sync_until_one_has_succeeded()
     {
         var world = new LogWorld(openFilesMax: FilesMax);
         using SegmentFile file = world.Env.Files.Open(LogWorld.Directory + "/a", DiskAccess.CreateNew);
-        file.Write(0, [new byte[10]], isUncached: true);
+        file.SetLength(10);
         bool neededDuringSync = false;
         world.Disk.Fault = (_, _) =>
         {

@@ -28,10 +28,25 @@ public sealed partial class PageLoaderTests : IDisposable
                 Assert.Skip("this file system keeps all files in memory");
             }
 
-            file.Prefetch(0, Bytes);
+            file.Prefetch(0, Bytes, new DiskPacer(TimeProvider.System, 512 * 1024));
         }
 
         await Wait.UntilAsync(() => PagesInMemory() == Bytes / Environment.SystemPageSize);
+    }
+
+    /// <summary>The kernel evicts only clean pages, so this also shows that a write-back has reached the disk.</summary>
+    [Fact]
+    public async Task ALoadBringsBackOnlyItsRangeOfWhatWasWrittenBackAndEvicted()
+    {
+        using IDiskFile file = new OsDisk().Open(_path, DiskAccess.ReadWrite);
+        file.Write(0, new byte[Bytes]);
+        file.WriteBack(0, Bytes);
+        file.Evict(Bytes);
+        Assert.SkipWhen(PagesInMemory() > 0, "this file system keeps its files in memory");
+
+        file.Load(0, Bytes / 3);
+        await Wait.UntilAsync(() => PagesInMemory() >= Bytes / 3 / Environment.SystemPageSize);
+        Assert.Equal(Bytes / 3 / Environment.SystemPageSize, PagesInMemory());
     }
 
     private int PagesInMemory()

@@ -61,15 +61,16 @@ public sealed class ReplicationTests
     [InlineData(0.9, 0)]
     [InlineData(1.1, 1)]
     [InlineData(1e9, 1)]
-    public void Only_items_far_below_the_high_watermark_are_written_uncached(double behind, int uncachedWrites)
+    public void Only_items_far_below_the_high_watermark_are_evicted_after_their_sync(double behind, int evictions)
     {
         var world = new LogWorld();
         byte[] batch = Batch(1, 0);
         var committed = new Offset(3 + (long)(behind * ReplicatedAppender.CachedBytes / batch.Length * 3));
         byte[] items = [.. Row(1, 0), .. batch];
         Assert.Null(world.Log.AppendReplicated(items, new Epoch(1), world.NowMs, committed: committed).Error);
-        Assert.Equal(uncachedWrites, world.Disk.UncachedWrites);
+        Assert.Equal(0, world.Disk.Evictions);
         world.Commit();
+        Assert.Equal(evictions, world.Disk.Evictions);
         world.Restart(LossMode.LoseUnsynced);
         Assert.Equal(new Offset(3), world.Log.Bounds.End);
     }

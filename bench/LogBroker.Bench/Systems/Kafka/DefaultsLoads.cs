@@ -9,6 +9,8 @@ internal sealed class DefaultsLoads(KafkaBroker broker, IDefaultsClient client, 
 {
     private string BacklogTopic => broker.Target.TopicPrefix + "-backlog";
 
+    private string BackfillTopic => broker.Target.TopicPrefix + "-backfill";
+
     public static bool IsFor(Scenario scenario) => scenario is { Class: DurabilityClass.Defaults, IsSameClient: true };
 
     public static bool HasBacklog(Scenario scenario) => scenario is { Kind: LoadKind.FixedRate, IsPreloaded: true };
@@ -31,6 +33,7 @@ internal sealed class DefaultsLoads(KafkaBroker broker, IDefaultsClient client, 
         ClientResult result = scenario switch
         {
             { Kind: LoadKind.Ladder } => await RateLadder.ClimbAsync(scenario, step => client.OfferAsync(step, cancellationToken)),
+            { BackfillPartitions: > 0 } => await BesideBackfillAsync(scenario, cancellationToken),
             _ when HasBacklog(scenario) => await BesideBacklogAsync(scenario, cancellationToken),
             _ => await client.RunAsync(scenario, cancellationToken),
         };
@@ -66,5 +69,31 @@ internal sealed class DefaultsLoads(KafkaBroker broker, IDefaultsClient client, 
         Task<Throughput> drain = BacklogReader.ReadAsync(leader, BacklogTopic, bytesPerSecond, load, cancellationToken);
         await Task.WhenAll(load, drain);
         return await load with { Drained = await drain };
+    }
+
+    private async Task<ClientResult> BesideBackfillAsync(Scenario scenario, CancellationToken cancellationToken)
+    {
+        Scenario bulk = DefaultsScenarios.Write with
+        {
+            Partitions = scenario.BackfillPartitions,
+            Producers = 2,
+            Nodes = scenario.Nodes,
+            InFlightBytesMax = 32 << 20,
+            BytesWrittenMax = scenario.BytesWrittenMax,
+            Warmup = client.TimeOf(scenario) - scenario.Duration,
+            Duration = scenario.Duration,
+        };
+        await tools.WritePayloadAsync(bulk, cancellationToken);
+        await broker.CreateTopicAsync(BackfillTopic, bulk, cancellationToken);
+        Task<ClientResult> filling = new JavaLoads(broker, tools).IngestAsync(BackfillTopic, bulk, cancellationToken);
+        Task<ClientResult> loading = client.RunAsync(scenario, cancellationToken);
+        await Task.WhenAll(loading, filling);
+        ClientResult load = await loading;
+        ClientResult backfill = await filling;
+        return load with
+        {
+            RecordsAcknowledged = load.RecordsAcknowledged + backfill.RecordsAcknowledged,
+            Measurements = [new Measurement("backfill", backfill.Produced!.MegabytesPerSecond, "MB/s", IsHigherBetter: true)],
+        };
     }
 }

@@ -11,14 +11,19 @@ internal sealed class JavaTools(string home, KafkaBroker broker, string dataDire
 
     private static readonly Dictionary<string, string> Environment = JvmOptions.Environment(JvmOptions.ClientHeapMegabytes);
 
-    private string PayloadPath => Path.Combine(dataDirectory, "payload.txt");
+    private string PayloadPrefix => Path.Combine(dataDirectory, "payload-");
+
+    private string PayloadOf(Scenario scenario) => $"{PayloadPrefix}{scenario.ValueBytes}.txt";
+
+    private string Shorten(string argument) =>
+        argument.StartsWith(PayloadPrefix, StringComparison.Ordinal) ? Path.GetFileName(argument) : argument;
 
     public Task WritePayloadAsync(Scenario scenario, CancellationToken cancellationToken) =>
-        File.WriteAllTextAsync(PayloadPath, PayloadFile.Text(scenario.ValueBytes), cancellationToken);
+        File.WriteAllTextAsync(PayloadOf(scenario), PayloadFile.Text(scenario.ValueBytes), cancellationToken);
 
     public IReadOnlyList<string> ProducerArguments(
         string topic, Scenario scenario, long records, long warmupRecords = 0, int recordsPerSecond = Unthrottled) =>
-        JavaCommands.Produce(broker.Address, topic, PayloadPath, scenario, records, warmupRecords, recordsPerSecond);
+        JavaCommands.Produce(broker.Address, topic, PayloadOf(scenario), scenario, records, warmupRecords, recordsPerSecond);
 
     public IReadOnlyList<string> ConsumerArguments(string topic, string group, long records, bool isDetailed = false) =>
         JavaCommands.Consume(broker.Address, topic, group, records, ConsumerTimeoutMs, isDetailed);
@@ -73,7 +78,7 @@ internal sealed class JavaTools(string home, KafkaBroker broker, string dataDire
     /// <summary>What was run, without the directories of the machine.</summary>
     public string CommandLine(string tool, IReadOnlyList<string> arguments, int processCount = 1)
     {
-        string one = $"{tool}.sh {string.Join(' ', arguments.Select(a => a == PayloadPath ? Path.GetFileName(a) : a))}";
+        string one = $"{tool}.sh {string.Join(' ', arguments.Select(Shorten))}";
         return processCount == 1 ? one : $"{processCount} × {one}";
     }
 

@@ -12,8 +12,8 @@ internal sealed class KafkaClients(string? kafkaHome, string? kgoBenchFile)
     {
         if (DefaultsLoads.IsFor(scenario))
         {
-            // Kafka's own producer writes the backlog.
-            if (kafkaHome == null && (kgoBenchFile == null || DefaultsLoads.HasBacklog(scenario)))
+            // Kafka's own producer writes the backlog and the backfill.
+            if (kafkaHome == null && (kgoBenchFile == null || DefaultsLoads.HasBacklog(scenario) || scenario.BackfillPartitions > 0))
             {
                 return [];
             }

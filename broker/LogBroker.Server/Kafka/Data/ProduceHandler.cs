@@ -5,6 +5,7 @@ using LogBroker.Kafka;
 using LogBroker.Protocol;
 using LogBroker.Replication;
 using LogBroker.Server.Traffic;
+using LogBroker.Storage;
 
 namespace LogBroker.Server.Kafka;
 
@@ -55,7 +56,18 @@ internal sealed class ProduceHandler(KafkaCluster cluster, InvalidRecordLog inva
         {
             int requestNumber = call.Client.PendingProduces.Add(outcomes);
             long submittedAt = call.Traffic.Time.GetTimestamp();
-            await SubmitAsync(request, sender, outcomes, requestNumber, call);
+            ValueTask submitted;
+            Wakeups.Defer();
+            try
+            {
+                submitted = SubmitAsync(request, sender, outcomes, requestNumber, call);
+            }
+            finally
+            {
+                Wakeups.Deliver(mayBlock: call.Client.PendingProduces.Count == 1);
+            }
+
+            await submitted;
             call.AllowNext();
             await outcomes.Done;
             call.Client.PendingProduces.Remove(requestNumber);

@@ -16,6 +16,9 @@ internal sealed class ProduceRequests : IProduceCallback
     /// <summary>Partitions that still had no leader after waiting for an election. Used by one Produce request at a time.</summary>
     public HashSet<TopicPartition> Leaderless { get; } = [];
 
+    /// <summary>The number of pending requests. It may be slightly stale.</summary>
+    public int Count => _waiting.Count - _free.Count;
+
     /// <summary>Registers a pending request and returns its number.</summary>
     public int Add(ProduceOutcomes outcomes)
     {

@@ -3,57 +3,124 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// Syncs a log's files and tracks the durable position. The flush thread syncs while it holds <see cref="PublishedLog.FlushGate"/>; the
+/// Syncs a log's files and tracks the durable position. A flush lane syncs while it holds <see cref="PublishedLog.FlushGate"/>; the
 /// log's writer then publishes the flushed position, unless the log was truncated meanwhile. R9 is in docs/internals/replication.md.
 /// </summary>
 internal sealed class LogFlush(PublishedLog log)
 {
-    private int _isRequested;
-    private int _truncations; // changed by the writer; read by the flush thread under the gate
-    private FlushMark? _flushed; // the last group commit's mark; guarded by the gate
+    private int _truncations; // changed by the writer; read by the lanes under the gate
+    private FlushMark? _flushed; // the last flush's mark; guarded by the gate
 
     /// <summary>The durable position as known to the writer, with its file position.</summary>
     public FlushMark LastMark { get; private set; } =
         new(log.Bounds.Durable, 0, log.Bounds.TailBase, log.Bounds.TailBytes);
 
-    /// <summary>True for the first request between two group commits.</summary>
-    public bool TryRequest() => Interlocked.Exchange(ref _isRequested, 1) == 0;
+    public FlushRequest Request { get; } = new();
 
-    /// <summary>Starts flushing this log. Truncation and closing wait until <see cref="Exit"/>. False when closed.</summary>
-    public bool TryEnter()
-    {
-        log.FlushGate.Enter();
-        Volatile.Write(ref _isRequested, 0);
-        if (!log.IsClosedOrFailed)
-        {
-            return true;
-        }
-
-        log.FlushGate.Exit();
-        return false;
-    }
+    /// <summary>False when the log is closed or has failed, and must not be flushed. Call under the flush gate.</summary>
+    public bool IsOpen => !log.IsClosedOrFailed;
 
     /// <summary>
-    /// As <see cref="TryEnter"/>, but only to store the last group commit's mark. False when the log is closed, or has been truncated or
-    /// has got other segments since: the next group commit then stores a checkpoint.
+    /// The last flush's mark. Null when the log is closed, or has been truncated or has got other segments since: the next flush then
+    /// stores a checkpoint. Call under the flush gate.
     /// </summary>
-    public bool TryEnterFlushed(out FlushMark mark)
-    {
-        log.FlushGate.Enter();
-        mark = _flushed.GetValueOrDefault();
-        if (!log.IsClosedOrFailed && mark.Truncations == _truncations && mark.TailBase == log.Map.Tail?.Base)
-        {
-            return true;
-        }
+    public FlushMark? FlushedMark =>
+        IsOpen && _flushed is { } mark && mark.Truncations == _truncations && mark.TailBase == log.Map.Tail?.Base ? mark : null;
 
-        log.FlushGate.Exit();
-        return false;
+    /// <summary>An estimate of the active segment's bytes that no flush has covered, for the choice of a lane. Needs no gate.</summary>
+    public long UnflushedBytes
+    {
+        get
+        {
+            LogBounds bounds = log.Bounds;
+            return _flushed is { } flushed && flushed.TailBase == bounds.TailBase
+                ? bounds.TailBytes - flushed.TailBytes
+                : log.Map.Tail?.File.DirtyBytes ?? 0;
+        }
     }
+
+    /// <summary>The bytes that a sync would have to write, including those that the journal has. Needs no gate.</summary>
+    public long DirtyBytes
+    {
+        get
+        {
+            long bytes = 0;
+            foreach (Segment segment in log.Map.Segments)
+            {
+                bytes += segment.File.DirtyBytes;
+            }
+
+            return bytes;
+        }
+    }
+
+    /// <summary>True if a sync would write many bytes, or finish the roll of a large segment.</summary>
+    public bool NeedsLargeSync
+    {
+        get
+        {
+            foreach (Segment segment in log.Map.Segments)
+            {
+                if (IsLargeRoll(segment))
+                {
+                    return true;
+                }
+            }
+
+            return DirtyBytes > log.Env.SmallFlushBytesMax;
+        }
+    }
+
+    /// <summary>Takes the flush gate. Truncation and closing wait until <see cref="Exit"/>.</summary>
+    public void Enter() => log.FlushGate.Enter();
+
+    /// <summary>Takes the flush gate, unless another thread holds it.</summary>
+    public bool TryEnter() => log.FlushGate.TryEnter();
 
     public void Exit() => log.FlushGate.Exit();
 
+    /// <summary>Writes the oldest dirty bytes to the disk, and returns their number. Waits for the pacer, so never hold the gate.</summary>
+    public long WriteBackPiece()
+    {
+        foreach (Segment segment in log.Map.Segments)
+        {
+            if (segment.File.DirtyBytes > 0)
+            {
+                return segment.File.WriteBackPiece(log.Env.Pacer);
+            }
+        }
+
+        return 0;
+    }
+
+    /// <summary>Writes the index files of rolled segments to the disk. Waits for the pacer, so never hold the gate.</summary>
+    public void WriteBackIndexes()
+    {
+        foreach (Segment segment in log.Map.Segments)
+        {
+            if (IsLargeRoll(segment) && !log.IsClosed)
+            {
+                segment.Index.WriteBack(log.Env.Disk, log.Env.Pacer);
+            }
+        }
+    }
+
     /// <summary>Starts writing the active segment to the disk, before <see cref="SyncFiles"/>.</summary>
     public void StartWriteBack() => log.Map.Tail?.File.StartWriteBack();
+
+    /// <summary>As <see cref="SyncFiles"/>, but returns null at a system limit, such as that of open files.</summary>
+    public FlushMark? TrySyncFiles()
+    {
+        Request.OnSyncing();
+        try
+        {
+            return SyncFiles();
+        }
+        catch (DiskBusyException)
+        {
+            return null;
+        }
+    }
 
     /// <summary>Syncs all appends: first the directory, then the files in offset order (R9 e). Call under the flush gate.</summary>
     public FlushMark SyncFiles()
@@ -91,6 +158,7 @@ internal sealed class LogFlush(PublishedLog log)
     /// </summary>
     public UnsyncedRange? FindUnsyncedRange()
     {
+        Request.OnSyncing();
         LogBounds bounds = log.Bounds;
         SegmentMap map = log.Map;
         if (_flushed is not { } flushed || flushed.Truncations != _truncations || flushed.TailBase != bounds.TailBase)
@@ -148,6 +216,8 @@ internal sealed class LogFlush(PublishedLog log)
     /// <summary>Sets the mark after a truncation, which does its own sync.</summary>
     public void MarkTruncated(LogPosition position, Offset tailBase, long tailBytes) =>
         LastMark = new FlushMark(position, _truncations, tailBase, tailBytes);
+
+    private bool IsLargeRoll(Segment segment) => segment.IsClosed && segment.IsDirty && segment.Bytes > log.Env.SmallFlushBytesMax;
 
     private void SyncDirectoryEntries(SegmentMap map)
     {

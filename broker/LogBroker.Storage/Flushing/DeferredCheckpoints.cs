@@ -4,13 +4,14 @@ namespace LogBroker.Storage;
 /// Stores the recovery checkpoints of logs whose appends went through the journal, each once after a delay instead of at every group
 /// commit. Meanwhile the journal has those appends, and a replay would repair damage to them. Used only by the flush thread.
 /// </summary>
-internal sealed class DeferredCheckpoints(LogEnvironment env, TimeSpan delay)
+internal sealed class DeferredCheckpoints(LogEnvironment env, CheckpointWriter writer, TimeSpan delay)
 {
     /// <summary>Checkpoints wait up to this much longer, so that many share one write.</summary>
     private readonly TimeSpan _pause = delay / 10;
 
     private readonly Queue<(PartitionLog Log, long Since)> _waiting = new();
     private readonly List<PartitionLog> _due = [];
+    private readonly StateBatch _batch = new();
 
     /// <summary>How long until <see cref="StoreDue"/> has work; infinite if no checkpoint waits.</summary>
     public TimeSpan TimeLeft
@@ -44,8 +45,8 @@ internal sealed class DeferredCheckpoints(LogEnvironment env, TimeSpan delay)
         return true;
     }
 
-    /// <summary>Adds the checkpoints that are due to a batch, and has it written while it holds their logs' flush gates.</summary>
-    public void StoreDue(StateBatch batch, Action<bool> write)
+    /// <summary>Stores the checkpoints that are due. Those of logs whose flush gate is held wait again.</summary>
+    public void StoreDue()
     {
         if (TimeLeft != TimeSpan.Zero)
         {
@@ -58,15 +59,21 @@ internal sealed class DeferredCheckpoints(LogEnvironment env, TimeSpan delay)
             while (_waiting.Count > 0 && env.Time.GetElapsedTime(_waiting.Peek().Since) >= delay)
             {
                 PartitionLog log = _waiting.Dequeue().Log;
-                log.Checkpoint.IsDeferred = false;
-                if (log.Flush.TryEnterFlushed(out FlushMark mark))
+                if (!log.Flush.TryEnter())
                 {
-                    _due.Add(log);
-                    hasChanged |= log.Checkpoint.Add(batch, mark);
+                    _waiting.Enqueue((log, env.Time.GetTimestamp()));
+                    continue;
+                }
+
+                _due.Add(log);
+                log.Checkpoint.IsDeferred = false;
+                if (log.Flush.FlushedMark is { } mark)
+                {
+                    hasChanged |= log.Checkpoint.Add(_batch, mark);
                 }
             }
 
-            write(hasChanged);
+            writer.Write(_batch, hasChanged);
         }
         finally
         {

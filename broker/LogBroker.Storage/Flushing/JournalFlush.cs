@@ -16,7 +16,8 @@ internal sealed class JournalFlush(Journal journal, int openFilesMax)
     private readonly List<(int Log, UnsyncedRange Range)> _copied = [];
 
     /// <summary>Sets the mark of each log that is durable afterwards. The others must be synced directly.</summary>
-    public void Run(List<PartitionLog> logs, FlushMark?[] marks)
+    /// <returns>True if a commit was written.</returns>
+    public bool TryCommit(List<PartitionLog> logs, FlushMark?[] marks)
     {
         FindSmallRanges(logs, marks);
         int room = _small.Count > 0 ? journal.RoomFor(_small.Count) : 0;
@@ -32,7 +33,7 @@ internal sealed class JournalFlush(Journal journal, int openFilesMax)
 
         if (_copied.Count == 0 || !journal.TryCommit(_commit))
         {
-            return;
+            return false;
         }
 
         foreach ((int log, UnsyncedRange range) in _copied)
@@ -40,6 +41,8 @@ internal sealed class JournalFlush(Journal journal, int openFilesMax)
             logs[log].Flush.OnJournaled(range);
             marks[log] = range.Mark;
         }
+
+        return true;
     }
 
     private void FindSmallRanges(List<PartitionLog> logs, FlushMark?[] marks)
