@@ -34,6 +34,9 @@ public abstract class Marshaller<T>
     /// <summary>Client only: true when responses are read by <see cref="DeserializeTaken"/>.</summary>
     public virtual bool TakesBody => false;
 
+    /// <summary>Client only: the pool of the arrays that responses are read into. Default: the shared one.</summary>
+    public virtual ArrayPool<byte> ResponseBuffers => ArrayPool<byte>.Shared;
+
     /// <summary>
     /// Client only: like <see cref="Deserialize"/>, for a message that keeps referencing the array in which it arrived. This call owns the
     /// pooled array and must return it exactly once, even when it throws.
@@ -46,7 +49,7 @@ public abstract class Marshaller<T>
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(pooled);
+            ResponseBuffers.Return(pooled);
         }
     }
 

@@ -192,7 +192,7 @@ internal sealed class ResponseStreamReader<T>(ClientCall call, Marshaller<T> mar
             wanted, Math.Max(TrustedBytesMax, (int)Math.Min(Array.MaxLength, 4L * Math.Max(available, _lastFrameBytes)))));
         if (_array.Length < capacity)
         {
-            var grown = ArrayPool<byte>.Shared.Rent(capacity);
+            var grown = marshaller.ResponseBuffers.Rent(capacity);
             _array.AsSpan(_start, available).CopyTo(grown);
             ReturnArray();
             _array = grown;
@@ -219,7 +219,7 @@ internal sealed class ResponseStreamReader<T>(ClientCall call, Marshaller<T> mar
             return marshaller.DeserializeTaken(DetachArray(), at, bytes);
         }
 
-        byte[] copy = ArrayPool<byte>.Shared.Rent(bytes);
+        byte[] copy = marshaller.ResponseBuffers.Rent(bytes);
         _array.AsSpan(at, bytes).CopyTo(copy);
         return marshaller.DeserializeTaken(copy, 0, bytes);
     }
@@ -229,7 +229,7 @@ internal sealed class ResponseStreamReader<T>(ClientCall call, Marshaller<T> mar
     {
         var detached = _array;
         var left = detached.AsSpan(_start, _end - _start);
-        _array = left.IsEmpty ? [] : ArrayPool<byte>.Shared.Rent(Math.Max(left.Length, InitialBytes));
+        _array = left.IsEmpty ? [] : marshaller.ResponseBuffers.Rent(Math.Max(left.Length, InitialBytes));
         left.CopyTo(_array);
         _start = 0;
         _end = left.Length;
@@ -246,6 +246,6 @@ internal sealed class ResponseStreamReader<T>(ClientCall call, Marshaller<T> mar
 
         var array = _array;
         _array = [];
-        ArrayPool<byte>.Shared.Return(array);
+        marshaller.ResponseBuffers.Return(array);
     }
 }

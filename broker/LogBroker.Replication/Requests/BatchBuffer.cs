@@ -3,7 +3,7 @@ using System.Buffers;
 namespace LogBroker.Replication;
 
 /// <summary>
-/// One record batch in a pooled buffer. A listener fills it and transfers ownership to the broker, which validates, stamps and
+/// One record batch in a pooled pinned buffer. A listener fills it and transfers ownership to the broker, which validates, stamps and
 /// writes the same buffer. The owner calls <see cref="Return"/> exactly once.
 /// </summary>
 public readonly struct BatchBuffer

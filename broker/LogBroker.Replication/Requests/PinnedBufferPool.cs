@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Numerics;
 using LogBroker.Protocol;
 using LogBroker.Storage;
@@ -8,7 +9,7 @@ namespace LogBroker.Replication;
 /// Pool of pinned-heap buffers for batches in flight to the log, so gather writes need no pinning. Sizes are powers of two. Idle bytes are
 /// bounded; the excess is garbage collected. Thread-safe. A returned buffer is reused immediately and must not be touched.
 /// </summary>
-public sealed class PinnedBufferPool(long idleBytesMax)
+public sealed class PinnedBufferPool(long idleBytesMax) : ArrayPool<byte>
 {
     private const int SizeLog2Min = 12;
     private const int SizeLog2Max = 27;
@@ -22,13 +23,13 @@ public sealed class PinnedBufferPool(long idleBytesMax)
     private long _idleBytes;
 
     /// <summary>The pool of the process; keeps at most 64 MiB idle.</summary>
-    public static PinnedBufferPool Shared { get; } = new(MemoryBudget.Scale(SharedIdleBytesMax));
+    public static new PinnedBufferPool Shared { get; } = new(MemoryBudget.Scale(SharedIdleBytesMax));
 
     /// <summary>Total size of the idle buffers.</summary>
     public long IdleBytes => Interlocked.Read(ref _idleBytes);
 
     /// <summary>Rents an uninitialized buffer of at least <paramref name="bytes"/> bytes; at most 128 MiB.</summary>
-    public byte[] Rent(int bytes)
+    public override byte[] Rent(int bytes)
     {
         int log2 = Math.Max(SizeLog2Min, BitOperations.Log2((uint)Math.Max(bytes, 1) - 1) + 1);
         Invariant.RequireAtMost(log2, SizeLog2Max);
@@ -45,9 +46,9 @@ public sealed class PinnedBufferPool(long idleBytesMax)
     }
 
     /// <summary>Returns a buffer to the pool.</summary>
-    public void Return(byte[] buffer)
+    public override void Return(byte[] buffer, bool clearArray = false)
     {
-        Invariant.Require(BitOperations.IsPow2(buffer.Length));
+        Invariant.Require(BitOperations.IsPow2(buffer.Length) && !clearArray);
         lock (_lock)
         {
             if (_idleBytes + buffer.Length <= idleBytesMax)

@@ -3,19 +3,17 @@ using System.Runtime.InteropServices;
 
 namespace LogBroker.Replication;
 
-/// <summary>A reference-counted pooled buffer; the last release returns it to its pool. The count is thread-safe.</summary>
+/// <summary>A reference-counted pooled pinned buffer; the last release returns it to the pool. The count is thread-safe.</summary>
 public sealed class SharedBuffer
 {
     private readonly Action<int>? _onReturned;
     private readonly byte[] _array;
-    private readonly bool _isPinned;
     private int _references = 1;
 
-    private SharedBuffer(byte[] array, bool isPinned, int length, Action<int>? onReturned)
+    private SharedBuffer(byte[] array, int length, Action<int>? onReturned)
     {
         _onReturned = onReturned;
         _array = array;
-        _isPinned = isPinned;
         Length = length;
     }
 
@@ -29,10 +27,10 @@ public sealed class SharedBuffer
     /// <param name="length">How many bytes; at most 128 MiB.</param>
     /// <param name="onReturned">Called with the length when the buffer returns to the pool.</param>
     public static SharedBuffer Rent(int length, Action<int>? onReturned = null) =>
-        new(PinnedBufferPool.Shared.Rent(length), isPinned: true, length, onReturned);
+        new(PinnedBufferPool.Shared.Rent(length), length, onReturned);
 
-    /// <summary>Like <see cref="Rent"/>, but takes over a whole array of <see cref="ArrayPool{T}.Shared"/>.</summary>
-    public static SharedBuffer Adopt(byte[] pooled, Action<int> onReturned) => new(pooled, isPinned: false, pooled.Length, onReturned);
+    /// <summary>Like <see cref="Rent"/>, but takes over a whole array of <see cref="PinnedBufferPool.Shared"/>.</summary>
+    public static SharedBuffer Adopt(byte[] pooled, Action<int>? onReturned) => new(pooled, pooled.Length, onReturned);
 
     /// <summary>
     /// Wraps part of this buffer as a batch without copying; the batch holds a reference until it is returned. Bytes from elsewhere are
@@ -52,20 +50,10 @@ public sealed class SharedBuffer
     /// <summary>Releases one reference.</summary>
     public void Release()
     {
-        if (Interlocked.Decrement(ref _references) != 0)
-        {
-            return;
-        }
-
-        if (_isPinned)
+        if (Interlocked.Decrement(ref _references) == 0)
         {
             PinnedBufferPool.Shared.Return(_array);
+            _onReturned?.Invoke(Length);
         }
-        else
-        {
-            ArrayPool<byte>.Shared.Return(_array);
-        }
-
-        _onReturned?.Invoke(Length);
     }
 }

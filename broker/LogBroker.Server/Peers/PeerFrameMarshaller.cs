@@ -12,7 +12,7 @@ namespace LogBroker.Server.Peers;
 
 /// <summary>
 /// Serializes and parses peer frames. The leader copies log entries from the log slice into the fetch response, and a follower appends
-/// large ones from the array that received them. Malformed bytes only ever cause a <see cref="PeerViolation"/>. The frame kinds are named
+/// them from the array that received them. Malformed bytes only ever cause a <see cref="PeerViolation"/>. The frame kinds are named
 /// after the messages in protos/logbroker/peer/v1/peer.proto, which describes them. Thread-safe.
 /// </summary>
 internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
@@ -24,6 +24,9 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
     public ReceiveBudget Received { get; init; } = new(long.MaxValue);
 
     public override bool TakesBody => true;
+
+    /// <summary>Unlike .NET's shared pool, this one keeps only as many idle bytes as the node's memory allows.</summary>
+    public override ArrayPool<byte> ResponseBuffers => PinnedBufferPool.Shared;
 
     public override int GetSize(PeerFrame frame) => frame.Kind switch
     {
@@ -62,13 +65,14 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
 
     public override PeerFrame DeserializeTaken(byte[] pooled, int start, int length)
     {
-        if (length <= ClusterSettings.SmallEntriesBytesMax)
+        Action<int>? onReturned = null;
+        if (length > ClusterSettings.SmallEntriesBytesMax)
         {
-            return base.DeserializeTaken(pooled, start, length);
+            Received.Add(pooled.Length);
+            onReturned = Received.Return;
         }
 
-        Received.Add(pooled.Length);
-        SharedBuffer owner = SharedBuffer.Adopt(pooled, Received.Return);
+        SharedBuffer owner = SharedBuffer.Adopt(pooled, onReturned);
         try
         {
             return Read(new ReadOnlySequence<byte>(pooled, start, length), owner);
