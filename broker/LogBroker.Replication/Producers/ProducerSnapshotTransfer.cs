@@ -1,6 +1,5 @@
 using LogBroker.Protocol;
 using LogBroker.Raft;
-using LogBroker.Storage;
 
 namespace LogBroker.Replication;
 

@@ -33,6 +33,11 @@ internal sealed class LogTruncator(
                 _ = log.Quarantine(e.Damage);
                 return false;
             }
+            catch (DiskReadException e)
+            {
+                _ = log.Quarantine(LogDamage.Unreadable(e.Path, e));
+                return false;
+            }
 
             if (newEnd.Offset < bounds.HighWatermark && log.Config.Durability == TopicDurability.Memory)
             {

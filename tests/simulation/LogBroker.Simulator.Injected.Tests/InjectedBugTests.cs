@@ -18,32 +18,32 @@ public sealed class InjectedBugTests
         { 2, "any", 1, 10 },
         { 3, "any", 1, 10 },
         { 4, "any", 3, 20 },
-        { 5, "elections", 9, 30 },
-        { 6, "any", 22, 93 },
+        { 5, "elections", 1, 30 },
+        { 6, "any", 18, 93 },
         { 8, "any", 6, 20 },
-        { 9, "any", 22, 66 },
-        { 10, "wipes", 136, 336 },
+        { 9, "any", 38, 66 },
+        { 10, "wipes", 28, 336 },
         { 12, "any", 6, 30 },
-        { 13, "elections", 3, 135 },
+        { 13, "elections", 42, 135 },
         { 14, "any", 3, 20 },
         { 15, "any", 4, 20 },
         { 16, "elections", 8, 30 },
         { 17, "wipes", 8, 40 },
         { 18, "wipes", 8, 40 },
-        { 22, "any", 2, 492 },
+        { 22, "any", 168, 492 },
         { 23, "wipes", 7, 60 },
         { 101, "groups", 3, 10 },
-        { 102, "groups", 4, 20 },
+        { 102, "groups", 1, 20 },
         { 103, "groups", 1, 10 },
-        { 104, "tables", 12, 174 },
+        { 104, "tables", 69, 174 },
         { 105, "tables", 3, 80 },
         { 106, "tables", 1, 20 },
         { 107, "tables", 3, 10 },
-        { 108, "tables", 27, 117 },
+        { 108, "tables", 46, 117 },
         { 109, "groups", 1, 20 },
         { 110, "any", 2, 20 },
-        { 111, "memory", 39, 135 },
-        { 112, "copies", 2, 48 },
+        { 111, "memory", 73, 135 },
+        { 112, "copies", 3, 48 },
         { 29, "membership", 1, 40 },
         { 30, "membership", 1, 40 },
         { 31, "membership", 1, 40 },
@@ -52,7 +52,7 @@ public sealed class InjectedBugTests
         { 132, "membership", 1, 40 },
         { 33, "membership", 1, 40 },
         { 34, "membership", 4, 40 },
-        { 35, "membership", 6, 186 },
+        { 35, "membership", 46, 186 },
         { 37, "membership", 2, 40 },
         { 38, "membership", 1, 40 },
         { 39, "membership", 5, 40 },
@@ -60,15 +60,15 @@ public sealed class InjectedBugTests
         { 42, "membership", 1, 40 },
         { 43, "membership", 1, 40 },
         { 45, "membership", 1, 40 },
-        { 47, "membership", 42, 138 },
+        { 47, "membership", 11, 138 },
         { 161, "recovery", 1, 20 },
         { 162, "recovery", 1, 20 },
         { 163, "recovery", 3, 40 },
         { 164, "recovery", 19, 200 },
         { 202, "transactions", 1, 200 },
         { 203, "transactions", 1, 200 },
-        { 205, "transactions", 6, 200 },
-        { 206, "transactions", 4, 200 },
+        { 205, "transactions", 55, 200 },
+        { 206, "transactions", 6, 200 },
         { 208, "transactions", 34, 200 },
         { 209, "transactions", 87, 200 },
         { 210, "transactions", 1, 200 },
@@ -76,11 +76,11 @@ public sealed class InjectedBugTests
         { 212, "transactions", 1, 200 },
         { 213, "transactions", 2, 200 },
         { 301, "queues", 1, 200 },
-        { 303, "queues", 9, 200 },
+        { 303, "queues", 12, 200 },
         { 304, "queues", 4, 200 },
         { 310, "queues", 1, 200 },
         { 316, "queues", 15, 200 },
-        { 317, "queues", 17, 200 },
+        { 317, "queues", 15, 200 },
         { 402, "archive", 10, 100 },
         { 405, "archive", 3, 100 },
         { 409, "archive", 4, 100 },
@@ -96,12 +96,12 @@ public sealed class InjectedBugTests
     [Theory]
     [InlineData(501, 91, "AckedIsKept")]
     [InlineData(502, 153, "StoredStaysReadable")]
-    [InlineData(503, 37, "StoredStaysReadable")]
+    [InlineData(503, 78, "StoredStaysReadable")]
     [InlineData(504, 21, "EndsByTimeout")]
     [InlineData(505, 1, "FullDiskGetsRoom")]
     [InlineData(701, 19, "Converges")]
-    [InlineData(801, 39, "SnapshotIsReplay")]
-    [InlineData(901, 4, "LastCopyIsKept")]
+    [InlineData(801, 2, "SnapshotIsReplay")]
+    [InlineData(901, 52, "LastCopyIsKept")]
     [InlineData(902, 4, "LastCopyIsKept")]
     public void ADefaultSeedFindsIt(int script, int first, string invariant)
     {

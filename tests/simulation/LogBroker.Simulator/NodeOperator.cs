@@ -88,7 +88,7 @@ internal sealed class NodeOperator(Clients clients, MembershipMix mix, Faults fa
         }
 
         // A machine started under its old id before it was added again may learn of its removal, and then demands an empty directory.
-        if (_cluster.InService.FirstOrDefault(n => n is { Joinings: > 0, Refusal.Code: ErrorCode.InvalidConfig }) is { } refusing
+        if (_cluster.InService.FirstOrDefault(RefusesItsDirectory) is { } refusing
             && IsMember(refusing)
             && !_cluster.Registered.Contains(refusing.Id))
         {
@@ -191,6 +191,10 @@ internal sealed class NodeOperator(Clients clients, MembershipMix mix, Faults fa
     private bool AreEnoughThere(NodeId leaving) => mix.NodesMin == 1 || _cluster.Registered.Count(n => n != leaving) >= mix.NodesMin;
 
     private void Note(BrokerError? error) => LastRefusal = error;
+
+    /// <summary>After a read error the node only asks to be started again. Emptying it could take a partition's majority.</summary>
+    private static bool RefusesItsDirectory(SimNode node) => node is { Joinings: > 0, Refusal: { Code: ErrorCode.InvalidConfig } refusal }
+        && !refusal.Message.Contains("Start again once it can be read", StringComparison.Ordinal);
 
     private void Take(Result<MovePlan> plan)
     {

@@ -1,6 +1,5 @@
 using System.Threading.Channels;
 using LogBroker.Protocol;
-using LogBroker.TestKit;
 
 namespace LogBroker.Storage.Tests;
 

@@ -50,6 +50,21 @@ public sealed class TruncationTests
         Assert.Equal(before, world.Disk.ReadAll(file));
     }
 
+    /// <summary>A follower could not read the segment that it had to truncate, and the error ended its process.</summary>
+    [Fact]
+    public void A_read_error_before_a_truncation_quarantines_the_partition_and_changes_nothing()
+    {
+        var world = new LogWorld();
+        world.Row(1);
+        world.Append(TestBatches.Of(3));
+        world.Append(TestBatches.Of(3));
+        world.Flush();
+        world.Disk.Fault = (call, path) => call == "pread" ? new DiskReadException(call, path, 5, "input/output error") : null;
+        Assert.False(world.Log.Truncate(new Epoch(1), new Offset(3)));
+        Assert.True(world.Log.Damage?.IsUnreadable);
+        Assert.Equal(new Offset(6), world.Log.Bounds.End);
+    }
+
     [Theory]
     [InlineData(LossMode.KeepAll)]
     [InlineData(LossMode.LoseUnsynced)]
