@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace LogBroker.Bench.Plan;
 
 /// <summary>What an acknowledgement means. Scenarios of different classes are never compared with each other.</summary>
@@ -179,6 +181,7 @@ public sealed record Scenario
     public long PreloadBytes { get; init; }
 
     /// <summary>The partitions of a second topic that two producers fill at full speed during the load; 0 for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int BackfillPartitions { get; init; }
 
     /// <summary>Nodes of the cluster.</summary>
