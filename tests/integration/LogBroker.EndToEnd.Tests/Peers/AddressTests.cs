@@ -53,6 +53,8 @@ public sealed class AddressTests
             (found = await connection.AskAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = "g" }, 3)).ErrorCode == 0);
         Assert.Equal(kafka[found.NodeId - 1], $"{found.Host}:{found.Port}");
 
+        // On a busy machine, node 2 may have won none of the first elections.
+        await client.Cluster.TransferLeaderAsync("t", 0, toNodeId: 2);
         await using var channel = GrpcChannel.ForAddress("http://" + grpc[0]);
         var fetch = new Wire.FetchRequest
         {
