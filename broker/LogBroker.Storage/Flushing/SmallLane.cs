@@ -326,6 +326,7 @@ public sealed class SmallLane : IWorker, IDisposable
 
         if (durable < _group.Count && _thread is not null)
         {
+            Wakeups.Deliver(mayBlock: false); // the durable logs must not wait for the pause
             Thread.Sleep(FlushQueue.BusyPauseMs);
         }
 
