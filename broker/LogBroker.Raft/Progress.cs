@@ -149,7 +149,11 @@ public sealed class Progress(NodeId voter)
         EchoedCheck = Math.Max(EchoedCheck, fetch.SeenLeadershipCheck);
         ReassignmentId = Math.Max(ReassignmentId, fetch.ReassignmentId);
         IsReadmissionSent = false;
-        Unvalidated = fetch;
+        if (Unvalidated is not { WantsEntries: true } request || fetch.WantsEntries || fetch.Appended >= request.Appended)
+        {
+            Unvalidated = fetch; // unless it is a report that the waiting request has overtaken
+        }
+
         _mayDefer = fetch.AcceptsDeferredWatermark;
     }
 
@@ -166,6 +170,11 @@ public sealed class Progress(NodeId voter)
     /// <summary>Parks a matching fetch. A report-only fetch at the same position keeps the request and in-flight state.</summary>
     internal void Park(FetchRequest fetch)
     {
+        if (IsParked && !fetch.WantsEntries && fetch.Appended < Position)
+        {
+            return; // a later fetch has overtaken this report, and its request for entries must stay
+        }
+
         if (fetch.WantsEntries || !IsParked || fetch.Appended != Position)
         {
             WantsEntries = fetch.WantsEntries;

@@ -34,6 +34,9 @@ public abstract class Marshaller<T>
     /// <summary>Client only: true when responses are read by <see cref="DeserializeTaken"/>.</summary>
     public virtual bool TakesBody => false;
 
+    /// <summary>Client only: a shorter response is read in place, whatever <see cref="TakesBody"/> says. Default: 0.</summary>
+    public virtual int TakenBytesMin => 0;
+
     /// <summary>Client only: the pool of the arrays that responses are read into. Default: the shared one.</summary>
     public virtual ArrayPool<byte> ResponseBuffers => ArrayPool<byte>.Shared;
 

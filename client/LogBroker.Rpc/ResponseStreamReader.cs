@@ -89,7 +89,7 @@ internal sealed class ResponseStreamReader<T>(ClientCall call, Marshaller<T> mar
             _start += _frameBytes;
             _lastFrameBytes = _frameBytes;
             _frameBytes = 0;
-            message = marshaller.TakesBody
+            message = marshaller.TakesBody && bodyBytes >= marshaller.TakenBytesMin
                 ? DeserializeOwned(bodyAt, bodyBytes)
                 : marshaller.Deserialize(new ReadOnlySequence<byte>(_array, bodyAt, bodyBytes));
             call.Direct?.OnResponse();

@@ -86,8 +86,8 @@ public enum ClusterFeature
     /// <summary>The recovery of one partition while the cluster runs: metadata records of kind 25, and a peer message (R58).</summary>
     PartitionRecovery,
 
-    /// <summary>Small fetch responses may come on the link that the leader dialed. Stores no data, so it is never in use.</summary>
-    SmallFetchResponses,
+    /// <summary>Fetches and small fetch responses may come on both links of a peer. Stores no data, so it is never in use.</summary>
+    FetchesOnBothLinks,
 }
 
 /// <summary>The feature names used in the metadata log and on the wire. They never change.</summary>
@@ -97,7 +97,7 @@ public static class ClusterFeatureName
     [
         "codecs", "classic-groups", "access", "membership", "topic-settings", "recovery", "peer-secret-tls", "transactions", "queues",
         "mirror", "schemas", "archive", "mirror-origins", "gaps", "any-first-sequence", "consumer-group-settings", "snapshots",
-        "schema-enforcement", "filters", "caller-tickets", "partition-recovery", "small-fetch-responses",
+        "schema-enforcement", "filters", "caller-tickets", "partition-recovery", "fetches-on-both-links",
     ];
 
     /// <summary>The features that this version supports.</summary>

@@ -10,7 +10,7 @@ namespace LogBroker.Server.Peers;
 /// <summary>
 /// The peer transport: gRPC on a dedicated port. Each node dials every other node, so two nodes share two links (authenticated streams). A
 /// node sends everything but responses on the link that it dialed, and responses on the link that carried the request, unless
-/// <see cref="PeerNode.TryPostPastLargeFrames"/> takes them. Messages for a disconnected peer are dropped.
+/// <see cref="PeerNode.TryPostOnFasterLink"/> takes them. Messages for a disconnected peer are dropped.
 /// Lifecycle: <see cref="ListenAsync"/> binds the port but rejects all peers; <see cref="Start"/> begins to accept and dial. A node dials
 /// only while it listens, because peers take a refused connection to mean that the process has exited. <see cref="DisposeAsync"/> closes
 /// all links, and no callback follows. Failure policy: a peer or network failure only ends a link. Thread-safe.
@@ -109,7 +109,7 @@ internal sealed class GrpcPeerTransport : IPeerTransport
     {
         var frame = PeerFrame.Of(message);
         PeerNode? node = _connections?.NodeOf(to);
-        if (node is not null && node.TryPostPastLargeFrames(frame))
+        if (node is not null && node.TryPostOnFasterLink(frame))
         {
             return;
         }

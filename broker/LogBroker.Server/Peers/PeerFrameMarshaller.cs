@@ -25,6 +25,9 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
 
     public override bool TakesBody => true;
 
+    /// <summary>Most frames have no log entries, and need no buffer.</summary>
+    public override int TakenBytesMin => 8 * 1024;
+
     /// <summary>Unlike .NET's shared pool, this one keeps only as many idle bytes as the node's memory allows.</summary>
     public override ArrayPool<byte> ResponseBuffers => PinnedBufferPool.Shared;
 

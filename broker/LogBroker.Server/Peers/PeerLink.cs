@@ -40,7 +40,7 @@ internal sealed class PeerLink
     private readonly CancellationTokenSource _writeCancellation;
     private readonly Action<PeerLink, ClusterId> _onClusterJoined;
     private RpcException? _closeReason;
-    private readonly bool _allowsSmallResponses;
+    private readonly bool _allowsBothDirections;
     private long _largeWrittenAt; // 0 before the first large frame
 
     public PeerLink(
@@ -50,8 +50,8 @@ internal sealed class PeerLink
         Peer = peer.Identity;
         Cluster = peer.Cluster;
         Features = peer.Features;
-        _allowsSmallResponses = settings.Features.Contains(ClusterFeature.SmallFetchResponses)
-            && peer.Features.Contains(ClusterFeatureName.Of(ClusterFeature.SmallFetchResponses));
+        _allowsBothDirections = settings.Features.Contains(ClusterFeature.FetchesOnBothLinks)
+            && peer.Features.Contains(ClusterFeatureName.Of(ClusterFeature.FetchesOnBothLinks));
         _settings = settings;
         _receiver = receiver;
         _onClusterJoined = joined;
@@ -90,9 +90,9 @@ internal sealed class PeerLink
         }
     }
 
-    /// <summary>True for a response that may travel with the requests of this link.</summary>
-    public bool AllowsAmongRequests(PeerFrame frame) =>
-        _allowsSmallResponses && frame is { Kind: PeerFrameKind.FetchAnswer, IsLarge: false };
+    /// <summary>True for a frame that this link may carry in both directions.</summary>
+    public bool AllowsBothDirections(PeerFrame frame) =>
+        _allowsBothDirections && frame is { Kind: PeerFrameKind.Fetch or PeerFrameKind.FetchAnswer, IsLarge: false };
 
     /// <summary>Queues a frame; the link takes ownership.</summary>
     public void Post(PeerFrame frame)
@@ -188,7 +188,7 @@ internal sealed class PeerLink
     {
         if (frame.Message is { } message)
         {
-            if (frame.IsResponse != (Side is LinkSide.Dialed) && !AllowsAmongRequests(frame))
+            if (frame.IsResponse != (Side is LinkSide.Dialed) && !AllowsBothDirections(frame))
             {
                 frame.Release();
                 throw PeerViolation.Create($"a {frame.Kind} frame in the wrong direction");

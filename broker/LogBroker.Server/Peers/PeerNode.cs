@@ -69,14 +69,25 @@ internal sealed class PeerNode(ClusterNode node, PeerTransportSettings settings)
     public PeerLink? LinkOf(LinkSide side) => side is LinkSide.Dialed ? Volatile.Read(ref _dialed) : Volatile.Read(ref _accepted);
 
     /// <summary>
-    /// Sends a small fetch response on the dialed link while large ones fill the accepted link, so that it does not wait behind them.
+    /// Sends a fetch or a small fetch response on the accepted link, where a frame needs the fewest thread hops. While large frames fill
+    /// that link, it takes the dialed one, so that it does not wait behind them.
     /// </summary>
     /// <returns>False if the frame must take its usual link.</returns>
-    public bool TryPostPastLargeFrames(PeerFrame frame)
+    public bool TryPostOnFasterLink(PeerFrame frame)
     {
+        if (LinkOf(LinkSide.Accepted) is not { } accepted || !accepted.AllowsBothDirections(frame))
+        {
+            return false;
+        }
+
+        if (!accepted.CarriesLargeFrames)
+        {
+            accepted.Post(frame);
+            return true;
+        }
+
         if (LinkOf(LinkSide.Dialed) is not { EntryBytes: < DialedEntryBytesMax } dialed
-            || !dialed.AllowsAmongRequests(frame)
-            || LinkOf(LinkSide.Accepted) is not { CarriesLargeFrames: true }
+            || !dialed.AllowsBothDirections(frame)
             || frame.TryLoad() is not { } loaded)
         {
             return false;

@@ -33,7 +33,7 @@ public sealed class LargeFrameTests
     [InlineData(false)]
     public async Task A_follower_without_memory_holds_large_entries_back_and_small_ones_pass_if_it_supports_that(bool isSupported)
     {
-        var features = ClusterFeatureName.All.Where(feature => isSupported || feature != ClusterFeature.SmallFetchResponses).ToList();
+        var features = ClusterFeatureName.All.Where(feature => isSupported || feature != ClusterFeature.FetchesOnBothLinks).ToList();
         var pair = await TestNode.PairAsync(s => s.Self.Value == 1 ? s : s with { Received = new(bytesMax: 1), Features = features });
         await using var leader = pair.One;
         await using var follower = pair.Two;
@@ -49,6 +49,27 @@ public sealed class LargeFrameTests
         first.Received!.Value.Return();
         await follower.Receiver.WaitAsync<MessageEvent>(1, e => e.Message is PartitionMessage { Received.Length: 32 * Large });
         Assert.Empty(follower.Receiver.All.OfType<LinkDownEvent>());
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_fetch_reaches_new_and_old_peers_also_while_large_entries_are_held_back(bool isSupported)
+    {
+        var features = ClusterFeatureName.All.Where(feature => isSupported || feature != ClusterFeature.FetchesOnBothLinks).ToList();
+        var pair = await TestNode.PairAsync(s => s.Self.Value == 1 ? s : s with { Received = new(bytesMax: 1), Features = features });
+        await using var sender = pair.One;
+        await using var receiver = pair.Two;
+        sender.Send(2, PeerSamples.Fetch);
+        await receiver.Receiver.WaitAsync<MessageEvent>();
+        sender.Send(2, PeerSamples.Answer(FakeSlice.Random(Large)));
+        await receiver.Receiver.WaitAsync<MessageEvent>(2);
+
+        sender.Send(2, PeerSamples.Answer(FakeSlice.Random(32 * Large)));
+        sender.Send(2, PeerSamples.Fetch);
+        await receiver.Receiver.WaitAsync<MessageEvent>(3);
+        Assert.Equal([Large], ReceivedBytes(receiver));
+        Assert.Empty(receiver.Receiver.All.OfType<LinkDownEvent>());
     }
 
     [Fact]

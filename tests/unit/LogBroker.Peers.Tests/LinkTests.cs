@@ -27,7 +27,11 @@ public sealed class LinkTests
 
         await two.Receiver.WaitAsync<MessageEvent>(requests.Length);
         await one.Receiver.WaitAsync<MessageEvent>(responses.Length);
-        Assert.All(requests.Zip(two.Receiver.Messages), pair => PeerSamples.Same(pair.First, pair.Second));
+
+        // Fetches take the other link, so they keep their order only among themselves.
+        static bool IsFetch(PeerMessage message) => PeerFrame.Of(message).Kind == PeerFrameKind.Fetch;
+        Assert.All(
+            requests.OrderBy(IsFetch).Zip(two.Receiver.Messages.OrderBy(IsFetch)), pair => PeerSamples.Same(pair.First, pair.Second));
         Assert.All(responses.Zip(one.Receiver.Messages), pair => PeerSamples.Same(pair.First, pair.Second));
         Assert.All(two.Receiver.All.OfType<MessageEvent>(), told => Assert.Equal(one.Self, told.From));
         Assert.All(one.Receiver.All.OfType<LinkUpEvent>(), told => Assert.Equal(two.Self, told.Peer));

@@ -62,6 +62,30 @@ public sealed class KnownBugTests
         Assert.Throws<InvariantViolationException>(() => world["A"].Core.Flushed(gone));
     }
 
+    /// <summary>A stale report must not move a follower's progress back (etcd-io/etcd#1207), or replication stalls.</summary>
+    [Fact]
+    public void AReportThatWasOvertakenKeepsTheLaterRequestForEntries()
+    {
+        var epoch = new Epoch(1);
+        var earlier = new LogPosition(epoch, new Offset(5));
+        var later = new LogPosition(epoch, new Offset(6));
+        var request = new FetchRequest(epoch, later, earlier, default, 0, true, WantsEntries: true, default);
+        var peer = new Progress(B);
+
+        peer.OnFetch(request);
+        peer.OnFetch(request with { Appended = earlier, WantsEntries = false });
+        Assert.Equal(request, peer.Unvalidated);
+
+        peer.Park(request);
+        peer.Park(request with { Appended = earlier, WantsEntries = false });
+        peer.Park(request with { Durable = later, WantsEntries = false });
+        Assert.Equal((later, true), (peer.Position, peer.WantsEntries));
+
+        // A follower that has lost its end requests entries again, and must get them from there (hashicorp/raft#612).
+        peer.Park(request with { Appended = earlier });
+        Assert.Equal((earlier, true), (peer.Position, peer.WantsEntries));
+    }
+
     private static RaftSender From(NodeId node) => new(node, Replica.DirectoryOf(node, 1));
 
     private static RaftCore Core(NodeId self, Epoch epoch = default) => new(
