@@ -21,7 +21,9 @@ build() (
   printf '<Solution><Project Path="%s" /><Project Path="%s" /></Solution>\n' \
     broker/LogBroker.Server/LogBroker.Server.csproj client/LogBroker.Cli/LogBroker.Cli.csproj > programs.slnx
   # The compiler's server outlives the build, and must not hold the lock.
-  DOTNET_TieredPGO=0 dotnet build programs.slnx -c Release --nologo -v quiet -p:RunAnalyzers=false -p:Precompiled=false 9>&-
+  # Without the last property, the libraries, which this solution does not list, would be built in Debug.
+  DOTNET_TieredPGO=0 dotnet build programs.slnx -c Release --nologo -v quiet -p:RunAnalyzers=false -p:Precompiled=false \
+    -p:ShouldUnsetParentConfigurationAndPlatform=false 9>&-
   rm -rf "$programs.unfinished"
   mkdir "$programs.unfinished"
   cp -r broker/LogBroker.Server/bin/Release/net10.0 "$programs.unfinished/server"
