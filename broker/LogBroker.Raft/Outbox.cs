@@ -12,6 +12,8 @@ internal sealed class Outbox
     private const int PendingMax = 256;
     private readonly List<(RaftEnvelope Envelope, HardState Revealed)> _pending = [];
 
+    public bool IsEmpty => _pending.Count == 0;
+
     /// <summary>Adds a message that was created while <paramref name="revealed"/> was the hard state.</summary>
     public void Add(NodeId to, RaftMessage message, HardState revealed)
     {

@@ -118,6 +118,12 @@ public sealed partial class RaftCore
     /// <summary>Messages ignored because they contradict what this replica knows for certain: a bug, to be logged (R11).</summary>
     public long Violations { get; private set; }
 
+    /// <summary>False if <see cref="TakeReady"/> would return nothing. Much cheaper than that call, so it must name each effect.</summary>
+    public bool MayHaveReady =>
+        _fetchDue || !_outbox.IsEmpty || _highWatermarkNext is not null || _persistNext is not null || _markerNext is not null
+        || _truncateNext is not null || _resetNext is not null || _leadershipLost || _abandonNext || _storeReadmittedNext
+        || _published != (Role, Leader, Epoch);
+
     /// <summary>Takes the effects since the last call.</summary>
     public RaftReady TakeReady()
     {

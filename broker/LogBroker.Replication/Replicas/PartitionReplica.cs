@@ -459,7 +459,7 @@ internal sealed class PartitionReplica
     /// <summary>Applies the core's decisions until none are left.</summary>
     private void ApplyReady(bool isClosing = false)
     {
-        for (RaftReady ready = Core.TakeReady(); !ready.IsEmpty; ready = Core.TakeReady())
+        while (Core.MayHaveReady && Core.TakeReady() is { IsEmpty: false } ready)
         {
             if (ready.LeadershipLost)
             {

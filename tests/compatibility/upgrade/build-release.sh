@@ -11,7 +11,7 @@ if ! commit=$(git -C "$root" rev-parse --verify --quiet "${1:?usage: build-relea
   exit 1
 fi
 releases=$(cache_directory releases)
-programs=$releases/$commit-sdk-$(cd "$root" && dotnet --version)-$(uname -m)
+programs=$releases/$commit-Release-sdk-$(cd "$root" && dotnet --version)-$(uname -m)
 
 build() (
   sources=$(mktemp -d)

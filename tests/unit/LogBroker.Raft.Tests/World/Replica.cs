@@ -165,7 +165,7 @@ internal sealed class Replica(World world, NodeId id)
     /// <summary>Carries out what the core decided, as a driver does.</summary>
     public void CarryOut()
     {
-        for (RaftReady ready = Core.TakeReady(); !ready.IsEmpty; ready = Core.TakeReady())
+        for (RaftReady ready = TakeReady(); !ready.IsEmpty; ready = TakeReady())
         {
             if (ready.Persist is { } state)
             {
@@ -197,6 +197,14 @@ internal sealed class Replica(World world, NodeId id)
         }
 
         SendAnswers();
+    }
+
+    private RaftReady TakeReady()
+    {
+        bool isAnnounced = Core.MayHaveReady;
+        RaftReady ready = Core.TakeReady();
+        Assert.True(isAnnounced || ready.IsEmpty);
+        return ready;
     }
 
     /// <summary>Makes the next hard state durable.</summary>
