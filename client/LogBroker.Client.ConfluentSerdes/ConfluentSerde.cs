@@ -1,15 +1,25 @@
 using Confluent.Kafka;
 using Confluent.Kafka.SyncOverAsync;
-using LogBroker.Protocol;
 
 namespace LogBroker.Client.ConfluentSerdes;
 
 /// <summary>
 /// Adapts Confluent's serializers and deserializers to those of the SDK. Confluent's need the topic, and whether they work on keys or
-/// values, to find their subject. An asynchronous one blocks the caller while it asks the registry, which is once per schema.
+/// values, to find their subject. A serializer for one topic blocks the caller while it asks the registry, which is once per schema.
 /// </summary>
 public static class ConfluentSerde
 {
+    /// <summary>
+    /// Returns one format for the keys or values of any topic. It never blocks, sees the headers, and is retried while its registry is
+    /// unavailable.
+    /// </summary>
+    public static ISerde<T> Create<T>(IAsyncSerializer<T> serializer, IAsyncDeserializer<T> deserializer)
+    {
+        ArgumentNullException.ThrowIfNull(serializer);
+        ArgumentNullException.ThrowIfNull(deserializer);
+        return new AsyncSerdeAdapter<T>(serializer, deserializer);
+    }
+
     /// <summary>Returns a serializer for the values of a topic.</summary>
     public static ISerializer<T> ForValues<T>(this IAsyncSerializer<T> serializer, string topic) =>
         new SerializerAdapter<T>(Blocking(serializer), MessageComponentType.Value, topic);
@@ -28,11 +38,11 @@ public static class ConfluentSerde
 
     /// <summary>Returns a deserializer for the values of a topic.</summary>
     public static IDeserializer<T> ForValues<T>(this IAsyncDeserializer<T> deserializer, string topic) =>
-        new DeserializerAdapter<T>(Blocking(deserializer), MessageComponentType.Value, topic);
+        new AsyncDeserializerAdapter<T>(deserializer, MessageComponentType.Value, topic);
 
     /// <summary>Returns a deserializer for the keys of a topic.</summary>
     public static IDeserializer<T> ForKeys<T>(this IAsyncDeserializer<T> deserializer, string topic) =>
-        new DeserializerAdapter<T>(Blocking(deserializer), MessageComponentType.Key, topic);
+        new AsyncDeserializerAdapter<T>(deserializer, MessageComponentType.Key, topic);
 
     /// <summary>Returns a deserializer for the values of a topic.</summary>
     public static IDeserializer<T> ForValues<T>(this Confluent.Kafka.IDeserializer<T> deserializer, string topic) =>
@@ -54,19 +64,12 @@ public static class ConfluentSerde
         IAsyncDeserializer<T> deserializer, ReadOnlyMemory<byte>? bytes, MessageComponentType part, in ConsumedRecord record)
     {
         ArgumentNullException.ThrowIfNull(deserializer);
-        var headers = new Headers();
-        foreach (RecordHeader header in record.Headers)
-        {
-            headers.Add(header.Key, header.Value?.ToArray());
-        }
+        SerializationContext context = ConfluentCalls.ContextOf(record.Topic, part == MessageComponentType.Key, record.Headers);
 
         // The record's bytes may be reused before the task ends.
-        return deserializer.DeserializeAsync(bytes?.ToArray(), bytes is null, new SerializationContext(part, record.Topic, headers));
+        return deserializer.DeserializeAsync(bytes?.ToArray(), bytes is null, context);
     }
 
     private static Confluent.Kafka.ISerializer<T> Blocking<T>(IAsyncSerializer<T> serializer) =>
         (serializer ?? throw new ArgumentNullException(nameof(serializer))).AsSyncOverAsync();
-
-    private static Confluent.Kafka.IDeserializer<T> Blocking<T>(IAsyncDeserializer<T> deserializer) =>
-        (deserializer ?? throw new ArgumentNullException(nameof(deserializer))).AsSyncOverAsync();
 }

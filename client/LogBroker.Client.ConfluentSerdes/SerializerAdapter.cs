@@ -27,8 +27,8 @@ internal sealed class SerializerAdapter<T> : ISerializer<T>
         {
             // Without the header, no consumer could read the record.
             throw new NotSupportedException(
-                $"the serializer wrote the header {headers[0].Key}, but the SDK's serializers cannot add headers; use the prefix strategy "
-                + "for schema ids, or call SerializeAsync yourself and pass its bytes and headers to an untyped producer");
+                $"the serializer wrote the header {headers[0].Key}, but ForKeys and ForValues cannot add headers; use the prefix strategy "
+                + "for schema ids, or adapt it with ConfluentSerde.Create");
         }
 
         output.Write(bytes);

@@ -39,25 +39,49 @@ internal sealed class HandlerSetup(ClusterServices cluster, Type handler, Consum
         ISerde<TValue> values = cluster.SerdeOf<TValue>();
         return stop => Source switch
         {
-            HandlerSource.Replay => ReplayAsync(client, keys, values, stop),
+            HandlerSource.Replay => ReplayAsync(client, HandleAsync, keys, values, stop),
             HandlerSource.Queue =>
                 client.HandleQueueAsync<TKey, TValue>(consumer.Topics.Single(), consumer.GroupId, HandleAsync, options, keys, values, stop),
             _ => client.HandleAsync<TKey, TValue>(consumer, HandleAsync, options, keys, values, stop),
         };
     }
 
+    /// <summary>As <see cref="Prepare"/>, for an <see cref="IRecordBatchHandler{TKey, TValue}"/>.</summary>
+    public Func<CancellationToken, Task> PrepareBatches<TKey, TValue>()
+    {
+        if (Source == HandlerSource.Queue)
+        {
+            throw new InvalidOperationException(
+                $"{handler.Name} handles batches, but queue {consumer.GroupId} delivers single records; "
+                + "implement IRecordHandler<TKey, TValue>, or register it with AddLogBrokerHandler");
+        }
+
+        options.Validate(consumer);
+        LogBrokerClient client = cluster.Client;
+        ISerde<TKey> keys = cluster.SerdeOf<TKey>();
+        ISerde<TValue> values = cluster.SerdeOf<TValue>();
+        return stop => Source == HandlerSource.Replay
+            ? ReplayAsync(client, (record, token) => HandleBatchAsync([record], token), keys, values, stop)
+            : client.HandleBatchesAsync<TKey, TValue>(consumer, HandleBatchAsync, options, keys, values, stop);
+    }
+
     /// <summary>Creates a handler once as a check. Otherwise a missing dependency would turn every record into a dead letter.</summary>
     public Task VerifyAsync() => InScopeAsync(static _ => Task.CompletedTask);
 
     /// <summary>Waits while the cluster is unavailable, as a handler does, so that an outage does not stop the host.</summary>
-    private async Task ReplayAsync<TKey, TValue>(LogBrokerClient client, ISerde<TKey> keys, ISerde<TValue> values, CancellationToken stop)
+    private async Task ReplayAsync<TKey, TValue>(
+        LogBrokerClient client,
+        Func<Record<TKey, TValue>, CancellationToken, Task> handle,
+        ISerde<TKey> keys,
+        ISerde<TValue> values,
+        CancellationToken stop)
     {
         while (true)
         {
             try
             {
                 await client.ReplayDeadLettersOnRequestAsync<TKey, TValue>(
-                    consumer.Topics.Single(), consumer.GroupId, HandleAsync, options, keys, values, stop).ConfigureAwait(false);
+                    consumer.Topics.Single(), consumer.GroupId, handle, options, keys, values, stop).ConfigureAwait(false);
                 return;
             }
             catch (LogBrokerException e) when (e.IsRetriable || e is OutcomeUnknownException)
@@ -72,6 +96,9 @@ internal sealed class HandlerSetup(ClusterServices cluster, Type handler, Consum
 
     private Task HandleAsync<TKey, TValue>(Record<TKey, TValue> record, CancellationToken cancellation) =>
         InScopeAsync(instance => ((IRecordHandler<TKey, TValue>)instance).HandleAsync(record, cancellation));
+
+    private Task HandleBatchAsync<TKey, TValue>(IReadOnlyList<Record<TKey, TValue>> records, CancellationToken cancellation) =>
+        InScopeAsync(instance => ((IRecordBatchHandler<TKey, TValue>)instance).HandleAsync(records, cancellation));
 
     private async Task InScopeAsync(Func<object, Task> use)
     {

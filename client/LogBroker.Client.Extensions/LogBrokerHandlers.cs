@@ -12,8 +12,12 @@ public static class LogBrokerHandlers
     /// Runs a handler for the records of a topic while the host runs, with the retries, dead letters and parallel work of
     /// <see cref="LogBrokerClient.HandleAsync"/>. Its options are those that <see cref="LogBrokerSettings.Handlers"/> and
     /// <see cref="LogBrokerSettings.Consumers"/> have under the name of the group. When reading fails permanently, the host stops.
+    /// The <see cref="HandlerControl"/> whose service key is the name of the group pauses and resumes it.
     /// </summary>
-    /// <typeparam name="THandler">An <see cref="IRecordHandler{TKey, TValue}"/>. It is scoped, unless it is registered already.</typeparam>
+    /// <typeparam name="THandler">
+    /// An <see cref="IRecordHandler{TKey, TValue}"/> or an <see cref="IRecordBatchHandler{TKey, TValue}"/>. It is scoped, unless it is
+    /// registered already.
+    /// </typeparam>
     /// <param name="services">The collection.</param>
     /// <param name="topic">The topic; it need not exist yet.</param>
     /// <param name="group">The consumer group. The instances of an application share the partitions.</param>
@@ -76,12 +80,14 @@ public static class LogBrokerHandlers
 
         services.AddSingleton(subscription);
         services.TryAddScoped<THandler>();
+        services.TryAddKeyedSingleton(group, new HandlerControl());
         ClusterServices.SetDefaultTopic(services, serviceKey, group, topic);
         return services.AddSingleton<IHostedService>(provider =>
         {
             var cluster = new ClusterServices(provider, serviceKey);
             HandlerOptions options = cluster.Settings.Handlers.TryGetValue(group, out HandlerOptions? known) ? known : new HandlerOptions();
             options = configure?.Invoke(options) ?? options;
+            options = options with { Control = options.Control ?? provider.GetRequiredKeyedService<HandlerControl>(group) };
             var setup = new HandlerSetup(cluster, typeof(THandler), cluster.ConsumerOf(topic, group), options) { Source = source };
             return new HandlerService(setup, THandler.Prepare(setup), provider.GetService<IHostApplicationLifetime>());
         });

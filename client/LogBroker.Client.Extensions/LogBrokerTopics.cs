@@ -41,10 +41,14 @@ public static class LogBrokerTopics
     {
         new ConsumerOptions { GroupId = group, Topics = [topic] }.Validate();
         ClusterServices.SetDefaultTopic(services, serviceKey, group, topic);
-        return Add<IConsumer<TKey, TValue>>(
+        Add<IConsumer<TKey, TValue>>(
             services,
             new Source(topic, serviceKey, group),
             c => c.Client.CreateConsumer<TKey, TValue>(c.ConsumerOf(topic, group), c.SerdeOf<TKey>(), c.SerdeOf<TValue>()));
+        return Add(
+            services,
+            new Source(topic, serviceKey, group),
+            c => (IGroupConsumer<TKey, TValue>)c.Provider.GetRequiredKeyedService<IConsumer<TKey, TValue>>(topic));
     }
 
     private static IServiceCollection Add<TService>(IServiceCollection services, Source source, Func<ClusterServices, TService> make)

@@ -58,6 +58,8 @@ internal static class SettingsBinding
         [nameof(HandlerOptions.AttemptTimeout)] = static (ref o, e) => o = o with { AttemptTimeout = SettingValue.Time(e) },
         [nameof(HandlerOptions.DrainTimeout)] = static (ref o, e) => o = o with { DrainTimeout = SettingValue.Time(e) },
         [nameof(HandlerOptions.PendingRecordsMax)] = static (ref o, e) => o = o with { PendingRecordsMax = SettingValue.Number<int>(e) },
+        [nameof(HandlerOptions.BatchSize)] = static (ref o, e) => o = o with { BatchSize = SettingValue.Number<int>(e) },
+        [nameof(HandlerOptions.BatchWait)] = static (ref o, e) => o = o with { BatchWait = SettingValue.Time(e) },
         [nameof(HandlerOptions.PendingBytesMax)] = static (ref o, e) => o = o with { PendingBytesMax = SettingValue.Number<long>(e) },
     };
 
@@ -72,6 +74,7 @@ internal static class SettingsBinding
         [nameof(ReadOptions.InflatedBytesMax)] = static (ref o, e) => o = o with { InflatedBytesMax = SettingValue.Number<int>(e) },
         [nameof(ReadOptions.UnreachableTimeout)] = static (ref o, e) => o = o with { UnreachableTimeout = SettingValue.Time(e) },
         [nameof(ReadOptions.FailOnTruncation)] = static (ref o, e) => o = o with { FailOnTruncation = SettingValue.Bool(e) },
+        [nameof(ReadOptions.ReuseBuffers)] = static (ref o, e) => o = o with { ReuseBuffers = SettingValue.Bool(e) },
         [nameof(ReadOptions.Filter)] = static (ref o, e) => o = o with { Filter = e.Value },
         [nameof(ReadOptions.AllowFollowers)] = static (ref o, e) => o = o with { AllowFollowers = SettingValue.Bool(e) },
     };

@@ -30,10 +30,8 @@ public sealed partial class LogBrokerClient
     /// <exception cref="ArgumentException">An option is out of its range.</exception>
     /// <exception cref="NotSupportedException">A deserializer is missing and there is no default for its type.</exception>
     public Consumer<TKey, TValue> CreateConsumer<TKey, TValue>(
-        ConsumerOptions options, IDeserializer<TKey>? keyDeserializer = null, IDeserializer<TValue>? valueDeserializer = null) => new(
-        CreateConsumer(options),
-        keyDeserializer ?? Serde.Default<TKey>(),
-        valueDeserializer ?? Serde.Default<TValue>());
+        ConsumerOptions options, IDeserializer<TKey>? keyDeserializer = null, IDeserializer<TValue>? valueDeserializer = null) =>
+        new(CreateConsumer(options), new DeserializerPair<TKey, TValue>(keyDeserializer, valueDeserializer));
 
     /// <summary>Opens a compacted topic (<c>cleanup.policy=compact</c>) for reads by key.</summary>
     /// <param name="topic">The topic.</param>

@@ -47,10 +47,34 @@ public sealed partial class LogBrokerClient
         ArgumentNullException.ThrowIfNull(handler);
         options ??= new HandlerOptions();
         options.Validate(consumer);
-        keyDeserializer ??= Serde.Default<TKey>();
-        valueDeserializer ??= Serde.Default<TValue>();
-        var call = new HandlerCall<TKey, TValue>(_calls, consumer.GroupId, options, keyDeserializer, valueDeserializer, handler);
+        var call = new HandlerCall<TKey, TValue>(_calls, consumer.GroupId, options, new(keyDeserializer, valueDeserializer), handler);
         return new HandlerRun(this, consumer with { Filter = options.FilterWith(consumer) }, options, call).RunAsync(cancellationToken);
+    }
+
+    /// <summary>
+    /// Like <see cref="HandleAsync"/>, but calls the handler with up to <see cref="HandlerOptions.BatchSize"/> consecutive records of one
+    /// partition, as for a bulk insert. Partitions are handled in parallel, and the batches of each in order. When the handler throws, it
+    /// gets the records again in smaller batches, so it should store all of a batch or nothing. Only a record that fails alone is retried
+    /// with backoff, and becomes a dead letter.
+    /// </summary>
+    /// <inheritdoc cref="HandleAsync" path="/param|/exception"/>
+    public Task HandleBatchesAsync<TKey, TValue>(
+        ConsumerOptions consumer,
+        Func<IReadOnlyList<Record<TKey, TValue>>, CancellationToken, Task> handler,
+        HandlerOptions? options = null,
+        IDeserializer<TKey>? keyDeserializer = null,
+        IDeserializer<TValue>? valueDeserializer = null,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(handler);
+        options ??= new HandlerOptions();
+        options.Validate(consumer);
+        options = options.ForBatches();
+        consumer = consumer with { Filter = options.FilterWith(consumer) };
+        var pair = new DeserializerPair<TKey, TValue>(keyDeserializer, valueDeserializer);
+        var alone = new HandlerCall<TKey, TValue>(_calls, consumer.GroupId, options, pair, (record, token) => handler([record], token));
+        var batches = new BatchCall<TKey, TValue>(_calls, consumer.GroupId, options, pair, handler);
+        return new HandlerRun(this, consumer, options, alone, batches).RunAsync(cancellationToken);
     }
 
     /// <summary>
@@ -128,7 +152,6 @@ public sealed partial class LogBrokerClient
         ArgumentNullException.ThrowIfNull(handler);
         options ??= new HandlerOptions();
         var replay = new DeadLetterReplay(this, topic, group, options);
-        return (replay, new HandlerCall<TKey, TValue>(
-            _calls, replay.ReplayGroup, options, keys ?? Serde.Default<TKey>(), values ?? Serde.Default<TValue>(), handler));
+        return (replay, new HandlerCall<TKey, TValue>(_calls, replay.ReplayGroup, options, new(keys, values), handler));
     }
 }

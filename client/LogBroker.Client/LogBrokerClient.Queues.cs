@@ -56,8 +56,7 @@ public sealed partial class LogBrokerClient
         ArgumentNullException.ThrowIfNull(handler);
         options ??= new HandlerOptions();
         options.ValidateForQueue(topic, queue);
-        var call = new HandlerCall<TKey, TValue>(
-            _calls, queue, options, keys ?? Serde.Default<TKey>(), values ?? Serde.Default<TValue>(), handler);
+        var call = new HandlerCall<TKey, TValue>(_calls, queue, options, new(keys, values), handler);
         return new WorkerRun(this, new QueueSubscription(this, topic, queue, options), options, call);
     }
 }

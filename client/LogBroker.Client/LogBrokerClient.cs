@@ -165,12 +165,12 @@ public sealed partial class LogBrokerClient : IAsyncDisposable, IDisposable
         IDeserializer<TValue>? valueDeserializer = null,
         IReadOnlyCollection<int>? partitions = null,
         ReadOptions? options = null,
-        CancellationToken cancellationToken = default) =>
-        TypedReading.DeserializeAsync(
-            ReadAsync(topic, from, until, partitions, options, cancellationToken),
-            keyDeserializer ?? Serde.Default<TKey>(),
-            valueDeserializer ?? Serde.Default<TValue>(),
-            cancellationToken);
+        CancellationToken cancellationToken = default)
+    {
+        options = (options ?? new ReadOptions()) with { ReuseBuffers = true };
+        var reading = new TypedReading<TKey, TValue>(new(keyDeserializer, valueDeserializer), _calls, options.UnreachableTimeout);
+        return reading.DeserializeAllAsync(ReadAsync(topic, from, until, partitions, options, cancellationToken), cancellationToken);
+    }
 
     /// <summary>Closes the connections. Calls in flight fail.</summary>
     public ValueTask DisposeAsync()
@@ -186,19 +186,13 @@ public sealed partial class LogBrokerClient : IAsyncDisposable, IDisposable
         _calls.Dispose();
     }
 
-    /// <summary>Follows partitions of a topic, each from its own offset.</summary>
-    internal IAsyncEnumerable<ReadEvent> FollowAsync(
-        string topic, IReadOnlyDictionary<int, long> offsets, ReadOptions options, CancellationToken cancellationToken) =>
-        Sequence([topic], Position.Start, null, [.. offsets.Keys], options, cancellationToken, offsets);
-
     private EventSequence Sequence(
         IReadOnlyCollection<string> topics,
         Position from,
         Position? until,
         IReadOnlyCollection<int>? partitions,
         ReadOptions? options,
-        CancellationToken cancellationToken,
-        IReadOnlyDictionary<int, long>? fromOffsets = null)
+        CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(topics);
         foreach (string topic in topics)
@@ -208,7 +202,14 @@ public sealed partial class LogBrokerClient : IAsyncDisposable, IDisposable
 
         ReadOptions chosen = options ?? new ReadOptions();
         chosen.Validate();
-        var plan = new ReadPlan([.. topics], partitions?.ToArray(), from, until, chosen) { FromOffsets = fromOffsets };
+        var plan = new ReadPlan([.. topics], partitions?.ToArray(), from, until, chosen);
+        if (plan.Starts.Keys.Select(static p => p.Topic).Except(topics).FirstOrDefault() is { } other)
+        {
+            throw new ArgumentException(
+                $"StartPositions has a partition of topic {other}, but the read is of {string.Join(", ", topics)}; remove it",
+                nameof(options));
+        }
+
         return new EventSequence(_calls, Metadata, plan, cancellationToken);
     }
 }

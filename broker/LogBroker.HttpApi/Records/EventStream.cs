@@ -66,9 +66,13 @@ internal sealed class EventStream(HttpCall call, RecordOutput output, EventId po
     private async Task SendUntilPartitionsChangeAsync()
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(call.Cancellation);
-        ReadOptions options = RecordReads.OptionsOf(call);
+        ReadOptions options = RecordReads.OptionsOf(call) with
+        {
+            StartPositions = position.Offsets.ToDictionary(p => new TopicPartition(call.Topic, p.Key), p => Position.At(p.Value)),
+        };
+        int[] partitions = [.. options.StartPositions.Keys.Select(p => p.Partition)];
         await using IAsyncEnumerator<ReadEvent> events =
-            call.Client.FollowAsync(call.Topic, position.Offsets.ToDictionary(), options, stop.Token).GetAsyncEnumerator();
+            call.Client.ReadEventsAsync([call.Topic], Position.Start, null, partitions, options, stop.Token).GetAsyncEnumerator();
         Task<bool>? waiting = null;
         try
         {

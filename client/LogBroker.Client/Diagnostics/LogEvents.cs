@@ -70,6 +70,9 @@ internal static partial class LogEvents
         "{Topic}/{Partition} has lost the records from {From} on, which the group had read up to {Until}; reading the new ones")]
     public static partial void TailLost(ILogger log, string topic, int partition, long from, long until);
 
+    [LoggerMessage(303, LogLevel.Warning, "a serializer of {Topic} is unavailable, trying again in {WaitSeconds:0.###} s: {Message}")]
+    public static partial void SerializerUnavailable(ILogger log, string topic, double waitSeconds, string message);
+
     [LoggerMessage(400, LogLevel.Information, "group {Group}: assigned {Added}; revoked {Revoked}")]
     public static partial void PartitionsAssigned(ILogger log, string group, string added, string revoked);
 
@@ -147,6 +150,11 @@ internal static partial class LogEvents
 
     [LoggerMessage(607, LogLevel.Error, "group {Group}: the requested replay of {Topic} has failed: {Message}")]
     public static partial void RequestedReplayFailed(ILogger log, string group, string topic, string message);
+
+    [LoggerMessage(608, LogLevel.Warning,
+        "group {Group}: a batch of {Count} records from offset {Offset} of {Partition} failed, and is split")]
+    public static partial void HandlerBatchFailed(
+        ILogger log, Exception exception, string group, int count, long offset, TopicPartition partition);
 
     [LoggerMessage(700, LogLevel.Warning, "queue {Queue}: attempt {Attempt} at offset {Offset} of {Partition} failed, and will be retried")]
     public static partial void QueueAttemptFailed(

@@ -1,11 +1,12 @@
 namespace LogBroker.Client;
 
 /// <summary>The records of a consumer, one by one. Each enumeration continues where the last one stopped.</summary>
-internal sealed class ConsumeSequence(ConsumerCore core, CancellationToken cancellation) : IAsyncEnumerable<ConsumedRecord>
+internal sealed class ConsumeSequence(ConsumerCore core, bool reusesBuffers, CancellationToken cancellation)
+    : IAsyncEnumerable<ConsumedRecord>
 {
     public IAsyncEnumerator<ConsumedRecord> GetAsyncEnumerator(CancellationToken cancellationToken = default)
     {
-        core.BeginEnumeration();
+        core.BeginEnumeration(reusesBuffers);
         return new Enumerator(core, cancellation, cancellationToken);
     }
 
@@ -63,21 +64,23 @@ internal sealed class ConsumeSequence(ConsumerCore core, CancellationToken cance
     }
 }
 
+/// <summary>Turns a record into a value that outlives the reader's buffer. Retries must not hold up earlier records.</summary>
+internal delegate ValueTask<T> RecordConverter<T>(ConsumedRecord record, bool mayRetry, CancellationToken cancellation);
+
 /// <summary>The records of a consumer in batches.</summary>
-/// <remarks><paramref name="convert"/> must return a value that outlives the reader's buffer.</remarks>
 internal sealed class BatchSequence<T>(
-    ConsumerCore core, Func<ConsumedRecord, T> convert, int countMax, TimeSpan wait, CancellationToken cancellation)
+    ConsumerCore core, RecordConverter<T> convert, int countMax, TimeSpan wait, CancellationToken cancellation)
     : IAsyncEnumerable<IReadOnlyList<T>>
 {
     public IAsyncEnumerator<IReadOnlyList<T>> GetAsyncEnumerator(CancellationToken cancellationToken = default)
     {
-        core.BeginEnumeration();
+        core.BeginEnumeration(reusesBuffers: true);
         return new Enumerator(
             core, convert, countMax, wait, CancellationTokenSource.CreateLinkedTokenSource(cancellation, cancellationToken));
     }
 
     private sealed class Enumerator(
-        ConsumerCore core, Func<ConsumedRecord, T> convert, int countMax, TimeSpan wait, CancellationTokenSource cancellation)
+        ConsumerCore core, RecordConverter<T> convert, int countMax, TimeSpan wait, CancellationTokenSource cancellation)
         : IAsyncEnumerator<IReadOnlyList<T>>
     {
         private bool _isDisposed;
@@ -96,7 +99,7 @@ internal sealed class BatchSequence<T>(
                     await core.Pump.WaitAsync(cancellation.Token).ConfigureAwait(false);
                 }
 
-                batch.Add(convert(core.Pump.Current));
+                batch.Add(await convert(core.Pump.Current, mayRetry: true, cancellation.Token).ConfigureAwait(false));
                 await FillAsync(batch).ConfigureAwait(false);
                 core.Partitions.Current.DeliverBatch();
                 Current = batch;
@@ -126,11 +129,11 @@ internal sealed class BatchSequence<T>(
         }
 
         /// <summary>Adds a record. False when it cannot be converted: the batch ends before it, and the next request fails on it.</summary>
-        private bool TryAdd(List<T> batch)
+        private async ValueTask<bool> TryAddAsync(List<T> batch)
         {
             try
             {
-                batch.Add(convert(core.Pump.Current));
+                batch.Add(await convert(core.Pump.Current, mayRetry: false, cancellation.Token).ConfigureAwait(false));
                 return true;
             }
             catch (Exception)
@@ -150,7 +153,7 @@ internal sealed class BatchSequence<T>(
                 {
                     if (core.Pump.TryNext(forBatch: true))
                     {
-                        if (!TryAdd(batch))
+                        if (!await TryAddAsync(batch).ConfigureAwait(false))
                         {
                             return;
                         }

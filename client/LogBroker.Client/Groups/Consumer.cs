@@ -37,6 +37,11 @@ public sealed class Consumer : IAsyncDisposable
     /// Reads records, waiting for new ones, until it is cancelled. The records of a partition arrive in order. A second enumeration
     /// continues after the last processed record.
     /// </summary>
+    /// <remarks>
+    /// By default, requesting a record marks the previous one as processed. <c>Parallel.ForEachAsync</c>, a channel or a list requests
+    /// records before the earlier ones are finished, so commits would pass a record that fails. Use <see cref="CommitMode.WhenDone"/> and
+    /// <see cref="MarkDone"/> with them, or use <see cref="LogBrokerClient.HandleAsync"/>.
+    /// </remarks>
     /// <param name="cancellationToken">Throws <see cref="OperationCanceledException"/>. Finished records count as processed.</param>
     /// <returns>Records whose bytes are valid until the next <c>MoveNextAsync</c>; see <see cref="ConsumedRecord.Copy"/>.</returns>
     /// <exception cref="PollIntervalExceededException">
@@ -45,7 +50,7 @@ public sealed class Consumer : IAsyncDisposable
     /// <exception cref="LogBrokerException">While enumerating: reading failed, or the group rejects the member.</exception>
     /// <exception cref="InvalidOperationException">Another enumeration is not finished.</exception>
     public IAsyncEnumerable<ConsumedRecord> ConsumeAsync(CancellationToken cancellationToken = default) =>
-        new ConsumeSequence(_core, cancellationToken);
+        new ConsumeSequence(_core, Options.Read.ReuseBuffers && Options.CommitMode != CommitMode.WhenDone, cancellationToken);
 
     /// <summary>
     /// Reads records in batches that may span partitions. Requesting the next batch marks the whole previous one as processed; breaking out
@@ -60,7 +65,7 @@ public sealed class Consumer : IAsyncDisposable
     /// <returns>Non-empty batches whose records own their memory.</returns>
     public IAsyncEnumerable<IReadOnlyList<ConsumedRecord>> ConsumeBatchesAsync(
         int countMax, TimeSpan wait, CancellationToken cancellationToken = default) =>
-        Batches(static record => record.Copy(), countMax, wait, cancellationToken);
+        Batches(static (record, _, _) => ValueTask.FromResult(record.Copy()), countMax, wait, cancellationToken);
 
     /// <summary>
     /// Commits offsets now and waits until they are durable on a majority of replicas.
@@ -69,7 +74,7 @@ public sealed class Consumer : IAsyncDisposable
     /// call it after processing. Records that are being collected for the next batch are not included.
     /// </para>
     /// <para>
-    /// With <see cref="CommitMode.Auto"/>, and inside a rebalance callback, it behaves like <see cref="CommitProvenAsync"/>.
+    /// In the other modes, and inside a rebalance callback, it behaves like <see cref="CommitProvenAsync"/>.
     /// </para>
     /// </summary>
     /// <exception cref="CommitFailedException">Some offsets were not stored, for example those of revoked partitions.</exception>
@@ -108,6 +113,38 @@ public sealed class Consumer : IAsyncDisposable
     /// <exception cref="LogBrokerException">Nothing was stored.</exception>
     public Task CommitProvenAsync(CancellationToken cancellationToken = default) => _core.Committer.CommitAsync(
         () => _core.Partitions.Uncommitted(), _core.Calls.Options.RequestTimeout, cancellationToken);
+
+    /// <summary>
+    /// Commits chosen offsets of assigned partitions, and waits until they are durable. Each is the next offset to read: that of the last
+    /// processed record plus 1. The consumer's position does not change.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">The mode is not <see cref="CommitMode.Manual"/>.</exception>
+    /// <exception cref="ArgumentOutOfRangeException">An offset is negative. Nothing was stored.</exception>
+    /// <exception cref="CommitFailedException">Some offsets were not stored, such as those of partitions that are not assigned.</exception>
+    /// <exception cref="LogBrokerException">Nothing was stored.</exception>
+    public Task CommitOffsetsAsync(IReadOnlyDictionary<TopicPartition, long> offsets, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(offsets);
+        RequireMode(CommitMode.Manual, nameof(CommitOffsetsAsync));
+        var commits = new List<PendingCommit>();
+        foreach ((TopicPartition partition, long offset) in offsets)
+        {
+            Check.Range(offset, 0, long.MaxValue, $"the offset of {partition}");
+
+            // The committer reports a partition that the member does not own, and still stores the others.
+            HeldPartition held = _core.Partitions.Find(partition) ?? new HeldPartition(new PartitionKey(partition, ""));
+            commits.Add(new PendingCommit(held, offset, LeaderEpoch: -1));
+        }
+
+        return _core.Committer.CommitAsync(() => commits, _core.Calls.Options.RequestTimeout, cancellationToken);
+    }
+
+    /// <summary>
+    /// Lets commits pass a record. Call it from any thread and in any order. It does nothing for a record that is done already, or whose
+    /// partition has moved to another member. A new enumeration, like a new owner, starts at the first record that is not done.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">The mode is not <see cref="CommitMode.WhenDone"/>.</exception>
+    public void MarkDone(ConsumedRecord record) => MarkDoneAt(new(record.Topic, record.Partition), record.Offset, record.Timestamp);
 
     /// <summary>Stops returning records of these partitions until <see cref="Resume"/>. Unassigned partitions are ignored.</summary>
     public void Pause(IEnumerable<TopicPartition> partitions)
@@ -156,7 +193,7 @@ public sealed class Consumer : IAsyncDisposable
     }
 
     /// <summary>
-    /// Leaves the group immediately. With <see cref="CommitMode.Auto"/> it first commits the processed records. Its partitions are
+    /// Leaves the group immediately. Unless commits are manual, it first commits the processed records. Its partitions are
     /// reassigned without waiting for the session timeout, unless it has a <see cref="ConsumerOptions.GroupInstanceId"/>.
     /// <para>
     /// If no broker responds, it gives up after about 10 seconds without throwing. A callback that ignores cancellation adds 10 more.
@@ -165,11 +202,25 @@ public sealed class Consumer : IAsyncDisposable
     public ValueTask DisposeAsync() => new(_core.CloseAsync());
 
     internal IAsyncEnumerable<IReadOnlyList<T>> Batches<T>(
-        Func<ConsumedRecord, T> convert, int countMax, TimeSpan wait, CancellationToken cancellation)
+        RecordConverter<T> convert, int countMax, TimeSpan wait, CancellationToken cancellation)
     {
         Check.Range(countMax, 1, 1_000_000, nameof(countMax));
         Check.Range(wait, TimeSpan.Zero, TimeSpan.FromHours(1), nameof(wait));
         return new BatchSequence<T>(_core, convert, countMax, wait, cancellation);
+    }
+
+    internal void MarkDoneAt(TopicPartition partition, long offset, DateTimeOffset timestamp)
+    {
+        RequireMode(CommitMode.WhenDone, nameof(MarkDone));
+        _core.Partitions.MarkDone(partition, offset, timestamp);
+    }
+
+    private void RequireMode(CommitMode mode, string call)
+    {
+        if (Options.CommitMode != mode)
+        {
+            throw new InvalidOperationException($"CommitMode is {Options.CommitMode}, but {call} needs {mode}; set it in ConsumerOptions");
+        }
     }
 
     private LogBrokerException NotAssignedError(TopicPartition partition) => new(

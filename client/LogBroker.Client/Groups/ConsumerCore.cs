@@ -46,7 +46,7 @@ internal sealed class ConsumerCore
         Metadata = client.Metadata;
         ReadOptions read = options.AutoOffsetReset == AutoOffsetReset.None ? options.Read with { FailOnTruncation = true } : options.Read;
         Fetcher = new Fetcher(Calls, Metadata, read with { Filter = options.GroupFilter });
-        Partitions = new OwnedPartitions(Fetcher);
+        Partitions = new OwnedPartitions(Fetcher) { TracksUnfinished = options.CommitMode == CommitMode.WhenDone };
         Coordinator = new CoordinatorCalls(Calls, options.GroupId);
         Committer = new OffsetCommitter(this);
         StartPositions = new StartPositionResolver(this);
@@ -85,15 +85,19 @@ internal sealed class ConsumerCore
     public CancellationToken Stopping => _stop.Token;
 
     /// <summary>Begins an enumeration.</summary>
+    /// <param name="reusesBuffers">True if its caller is finished with a record's bytes when it requests the next one.</param>
     /// <exception cref="InvalidOperationException">Another one is not finished.</exception>
     /// <exception cref="ObjectDisposedException">The consumer was disposed of.</exception>
-    public void BeginEnumeration()
+    public void BeginEnumeration(bool reusesBuffers)
     {
         ObjectDisposedException.ThrowIf(_stop.IsCancellationRequested, typeof(Consumer));
         if (Interlocked.Exchange(ref _enumerating, 1) == 1)
         {
             throw new InvalidOperationException("a consumer is read by one enumeration at a time; dispose of the other one first");
         }
+
+        _pump.SetReuse(reusesBuffers);
+        Partitions.RewindToUnfinished();
     }
 
     /// <summary>True while an open transaction will commit the offsets of all returned records, or rewind to them.</summary>
@@ -102,9 +106,11 @@ internal sealed class ConsumerCore
     /// <summary>Ends the enumeration. Its unprocessed records are redelivered, unless an open transaction covers them.</summary>
     public void EndEnumeration()
     {
+        _pump.KeepBuffers();
         if (!_stop.IsCancellationRequested)
         {
-            if (IsInTransaction)
+            // With CommitMode.WhenDone, records can still be marked until the next enumeration begins.
+            if (IsInTransaction || Partitions.TracksUnfinished)
             {
                 Partitions.Current.MarkProcessed();
             }
@@ -252,7 +258,7 @@ internal sealed class ConsumerCore
             ref _watch,
             new PollWatch(Calls.Options.TimeProvider, Options.MaxPollInterval, () => LeaveIdle(membership)));
         _running = Task.Run(() => membership.RunAsync(stop.Token));
-        if (Options.CommitMode == CommitMode.Auto)
+        if (Options.CommitMode != CommitMode.Manual)
         {
             _committing = Task.Run(() => Committer.RunAsync(stop.Token));
         }

@@ -24,8 +24,14 @@ public enum CommitMode
     /// </summary>
     Auto = 0,
 
-    /// <summary>Only <see cref="Consumer.CommitAsync"/> and <see cref="Consumer.CommitProvenAsync"/> commit offsets.</summary>
+    /// <summary>Offsets are committed only by calls such as <see cref="Consumer.CommitAsync"/>.</summary>
     Manual = 1,
+
+    /// <summary>
+    /// The application calls <see cref="Consumer.MarkDone"/> for every record, from any thread and in any order. Offsets are committed as
+    /// often as with <see cref="Auto"/>, but never past a record that is not done. A revoked partition waits up to 10 s for its records.
+    /// </summary>
+    WhenDone = 2,
 }
 
 /// <summary>The strategy that assigns a group's partitions to its members.</summary>
@@ -119,7 +125,7 @@ public sealed record ConsumerOptions
     /// <summary>When offsets are committed. Default <see cref="CommitMode.Auto"/>.</summary>
     public CommitMode CommitMode { get; init; }
 
-    /// <summary>The commit interval of <see cref="CommitMode.Auto"/>. Default 5 s; 10 ms to 1 h.</summary>
+    /// <summary>The interval of commits in the background. Default 5 s; 10 ms to 1 h.</summary>
     public TimeSpan CommitInterval { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
@@ -172,11 +178,16 @@ public sealed record ConsumerOptions
         }
 
         Check.Range((int)AutoOffsetReset, 0, 2, nameof(AutoOffsetReset));
-        Check.Range((int)CommitMode, 0, 1, nameof(CommitMode));
+        Check.Range((int)CommitMode, 0, 2, nameof(CommitMode));
         Check.Range((int)Assignor, 0, 2, nameof(Assignor));
         Check.Range(CommitInterval, TimeSpan.FromMilliseconds(10), TimeSpan.FromHours(1), nameof(CommitInterval));
         ArgumentNullException.ThrowIfNull(Read);
         Read.Validate();
+        if (Read.StartPositions is not null)
+        {
+            throw new ArgumentException("Read.StartPositions is set, but a group assigns the partitions; call SeekAsync in OnAssigned");
+        }
+
         Check.Filter(GroupFilter);
     }
 

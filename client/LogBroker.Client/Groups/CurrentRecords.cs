@@ -30,7 +30,7 @@ internal sealed class CurrentRecords(Lock gate, OwnedCursors reading)
     public bool IsCollecting(HeldPartition held) => _collecting.ContainsKey(held);
 
     /// <summary>Makes a record current and marks the previous one as processed. False if its cursor was stopped or replaced.</summary>
-    public bool TryDeliver(PartitionCursor cursor, long next, int leaderEpoch)
+    public bool TryDeliver(PartitionCursor cursor, long next, int leaderEpoch, long timestampMs)
     {
         lock (gate)
         {
@@ -45,6 +45,7 @@ internal sealed class CurrentRecords(Lock gate, OwnedCursors reading)
                 MarkProcessedAndClear();
             }
 
+            held.Unfinished?.Add(next - 1, timestampMs);
             _record = held;
             _recordNext = next;
             _recordEpoch = leaderEpoch;
@@ -55,7 +56,7 @@ internal sealed class CurrentRecords(Lock gate, OwnedCursors reading)
     }
 
     /// <summary>Adds a record to the batch that is being collected. False if its cursor was stopped or replaced.</summary>
-    public bool TryCollect(PartitionCursor cursor, long next, int leaderEpoch)
+    public bool TryCollect(PartitionCursor cursor, long next, int leaderEpoch, long timestampMs)
     {
         lock (gate)
         {
@@ -68,6 +69,7 @@ internal sealed class CurrentRecords(Lock gate, OwnedCursors reading)
             ref (long, int) end = ref CollectionsMarshal.GetValueRefOrAddDefault(_collecting, held, out bool isKnown);
             _previousEnd = isKnown ? end : null;
             end = (next, leaderEpoch);
+            held.Unfinished?.Add(next - 1, timestampMs);
             held.Position = next;
             cursor.Next = next;
             return true;
@@ -138,6 +140,7 @@ internal sealed class CurrentRecords(Lock gate, OwnedCursors reading)
                 _collecting[held] = end;
             }
 
+            held.Unfinished?.RemoveFrom(offset);
             held.Position = offset;
             cursor.Next = offset;
             if (held.Cursor != cursor)
@@ -243,7 +246,7 @@ internal sealed class CurrentRecords(Lock gate, OwnedCursors reading)
             Task freed;
             lock (gate)
             {
-                if (!partitions.Any(Has))
+                if (!partitions.Any(IsInUse))
                 {
                     return;
                 }
@@ -280,6 +283,8 @@ internal sealed class CurrentRecords(Lock gate, OwnedCursors reading)
             freed.TrySetResult();
         }
     }
+
+    private bool IsInUse(HeldPartition held) => held.Unfinished is { } unfinished ? unfinished.First is not null : Has(held);
 
     private void MarkProcessedAndClear()
     {
@@ -318,6 +323,7 @@ internal sealed class CurrentRecords(Lock gate, OwnedCursors reading)
         {
             if (held.Position != held.Processed)
             {
+                held.Unfinished?.RemoveFrom(held.Processed);
                 held.Position = held.Processed;
                 reading.Restart(held);
             }

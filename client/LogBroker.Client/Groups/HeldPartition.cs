@@ -35,9 +35,12 @@ internal sealed class HeldPartition(PartitionKey key)
     /// <summary>The records that were read but not yet handled; null without a handler.</summary>
     public PartitionWork? Work { get; set; }
 
-    /// <summary>The offset that may be committed: the processed one, but not past a record that a handler has not finished.</summary>
-    public PendingCommit Committable =>
-        Work?.FirstPending is { } pending && pending < Processed ? new(this, pending, -1) : new(this, Processed, ProcessedEpoch);
+    /// <summary>Null unless the consumer has <see cref="CommitMode.WhenDone"/>.</summary>
+    public UnfinishedOffsets? Unfinished { get; init; }
+
+    /// <summary>The offset that may be committed: the processed one, but not past a record that is not done.</summary>
+    public PendingCommit Committable => CommitAt(
+        Unfinished is null ? Math.Min(Processed, Work?.FirstPending ?? long.MaxValue) : Unfinished.First ?? Position);
 
     /// <summary>What earlier owners have finished after the committed offset. Null if no such list is kept, as after a seek.</summary>
     public FinishedOffsets? FinishedBefore { get; set; }
@@ -73,6 +76,9 @@ internal sealed class HeldPartition(PartitionKey key)
 
     /// <summary>True when it may be read, once its position is known.</summary>
     public bool IsReadable => !IsPaused && !IsRevoked && !IsLost;
+
+    /// <summary>A commit of an offset, with its leader epoch if that is known.</summary>
+    public PendingCommit CommitAt(long offset) => new(this, offset, offset == Processed ? ProcessedEpoch : -1);
 
     /// <summary>As <see cref="Committable"/>, with the list of the later records that are finished.</summary>
     public PendingCommit CommittableWithFinished(string source)

@@ -33,10 +33,10 @@ internal sealed class OffsetCommitter(ConsumerCore core)
         }
     }
 
-    /// <summary>In auto mode, commits the processed offsets of the given partitions (null for all). Failures are logged.</summary>
+    /// <summary>Unless commits are manual, commits the given partitions (null for all). Failures are logged.</summary>
     public async Task AutoCommitAsync(IReadOnlyCollection<HeldPartition>? some, TimeSpan limit, CancellationToken cancellation)
     {
-        if (core.Options.CommitMode != CommitMode.Auto)
+        if (core.Options.CommitMode == CommitMode.Manual)
         {
             return;
         }
@@ -261,7 +261,8 @@ internal sealed class OffsetCommitter(ConsumerCore core)
     }
 
     private LogBrokerException RevokedError(TopicPartition id) => new(
-        ErrorCode.NotAssigned, $"{id} was revoked from this member of group {ShownValue.Of(core.Options.GroupId)} during the commit")
+        ErrorCode.NotAssigned,
+        $"{id} is not assigned to this member of group {ShownValue.Of(core.Options.GroupId)}, or was revoked during the commit")
     {
         Topic = id.Topic,
         Partition = id.Partition,

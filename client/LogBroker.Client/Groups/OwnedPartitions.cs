@@ -37,6 +37,9 @@ internal sealed class OwnedPartitions
     /// <summary>True if commits list the <see cref="FinishedOffsets"/> of a handler. Set before the first poll.</summary>
     public bool KeepsFinished { get; set; }
 
+    /// <summary>True with <see cref="CommitMode.WhenDone"/>.</summary>
+    public bool TracksUnfinished { get; init; }
+
     /// <summary>All partitions, including those that are being revoked.</summary>
     public List<HeldPartition> All
     {
@@ -112,7 +115,7 @@ internal sealed class OwnedPartitions
             {
                 if (!_held.ContainsKey(key))
                 {
-                    var held = new HeldPartition(key);
+                    var held = new HeldPartition(key) { Unfinished = TracksUnfinished ? new() : null };
                     _held.Add(key, held);
                     _byName[key.Id] = held;
                     added.Add(held);
@@ -232,6 +235,7 @@ internal sealed class OwnedPartitions
     {
         lock (_lock)
         {
+            held.Unfinished?.RemoveFrom(position);
             Current.Drop(held);
             held.FinishedBefore = null;
             held.IsStarted = true;
@@ -269,6 +273,31 @@ internal sealed class OwnedPartitions
             foreach (HeldPartition held in _held.Values.Where(static h => h.Position != h.RewindTo))
             {
                 Seek(held, held.RewindTo);
+            }
+        }
+    }
+
+    /// <summary>Ignores a record whose partition the member no longer owns.</summary>
+    public void MarkDone(TopicPartition partition, long offset, DateTimeOffset timestamp)
+    {
+        lock (_lock)
+        {
+            _byName.GetValueOrDefault(partition)?.Unfinished!.MarkDone(offset, timestamp);
+            Current.WakeWaiters();
+        }
+    }
+
+    /// <summary>Delivers each partition again from its first record that was not marked as done.</summary>
+    public void RewindToUnfinished()
+    {
+        lock (_lock)
+        {
+            foreach (HeldPartition held in _held.Values)
+            {
+                if (held.Unfinished?.First is { } first)
+                {
+                    Seek(held, first);
+                }
             }
         }
     }

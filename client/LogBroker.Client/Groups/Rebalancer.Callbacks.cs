@@ -59,7 +59,7 @@ internal sealed partial class Rebalancer
             LogEvents.CommitFailed(_core.Calls.Log, _core.Options.GroupId, $"it took longer than {limit.TotalSeconds:0.#} s");
         }
 
-        List<PendingCommit> left = _core.Options.CommitMode == CommitMode.Auto ? _core.Partitions.Uncommitted(all) : [];
+        List<PendingCommit> left = _core.Options.CommitMode != CommitMode.Manual ? _core.Partitions.Uncommitted(all) : [];
         if (left.Count > 0)
         {
             LogEvents.CommitGivenUp(_core.Calls.Log, _core.Options.GroupId, DescribeOffsets(left));

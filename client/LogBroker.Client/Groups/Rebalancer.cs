@@ -10,6 +10,9 @@ internal sealed partial class Rebalancer
     /// <summary>The part of the rebalance timeout that finishing records and callbacks may take; the rest is for the commit.</summary>
     public const double CallbackTimeoutShare = 0.75;
 
+    /// <summary>With <see cref="CommitMode.WhenDone"/>, a record that has failed is never marked, so the wait for it is short.</summary>
+    private static readonly TimeSpan UnfinishedWaitMax = TimeSpan.FromSeconds(10);
+
     private readonly ConsumerCore _core;
     private readonly SemaphoreSlim _rebalanceLock = new(1, 1);
     private readonly Lock _lock = new();
@@ -171,7 +174,10 @@ internal sealed partial class Rebalancer
         using var either = CancellationTokenSource.CreateLinkedTokenSource(generation.LostOrStopped, deadline.Token);
         try
         {
-            await _core.Partitions.Current.WaitUntilFreeAsync(revoked, either.Token).ConfigureAwait(false);
+            TimeSpan waitMax = _core.Options.CommitMode == CommitMode.WhenDone ? UnfinishedWaitMax : Timeout.InfiniteTimeSpan;
+            using var waited = new CancellationTokenSource(waitMax, _core.Calls.Options.TimeProvider);
+            using var stop = CancellationTokenSource.CreateLinkedTokenSource(either.Token, waited.Token);
+            await _core.Partitions.Current.WaitUntilFreeAsync(revoked, stop.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!generation.Lost.IsCancellationRequested)
         {

@@ -34,6 +34,12 @@ internal sealed class RecordPump(ConsumerCore core)
     /// <summary>True when the last attempt hit a failure that is deferred until the records read so far are returned.</summary>
     public bool EndsBatch { get; private set; }
 
+    /// <inheritdoc cref="CompletedFetch.ReusesBuffers"/>
+    public void SetReuse(bool reusesBuffers) => _iterator.ReusesBuffers = reusesBuffers;
+
+    /// <inheritdoc cref="CompletedFetch.KeepBuffers"/>
+    public void KeepBuffers() => _iterator.KeepBuffers();
+
     /// <summary>The next record, without waiting; false when there is none now. It is valid until the next call.</summary>
     /// <param name="forBatch">True adds it to the result of this poll; false delivers it and marks the previous one as processed.</param>
     /// <exception cref="LogBrokerException">Reading, or the membership, failed, and there is no batch to return first.</exception>
@@ -118,9 +124,10 @@ internal sealed class RecordPump(ConsumerCore core)
             if (_isPutBack || _iterator.MoveNext())
             {
                 _isPutBack = false;
+                CurrentRecords current = core.Partitions.Current;
                 bool isDelivered = forBatch
-                    ? core.Partitions.Current.TryCollect(_iterator.Cursor, _iterator.Offset + 1, _iterator.LeaderEpoch)
-                    : core.Partitions.Current.TryDeliver(_iterator.Cursor, _iterator.Offset + 1, _iterator.LeaderEpoch);
+                    ? current.TryCollect(_iterator.Cursor, _iterator.Offset + 1, _iterator.LeaderEpoch, _iterator.TimestampMs)
+                    : current.TryDeliver(_iterator.Cursor, _iterator.Offset + 1, _iterator.LeaderEpoch, _iterator.TimestampMs);
                 if (isDelivered)
                 {
                     _iterator.Delivered++;

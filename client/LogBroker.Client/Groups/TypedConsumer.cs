@@ -6,16 +6,14 @@ namespace LogBroker.Client;
 /// A <see cref="Consumer"/> that deserializes keys and values, with the same guarantees. A record that cannot be deserialized throws an
 /// exception with its offset and is not marked as processed.
 /// </summary>
-public sealed class Consumer<TKey, TValue> : IConsumer<TKey, TValue>, IAsyncDisposable, IDisposable
+public sealed class Consumer<TKey, TValue> : IGroupConsumer<TKey, TValue>, IAsyncDisposable, IDisposable
 {
-    private readonly IDeserializer<TKey> _keys;
-    private readonly IDeserializer<TValue> _values;
+    private readonly TypedReading<TKey, TValue> _reading;
 
-    internal Consumer(Consumer consumer, IDeserializer<TKey> keys, IDeserializer<TValue> values)
+    internal Consumer(Consumer consumer, DeserializerPair<TKey, TValue> deserializers)
     {
         Untyped = consumer;
-        _keys = keys;
-        _values = values;
+        _reading = new(deserializers, consumer.Core.Calls, consumer.Options.UnreachableTimeout) { Disposed = consumer.Core.Stopping };
     }
 
     /// <summary>The underlying consumer of bytes; disposed of together with this one.</summary>
@@ -28,8 +26,13 @@ public sealed class Consumer<TKey, TValue> : IConsumer<TKey, TValue>, IAsyncDisp
     public IReadOnlyList<AssignedPartition> Assignment => Untyped.Assignment;
 
     /// <summary>Reads records until it is cancelled; see <see cref="Consumer.ConsumeAsync"/>.</summary>
+    /// <remarks>
+    /// By default, requesting a record marks the previous one as processed. <c>Parallel.ForEachAsync</c>, a channel or a list requests
+    /// records before the earlier ones are finished, so commits would pass a record that fails. Use <see cref="CommitMode.WhenDone"/> and
+    /// <see cref="MarkDone"/> with them, or use <see cref="LogBrokerClient.HandleAsync"/>.
+    /// </remarks>
     public IAsyncEnumerable<Record<TKey, TValue>> ConsumeAsync(CancellationToken cancellationToken = default) =>
-        TypedReading.DeserializeAsync(Untyped.ConsumeAsync(cancellationToken), _keys, _values, CancellationToken.None);
+        _reading.DeserializeAllAsync(new ConsumeSequence(Untyped.Core, reusesBuffers: true, CancellationToken.None), cancellationToken);
 
     /// <summary>Reads records in batches; see <see cref="Consumer.ConsumeBatchesAsync"/>.</summary>
     /// <param name="countMax">The maximum number of records per batch, 1 to 1,000,000.</param>
@@ -37,13 +40,21 @@ public sealed class Consumer<TKey, TValue> : IConsumer<TKey, TValue>, IAsyncDisp
     /// <param name="cancellationToken">Stops the enumeration with <see cref="OperationCanceledException"/>.</param>
     public IAsyncEnumerable<IReadOnlyList<Record<TKey, TValue>>> ConsumeBatchesAsync(
         int countMax, TimeSpan wait, CancellationToken cancellationToken = default) =>
-        Untyped.Batches(record => TypedReading.Deserialize(record, _keys, _values), countMax, wait, cancellationToken);
+        Untyped.Batches(_reading.DeserializeAsync, countMax, wait, cancellationToken);
 
     /// <summary>Commits now; see <see cref="Consumer.CommitAsync"/>.</summary>
     public Task CommitAsync(CancellationToken cancellationToken = default) => Untyped.CommitAsync(cancellationToken);
 
     /// <summary>Commits processed records; see <see cref="Consumer.CommitProvenAsync"/>.</summary>
     public Task CommitProvenAsync(CancellationToken cancellationToken = default) => Untyped.CommitProvenAsync(cancellationToken);
+
+    /// <inheritdoc cref="Consumer.CommitOffsetsAsync"/>
+    public Task CommitOffsetsAsync(IReadOnlyDictionary<TopicPartition, long> offsets, CancellationToken cancellationToken = default) =>
+        Untyped.CommitOffsetsAsync(offsets, cancellationToken);
+
+    /// <inheritdoc cref="Consumer.MarkDone"/>
+    public void MarkDone(Record<TKey, TValue> record) =>
+        Untyped.MarkDoneAt(new(record.Topic, record.Partition), record.Offset, record.Timestamp);
 
     /// <summary>Returns no more records of these partitions; see <see cref="Consumer.Pause"/>.</summary>
     public void Pause(IEnumerable<TopicPartition> partitions) => Untyped.Pause(partitions);

@@ -1,5 +1,3 @@
-using LogBroker.Protocol;
-
 namespace LogBroker.Client;
 
 /// <summary>The failure of one attempt to handle a record.</summary>
@@ -7,6 +5,9 @@ namespace LogBroker.Client;
 /// <param name="IsUnreadable">True when a deserializer threw it, so that the handler was not called.</param>
 internal sealed record AttemptFailure(Exception Error, bool IsUnreadable)
 {
+    /// <summary>True if a deserializer lacked a service or timed out. That says nothing about the record, and costs no attempt.</summary>
+    public bool IsSerializerUnavailable => IsUnreadable && Error is SerializerUnavailableException or OperationCanceledException;
+
     /// <summary>True if a retry cannot fix it.</summary>
     public bool IsPermanent(HandlerOptions options) =>
         IsUnreadable || (Error is not RetryLaterException && options.IsRetriable?.Invoke(Error) == false);
@@ -34,18 +35,15 @@ internal sealed class HandlerCall<TKey, TValue>(
     BrokerCalls calls,
     string group,
     HandlerOptions options,
-    IDeserializer<TKey> keys,
-    IDeserializer<TValue> values,
+    DeserializerPair<TKey, TValue> deserializers,
     Func<Record<TKey, TValue>, CancellationToken, Task> handler) : IHandlerCall
 {
-    /// <summary>The calls that have not returned their task yet.</summary>
-    private int _blockingCalls;
+    private readonly HandlerInvoker<Record<TKey, TValue>> _invoker = new(calls, group, options, handler);
 
     public async Task<AttemptFailure?> TryAsync(PendingRecord pending, int attempt, CancellationToken abort)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(abort);
-        using ITimer timer = calls.Options.TimeProvider.CreateTimer(
-            _ => TimeOut(pending, either), null, options.AttemptTimeout, Timeout.InfiniteTimeSpan);
+        using ITimer timer = _invoker.StartTimeout(pending, either);
         return await TryAsync(pending.Record, pending.Origin, attempt, either.Token, abort).ConfigureAwait(false);
     }
 
@@ -53,8 +51,17 @@ internal sealed class HandlerCall<TKey, TValue>(
         ConsumedRecord record, DeadLetter? origin, int attempt, CancellationToken token, CancellationToken abort)
     {
         var span = ProcessSpan.Start(calls, group, record, attempt);
-        AttemptFailure? failure = Deserialize(record, out Record<TKey, TValue> typed)
-            ?? await CallAsync(WithOrigin(typed, origin) with { Attempt = attempt }, token, abort).ConfigureAwait(false);
+        AttemptFailure? failure;
+        try
+        {
+            var typed = await deserializers.DeserializeAsync(record, origin?.Topic ?? record.Topic, token).ConfigureAwait(false);
+            failure = await _invoker.CallAsync(WithOrigin(typed, origin) with { Attempt = attempt }, token, abort).ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            failure = new AttemptFailure(e, IsUnreadable: true); // the invoker never throws
+        }
+
         span?.End(failure?.Error);
         return failure;
     }
@@ -62,62 +69,4 @@ internal sealed class HandlerCall<TKey, TValue>(
     private static Record<TKey, TValue> WithOrigin(Record<TKey, TValue> record, DeadLetter? origin) => origin is null
         ? record
         : record with { Topic = origin.Topic, Partition = origin.Partition, Offset = origin.Offset, Timestamp = origin.Timestamp };
-
-    private AttemptFailure? Deserialize(in ConsumedRecord record, out Record<TKey, TValue> typed)
-    {
-        try
-        {
-            typed = TypedReading.Deserialize(record, keys, values);
-            return null;
-        }
-        catch (Exception e)
-        {
-            typed = default;
-            return new AttemptFailure(e is LogBrokerException { InnerException: { } cause } ? cause : e, IsUnreadable: true);
-        }
-    }
-
-    private async ValueTask<AttemptFailure?> CallAsync(Record<TKey, TValue> record, CancellationToken token, CancellationToken abort)
-    {
-        try
-        {
-            bool needsThread = HandlerThreads.NeedsOwnThreads && Volatile.Read(ref _blockingCalls) > 0;
-            await (needsThread ? StartOnOwnThread(record, token) : Start(record, token)).ConfigureAwait(false);
-            return null;
-        }
-        catch (OperationCanceledException e) when (token.IsCancellationRequested && !abort.IsCancellationRequested)
-        {
-            var late = new TimeoutException($"the handler took longer than {nameof(options.AttemptTimeout)} = {options.AttemptTimeout}", e);
-            return new AttemptFailure(late, IsUnreadable: false);
-        }
-        catch (Exception e)
-        {
-            return new AttemptFailure(e, IsUnreadable: false);
-        }
-    }
-
-    private Task StartOnOwnThread(Record<TKey, TValue> record, CancellationToken token) => Task.Factory
-        .StartNew(() => Start(record, token), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).Unwrap();
-
-    private Task Start(Record<TKey, TValue> record, CancellationToken token)
-    {
-        Interlocked.Increment(ref _blockingCalls);
-        try
-        {
-            return handler(record, token);
-        }
-        finally
-        {
-            Interlocked.Decrement(ref _blockingCalls);
-        }
-    }
-
-    private void TimeOut(PendingRecord pending, CancellationTokenSource call)
-    {
-        // This is the only report of a handler that hangs and ignores its token.
-        DeadLetter? origin = pending.Origin;
-        var partition = new TopicPartition(origin?.Topic ?? pending.Record.Topic, origin?.Partition ?? pending.Record.Partition);
-        LogEvents.AttemptTimedOut(calls.Log, group, partition, origin?.Offset ?? pending.Offset, options.AttemptTimeout);
-        _ = call.CancelAsync();
-    }
 }

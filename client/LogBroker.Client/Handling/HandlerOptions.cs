@@ -99,6 +99,20 @@ public sealed record HandlerOptions
     /// <summary>Reading pauses while pending records and uncommitted results hold this many bytes. Default 32 MiB; at least 1.</summary>
     public long PendingBytesMax { get; init; } = 32 * 1024 * 1024;
 
+    /// <summary>
+    /// For a batch handler: the most records in one call. Default 500; 1 to 100,000. Unless <see cref="PendingRecordsMax"/> is set, it
+    /// grows to two batches for each concurrent call.
+    /// </summary>
+    public int BatchSize { get; init; } = 500;
+
+    /// <summary>For a batch handler: how long a batch that is not full waits for more records. Default 20 ms; at most 1 h.</summary>
+    public TimeSpan BatchWait { get; init; } = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>Pauses and resumes the handler. Default null; a hosted handler then gets one from its host.</summary>
+    public HandlerControl? Control { get; init; }
+
+    internal bool IsPaused => Control is { IsPaused: true };
+
     /// <summary>The most records that a queue's worker holds. The upper bound keeps its requests within the broker's limits.</summary>
     internal int HeldRecordsMax => Math.Min(_pendingRecordsMax ?? Math.Max(4_000, 2 * Concurrency), 25_000);
 
@@ -118,6 +132,8 @@ public sealed record HandlerOptions
         Check.Range(DrainTimeout, TimeSpan.Zero, TimeSpan.FromMinutes(30), nameof(DrainTimeout));
         Check.Range(PendingRecordsMax, 1, 1_000_000, nameof(PendingRecordsMax));
         Check.Range(PendingBytesMax, 1, long.MaxValue, nameof(PendingBytesMax));
+        Check.Range(BatchSize, 1, 100_000, nameof(BatchSize));
+        Check.Range(BatchWait, TimeSpan.Zero, TimeSpan.FromHours(1), nameof(BatchWait));
         if (DeadLetterTopic is not null)
         {
             Check.Topic(DeadLetterTopic);
@@ -171,6 +187,13 @@ public sealed record HandlerOptions
             CheckDeadLetterTopics(new ConsumerOptions { GroupId = queue, Topics = [topic] });
         }
     }
+
+    /// <summary>A partition's batches are handled one after the other, which keeps every order.</summary>
+    internal HandlerOptions ForBatches() => this with
+    {
+        Order = HandlingOrder.Partition,
+        PendingRecordsMax = _pendingRecordsMax ?? (int)Math.Clamp(2L * BatchSize * Concurrency, PendingRecordsMax, 1_000_000),
+    };
 
     internal string FilterWith(ConsumerOptions consumer) =>
         Check.OneFilter(Filter, consumer.GroupFilter, "the Filter of the handler and that of its consumer");

@@ -13,6 +13,7 @@ internal sealed class HandlerRun
     private readonly Consumer _consumer;
     private readonly DeadLetterWriter _deadLetters;
     private readonly RecordAttempts _attempts;
+    private readonly BatchAttempts? _batches;
     private readonly PendingBudget _budget;
     private readonly Lock _lock = new();
     private readonly HashSet<PartitionWork> _partitions = [];
@@ -21,14 +22,18 @@ internal sealed class HandlerRun
     private readonly CancellationTokenSource _failed = new();
     private Exception? _fault;
 
-    public HandlerRun(LogBrokerClient client, ConsumerOptions consumer, HandlerOptions options, IHandlerCall call)
+    public HandlerRun(
+        LogBrokerClient client, ConsumerOptions consumer, HandlerOptions options, IHandlerCall call, IBatchCall? batchCall = null)
     {
         _options = options;
         _budget = new PendingBudget(options);
         _deadLetters = new DeadLetterWriter(client);
-        _attempts = new RecordAttempts(client, consumer.GroupId, options, call, _deadLetters);
+        var slots = new HandlerSlots(options);
+        _attempts = new RecordAttempts(client, consumer.GroupId, options, slots, call, _deadLetters);
+        _batches = batchCall is null ? null : new(client.Calls, consumer.GroupId, options, slots, _budget, batchCall, _attempts);
         _consumer = client.CreateConsumer(consumer with
         {
+            Read = consumer.Read with { ReuseBuffers = true },
             OnRevoking = CloseBefore(consumer.OnRevoking, options.DrainTimeout),
             OnLost = CloseBefore(consumer.OnLost, TimeSpan.Zero),
             CommitInterval = options.ExactlyOnce && consumer.CommitInterval > HandlerTransactions.CommitIntervalMax
@@ -106,6 +111,8 @@ internal sealed class HandlerRun
         ValueTask space = _budget.WaitAsync(stop);
         if (!space.IsCompletedSuccessfully)
         {
+            _budget.OnExhausted();
+
             // Count the wait as a poll, so that it neither uses up the poll interval nor holds up a rebalance.
             await Core.OnPollAsync(stop).ConfigureAwait(false);
         }
@@ -154,10 +161,10 @@ internal sealed class HandlerRun
     {
         try
         {
-            while (await _attempts.ProcessAsync(work, pending).ConfigureAwait(false) && pending.Next is { } next)
+            while (await ProcessAsync(work, pending).ConfigureAwait(false) is { Next: { } next } done)
             {
                 // A reference to the first record of a long chain must not keep all later ones alive.
-                pending.Next = null;
+                done.Next = null;
                 pending = next;
             }
         }
@@ -171,6 +178,10 @@ internal sealed class HandlerRun
             Fail(e);
         }
     }
+
+    /// <summary>Processes a record, or a batch that starts with it. Returns the last one that is done, or null.</summary>
+    private ValueTask<PendingRecord?> ProcessAsync(PartitionWork work, PendingRecord first) =>
+        _batches is null ? _attempts.ProcessAsync(work, first) : _batches.ProcessAsync(work, first);
 
     /// <summary>Ends the run with an exception.</summary>
     private void Fail(Exception why)

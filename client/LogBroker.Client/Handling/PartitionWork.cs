@@ -29,6 +29,8 @@ internal sealed class PartitionWork(HeldPartition held, PendingBudget budget)
     /// <summary>The cutoff: the last offset that may still be started; null until the partition closes.</summary>
     private long? _cutoff;
     private int _running;
+    private int _awaitedCount;
+    private TaskCompletionSource? _countReached;
 
     /// <summary>The offset after the last record that became pending, and the leader epoch of the last one that was read.</summary>
     private long _addedEnd;
@@ -101,6 +103,11 @@ internal sealed class PartitionWork(HeldPartition held, PendingBudget budget)
             _pending.AddLast(record.Node);
             _addedEnd = record.Offset + 1;
             UpdateProgress();
+            if (_pending.Count == _awaitedCount)
+            {
+                _countReached!.TrySetResult();
+            }
+
             if (record.OrderingKey is not { } key)
             {
                 return true;
@@ -139,29 +146,55 @@ internal sealed class PartitionWork(HeldPartition held, PendingBudget budget)
         }
     }
 
+    /// <summary>Completes when this many records are pending. One caller at a time.</summary>
+    public Task WhenPending(int count)
+    {
+        lock (_lock)
+        {
+            if (_pending.Count >= count)
+            {
+                return Task.CompletedTask;
+            }
+
+            _countReached?.TrySetResult(); // an earlier wait has ended for another reason
+            _awaitedCount = count;
+            _countReached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            return _countReached.Task;
+        }
+    }
+
+    /// <summary>Begins one attempt at the first pending records before an offset. Null if there are fewer than two of them.</summary>
+    public PendingRecord[]? TryBeginBatch(int countMax, long before)
+    {
+        lock (_lock)
+        {
+            long last = Math.Min(before - 1, _cutoff ?? long.MaxValue);
+            PendingRecord[] batch = [.. _pending.Take(countMax).TakeWhile(record => record.Offset <= last)];
+            return batch.Length > 1 && TryBeginAttempt(batch[^1]) ? batch : null;
+        }
+    }
+
     /// <summary>
-    /// Ends an attempt. A finished record is removed, and its <see cref="PendingRecord.Next"/> no longer changes. Its results are stored
-    /// before <see cref="FirstPending"/> passes it.
+    /// Ends an attempt. Finished records are removed together, and their <see cref="PendingRecord.Next"/> no longer changes. Their results
+    /// are stored before <see cref="FirstPending"/> passes them.
     /// </summary>
-    public void EndAttempt(PendingRecord record, bool isDone, HandlerResult[]? results)
+    public void EndAttempt(ReadOnlySpan<PendingRecord> records, bool isDone, HandlerResult[]? results)
     {
         lock (_lock)
         {
             _running--;
 
             // A dropped record is not done, even if its handler swallowed the cancellation.
-            if (isDone && record.Node.List is not null)
+            if (isDone && records[0].Node.List is not null)
             {
                 if (results is { Length: > 0 })
                 {
-                    Results.Add(record.Offset, results);
+                    Results.Add(records[0].Offset, results);
                 }
 
-                _pending.Remove(record.Node);
-                budget.Release(record.Bytes);
-                if (record is { Next: null, OrderingKey: { } key })
+                foreach (PendingRecord record in records)
                 {
-                    _lastByKey.Remove(key);
+                    Remove(record);
                 }
             }
 
@@ -204,6 +237,16 @@ internal sealed class PartitionWork(HeldPartition held, PendingBudget budget)
         await _drained.Task.WaitAsync(CancelGracePeriod, clock, CancellationToken.None)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return Volatile.Read(ref _running);
+    }
+
+    private void Remove(PendingRecord record)
+    {
+        _pending.Remove(record.Node);
+        budget.Release(record.Bytes);
+        if (record is { Next: null, OrderingKey: { } key })
+        {
+            _lastByKey.Remove(key);
+        }
     }
 
     private void StartNoMore()

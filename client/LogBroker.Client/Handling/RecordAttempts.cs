@@ -7,9 +7,8 @@ namespace LogBroker.Client;
 /// <see cref="HandlerOptions.Concurrency"/> slots, so other keys continue. Thread-safe.
 /// </summary>
 internal sealed class RecordAttempts(
-    LogBrokerClient client, string group, HandlerOptions options, IHandlerCall call, DeadLetterWriter deadLetters)
+    LogBrokerClient client, string group, HandlerOptions options, HandlerSlots slots, IHandlerCall call, DeadLetterWriter deadLetters)
 {
-    private readonly SemaphoreSlim _slots = new(options.Concurrency);
     private readonly RetryPolicy _retry = new(options.RetryBackoff, options.RetryBackoffMax, Random.Shared.NextDouble);
     private long _handled;
     private long _deadLettered;
@@ -20,38 +19,48 @@ internal sealed class RecordAttempts(
     /// <summary>The number of dead letters that were written.</summary>
     public long DeadLettered => Interlocked.Read(ref _deadLettered);
 
-    /// <summary>True when the record is done; false when it is left to the next owner of the partition.</summary>
+    /// <summary>Returns the record when it is done; null when it is left to the next owner of the partition.</summary>
     /// <exception cref="OperationCanceledException">The partition is closing, and the record is not done.</exception>
-    public async Task<bool> ProcessAsync(PartitionWork work, PendingRecord pending)
+    public async ValueTask<PendingRecord?> ProcessAsync(PartitionWork work, PendingRecord pending)
     {
-        for (int attempt = 1; ; attempt += attempt < int.MaxValue ? 1 : 0)
+        int attempt = 1;
+        int serializerFailures = 0;
+        while (true)
         {
             AttemptFailure? failure;
-            await _slots.WaitAsync(work.Aborted).ConfigureAwait(false);
+            await slots.EnterAsync(work).ConfigureAwait(false);
             try
             {
                 if (!work.TryBeginAttempt(pending))
                 {
-                    return false;
+                    return null;
                 }
 
                 HandlerResults? results = CollectResults();
                 failure = await call.TryAsync(pending, attempt, work.Aborted).ConfigureAwait(false);
                 Interlocked.Add(ref _handled, failure is null ? 1 : 0);
-                work.EndAttempt(pending, isDone: failure is null, results?.Close());
+                work.EndAttempt([pending], isDone: failure is null, results?.Close());
             }
             finally
             {
-                _slots.Release();
+                slots.Exit();
             }
 
             if (failure is null)
             {
-                return true;
+                return pending;
             }
 
             // A failure during a stop may be caused by the stop, so it must not produce a dead letter.
             work.Closing.ThrowIfCancellationRequested();
+            if (failure.IsSerializerUnavailable)
+            {
+                TimeSpan pause = _retry.Wait(++serializerFailures);
+                LogEvents.SerializerUnavailable(client.Calls.Log, work.Held.Id.Topic, pause.TotalSeconds, failure.Error.Message);
+                await Task.Delay(pause, client.Options.TimeProvider, work.Closing).ConfigureAwait(false);
+                continue;
+            }
+
             if (options.OnFailure == FailurePolicy.DeadLetter && (attempt >= options.Attempts || failure.IsPermanent(options)))
             {
                 var letter = DeadLetter.Of(pending.Record, group, failure.IsUnreadable ? 0 : attempt, failure.Error);
@@ -60,17 +69,21 @@ internal sealed class RecordAttempts(
                     letter = letter.WithOriginOf(origin);
                 }
 
-                return await WriteDeadLetterAsync(work, pending, letter, failure.Error).ConfigureAwait(false);
+                return await WriteDeadLetterAsync(work, pending, letter, failure.Error).ConfigureAwait(false) ? pending : null;
             }
 
             TimeSpan wait = (failure.Error as RetryLaterException)?.Delay ?? _retry.Wait(attempt);
             LogEvents.AttemptFailed(client.Calls.Log, failure.Error, group, attempt, work.Held.Id, pending.Offset, wait.TotalSeconds);
             await Task.Delay(wait, client.Options.TimeProvider, work.Closing).ConfigureAwait(false);
+            if (attempt < int.MaxValue)
+            {
+                attempt++;
+            }
         }
     }
 
     /// <summary>In an exactly-once handler, collects the records that the calling async method produces from here on.</summary>
-    private HandlerResults? CollectResults() => options.ExactlyOnce ? client.HandlerResults = new HandlerResults() : null;
+    public HandlerResults? CollectResults() => options.ExactlyOnce ? client.HandlerResults = new HandlerResults() : null;
 
     private async Task<bool> WriteDeadLetterAsync(PartitionWork work, PendingRecord pending, DeadLetter letter, Exception error)
     {
@@ -94,7 +107,7 @@ internal sealed class RecordAttempts(
             }
             finally
             {
-                work.EndAttempt(pending, isWritten, results?.Close());
+                work.EndAttempt([pending], isWritten, results?.Close());
             }
 
             await Task.Delay(wait, client.Options.TimeProvider, work.Closing).ConfigureAwait(false);

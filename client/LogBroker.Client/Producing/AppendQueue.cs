@@ -1,6 +1,6 @@
 namespace LogBroker.Client;
 
-/// <summary>A FIFO queue for records that wait for metadata or memory. While one waits, later ones wait too. Thread-safe.</summary>
+/// <summary>A FIFO queue for records that wait for a serializer, metadata or memory. Later ones wait too. Thread-safe.</summary>
 internal sealed class AppendQueue
 {
     private readonly Lock _lock = new();
@@ -13,7 +13,7 @@ internal sealed class AppendQueue
     /// <summary>
     /// Joins the queue synchronously. The task completes when it is the caller's turn, which ends with <see cref="Leave"/>.
     /// </summary>
-    public Task EnterAsync()
+    public Task Join()
     {
         lock (_lock)
         {
@@ -28,6 +28,39 @@ internal sealed class AppendQueue
             return waiter.Task;
         }
     }
+
+    /// <summary>Waits for the caller's turn. If the wait is cancelled, the turn is passed on.</summary>
+    public async Task EnterAsync(CancellationToken cancellation)
+    {
+        Task turn = Join();
+        try
+        {
+            await turn.WaitAsync(cancellation).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            LeaveAfter(turn);
+            throw;
+        }
+    }
+
+    /// <summary>Waits until the callers that are in the queue now have left it.</summary>
+    public async ValueTask DrainAsync(CancellationToken cancellation)
+    {
+        if (IsBusy)
+        {
+            await EnterAsync(cancellation).ConfigureAwait(false);
+            Leave();
+        }
+    }
+
+    /// <summary>Ends a turn now, or as soon as it has come.</summary>
+    public void LeaveAfter(Task turn) => _ = turn.ContinueWith(
+        static (_, queue) => ((AppendQueue)queue!).Leave(),
+        this,
+        CancellationToken.None,
+        TaskContinuationOptions.ExecuteSynchronously,
+        TaskScheduler.Default);
 
     public void Leave()
     {

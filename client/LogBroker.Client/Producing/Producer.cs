@@ -118,6 +118,15 @@ public sealed class Producer : IProducer, IAsyncDisposable, IDisposable
         return _core.FlushAndCloseAsync(cancellationToken);
     }
 
+    /// <summary>Ties a record that an async method will enqueue to the caller's flush; see <see cref="FlushFailures"/>.</summary>
+    internal void OnEnqueueing()
+    {
+        if (_core.TransactionalId is null && Results is null)
+        {
+            _core.FlushFailures.OnEnqueue();
+        }
+    }
+
     private ValueTask<ProduceReceipt> Produce(string topic, in ProducerRecord record, CancellationToken cancel) =>
         Results is { } results ? results.AddAsync(_core, topic, record, cancel) : _core.ProduceAsync(topic, record, cancel);
 

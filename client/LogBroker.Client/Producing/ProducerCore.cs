@@ -19,6 +19,7 @@ internal sealed class ProducerCore
     private static readonly TimeSpan LeaderCheckTimeout = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<string, TopicQueue> _topics = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, AppendQueue> _serializing = new(StringComparer.Ordinal);
     private readonly WaitingAppends _waiting;
     private readonly PeriodicRefresh _metadataRefresh;
     private TopicQueue? _lastTopic;
@@ -131,6 +132,9 @@ internal sealed class ProducerCore
     /// <summary>A topic to which something was written, or null.</summary>
     public TopicQueue? FindTopic(string name) => _topics.GetValueOrDefault(name);
 
+    /// <summary>Orders a topic's records that wait for their serializers.</summary>
+    public AppendQueue SerializationQueueOf(string topic) => _serializing.GetOrAdd(topic, static _ => new AppendQueue());
+
     public ValueTask<ProduceReceipt> ProduceAsync(string topic, in ProducerRecord record, CancellationToken cancellation)
     {
         if (cancellation.IsCancellationRequested)
@@ -193,11 +197,20 @@ internal sealed class ProducerCore
         FlushFailures.ThrowUnreported();
     }
 
+    private async Task WaitForSerializersAsync(CancellationToken cancellation)
+    {
+        foreach ((_, AppendQueue queue) in _serializing)
+        {
+            await queue.DrainAsync(cancellation).ConfigureAwait(false);
+        }
+    }
+
     private async Task WaitForRecordsAsync(CancellationToken cancellation)
     {
+        await WaitForSerializersAsync(cancellation).ConfigureAwait(false);
         foreach (TopicQueue topic in Topics)
         {
-            await WaitingAppends.DrainAsync(topic, cancellation).ConfigureAwait(false);
+            await topic.AppendQueue.DrainAsync(cancellation).ConfigureAwait(false);
         }
 
         var ends = new List<Task>();
@@ -238,6 +251,7 @@ internal sealed class ProducerCore
     /// <summary>Flushes until it is cancelled, fails the records that are left, and closes the streams.</summary>
     public async Task FlushAndCloseAsync(CancellationToken cancellation)
     {
+        await WaitForSerializersAsync(cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (_isDisposed)
         {
             return;

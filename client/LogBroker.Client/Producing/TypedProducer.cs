@@ -1,16 +1,16 @@
-using System.Buffers;
 using LogBroker.Protocol;
 
 namespace LogBroker.Client;
 
 /// <summary>
-/// A typed <see cref="Producer"/> for one topic, with the same guarantees. Serializers run on the caller's thread, and their exceptions
+/// A typed <see cref="Producer"/> for one topic, with the same guarantees. Serializers start on the caller's thread, and their exceptions
 /// reach the caller.
 /// </summary>
 public sealed class Producer<TKey, TValue> : IProducer<TKey, TValue>, IAsyncDisposable, IDisposable
 {
     private readonly ISerializer<TKey> _keys;
     private readonly ISerializer<TValue> _values;
+    private readonly OrderedSerialization<TKey, TValue> _ordered;
     private readonly bool _isView;
 
     internal Producer(Producer producer, string topic, ISerializer<TKey> keys, ISerializer<TValue> values, bool isView = false)
@@ -20,6 +20,7 @@ public sealed class Producer<TKey, TValue> : IProducer<TKey, TValue>, IAsyncDisp
         Topic = topic;
         _keys = keys;
         _values = values;
+        _ordered = new OrderedSerialization<TKey, TValue>(producer, topic, keys, values);
     }
 
     /// <summary>The topic.</summary>
@@ -37,6 +38,11 @@ public sealed class Producer<TKey, TValue> : IProducer<TKey, TValue>, IAsyncDisp
         IReadOnlyList<RecordHeader>? headers = null,
         CancellationToken cancellationToken = default)
     {
+        if (_ordered.IsNeeded)
+        {
+            return await _ordered.ProduceAsync(new(key, value, partition, timestamp, headers), cancellationToken).ConfigureAwait(false);
+        }
+
         using SerializedRecord bytes = SerializedRecord.Rent();
         ProducerRecord record = Serialize(bytes, key, value, partition, timestamp, headers);
         return await Untyped.ProduceAsync(Topic, record, cancellationToken).ConfigureAwait(false);
@@ -51,6 +57,11 @@ public sealed class Producer<TKey, TValue> : IProducer<TKey, TValue>, IAsyncDisp
         IReadOnlyList<RecordHeader>? headers = null,
         CancellationToken cancellationToken = default)
     {
+        if (_ordered.IsNeeded)
+        {
+            return _ordered.EnqueueAsync(new(key, value, partition, timestamp, headers), cancellationToken);
+        }
+
         SerializedRecord bytes = SerializedRecord.Rent();
         bool isPending = false;
         try
@@ -95,42 +106,6 @@ public sealed class Producer<TKey, TValue> : IProducer<TKey, TValue>, IAsyncDisp
         bool hasKey = _keys.Serialize(key, bytes.Output);
         int keyBytes = bytes.Output.WrittenCount;
         bool hasValue = _values.Serialize(value, bytes.Output);
-        ReadOnlyMemory<byte> written = bytes.Output.WrittenMemory;
-        return new ProducerRecord
-        {
-            // A bare `null` would become empty memory: arrays convert to memory, and so does a null one.
-            Key = hasKey ? written[..keyBytes] : default(ReadOnlyMemory<byte>?),
-            Value = hasValue ? written[keyBytes..] : default(ReadOnlyMemory<byte>?),
-            Partition = partition,
-            Timestamp = timestamp,
-            Headers = headers,
-        };
-    }
-
-    /// <summary>A buffer for the bytes of one record; kept for the next one on the same thread.</summary>
-    private sealed class SerializedRecord : IDisposable
-    {
-        private const int KeptBytesMax = 256 * 1024;
-
-        [ThreadStatic]
-        private static SerializedRecord? _kept;
-
-        public ArrayBufferWriter<byte> Output { get; } = new(1024);
-
-        public static SerializedRecord Rent()
-        {
-            SerializedRecord rented = _kept ?? new SerializedRecord();
-            _kept = null;
-            return rented;
-        }
-
-        public void Dispose()
-        {
-            if (Output.Capacity <= KeptBytesMax)
-            {
-                Output.ResetWrittenCount();
-                _kept = this;
-            }
-        }
+        return bytes.ToRecord(hasKey, keyBytes, hasValue, partition, timestamp, headers);
     }
 }

@@ -30,7 +30,7 @@ internal sealed class WaitingAppends(ProducerCore core)
     public async Task AppendAsync(TopicQueue topic, ProducerRecord record, Delivery delivery, CancellationToken cancellation)
     {
         long submittedAt = core.Now();
-        await EnterAsync(topic.AppendQueue, cancellation).ConfigureAwait(false);
+        await topic.AppendQueue.EnterAsync(cancellation).ConfigureAwait(false);
         try
         {
             long grantedBytes = 0;
@@ -89,30 +89,6 @@ internal sealed class WaitingAppends(ProducerCore core)
         }
 
         return partition.Partition;
-    }
-
-    /// <summary>Completes when all records that wait now have been appended or rejected.</summary>
-    public static async ValueTask DrainAsync(TopicQueue topic, CancellationToken cancellation)
-    {
-        if (topic.AppendQueue.IsBusy)
-        {
-            await EnterAsync(topic.AppendQueue, cancellation).ConfigureAwait(false);
-            topic.AppendQueue.Leave();
-        }
-    }
-
-    private static async Task EnterAsync(AppendQueue queue, CancellationToken cancellation)
-    {
-        Task entered = queue.EnterAsync();
-        try
-        {
-            await entered.WaitAsync(cancellation).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException)
-        {
-            _ = entered.ContinueWith(static (_, l) => ((AppendQueue)l!).Leave(), queue, TaskScheduler.Default);
-            throw;
-        }
     }
 
     /// <summary>Chooses a record's partition, fetching metadata if needed within the record's delivery timeout.</summary>

@@ -10,11 +10,12 @@ namespace LogBroker.Client;
 /// </summary>
 internal sealed class CompletedFetch(int inflatedBytesMax)
 {
-    private readonly RecordMemory _decompressed = new();
+    private RecordMemory _decompressed = new();
     private PartitionCursor? _cursor;
     private ReadOnlyMemory<byte> _rest;
     private RecordReader _records;
     private bool _isInBatch;
+    private BufferVersion? _version; // null while the current batch's memory is never reused
 
     /// <summary>The current part, or null.</summary>
     public FetchedPart? Part { get; private set; }
@@ -38,7 +39,18 @@ internal sealed class CompletedFetch(int inflatedBytesMax)
     public ConsumedRecord Current
     {
         [MethodImpl(MethodImplOptions.AggressiveInlining)]
-        get => new(_cursor!.Topic, _cursor.Partition, _records.Current);
+        get => new(_cursor!.Topic, _cursor.Partition, _records.Current, _version);
+    }
+
+    /// <summary>False if the records of later batches must stay valid.</summary>
+    public bool ReusesBuffers { get; set; } = true;
+
+    /// <summary>Leaves the current buffers to the garbage collector, so that an enumeration's last record stays valid.</summary>
+    public void KeepBuffers()
+    {
+        Part?.KeepMemory();
+        _decompressed = new RecordMemory();
+        _version = null;
     }
 
     public void Begin(PartitionCursor cursor, FetchedPart part)
@@ -55,6 +67,7 @@ internal sealed class CompletedFetch(int inflatedBytesMax)
         FetchedPart part = Part!;
         Part = null;
         _isInBatch = false;
+        _version?.Advance();
         _decompressed.Dispose();
         return part;
     }
@@ -90,8 +103,7 @@ internal sealed class CompletedFetch(int inflatedBytesMax)
         _isInBatch = false;
         while (!_rest.IsEmpty)
         {
-            BrokerError? error = RecordReader.TryOpen(_rest, inflatedBytesMax, _decompressed, out _records);
-            if (error is not null)
+            if (TryOpenBatch() is { } error)
             {
                 throw Damaged(error, OffsetAfter(_rest.Span));
             }
@@ -105,6 +117,24 @@ internal sealed class CompletedFetch(int inflatedBytesMax)
         }
 
         return false;
+    }
+
+    private BrokerError? TryOpenBatch()
+    {
+        if (ReusesBuffers)
+        {
+            _version ??= new BufferVersion();
+            if (_decompressed.Capacity > 0)
+            {
+                _version.Advance();
+            }
+
+            return RecordReader.TryOpen(_rest, inflatedBytesMax, _decompressed, out _records);
+        }
+
+        _version = null;
+        Part!.KeepMemory();
+        return RecordReader.TryOpen(_rest, inflatedBytesMax, out _records);
     }
 
     /// <summary>Where the first batch ends; null if its header cannot be trusted.</summary>

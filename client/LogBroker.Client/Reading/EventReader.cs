@@ -20,7 +20,7 @@ internal sealed class EventReader : IAsyncDisposable
     private int _openPartitions = -1;
     private PartitionCursor? _cursor;
     private readonly CompletedFetch _iterator;
-    private readonly TimeWindow _window;
+    private TimeWindow _window;
     private bool _isRecordPending;
     private long _delivered;
     private ReadEventKind _kind;
@@ -36,8 +36,7 @@ internal sealed class EventReader : IAsyncDisposable
         _recordsOnly = recordsOnly;
         _cancellation = CancellationTokenSource.CreateLinkedTokenSource(first, second);
         _token = _cancellation.Token;
-        _iterator = new CompletedFetch(plan.Options.InflatedBytesMax);
-        _window = TimeWindow.Of(plan.From, plan.Until);
+        _iterator = new CompletedFetch(plan.Options.InflatedBytesMax) { ReusesBuffers = plan.Options.ReuseBuffers };
         _fetcher = new Fetcher(calls, metadata, plan.Options);
     }
 
@@ -54,6 +53,7 @@ internal sealed class EventReader : IAsyncDisposable
     {
         if (_iterator.Part is not null)
         {
+            _iterator.KeepBuffers();
             FinishPart();
         }
 
@@ -104,6 +104,11 @@ internal sealed class EventReader : IAsyncDisposable
         {
             TopicMetadata known = await _metadata.RefreshAsync(topic, _token).ConfigureAwait(false);
             topicIds[topic] = known.TopicId;
+            foreach (TopicPartition named in _plan.Starts.Keys.Where(p => p.Topic == topic))
+            {
+                OffsetFinder.CheckPartition(known, named.Partition);
+            }
+
             int[] wanted = _plan.Partitions ?? [.. known.Partitions.Select(p => p.Partition)];
             foreach (int partition in wanted)
             {
@@ -114,7 +119,7 @@ internal sealed class EventReader : IAsyncDisposable
 
         var lookup = new OffsetFinder(_calls, _metadata) { Isolation = _plan.Options.Isolation };
         IReadOnlyList<ListedOffset> from = await lookup.ListAsync(
-            [.. partitions.Select(p => (p, _plan.StartOf(p.Partition)))], _token).ConfigureAwait(false);
+            [.. partitions.Select(p => (p, _plan.StartOf(p)))], _token).ConfigureAwait(false);
         IReadOnlyList<ListedOffset>? until = _plan.Until is { } end
             ? await lookup.ListAsync([.. partitions.Select(p => (p, UntilOnWire(end)))], _token).ConfigureAwait(false)
             : null;
@@ -167,7 +172,8 @@ internal sealed class EventReader : IAsyncDisposable
 
     private bool MoveToPart(FetchedPart part)
     {
-        _iterator.Begin(_cursor!, part);
+        _window = TimeWindow.Of(_plan.StartOf(_cursor!.Id), _plan.Until);
+        _iterator.Begin(_cursor, part);
         return MoveInPart();
     }
 

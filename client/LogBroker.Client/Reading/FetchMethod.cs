@@ -68,6 +68,9 @@ internal sealed class FetchedPart : IDisposable
     /// <summary>Consecutive record batches; invalid after disposal.</summary>
     public ReadOnlyMemory<byte> Batches { get; }
 
+    /// <summary>Leaves its memory to the garbage collector, so that <see cref="Batches"/> stays valid.</summary>
+    public void KeepMemory() => _body = null;
+
     public void Dispose() => Interlocked.Exchange(ref _body, null)?.DropReference();
 }
 

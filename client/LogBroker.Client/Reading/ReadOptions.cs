@@ -55,6 +55,18 @@ public sealed record ReadOptions
     /// </summary>
     public string? Filter { get; init; }
 
+    /// <summary>
+    /// True (the default): the bytes of an untyped record are valid until the next one is requested; see <see cref="ConsumedRecord"/>.
+    /// False gives each fetch new memory, which is slower, and records stay valid. <see cref="CommitMode.WhenDone"/> implies false.
+    /// </summary>
+    public bool ReuseBuffers { get; init; } = true;
+
+    /// <summary>
+    /// Where single partitions start, for a reader that keeps its offsets itself. The others start at the read's own position. Default
+    /// null. A group's member calls <see cref="Consumer.SeekAsync"/> in <see cref="ConsumerOptions.OnAssigned"/> instead.
+    /// </summary>
+    public IReadOnlyDictionary<TopicPartition, Position>? StartPositions { get; init; }
+
     internal bool HasFilter => !string.IsNullOrWhiteSpace(Filter);
 
     /// <summary>Throws <see cref="ArgumentException"/> for the first option that is out of its range.</summary>

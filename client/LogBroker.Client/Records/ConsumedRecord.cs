@@ -1,21 +1,28 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using LogBroker.Protocol;
 
 namespace LogBroker.Client;
 
 /// <summary>
 /// A record that was read. Its key, value and headers point into the reader's buffer and are valid until the next <c>MoveNextAsync</c>.
-/// Call <see cref="Copy"/> to keep them longer.
+/// Call <see cref="Copy"/> to keep them longer. Once the buffer is reused, these members throw
+/// <see cref="InvalidOperationException"/>. Memory that was taken from them earlier is only borrowed, and then shows other bytes.
 /// </summary>
 public readonly struct ConsumedRecord
 {
     // Small, because every enumerator copies it for every record.
     private readonly LogRecord _record;
+    private readonly BufferVersion? _buffer;
+    private readonly int _version;
 
-    internal ConsumedRecord(string topic, int partition, LogRecord record)
+    internal ConsumedRecord(string topic, int partition, LogRecord record, BufferVersion? buffer = null)
     {
         Topic = topic;
         Partition = partition;
         _record = record;
+        _buffer = buffer;
+        _version = buffer?.Value ?? 0;
     }
 
     /// <summary>The topic.</summary>
@@ -34,16 +41,31 @@ public readonly struct ConsumedRecord
     public DateTimeOffset Timestamp => RecordTime.Of(TimestampMs);
 
     /// <summary>The key; null if the record has none.</summary>
-    public ReadOnlyMemory<byte>? Key => Topic is null ? null : _record.Key;
+    public ReadOnlyMemory<byte>? Key => Topic is null ? null : ValidRecord.Key;
 
     /// <summary>The value; null is a tombstone.</summary>
-    public ReadOnlyMemory<byte>? Value => Topic is null ? null : _record.Value;
+    public ReadOnlyMemory<byte>? Value => Topic is null ? null : ValidRecord.Value;
 
     /// <summary>The headers, in order; keys may repeat. Each call decodes them.</summary>
-    public IReadOnlyList<RecordHeader> Headers => _record.Headers.Count == 0 ? [] : [.. _record.Headers];
+    public IReadOnlyList<RecordHeader> Headers => _record.Headers.Count == 0 ? [] : [.. ValidRecord.Headers];
+
+    [UnscopedRef]
+    private ref readonly LogRecord ValidRecord
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get
+        {
+            if (_buffer is not null && _buffer.Value != _version)
+            {
+                ThrowReused(Topic, Partition, Offset);
+            }
+
+            return ref _record;
+        }
+    }
 
     /// <summary>Returns a copy of the record that owns its memory.</summary>
-    public ConsumedRecord Copy() => new(Topic, Partition, _record.Copy());
+    public ConsumedRecord Copy() => new(Topic, Partition, ValidRecord.Copy());
 
     internal RecordHeader[] CopyHeaders() =>
         Headers is { Count: > 0 } all ? [.. all.Select(h => h with { Value = OwnBytes(h.Value) })] : [];
@@ -51,6 +73,20 @@ public readonly struct ConsumedRecord
     // A bare `null` would become empty memory: arrays convert to memory, and so does a null one.
     internal static ReadOnlyMemory<byte>? OwnBytes(ReadOnlyMemory<byte>? bytes) =>
         bytes is { } some ? some.ToArray() : default(ReadOnlyMemory<byte>?);
+
+    private static void ThrowReused(string topic, int partition, long offset) => throw new InvalidOperationException(
+        $"the bytes of the record at offset {offset} of {topic}/{partition} are gone, because later records have reused their buffer; "
+        + "call Copy() before you request the next record, as in .Select(r => r.Copy()), or set ReadOptions.ReuseBuffers to false");
+}
+
+/// <summary>Counts how often a reader has released its buffers, so that a record can tell that its bytes are gone.</summary>
+internal sealed class BufferVersion
+{
+    private int _value;
+
+    public int Value => Volatile.Read(ref _value);
+
+    public void Advance() => Interlocked.Increment(ref _value);
 }
 
 /// <summary>A record that was read, with deserialized key and value.</summary>

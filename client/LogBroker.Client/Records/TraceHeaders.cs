@@ -34,10 +34,7 @@ internal static class TraceHeaders
 
     /// <summary>The span in which a record was produced; the default when its headers name none, or a malformed one.</summary>
     public static ActivityContext Read(IReadOnlyList<RecordHeader> headers) =>
-        ActivityContext.TryParse(Text(headers, Parent), Text(headers, State), isRemote: true, out ActivityContext context)
+        ActivityContext.TryParse(headers.GetText(Parent), headers.GetText(State), isRemote: true, out ActivityContext context)
             ? context
             : default;
-
-    private static string? Text(IReadOnlyList<RecordHeader> headers, string key) =>
-        headers.LastOrDefault(h => h.Key == key).Value is { } value ? Encoding.ASCII.GetString(value.Span) : null;
 }

@@ -1,8 +1,5 @@
-using System.Buffers;
 using System.Runtime.CompilerServices;
 using LogBroker.Protocol;
-using WireEntry = LogBroker.Protocol.V1.TableEntry;
-using WireFreshness = LogBroker.Protocol.V1.TableFreshness;
 
 namespace LogBroker.Client;
 
@@ -19,7 +16,7 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
     private readonly TableCalls _calls;
     private readonly KeyFinder _finder;
     private readonly ISerde<TKey> _keys;
-    private readonly ISerde<TValue> _values;
+    private readonly TableCodec<TKey, TValue> _codec;
     private readonly TableReadOptions _options;
     private readonly Lazy<Producer<TKey, TValue>> _producer;
 
@@ -30,7 +27,7 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
         Topic = topic;
         _calls = client.TableCalls;
         _keys = keys;
-        _values = values;
+        _codec = new TableCodec<TKey, TValue>(client.Calls, topic, keys, values);
         _options = options;
         IPartitioner partitioner = options.Partitioner ?? shared?.Options.Partitioner ?? KeyPartitioner.Instance;
         _finder = new KeyFinder(_calls, topic, partitioner, isExplicit: options.Partitioner is not null);
@@ -51,8 +48,9 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
     {
         TableReadOptions chosen = options ?? _options;
         chosen.Validate();
-        TableLookup found = await _finder.GetAsync(Bytes(key), chosen, cancellationToken).ConfigureAwait(false);
-        return Entry(key, found.Partition, found.Entry, found.Freshness);
+        byte[] bytes = await _codec.SerializeKeyAsync(key, cancellationToken).ConfigureAwait(false);
+        TableLookup found = await _finder.GetAsync(bytes, chosen, cancellationToken).ConfigureAwait(false);
+        return await _codec.ReadEntryAsync(key, found, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -66,9 +64,20 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
         ArgumentNullException.ThrowIfNull(keys);
         TableReadOptions chosen = options ?? _options;
         chosen.Validate();
-        byte[][] bytes = [.. keys.Select(Bytes)];
+        var bytes = new byte[keys.Count][];
+        for (int i = 0; i < bytes.Length; i++)
+        {
+            bytes[i] = await _codec.SerializeKeyAsync(keys[i], cancellationToken).ConfigureAwait(false);
+        }
+
         TableLookup[] responses = await _finder.GetManyAsync(bytes, chosen, cancellationToken).ConfigureAwait(false);
-        return [.. responses.Select((a, i) => Entry(keys[i], a.Partition, a.Entry, a.Freshness))];
+        var entries = new TableEntry<TKey, TValue>[responses.Length];
+        for (int i = 0; i < entries.Length; i++)
+        {
+            entries[i] = await _codec.ReadEntryAsync(keys[i], responses[i], cancellationToken).ConfigureAwait(false);
+        }
+
+        return entries;
     }
 
     /// <summary>
@@ -88,8 +97,8 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
         chosen.Validate();
         await foreach (TableLookup response in _calls.ScanAsync(Topic, prefix, chosen, cancellationToken).ConfigureAwait(false))
         {
-            TKey key = Key(response.Entry, response.Partition);
-            yield return Entry(key, response.Partition, response.Entry, response.Freshness);
+            TKey key = await _codec.ReadKeyAsync(response, cancellationToken).ConfigureAwait(false);
+            yield return await _codec.ReadEntryAsync(key, response, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -104,7 +113,7 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
 
     /// <summary>Deletes a key by writing a tombstone; also where another stock partitioner has written the key.</summary>
     public ValueTask<ProduceReceipt> DeleteAsync(TKey key, CancellationToken cancellationToken = default) =>
-        DeleteEverywhereAsync(Bytes(key), cancellationToken);
+        DeleteEverywhereAsync(key, _codec.SerializeKeyAsync(key, cancellationToken).AsTask(), cancellationToken);
 
     /// <summary>Flushes what was written.</summary>
     public ValueTask DisposeAsync() => _producer.IsValueCreated ? _producer.Value.DisposeAsync() : ValueTask.CompletedTask;
@@ -112,16 +121,22 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
     /// <summary>As <see cref="DisposeAsync"/>, but blocks the thread.</summary>
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 
-    private async ValueTask<ProduceReceipt> DeleteEverywhereAsync(byte[] key, CancellationToken cancellation)
+    private async ValueTask<ProduceReceipt> DeleteEverywhereAsync(TKey key, Task<byte[]> serializing, CancellationToken cancellation)
     {
-        Producer producer = _producer.Value.Untyped;
-        var tombstone = new ProducerRecord { Key = key, Value = default(ReadOnlyMemory<byte>?) };
-        ProduceReceipt receipt = await producer.ProduceAsync(Topic, tombstone, cancellation).ConfigureAwait(false);
+        if (serializing.IsCompleted)
+        {
+            await serializing.ConfigureAwait(false); // a key that is null writes nothing
+        }
+
+        // A typed view, so that the tombstone keeps its place among writes that wait for their serializers.
+        Producer<TKey, Nothing> tombstones = _producer.Value.Untyped.For(Topic, _keys, Serde.Null);
+        ProduceReceipt receipt = await tombstones.ProduceAsync(key, default, cancellation).ConfigureAwait(false);
         try
         {
-            foreach (int partition in await _finder.OtherPartitionsWithAsync(key, cancellation).ConfigureAwait(false))
+            byte[] bytes = await serializing.ConfigureAwait(false);
+            foreach (int partition in await _finder.OtherPartitionsWithAsync(bytes, cancellation).ConfigureAwait(false))
             {
-                await producer.ProduceAsync(Topic, tombstone with { Partition = partition }, cancellation).ConfigureAwait(false);
+                await tombstones.ProduceAsync(key, default, partition, cancellationToken: cancellation).ConfigureAwait(false);
             }
         }
         catch (LogBrokerException e) when (e.Reason is ErrorCode.NotAuthorized or ErrorCode.NotATable)
@@ -142,59 +157,4 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
 
         return receipt;
     }
-
-    private byte[] Bytes(TKey key)
-    {
-        var output = new ArrayBufferWriter<byte>(64);
-        return _keys.Serialize(key, output)
-            ? output.WrittenSpan.ToArray()
-            : throw new ArgumentNullException(nameof(key), "a table has no record without a key");
-    }
-
-    private TKey Key(WireEntry entry, int partition)
-    {
-        try
-        {
-            return _keys.Deserialize(entry.Key.Span, isNull: false);
-        }
-        catch (Exception e)
-        {
-            throw Unreadable("key", entry, partition, e);
-        }
-    }
-
-    /// <summary>The parser has copied the bytes for this entry alone, so plain memory needs no second copy.</summary>
-    private TValue Value(ReadOnlyMemory<byte> bytes) =>
-        _values is MemorySerde ? (TValue)(object)bytes : _values.Deserialize(bytes.Span, isNull: false);
-
-    private TableEntry<TKey, TValue> Entry(TKey key, int partition, WireEntry entry, WireFreshness freshness)
-    {
-        try
-        {
-            TValue? value = entry.Found ? Value(entry.Value.Memory) : default;
-            return new TableEntry<TKey, TValue>(
-                key,
-                entry.Found,
-                value,
-                partition,
-                entry.Found ? entry.Offset : -1,
-                entry.Found ? RecordTime.Of(entry.TimestampMs) : null,
-                new TableFreshness(
-                    partition, freshness.AppliedOffset, freshness.HighWatermark, TimeSpan.FromMilliseconds(freshness.BehindMs)));
-        }
-        catch (Exception e)
-        {
-            throw Unreadable("value", entry, partition, e);
-        }
-    }
-
-    private LogBrokerException Unreadable(string what, WireEntry entry, int partition, Exception cause) => new(
-        ErrorCode.InvalidArgument,
-        $"the {what} of the record at offset {entry.Offset} of {Topic}/{partition} cannot be deserialized: {cause.Message}",
-        cause)
-    {
-        Topic = Topic,
-        Partition = partition,
-        Offset = entry.Offset,
-    };
 }

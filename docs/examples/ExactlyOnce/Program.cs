@@ -7,6 +7,7 @@ if (args is not [string servers, string from, string to])
 }
 
 await using var client = new LogBrokerClient(servers);
+await client.Topics.EnsureAsync(to);
 await using Producer producer = client.CreateProducer();
 Producer<byte[], byte[]> copies = producer.For<byte[], byte[]>(to);
 await client.HandleAsync<byte[], byte[]>(

@@ -3,6 +3,7 @@ using LogBroker.Client;
 using LogBroker.Client.Extensions;
 
 var builder = WebApplication.CreateBuilder(args);
+builder.Configuration["ConnectionStrings:log"] ??= "localhost:7070";
 builder.AddLogBrokerClient("log");
 builder.Services.AddLogBrokerProducer<string, Order>("orders");
 builder.Services.AddLogBrokerTable<string, OrderState>("order-states", new TableReadOptions { Linearizable = true });

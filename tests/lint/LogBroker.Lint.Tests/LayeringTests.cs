@@ -73,7 +73,7 @@ public sealed class LayeringTests
         ["LogBroker.Archive"] = ["Microsoft.Extensions.Logging.Abstractions"],
         ["LogBroker.Cluster"] = ["Microsoft.Extensions.Logging.Abstractions"],
         ["LogBroker.Client"] = ["Google.Protobuf", "Microsoft.Extensions.Logging.Abstractions", "System.IO.Hashing"],
-        ["LogBroker.Client.ConfluentSerdes"] = ["Confluent.Kafka"],
+        ["LogBroker.Client.ConfluentSerdes"] = ["Confluent.Kafka", "Confluent.SchemaRegistry"],
         ["LogBroker.Client.Extensions"] =
         [
             "Microsoft.Extensions.Configuration.Abstractions", "Microsoft.Extensions.DependencyInjection.Abstractions",

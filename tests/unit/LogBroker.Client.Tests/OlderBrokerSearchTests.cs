@@ -11,7 +11,8 @@ public sealed class OlderBrokerSearchTests
         await using LogBrokerClient client = Clients.Of(broker);
         await ConsumerRun.ProduceAsync(client, 0, 1, topic: "orders");
 
-        var error = await Assert.ThrowsAsync<LogBrokerException>(() => ReadmeSnippets.SearchAsync(client));
+        var error = await Assert.ThrowsAsync<LogBrokerException>(
+            async () => await client.SearchAsync("orders", new SearchQuery { Text = "refund" }).ToListAsync());
         Assert.Equal(ErrorCode.UnsupportedVersion, error.Reason);
         Assert.Contains($"{broker.Address} is too old", error.Message);
     }

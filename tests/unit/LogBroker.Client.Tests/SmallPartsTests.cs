@@ -72,9 +72,9 @@ public sealed class SmallPartsTests
     {
         var lane = new AppendQueue();
         Assert.False(lane.IsBusy);
-        Assert.True(lane.EnterAsync().IsCompleted);
-        Task second = lane.EnterAsync();
-        Task third = lane.EnterAsync();
+        Assert.True(lane.Join().IsCompleted);
+        Task second = lane.Join();
+        Task third = lane.Join();
         Assert.True(lane.IsBusy);
         lane.Leave();
         Assert.True(second.IsCompleted);

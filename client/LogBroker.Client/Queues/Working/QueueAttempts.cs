@@ -25,6 +25,14 @@ internal sealed class QueueAttempts(
             return Disposition.Accept;
         }
 
+        if (failure.IsSerializerUnavailable && !slot.Aborted.IsCancellationRequested)
+        {
+            LogEvents.SerializerUnavailable(calls.Log, slot.Current.Record.Topic, options.RetryBackoff.TotalSeconds, failure.Error.Message);
+            await Task.Delay(options.RetryBackoff, calls.Options.TimeProvider, stopping)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return Disposition.GiveBack;
+        }
+
         bool isInterrupted = slot.Aborted.IsCancellationRequested
             || (stopping.IsCancellationRequested && failure.Error is OperationCanceledException or ObjectDisposedException);
         return isInterrupted

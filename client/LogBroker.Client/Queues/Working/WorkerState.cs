@@ -42,6 +42,8 @@ internal sealed class WorkerState(
     /// <summary>The worker's monotonic time.</summary>
     public TimeSpan Now => calls.Options.TimeProvider.GetElapsedTime(_origin);
 
+    private bool TakesRecords => !stopping.IsCancellationRequested && !options.IsPaused;
+
     public void OnDelivery(WorkCall stream, LockedRecords delivery)
     {
         lock (Lock)
@@ -99,7 +101,7 @@ internal sealed class WorkerState(
     public void Flush()
     {
         _finishedSinceFlush = 0;
-        if (!stopping.IsCancellationRequested)
+        if (TakesRecords)
         {
             Credit.Distribute(_unstarted.Count + _running, _unstarted.Bytes);
         }
@@ -177,6 +179,15 @@ internal sealed class WorkerState(
         }
 
         Credit.OnTick(_unstarted.Count + _running);
+        if (options.IsPaused)
+        {
+            Credit.RevokeAll();
+            _unstarted.TrimTo(0);
+        }
+        else if (TakesRecords)
+        {
+            StartSlot(isInReceiveLoop: false); // after a pause that was shorter than a tick
+        }
     }
 
     /// <summary>Gives back all unstarted records, also those in flight. Completes when no call is running.</summary>
@@ -289,7 +300,7 @@ internal sealed class WorkerState(
                 Flush();
             }
 
-            if (!stopping.IsCancellationRequested)
+            if (TakesRecords)
             {
                 StartSlot(isInReceiveLoop: false);
             }
@@ -312,7 +323,7 @@ internal sealed class WorkerState(
 
     private bool TryBegin(CallSlot slot, TimeSpan now)
     {
-        while (!stopping.IsCancellationRequested && _unstarted.TryPeek(out LockedRecords? delivery))
+        while (TakesRecords && _unstarted.TryPeek(out LockedRecords? delivery))
         {
             if (now < delivery.ValidUntil)
             {

@@ -6,6 +6,8 @@ using Confluent.SchemaRegistry.Serdes;
 using LogBroker.Client;
 using LogBroker.Client.ConfluentSerdes;
 using LogBroker.Protocol;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
 
 namespace LogBroker.Features.Tests;
 
@@ -26,13 +28,12 @@ public sealed class ConfluentSerdeTests(DecodingBroker broker) : IClassFixture<D
 
         // snippet
         using var registry = new CachedSchemaRegistryClient(new SchemaRegistryConfig { Url = registryUrl });
+        var avro = ConfluentSerde.Create(new AvroSerializer<GenericRecord>(registry), new AvroDeserializer<GenericRecord>(registry));
 
-        await using var producer = client.CreateProducer(
-            "orders", Serde.String, new AvroSerializer<GenericRecord>(registry).ForValues("orders"));
+        await using var producer = client.CreateProducer("orders", Serde.String, avro);
         await producer.ProduceAsync("A-1", order);
 
-        var orders = new AvroDeserializer<GenericRecord>(registry).ForValues("orders");
-        await foreach (var record in client.ReadAsync("orders", Position.Start, Position.End, Serde.String, orders))
+        await foreach (var record in client.ReadAsync("orders", Position.Start, Position.End, Serde.String, avro))
         {
             cities.Add(record.Value["city"]);
         }
@@ -89,6 +90,50 @@ public sealed class ConfluentSerdeTests(DecodingBroker broker) : IClassFixture<D
         // Written again with a prefix, the record must lose the header, which readers would prefer.
         await broker.RunAsync("produce headed -i jsonl --schema headed-value", export.Output);
         Assert.Equal("{\"city\":\"Bonn\"} []\n", (await broker.RunAsync("consume headed --from 1 --decode -f %v\\x20%h{json}")).Output);
+    }
+
+    [Fact]
+    public async Task A_registry_that_is_down_is_retried_and_an_id_may_be_in_a_header()
+    {
+        await using var server = await LogBrokerTestServer.StartAsync(new LogBrokerTestServerOptions { ServesRegistry = true });
+        await broker.Client.Topics.CreateAsync("outage", t => t.Partitions = 1);
+        var config = new SchemaRegistryConfig { Url = server.RegistryUrls, MaxRetries = 1 };
+        using var writing = new CachedSchemaRegistryClient(config);
+        using var reading = new CachedSchemaRegistryClient(config);
+        var serde = (IRecordSerde<GenericRecord>)ConfluentSerde.Create(
+            new AvroSerializer<GenericRecord>(writing, new AvroSerializerConfig { SchemaIdStrategy = SchemaIdSerializerStrategy.Header }),
+            new AvroDeserializer<GenericRecord>(reading));
+        await using var producer = broker.Client.CreateProducer("outage", Serde.String, serde);
+
+        await server.Nodes[0].KillAsync();
+        await Assert.ThrowsAsync<SerializerUnavailableException>(
+            async () => await serde.SerializeAsync(Order("Ulm"), new ArrayBufferWriter<byte>(), new("outage", false, []), default));
+        Task written = producer.ProduceAsync("a", Order("Ulm")).AsTask();
+        await server.Nodes[0].StartAsync();
+        await written;
+
+        await server.Nodes[0].KillAsync();
+        ConsumedRecord raw = await broker.Client.ReadAsync("outage", Position.Start, Position.End).Select(r => r.Copy()).SingleAsync();
+        await Assert.ThrowsAsync<SerializerUnavailableException>(
+            async () => await serde.DeserializeAsync(raw.Value, new("outage", false, raw.Headers), default));
+        var read = broker.Client.ReadAsync("outage", Position.Start, Position.End, Serde.String, serde).SingleAsync();
+        await server.Nodes[0].StartAsync();
+        Assert.Equal("Ulm", (await read).Value["city"]);
+    }
+
+    [Theory]
+    [InlineData(404, typeof(SchemaRegistryException))]
+    [InlineData(401, typeof(SerializerUnavailableException))]
+    [InlineData(503, typeof(SerializerUnavailableException))]
+    public async Task Only_an_unknown_schema_is_the_fault_of_the_record(int status, Type expected)
+    {
+        await using var app = WebApplication.CreateSlimBuilder(["--urls=http://127.0.0.1:0", "--Logging:LogLevel:Default=None"]).Build();
+        app.MapFallback(() => Results.Text($$"""{"error_code":{{status}},"message":"no"}""", statusCode: status));
+        await app.StartAsync();
+        using var registry = new CachedSchemaRegistryClient(new SchemaRegistryConfig { Url = app.Urls.Single(), MaxRetries = 1 });
+        var values = (IRecordDeserializer<GenericRecord>)new AvroDeserializer<GenericRecord>(registry).ForValues("t");
+        byte[] record = [0, 0, 0, 0, 9, 0];
+        await Assert.ThrowsAsync(expected, async () => await values.DeserializeAsync(record, new("t", false, []), default));
     }
 
     private static GenericRecord Order(string city)

@@ -94,7 +94,8 @@ public sealed class RegistrationTests
     /// <summary>An option that can be set in code and is no setting would be refused as a key that means nothing.</summary>
     [Theory]
     [InlineData("Consumers:c", typeof(ConsumerOptions), "OnAssigned,OnRevoking,OnLost")]
-    [InlineData("Consumers:c:Read", typeof(ReadOptions), "")]
+    [InlineData("Consumers:c:Read", typeof(ReadOptions), "StartPositions")] // a group refuses those
+    [InlineData("Handlers:h", typeof(HandlerOptions), "IsRetriable,Control")]
     [InlineData("Producers:p", typeof(ProducerOptions), "")]
     [InlineData("Health", typeof(LogBrokerHealthOptions), "")]
     public void EveryOptionThatTextCanSayIsASetting(string section, Type options, string others)

@@ -1,0 +1,24 @@
+using System.Runtime.CompilerServices;
+
+namespace LogBroker.Client;
+
+/// <summary>Lets up to <see cref="HandlerOptions.Concurrency"/> attempts run, and none start during a pause. Thread-safe.</summary>
+internal sealed class HandlerSlots(HandlerOptions options)
+{
+    private readonly SemaphoreSlim _slots = new(options.Concurrency);
+
+    /// <exception cref="OperationCanceledException">The partition's work is aborted, or it closes during a pause.</exception>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    public async ValueTask EnterAsync(PartitionWork work)
+    {
+        await _slots.WaitAsync(work.Aborted).ConfigureAwait(false);
+        while (options.Control is { IsPaused: true } control)
+        {
+            Exit();
+            await control.Resumed.WaitAsync(work.Closing).ConfigureAwait(false);
+            await _slots.WaitAsync(work.Aborted).ConfigureAwait(false);
+        }
+    }
+
+    public void Exit() => _slots.Release();
+}
