@@ -3,7 +3,7 @@ using LogBroker.Client.Extensions;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
-/// <summary>A registered producer and a hosted handler in a group and on a queue, with generated JSON, a retry and a dead letter.</summary>
+/// <summary>A registered producer, batches in a group and single records on a queue, with JSON, a retry and a dead letter.</summary>
 internal static partial class Smoke
 {
     static partial void StartHosted(string servers, CancellationToken cancellationToken, ref Task hosted) =>
@@ -25,7 +25,7 @@ internal static partial class Smoke
         static HandlerOptions Quick(HandlerOptions o) => o with { Attempts = 2, RetryBackoff = TimeSpan.FromMilliseconds(1) };
         await using var services = (isQueue
             ? registered.AddLogBrokerQueueHandler<Billing>(topic, topic, Quick)
-            : registered.AddLogBrokerHandler<Billing>(topic, "billing", Quick)).BuildServiceProvider();
+            : registered.AddLogBrokerHandler<BatchBilling>(topic, "billing", Quick)).BuildServiceProvider();
         var client = services.GetRequiredService<LogBrokerClient>();
         await client.Topics.CreateAsync(topic, cancellationToken: cancellationToken);
         var orders = services.GetRequiredService<IProducer<string, Order>>();
@@ -51,5 +51,11 @@ internal static partial class Smoke
     {
         public Task HandleAsync(Record<string, Order> record, CancellationToken cancellationToken) =>
             record.Value.Number > 0 ? Task.FromResult(billed.TrySetResult(record.Value)) : throw new InvalidDataException("no number");
+    }
+
+    private sealed class BatchBilling(TaskCompletionSource<Order> billed) : IRecordBatchHandler<string, Order>
+    {
+        public Task HandleAsync(IReadOnlyList<Record<string, Order>> records, CancellationToken cancellationToken) =>
+            Task.WhenAll(records.Select(record => new Billing(billed).HandleAsync(record, cancellationToken)));
     }
 }
