@@ -24,7 +24,7 @@ internal sealed class BatchAttempts(
             (ArraySegment<PendingRecord> batch, AttemptFailure? failure) = await TryAsync(work, countMax).ConfigureAwait(false);
             if (failure is not null)
             {
-                await OnFailedAsync(work, batch, failure.Error).ConfigureAwait(false);
+                await OnFailedAsync(work, batch, failure.Error, isFirstFailure: suspects == 0).ConfigureAwait(false);
                 suspects = batch.Count;
                 continue;
             }
@@ -70,10 +70,14 @@ internal sealed class BatchAttempts(
         }
     }
 
-    private async Task OnFailedAsync(PartitionWork work, ArraySegment<PendingRecord> batch, Exception error)
+    private async Task OnFailedAsync(PartitionWork work, ArraySegment<PendingRecord> batch, Exception error, bool isFirstFailure)
     {
         work.Closing.ThrowIfCancellationRequested();
-        LogEvents.HandlerBatchFailed(calls.Log, error, group, batch.Count, batch[0].Offset, work.Held.Id);
+        if (isFirstFailure)
+        {
+            LogEvents.HandlerBatchFailed(calls.Log, error, group, batch.Count, batch[0].Offset, work.Held.Id);
+        }
+
         if (error is RetryLaterException later)
         {
             await Task.Delay(later.Delay, calls.Options.TimeProvider, work.Closing).ConfigureAwait(false);

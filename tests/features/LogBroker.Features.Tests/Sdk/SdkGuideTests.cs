@@ -8,6 +8,7 @@ using LogBroker.Client.Extensions;
 using LogBroker.Features.Tests.Handling;
 using LogBroker.Protocol;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace LogBroker.Features.Tests.Sdk;
@@ -294,10 +295,13 @@ public sealed partial class SdkGuideTests : IAsyncLifetime
         builder.Services.AddLogBrokerProducer<string, Order>("orders");
         builder.Services.AddLogBrokerHandler<OrderImport>("orders", "import", o => o with { BatchSize = 1000 });
         await using var app = builder.Build();
-        await app.Services.GetRequiredService<LogBrokerClient>().Topics.EnsureAsync("orders");
+        await app.Services.GetRequiredService<LogBrokerClient>().Topics.EnsureAsync("orders", t => t.Partitions = 6);
 
-        app.MapPost("/orders/{id}", (string id, Order order, IProducer<string, Order> orders) =>
-            orders.ProduceAsync(id, order, headers: [TextHeader.Of("source", "web")]));
+        app.MapPost("/orders/{id}", async (string id, Order order, IProducer<string, Order> orders) =>
+        {
+            await orders.ProduceAsync(id, order, headers: [TextHeader.Of("source", "web")]);
+            return Results.Accepted();
+        });
         app.MapPost("/import/pause", ([FromKeyedServices("import")] HandlerControl import) => import.Pause());
         app.MapPost("/import/resume", ([FromKeyedServices("import")] HandlerControl import) => import.Resume());
 
