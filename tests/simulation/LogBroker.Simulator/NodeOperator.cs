@@ -15,6 +15,9 @@ internal sealed class NodeOperator(Clients clients, MembershipMix mix, Faults fa
 
     private readonly SimCluster _cluster = clients.Cluster;
     private readonly OperatorCalls _calls = new(clients);
+
+    /// <summary>The nodes whose present data directory was not registered when they began to leave.</summary>
+    private readonly HashSet<NodeId> _leftUnregistered = [];
     private SimNode? _joining;
     private SimNode? _leaving;
     private SimNode? _successor;
@@ -88,9 +91,10 @@ internal sealed class NodeOperator(Clients clients, MembershipMix mix, Faults fa
         }
 
         // A machine started under its old id before it was added again may learn of its removal, and then demands an empty directory.
+        // If it was removed before its registration, that may still be stored after it was added again (seed 867).
         if (_cluster.InService.FirstOrDefault(RefusesItsDirectory) is { } refusing
             && IsMember(refusing)
-            && !_cluster.Registered.Contains(refusing.Id))
+            && (!_cluster.Registered.Contains(refusing.Id) || _leftUnregistered.Contains(refusing.Id)))
         {
             Switch(refusing, isOn: false);
             Switch(refusing, isOn: true);
@@ -109,6 +113,7 @@ internal sealed class NodeOperator(Clients clients, MembershipMix mix, Faults fa
 
     private void Switch(SimNode node, bool isOn)
     {
+        _leftUnregistered.Remove(node.Id);
         if (isOn)
         {
             _cluster.TakeIntoService(node);
@@ -159,6 +164,11 @@ internal sealed class NodeOperator(Clients clients, MembershipMix mix, Faults fa
         }
 
         (_leaving, _successor) = (node, successor);
+        if (!_cluster.Registered.Contains(node.Id))
+        {
+            _leftUnregistered.Add(node.Id);
+        }
+
         if (dies)
         {
             _cluster.TakeOutOfService(node, LossMode.LoseUnsynced);
