@@ -153,18 +153,33 @@ internal sealed class Walk
         }
         else if (dice < 60)
         {
-            _world.Deliver(packet);
+            Deliver(packet, isRefused: false);
             _world.Network.Add(packet); // once more, later
         }
         else
         {
-            _world.Deliver(packet, isRefused: dice < 70);
+            Deliver(packet, isRefused: dice < 70);
         }
 
         while (_world.Network.Count > PacketsMax)
         {
             _world.Network.RemoveAt(_random.Next(_world.Network.Count));
         }
+    }
+
+    /// <summary>Checks R14 directly, because a stale fetch that is counted seldom goes on to break an invariant.</summary>
+    private void Deliver(Packet packet, bool isRefused)
+    {
+        Replica to = _world[packet.To];
+        bool isStaleFetch = to.IsUp && to.Core.IsLeader && packet.Message is FetchRequest && packet.Message.Epoch < to.Core.Epoch;
+        var before = isStaleFetch ? ProgressAt(to) : null;
+        _world.Deliver(packet, isRefused);
+        if (before is not null && !before.SequenceEqual(ProgressAt(to)))
+        {
+            throw new InvariantBrokenException("R14", $"{to.Name} leads {to.Core.Epoch}, and took a fetch of {packet.Message.Epoch}");
+        }
+
+        static List<(LogPosition, Offset?)> ProgressAt(Replica leader) => [.. leader.Core.Peers.Select(p => (p.Position, p.MatchOffset))];
     }
 
     private void DoWork(Replica any, int dice)
