@@ -9,10 +9,11 @@ usage() {
   cat << END
 Usage: bench/compare.sh [--quick | --full] [OPTION...]
 
-Runs LogBroker and Kafka in turn, and writes an HTML report. Without options it takes about 20 minutes.
+Runs LogBroker and Kafka in turn, and writes an HTML report. Without options it takes about 10 minutes.
 
   --quick                        four scenarios, one short round: about 3 minutes
-  --full                         every workload: about 75 minutes on two cores
+  --full                         the published workloads in three rounds: about 30 minutes on two cores
+  --cloud-disk                   also runs what depends on the disk on a model of a cloud volume; needs root and 16 GB of memory
   --resume [FILE]                continues a run; without FILE, the newest in artifacts/bench
 
   --kafka-home DIR               an unpacked Kafka, 4.2 or later (default: \$KAFKA_HOME)
@@ -50,7 +51,7 @@ fail() {
 kafka_home=${KAFKA_HOME:-}
 kgo_bench=${KGO_BENCH:-}
 data_dir=${TMPDIR:-/tmp}
-may_download='' has_clusters='' is_list='' size='' systems=kafka
+may_download='' has_clusters='' has_cloud_disk='' is_list='' size='' systems=kafka
 arguments=()
 while [ $# -gt 0 ]; do
   option=$1
@@ -62,6 +63,7 @@ while [ $# -gt 0 ]; do
   case $option in
     -h | --help) usage; exit ;;
     --list) is_list=1 ;;
+    --cloud-disk) has_cloud_disk=1 ;;
     --download-kafka) may_download=1 ;;
     --quick | --full)
       [[ -z $size || $size == "$option" ]] || fail "give either --quick or --full"
@@ -146,6 +148,18 @@ ignore_settings() {
   unset "${names[@]}"
 }
 
+# The volume goes when this process has ended, in whatever way.
+mount_cloud_disk() {
+  local script=$root/bench/cloud-disk/cloud-disk.sh volume
+  volume=$(mktemp --dry-run --tmpdir="$data_dir" logbroker-cloud-disk-XXXXXXXX)
+  "$script" up "$volume"
+  # shellcheck disable=SC2016
+  setsid --fork sh -c 'tail --pid="$1" -f /dev/null; "$2" down "$3"' unmount $$ "$script" "$volume" < /dev/null > /dev/null 2>&1
+  arguments+=(--cloud-dir "$volume")
+}
+
+[[ -z $has_cloud_disk || -z $has_clusters ]] || fail "--cloud-disk is for brokers on this machine; leave it out with running clusters"
+[[ -z $has_cloud_disk || $EUID -eq 0 ]] || fail "--cloud-disk mounts a file system; run this as root, or leave the option out"
 [ "$(uname)" = Linux ] || fail "the comparison runs on Linux only"
 command -v dotnet > /dev/null || fail "LogBroker needs the .NET 10 SDK: install it, and put dotnet on the PATH"
 if [ -z "$is_list" ]; then
@@ -169,6 +183,7 @@ fi
 [ -x "$bench" ] || fail "$bench is not built; run this without NO_BUILD"
 [ -z "$is_list" ] || exec "$bench" list
 
+[ -z "$has_cloud_disk" ] || mount_cloud_disk
 ignore_settings
 # In other locales Kafka's tools print decimal commas.
 export LC_ALL=C.UTF-8

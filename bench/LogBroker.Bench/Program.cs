@@ -1,7 +1,5 @@
 using System.Runtime.InteropServices;
-using LogBroker.Bench.Enforcement;
 using LogBroker.Bench.Features;
-using LogBroker.Bench.Filters;
 using LogBroker.Bench.Load;
 using LogBroker.Bench.Publish;
 using LogBroker.Bench.Queues;
@@ -44,7 +42,7 @@ var host = new BenchHost
     OtherCommands =
     [
         ReportCommand.Create(), PublishCommand.Create(), LoadCommand.Create(), AbortsCommand.Create(),
-        IdleQueuesCommand.Create(), EnforcementCommand.Create(), FiltersCommand.Create(),
+        IdleQueuesCommand.Create(),
     ],
 };
 return await BenchApp.RunAsync(args, host, interrupted.Token);
@@ -59,11 +57,11 @@ static IEnumerable<IBenchedSystem> SystemsOf(RunOptions options, WarmBrokers war
         yield break;
     }
 
-    var programs = FeaturePrograms.Find(options.LogBrokerServer, options.KafkaHome);
     var ours = new LogBrokerSystem(options.LogBrokerServer, kafkaHome: options.KafkaHome, kgoBenchFile: options.KgoBench)
     {
         WarmBrokers = warmBrokers,
     };
+    var programs = new FeaturePrograms(ours.ServerFile, options.KafkaHome);
     yield return new FeatureSystem(ours, programs);
     yield return new FeatureSystem(new KafkaSystem(options.KafkaHome, options.KgoBench) { WarmBrokers = warmBrokers }, programs);
 }

@@ -1,13 +1,11 @@
-using LogBroker.Bench.Archive;
-using LogBroker.Bench.Mirror;
+using LogBroker.Bench.Load;
 using LogBroker.Bench.Plan;
 using LogBroker.Bench.Queues;
 using LogBroker.Bench.Report;
-using LogBroker.Bench.Search;
 using LogBroker.Bench.Systems;
 using LogBroker.Bench.Systems.Kafka;
+using LogBroker.Bench.Systems.LogBroker;
 using LogBroker.Bench.Systems.Warm;
-using LogBroker.Bench.Tls;
 using LogBroker.Bench.Transactions;
 
 namespace LogBroker.Bench.Features;
@@ -34,20 +32,20 @@ internal sealed class FeatureSystem(IBenchedSystem system, FeaturePrograms progr
 
     public IReadOnlyList<string> ClientsFor(Scenario scenario)
     {
-        if (WorkloadOf(scenario) is not { } workload)
+        if (scenario.Feature == Feature.None)
         {
             return system.ClientsFor(scenario);
         }
 
         List<string> clients = [];
-        if (IsLogBroker && workload.WhyAbsent(programs) is null)
+        if (IsLogBroker)
         {
-            clients.Add(workload.Client);
+            clients.Add(LoadProgram.ClientName);
         }
 
-        if ((IsLogBroker || IsKafka) && workload.IsInKafka && programs.WhyNoKafka() is null)
+        if ((IsLogBroker || IsKafka) && programs.WhyNoKafka() is null)
         {
-            clients.Add(JavaGroups.Client);
+            clients.Add(JavaLoads.Client);
         }
 
         return clients;
@@ -61,40 +59,25 @@ internal sealed class FeatureSystem(IBenchedSystem system, FeaturePrograms progr
             return await system.StartAsync(dataDirectory, scenario, processes, cancellationToken);
         }
 
-        var run = new FeatureRun(workload, scenario, programs, Path.GetFullPath(dataDirectory), processes) { IsKafka = IsKafka };
-        if (system is IBrokerLender lender && await lender.BorrowAsync(scenario, cancellationToken) is { } warm)
+        string directory = Path.GetFullPath(dataDirectory);
+        KafkaBroker? broker = system is IBrokerLender lender ? await lender.BorrowAsync(scenario, cancellationToken) : null;
+        broker ??= IsKafka
+            ? await KafkaBroker.StartAsync(programs.KafkaHome!, directory, scenario, processes, cancellationToken)
+            : await LogBrokerNodes.StartAsync(programs.Server!, directory, scenario, processes, cancellationToken);
+        var java = new JavaFeatureLoads(programs.KafkaHome ?? "", broker, directory, processes);
+        var sdk = new SdkLoads(broker.GrpcServers, broker.Target.TopicPrefix, directory, processes);
+        return new FeatureRun(workload, scenario, broker, sdk, java)
         {
-            run.Use(warm);
-            return run;
-        }
-
-        try
-        {
-            await workload.StartAsync(run, cancellationToken);
-            return run;
-        }
-        catch
-        {
-            await run.DisposeAsync();
-            throw;
-        }
+            Version = IsKafka ? KafkaSystem.VersionIn(programs.KafkaHome!) : LogBrokerSystem.Version,
+        };
     }
 
-    private string? WhyLeftOut(Scenario scenario) => WorkloadOf(scenario) switch
-    {
-        { } workload when IsLogBroker => workload.WhyAbsent(programs),
-        { IsInKafka: true } when IsKafka => programs.WhyNoKafka(),
-        _ => null,
-    };
+    private string? WhyLeftOut(Scenario scenario) => IsKafka && scenario.Feature != Feature.None ? programs.WhyNoKafka() : null;
 
     private static IFeatureWorkload? WorkloadOf(Scenario scenario) => scenario.Feature switch
     {
         Feature.Transactions => new TransactionsWorkload(),
         Feature.Queues => new QueuesWorkload(),
-        Feature.Tls => new TlsWorkload(),
-        Feature.Mirror => new MirrorWorkload(scenario),
-        Feature.Search => new SearchWorkload(),
-        Feature.Archive => new ArchiveWorkload(),
         _ => null,
     };
 }

@@ -26,9 +26,7 @@ internal static class FixedRateLoad
         var publishDelay = new LatencyRecorder(measuredFrom, scenario.Duration);
         var ack = new LatencyRecorder(measuredFrom, scenario.Duration);
         var endToEnd = new LatencyRecorder(measuredFrom, scenario.Duration);
-        LatencyRecorder[] byGroup =
-            [.. Enumerable.Range(0, scenario.Groups).Select(_ => new LatencyRecorder(measuredFrom, scenario.Duration))];
-        readers?.Observe(span, endToEnd, byGroup.Length > 0 ? byGroup : null);
+        readers?.Observe(span, endToEnd);
         PacedProducer[] producers =
         [
             .. Enumerable.Range(0, scenario.Producers).Select(i =>
@@ -40,10 +38,6 @@ internal static class FixedRateLoad
         await Task.WhenAll(producers.Select(p => p.RunAsync(cancellationToken)));
         string? missing = readers is null ? null : await readers.WaitForAsync(producers.Sum(p => p.Records), cancellationToken);
         ulong checksum = producers.Aggregate(0UL, (sum, p) => sum + p.Checksum);
-        if (scenario.Groups > 0)
-        {
-            readers!.RequireAll(producers.Sum(p => p.Records), checksum);
-        }
 
         double cpuSeconds = span.CpuSeconds();
         long records = producers.Sum(p => p.RecordsMeasured);
@@ -60,7 +54,6 @@ internal static class FixedRateLoad
             CpuBytes = (records * scenario.ValueBytes) + (consumed?.Bytes ?? 0),
             RecordsAcknowledged = producers.Sum(p => p.Records),
             ValuesChecksum = checksum,
-            GroupP99Microseconds = byGroup.Length > 0 ? [.. byGroup.Select(g => g.ToLatency()?.P99 ?? 0)] : null,
             Remark = missing,
         };
     }

@@ -24,10 +24,6 @@ internal static class IngestLoad
         UnthrottledProducer[] producers = await ProduceAsync(target, span, cancellationToken);
         long records = producers.Sum(p => p.Records);
         string? missing = readers is null ? null : await readers.WaitForAsync(records, cancellationToken);
-        if (hasReaders && scenario.Groups > 0)
-        {
-            readers!.RequireAll(records, null);
-        }
 
         double cpuSeconds = span.CpuSeconds();
         long recordsMeasured = producers.Sum(p => p.RecordsMeasured);

@@ -12,21 +12,17 @@ namespace LogBroker.Bench.Load;
 /// </summary>
 public static class LoadCommand
 {
-    /// <summary>A hundred members of a group mostly wait: that many threads would only get in each other's way.</summary>
-    private const int ConsumerThreadsMax = 8;
-
     /// <summary>The command, to be added to the root.</summary>
     public static Command Create()
     {
         var servers = new Option<string>("--servers") { Description = "HOST:PORT of the broker", Required = true };
         var topic = new Option<string>("--topic") { Description = "The topic, which exists", Required = true };
         var scenario = new Option<FileInfo>("--scenario-file") { Description = "A scenario as JSON", Required = true };
-        var phase = new Option<LoadPhase>("--phase") { Description = "prepare, run, verify or member", Required = true };
+        var phase = new Option<LoadPhase>("--phase") { Description = "prepare, run or verify", Required = true };
         var expected = new Option<FileInfo?>("--expect-file") { Description = "What was acknowledged, the JSON of a result; for verify" };
-        var acks = new Option<FileInfo?>("--acks-file") { Description = "Where each acknowledgement is written; a load until SIGTERM" };
         var command = new Command("load", "Runs one load against a broker and prints one line of JSON; used by compare.")
         {
-            servers, topic, scenario, phase, expected, acks,
+            servers, topic, scenario, phase, expected,
         };
         command.SetAction(async (parsed, cancellationToken) =>
         {
@@ -34,19 +30,8 @@ public static class LoadCommand
             {
                 string scenarioFile = parsed.GetValue(scenario)!.FullName;
                 var read = LoadJson.Read<Scenario>(await File.ReadAllTextAsync(scenarioFile, cancellationToken));
-                var target = new LoadTarget(parsed.GetValue(servers)!, parsed.GetValue(topic)!, read) { ScenarioFile = scenarioFile };
+                var target = new LoadTarget(parsed.GetValue(servers)!, parsed.GetValue(topic)!, read);
                 FileInfo? expectedFile = parsed.GetValue(expected);
-                if (parsed.GetValue(acks) is { } acksFile)
-                {
-                    Console.WriteLine(LoadJson.Write(await SteadyLoad.RunAsync(target, acksFile.FullName, cancellationToken)));
-                    return 0;
-                }
-
-                if (parsed.GetValue(phase) == LoadPhase.Member)
-                {
-                    await MemberProcess.RunAsync(target, cancellationToken);
-                    return 0;
-                }
 
                 Console.WriteLine(await RunAsync(target, parsed.GetValue(phase), expectedFile, cancellationToken));
                 return 0;
@@ -65,8 +50,7 @@ public static class LoadCommand
     {
         // Loops that never wait would otherwise leave no thread to the SDK at the start.
         ThreadPool.GetMinThreads(out int workers, out int ports);
-        int consumers = target.Scenario.Consumers * Math.Max(1, target.Scenario.Groups);
-        ThreadPool.SetMinThreads(Math.Max(workers, target.Scenario.Producers + Math.Min(consumers, ConsumerThreadsMax) + 4), ports);
+        ThreadPool.SetMinThreads(Math.Max(workers, target.Scenario.Producers + target.Scenario.Consumers + 4), ports);
         switch (phase)
         {
             case LoadPhase.Prepare:

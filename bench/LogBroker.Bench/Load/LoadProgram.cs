@@ -1,7 +1,6 @@
 using LogBroker.Bench.Plan;
 using LogBroker.Bench.Queues;
 using LogBroker.Bench.Results;
-using LogBroker.Bench.Search;
 using LogBroker.Bench.Transactions;
 
 namespace LogBroker.Bench.Load;
@@ -17,9 +16,6 @@ public enum LoadPhase
 
     /// <summary>Reads everything back.</summary>
     Verify,
-
-    /// <summary>Runs as a group member until it is killed.</summary>
-    Member,
 }
 
 /// <summary>
@@ -35,13 +31,8 @@ internal static class LoadProgram
     public static async Task<ClientResult> PrepareAsync(LoadTarget target, CancellationToken cancellationToken)
     {
         target.Check();
-        if (target.Scenario.Feature == Feature.Search)
-        {
-            return await SearchLoad.PrepareAsync(target, cancellationToken);
-        }
 
-        return target.Scenario.Kind == LoadKind.Compaction ? await KeyedLoad.PreloadAsync(target, cancellationToken)
-            : target.Scenario.Kind == LoadKind.CatchUp ? await CatchUpLoad.PrepareAsync(target, cancellationToken)
+        return target.Scenario.Kind == LoadKind.CatchUp ? await CatchUpLoad.PrepareAsync(target, cancellationToken)
             : target.Scenario.PreloadBytes > 0 ? await IngestLoad.PreloadAsync(target, cancellationToken)
             : new ClientResult { Client = ClientName, RecordsAcknowledged = 0, ValuesChecksum = 0 };
     }
@@ -55,7 +46,6 @@ internal static class LoadProgram
         {
             _ when target.Scenario.Feature == Feature.Transactions => new TransactionsLoad(target).RunAsync(cancellationToken),
             _ when target.Scenario.Feature == Feature.Queues => new JobsLoad(target, cancellationToken).RunAsync(),
-            _ when target.Scenario.Feature == Feature.Search => SearchLoad.RunAsync(target, cancellationToken),
             LoadKind.Ingest or LoadKind.Tail => IngestLoad.RunAsync(target, cancellationToken),
             LoadKind.FixedRate => FixedRateLoad.RunAsync(target, cancellationToken),
             LoadKind.Singles => SinglesLoad.RunAsync(target, cancellationToken),
@@ -63,8 +53,6 @@ internal static class LoadProgram
             LoadKind.Failover =>
                 throw new Systems.BenchException($"{target.Scenario.Name} changes the cluster: it has no load alone"),
             LoadKind.Idle => IdleLoad.RunAsync(target, cancellationToken),
-            LoadKind.Rebalance => RebalanceLoad.RunAsync(target, cancellationToken),
-            LoadKind.Compaction => throw new Systems.BenchException($"{target.Scenario.Name}: the broker works alone, there is no load"),
             _ => throw new ArgumentOutOfRangeException(nameof(target)),
         };
     }

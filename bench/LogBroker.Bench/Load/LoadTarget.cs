@@ -11,14 +11,8 @@ namespace LogBroker.Bench.Load;
 /// <param name="Scenario">The load.</param>
 internal sealed record LoadTarget(string Servers, string Topic, Scenario Scenario)
 {
-    /// <summary>The scenario's JSON file, for a load that starts another process; null if there is none.</summary>
-    public string? ScenarioFile { get; init; }
-
     /// <summary>The group of that number.</summary>
     public string GroupName(int group) => string.Create(CultureInfo.InvariantCulture, $"{Topic}-{group}");
-
-    /// <summary>The topic setting that triggers compaction.</summary>
-    public const string DirtyRatio = "min.cleanable.dirty.ratio";
 
     /// <summary>The partitions of one of the readers that share them.</summary>
     public int[] PartitionsOf(int consumer) =>
@@ -28,12 +22,7 @@ internal sealed record LoadTarget(string Servers, string Topic, Scenario Scenari
     public int ReaderCount => Math.Clamp(Scenario.Consumers, 1, Scenario.Partitions);
 
     /// <summary>Creates a client for one producer or reader, so that each has its own connections like a separate program.</summary>
-    public LogBrokerClient Connect() => new(
-        (Environment.GetEnvironmentVariable("LOGBROKER_TLS_CA") is null ? new() : LogBrokerClientOptions.FromEnvironment()) with
-        {
-            Servers = Servers,
-            ClientId = "bench",
-        });
+    public LogBrokerClient Connect() => new(new LogBrokerClientOptions { Servers = Servers, ClientId = "bench" });
 
     /// <summary>The scenario's batching; everything else stays at its default, idempotence included.</summary>
     public ProducerOptions ProducerOptions() => new()
@@ -50,28 +39,10 @@ internal sealed record LoadTarget(string Servers, string Topic, Scenario Scenari
         _ => new Dictionary<string, string>(),
     };
 
-    /// <summary>Configuration of the topic of a scenario: of its class, and compacted where it has keys.</summary>
-    public static IReadOnlyDictionary<string, string> TopicConfig(Scenario scenario)
-    {
-        var config = new Dictionary<string, string>(TopicConfig(scenario.Class));
-        if (scenario.Keys > 0)
-        {
-            config["cleanup.policy"] = "compact";
-        }
-
-        if (scenario.Kind == LoadKind.Compaction)
-        {
-            config["segment.bytes"] = GroupScenarios.SegmentBytes.ToString(CultureInfo.InvariantCulture);
-            config[DirtyRatio] = "1"; // no compaction until the run lowers this
-        }
-
-        return config;
-    }
-
     /// <summary>That configuration as the report shows it.</summary>
     public static string TopicConfigText(Scenario scenario)
     {
-        IReadOnlyDictionary<string, string> config = TopicConfig(scenario);
+        IReadOnlyDictionary<string, string> config = TopicConfig(scenario.Class);
         return config.Count == 0 ? "durability=fsync (default)" : string.Join(' ', config.Select(c => $"{c.Key}={c.Value}"));
     }
 
@@ -92,11 +63,6 @@ internal sealed record LoadTarget(string Servers, string Topic, Scenario Scenari
         if (Scenario.Kind == LoadKind.FixedRate && Scenario.RecordsPerSecond < Scenario.Producers)
         {
             throw new BenchException($"{Scenario.Name}: a fixed rate needs at least one record a second for each producer");
-        }
-
-        if (Scenario.Groups > 0 && Scenario.Partitions % Math.Max(1, Scenario.Consumers) != 0)
-        {
-            throw new BenchException($"{Scenario.Name}: {Scenario.Partitions} partitions are no even shares for {Scenario.Consumers}");
         }
 
         if (Scenario.Kind == LoadKind.Singles && Scenario.RecordsInFlight < 1)

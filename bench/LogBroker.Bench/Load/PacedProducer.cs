@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using LogBroker.Bench.Plan;
-using LogBroker.Bench.Systems.Nodes;
 using LogBroker.Client;
 
 namespace LogBroker.Bench.Load;
@@ -22,7 +21,7 @@ internal sealed class PacedProducer(LoadTarget target, Schedule schedule, int in
     private static readonly DeliveryCallback OnDelivered = static (object? state, in ProduceReceipt receipt, LogBrokerException? error) =>
     {
         var record = (PendingRecord)state!;
-        record.Owner.End(record, receipt.Partition, error);
+        record.Owner.End(record, error);
     };
 
     private readonly Scenario _scenario = target.Scenario;
@@ -53,23 +52,14 @@ internal sealed class PacedProducer(LoadTarget target, Schedule schedule, int in
 
     public required long MeasuredFromTicks { get; init; }
 
-    /// <summary>
-    /// Called for each acknowledgement on the SDK's threads. If set, partitions are chosen round-robin so that each has steady traffic. If
-    /// null, the SDK chooses them.
-    /// </summary>
-    public Action<AckEntry>? OnAcknowledged { get; init; }
-
     /// <summary>Runs until the end of the measured part, and flushes.</summary>
     /// <exception cref="LogBrokerException">A record was not acknowledged.</exception>
-    public Task RunAsync(CancellationToken cancellationToken) => RunAsync(cancellationToken, cancellationToken);
-
-    /// <summary>Runs until the end of the measured part or until stopped, and flushes.</summary>
-    public async Task RunAsync(CancellationToken stop, CancellationToken cancellationToken)
+    public async Task RunAsync(CancellationToken cancellationToken)
     {
         await using LogBrokerClient client = target.Connect();
         await using Producer producer = client.CreateProducer(target.ProducerOptions());
         var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var thread = new Thread(() => Run(producer, ended, stop)) { IsBackground = true, Name = "pace" };
+        var thread = new Thread(() => Run(producer, ended, cancellationToken)) { IsBackground = true, Name = "pace" };
         thread.Start();
         await ended.Task;
         await producer.FlushAsync(cancellationToken);
@@ -118,12 +108,12 @@ internal sealed class PacedProducer(LoadTarget target, Schedule schedule, int in
                 Span.Begin(MeasuredFromTicks);
             }
 
-            now = HandOver(producer, values, due, record);
+            now = HandOver(producer, values, due);
         }
     }
 
     /// <summary>Sends one record and returns the time of the send.</summary>
-    private long HandOver(Producer producer, ValueSource values, long dueTicks, long number)
+    private long HandOver(Producer producer, ValueSource values, long dueTicks)
     {
         byte[] value = values.Next(dueTicks);
         PendingRecord pending = _free.TryDequeue(out PendingRecord? free) ? free : new PendingRecord(this);
@@ -131,7 +121,7 @@ internal sealed class PacedProducer(LoadTarget target, Schedule schedule, int in
         pending.Hash = values.LastHash;
         long now = Stopwatch.GetTimestamp();
         PublishDelay.Record(dueTicks, now);
-        var record = new ProducerRecord(value) { Partition = OnAcknowledged is null ? null : (int)(number % _scenario.Partitions) };
+        var record = new ProducerRecord(value);
         ValueTask taken = producer.EnqueueAsync(target.Topic, record, OnDelivered, pending);
         if (!taken.IsCompletedSuccessfully)
         {
@@ -141,7 +131,7 @@ internal sealed class PacedProducer(LoadTarget target, Schedule schedule, int in
         return now;
     }
 
-    private void End(PendingRecord record, int partition, LogBrokerException? error)
+    private void End(PendingRecord record, LogBrokerException? error)
     {
         if (error is not null)
         {
@@ -151,7 +141,6 @@ internal sealed class PacedProducer(LoadTarget target, Schedule schedule, int in
 
         long now = Stopwatch.GetTimestamp();
         Ack.Record(record.IntendedTicks, now);
-        OnAcknowledged?.Invoke(new AckEntry(partition, record.IntendedTicks, now));
         Interlocked.Add(ref _checksum, record.Hash);
         Interlocked.Increment(ref _acknowledged);
         if (record.IntendedTicks >= MeasuredFromTicks)

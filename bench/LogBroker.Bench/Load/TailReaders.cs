@@ -5,7 +5,7 @@ using LogBroker.Client;
 namespace LogBroker.Bench.Load;
 
 /// <summary>
-/// Readers at the tail of a topic. They share its partitions, or each group of them does; they count what they get and, on request, record
+/// Readers at the tail of a topic. They share its partitions; they count what they get and, on request, record
 /// the time from the intended time to the receipt.
 /// </summary>
 internal sealed class TailReaders : IAsyncDisposable
@@ -28,23 +28,16 @@ internal sealed class TailReaders : IAsyncDisposable
         _from = from;
         _stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         _partitionsPending = target.Scenario.Partitions;
-        int groups = target.Scenario.Groups;
-        _readers = [.. Enumerable.Range(0, target.ReaderCount * Math.Max(1, groups)).Select(i => new Reader(i / target.ReaderCount))];
-        _tasks =
-        [
-            .. _readers.Select((r, i) => Task.Run(
-                () => groups > 0 ? ReadInGroupAsync(r) : ReadAsync(r, target.PartitionsOf(i)), CancellationToken.None)),
-        ];
+        _readers = [.. Enumerable.Range(0, target.ReaderCount).Select(_ => new Reader())];
+        _tasks = [.. _readers.Select((r, i) => Task.Run(() => ReadAsync(r, target.PartitionsOf(i)), CancellationToken.None))];
     }
 
     /// <summary>The longest time from the send of a record in the measured part to its receipt.</summary>
     public double LagSecondsMax => _readers.Max(r => r.LagTicksMax) / (double)Stopwatch.Frequency;
 
-    private int Copies => Math.Max(1, _target.Scenario.Groups);
-
     private long Records => _readers.Sum(r => Volatile.Read(ref r.Records));
 
-    /// <summary>Starts the readers and waits until they reach the end of every partition or, in groups, have their shares.</summary>
+    /// <summary>Starts the readers and waits until they reach the end of every partition.</summary>
     public static async Task<TailReaders> StartAsync(LoadTarget target, Position from, CancellationToken cancellationToken)
     {
         var readers = new TailReaders(target, from, cancellationToken);
@@ -55,18 +48,16 @@ internal sealed class TailReaders : IAsyncDisposable
 
     /// <summary>Sets the measured span and the latency recorders.</summary>
     /// <param name="span">The measured part.</param>
-    /// <param name="endToEnd">Where latencies go, or null; then values are hashed, too.</param>
-    /// <param name="byGroup">Where those of each group go, or null.</param>
-    public void Observe(MeasuredSpan span, LatencyRecorder? endToEnd, IReadOnlyList<LatencyRecorder>? byGroup = null) =>
-        _observation = new Observation(span, endToEnd, byGroup);
+    /// <param name="endToEnd">Where latencies go, or null.</param>
+    public void Observe(MeasuredSpan span, LatencyRecorder? endToEnd) =>
+        _observation = new Observation(span, endToEnd);
 
     /// <summary>
-    /// Waits until the readers, or each group, have received this many records. Returns a remark if some are missing, and throws if a
+    /// Waits until the readers have received this many records. Returns a remark if some are missing, and throws if a
     /// reader failed.
     /// </summary>
-    public async Task<string?> WaitForAsync(long recordsWritten, CancellationToken cancellationToken)
+    public async Task<string?> WaitForAsync(long records, CancellationToken cancellationToken)
     {
-        long records = recordsWritten * Copies;
         long begin = Stopwatch.GetTimestamp();
         while (Records < records)
         {
@@ -85,23 +76,6 @@ internal sealed class TailReaders : IAsyncDisposable
         }
 
         return null;
-    }
-
-    /// <summary>Checks that each group received every record once and, if values are hashed, unchanged.</summary>
-    /// <exception cref="Systems.BenchException">One did not.</exception>
-    public void RequireAll(long records, ulong? checksum)
-    {
-        foreach (IGrouping<int, Reader> group in _readers.GroupBy(r => r.Group))
-        {
-            long got = group.Sum(r => Volatile.Read(ref r.Records));
-            ulong hashes = group.Aggregate(0UL, (sum, r) => unchecked(sum + Volatile.Read(ref r.Checksum)));
-            if (got != records || hashes != (checksum ?? hashes))
-            {
-                throw new Systems.BenchException(
-                    $"group {_target.GroupName(group.Key)} got {got} of {records} records"
-                    + (got == records ? ", with other values" : ""));
-            }
-        }
     }
 
     /// <summary>The throughput from the start of the measured part to the last receipt.</summary>
@@ -147,42 +121,6 @@ internal sealed class TailReaders : IAsyncDisposable
         }
     }
 
-    private async Task ReadInGroupAsync(Reader reader)
-    {
-        await using LogBrokerClient client = _target.Connect();
-        await using Consumer consumer = client.CreateConsumer(new ConsumerOptions
-        {
-            GroupId = _target.GroupName(reader.Group),
-            Topics = [_target.Topic],
-            OnAssigned = (_, partitions, _) => HoldsAsync(reader, partitions.Count),
-            OnRevoking = (_, partitions, _) => HoldsAsync(reader, -partitions.Count),
-            OnLost = (_, partitions, _) => HoldsAsync(reader, -partitions.Count),
-        });
-        bool isHashed = _target.Scenario.RecordsPerSecond > 0;
-        await foreach (ConsumedRecord record in consumer.ConsumeAsync(_stop.Token))
-        {
-            ReadOnlySpan<byte> value = record.Value!.Value.Span;
-            if (isHashed)
-            {
-                Volatile.Write(ref reader.Checksum, unchecked(reader.Checksum + ValueChecksum.Of(value)));
-            }
-
-            Take(reader, value);
-        }
-    }
-
-    private ValueTask HoldsAsync(Reader reader, int more)
-    {
-        Interlocked.Add(ref reader.Held, more);
-        int share = _target.Scenario.Partitions / _target.ReaderCount;
-        if (_readers.All(r => Volatile.Read(ref r.Held) == share))
-        {
-            _attached.TrySetResult();
-        }
-
-        return ValueTask.CompletedTask;
-    }
-
     private void Take(Reader reader, ReadOnlySpan<byte> value)
     {
         long now = Stopwatch.GetTimestamp();
@@ -195,7 +133,6 @@ internal sealed class TailReaders : IAsyncDisposable
 
             long intended = ValueSource.IntendedTicks(value);
             observation.EndToEnd?.Record(intended, now);
-            observation.ByGroup?[reader.Group].Record(intended, now);
             if (intended >= observation.Span.StartTicks)
             {
                 reader.LagTicksMax = Math.Max(reader.LagTicksMax, now - intended);
@@ -206,16 +143,13 @@ internal sealed class TailReaders : IAsyncDisposable
         Volatile.Write(ref reader.Records, reader.Records + 1);
     }
 
-    private sealed class Reader(int group)
+    private sealed class Reader
     {
-        public readonly int Group = group;
-        public ulong Checksum;
-        public int Held;
         public long Records;
         public long RecordsBefore = -1;
         public long LastTicks;
         public long LagTicksMax;
     }
 
-    private sealed record Observation(MeasuredSpan Span, LatencyRecorder? EndToEnd, IReadOnlyList<LatencyRecorder>? ByGroup);
+    private sealed record Observation(MeasuredSpan Span, LatencyRecorder? EndToEnd);
 }

@@ -11,11 +11,6 @@ internal static class VerifyLoad
     /// <param name="cancellationToken">Ends it.</param>
     public static async Task<VerifyResult> RunAsync(LoadTarget target, ClientResult? written, CancellationToken cancellationToken)
     {
-        if (target.Scenario.Kind == Plan.LoadKind.Compaction)
-        {
-            return await KeyedLoad.VerifyAsync(target, written, cancellationToken);
-        }
-
         long records = 0;
         ulong checksum = 0;
         await using LogBrokerClient client = target.Connect();

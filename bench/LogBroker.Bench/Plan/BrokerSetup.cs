@@ -1,16 +1,16 @@
 namespace LogBroker.Bench.Plan;
 
 /// <summary>The broker settings that scenarios must agree on to share a warm broker.</summary>
-internal sealed record BrokerSetup(int Nodes, bool HasEagerRetention)
+internal sealed record BrokerSetup(int Nodes, bool IsOnCloudVolume)
 {
     /// <summary>On two slow cores, Kafka's latency falls tenfold in its first 50 seconds under load, while its JIT compiles.</summary>
     public static readonly TimeSpan WarmupOfOneNode = TimeSpan.FromSeconds(75);
 
-    public static readonly TimeSpan WarmupOfThreeNodes = TimeSpan.FromSeconds(180);
+    public static readonly TimeSpan WarmupOfThreeNodes = TimeSpan.FromSeconds(240);
 
-    public string Title => (Nodes == 1 ? "one node" : $"{Nodes} nodes") + (HasEagerRetention ? ", for retention" : "");
+    public string Title => (Nodes == 1 ? "one node" : $"{Nodes} nodes") + (IsOnCloudVolume ? ", cloud volume" : "");
 
     /// <summary>Null if each run of the scenario starts a broker of its own.</summary>
     public static BrokerSetup? Of(Scenario scenario) =>
-        scenario.BrokerWarmup > TimeSpan.Zero ? new BrokerSetup(scenario.Nodes, scenario.RetentionBytes > 0) : null;
+        scenario.BrokerWarmup > TimeSpan.Zero ? new BrokerSetup(scenario.Nodes, scenario.IsOnCloudVolume) : null;
 }

@@ -1,12 +1,12 @@
 namespace LogBroker.Bench.Plan;
 
-/// <summary>The main comparison: each broker at its defaults. Except in a failover, the same client of Kafka loads both.</summary>
+/// <summary>The main comparison: each broker at its defaults. The same client of Kafka loads both.</summary>
 internal static class DefaultsScenarios
 {
     private const int Mebibyte = 1024 * 1024;
 
     public static Scenario Keyed { get; } =
-        Spread("KEYED", "100-partitions", "10,000 records/s over 100 partitions") with { Rounds = 5 };
+        Spread("KEYED", "100-partitions", "10,000 records/s over 100 partitions");
 
     public static Scenario KeyedAtFullSpeed { get; } =
         Spread("KEYED", "100-partitions-max", "Four producers at full speed over 100 partitions") with
@@ -14,7 +14,6 @@ internal static class DefaultsScenarios
             Kind = LoadKind.Tail,
             RecordsPerSecond = 0,
             Linger = TimeSpan.FromMilliseconds(5),
-            Rounds = 5,
         };
 
     /// <summary>The rate is one that Kafka holds on two cores. It needs the long warm-up to create the logs.</summary>
@@ -27,17 +26,6 @@ internal static class DefaultsScenarios
             Duration = TimeSpan.FromSeconds(12),
         };
 
-    public static Scenario KeyedOnThreeNodes { get; } =
-        Spread("KEYED", "100-partitions-3-nodes", "500 records/s over 100 partitions on three nodes") with
-        {
-            Nodes = 3,
-            RecordsPerSecond = 500,
-            BrokerWarmup = BrokerSetup.WarmupOfThreeNodes,
-            Warmup = TimeSpan.FromSeconds(6),
-            Duration = TimeSpan.FromSeconds(6),
-            RunsOnAnyCluster = false,
-        };
-
     public static Scenario Ladder { get; } =
         Spread("LADDER", "100-partitions", "A growing rate over 100 partitions") with
         {
@@ -48,24 +36,13 @@ internal static class DefaultsScenarios
             BytesWrittenMax = 6_000_000_000,
         };
 
-    /// <summary>The first segments are due when the warm-up ends.</summary>
-    public static Scenario Retention { get; } =
-        Spread("RETENTION", "10-partitions", "10,000 records/s while retention deletes segments") with
-        {
-            Partitions = 10,
-            RetentionBytes = 2 * Mebibyte,
-            RunsOnAnyCluster = false,
-        };
-
     public static Scenario Backlog { get; } =
         Spread("BACKLOG", "100-partitions", "10,000 records/s while a backlog is read from disk") with
         {
             PreloadBytes = 1_500_000_000,
             RunsOnAnyCluster = false,
-            Rounds = 3,
         };
 
-    /// <summary>The warm-up covers the start of the backfill's producers.</summary>
     public static Scenario Backfill { get; } = New("BACKFILL", "small-topic", "200 small records/s while another topic is filled") with
     {
         Kind = LoadKind.FixedRate,
@@ -74,12 +51,11 @@ internal static class DefaultsScenarios
         ValueBytes = 100,
         Linger = TimeSpan.Zero,
         BackfillPartitions = 12,
-        BytesWrittenMax = 10_000_000_000,
-        Warmup = TimeSpan.FromSeconds(8),
-        Rounds = 3,
+        BytesWrittenMax = 6_000_000_000,
+        Duration = TimeSpan.FromSeconds(6),
     };
 
-    public static Scenario Write { get; } = New("BULK", "write", "One producer at full speed, one partition") with { Rounds = 5 };
+    public static Scenario Write { get; } = New("BULK", "write", "One producer at full speed, one partition");
 
     public static Scenario WriteSmall { get; } = New("BULK", "write-100-bytes", "Two producers at full speed, records of 100 bytes") with
     {
@@ -103,10 +79,34 @@ internal static class DefaultsScenarios
         Linger = TimeSpan.Zero,
     };
 
-    public static Scenario LeaderKilled { get; } =
-        Failover("W11-kill", "A leader of three nodes is killed", RestartKind.Kill) with { Rounds = 3 };
+    public static Scenario PerfTest { get; } = New("BULK", "perf-test", "kafka-producer-perf-test.sh at its defaults") with
+    {
+        HasToolDefaults = true,
+        BytesWrittenMax = 400_000 * 1024,
+    };
 
-    public static Scenario LeaderStopped { get; } = Failover("W11-term", "A leader of three nodes is shut down", RestartKind.Clean);
+    /// <summary>A load that three Kafka nodes hold on two cores.</summary>
+    public static Scenario KeyedOnThreeNodes { get; } = OnThreeNodes(Keyed) with
+    {
+        Title = "500 records/s over 100 partitions",
+        Producers = 1,
+        RecordsPerSecond = 500,
+        Warmup = TimeSpan.FromSeconds(6),
+        Duration = TimeSpan.FromSeconds(6),
+    };
+
+    public static Scenario OneAtATimeOnThreeNodes { get; } = OnThreeNodes(OneAtATime);
+
+    public static Scenario WriteOnThreeNodes { get; } = OnThreeNodes(Write) with
+    {
+        Title = "One producer at full speed, 12 partitions",
+        Partitions = 12,
+        BytesWrittenMax = 700_000_000,
+    };
+
+    public static Scenario LeaderKilled { get; } = Failover("kill", "A node that leads partitions is killed", RestartKind.Kill);
+
+    public static Scenario LeaderStopped { get; } = Failover("term", "A node that leads partitions is shut down", RestartKind.Clean);
 
     /// <summary>
     /// Four producers send each record to the next partition, and one consumer reads them all. The warm-up also covers the time in which
@@ -133,28 +133,30 @@ internal static class DefaultsScenarios
         Kind = LoadKind.Ingest,
         IsSameClient = true,
         RunsOnAnyCluster = true,
-        Rounds = 2,
         BrokerWarmup = BrokerSetup.WarmupOfOneNode,
         Warmup = TimeSpan.FromSeconds(2),
         Duration = TimeSpan.FromSeconds(4),
+        BytesWrittenMax = 1_200_000_000, // so little that the kernel writes nothing back by itself
     };
 
-    private static Scenario Failover(string name, string title, RestartKind end) => new()
+    private static Scenario OnThreeNodes(Scenario scenario) => scenario with
     {
-        Name = name,
-        Title = title,
-        Workload = "W11",
-        Class = DurabilityClass.Defaults,
-        Kind = LoadKind.Failover,
+        Name = scenario.Name + "-3-nodes",
         Nodes = 3,
-        Partitions = 4,
-        RecordsPerSecond = 5_000,
-        Linger = TimeSpan.Zero,
-        InFlightBytesMax = 64 * Mebibyte, // ten seconds' worth: a client that waits for a leader is not to block
+        BrokerWarmup = BrokerSetup.WarmupOfThreeNodes,
+        RunsOnAnyCluster = false,
+    };
+
+    private static Scenario Failover(string shape, string title, RestartKind end) => OnThreeNodes(New("W11", shape, title)) with
+    {
+        Name = $"W11-{shape}",
+        Kind = LoadKind.Failover,
+        Partitions = 6,
+        IsRoundRobin = true,
+        RecordsPerSecond = 500,
+        InFlightBytesMax = 64 * Mebibyte, // a client that waits for a leader is not to block
         NodeEnd = end,
-        NodeEnds = 1,
-        NodeEndsOfRivals = 1,
-        Warmup = TimeSpan.FromSeconds(10),
-        Duration = TimeSpan.FromSeconds(5),
+        Warmup = TimeSpan.FromSeconds(5),
+        Duration = TimeSpan.FromSeconds(3),
     };
 }

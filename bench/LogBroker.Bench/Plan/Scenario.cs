@@ -1,5 +1,3 @@
-using System.Text.Json.Serialization;
-
 namespace LogBroker.Bench.Plan;
 
 /// <summary>What an acknowledgement means. Scenarios of different classes are never compared with each other.</summary>
@@ -21,7 +19,7 @@ public enum LoadKind
     /// <summary>Producers as fast as they can, until the time or the byte limit is over (W1, W2, W3).</summary>
     Ingest,
 
-    /// <summary>Producers as fast as they can with readers at the tail at the same time (W4).</summary>
+    /// <summary>Producers as fast as they can with readers at the tail at the same time.</summary>
     Tail,
 
     /// <summary>Open loop at a fixed rate with a reader at the tail; latency from the intended time (W5).</summary>
@@ -36,39 +34,11 @@ public enum LoadKind
     /// <summary>No load: CPU of the idle broker with its partitions open and one consumer attached (W12).</summary>
     Idle,
 
-    /// <summary>An open loop at a fixed rate on a cluster, while the first partition's leader is repeatedly stopped (W11).</summary>
+    /// <summary>An open loop at a fixed rate on a cluster, while a node that leads partitions is stopped (W11).</summary>
     Failover,
 
     /// <summary>Open loops at growing rates, until the broker no longer keeps up.</summary>
     Ladder,
-
-    /// <summary>A consumer group rebalance, <see cref="Scenario.Step"/>, <see cref="Scenario.Repeats"/> times.</summary>
-    Rebalance,
-
-    /// <summary>A log with keys, <see cref="Scenario.PreloadBytes"/> long and all dirty, is compacted; there is no other load.</summary>
-    Compaction,
-}
-
-/// <summary>The kinds of rebalance that are measured.</summary>
-public enum GroupStep
-{
-    /// <summary>Nothing: no group is measured.</summary>
-    None,
-
-    /// <summary>All members of a new group begin at once; until each holds its even share of the partitions.</summary>
-    Converge,
-
-    /// <summary>A consumer joins a group without members; until its first record.</summary>
-    Join,
-
-    /// <summary>A second consumer joins beside one that holds everything; until its first record.</summary>
-    JoinSecond,
-
-    /// <summary>One of two members leaves cleanly; until the other has a record from each of its partitions.</summary>
-    Leave,
-
-    /// <summary>One of two members gets SIGKILL; until the other has a record from each of its partitions.</summary>
-    Death,
 }
 
 /// <summary>What happens to the broker between the load and the check of what was acknowledged.</summary>
@@ -103,19 +73,22 @@ public sealed record Scenario
     public required LoadKind Kind { get; init; }
 
     /// <summary>
-    /// With a feature, its workload runs the scenario, and <see cref="Kind"/> only says which figures matter. A preload then grows and
-    /// shrinks with <see cref="Duration"/>, and <see cref="RecordsInFlight"/> is the size of a transaction.
+    /// With a feature, its workload runs the scenario, and <see cref="Kind"/> only says which figures matter.
+    /// <see cref="RecordsInFlight"/> is then the size of a transaction.
     /// </summary>
     public Feature Feature { get; init; }
 
     /// <summary>True runs Kafka's clients against our broker too, and compares client by client.</summary>
     public bool IsSameClient { get; init; }
 
-    /// <summary>How often <c>--full</c> runs it.</summary>
-    public int Rounds { get; init; } = 1;
-
     /// <summary>True if it needs only topics of its own, and no control of the broker's processes, settings or page cache.</summary>
     public bool RunsOnAnyCluster { get; init; }
+
+    /// <summary>True runs <c>kafka-producer-perf-test.sh</c> with no setting, for <see cref="BytesWrittenMax"/> bytes.</summary>
+    public bool HasToolDefaults { get; init; }
+
+    /// <summary>True keeps the broker's data on the model of a cloud volume.</summary>
+    public bool IsOnCloudVolume { get; init; }
 
     /// <summary>True sends each record to the next partition, as keys do, so that a request holds many small batches.</summary>
     public bool IsRoundRobin { get; init; }
@@ -124,23 +97,8 @@ public sealed record Scenario
 
     public int Producers { get; init; } = 1;
 
-    /// <summary>Readers that share the partitions; with groups, members of each.</summary>
+    /// <summary>Readers that share the partitions.</summary>
     public int Consumers { get; init; }
-
-    /// <summary>Consumer groups that read everything, each for itself; 0 reads without a group.</summary>
-    public int Groups { get; init; }
-
-    /// <summary>Only for <see cref="LoadKind.Rebalance"/>: what is measured.</summary>
-    public GroupStep Step { get; init; }
-
-    /// <summary>How often a step is measured in one run; one more comes before them and is not counted.</summary>
-    public int Repeats { get; init; }
-
-    /// <summary>The same for the other systems, some of which need seconds for each.</summary>
-    public int RepeatsOfRivals { get; init; }
-
-    /// <summary>Distinct keys of the records; 0 writes none.</summary>
-    public int Keys { get; init; }
 
     /// <summary>Bytes of a value; half of them random, so that nothing compresses it away.</summary>
     public int ValueBytes { get; init; } = 1024;
@@ -167,12 +125,9 @@ public sealed record Scenario
 
     /// <summary>
     /// How long Kafka is loaded after its start. The broker then serves every scenario with the same <see cref="BrokerSetup"/>. Zero
-    /// starts a broker for each run, which is needed to stop a node or to change other settings.
+    /// starts a broker for each run, which is needed to restart the only node.
     /// </summary>
     public TimeSpan BrokerWarmup { get; init; }
-
-    /// <summary>The bytes that a partition retains, and the size of its segments; 0 leaves both at their defaults.</summary>
-    public int RetentionBytes { get; init; }
 
     /// <summary>The maximum bytes written per run, warm-up included, so that no system meets the kernel's dirty throttling.</summary>
     public long BytesWrittenMax { get; init; } = 3_000_000_000;
@@ -181,7 +136,6 @@ public sealed record Scenario
     public long PreloadBytes { get; init; }
 
     /// <summary>The partitions of a second topic that two producers fill at full speed during the load; 0 for none.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int BackfillPartitions { get; init; }
 
     /// <summary>Nodes of the cluster.</summary>
@@ -195,15 +149,6 @@ public sealed record Scenario
 
     /// <summary>Only for <see cref="LoadKind.Failover"/>: how the leader is stopped.</summary>
     public RestartKind NodeEnd { get; init; }
-
-    /// <summary>Only for <see cref="LoadKind.Failover"/>: how often in one run, for our own system.</summary>
-    public int NodeEnds { get; init; }
-
-    /// <summary>The same for the other systems, some of which need a minute for each.</summary>
-    public int NodeEndsOfRivals { get; init; }
-
-    /// <summary>Only for <see cref="LoadKind.CatchUp"/>: the page cache is dropped before the readers start.</summary>
-    public bool ColdCache { get; init; }
 
     /// <summary>Whether the broker is restarted before the records are verified; the time it takes is recorded.</summary>
     public RestartKind Restart { get; init; }

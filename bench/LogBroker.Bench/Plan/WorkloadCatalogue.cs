@@ -22,18 +22,17 @@ public static class WorkloadCatalogue
             "The load of KEYED at growing rates, until the broker no longer keeps up.", [DefaultsScenarios.Ladder]),
         new("BULK", "How much goes in and out in large batches?",
             "The ceiling of one log, and the cost per record rather than per byte.",
-            [DefaultsScenarios.Write, DefaultsScenarios.WriteSmall, DefaultsScenarios.Read]),
+            [
+                DefaultsScenarios.Write, DefaultsScenarios.WriteOnThreeNodes, DefaultsScenarios.WriteSmall, DefaultsScenarios.PerfTest,
+                DefaultsScenarios.Read,
+            ]),
         new("SINGLE", "What does waiting for each acknowledgement cost?",
-            "LogBroker waits for an fsync each time, and Kafka does not.", [DefaultsScenarios.OneAtATime]),
-        new("RETENTION", "How long does a record take while retention deletes?",
-            "Segments of 2 MiB, and a retention check every second. A run that deletes nothing fails.", [DefaultsScenarios.Retention]),
+            "LogBroker waits for an fsync each time, and Kafka does not.",
+            [DefaultsScenarios.OneAtATime, DefaultsScenarios.OneAtATimeOnThreeNodes]),
         new("BACKLOG", "How long does a record take while a consumer drains a backlog from the disk?",
             "The backlog is not in the page cache, and is read at 150 MB/s.", [DefaultsScenarios.Backlog]),
         new("BACKFILL", "How long does a small record take while another topic is filled?",
-            "Two producers write to 12 other partitions at full speed, up to 10 GB.", [DefaultsScenarios.Backfill]),
-        new("W11", "What do producers notice when a node is lost?",
-            "The longest pause of one partition at 5,000 records/s, while its leader is stopped.",
-            [DefaultsScenarios.LeaderKilled, DefaultsScenarios.LeaderStopped]),
+            "Two producers write to 12 other partitions at full speed, up to 6 GB.", [DefaultsScenarios.Backfill]),
         new("W1", "How much can one producer write to one partition?",
             "The ceiling of one log: one batch stream, one file.", [OneProducer(DurabilityClass.A), OneProducer(DurabilityClass.B)]),
         new("W2", "What do many dirty files cost?",
@@ -47,8 +46,6 @@ public static class WorkloadCatalogue
                     Partitions = 4, Producers = 2, ValueBytes = 100,
                 },
             ]),
-        new("W4", "How much goes in and out at the same time?",
-            "Producers and consumers share the machine; the consumers keep up or the lag shows it.", [GroupScenarios.Tail]),
         new("W5", "How long does a record take at a rate that both brokers hold?",
             "Open loop, from the intended time of sending to the consumer, linger 0.",
             [FixedRate(DurabilityClass.A), FixedRate(DurabilityClass.B)]),
@@ -58,16 +55,15 @@ public static class WorkloadCatalogue
         new("W7", "How well do many single records share an fsync?",
             "Group commit.", [Singles("W7-B-256", "256 callers, each waiting for its acknowledgement", 256)]),
         new("W8", "How fast does a consumer catch up?", "From the start of four partitions.", [CatchUp()]),
-        new("W9", "How long does a record take to five groups?",
-            "Fan-out: 10 MB/s in, five times that out, each group with a consumer of its own.", [GroupScenarios.FanOut]),
         new("W10", "How much goes in with three replicas?",
             "Three nodes share this machine's cores and disk: every byte is written three times.", [Replicated()]),
+
+        // After the other loads of three nodes, because the restarted node is cold.
+        new("W11", "What do producers notice when a node is lost?",
+            "The longest wait of a record, at 500 records/s over six partitions.",
+            [DefaultsScenarios.LeaderKilled, DefaultsScenarios.LeaderStopped]),
         new("W12", "What do idle partitions cost?", "The broker's CPU, with one consumer attached.", [Idle()]),
         new("START", "How soon does a broker with data serve again?", "Until each of 100 partitions responds.", [Restart()]),
-        new("GROUP", "How soon do the partitions of a group change hands?",
-            "Times are what a consumer sees: from the call, or the signal, to the record.", GroupScenarios.Rebalances),
-        new("COMPACT", "How fast is a log compacted?",
-            "One thread, on a machine that does nothing else meanwhile.", [GroupScenarios.Compaction]),
         .. FeatureScenarios.Workloads,
     ];
 
@@ -78,8 +74,22 @@ public static class WorkloadCatalogue
     /// <summary>The scenarios that run when none is chosen.</summary>
     public static IReadOnlyList<string> Usual { get; } =
     [
-        .. Quick, DefaultsScenarios.KeyedAtFullSpeed.Name, DefaultsScenarios.OneAtATime.Name, DefaultsScenarios.Backlog.Name,
-        DefaultsScenarios.LeaderKilled.Name, "W1-A", "W5-B-5000",
+        .. Quick, DefaultsScenarios.KeyedAtFullSpeed.Name, DefaultsScenarios.OneAtATime.Name, DefaultsScenarios.Backfill.Name,
+        DefaultsScenarios.PerfTest.Name, "W1-A", "W5-B-5000",
+    ];
+
+    /// <summary>The scenarios of one node whose figures depend on the disk. With a cloud volume they run there too.</summary>
+    public static IReadOnlyList<string> BoundByDisk { get; } =
+    [
+        DefaultsScenarios.Keyed.Name, DefaultsScenarios.Backfill.Name, DefaultsScenarios.OneAtATime.Name, DefaultsScenarios.Write.Name,
+        DefaultsScenarios.KeyedAtFullSpeed.Name, DefaultsScenarios.PerfTest.Name,
+    ];
+
+    /// <summary>The scenarios of <c>--full</c>, in the order of the published page. The others are for tuning.</summary>
+    public static IReadOnlyList<string> Published { get; } =
+    [
+        DefaultsScenarios.KeyedOnThreeNodes.Name, DefaultsScenarios.OneAtATimeOnThreeNodes.Name, DefaultsScenarios.WriteOnThreeNodes.Name,
+        DefaultsScenarios.LeaderKilled.Name, .. BoundByDisk, DefaultsScenarios.Read.Name, "W1-B", "W8-warm-1",
     ];
 
     private static Scenario New(string name, DurabilityClass durability, string title) => new()
@@ -95,7 +105,7 @@ public static class WorkloadCatalogue
     };
 
     private static Scenario OneProducer(DurabilityClass durability) =>
-        New($"W1-{durability}", durability, "One producer at full speed, one partition") with { Rounds = 2 };
+        New($"W1-{durability}", durability, "One producer at full speed, one partition") with { Warmup = TimeSpan.FromSeconds(2) };
 
     private static Scenario FixedRate(DurabilityClass durability) =>
         New($"W5-{durability}-5000", durability, "5,000 records/s over four partitions") with
@@ -105,7 +115,6 @@ public static class WorkloadCatalogue
             Consumers = 1,
             RecordsPerSecond = 5_000,
             Linger = TimeSpan.Zero,
-            Rounds = 2,
         };
 
     private static Scenario Singles(string name, string title, int recordsInFlight) => New(name, DurabilityClass.B, title) with

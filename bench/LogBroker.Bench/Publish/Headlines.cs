@@ -1,21 +1,20 @@
 using LogBroker.Bench.Plan;
 using LogBroker.Bench.Report;
+using LogBroker.Bench.Run;
 using LogBroker.Bench.Systems;
 
 namespace LogBroker.Bench.Publish;
 
-/// <summary>The rows of the README's chart: defaults against defaults. They are chosen before any run.</summary>
+/// <summary>The rows of the README's chart: three nodes, defaults against defaults. They are chosen before any run.</summary>
 internal static class Headlines
 {
-    public const int RoundsMin = 3;
-
     public static IReadOnlyList<(Scenario Scenario, Figure Figure)> All { get; } =
     [
-        (DefaultsScenarios.Keyed, Figures.EndToEndP50),
-        (DefaultsScenarios.Keyed, Figures.EndToEndP99),
-        (DefaultsScenarios.KeyedAtFullSpeed, Figures.InRecords),
-        (DefaultsScenarios.Write, Figures.InMegabytes),
-        (DefaultsScenarios.Backlog, Figures.EndToEndP99),
+        (DefaultsScenarios.KeyedOnThreeNodes, Figures.EndToEndP50),
+        (DefaultsScenarios.KeyedOnThreeNodes, Figures.EndToEndP99),
+        (DefaultsScenarios.WriteOnThreeNodes, Figures.Burst),
+        (DefaultsScenarios.WriteOnThreeNodes, Figures.UntilOnDisk),
+        (DefaultsScenarios.OneAtATimeOnThreeNodes, Figures.InRecords),
         (DefaultsScenarios.LeaderKilled, Figures.Pause),
     ];
 
@@ -27,11 +26,11 @@ internal static class Headlines
         {
             Comparison? row = runs.File.Scenarios.Where(s => s.Name == scenario.Name).SelectMany(s => Comparison.Of(runs, s, figure))
                 .FirstOrDefault(c => c.Theirs?.Contender.System == Contender.Kafka);
-            if (row?.Ratio is not { Count: >= RoundsMin })
+            if (row?.Ratio is not { Count: >= RunPlan.FullRounds })
             {
                 throw new BenchException(
                     $"{scenario.Name} has '{figure.Title}' of both brokers in {row?.Ratio?.Count ?? 0} rounds, and the README needs "
-                    + $"{RoundsMin}; run with Kafka and kgo-bench, and repeat failed runs with --resume");
+                    + $"{RunPlan.FullRounds}; run with Kafka and kgo-bench, and repeat failed runs with --resume");
             }
 
             rows.Add(row);

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using LogBroker.Bench.Plan;
 using LogBroker.Bench.Report;
 using LogBroker.Bench.Results;
 using LogBroker.Bench.Run;
@@ -16,6 +17,8 @@ internal static partial class Publication
     public const string Template = "bench/benchmarks.template";
     public const string Page = "docs/reference/benchmarks.md";
     public const string Chart = "docs/reference/benchmarks.svg";
+
+    private const double OverloadedMicroseconds = 50_000;
 
     /// <summary>The text that each file must have, by its path below <paramref name="root"/>.</summary>
     /// <exception cref="BenchException">The run is not fit to be published, or the template has the wrong markers.</exception>
@@ -49,12 +52,34 @@ internal static partial class Publication
             _ when results.Runs.Count < results.RunsPlanned =>
                 $"it has {results.Runs.Count} of {results.RunsPlanned} runs; finish it with --resume",
             _ when cold is not null => $"{cold.Scenario} measured a broker without its warm-up; run without --keep-data",
-            _ => null,
+            _ => results.Scenarios.Select(scenario => WhyUnfit(new RunSet(results), scenario)).FirstOrDefault(line => line is not null),
         };
         if (why is not null)
         {
             throw new BenchException($"this run cannot be published: {why}");
         }
+    }
+
+    private static string? WhyUnfit(RunSet runs, Scenario scenario)
+    {
+        foreach (string system in (string[])[Contender.Ours, Contender.Kafka])
+        {
+            RunResult[] rounds = [.. runs.Of(scenario.Name).Where(r => r.System == system)];
+            if (rounds.Length < RunPlan.FullRounds)
+            {
+                return $"{scenario.Name} measured {system} in {rounds.Length} rounds, and needs {RunPlan.FullRounds}; "
+                    + "repeat failed runs with --resume";
+            }
+
+            double? p50 = Spread.Of(rounds.Select(Figures.EndToEndP50.Read))?.Median;
+            if (scenario.BackfillPartitions == 0 && p50 > OverloadedMicroseconds)
+            {
+                return $"{system} was cold or overloaded in {scenario.Name}, with a p50 of {Figures.EndToEndP50.Text(p50.Value)}, "
+                    + $"above {Figures.EndToEndP50.Text(OverloadedMicroseconds)}; use a faster or quieter machine";
+            }
+        }
+
+        return null;
     }
 
     private static string FillTemplate(string root, IReadOnlyDictionary<string, string> parts)

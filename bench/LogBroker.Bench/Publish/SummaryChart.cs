@@ -17,7 +17,7 @@ internal static class SummaryChart
     public static string Draw(IReadOnlyList<Comparison> rows, string subtitle)
     {
         double bottom = Top + ((rows.Count + 1) / 2 * RowHeight);
-        var canvas = new SvgCanvas("Defaults against defaults: LogBroker fsyncs, Kafka does not", subtitle, (int)bottom + 12);
+        var canvas = new SvgCanvas("Three nodes at their defaults: LogBroker fsyncs, Kafka does not", subtitle, (int)bottom + 12);
         for (int i = 0; i < rows.Count; i++)
         {
             Comparison row = rows[i];

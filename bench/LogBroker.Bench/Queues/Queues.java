@@ -104,7 +104,7 @@ final class Queues {
 
     private void drain() throws InterruptedException {
         producer.flush();
-        Setup.until(() -> handled.get() >= sent, List.of(), "the jobs were not handled");
+        Setup.until(() -> handled.get() >= sent, "the jobs were not handled");
         Setup.require(checksum.get() == 0, "the " + handled + " jobs that were handled are not the " + sent + " that were sent");
     }
 }

@@ -1,5 +1,4 @@
 using LogBroker.Bench.Features;
-using LogBroker.Bench.Load;
 using LogBroker.Bench.Results;
 
 namespace LogBroker.Bench.Queues;
@@ -7,13 +6,11 @@ namespace LogBroker.Bench.Queues;
 /// <summary>A work queue, which in Kafka is a share group: <see cref="JobsLoad"/>, or Queues.java.</summary>
 internal sealed class QueuesWorkload : IFeatureWorkload
 {
-    public bool IsInKafka => true;
-
     public async Task<ClientResult> RunAsync(FeatureRun run, CancellationToken cancellationToken)
     {
         ClientResult result = run.IsJava
             ? await run.JavaAsync("queues", [], cancellationToken)
-            : await run.SdkAsync(LoadPhase.Run, cancellationToken);
+            : await run.SdkAsync(cancellationToken);
         return run.Scenario.RecordsPerSecond > 0
             ? result
             : result with { Measurements = [new Measurement("handled", result.Consumed!.RecordsPerSecond, "jobs/s", true)] };

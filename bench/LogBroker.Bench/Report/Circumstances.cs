@@ -10,7 +10,7 @@ internal static class Circumstances
 
     private const int DisturbedFactor = 5;
 
-    /// <summary>The machine, its disk, the commit, the versions and the date.</summary>
+    /// <summary>The machine, the commit, the versions and the date.</summary>
     public static string Machine(ResultFile file)
     {
         MachineInfo machine = file.Machine;
@@ -20,17 +20,6 @@ internal static class Circumstances
             $"{place}{machine.Cpu}, {machine.Cores} cores, {Quantity.Text(machine.MemoryBytes, Unit.Bytes)} of memory, "
                 + $"{machine.FileSystem}, Linux {machine.Kernel}, {machine.Runtime}.",
         ];
-        if (Spread.Of(file.Runs.Select(r => r.FsyncAfter?.P50)) is { } fsync)
-        {
-            string range = Quantity.Range(fsync, Unit.Microseconds);
-            sentences.Add($"An fsync took {Quantity.Text(fsync.Median, Unit.Microseconds)}{(range.Length > 0 ? $" ({range})" : "")}.");
-        }
-
-        if (Spread.Of(file.DiskProbes.Values.Select(p => (double?)p.WriteOneSyncPerMebibyte)) is { } write)
-        {
-            sentences.Add($"The disk wrote {Quantity.Digits(write.Median)} MB/s with an fsync after each MiB.");
-        }
-
         IEnumerable<string> versions = file.Runs.Where(r => r.System != Contender.Ours && !string.IsNullOrEmpty(r.Version))
             .DistinctBy(r => r.System).Select(r => $"{Contender.TitleOf(r.System)} {r.Version}");
         string[] days = [.. file.Runs.Select(r => r.Started.ToString("yyyy-MM-dd")).Distinct().Order(StringComparer.Ordinal)];
@@ -41,8 +30,25 @@ internal static class Circumstances
         return string.Join(' ', sentences);
     }
 
+    /// <summary>What the disk could do around the runs of some scenarios.</summary>
+    public static IEnumerable<string> Disk(ResultFile file, IEnumerable<Scenario> scenarios)
+    {
+        HashSet<string> names = [.. scenarios.Select(s => s.Name)];
+        if (Spread.Of(file.Runs.Where(r => names.Contains(r.Scenario)).Select(r => r.FsyncAfter?.P50)) is { } fsync)
+        {
+            yield return $"A small append with its fsync took {Quantity.Text(fsync.Median, Unit.Microseconds)}.";
+        }
+
+        var probes = file.DiskProbes.Where(probe => names.Contains(probe.Key.Split('#')[0]));
+        if (Spread.Of(probes.Select(probe => (double?)probe.Value.MegabytesPerSecond)) is { } write)
+        {
+            yield return $"The disk alone wrote {Quantity.Digits(write.Median)} MB/s.";
+        }
+    }
+
     /// <summary>The command, without its paths and addresses.</summary>
-    public static string Command(ResultFile file) => $"bench/compare.sh {file.Arguments}".TrimEnd();
+    public static string Command(ResultFile file) =>
+        $"bench/compare.sh {file.Arguments}".Replace("--cloud-dir DIR", "--cloud-disk", StringComparison.Ordinal).TrimEnd();
 
     /// <summary>Each system's settings in the first scenario of each durability class. Those of features add their own.</summary>
     public static IEnumerable<(string System, string Class, string Settings)> Settings(ResultFile file) => file.Runs
@@ -59,6 +65,10 @@ internal static class Circumstances
         where run.IsWarm && setup is not null
         let medians = string.Join(", ", run.WarmupMedians!.Select(microseconds => Quantity.Digits(microseconds / 1_000)))
         select (Contender.TitleOf(run.System), setup.Title, medians)).Distinct();
+
+    /// <summary>What tells scenarios with the same title apart.</summary>
+    public static string Setup(Scenario scenario) =>
+        $"{new BrokerSetup(scenario.Nodes, scenario.IsOnCloudVolume).Title}, {Promise.Of(scenario.Class).Words}";
 
     public static bool IsColdKafka(ResultFile file, RunResult run) =>
         !file.IsOfGivenClusters && run is { System: Contender.Kafka, IsWarm: false, Failure: null };
@@ -113,8 +123,15 @@ internal static class Circumstances
     /// <summary>The titles of the scenarios in which the disk's probe was unusually slow both before and after a run.</summary>
     private static string[] Disturbed(ResultFile file)
     {
-        double? limit = Spread.Of(file.Runs.Select(r => r.FsyncAfter?.P99))?.Median * DisturbedFactor;
-        HashSet<string> names = [.. file.Runs.Where(r => r.FsyncBefore?.P99 > limit && r.FsyncAfter?.P99 > limit).Select(r => r.Scenario)];
-        return [.. file.Scenarios.Where(s => names.Contains(s.Name)).Select(s => $"{s.Title} ({Promise.Of(s.Class).Words})")];
+        var titles = new List<string>();
+        foreach (IGrouping<bool, Scenario> disk in file.Scenarios.GroupBy(s => s.IsOnCloudVolume))
+        {
+            RunResult[] runs = [.. file.Runs.Where(r => disk.Any(s => s.Name == r.Scenario))];
+            double? limit = Spread.Of(runs.Select(r => r.FsyncAfter?.P99))?.Median * DisturbedFactor;
+            HashSet<string> names = [.. runs.Where(r => r.FsyncBefore?.P99 > limit && r.FsyncAfter?.P99 > limit).Select(r => r.Scenario)];
+            titles.AddRange(disk.Where(s => names.Contains(s.Name)).Select(s => $"{s.Title} ({Setup(s)})"));
+        }
+
+        return [.. titles];
     }
 }

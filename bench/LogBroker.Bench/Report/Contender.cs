@@ -16,8 +16,6 @@ internal sealed record Contender(string System, string Client)
     {
         "sdk" => "SDK",
         "java" => "Java",
-        "java-kip848" => "Java with KIP-848",
-        "confluent" => "Confluent.Kafka",
         _ => Client,
     };
 
@@ -27,7 +25,6 @@ internal sealed record Contender(string System, string Client)
     {
         Ours => "LogBroker",
         Kafka => "Kafka",
-        "rabbitmq" => "RabbitMQ",
         _ => system,
     };
 

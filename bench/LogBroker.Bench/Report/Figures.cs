@@ -9,7 +9,12 @@ internal static class Figures
     public static readonly Figure InRecords = Records("written", r => r.Load?.Produced?.RecordsPerSecond);
     public static readonly Figure InMegabytes = Megabytes("written", r => r.Load?.Produced?.MegabytesPerSecond);
     public static readonly Figure OutMegabytes = Megabytes("read", r => r.Load?.Consumed?.MegabytesPerSecond);
-    public static readonly Figure Compacted = Megabytes("compacted", r => r.Load?.Compacted?.MegabytesPerSecond);
+
+    /// <summary>Until the last acknowledgement, wherever the data is then.</summary>
+    public static readonly Figure Burst = InMegabytes with { Title = "burst" };
+
+    public static readonly Figure UntilOnDisk =
+        Megabytes("until it is on disk", r => r.Load?.Produced?.Bytes / (r.Load?.Produced?.Seconds + r.Load?.WriteBackSeconds) / 1e6);
 
     public static readonly Figure RateHeld = Records(
         "highest rate with p50 under 100 ms", r => r.Load?.Ladder?.Max(step => step.IsHeld ? step.RecordsPerSecond : 0));
@@ -19,11 +24,7 @@ internal static class Figures
     public static readonly Figure EndToEndP50 = Time("latency, p50", r => r.Load?.EndToEnd?.P50);
     public static readonly Figure EndToEndP99 = Time("latency, p99", r => r.Load?.EndToEnd?.P99);
 
-    public static readonly Figure Pause = new(
-        "pause of producers", Unit.Seconds, false, r => Spread.Of(r.Load?.NodeLosses?.Select(l => l.UnavailableSeconds) ?? [])?.Median);
-
-    public static readonly Figure Step = new(
-        "time", Unit.Seconds, false, r => Spread.Of(r.Load?.StepSeconds?.Select(s => (double?)s) ?? [])?.Median);
+    public static readonly Figure Pause = new("longest wait of a record", Unit.Seconds, false, r => r.Load?.PauseSeconds);
 
     public static readonly Figure Restart = new("time until it serves", Unit.Seconds, false, r => r.RestartSeconds);
     public static readonly Figure IdleCpu = new("CPU, of one core", Unit.PercentOfCore, false, r => r.Broker?.CpuPercent);
@@ -41,9 +42,9 @@ internal static class Figures
     /// <summary>What the load cost the broker. Only where one client sent both brokers the same requests.</summary>
     public static IReadOnlyList<Figure> CostsOf(Scenario scenario) => scenario switch
     {
-        { IsSameClient: false } => [],
-        { Kind: LoadKind.FixedRate, RetentionBytes: 0, IsPreloaded: false, BackfillPartitions: 0 } => [Cpu, Memory, DiskWrites],
-        { Kind: LoadKind.Ingest or LoadKind.Tail } => [Cpu, Memory],
+        { IsSameClient: false } or { IsOnCloudVolume: true } or { HasToolDefaults: true } => [],
+        { Kind: LoadKind.FixedRate, IsPreloaded: false, BackfillPartitions: 0 } => [Cpu, Memory, DiskWrites],
+        { Kind: LoadKind.Ingest } => [Cpu],
         _ => [],
     };
 
@@ -56,14 +57,13 @@ internal static class Figures
         // These name their own rates: transactions and jobs, not records.
         _ when scenario is { Feature: Feature.Transactions } or { Feature: Feature.Queues, Kind: LoadKind.Tail } => [],
         LoadKind.FixedRate => IsEndToEnd(runs) ? [EndToEndP50, EndToEndP99] : [AckP50, AckP99],
-        LoadKind.Ingest or LoadKind.Tail => scenario.ValueBytes < 512 || scenario.IsRoundRobin ? [InRecords] : [InMegabytes],
+        LoadKind.Ingest or LoadKind.Tail when scenario.Class == DurabilityClass.Defaults => [Burst, UntilOnDisk],
+        LoadKind.Ingest or LoadKind.Tail => scenario.ValueBytes < 512 ? [InRecords] : [InMegabytes],
         LoadKind.Singles => [InRecords],
         LoadKind.CatchUp => [OutMegabytes],
         LoadKind.Ladder => [RateHeld],
         LoadKind.Idle => scenario.Restart == RestartKind.None ? [IdleCpu] : [Restart],
         LoadKind.Failover => [Pause],
-        LoadKind.Rebalance => [Step],
-        LoadKind.Compaction => [Compacted],
         _ => [],
     };
 

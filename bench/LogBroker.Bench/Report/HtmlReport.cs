@@ -40,6 +40,7 @@ internal sealed class HtmlReport
             <main>
             <h1>LogBroker and Kafka</h1>
             <p>{Escape(Circumstances.Machine(_runs.File))}</p>
+            <p>At their defaults, {Escape(Promise.Of(DurabilityClass.Defaults).Text)}</p>
             <p class="small">A bar is the median of the rounds, and its whisker their range. It names the broker and the client that gave
             the figure. A ratio is LogBroker's figure divided by the other's, within each round. Records have 1 KiB unless stated.</p>
 
@@ -149,7 +150,7 @@ internal sealed class HtmlReport
 
         AppendTable(["workload", "figure", "LogBroker", "the other", "ratio"], losses.Select(loss => (string[])
         [
-            $"{_runs.TitleOf(loss.Scenario)} ({Promise.Of(loss.Scenario.Class).Words})", loss.Figure.Title,
+            $"{_runs.TitleOf(loss.Scenario)} ({Circumstances.Setup(loss.Scenario)})", loss.Figure.Title,
             loss.Figure.Text(loss.Ours!.Spread.Median),
             $"{loss.Theirs!.Contender.SystemTitle}: {loss.Figure.Text(loss.Theirs.Spread.Median)}", loss.RatioText(),
         ]));

@@ -14,7 +14,7 @@ public enum Unit
     Plain,
 }
 
-/// <summary>Writes numbers for people: three digits, and a unit that fits the size. Bytes are decimal (1 MB = 10^6).</summary>
+/// <summary>Writes numbers for people: two digits, and a unit that fits the size. Bytes are decimal (1 MB = 10^6).</summary>
 internal static class Quantity
 {
     /// <summary>One value with its unit.</summary>
@@ -24,35 +24,34 @@ internal static class Quantity
         return Digits(value / scale) + suffix;
     }
 
-    /// <summary>The range in the unit of the median, such as <c>3.10–3.90</c>; empty if all values are equal.</summary>
+    /// <summary>The range in the unit of the median, such as <c>3.1–3.9</c>; empty if all values are equal.</summary>
     public static string Range(Spread spread, Unit unit)
     {
         double scale = Scale(spread.Median, unit).Scale;
         return spread.Min == spread.Max ? "" : $"{Digits(spread.Min / scale)}–{Digits(spread.Max / scale)}";
     }
 
-    /// <summary>Three significant digits, at least to the unit; thousands with commas.</summary>
+    /// <summary>Two significant digits, which is all that a few rounds can show; thousands with commas.</summary>
     public static string Digits(double value)
     {
-        double size = Math.Abs(value);
-        return size switch
+        double rounded = double.Parse(value.ToString("G2"));
+        return Math.Abs(rounded) switch
         {
             0 => "0",
-            >= 99.95 => value.ToString("#,##0"),
-            >= 9.995 => value.ToString("0.0"),
-            >= 0.9995 => value.ToString("0.00"),
-            >= 0.0995 => value.ToString("0.000"),
-            >= 0.0005 => value.ToString("0.0000"),
-            _ => value.ToString("0.0e0"),
+            >= 10 => rounded.ToString("#,##0"),
+            >= 1 => rounded.ToString("0.0"),
+            >= 0.1 => rounded.ToString("0.00"),
+            >= 0.001 => rounded.ToString("0.000#"),
+            _ => rounded.ToString("0.0e0"),
         };
     }
 
     private static (double Scale, string Suffix) Scale(double value, Unit unit) => unit switch
     {
-        Unit.Microseconds => value < 999.5 ? (1, " µs") : value < 999_500 ? (1e3, " ms") : (1e6, " s"),
-        Unit.Count => value < 9_999.5 ? (1, "") : value < 999_500 ? (1e3, " k") : (1e6, " M"),
-        Unit.Bytes => value < 999.5 ? (1, " B") : value < 999_500 ? (1e3, " kB") : value < 999.5e6 ? (1e6, " MB") : (1e9, " GB"),
-        Unit.Seconds => value < 0.9995 ? (1e-3, " ms") : (1, " s"),
+        Unit.Microseconds => value < 995 ? (1, " µs") : value < 995_000 ? (1e3, " ms") : (1e6, " s"),
+        Unit.Count => value < 9_950 ? (1, "") : value < 995_000 ? (1e3, " k") : (1e6, " M"),
+        Unit.Bytes => value < 995 ? (1, " B") : value < 995_000 ? (1e3, " kB") : value < 995e6 ? (1e6, " MB") : (1e9, " GB"),
+        Unit.Seconds => value < 0.995 ? (1e-3, " ms") : (1, " s"),
         Unit.PercentOfCore => (1, " %"),
         Unit.Ratio => (1, "×"),
         Unit.Plain => (1, ""),

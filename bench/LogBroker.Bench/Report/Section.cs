@@ -18,6 +18,8 @@ internal sealed record Section(SectionKind Kind, string Title, string Text, IRea
         "Under the loads at the defaults. CPU is seconds per GB written and read. Memory is the peak of anonymous memory, without the page "
         + "cache and mapped files. Writes are the disk's own count, and include every other process.";
 
+    private const string CloudText = "The model allows 3,000 operations and 125 MiB a second, takes 1 ms for each, and carries ext4.";
+
     /// <summary>The sections that have figures. The workload of a feature has a section to itself.</summary>
     public static IReadOnlyList<Section> AllOf(RunSet runs)
     {
@@ -28,13 +30,22 @@ internal sealed record Section(SectionKind Kind, string Title, string Text, IRea
             [.. byClass[DurabilityClass.Defaults].SelectMany(s => Figures.CostsOf(s).SelectMany(f => Comparison.Of(runs, s, f)))];
         Section[] sections =
         [
-            OfClass(SectionKind.Defaults, DurabilityClass.Defaults),
+            OfDefaults("Three nodes", s => s.Nodes > 1, "The nodes share one disk, so each byte is written to it three times."),
+            OfDefaults("One node", s => s is { Nodes: 1, IsOnCloudVolume: false }, ""),
+            OfDefaults("One node on a model of a cloud volume", s => s.IsOnCloudVolume, CloudText),
             new(SectionKind.Costs, "CPU, memory and disk", CostsText, costs),
             OfClass(SectionKind.EqualDurability, DurabilityClass.B),
             OfClass(SectionKind.EqualDurability, DurabilityClass.A),
             .. all.Where(s => features.Contains(s.Workload)).GroupBy(s => s.Workload).Select(OfFeature),
         ];
         return [.. sections.Where(s => s.Comparisons.Count > 0)];
+
+        Section OfDefaults(string title, Func<Scenario, bool> belongs, string text)
+        {
+            Scenario[] scenarios = [.. byClass[DurabilityClass.Defaults].Where(belongs)];
+            string[] sentences = ["Both brokers have their defaults.", text, .. Circumstances.Disk(runs.File, scenarios)];
+            return new(SectionKind.Defaults, title, string.Join(' ', sentences.Where(s => s.Length > 0)), Compare(scenarios));
+        }
 
         Section OfClass(SectionKind kind, DurabilityClass durability) =>
             new(kind, Promise.Of(durability).Title, Promise.Of(durability).Text, Compare(byClass[durability]));

@@ -44,20 +44,14 @@ public sealed record ClientResult
 
     public ulong? ValuesFoundChecksum { get; init; }
 
-    /// <summary>The effect of each node stop, in order; null for loads without any.</summary>
-    public IReadOnlyList<NodeLoss>? NodeLosses { get; init; }
+    /// <summary>The longest wait of a record after a node was stopped; null for other loads.</summary>
+    public double? PauseSeconds { get; init; }
+
+    /// <summary>How long the disk took for what <see cref="Produced"/> left in the page cache; null where that was not measured.</summary>
+    public double? WriteBackSeconds { get; init; }
 
     /// <summary>The rates of a ladder, ascending; null for other loads.</summary>
     public IReadOnlyList<LadderStep>? Ladder { get; init; }
-
-    /// <summary>End-to-end p99 of each consumer group, microseconds; null without groups.</summary>
-    public IReadOnlyList<double>? GroupP99Microseconds { get; init; }
-
-    /// <summary>Seconds that each repeat of a group's step took, in their order; null for other loads.</summary>
-    public IReadOnlyList<double>? StepSeconds { get; init; }
-
-    /// <summary>The records and bytes of log that a compaction processed; null for other loads.</summary>
-    public Throughput? Compacted { get; init; }
 
     public IReadOnlyList<Measurement> Measurements { get; init; } = [];
 
@@ -67,15 +61,6 @@ public sealed record ClientResult
     /// <summary>Something a reader of the number must know, such as "latencies in whole milliseconds".</summary>
     public string? Remark { get; init; }
 }
-
-/// <summary>The effect of stopping the first partition's leader. Values that a system or its client cannot report are null.</summary>
-/// <param name="UnavailableSeconds">
-/// The longest time without an acknowledgement of one partition, of all partitions, from the signal on; for clients that only report
-/// latencies, the longest one.
-/// </param>
-/// <param name="LeadersMovedSeconds">From the signal until every partition had a leader elsewhere, as seen from outside.</param>
-/// <param name="InSyncSeconds">From the start of the node until every replica was in sync again.</param>
-public sealed record NodeLoss(double? UnavailableSeconds, double? LeadersMovedSeconds, double? InSyncSeconds);
 
 /// <summary>Records and bytes of values over a time.</summary>
 public sealed record Throughput(long Records, long Bytes, double Seconds)

@@ -73,10 +73,7 @@ public sealed record BrokerUsage
     /// <summary><c>write_bytes</c> of /proc/PID/io: what was sent to the block layer.</summary>
     public long? BytesWritten { get; init; }
 
-    /// <summary>Calls of fsync and related functions, where the broker counts them itself.</summary>
-    public long? Syncs { get; init; }
-
-    /// <summary>What the data's device wrote, for any process; only in the class <see cref="DurabilityClass.Defaults"/>.</summary>
+    /// <summary>What the data's device wrote, for any process; only where the report shows it.</summary>
     public DiskWrites? DiskWrites { get; init; }
     public required double Seconds { get; init; }
 }
@@ -90,8 +87,8 @@ public sealed record DiskWrites(long Count, long Bytes)
 /// <summary>Two seconds of 4 KiB append + fdatasync on the data disk, microseconds.</summary>
 public sealed record FsyncProbeResult(int Count, double P50, double P99);
 
-/// <summary>What the disk itself does, measured beside a scenario of class B or a cold read; MB/s of 10^6 bytes.</summary>
-public sealed record DiskProbeResult(double WriteOneSyncPerMebibyte, double? SequentialRead);
+/// <summary>How fast the disk takes one large file from the page cache; MB/s of 10^6 bytes.</summary>
+public sealed record DiskProbeResult(double MegabytesPerSecond);
 
 /// <summary>Reading back what was acknowledged.</summary>
 public sealed record VerifyResult(long RecordsExpected, long RecordsFound, bool? ChecksumMatches)

@@ -19,7 +19,10 @@ internal sealed class BenchRunner(
 {
     private const int FailureCharsMax = 600;
 
-    private FsyncProbeResult? _lastFsync;
+    private readonly Dictionary<string, FsyncProbeResult> _lastFsyncs = [];
+
+    /// <summary>The directory on the model of a cloud volume, if the plan has runs there.</summary>
+    public WorkDirectory? CloudWork { get; init; }
 
     /// <summary>Executes the runs that the log does not have yet, and returns how many failed.</summary>
     /// <exception cref="OperationCanceledException">It was cancelled; what was measured so far is in the log.</exception>
@@ -54,13 +57,14 @@ internal sealed class BenchRunner(
             return await MeasureAsync(run, DateTimeOffset.UtcNow, cancellationToken);
         }
 
-        FsyncProbeResult before = _lastFsync ?? await instruments.ProbeFsyncAsync(work.FullName, cancellationToken);
+        string disk = WorkOf(run.Scenario).FullName;
+        FsyncProbeResult before = _lastFsyncs.GetValueOrDefault(disk) ?? await instruments.ProbeFsyncAsync(disk, cancellationToken);
         DateTimeOffset started = DateTimeOffset.UtcNow;
         RunResult result = await MeasureAsync(run, started, cancellationToken);
         IReadOnlyList<double>? warmup = warmBrokers.WarmupMediansOf(run.System.Name);
         await warmBrokers.DeleteTopicsAsync(run.System.Name, cancellationToken);
-        _lastFsync = await instruments.ProbeFsyncAsync(work.FullName, cancellationToken);
-        return result with { FsyncBefore = before, FsyncAfter = _lastFsync, WarmupMedians = warmup };
+        _lastFsyncs[disk] = await instruments.ProbeFsyncAsync(disk, cancellationToken);
+        return result with { FsyncBefore = before, FsyncAfter = _lastFsyncs[disk], WarmupMedians = warmup };
     }
 
     private async Task<RunResult> MeasureAsync(PlannedRun run, DateTimeOffset started, CancellationToken cancellationToken)
@@ -72,7 +76,7 @@ internal sealed class BenchRunner(
         try
         {
             RequireSpace(run.Scenario);
-            directory = work.CreateFor(run);
+            directory = WorkOf(run.Scenario).CreateFor(run);
             var single = new SingleRun(run, processes, instruments);
             return await single.RunAsync(directory, started, limited.Token);
         }
@@ -93,27 +97,30 @@ internal sealed class BenchRunner(
             await processes.KillAllAsync();
             if (directory is not null)
             {
-                work.Remove(directory);
+                WorkOf(run.Scenario).Remove(directory);
             }
         }
     }
 
     private async Task ProbeDiskAsync(PlannedRun run, CancellationToken cancellationToken)
     {
-        bool isOfUse = run.Scenario.Class == DurabilityClass.B && !log.File.IsOfGivenClusters;
-        if (isOfUse && !log.File.DiskProbes.ContainsKey(run.RoundKey))
+        bool isOfUse = run.Scenario is { Kind: LoadKind.Ingest, Class: not DurabilityClass.A, HasToolDefaults: false };
+        if (isOfUse && !log.File.IsOfGivenClusters && !log.File.DiskProbes.ContainsKey(run.RoundKey))
         {
-            log.AddDiskProbe(run.RoundKey, await instruments.ProbeDiskAsync(work.FullName, cancellationToken));
+            log.AddDiskProbe(run.RoundKey, await instruments.ProbeDiskAsync(WorkOf(run.Scenario).FullName, cancellationToken));
         }
     }
+
+    private WorkDirectory WorkOf(Scenario scenario) => scenario.IsOnCloudVolume ? CloudWork! : work;
 
     private void RequireSpace(Scenario scenario)
     {
         long needed = SingleRun.BytesNeeded(scenario);
-        if (needed > work.FreeBytes && !log.File.IsOfGivenClusters)
+        long free = WorkOf(scenario).FreeBytes;
+        if (needed > free && !log.File.IsOfGivenClusters)
         {
             throw new BenchException(FormattableString.Invariant(
-                $"it may write {needed / 1e9:0.0} GB, and {work.FreeBytes / 1e9:0.0} GB are free; choose another place with --data-dir"));
+                $"it may write {needed / 1e9:0.0} GB, and {free / 1e9:0.0} GB are free; choose another place with --data-dir"));
         }
     }
 

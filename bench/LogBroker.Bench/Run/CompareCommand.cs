@@ -42,6 +42,7 @@ internal static class CompareCommand
 
         await using var processes = new ProcessStarter();
         using var work = new WorkDirectory(options.DataDirectory ?? Path.GetTempPath(), options.KeepData, processes.Guard);
+        using WorkDirectory? cloud = options.CloudDirectory is { } mount ? new(mount, options.KeepData, processes.Guard) : null;
         var file = new ResultFile
         {
             Commit = await CommitReader.ReadAsync(AppContext.BaseDirectory, processes, cancellationToken),
@@ -58,7 +59,7 @@ internal static class CompareCommand
         Announce(plan, log, work, host.Progress);
         host.WriteResults(outFile, file);
 
-        var runner = new BenchRunner(plan, log, work, processes, warmBrokers, host.Instruments, host.Progress);
+        var runner = new BenchRunner(plan, log, work, processes, warmBrokers, host.Instruments, host.Progress) { CloudWork = cloud };
         try
         {
             int failed = await runner.RunAsync(cancellationToken);

@@ -11,7 +11,7 @@ internal sealed class CompareOptions
     private const int SecondsMax = 3600;
 
     private readonly Option<bool> _quick = Switch("--quick", "Four scenarios, one short round: about 3 minutes.");
-    private readonly Option<bool> _full = Switch("--full", "Every workload: at most 75 minutes on two cores.");
+    private readonly Option<bool> _full = Switch("--full", "The published workloads, in three rounds.");
     private readonly Option<string?> _resume = new("--resume")
     {
         HelpName = "FILE",
@@ -27,10 +27,11 @@ internal sealed class CompareOptions
     private readonly Option<string?> _scenarios = Text("--scenarios", "ID,…", "Only these; 'list' names them.");
     private readonly Option<string?> _systems = Text("--systems", "NAME,…", "Only these, such as logbroker.");
     private readonly Option<string?> _rounds = Text("--rounds", "N", "How often each scenario is run.");
-    private readonly Option<string?> _seconds = Text("--seconds", "N", "The measured part, or the preload of a feature.");
+    private readonly Option<string?> _seconds = Text("--seconds", "N", "The measured part.");
     private readonly Option<string?> _warmupSeconds = Text("--warmup-seconds", "N", "The part before it.");
     private readonly Option<string?> _logBrokerServer = Text("--logbroker-server", "FILE", "Another build of LogBroker's server.");
     private readonly Option<string?> _dataDirectory = Text("--data-dir", "DIR", "The disk to measure on (default: that of /tmp).");
+    private readonly Option<string?> _cloudDirectory = Text("--cloud-dir", "DIR", "A mounted model of a cloud volume, as a second disk.");
     private readonly Option<string?> _out = Text("--out", "FILE", "The result file (default: in artifacts/bench).");
     private readonly Option<bool> _keepData = Switch("--keep-data", "Starts a cold broker for each run, and keeps its data.");
 
@@ -41,7 +42,7 @@ internal sealed class CompareOptions
     public IEnumerable<Option> All =>
     [
         _quick, _full, _resume, _kafkaHome, _kgoBench, _logBrokerCluster, _kafkaCluster, _workloads, _scenarios, _systems, _rounds,
-        _seconds, _warmupSeconds, _logBrokerServer, _dataDirectory, _out, _keepData,
+        _seconds, _warmupSeconds, _logBrokerServer, _dataDirectory, _cloudDirectory, _out, _keepData,
     ];
 
     /// <summary>Reads them.</summary>
@@ -63,6 +64,7 @@ internal sealed class CompareOptions
         LogBrokerCluster = Addresses(parsed, _logBrokerCluster),
         KafkaCluster = Addresses(parsed, _kafkaCluster),
         DataDirectory = Existing(parsed, _dataDirectory, Directory.Exists, "directory"),
+        CloudDirectory = Existing(parsed, _cloudDirectory, Directory.Exists, "directory"),
         Out = parsed.GetValue(_out),
         Resume = parsed.GetResult(_resume) is null ? null : Existing(parsed, _resume, File.Exists, "file") ?? NewestResults(),
     };

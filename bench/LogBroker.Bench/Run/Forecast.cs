@@ -39,8 +39,7 @@ internal sealed class Forecast(IReadOnlyList<PlannedRun> runs)
         double work = scenario.Kind switch
         {
             LoadKind.Ladder => LadderSteps * (load + 1),
-            LoadKind.Failover => isOurs ? scenario.NodeEnds * (load + 3) : scenario.NodeEndsOfRivals * (load + 15),
-            LoadKind.Rebalance => isOurs ? 8 : 8 * (scenario.RepeatsOfRivals + 1),
+            LoadKind.Failover => load + (isOurs ? 5 : 25),
             _ => load,
         };
         return (scenario.PreloadBytes / PreloadBytesPerSecond) + work + CleanupSeconds;

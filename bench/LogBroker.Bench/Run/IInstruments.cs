@@ -11,7 +11,7 @@ internal interface IInstruments
     /// <summary>Measures the latency of a small fsynced append in this directory. Takes about a second.</summary>
     Task<FsyncProbeResult> ProbeFsyncAsync(string directory, CancellationToken cancellationToken);
 
-    /// <summary>Measures the raw write and read throughput of the disk. Takes a few seconds.</summary>
+    /// <summary>Measures the raw write throughput of the disk. Takes a few seconds.</summary>
     Task<DiskProbeResult> ProbeDiskAsync(string directory, CancellationToken cancellationToken);
 
     /// <summary>Writes all dirty pages back, and returns the writes of the directory's device so far; null if it has no device.</summary>

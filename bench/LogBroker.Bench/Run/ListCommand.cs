@@ -23,7 +23,7 @@ internal static class ListCommand
             int width = workload.Scenarios.Max(s => s.Name.Length);
             foreach (Scenario scenario in workload.Scenarios)
             {
-                writer.WriteLine($"    {scenario.Name.PadRight(width)}  {scenario.Title} ({Promise.Of(scenario.Class).Words})");
+                writer.WriteLine($"    {scenario.Name.PadRight(width)}  {scenario.Title} ({Circumstances.Setup(scenario)})");
             }
 
             writer.WriteLine();

@@ -6,9 +6,8 @@ namespace LogBroker.Bench.Run;
 /// <summary>The instruments of this machine.</summary>
 internal sealed class MachineInstruments : IInstruments
 {
-    private const long DiskProbeBytesMax = 1_000_000_000;
+    private const long DiskProbeBytes = 500_000_000;
     private static readonly TimeSpan FsyncProbeDuration = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan DiskProbeDuration = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan UsageInterval = TimeSpan.FromMilliseconds(200);
 
     public MachineInfo ReadMachine(string directory) => MachineReader.Read(directory);
@@ -17,7 +16,7 @@ internal sealed class MachineInstruments : IInstruments
         Task.Run(() => FsyncProbe.Run(directory, FsyncProbeDuration), cancellationToken);
 
     public Task<DiskProbeResult> ProbeDiskAsync(string directory, CancellationToken cancellationToken) =>
-        Task.Run(() => DiskProbe.Run(directory, DiskProbeBytesMax, DiskProbeDuration), cancellationToken);
+        Task.Run(() => DiskProbe.Run(directory, DiskProbeBytes), cancellationToken);
 
     public DiskWrites? ReadDiskWrites(string directory) => DiskCounters.Read(directory);
 

@@ -7,7 +7,7 @@ internal sealed record RunOptions
 {
     /// <summary>The options that name a program or a cluster. A result file says only that they were given.</summary>
     public static IReadOnlyList<string> Places { get; } =
-        ["--kafka-home", "--kgo-bench", "--logbroker-server", "--logbroker-cluster", "--kafka-cluster"];
+        ["--kafka-home", "--kgo-bench", "--logbroker-server", "--logbroker-cluster", "--kafka-cluster", "--cloud-dir"];
 
     public IReadOnlyList<string>? Workloads { get; init; }
 
@@ -42,6 +42,9 @@ internal sealed record RunOptions
 
     public string? DataDirectory { get; init; }
 
+    /// <summary>Where the model of a cloud volume is mounted.</summary>
+    public string? CloudDirectory { get; init; }
+
     public string? Out { get; init; }
 
     public string? Resume { get; init; }
@@ -71,6 +74,7 @@ internal sealed record RunOptions
         Add("--warmup-seconds", Number(WarmupSeconds));
         Add("--quick", Quick ? "" : null);
         Add("--full", Full ? "" : null);
+        Add("--cloud-dir", CloudDirectory is null ? null : "DIR");
         Add("--kafka-home", KafkaHome is null ? null : "DIR");
         Add("--kgo-bench", KgoBench is null ? null : "FILE");
         Add("--logbroker-server", LogBrokerServer is null ? null : "FILE");

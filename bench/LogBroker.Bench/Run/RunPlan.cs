@@ -13,6 +13,7 @@ namespace LogBroker.Bench.Run;
 /// <param name="LeftOut">One line for each system, client or scenario that is left out.</param>
 internal sealed record RunPlan(IReadOnlyList<Scenario> Scenarios, IReadOnlyList<PlannedRun> Runs, IReadOnlyList<string> LeftOut)
 {
+    public const int FullRounds = 3;
     private const int UsualRounds = 2;
 
     // Of several load programs the one that is known to get most out of its system; otherwise the first.
@@ -23,6 +24,11 @@ internal sealed record RunPlan(IReadOnlyList<Scenario> Scenarios, IReadOnlyList<
     public static RunPlan Create(RunOptions options, IReadOnlyList<IBenchedSystem> systems)
     {
         IReadOnlyList<Scenario> scenarios = [.. ChooseScenarios(options).Select(s => WithTimes(s, options))];
+        if (options.CloudDirectory is not null)
+        {
+            scenarios = [.. scenarios, .. scenarios.Where(s => WorkloadCatalogue.BoundByDisk.Contains(s.Name)).Select(OnCloudVolume)];
+        }
+
         IReadOnlyList<IBenchedSystem> chosen = ChooseSystems(options, systems);
         var leftOut = new List<string>();
         var present = new List<IBenchedSystem>();
@@ -45,18 +51,18 @@ internal sealed record RunPlan(IReadOnlyList<Scenario> Scenarios, IReadOnlyList<
         }
 
         IEnumerable<Scenario> bySetup = scenarios.GroupBy(BrokerSetup.Of).SelectMany(sharing => sharing);
-        PlannedRun[] runs = [.. bySetup.SelectMany(s => RunsOf(s, RoundsOf(s, options), present, options.Quick))];
+        PlannedRun[] runs = [.. bySetup.SelectMany(s => RunsOf(s, RoundsOf(options), present, options.Quick))];
         string[] notices = [.. leftOut.Distinct()];
         return runs.Length == 0
             ? throw new UsageException(string.Join("; ", (string[])["no system has a load program for these scenarios", .. notices]))
             : new RunPlan([.. scenarios.Intersect(runs.Select(r => r.Scenario))], runs, notices);
     }
 
-    private static int RoundsOf(Scenario scenario, RunOptions options) => options switch
+    private static int RoundsOf(RunOptions options) => options switch
     {
         { Rounds: { } rounds } => rounds,
         { Quick: true } => 1,
-        { Full: true } => scenario.Rounds,
+        { Full: true } => FullRounds,
         _ => UsualRounds,
     };
 
@@ -84,13 +90,16 @@ internal sealed record RunPlan(IReadOnlyList<Scenario> Scenarios, IReadOnlyList<
         RequireKnown("--scenarios", options.Scenarios, all.Select(s => s.Name));
         return options switch
         {
-            { Full: true } => all,
+            { Full: true } => [.. WorkloadCatalogue.Published.Select(name => all.Single(s => s.Name == name))],
             { Workloads: { } ids } => [.. all.Where(s => ids.Contains(s.Workload, StringComparer.OrdinalIgnoreCase))],
             { Scenarios: { } names } => [.. all.Where(s => names.Contains(s.Name, StringComparer.OrdinalIgnoreCase))],
             { Quick: true } => [.. all.Where(s => WorkloadCatalogue.Quick.Contains(s.Name)).Select(Shortened)],
             _ => [.. all.Where(s => WorkloadCatalogue.Usual.Contains(s.Name))],
         };
     }
+
+    private static Scenario OnCloudVolume(Scenario scenario) =>
+        scenario with { Name = scenario.Name + "-cloud", IsOnCloudVolume = true, RunsOnAnyCluster = false };
 
     private static Scenario Shortened(Scenario scenario) => scenario with
     {
@@ -114,20 +123,17 @@ internal sealed record RunPlan(IReadOnlyList<Scenario> Scenarios, IReadOnlyList<
         }
     }
 
-    /// <summary>Scenarios that preload data or repeat steps are not bounded by time, so they keep their own durations.</summary>
-    /// <remarks>The preload of a feature grows and shrinks with the duration instead.</remarks>
+    /// <summary>Scenarios that preload data are not bounded by time, so they keep their own durations.</summary>
     private static Scenario WithTimes(Scenario scenario, RunOptions options)
     {
-        if (scenario is { PreloadBytes: > 0, Feature: Feature.None } || scenario.Repeats > 0)
+        if (scenario.IsPreloaded)
         {
             return scenario;
         }
 
-        TimeSpan duration = Chosen(options.Seconds, scenario.Duration);
         return scenario with
         {
-            PreloadBytes = (long)(scenario.PreloadBytes * (duration / scenario.Duration)),
-            Duration = duration,
+            Duration = Chosen(options.Seconds, scenario.Duration),
             Warmup = Chosen(options.WarmupSeconds, scenario.Warmup),
         };
 

@@ -1,4 +1,5 @@
 using LogBroker.Bench.Plan;
+using LogBroker.Bench.Report;
 using LogBroker.Bench.Results;
 using LogBroker.Bench.Systems;
 
@@ -9,34 +10,26 @@ internal sealed class SingleRun(PlannedRun run, IProcessStarter processes, IInst
 {
     private const double PreloadBytesPerSecondMin = 10e6;
     private static readonly TimeSpan Overhead = TimeSpan.FromMinutes(3);
-    private static readonly TimeSpan PerNodeEnd = TimeSpan.FromMinutes(1.5);
-    private static readonly TimeSpan PerRepeat = TimeSpan.FromSeconds(20);
 
     /// <summary>The time after which a run counts as hung.</summary>
     public static TimeSpan TimeLimit(Scenario scenario) =>
         scenario.BrokerWarmup + ((scenario.Warmup + scenario.Duration) * (scenario.Kind == LoadKind.Ladder ? 100 : 2))
         + TimeSpan.FromSeconds(scenario.PreloadBytes / PreloadBytesPerSecondMin)
-        + (Overhead * scenario.Nodes) + (PerNodeEnd * Math.Max(scenario.NodeEnds, scenario.NodeEndsOfRivals))
-        + (PerRepeat * Math.Max(scenario.Repeats, scenario.RepeatsOfRivals));
+        + (Overhead * scenario.Nodes);
 
     /// <summary>The disk space that a run needs, with a margin; 0 if it writes almost nothing.</summary>
     public static long BytesNeeded(Scenario scenario)
     {
-        if (scenario.Kind is LoadKind.CatchUp or LoadKind.Idle or LoadKind.Compaction)
+        if (scenario.Kind is LoadKind.CatchUp or LoadKind.Idle)
         {
             return scenario.PreloadBytes * scenario.Nodes * 5 / 4;
         }
 
-        double seconds = TimeLimitOfLoad(scenario).TotalSeconds;
+        double seconds = (scenario.Warmup + scenario.Duration).TotalSeconds;
         long rateBound = (long)(scenario.RecordsPerSecond * (double)scenario.ValueBytes * seconds);
         bool isRateBound = rateBound > 0 && scenario.BackfillPartitions == 0;
         long bytes = isRateBound ? Math.Min(rateBound, scenario.BytesWrittenMax) : scenario.BytesWrittenMax;
         return (bytes + (scenario.IsPreloaded ? scenario.PreloadBytes : 0)) * scenario.Nodes * 5 / 4;
-
-        static TimeSpan TimeLimitOfLoad(Scenario scenario) => scenario.Kind == LoadKind.Failover
-            ? PerNodeEnd * Math.Max(scenario.NodeEnds, scenario.NodeEndsOfRivals)
-            : scenario.Repeats > 0 ? PerRepeat * scenario.Repeats
-            : scenario.Warmup + scenario.Duration;
     }
 
     /// <summary>Runs it in an empty directory; whatever is started is stopped.</summary>
@@ -134,14 +127,13 @@ internal sealed class SingleRun(PlannedRun run, IProcessStarter processes, IInst
             return (await system.RunAsync(run.Client, run.Scenario, cancellationToken), null);
         }
 
-        long? syncsBefore = await system.SyncsAsync(cancellationToken);
-        DiskWrites? writesBefore = run.Scenario.Class == DurabilityClass.Defaults ? instruments.ReadDiskWrites(directory) : null;
+        bool countsWrites = Figures.CostsOf(run.Scenario).Contains(Figures.DiskWrites);
+        DiskWrites? writesBefore = countsWrites ? instruments.ReadDiskWrites(directory) : null;
         using IUsageSpan span = instruments.WatchUsage(system.ProcessIds);
         ClientResult load = await system.RunAsync(run.Client, run.Scenario, cancellationToken);
         BrokerUsage usage = span.Stop(BytesMoved(run.Scenario, load));
-        long? syncs = await system.SyncsAsync(cancellationToken) - syncsBefore;
         DiskWrites? writes = writesBefore is null ? null : instruments.ReadDiskWrites(directory)?.Since(writesBefore);
-        return (load, usage with { Syncs = syncs, DiskWrites = writes });
+        return (load, usage with { DiskWrites = writes });
     }
 
     private static string Incomplete(VerifyResult verify) => verify.RecordsFound < verify.RecordsExpected

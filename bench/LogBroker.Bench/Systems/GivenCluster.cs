@@ -167,8 +167,6 @@ internal sealed class GivenCluster(string name, string? servers, KafkaClients cl
         public Task<TimeSpan> RestartAsync(bool isKilled, Scenario scenario, CancellationToken cancellationToken) =>
             throw new BenchException("a running cluster cannot be restarted from here");
 
-        public Task<long?> SyncsAsync(CancellationToken cancellationToken) => Task.FromResult<long?>(null);
-
         public async ValueTask DisposeAsync()
         {
             await running.DisposeAsync();

@@ -63,9 +63,6 @@ public interface IRunningSystem : IAsyncDisposable
     /// </summary>
     /// <exception cref="BenchException">It did not come back.</exception>
     Task<TimeSpan> RestartAsync(bool isKilled, Scenario scenario, CancellationToken cancellationToken);
-
-    /// <summary>Calls of fsync and related functions so far, where the system counts them itself; otherwise null.</summary>
-    Task<long?> SyncsAsync(CancellationToken cancellationToken);
 }
 
 /// <summary>Starts processes that do not outlive the harness, and ends them whatever happens.</summary>

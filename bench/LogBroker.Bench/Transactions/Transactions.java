@@ -1,6 +1,5 @@
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.List;
 import java.util.Properties;
 import java.util.concurrent.atomic.AtomicLong;
 import org.HdrHistogram.Histogram;
@@ -54,6 +53,8 @@ final class Transactions {
             producer.send(new ProducerRecord<>(topic, 0, null, value.putLong(0, begin).array()));
         }
 
+        // Without it the client can fail with InvalidTxnStateException; see "Known faults of clients" in docs/guides/kafka.md.
+        producer.flush();
         producer.commitTransaction();
         committed += perTransaction;
     }
@@ -75,6 +76,6 @@ final class Transactions {
     }
 
     private void untilRead() throws InterruptedException {
-        Setup.until(() -> read.get() >= committed, List.of(), "the committed records were not read");
+        Setup.until(() -> read.get() >= committed, "the committed records were not read");
     }
 }

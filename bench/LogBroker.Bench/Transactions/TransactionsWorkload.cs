@@ -1,5 +1,4 @@
 using LogBroker.Bench.Features;
-using LogBroker.Bench.Load;
 using LogBroker.Bench.Results;
 
 namespace LogBroker.Bench.Transactions;
@@ -7,14 +6,12 @@ namespace LogBroker.Bench.Transactions;
 /// <summary>Transactions in a closed loop: <see cref="TransactionsLoad"/>, or Transactions.java.</summary>
 internal sealed class TransactionsWorkload : IFeatureWorkload
 {
-    public bool IsInKafka => true;
-
     public async Task<ClientResult> RunAsync(FeatureRun run, CancellationToken cancellationToken)
     {
         int records = run.Scenario.RecordsInFlight;
         ClientResult result = run.IsJava
             ? await run.JavaAsync("transactions", [FormattableString.Invariant($"perTransaction={records}")], cancellationToken)
-            : await run.SdkAsync(LoadPhase.Run, cancellationToken);
+            : await run.SdkAsync(cancellationToken);
         return result with
         {
             Measurements =

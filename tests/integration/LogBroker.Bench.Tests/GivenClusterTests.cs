@@ -27,7 +27,7 @@ public sealed class GivenClusterTests : IAsyncDisposable
         RunPlan plan = RunPlan.Create(new RunOptions { Full = true }, [Cluster("127.0.0.1:9")]);
 
         Assert.Contains(DefaultsScenarios.Ladder, plan.Scenarios);
-        Assert.All(plan.Scenarios, s => Assert.True(s is { Nodes: 1, Groups: 0, RetentionBytes: 0, Restart: RestartKind.None }, s.Name));
+        Assert.All(plan.Scenarios, s => Assert.True(s is { Nodes: 1, Restart: RestartKind.None }, s.Name));
         Assert.Contains(plan.LeftOut, line => line.Contains("W11-kill") && line.Contains("need control of the brokers' processes"));
         Assert.Contains("BULK-read: on a running cluster it needs kgo-bench", plan.LeftOut);
     }
@@ -37,7 +37,7 @@ public sealed class GivenClusterTests : IAsyncDisposable
     {
         CancellationToken cancel = TestContext.Current.CancellationToken;
         Scenario scenario = DefaultsScenarios.Write with { BrokerWarmup = TimeSpan.Zero };
-        KafkaBroker broker = await KafkaListenerNodes.StartAsync(BuiltSystem.ServerFile, _directory, scenario, _processes, cancel);
+        KafkaBroker broker = await LogBrokerNodes.StartAsync(BuiltSystem.ServerFile, _directory, scenario, _processes, cancel);
         await using KafkaBroker users = broker;
         string[] theirs = ["bench", "logbroker-bench-of-another-run"];
         foreach (string topic in theirs)
@@ -64,7 +64,7 @@ public sealed class GivenClusterTests : IAsyncDisposable
     {
         CancellationToken cancel = TestContext.Current.CancellationToken;
         Scenario scenario = DefaultsScenarios.Write with { BrokerWarmup = TimeSpan.Zero };
-        KafkaBroker users = await KafkaListenerNodes.StartAsync(BuiltSystem.ServerFile, _directory, scenario, _processes, cancel);
+        KafkaBroker users = await LogBrokerNodes.StartAsync(BuiltSystem.ServerFile, _directory, scenario, _processes, cancel);
         await using (await Cluster(users.Address).StartAsync(_directory, scenario, _processes, cancel))
         {
             await users.DisposeAsync();

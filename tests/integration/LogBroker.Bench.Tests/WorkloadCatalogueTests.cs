@@ -22,24 +22,19 @@ public sealed class WorkloadCatalogueTests
     {
         Scenario[] all = [.. WorkloadCatalogue.All.SelectMany(w => w.Scenarios)];
         Assert.All(all, s => Assert.NotEmpty(s.Title));
-        Assert.Distinct(all.Select(s => (s.Title, s.Class)));
+        Assert.Distinct(all.Select(s => (s.Title, s.Class, s.Nodes)));
     }
 
     [Fact]
-    public void Scenarios_that_share_a_broker_agree_on_its_settings_and_stop_no_node()
+    public void Scenarios_that_share_a_broker_agree_on_its_settings_and_stop_nodes_last()
     {
         var members = new KafkaMembers([1], [2]);
         Scenario[] sharing = [.. WorkloadCatalogue.All.SelectMany(w => w.Scenarios).Where(s => BrokerSetup.Of(s) is not null)];
 
-        Assert.All(sharing, s => Assert.True(s is { Restart: RestartKind.None, NodeEnd: RestartKind.None }, s.Name));
+        Assert.All(sharing, s => Assert.Equal(RestartKind.None, s.Restart));
+        Assert.All(sharing.GroupBy(BrokerSetup.Of), setup => Assert.Equal(setup.OrderBy(s => s.Kind == LoadKind.Failover), setup));
         Assert.All(
             sharing.GroupBy(BrokerSetup.Of),
             setup => Assert.Single(setup.Select(s => (s.BrokerWarmup, KafkaProperties.Broker(members, 0, "d", s))).Distinct()));
     }
-
-    [Fact]
-    public void Groups_have_even_shares() =>
-        Assert.All(
-            WorkloadCatalogue.All.SelectMany(w => w.Scenarios).Where(s => s.Groups > 0),
-            s => Assert.Equal(0, s.Partitions % s.Consumers));
 }

@@ -8,9 +8,6 @@ namespace LogBroker.Bench.Systems.Kafka;
 /// </summary>
 internal sealed record ConsumerSummary(DateTime FetchStart, DateTime End, long Records, double JoinSeconds, double FetchSeconds);
 
-/// <summary>A line of its detailed statistics: when, and the records so far.</summary>
-internal sealed record ConsumerProgress(DateTime Time, long RecordsSoFar);
-
 /// <summary>Reads the output of <c>kafka-consumer-perf-test</c>.</summary>
 internal static class ConsumerPerfOutput
 {
@@ -32,12 +29,6 @@ internal static class ConsumerPerfOutput
 
         throw new BenchException($"kafka-consumer-perf-test printed no figures: {output}");
     }
-
-    /// <summary>Null for any other line.</summary>
-    public static ConsumerProgress? Progress(string line) =>
-        Fields(line) is { } fields && Time(fields[0]) is { } time && Time(fields[1]) is null
-            ? new ConsumerProgress(time, (long)Number(fields[4]))
-            : null;
 
     private static string[]? Fields(string line)
     {

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using LogBroker.Bench.Machine;
 using LogBroker.Bench.Plan;
 using LogBroker.Bench.Results;
@@ -9,9 +10,8 @@ internal sealed class DefaultsLoads(KafkaBroker broker, IDefaultsClient client, 
 {
     private string BacklogTopic => broker.Target.TopicPrefix + "-backlog";
 
-    private string BackfillTopic => broker.Target.TopicPrefix + "-backfill";
-
-    public static bool IsFor(Scenario scenario) => scenario is { Class: DurabilityClass.Defaults, IsSameClient: true };
+    public static bool IsFor(Scenario scenario) =>
+        scenario is { Class: DurabilityClass.Defaults, IsSameClient: true, HasToolDefaults: false, Kind: not LoadKind.Failover };
 
     public static bool HasBacklog(Scenario scenario) => scenario is { Kind: LoadKind.FixedRate, IsPreloaded: true };
 
@@ -28,22 +28,13 @@ internal sealed class DefaultsLoads(KafkaBroker broker, IDefaultsClient client, 
         return new ClientResult { Client = prepared.Client, RecordsAcknowledged = backlog + prepared.RecordsAcknowledged };
     }
 
-    public async Task<ClientResult> RunAsync(Scenario scenario, CancellationToken cancellationToken)
+    public Task<ClientResult> RunAsync(Scenario scenario, CancellationToken cancellationToken) => scenario switch
     {
-        ClientResult result = scenario switch
-        {
-            { Kind: LoadKind.Ladder } => await RateLadder.ClimbAsync(scenario, step => client.OfferAsync(step, cancellationToken)),
-            { BackfillPartitions: > 0 } => await BesideBackfillAsync(scenario, cancellationToken),
-            _ when HasBacklog(scenario) => await BesideBacklogAsync(scenario, cancellationToken),
-            _ => await client.RunAsync(scenario, cancellationToken),
-        };
-        if (scenario.RetentionBytes > 0 && await broker.CountDeletedRecordsAsync(cancellationToken) == 0)
-        {
-            throw new BenchException("retention deleted nothing during the load");
-        }
-
-        return result;
-    }
+        { Kind: LoadKind.Ladder } => RateLadder.ClimbAsync(scenario, step => client.OfferAsync(step, cancellationToken)),
+        { BackfillPartitions: > 0 } => BesideBackfillAsync(scenario, cancellationToken),
+        _ when HasBacklog(scenario) => BesideBacklogAsync(scenario, cancellationToken),
+        _ => client.RunAsync(scenario, cancellationToken),
+    };
 
     /// <summary>Prepares and runs an open loop that does not fail if its rate is not reached.</summary>
     public async Task<ClientResult> OfferAsync(Scenario scenario, CancellationToken cancellationToken)
@@ -79,21 +70,24 @@ internal sealed class DefaultsLoads(KafkaBroker broker, IDefaultsClient client, 
             Producers = 2,
             Nodes = scenario.Nodes,
             InFlightBytesMax = 32 << 20,
-            BytesWrittenMax = scenario.BytesWrittenMax,
-            Warmup = client.TimeOf(scenario) - scenario.Duration,
-            Duration = scenario.Duration,
         };
-        await tools.WritePayloadAsync(bulk, cancellationToken);
-        await broker.CreateTopicAsync(BackfillTopic, bulk, cancellationToken);
-        Task<ClientResult> filling = new JavaLoads(broker, tools).IngestAsync(BackfillTopic, bulk, cancellationToken);
-        Task<ClientResult> loading = client.RunAsync(scenario, cancellationToken);
-        await Task.WhenAll(loading, filling);
-        ClientResult load = await loading;
-        ClientResult backfill = await filling;
+        long recordsMax = scenario.BytesWrittenMax / bulk.ValueBytes;
+        await using IRunningProcess backfill = await client.StartBackfillAsync(bulk, recordsMax, cancellationToken);
+        var clock = Stopwatch.StartNew();
+        ClientResult load = await client.RunAsync(scenario, cancellationToken);
+        bool hasEnded = backfill.HasExited;
+        await backfill.KillAsync();
+        double seconds = clock.Elapsed.TotalSeconds;
+        long records = await broker.CountRecordsAsync(cancellationToken) - (load.RecordsAcknowledged ?? 0);
+        if (hasEnded && records < recordsMax)
+        {
+            throw new BenchException($"the backfill failed: {backfill.OutputTail}");
+        }
+
         return load with
         {
-            RecordsAcknowledged = load.RecordsAcknowledged + backfill.RecordsAcknowledged,
-            Measurements = [new Measurement("backfill", backfill.Produced!.MegabytesPerSecond, "MB/s", IsHigherBetter: true)],
+            Measurements = [new Measurement("the backfill's burst", records * bulk.ValueBytes / seconds / 1e6, "MB/s", true)],
+            Remark = records < recordsMax ? load.Remark : "the backfill reached its size before the load ended",
         };
     }
 }

@@ -14,6 +14,9 @@ internal interface IDefaultsClient
     /// <summary>An open loop that does not fail if the rate is not reached.</summary>
     Task<ClientResult> OfferAsync(Scenario scenario, CancellationToken cancellationToken);
 
+    /// <summary>Starts to write so many records at full speed, to a topic of their own.</summary>
+    Task<IRunningProcess> StartBackfillAsync(Scenario scenario, long records, CancellationToken cancellationToken);
+
     /// <summary>About how long <see cref="RunAsync"/> takes at a fixed rate.</summary>
     TimeSpan TimeOf(Scenario scenario);
 }

@@ -56,15 +56,24 @@ internal static class JavaCommands
         return arguments;
     }
 
+    /// <summary>Only what the tool insists on.</summary>
+    public static IReadOnlyList<string> ProduceWithDefaults(string address, string topic, long records, int valueBytes) =>
+    [
+        "--bootstrap-server", address,
+        "--topic", topic,
+        "--num-records", Text(records),
+        "--record-size", Text(valueBytes),
+        "--throughput", "-1",
+    ];
+
     /// <summary>A reader of a group. It gives up after the timeout without a record, the time to join included.</summary>
-    public static IReadOnlyList<string> Consume(string address, string topic, string group, long records, int timeoutMs, bool isDetailed) =>
+    public static IReadOnlyList<string> Consume(string address, string topic, string group, long records, int timeoutMs) =>
     [
         "--bootstrap-server", address,
         "--topic", topic,
         "--group", group,
         "--num-records", Text(records),
         "--timeout", Text(timeoutMs),
-        .. isDetailed ? (IEnumerable<string>)["--show-detailed-stats", "--reporting-interval", "500"] : [],
     ];
 
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);

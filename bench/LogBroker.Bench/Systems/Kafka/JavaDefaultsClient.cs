@@ -42,6 +42,14 @@ internal sealed class JavaDefaultsClient(KafkaBroker broker, JavaTools tools) : 
     public Task<ClientResult> OfferAsync(Scenario scenario, CancellationToken cancellationToken) =>
         _java.FixedRateAsync(Topic, ForTool(scenario) with { Warmup = scenario.Warmup + JvmWarmup }, cancellationToken);
 
+    public async Task<IRunningProcess> StartBackfillAsync(Scenario scenario, long records, CancellationToken cancellationToken)
+    {
+        string topic = Topic + "-backfill";
+        await tools.WritePayloadAsync(scenario, cancellationToken);
+        await broker.CreateTopicAsync(topic, scenario, cancellationToken);
+        return tools.StartProducer(tools.ProducerArguments(topic, scenario, records), onLine: null);
+    }
+
     public TimeSpan TimeOf(Scenario scenario) => JvmWarmup + WarmupOf(scenario) + scenario.Duration;
 
     /// <summary>Longer than franz-go's, because the client's JVM is cold.</summary>

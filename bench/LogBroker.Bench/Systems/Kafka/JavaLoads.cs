@@ -64,42 +64,12 @@ internal sealed class JavaLoads(KafkaBroker broker, JavaTools tools)
         };
     }
 
-    public async Task<ClientResult> TailAsync(string topic, Scenario scenario, CancellationToken cancellationToken)
+    public Task<ClientResult> WithToolDefaultsAsync(string topic, Scenario scenario, CancellationToken cancellationToken)
     {
-        long records = scenario.BytesWrittenMax / scenario.ValueBytes / scenario.Producers;
-        IReadOnlyList<string> arguments = tools.ProducerArguments(topic, scenario, records);
-        IReadOnlyList<string> reading = tools.ConsumerArguments(topic, Group, records * scenario.Producers * 2, isDetailed: true);
-        WindowedTool[] consumers = [.. Enumerable.Range(0, scenario.Consumers).Select(_ => tools.StartConsumer(reading))];
-        WindowedTool[] producers = [];
-        double start;
-        try
-        {
-            await broker.WaitForStableGroupAsync(
-                Group, () => consumers.FirstOrDefault(c => c.HasExited)?.OutputTail, cancellationToken);
-            producers = StartProducers(arguments, scenario.Producers);
-            await WindowedTool.WaitForFirstWindowsAsync(consumers, cancellationToken);
-            start = await RunAsync(producers, scenario.Warmup, scenario.Duration, cancellationToken);
-        }
-        finally
-        {
-            await WindowedTool.StopAllAsync([.. producers, .. consumers]);
-        }
-
-        (Throughput produced, double? producerCpu) =
-            WindowedTool.Sum(producers, start, scenario.Warmup, scenario.Duration, scenario.ValueBytes);
-        (Throughput consumed, double? consumerCpu) =
-            WindowedTool.Sum(consumers, start, scenario.Warmup, scenario.Duration, scenario.ValueBytes);
-        return new ClientResult
-        {
-            Client = Client,
-            Produced = produced,
-            Consumed = consumed,
-            CpuSeconds = producerCpu + consumerCpu,
-            CpuBytes = produced.Bytes + consumed.Bytes,
-            RecordsAcknowledged = producers.Sum(p => p.RecordsReported),
-            CommandLine = tools.CommandLine("kafka-producer-perf-test", arguments, scenario.Producers) + " ; "
-                + tools.CommandLine("kafka-consumer-perf-test", reading, scenario.Consumers),
-        };
+        long records = scenario.BytesWrittenMax / scenario.ValueBytes;
+        IReadOnlyList<string> arguments = JavaCommands.ProduceWithDefaults(broker.Address, topic, records, scenario.ValueBytes);
+        return WriteBack.TimeAfterAsync(
+            broker, scenario, async () => Summarized(arguments, await tools.ProduceAsync(arguments, cancellationToken), records, scenario));
     }
 
     public async Task<ClientResult> FixedRateAsync(string topic, Scenario scenario, CancellationToken cancellationToken)

@@ -20,7 +20,7 @@ internal sealed class JavaSteadyLoads(string topic, JavaTools tools) : ISteadyLo
         IReadOnlyList<string> arguments =
             tools.ProducerArguments(topic, scenario, RecordsEnough, recordsPerSecond: scenario.RecordsPerSecond);
         var load = new Load(tools.CommandLine("kafka-producer-perf-test", arguments));
-        load.Process = tools.StartPacedProducer(arguments, load.OnLine);
+        load.Process = tools.StartProducer(arguments, load.OnLine);
         var clock = Stopwatch.StartNew();
         while (load.Records == 0)
         {
@@ -71,7 +71,7 @@ internal sealed class JavaSteadyLoads(string topic, JavaTools tools) : ISteadyLo
                 Client = JavaLoads.Client,
                 RecordsAcknowledged = Records,
                 CommandLine = commandLine,
-                Remark = "unavailable: the longest latency of a record from its send, in whole ms; what the tool had not reported when it "
+                Remark = "the longest latency of a record from its send, in whole ms; what the tool had not reported when it "
                     + "was stopped is not counted as acknowledged",
             };
             return new SteadyResult(client, LongestLatency);
@@ -79,9 +79,9 @@ internal sealed class JavaSteadyLoads(string topic, JavaTools tools) : ISteadyLo
 
         public async ValueTask DisposeAsync() => await Process.DisposeAsync();
 
-        private TimeSpan? LongestLatency(long afterTicks, long untilTicks)
+        private TimeSpan? LongestLatency(long afterTicks)
         {
-            double[] longest = [.. _windows.Where(w => w.AtTicks > afterTicks && w.AtTicks <= untilTicks).Select(w => w.LatencyMaxMs)];
+            double[] longest = [.. _windows.Where(w => w.AtTicks > afterTicks).Select(w => w.LatencyMaxMs)];
             return longest.Length == 0 ? null : TimeSpan.FromMilliseconds(longest.Max());
         }
     }

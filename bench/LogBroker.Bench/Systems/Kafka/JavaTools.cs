@@ -25,8 +25,8 @@ internal sealed class JavaTools(string home, KafkaBroker broker, string dataDire
         string topic, Scenario scenario, long records, long warmupRecords = 0, int recordsPerSecond = Unthrottled) =>
         JavaCommands.Produce(broker.Address, topic, PayloadOf(scenario), scenario, records, warmupRecords, recordsPerSecond);
 
-    public IReadOnlyList<string> ConsumerArguments(string topic, string group, long records, bool isDetailed = false) =>
-        JavaCommands.Consume(broker.Address, topic, group, records, ConsumerTimeoutMs, isDetailed);
+    public IReadOnlyList<string> ConsumerArguments(string topic, string group, long records) =>
+        JavaCommands.Consume(broker.Address, topic, group, records, ConsumerTimeoutMs);
 
     public Task<FinishedProcess> ProduceAsync(IReadOnlyList<string> arguments, CancellationToken cancellationToken) =>
         processes.RunAsync(Tool("kafka-producer-perf-test"), arguments, Environment, cancellationToken);
@@ -38,11 +38,11 @@ internal sealed class JavaTools(string home, KafkaBroker broker, string dataDire
     public IRunningProcess StartWaitingConsumer(string topic, string group) =>
         processes.Start(
             Tool("kafka-consumer-perf-test"),
-            JavaCommands.Consume(broker.Address, topic, group, long.MaxValue, DayMs, isDetailed: false),
+            JavaCommands.Consume(broker.Address, topic, group, long.MaxValue, DayMs),
             Environment);
 
     /// <summary>A producer that runs until it is stopped.</summary>
-    public IRunningProcess StartPacedProducer(IReadOnlyList<string> arguments, Action<string> onLine) =>
+    public IRunningProcess StartProducer(IReadOnlyList<string> arguments, Action<string>? onLine) =>
         processes.Start(Tool("kafka-producer-perf-test"), arguments, Environment, onLine);
 
     public WindowedTool StartProducer(IReadOnlyList<string> arguments) =>
@@ -53,27 +53,6 @@ internal sealed class JavaTools(string home, KafkaBroker broker, string dataDire
             Environment,
             line => ProducerPerfOutput.Window(line) is { } window ? (window.Records, window.Seconds) : null,
             "99.9th");
-
-    /// <summary>The arguments must enable detailed statistics.</summary>
-    public WindowedTool StartConsumer(IReadOnlyList<string> arguments)
-    {
-        ConsumerProgress? last = null;
-        return WindowedTool.Start(processes, Tool("kafka-consumer-perf-test"), arguments, Environment, Window, "threadId");
-
-        (long Records, double Seconds)? Window(string line)
-        {
-            if (ConsumerPerfOutput.Progress(line) is not { } progress)
-            {
-                return null;
-            }
-
-            ConsumerProgress? before = last;
-            last = progress;
-            return before == null
-                ? (progress.RecordsSoFar, 0)
-                : (progress.RecordsSoFar - before.RecordsSoFar, (progress.Time - before.Time).TotalSeconds);
-        }
-    }
 
     /// <summary>What was run, without the directories of the machine.</summary>
     public string CommandLine(string tool, IReadOnlyList<string> arguments, int processCount = 1)

@@ -19,7 +19,6 @@ internal sealed class KafkaBroker : IAsyncDisposable, INodes
 
     /// <summary>Empty for a cluster that the user started.</summary>
     private readonly KafkaNode[] _nodes;
-    private string? _watchedTopic;
 
     private KafkaBroker(KafkaNode[] nodes, KafkaTarget target)
     {
@@ -45,9 +44,6 @@ internal sealed class KafkaBroker : IAsyncDisposable, INodes
     /// <summary>From the start of the process to the first metadata response that lists all brokers; the format is not in it.</summary>
     public TimeSpan StartTime { get; private set; }
 
-    /// <summary>The end of what the first node printed.</summary>
-    public string OutputTail => _nodes[0].OutputTail;
-
     public static int HeapMegabytes(Scenario scenario) => scenario.Nodes == 1 ? HeapMegabytesAlone : HeapMegabytesOfSeveral;
 
     /// <summary>Starts Apache Kafka, each node broker and controller.</summary>
@@ -67,7 +63,7 @@ internal sealed class KafkaBroker : IAsyncDisposable, INodes
                 await directory.PrepareAsync(properties, clusterId, scenario, cancellationToken), members.Ports[i], processes);
         }
 
-        return await StartAsync(nodes, KafkaProperties.Topic(scenario), cancellationToken);
+        return await StartAsync(nodes, KafkaProperties.Topic(scenario.Class), cancellationToken);
     }
 
     /// <summary>Starts nodes that speak the protocol.</summary>
@@ -128,10 +124,9 @@ internal sealed class KafkaBroker : IAsyncDisposable, INodes
     public async Task CreateTopicAsync(string topic, Scenario scenario, CancellationToken cancellationToken)
     {
         await KafkaRequests.CreateTopicAsync(
-            AnyAddress, topic, scenario.Partitions, scenario.Replicas, Target.TopicConfigFor(scenario), cancellationToken);
+            AnyAddress, topic, scenario.Partitions, scenario.Replicas, Target.TopicConfig, cancellationToken);
         await WaitAsync(
             partitions => partitions.Count(p => p.Topic == topic && p.Leader >= 0) >= scenario.Partitions, PollInterval, cancellationToken);
-        _watchedTopic = topic;
     }
 
     /// <summary>Deletes all topics but the internal ones, and waits until no node lists them.</summary>
@@ -145,13 +140,10 @@ internal sealed class KafkaBroker : IAsyncDisposable, INodes
         }
     }
 
-    /// <summary>Records ever written to all topics but Kafka's own.</summary>
-    public Task<long> CountWrittenRecordsAsync(CancellationToken cancellationToken) =>
-        SumOffsetsAsync(KafkaRequests.LatestOffset, cancellationToken);
-
-    /// <summary>Records that those topics no longer have.</summary>
-    public Task<long> CountDeletedRecordsAsync(CancellationToken cancellationToken) =>
-        SumOffsetsAsync(KafkaRequests.EarliestOffset, cancellationToken);
+    /// <summary>The records of all topics but Kafka's own.</summary>
+    public async Task<long> CountRecordsAsync(CancellationToken cancellationToken) =>
+        await SumOffsetsAsync(KafkaRequests.LatestOffset, cancellationToken)
+        - await SumOffsetsAsync(KafkaRequests.EarliestOffset, cancellationToken);
 
     /// <summary>The address of the leader of a topic's first partition.</summary>
     public async Task<string> LeaderAddressAsync(string topic, CancellationToken cancellationToken) =>
@@ -189,14 +181,8 @@ internal sealed class KafkaBroker : IAsyncDisposable, INodes
         }
     }
 
-    public async Task<int> LeaderOfFirstPartitionAsync(CancellationToken cancellationToken)
-    {
-        int leader = 0;
-        await WaitAsync(
-            partitions => (leader = partitions.FirstOrDefault(p => p.Topic == _watchedTopic && p.Index == 0)?.Leader ?? 0) > 0,
-            WatchInterval, cancellationToken);
-        return leader - 1;
-    }
+    public Task WaitUntilLeaderAsync(int node, CancellationToken cancellationToken) =>
+        WaitAsync(partitions => partitions.Any(p => p.Leader == node + 1), WatchInterval, cancellationToken);
 
     public Task WaitForLeadersWithoutAsync(int node, CancellationToken cancellationToken) =>
         WaitAsync(partitions => partitions.All(p => p.Leader > 0 && p.Leader != node + 1), WatchInterval, cancellationToken);

@@ -7,54 +7,30 @@ namespace LogBroker.Bench.Systems.Kafka;
 /// <param name="kgoBenchFile">The kgo-bench program (<c>--kgo-bench</c>); null when none was given.</param>
 internal sealed class KafkaClients(string? kafkaHome, string? kgoBenchFile)
 {
-    /// <summary>Those that can run a scenario.</summary>
+    /// <summary>The one that runs a scenario, if any: franz-go where it can, because it gets more out of either broker.</summary>
     public IReadOnlyList<string> For(Scenario scenario)
     {
-        if (DefaultsLoads.IsFor(scenario))
+        bool isDefaults = DefaultsLoads.IsFor(scenario);
+        if (kafkaHome == null && isDefaults && DefaultsLoads.HasBacklog(scenario))
         {
-            // Kafka's own producer writes the backlog and the backfill.
-            if (kafkaHome == null && (kgoBenchFile == null || DefaultsLoads.HasBacklog(scenario) || scenario.BackfillPartitions > 0))
-            {
-                return [];
-            }
-
-            return [kgoBenchFile == null ? JavaLoads.Client : KgoLoads.Client];
+            return []; // Kafka's own producer writes the backlog
         }
 
-        if (JavaGroups.IsFor(scenario))
+        if (kgoBenchFile != null && (isDefaults || KgoLoads.CanRun(scenario)))
         {
-            return JavaGroups.ClientsFor(scenario);
+            return [KgoLoads.Client];
         }
 
-        bool hasKgo = kgoBenchFile != null && KgoLoads.CanRun(scenario);
-        List<string> clients = [];
-
-        // Kafka's own tool measures no end-to-end latency, so at a fixed rate it runs only in place of franz-go.
-        if (kafkaHome != null && JavaLoads.CanRun(scenario) && !(hasKgo && scenario.Kind == LoadKind.FixedRate))
-        {
-            clients.Add(JavaLoads.Client);
-        }
-
-        if (hasKgo)
-        {
-            clients.Add(KgoLoads.Client);
-        }
-
-        return clients;
+        return kafkaHome != null && (isDefaults || JavaLoads.CanRun(scenario)) ? [JavaLoads.Client] : [];
     }
 
     /// <summary>Says which clients are missing for these scenarios, and what follows from that.</summary>
     public IEnumerable<string> NoticesFor(IReadOnlyList<Scenario> scenarios)
     {
-        if (kgoBenchFile == null)
+        if (kgoBenchFile == null && scenarios.Any(s => DefaultsLoads.IsFor(s) || KgoLoads.CanRun(s)))
         {
             yield return "franz-go: there is no kgo-bench (install Go, or give --kgo-bench FILE). Kafka's Java tools run in its place: "
                 + "they may get less out of a broker, and measure latency only to the acknowledgement, in whole milliseconds";
-        }
-
-        if (scenarios.Any(s => JavaGroups.IsFor(s) && JavaGroups.ClientsFor(s).Count == 0))
-        {
-            yield return "Kafka's groups and compaction: there is no javac; install a JDK, version 17 or later";
         }
     }
 
@@ -69,9 +45,8 @@ internal sealed class KafkaClients(string? kafkaHome, string? kgoBenchFile)
         string home = kafkaHome == null ? "" : Path.GetFullPath(kafkaHome);
         var tools = new JavaTools(home, broker, dataDirectory, processes);
         KgoLoads? kgo = kgoBenchFile == null ? null : new KgoLoads(broker, Path.GetFullPath(kgoBenchFile), processes);
-        var groups = new JavaGroups(home, broker, dataDirectory, processes);
-        IDefaultsClient client = kgo == null ? new JavaDefaultsClient(broker, tools) : new KgoDefaultsClient(kgo);
-        return new RunningKafka(version, configuration, broker, tools, kgo, groups)
+        IDefaultsClient client = kgo == null ? new JavaDefaultsClient(broker, tools) : new KgoDefaultsClient(broker, kgo);
+        return new RunningKafka(version, configuration, broker, tools, kgo)
         {
             Defaults = new DefaultsLoads(broker, client, tools, dataDirectory),
         };

@@ -21,13 +21,6 @@ internal sealed class KafkaDirectory(string home, string directory, int heapMega
         environment["LOG_DIR"] = Path.Combine(directory, "server-logs");
         Directory.CreateDirectory(directory);
         await File.WriteAllTextAsync(PropertyFile, KafkaProperties.Escape(properties), cancellationToken);
-        if (scenario.Kind == LoadKind.Compaction)
-        {
-            // Make the cleaner log its work to stdout.
-            string file = Path.Combine(directory, "log4j2.properties");
-            await File.WriteAllTextAsync(file, KafkaProperties.CleanerLogging, cancellationToken);
-            environment["KAFKA_LOG4J_OPTS"] = $"-Dlog4j2.configurationFile={file}";
-        }
 
         await processes.RunAsync(
             Path.Combine(home, "bin", "kafka-storage.sh"),

@@ -23,9 +23,6 @@ internal sealed class KafkaNode(NodeProgram program, int port, IProcessStarter p
 
     private IRunningProcess? _process;
 
-    /// <summary>The end of what it printed; empty while it does not run.</summary>
-    public string OutputTail => _process?.OutputTail ?? "";
-
     public string Address => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{port}");
 
     public bool IsRunning => _process is { HasExited: false };

@@ -1,4 +1,3 @@
-using System.Globalization;
 using LogBroker.Bench.Plan;
 
 namespace LogBroker.Bench.Systems.Kafka;
@@ -14,19 +13,6 @@ internal static class KafkaProperties
 
     /// <summary>The allowance for batch overhead beyond the record bytes that a scenario counts.</summary>
     private const int BatchRoomBytes = 64 * 1024;
-
-    /// <summary>Warnings, and what the log cleaner did, on the console.</summary>
-    public const string CleanerLogging = """
-        status = error
-        appender.console.type = Console
-        appender.console.name = console
-        appender.console.layout.type = PatternLayout
-        appender.console.layout.pattern = %p %c %m%n
-        rootLogger.level = warn
-        rootLogger.appenderRef.console.ref = console
-        logger.cleaner.name = org.apache.kafka.storage.internals.log.LogCleaner$CleanerThread
-        logger.cleaner.level = info
-        """;
 
     public static int MessageBytesMax(Scenario scenario) => Math.Max(MessageBytesMaxDefault, scenario.BatchBytesMax + BatchRoomBytes);
 
@@ -71,33 +57,9 @@ internal static class KafkaProperties
     public static string Escape(string properties) =>
         string.Concat(properties.Select(c => char.IsAscii(c) ? c.ToString() : FormattableString.Invariant($"\\u{(int)c:x4}")));
 
-    /// <summary>The topic settings. As with ours, a keyed log is not compacted until the run triggers it.</summary>
-    public static IReadOnlyDictionary<string, string> Topic(Scenario scenario)
-    {
-        var config = new Dictionary<string, string>(Topic(scenario.Class));
-        if (scenario.Kind == LoadKind.Compaction)
-        {
-            config["cleanup.policy"] = "compact";
-            config["segment.bytes"] = GroupScenarios.SegmentBytes.ToString(CultureInfo.InvariantCulture);
-            config["min.cleanable.dirty.ratio"] = "1";
-        }
-
-        return config;
-    }
-
-    /// <summary>Scenario-specific settings: the session timeout if members die, and a cleaner or retention that does not wait.</summary>
-    private static IEnumerable<string> Own(Scenario scenario)
-    {
-        string session = GroupScenarios.SessionTimeout.TotalMilliseconds.ToString(CultureInfo.InvariantCulture);
-        return scenario switch
-        {
-            { Step: GroupStep.Death } =>
-                [$"group.consumer.min.session.timeout.ms={session}", $"group.consumer.session.timeout.ms={session}"],
-            { Kind: LoadKind.Compaction } => ["log.cleaner.backoff.ms=500"],
-            { RetentionBytes: > 0 } => ["log.retention.check.interval.ms=1000"],
-            _ => [],
-        };
-    }
+    /// <summary>A feature has topics of Kafka's own, which in class B must be fsynced too.</summary>
+    private static IEnumerable<string> Own(Scenario scenario) =>
+        scenario is { Feature: not Feature.None, Class: DurabilityClass.B } ? ["log.flush.interval.messages=1"] : [];
 
     /// <summary>Class B is Kafka's own way to fsync before the acknowledgement.</summary>
     public static IReadOnlyDictionary<string, string> Topic(DurabilityClass durability) => durability == DurabilityClass.B

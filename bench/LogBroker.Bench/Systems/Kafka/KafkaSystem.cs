@@ -59,9 +59,7 @@ internal sealed class KafkaSystem(string? kafkaHome, string? kgoBenchFile) : IBe
             : $"{scenario.Nodes} combined nodes, heap {KafkaBroker.HeapMegabytes(scenario)} MiB each, "
                 + $"replication factor {scenario.Replicas}, min.insync.replicas {(scenario.Replicas / 2) + 1}";
         string configuration = $"KRaft, {nodes}, {durability}, acks=all, no compression, one partition of committed offsets"
-            + ", deleted files removed after 0.5 s"
-            + (scenario.Kind == LoadKind.Compaction ? ", log.cleaner.backoff.ms=500" : "")
-            + (scenario.RetentionBytes > 0 ? ", a retention check every second" : "");
+            + ", deleted files removed after 0.5 s";
         return _clients.Attach(broker, VersionIn(home), configuration, data, processes);
     }
 
@@ -78,7 +76,7 @@ internal sealed class KafkaSystem(string? kafkaHome, string? kgoBenchFile) : IBe
             scenario,
             (directory, processes) => KafkaBroker.StartAsync(home, directory, scenario, processes, cancellationToken),
             cancellationToken);
-        return broker?.Lend(KafkaProperties.Topic(scenario));
+        return broker?.Lend(KafkaProperties.Topic(scenario.Class));
     }
 
     /// <summary>Reads the version from the client jar's name, because running a tool would cost a JVM start.</summary>

@@ -1,6 +1,3 @@
-using System.Globalization;
-using LogBroker.Bench.Plan;
-
 namespace LogBroker.Bench.Systems.Kafka;
 
 /// <summary>Where Kafka's clients send a load.</summary>
@@ -10,16 +7,4 @@ namespace LogBroker.Bench.Systems.Kafka;
 internal sealed record KafkaTarget(string Address, string TopicPrefix, IReadOnlyDictionary<string, string> TopicConfig)
 {
     public bool Owns(string topic) => topic.StartsWith(TopicPrefix, StringComparison.Ordinal);
-
-    /// <summary>The topic settings with the scenario's retention.</summary>
-    public IReadOnlyDictionary<string, string> TopicConfigFor(Scenario scenario)
-    {
-        if (scenario.RetentionBytes == 0)
-        {
-            return TopicConfig;
-        }
-
-        string bytes = scenario.RetentionBytes.ToString(CultureInfo.InvariantCulture);
-        return new Dictionary<string, string>(TopicConfig) { ["retention.bytes"] = bytes, ["segment.bytes"] = bytes };
-    }
 }

@@ -4,7 +4,7 @@ using LogBroker.Bench.Results;
 namespace LogBroker.Bench.Systems.Kafka;
 
 /// <summary>The <see cref="DefaultsLoads"/> with franz-go.</summary>
-internal sealed class KgoDefaultsClient(KgoLoads kgo) : IDefaultsClient
+internal sealed class KgoDefaultsClient(KafkaBroker broker, KgoLoads kgo) : IDefaultsClient
 {
     /// <summary>The time that the load program takes to create its topic and to connect.</summary>
     private static readonly TimeSpan LoadStart = TimeSpan.FromSeconds(2);
@@ -24,6 +24,9 @@ internal sealed class KgoDefaultsClient(KgoLoads kgo) : IDefaultsClient
     public Task<ClientResult> OfferAsync(Scenario scenario, CancellationToken cancellationToken) =>
         kgo.AnyRateAsync(scenario, cancellationToken);
 
+    public Task<IRunningProcess> StartBackfillAsync(Scenario scenario, long records, CancellationToken cancellationToken) =>
+        Task.FromResult(kgo.StartProducing(scenario, records));
+
     public TimeSpan TimeOf(Scenario scenario) => LoadStart + scenario.Warmup + scenario.Duration;
 
     /// <summary>The load program takes a count and not a time, so a first run finds the count.</summary>
@@ -33,7 +36,8 @@ internal sealed class KgoDefaultsClient(KgoLoads kgo) : IDefaultsClient
         ClientResult first = await kgo.RoundRobinAsync(scenario, 5 * recordsInFlight, cancellationToken);
         long wanted = (long)(first.Produced!.RecordsPerSecond * scenario.Duration.TotalSeconds);
         long most = scenario.BytesWrittenMax / scenario.Nodes / scenario.ValueBytes;
-        ClientResult result = await kgo.RoundRobinAsync(scenario, Math.Min(wanted, most), cancellationToken);
+        ClientResult result = await WriteBack.TimeAfterAsync(
+            broker, scenario, () => kgo.RoundRobinAsync(scenario, Math.Min(wanted, most), cancellationToken));
         return result with { RecordsAcknowledged = first.RecordsAcknowledged + result.RecordsAcknowledged };
     }
 }

@@ -21,10 +21,10 @@ internal sealed class KgoLoads(KafkaBroker broker, string program, IProcessStart
     /// <summary>It has one reader, that reads what the same run has just written.</summary>
     public static bool CanRun(Scenario scenario) => scenario.Kind switch
     {
-        LoadKind.Ingest => true,
+        LoadKind.Ingest => !scenario.HasToolDefaults,
         LoadKind.FixedRate => scenario.Consumers == 1,
         LoadKind.Singles => true,
-        LoadKind.CatchUp => scenario is { Consumers: 1, ColdCache: false },
+        LoadKind.CatchUp => scenario.Consumers == 1,
         _ => false,
     };
 
@@ -60,6 +60,9 @@ internal sealed class KgoLoads(KafkaBroker broker, string program, IProcessStart
                 : BothParts,
         };
     }
+
+    public IRunningProcess StartProducing(Scenario scenario, long records) =>
+        processes.Start(program, KgoCommands.Throughput(broker.Target, scenario, records));
 
     /// <summary>Reads what the same run has just written, so the page cache is warm.</summary>
     public async Task<ClientResult> CatchUpAsync(Scenario scenario, CancellationToken cancellationToken) =>
@@ -119,7 +122,7 @@ internal sealed class KgoLoads(KafkaBroker broker, string program, IProcessStart
     private Task<ClientResult> MeasureForAsync(Scenario scenario, double rate, long before, CancellationToken cancellationToken)
     {
         long records = Math.Clamp((long)(rate * scenario.Duration.TotalSeconds), 1, RecordsLeft(scenario, before));
-        return MeasureAsync(scenario, records, cancellationToken);
+        return WriteBack.TimeAfterAsync(broker, scenario, () => MeasureAsync(scenario, records, cancellationToken));
     }
 
     /// <summary>Runs of growing length until the warm-up's time is used; the last one gives the rate.</summary>

@@ -1,4 +1,3 @@
-using LogBroker.Bench.Machine;
 using LogBroker.Bench.Plan;
 using LogBroker.Bench.Results;
 using LogBroker.Bench.Systems.Nodes;
@@ -11,8 +10,7 @@ internal sealed class RunningKafka(
     string configuration,
     KafkaBroker broker,
     JavaTools tools,
-    KgoLoads? kgo,
-    JavaGroups groups) : IRunningSystem
+    KgoLoads? kgo) : IRunningSystem
 {
     private readonly JavaLoads _java = new(broker, tools);
     private IReadOnlyList<IRunningProcess> _attached = [];
@@ -38,13 +36,6 @@ internal sealed class RunningKafka(
         if (client == KgoLoads.Client)
         {
             return null; // it makes a topic of its own in each run
-        }
-
-        if (JavaGroups.IsFor(scenario))
-        {
-            await groups.PrepareAsync(cancellationToken);
-            await broker.CreateTopicAsync(_topic, scenario, cancellationToken);
-            return scenario.Kind == LoadKind.Compaction ? await groups.PreloadAsync(_topic, scenario, cancellationToken) : null;
         }
 
         await tools.WritePayloadAsync(scenario, cancellationToken);
@@ -78,16 +69,6 @@ internal sealed class RunningKafka(
             return await Defaults.RunAsync(scenario, cancellationToken);
         }
 
-        if (scenario.ColdCache)
-        {
-            await PageCache.DropAsync(cancellationToken);
-        }
-
-        if (JavaGroups.IsFor(scenario))
-        {
-            return await groups.RunAsync(_topic, client, scenario, cancellationToken);
-        }
-
         if (client == KgoLoads.Client)
         {
             KgoLoads loads = kgo ?? throw new BenchException("kgo-bench was not given");
@@ -101,8 +82,8 @@ internal sealed class RunningKafka(
 
         return scenario.Kind switch
         {
+            LoadKind.Ingest when scenario.HasToolDefaults => await _java.WithToolDefaultsAsync(_topic, scenario, cancellationToken),
             LoadKind.Ingest => await _java.IngestAsync(_topic, scenario, cancellationToken),
-            LoadKind.Tail => await _java.TailAsync(_topic, scenario, cancellationToken),
             LoadKind.FixedRate => await _java.FixedRateAsync(_topic, scenario, cancellationToken),
             LoadKind.Singles => await _java.SinglesAsync(_topic, scenario, cancellationToken),
             LoadKind.CatchUp => await _java.CatchUpAsync(_topic, scenario, cancellationToken),
@@ -115,29 +96,18 @@ internal sealed class RunningKafka(
     public async Task<VerifyResult?> VerifyAsync(
         string client, Scenario scenario, ClientResult written, CancellationToken cancellationToken)
     {
-        if (scenario.Kind == LoadKind.Compaction)
-        {
-            return await groups.VerifyAsync(_topic, scenario, written, cancellationToken);
-        }
-
         if (written.RecordsAcknowledged is not { } expected)
         {
             return null;
         }
 
-        long found = await broker.CountWrittenRecordsAsync(cancellationToken);
-        if (scenario.RetentionBytes == 0)
-        {
-            found -= await broker.CountDeletedRecordsAsync(cancellationToken);
-        }
+        long found = await broker.CountRecordsAsync(cancellationToken);
 
         return new VerifyResult(expected, found, null);
     }
 
     public Task<TimeSpan> RestartAsync(bool isKilled, Scenario scenario, CancellationToken cancellationToken) =>
         broker.RestartAsync(isKilled, cancellationToken);
-
-    public Task<long?> SyncsAsync(CancellationToken cancellationToken) => Task.FromResult<long?>(null);
 
     public async ValueTask DisposeAsync()
     {
@@ -151,7 +121,7 @@ internal sealed class RunningKafka(
     }
 
     private Task<ClientResult> FailoverAsync(Scenario scenario, CancellationToken cancellationToken) =>
-        NodeLoads.FailoverAsync(broker, new JavaSteadyLoads(_topic, tools), scenario, scenario.NodeEndsOfRivals, cancellationToken);
+        NodeLoads.FailoverAsync(broker, new JavaSteadyLoads(_topic, tools), scenario, cancellationToken);
 
     private static async Task<ClientResult> IdleAsync(Scenario scenario, CancellationToken cancellationToken)
     {

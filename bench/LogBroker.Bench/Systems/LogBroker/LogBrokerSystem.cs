@@ -12,42 +12,31 @@ namespace LogBroker.Bench.Systems.LogBroker;
 /// </summary>
 internal sealed class LogBrokerSystem : IBenchedSystem, IBrokerLender
 {
-    internal const string ServerBelowRoot = "broker/LogBroker.Server/bin/Release/net10.0/logbrokerd";
+    private const string ServerBelowRoot = "broker/LogBroker.Server/bin/Release/net10.0/logbrokerd";
     internal const string Version = "this checkout";
 
-    private readonly string? _serverFile;
-    private readonly string _loadFile;
-    private readonly Func<CancellationToken, Task> _dropPageCache;
     private readonly KafkaClients _clients;
 
     /// <param name="serverFile">The program logbrokerd; null is the Release build of the checkout that this program is in.</param>
-    /// <param name="loadFile">The program with the command <c>load</c>; null is this one.</param>
-    /// <param name="dropPageCache">Empties the page cache of the machine before cold reads; null does it by /proc, as root.</param>
     /// <param name="kafkaHome">An unpacked Kafka, whose clients are used; null when none was given.</param>
     /// <param name="kgoBenchFile">The kgo-bench program; null when none was given.</param>
-    public LogBrokerSystem(
-        string? serverFile = null,
-        string? loadFile = null,
-        Func<CancellationToken, Task>? dropPageCache = null,
-        string? kafkaHome = null,
-        string? kgoBenchFile = null)
+    public LogBrokerSystem(string? serverFile = null, string? kafkaHome = null, string? kgoBenchFile = null)
     {
         _clients = new KafkaClients(kafkaHome, kgoBenchFile);
-        _serverFile = serverFile ?? (Checkout.Root is null ? null : Path.Combine(Checkout.Root, ServerBelowRoot));
-        _loadFile = loadFile ?? Path.Combine(AppContext.BaseDirectory, "LogBroker.Bench");
-        _dropPageCache = dropPageCache ?? PageCache.DropAsync;
+        ServerFile = serverFile ?? (Checkout.Root is null ? null : Path.Combine(Checkout.Root, ServerBelowRoot));
     }
 
     public string Name => "logbroker";
 
+    public string? ServerFile { get; }
+
     /// <summary>Without them, every run starts a broker of its own.</summary>
     public WarmBrokers? WarmBrokers { get; init; }
 
-    public string? WhyAbsent() => _serverFile switch
+    public string? WhyAbsent() => ServerFile switch
     {
         null => "no checkout lies above this program; name logbrokerd yourself",
-        _ when !File.Exists(_serverFile) => $"{_serverFile} does not exist; build broker/LogBroker.Server with -c Release",
-        _ when !File.Exists(_loadFile) => $"{_loadFile} does not exist",
+        _ when !File.Exists(ServerFile) => $"{ServerFile} does not exist; build broker/LogBroker.Server with -c Release",
         _ => null,
     };
 
@@ -63,22 +52,15 @@ internal sealed class LogBrokerSystem : IBenchedSystem, IBrokerLender
         }
 
         string directory = Path.GetFullPath(dataDirectory);
-        KafkaBroker? warm = await BorrowAsync(scenario, cancellationToken);
+        KafkaBroker broker = await BorrowAsync(scenario, cancellationToken)
+            ?? await LogBrokerNodes.StartAsync(ServerFile!, directory, scenario, processes, cancellationToken);
         if (scenario.IsSameClient)
         {
-            KafkaBroker broker =
-                warm ?? await KafkaListenerNodes.StartAsync(_serverFile!, directory, scenario, processes, cancellationToken);
-            return _clients.Attach(broker, Version, KafkaListenerNodes.Configuration(scenario), directory, processes);
+            return _clients.Attach(broker, Version, LogBrokerNodes.Configuration(scenario), directory, processes);
         }
 
-        if (warm is not null)
-        {
-            var loads = new SdkLoads(_loadFile, warm.GrpcServers, warm.Target.TopicPrefix, directory, processes);
-            return new SdkOnWarmBroker(warm, loads, SdkLoads.Configuration(scenario));
-        }
-
-        LogBrokerNodes nodes = await LogBrokerNodes.StartAsync(_serverFile!, dataDirectory, scenario, processes, cancellationToken);
-        return new RunningLogBroker(nodes, dataDirectory, scenario, processes) { LoadFile = _loadFile, DropPageCache = _dropPageCache };
+        var loads = new SdkLoads(broker.GrpcServers, broker.Target.TopicPrefix, directory, processes);
+        return new RunningSdk(broker, loads, SdkLoads.Configuration(scenario));
     }
 
     public async Task<KafkaBroker?> BorrowAsync(Scenario scenario, CancellationToken cancellationToken)
@@ -91,8 +73,8 @@ internal sealed class LogBrokerSystem : IBenchedSystem, IBrokerLender
         WarmBroker? broker = await WarmBrokers.GetAsync(
             Name,
             scenario,
-            (directory, processes) => KafkaListenerNodes.StartAsync(_serverFile!, directory, scenario, processes, cancellationToken),
+            (directory, processes) => LogBrokerNodes.StartAsync(ServerFile!, directory, scenario, processes, cancellationToken),
             cancellationToken);
-        return broker?.Lend(LoadTarget.TopicConfig(scenario));
+        return broker?.Lend(LoadTarget.TopicConfig(scenario.Class));
     }
 }

@@ -1,16 +1,14 @@
 using LogBroker.Bench.Load;
 using LogBroker.Bench.Plan;
 using LogBroker.Bench.Results;
-using LogBroker.Bench.Systems.Nodes;
 using LogBroker.Client;
 
 namespace LogBroker.Bench.Systems.LogBroker;
 
 /// <summary>The loads through the SDK, each a process of its own, with their files in <paramref name="directory"/>.</summary>
-internal sealed class SdkLoads(string loadFile, string servers, string topic, string directory, IProcessStarter processes) : ISteadyLoads
+internal sealed class SdkLoads(string servers, string topic, string directory, IProcessStarter processes)
 {
-    /// <summary>Variables for the process of a phase, beside those that it inherits.</summary>
-    public IReadOnlyDictionary<string, string>? Environment { get; init; }
+    private static readonly string LoadFile = Path.Combine(AppContext.BaseDirectory, "LogBroker.Bench");
 
     public static string Configuration(Scenario scenario)
     {
@@ -45,14 +43,6 @@ internal sealed class SdkLoads(string loadFile, string servers, string topic, st
         return await LoadAsync<VerifyResult>(LoadPhase.Verify, scenario, expected, cancellationToken);
     }
 
-    public async Task<ISteadyLoad> StartAsync(Scenario scenario, CancellationToken cancellationToken)
-    {
-        string acksFile = Path.Combine(directory, "acks");
-        IReadOnlyList<string> arguments = [.. await ArgumentsAsync(LoadPhase.Run, scenario, cancellationToken), "--acks-file", acksFile];
-        return await AckLoggingLoad.StartAsync(
-            loadFile, arguments, acksFile, $"LogBroker.Bench load --topic {topic} --acks-file acks", processes, cancellationToken);
-    }
-
     private static string NameOf(LoadPhase phase) => phase.ToString().ToLowerInvariant();
 
     private async Task CreateTopicAsync(Scenario scenario, CancellationToken cancellationToken)
@@ -66,7 +56,7 @@ internal sealed class SdkLoads(string loadFile, string servers, string topic, st
                 {
                     options.Partitions = scenario.Partitions;
                     options.ReplicationFactor = scenario.Replicas;
-                    foreach ((string key, string value) in LoadTarget.TopicConfig(scenario))
+                    foreach ((string key, string value) in LoadTarget.TopicConfig(scenario.Class))
                     {
                         options.Config[key] = value;
                     }
@@ -88,7 +78,7 @@ internal sealed class SdkLoads(string loadFile, string servers, string topic, st
             arguments.AddRange(["--expect-file", expectedFile]);
         }
 
-        FinishedProcess finished = await processes.RunAsync(loadFile, arguments, Environment, cancellationToken);
+        FinishedProcess finished = await processes.RunAsync(LoadFile, arguments, cancellationToken: cancellationToken);
         return LoadJson.ReadLastLine<T>(finished.StandardOutput);
     }
 

@@ -12,8 +12,8 @@ internal interface INodes
 {
     int Count { get; }
 
-    /// <summary>The node that leads the first partition of the load's topic.</summary>
-    Task<int> LeaderOfFirstPartitionAsync(CancellationToken cancellationToken);
+    /// <summary>Returns when the node leads a partition.</summary>
+    Task WaitUntilLeaderAsync(int node, CancellationToken cancellationToken);
 
     /// <summary>Returns when every partition has a leader, and none has this node.</summary>
     Task WaitForLeadersWithoutAsync(int node, CancellationToken cancellationToken);
@@ -41,15 +41,12 @@ internal interface ISteadyLoads
 /// <summary>One such load. Disposing it ends it.</summary>
 internal interface ISteadyLoad : IAsyncDisposable
 {
-    /// <summary>Stops it cleanly. Every sent record is acknowledged when this returns.</summary>
+    /// <summary>Stops it.</summary>
     /// <exception cref="BenchException">A record was not acknowledged, or the program failed.</exception>
     Task<SteadyResult> StopAsync(CancellationToken cancellationToken);
 }
 
 /// <summary>What a load saw.</summary>
 /// <param name="Client">Whatever the program reports: records acknowledged, their checksum, its command line, its remark.</param>
-/// <param name="LongestGap">
-/// The longest time without an acknowledgement of one partition that ended between two timestamps of <see cref="Stopwatch"/>; null when
-/// the program does not report it.
-/// </param>
-internal sealed record SteadyResult(ClientResult Client, Func<long, long, TimeSpan?> LongestGap);
+/// <param name="LongestWait">The longest wait of a record that was acknowledged after a timestamp of <see cref="Stopwatch"/>.</param>
+internal sealed record SteadyResult(ClientResult Client, Func<long, TimeSpan?> LongestWait);

@@ -24,7 +24,8 @@ internal sealed class WarmBroker : IAsyncDisposable
     public WarmBroker(BrokerSetup setup, RunOptions options)
     {
         Setup = setup;
-        _work = new WorkDirectory(options.DataDirectory ?? Path.GetTempPath(), isKept: false, _processes.Guard);
+        string parent = setup.IsOnCloudVolume ? options.CloudDirectory! : options.DataDirectory ?? Path.GetTempPath();
+        _work = new WorkDirectory(parent, isKept: false, _processes.Guard);
     }
 
     public BrokerSetup Setup { get; }

@@ -11,7 +11,9 @@ namespace LogBroker.Bench.Systems.Warm;
 /// </summary>
 internal static class WarmupLoad
 {
-    private const int ClusterRecordsPerSecond = 1_000;
+    /// <summary>Light enough to leave CPU time to three JIT compilers. Under a load that fills the cores, Kafka stays cold.</summary>
+    private static readonly Scenario ClusterWindow =
+        DefaultsScenarios.KeyedOnThreeNodes with { Partitions = 12, RecordsPerSecond = 300, Duration = TimeSpan.FromSeconds(14) };
 
     /// <summary>LogBroker is precompiled, and reaches its speed in a fifth of Kafka's time.</summary>
     public static TimeSpan TimeOf(string system, Scenario scenario) =>
@@ -21,17 +23,7 @@ internal static class WarmupLoad
     public static async Task<IReadOnlyList<double>> RunAsync(
         string system, Scenario scenario, Func<Scenario, Task<ClientResult>> offerAsync)
     {
-        Scenario window = DefaultsScenarios.Keyed with { Nodes = scenario.Nodes, RetentionBytes = scenario.RetentionBytes };
-        if (scenario.Nodes > 1)
-        {
-            window = window with { RecordsPerSecond = ClusterRecordsPerSecond };
-        }
-
-        if (scenario.RetentionBytes > 0)
-        {
-            window = window with { Partitions = scenario.Partitions };
-        }
-
+        Scenario window = scenario.Nodes == 1 ? DefaultsScenarios.Keyed : ClusterWindow;
         var medians = new List<double>();
         var clock = Stopwatch.StartNew();
         while (clock.Elapsed < TimeOf(system, scenario))

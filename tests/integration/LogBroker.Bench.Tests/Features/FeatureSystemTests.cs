@@ -12,11 +12,9 @@ public sealed class FeatureSystemTests : IAsyncDisposable
 {
     private static readonly FeaturePrograms Built = new(
         Program("broker/LogBroker.Server", "logbrokerd"),
-        Program("client/LogBroker.Cli", "logbroker"),
-        Environment.GetEnvironmentVariable("KAFKA_HOME"),
-        MinioServer.Program);
+        Environment.GetEnvironmentVariable("KAFKA_HOME"));
 
-    private static readonly FeaturePrograms OnlyOurs = Built with { KafkaHome = null, Minio = null };
+    private static readonly FeaturePrograms OnlyOurs = Built with { KafkaHome = null };
 
     private readonly ProcessStarter _processes = new(TimeSpan.FromMinutes(2));
     private readonly string _directory = Directory.CreateTempSubdirectory("logbroker-bench-").FullName;
@@ -31,26 +29,10 @@ public sealed class FeatureSystemTests : IAsyncDisposable
     [Fact]
     public void A_workload_whose_program_is_missing_is_left_out_with_one_line()
     {
-        var options = new RunOptions { Workloads = ["QUEUES", "MIRROR", "ARCHIVE"], Rounds = 1 };
-        RunPlan plan = RunPlan.Create(options, [SystemOf("logbroker", OnlyOurs)]);
+        var options = new RunOptions { Workloads = ["QUEUES"], Rounds = 1 };
+        RunPlan plan = RunPlan.Create(options, [SystemOf("logbroker", OnlyOurs), SystemOf("kafka", OnlyOurs)]);
         Assert.Equal(["QUEUES-max#1 logbroker/sdk", "QUEUES-1000#1 logbroker/sdk"], plan.Runs.Select(r => r.Title));
-        Assert.Collection(
-            plan.LeftOut,
-            line => Assert.Matches("^MIRROR .*--kafka-home", line),
-            line => Assert.Matches("^ARCHIVE .*LOGBROKER_MINIO", line));
-    }
-
-    [Fact]
-    public void Only_LogBroker_has_search_mirror_and_archive() => Assert.All(
-        FeatureScenarios.All.Where(s => s.Feature is Feature.Search or Feature.Mirror or Feature.Archive),
-        s => Assert.Empty(SystemOf("kafka", Built).ClientsFor(s)));
-
-    [Fact]
-    public void A_preload_shrinks_with_the_duration()
-    {
-        Scenario whole = Named("SEARCH-orders");
-        RunPlan plan = RunPlan.Create(new RunOptions { Scenarios = [whole.Name], Seconds = 1 }, [SystemOf("logbroker", OnlyOurs)]);
-        Assert.Equal(whole.PreloadBytes / whole.Duration.TotalSeconds, Assert.Single(plan.Scenarios).PreloadBytes);
+        Assert.Matches("^QUEUES on kafka.*--kafka-home", Assert.Single(plan.LeftOut));
     }
 
     [Theory]
@@ -58,24 +40,16 @@ public sealed class FeatureSystemTests : IAsyncDisposable
     [HeavyData("TRANSACTIONS-1-B", "kafka", "java", 3)]
     [HeavyData("QUEUES-1000", "logbroker", "sdk", 0)]
     [HeavyData("QUEUES-max", "logbroker", "java", 1)]
-    [HeavyData("TLS-write", "logbroker", "sdk", 0)]
-    [HeavyData("TLS-read", "kafka", "java", 0)]
-    [HeavyData("MIRROR-copy", "logbroker", "mirror", 0)]
-    [HeavyData("MIRROR-lag", "logbroker", "java", 3)]
-    [HeavyData("SEARCH-orders", "logbroker", "sdk", 3)]
-    [HeavyData("ARCHIVE-write", "logbroker", "sdk", 2)]
-    [HeavyData("ARCHIVE-read", "logbroker", "sdk", 0)]
     public async Task A_run_finds_all_its_records_and_leaves_no_process(string name, string system, string client, int measurements)
     {
         Scenario scenario = Named(name) with
         {
             Warmup = TimeSpan.FromMilliseconds(300),
             Duration = TimeSpan.FromMilliseconds(500),
-            PreloadBytes = Math.Min(Named(name).PreloadBytes, 40_000_000),
             BytesWrittenMax = 60_000_000,
         };
         FeatureSystem benched = SystemOf(system, Built);
-        Assert.SkipUnless(benched.ClientsFor(scenario).Contains(client), "needs KAFKA_HOME and a JDK, or LOGBROKER_MINIO");
+        Assert.SkipUnless(benched.ClientsFor(scenario).Contains(client), "needs KAFKA_HOME and a JDK");
         var run = new SingleRun(new PlannedRun(scenario, 1, benched, client, 0), _processes, new MachineInstruments());
 
         RunResult result = await run.RunAsync(_directory, DateTimeOffset.UtcNow, CancellationToken.None);
@@ -84,7 +58,7 @@ public sealed class FeatureSystemTests : IAsyncDisposable
         Assert.True(result.Verify!.RecordsExpected > 0);
         Assert.Equal(result.Verify.RecordsExpected, result.Verify.RecordsFound);
         Assert.Equal(client, result.Load!.Client);
-        Assert.NotNull(scenario.IsPreloaded ? result.Load.Consumed : result.Load.Produced);
+        Assert.NotNull(result.Load.Produced);
         Assert.Equal(scenario.Kind is LoadKind.Singles or LoadKind.FixedRate, result.Load.EndToEnd is { Count: > 0 });
         Assert.Equal(measurements, result.Load.Measurements.Count);
         Assert.Equal(0, _processes.RunningCount);

@@ -15,9 +15,6 @@ public sealed class ConsumerPerfOutputTests
         "time, threadId, data.consumed.in.MB, MB.sec, data.consumed.in.nMsg, nMsg.sec, "
         + "rebalance.time.ms, fetch.time.ms, fetch.MB.sec, fetch.nMsg.sec";
 
-    private const string Progress =
-        "2026-11-25 15:37:24:497, 0, 296.2910, 592.5801, 303402, 606802.0000, 0, 500, 592.5801, 606802.0000";
-
     [Fact]
     public void The_time_to_join_is_apart_from_the_time_to_fetch()
     {
@@ -27,22 +24,6 @@ public sealed class ConsumerPerfOutputTests
         Assert.Equal(2.923, summary.FetchSeconds);
         Assert.Equal(new DateTime(2026, 11, 25, 15, 36, 26, 671), summary.FetchStart);
         Assert.Equal(summary.FetchSeconds, (summary.End - summary.FetchStart).TotalSeconds, 3);
-    }
-
-    [Fact]
-    public void Progress_is_cumulative_and_has_a_time()
-    {
-        ConsumerProgress? progress = ConsumerPerfOutput.Progress(Progress);
-        Assert.Equal(new ConsumerProgress(new DateTime(2026, 11, 25, 15, 37, 24, 497), 303_402), progress);
-    }
-
-    [Fact]
-    public void Other_lines_are_no_progress()
-    {
-        Assert.Null(ConsumerPerfOutput.Progress(ProgressHeader));
-        Assert.All(Summary.Split('\n'), line => Assert.Null(ConsumerPerfOutput.Progress(line)));
-        Assert.Null(ConsumerPerfOutput.Progress(
-            "WARNING: Exiting before consuming the expected number of records: timeout (6000 ms) exceeded."));
     }
 
     [Fact]

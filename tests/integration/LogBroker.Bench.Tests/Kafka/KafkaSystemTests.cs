@@ -25,7 +25,8 @@ public sealed class KafkaSystemTests
     [InlineData("W5-B-5000", true)]
     [InlineData("W7-B-256", true)]
     [InlineData("W8-warm-1", true)]
-    [InlineData("W4-A-group", false)]
+    [InlineData("BULK-perf-test", false)]
+    [InlineData("W11-kill", false)]
     [InlineData("W12-idle-256", false)]
     public void Kgo_bench_is_used_where_it_does_the_same(string name, bool isUsed)
     {

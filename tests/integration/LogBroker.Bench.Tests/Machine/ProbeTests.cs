@@ -31,12 +31,11 @@ public sealed class ProbeTests : IDisposable
     }
 
     [Fact]
-    public void The_disk_probe_writes_and_reads_and_leaves_nothing()
+    public void The_disk_probe_writes_and_leaves_nothing()
     {
-        DiskProbeResult result = DiskProbe.Run(_directory, bytesMax: 1, TimeSpan.FromMinutes(1));
+        DiskProbeResult result = DiskProbe.Run(_directory, bytes: 1);
 
-        Assert.True(result.WriteOneSyncPerMebibyte > 0);
-        Assert.True(result.SequentialRead is null or > 0);
+        Assert.True(result.MegabytesPerSecond > 0);
         Assert.Empty(Directory.EnumerateFileSystemEntries(_directory));
     }
 

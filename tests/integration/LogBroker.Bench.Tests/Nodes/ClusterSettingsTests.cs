@@ -2,7 +2,6 @@ using LogBroker.Bench.Plan;
 using LogBroker.Bench.Systems.Kafka;
 using LogBroker.Bench.Systems.LogBroker;
 using LogBroker.Bench.Systems.Nodes;
-using LogBroker.Client;
 
 namespace LogBroker.Bench.Tests.Nodes;
 
@@ -34,7 +33,7 @@ public sealed class ClusterSettingsTests
     public void Kgo_makes_topics_with_three_replicas()
     {
         Scenario scenario = Named("KEYED-100-partitions-3-nodes");
-        var target = new KafkaTarget("a,b,c", "bench", KafkaProperties.Topic(scenario));
+        var target = new KafkaTarget("a,b,c", "bench", KafkaProperties.Topic(scenario.Class));
         string command = string.Join(' ', KgoCommands.FixedRate(target, scenario));
         Assert.StartsWith("-brokers a,b,c -rf 3 -prefix bench", command);
     }
@@ -49,26 +48,10 @@ public sealed class ClusterSettingsTests
     }
 
     [Fact]
-    public void Replicas_are_in_sync_when_the_leader_of_each_partition_says_so()
-    {
-        ClusterPartition seenByOther = Partition(0);
-        ClusterPartition good = Partition(0, true, true, true);
-        ClusterPartition behind = Partition(0, true, true, false);
-        Assert.True(LogBrokerNodes.AreInSync([[seenByOther], [good]]));
-        Assert.False(LogBrokerNodes.AreInSync([[seenByOther], [behind]]));
-        Assert.False(LogBrokerNodes.AreInSync([[seenByOther], [seenByOther]]));
-    }
-
-    [Fact]
     public void Ports_of_nodes_are_not_those_of_outgoing_connections()
     {
         int[] ports = FreePorts.Take(9);
         Assert.Equal(9, ports.Distinct().Count());
         Assert.All(ports, p => Assert.InRange(p, 15_000, 32_000));
     }
-
-    private static ClusterPartition Partition(int number, params bool[] inSync) => new(
-        "bench", number, 1, 1, [1, 2, 3],
-        [.. inSync.Select((s, i) => new ReplicaProgress(i + 1, s, s ? 0 : 900, TimeSpan.Zero, true))],
-        PartitionState.Online, "");
 }

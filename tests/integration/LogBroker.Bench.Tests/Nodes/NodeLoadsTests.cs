@@ -19,35 +19,22 @@ public sealed class NodeLoadsTests
     };
 
     [Fact]
-    public async Task Each_end_has_a_load_of_its_own_and_the_node_comes_back_before_the_next()
+    public async Task The_last_node_is_killed_while_it_leads_and_is_in_sync_again_afterwards()
     {
         var cluster = new FakeCluster();
-        ClientResult result = await NodeLoads.FailoverAsync(cluster, cluster, Failover, 2, CancellationToken.None);
+        ClientResult result = await NodeLoads.FailoverAsync(cluster, cluster, Failover, CancellationToken.None);
 
-        string[] once = ["in sync", "load", "leader", "kill 1", "leaders without 1", "stop", "start 1", "in sync"];
-        Assert.Equal([.. once, .. once], cluster.Steps);
-        Assert.Equal(2, result.NodeLosses!.Count);
-        Assert.All(result.NodeLosses, l => Assert.Equal(1.5, l.UnavailableSeconds));
-        Assert.Equal((20L, 14UL), (result.RecordsAcknowledged, result.ValuesChecksum));
-    }
-
-    [Fact]
-    public async Task A_client_without_a_checksum_leaves_the_sum_without_one()
-    {
-        var cluster = new FakeCluster { Checksum = null };
-        ClientResult result = await NodeLoads.FailoverAsync(cluster, cluster, Failover, 2, CancellationToken.None);
-        Assert.Equal((20L, null), (result.RecordsAcknowledged, result.ValuesChecksum));
+        Assert.Equal(["in sync", "load", "leader 2", "kill 2", "leaders without 2", "stop", "start 2", "in sync"], cluster.Steps);
+        Assert.Equal((10L, 1.5), (result.RecordsAcknowledged, result.PauseSeconds));
     }
 
     private sealed class FakeCluster : INodes, ISteadyLoads
     {
         public List<string> Steps { get; } = [];
 
-        public ulong? Checksum { get; init; } = 7;
-
         public int Count => 3;
 
-        public Task<int> LeaderOfFirstPartitionAsync(CancellationToken cancellationToken) => Step("leader", 1);
+        public Task WaitUntilLeaderAsync(int node, CancellationToken cancellationToken) => Step($"leader {node}", 0);
 
         public Task WaitForLeadersWithoutAsync(int node, CancellationToken cancellationToken) => Step($"leaders without {node}", 0);
 
@@ -71,8 +58,8 @@ public sealed class NodeLoadsTests
         {
             public Task<SteadyResult> StopAsync(CancellationToken cancellationToken)
             {
-                var client = new ClientResult { Client = "any", RecordsAcknowledged = 10, ValuesChecksum = cluster.Checksum };
-                return cluster.Step("stop", new SteadyResult(client, (_, _) => TimeSpan.FromSeconds(1.5)));
+                var client = new ClientResult { Client = "any", RecordsAcknowledged = 10 };
+                return cluster.Step("stop", new SteadyResult(client, _ => TimeSpan.FromSeconds(1.5)));
             }
 
             public ValueTask DisposeAsync() => ValueTask.CompletedTask;

@@ -9,7 +9,7 @@ namespace LogBroker.Bench.Tests.Publish;
 
 public sealed class PublicationTests : IDisposable
 {
-    private static readonly string[] PageParts = ["machine", "warmups", "defaults", "ladder", "costs", "equal", "features", "losses"];
+    private static readonly string[] PageParts = ["machine", "defaults", "costs", "equal"];
 
     private readonly string _root = Directory.CreateTempSubdirectory("bench-publish").FullName;
 
@@ -22,19 +22,19 @@ public sealed class PublicationTests : IDisposable
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
     [Fact]
-    public void Only_the_marked_parts_change_and_the_losses_are_computed()
+    public void Only_the_marked_parts_change_and_losses_are_bold()
     {
         IReadOnlyDictionary<string, string> files = Publication.Files(Full(), _root);
 
         string page = files[Publication.Page];
         Assert.StartsWith("By hand.\n<!-- machine -->\n\nSome CPU, 2 cores", page, StringComparison.Ordinal);
         Assert.DoesNotContain("stale", page, StringComparison.Ordinal);
-        Assert.Contains("| latency, p50 | franz-go | 3 | 2.00 ms | 8.00 ms | 0.250× |", page, StringComparison.Ordinal);
-        string[] losses = [.. page.Split("<!-- losses -->")[1].Split('\n').Where(line => line.StartsWith('|')).Skip(2)];
-        Assert.Equal(
-            "| A leader of three nodes is killed (defaults) | pause of producers | franz-go | 3 | 2.00 s | 1.00 s | **2.00×** |",
-            Assert.Single(losses));
-        Assert.Contains("| Kafka | one node | 50.0, 5.00 |", page, StringComparison.Ordinal);
+        Assert.Contains("| latency, p50 | franz-go | 2.0 ms | 8.0 ms | 0.25× |", page, StringComparison.Ordinal);
+        Assert.Contains("| until it is on disk | franz-go | 200 MB/s | 50 MB/s | 4.0× |", page, StringComparison.Ordinal);
+        Assert.EndsWith(
+            "is killed | longest wait of a record | franz-go | 2.0 s | 1.0 s | **2.0×** |",
+            Assert.Single(page.Split('\n'), line => line.Contains("**", StringComparison.Ordinal)),
+            StringComparison.Ordinal);
         Assert.Contains("400 MB/s", XDocument.Parse(files[Publication.Chart]).Descendants().Select(e => e.Value));
 
         File.WriteAllText(Path.Combine(_root, Publication.Template), page);
@@ -45,7 +45,7 @@ public sealed class PublicationTests : IDisposable
     public void The_template_has_a_place_for_every_part()
     {
         string page = Publication.Files(Full(), RepositoryRoot.Path)[Publication.Page];
-        Assert.Contains("| latency, p50 | franz-go | 3 | 2.00 ms | 8.00 ms | 0.250× |", page, StringComparison.Ordinal);
+        Assert.Contains("| latency, p50 | franz-go | 2.0 ms | 8.0 ms | 0.25× |", page, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -61,26 +61,22 @@ public sealed class PublicationTests : IDisposable
 
     /// <summary>apache/kafka#17340: without a warm-up, a benchmark does not show Kafka's steady state.</summary>
     [Fact]
-    public void A_cold_Kafka_is_marked_where_a_run_needs_its_own_broker_and_refused_elsewhere()
+    public void A_cold_or_overloaded_Kafka_is_refused()
     {
-        Assert.DoesNotContain("†", Publication.Files(Full(), _root)[Publication.Page], StringComparison.Ordinal);
+        AssertRefused("measured a broker without its warm-up", WithKafka(r => r with { WarmupMedians = null }));
+        AssertRefused("kafka was cold or overloaded", WithKafka(r => r with { Load = Load(100, 272_000, pauseSeconds: 1) }));
 
-        string page = Publication.Files(ColdIn(DefaultsScenarios.LeaderKilled), _root)[Publication.Page];
-        Assert.Contains("| A leader of three nodes is killed † |", page, StringComparison.Ordinal);
-        Assert.Contains("- † Each run", page, StringComparison.Ordinal);
-        AssertRefused("KEYED-100-partitions measured a broker without its warm-up", ColdIn(DefaultsScenarios.Keyed));
-
-        static ResultFile ColdIn(Scenario scenario) =>
-            Full() with { Runs = [.. Full().Runs.Select(r => r.Scenario == scenario.Name ? r with { WarmupMedians = null } : r)] };
+        static ResultFile WithKafka(Func<RunResult, RunResult> change) =>
+            Full() with { Runs = [.. Full().Runs.Select(r => r.System == "kafka" ? change(r) : r)] };
     }
 
     [Fact]
     public void Workloads_that_ran_while_the_disk_was_slow_are_named()
     {
-        RunResult[] runs = [.. Full().Runs.Select(r => Probed(r, r.Scenario == DefaultsScenarios.Write.Name ? 3_000 : 300))];
+        RunResult[] runs = [.. Full().Runs.Select(r => Probed(r, r.Scenario == DefaultsScenarios.WriteOnThreeNodes.Name ? 3_000 : 300))];
 
         string page = Publication.Files(Full() with { Runs = runs }, _root)[Publication.Page];
-        Assert.Contains("its usual value: One producer at full speed, one partition (defaults).\n", page, StringComparison.Ordinal);
+        Assert.Contains("value: One producer at full speed, 12 partitions (3 nodes, defaults).\n", page, StringComparison.Ordinal);
 
         static RunResult Probed(RunResult run, double p50) =>
             run with { FsyncBefore = SampleResults.Fsync(p50), FsyncAfter = SampleResults.Fsync(p50) };
@@ -92,7 +88,7 @@ public sealed class PublicationTests : IDisposable
         Write(Publication.Template, [.. PageParts, "goals"]);
         AssertRefused("there is no part 'goals'", Full());
         Write(Publication.Template, PageParts[..^1]);
-        AssertRefused("<!-- losses -->", Full());
+        AssertRefused("<!-- equal -->", Full());
     }
 
     /// <summary>LogBroker is four times as good in every figure, but pauses twice as long.</summary>
@@ -114,7 +110,8 @@ public sealed class PublicationTests : IDisposable
     private static ClientResult Load(double rate, double p50, double pauseSeconds) => SampleResults.EndToEnd(p50, 2 * p50) with
     {
         Produced = SampleResults.Produced(rate).Produced,
-        NodeLosses = [new NodeLoss(pauseSeconds, null, null)],
+        PauseSeconds = pauseSeconds,
+        WriteBackSeconds = 10,
     };
 
     private void AssertRefused(string why, ResultFile results) =>

@@ -18,22 +18,18 @@ public sealed class ResultFileJsonTests
         Assert.Equal([new SecondPoint(0, 1, 2, 3)], run.Load.Ack.OverTime);
         Assert.Equal([5L, 6L], run.Broker!.RssAnonBytesOverTime);
         Assert.Equal(Scenario("W1-A"), Assert.Single(read.Scenarios));
-        Assert.Equal(new DiskProbeResult(300, null), read.DiskProbes["W1-B#1"]);
+        Assert.Equal(new DiskProbeResult(300), read.DiskProbes["W1-B#1"]);
     }
 
     [Fact]
-    public void Results_of_nodes_and_groups_are_read_again()
+    public void Pauses_and_measurements_are_read_again()
     {
         ResultFile file = File(
-            Made("W11-kill", "logbroker", "sdk", 1, new ClientResult { Client = "sdk", NodeLosses = [new NodeLoss(0.5, null, 2)] }),
-            Made("GROUP-join", "logbroker", "sdk", 1, new ClientResult { Client = "sdk", StepSeconds = [0.5] }),
-            Made("W1-A", "logbroker", "sdk", 1, new ClientResult { Client = "sdk", Measurements = [new("jobs", 2, "jobs/s", true)] }),
-            Made("W9-A", "kafka", "java", 1, EndToEnd(1, 2) with { GroupP99Microseconds = [2] }));
+            Made("W11-kill", "logbroker", "java", 1, new ClientResult { Client = "java", PauseSeconds = 0.5 }),
+            Made("W1-A", "logbroker", "sdk", 1, new ClientResult { Client = "sdk", Measurements = [new("jobs", 2, "jobs/s", true)] }));
         IReadOnlyList<RunResult> read = ResultFileJson.Parse(ResultFileJson.Serialize(file), "f").Runs;
-        Assert.Equal(new NodeLoss(0.5, null, 2), Assert.Single(read[0].Load!.NodeLosses!));
-        Assert.Equal([0.5], read[1].Load!.StepSeconds);
-        Assert.Equal(new Measurement("jobs", 2, "jobs/s", true), Assert.Single(read[2].Load!.Measurements));
-        Assert.Equal([2], read[3].Load!.GroupP99Microseconds);
+        Assert.Equal(0.5, read[0].Load!.PauseSeconds);
+        Assert.Equal(new Measurement("jobs", 2, "jobs/s", true), Assert.Single(read[1].Load!.Measurements));
     }
 
     [Fact]
@@ -101,5 +97,5 @@ public sealed class ResultFileJsonTests
             Seconds = 2,
         },
     }) with
-    { DiskProbes = new Dictionary<string, DiskProbeResult> { ["W1-B#1"] = new(300, null) } };
+    { DiskProbes = new Dictionary<string, DiskProbeResult> { ["W1-B#1"] = new(300) } };
 }

@@ -30,8 +30,7 @@ public sealed class BenchAppTests : IDisposable
         Assert.Null(result.Failure);
         Assert.Equal(new VerifyResult(200, 200, null), result.Verify);
         Assert.Equal(0.3, result.StartSeconds);
-        Assert.Equal(2, result.Broker!.Syncs);
-        Assert.Equal(204_800, result.Broker.CpuSecondsPerGigabyte);
+        Assert.Equal(204_800, result.Broker!.CpuSecondsPerGigabyte);
         Assert.Equal(result.FsyncAfter, _written.Runs[1].FsyncBefore);
         Assert.Equal(3, _instruments.FsyncProbes);
         Assert.Equal(["W1-B#1", "W1-B#2"], _written.DiskProbes.Keys);

@@ -21,7 +21,7 @@ internal sealed class FakeInstruments : IInstruments
     public Task<DiskProbeResult> ProbeDiskAsync(string directory, CancellationToken cancellationToken)
     {
         DiskProbes++;
-        return Task.FromResult(new DiskProbeResult(300, 900));
+        return Task.FromResult(new DiskProbeResult(300));
     }
 
     public DiskWrites? ReadDiskWrites(string directory) => null;

@@ -42,8 +42,6 @@ internal sealed class FakeSystem(string name, params string[] clients) : IBenche
 
     private sealed class Running(FakeSystem system, string dataDirectory, IRunningProcess process) : IRunningSystem
     {
-        private long _syncs = 5;
-
         public IReadOnlyList<int> ProcessIds => [process.Id];
 
         public TimeSpan StartTime => TimeSpan.FromMilliseconds(300);
@@ -62,7 +60,6 @@ internal sealed class FakeSystem(string name, params string[] clients) : IBenche
         {
             system.Steps.Add("load");
             await system.OnLoad(scenario, dataDirectory, cancellationToken);
-            _syncs += 2;
             return new ClientResult { Client = client, Produced = new Throughput(100, 102_400, 1), RecordsAcknowledged = 200 };
         }
 
@@ -78,8 +75,6 @@ internal sealed class FakeSystem(string name, params string[] clients) : IBenche
             system.Steps.Add(isKilled ? "kill" : "restart");
             return Task.FromResult(TimeSpan.FromSeconds(2));
         }
-
-        public Task<long?> SyncsAsync(CancellationToken cancellationToken) => Task.FromResult<long?>(_syncs);
 
         public async ValueTask DisposeAsync()
         {

@@ -29,11 +29,13 @@ public sealed class RunPlanTests
     }
 
     [Fact]
-    public void The_full_plan_has_every_scenario_and_enough_rounds_for_the_README()
+    public void The_full_plan_begins_with_three_nodes_and_has_three_rounds_of_at_most_15_scenarios()
     {
         RunPlan plan = RunPlan.Create(new RunOptions { Full = true }, Systems);
-        Assert.Equal(WorkloadCatalogue.All.SelectMany(w => w.Scenarios), plan.Scenarios);
-        Assert.All(Headlines.All, row => Assert.Contains(plan.Runs, r => r.Scenario == row.Scenario && r.Round == Headlines.RoundsMin));
+        Assert.InRange(plan.Scenarios.Count, 1, 15);
+        Assert.Equal(3, plan.Scenarios[0].Nodes);
+        Assert.Equal(LoadKind.Failover, plan.Runs.Last(r => r.Scenario.Nodes == 3).Scenario.Kind);
+        Assert.All(Headlines.All, row => Assert.Contains(plan.Runs, r => r.Scenario == row.Scenario && r.Round == 3));
     }
 
     [Fact]
@@ -78,5 +80,14 @@ public sealed class RunPlanTests
         Assert.Equal(TimeSpan.FromSeconds(3), plan.Scenarios[0].Duration);
         Assert.Equal(TimeSpan.Zero, plan.Scenarios[0].Warmup);
         Assert.Contains(plan.Scenarios[1], WorkloadCatalogue.All.Single(w => w.Id == "W8").Scenarios);
+    }
+
+    [Fact]
+    public void Scenarios_that_depend_on_the_disk_run_on_the_cloud_volume_too_with_brokers_of_their_own()
+    {
+        var options = new RunOptions { Scenarios = ["BULK-write", "BULK-read"], CloudDirectory = "volume" };
+        IReadOnlyList<Scenario> scenarios = RunPlan.Create(options, Systems).Scenarios;
+        Assert.Equal(["BULK-write", "BULK-read", "BULK-write-cloud"], scenarios.Select(s => s.Name));
+        Assert.NotEqual(BrokerSetup.Of(scenarios[0]), BrokerSetup.Of(scenarios[2]));
     }
 }

@@ -1,4 +1,3 @@
-import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -14,7 +13,6 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.Callback;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.apache.kafka.common.serialization.ByteBufferDeserializer;
 
@@ -38,15 +36,9 @@ final class Setup {
         return OPTIONS.get(name);
     }
 
-    /** The servers, and TLS if the option "authority" names the file of a CA. */
     static Properties connection() {
         Properties properties = new Properties();
         properties.put("bootstrap.servers", option("servers"));
-        if (OPTIONS.containsKey("authority")) {
-            properties.put("security.protocol", "SSL");
-            properties.put("ssl.truststore.type", "PEM");
-            properties.put("ssl.truststore.location", option("authority"));
-        }
 
         return properties;
     }
@@ -77,22 +69,6 @@ final class Setup {
         return new KafkaProducer<>(properties, new ByteArraySerializer(), new ByteArraySerializer());
     }
 
-    static Properties consumerProperties(String group) {
-        Properties properties = new Properties();
-        properties.put("bootstrap.servers", option("servers"));
-        properties.put("group.id", group);
-        properties.put("group.protocol", option("protocol"));
-        properties.put("auto.offset.reset", "earliest");
-        properties.put("key.deserializer", ByteArrayDeserializer.class.getName());
-        properties.put("value.deserializer", ByteArrayDeserializer.class.getName());
-        if (OPTIONS.containsKey("sessionMs") && option("protocol").equals("classic")) {
-            properties.put("session.timeout.ms", option("sessionMs"));
-            properties.put("heartbeat.interval.ms", String.valueOf(number("sessionMs") / 3));
-        }
-
-        return properties;
-    }
-
     static byte[][] bodies(int size) {
         Random random = new Random(1);
         byte[][] bodies = new byte[256][size];
@@ -106,13 +82,9 @@ final class Setup {
         return bodies;
     }
 
-    static void until(BooleanSupplier isThere, List<Member> members, String otherwise) throws InterruptedException {
+    static void until(BooleanSupplier isThere, String otherwise) throws InterruptedException {
         long begin = System.nanoTime();
         while (!isThere.getAsBoolean()) {
-            for (Member member : members) {
-                require(member.failure == null, "a member of the group failed: " + member.failure);
-            }
-
             require(System.nanoTime() - begin < LIMIT_NANOS, otherwise + " within " + LIMIT_NANOS / 1_000_000_000L + " s");
             Thread.sleep(1);
         }
@@ -123,19 +95,6 @@ final class Setup {
             System.err.println(message);
             System.exit(1);
         }
-    }
-
-    static long hash(byte[] value) {
-        long hash = 0;
-        for (int i = 0; i + 8 <= value.length; i += 8) {
-            hash = Long.rotateLeft((hash ^ ByteBuffer.wrap(value, i, 8).getLong()) * 0x9E3779B185EBCA87L, 29);
-        }
-
-        return hash;
-    }
-
-    static long cpuNanos() {
-        return ((com.sun.management.OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getProcessCpuTime();
     }
 
     static int number(String option) {

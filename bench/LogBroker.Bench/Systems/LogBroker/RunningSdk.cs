@@ -5,8 +5,8 @@ using LogBroker.Bench.Systems.Kafka;
 
 namespace LogBroker.Bench.Systems.LogBroker;
 
-/// <summary>One run of the SDK against a broker that serves other runs too, and so is neither restarted nor stopped.</summary>
-internal sealed class SdkOnWarmBroker(KafkaBroker broker, SdkLoads loads, string configuration) : IRunningSystem
+/// <summary>One run of the SDK against LogBroker.</summary>
+internal sealed class RunningSdk(KafkaBroker broker, SdkLoads loads, string configuration) : IRunningSystem
 {
     public IReadOnlyList<int> ProcessIds => broker.ProcessIds;
 
@@ -26,9 +26,7 @@ internal sealed class SdkOnWarmBroker(KafkaBroker broker, SdkLoads loads, string
         loads.VerifyAsync(scenario, written, cancellationToken);
 
     public Task<TimeSpan> RestartAsync(bool isKilled, Scenario scenario, CancellationToken cancellationToken) =>
-        throw new BenchException($"{scenario.Name} restarts its broker, so it cannot share a warm one");
-
-    public Task<long?> SyncsAsync(CancellationToken cancellationToken) => Task.FromResult<long?>(null);
+        broker.RestartAsync(isKilled, cancellationToken);
 
     public ValueTask DisposeAsync() => broker.DisposeAsync();
 }
