@@ -93,8 +93,15 @@ public sealed class FlushQueue : IDisposable
 
     private void Route(PartitionLog log)
     {
-        log.Flush.Request.QueuedAt = _env.Time.GetTimestamp();
-        if (log.Flush.UnflushedBytes <= _env.SmallFlushBytesMax || !Bulk.TryAdd(log))
+        FlushRequest request = log.Flush.Request;
+        request.QueuedAt = _env.Time.GetTimestamp();
+        bool isLarge = log.Flush.UnflushedBytes > _env.SmallFlushBytesMax;
+        if (isLarge)
+        {
+            request.LargeFlushAt = request.QueuedAt;
+        }
+
+        if (!isLarge || !Bulk.TryAdd(log))
         {
             Small.Add(log);
         }

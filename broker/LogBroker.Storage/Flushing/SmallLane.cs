@@ -14,6 +14,9 @@ public sealed class SmallLane : IWorker, IDisposable
     /// <summary>A flush of at most this many bytes always joins the next group commit.</summary>
     private const int TinyBytesMax = 8 * 1024;
 
+    /// <summary>For this long after a large flush, a log's small flushes count as part of its bulk load.</summary>
+    private static readonly TimeSpan BulkLoadTime = TimeSpan.FromMilliseconds(500);
+
     private readonly LogEnvironment _env;
     private readonly FlushQueue _queue;
     private readonly CheckpointWriter _checkpointWriter;
@@ -24,6 +27,7 @@ public sealed class SmallLane : IWorker, IDisposable
     private readonly JournalFlush? _journalFlush;
     private readonly DeferredCheckpoints _deferred;
     private readonly Action<int> _syncOne;
+    private readonly Predicate<PartitionLog> _hasOnlySmallFlushes;
 
     // Guarded by _gate.
     private readonly List<PartitionLog> _requested = [];
@@ -46,6 +50,7 @@ public sealed class SmallLane : IWorker, IDisposable
         _queue = queue;
         _checkpointWriter = checkpoints;
         _syncOne = SyncOne;
+        _hasOnlySmallFlushes = HasOnlySmallFlushes;
         _deferred = new DeferredCheckpoints(env, checkpoints, env.Journal?.RecoveryCheckpointDelay ?? TimeSpan.Zero);
         _pool = new FsyncPool(withThread ? SyncThreads : 0);
         if (env.Journal is { } journal)
@@ -179,7 +184,7 @@ public sealed class SmallLane : IWorker, IDisposable
         {
             EnterGroup();
             bool isJournaled = _journalFlush?.TryCommit(_group, _marks) == true;
-            if (isJournaled)
+            if (isJournaled && _group.Exists(_hasOnlySmallFlushes))
             {
                 _env.Pacer.OnSmallCommit(started);
             }
@@ -292,11 +297,15 @@ public sealed class SmallLane : IWorker, IDisposable
         long started = _env.Time.GetTimestamp();
         _marks[at] = flush.TrySyncFiles();
         Interlocked.Increment(ref _syncs);
-        if (reachesDisk)
+        if (reachesDisk && HasOnlySmallFlushes(_group[at]))
         {
             _env.Pacer.OnSmallCommit(started);
         }
     }
+
+    /// <summary>A bulk load has some small flushes too. If the pacer protected those, the load would only slow itself.</summary>
+    private bool HasOnlySmallFlushes(PartitionLog log) =>
+        log.Flush.Request.LargeFlushAt is not { } at || _env.Time.GetElapsedTime(at) > BulkLoadTime;
 
     private void StoreCheckpoints()
     {

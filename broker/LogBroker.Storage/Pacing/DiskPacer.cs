@@ -48,8 +48,8 @@ public sealed class DiskPacer(TimeProvider time, int windowBytesMin)
     /// <summary>The size of the longest piece now. Two fit into the window, so the disk has one while the next is prepared.</summary>
     internal int PieceBytes => PieceBytesOf(Scale);
 
-    /// <summary>A sync of up to this many bytes needs no permit. Even all threads that do such syncs hardly fill a window.</summary>
-    internal int UnpacedBytesMax => windowBytesMin / 8;
+    /// <summary>A sync of up to this many bytes needs no permit. Eight of them, one for each bulk thread, fit into the window.</summary>
+    internal int UnpacedBytesMax => HasSmallCommits ? windowBytesMin / 8 : WindowBytes;
 
     private int Scale => HasSmallCommits ? 1 : IdleScale;
 

@@ -95,6 +95,31 @@ public sealed class FlushLaneTests
         Assert.False(node.Logs[0].IsDirty);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Only_the_small_flushes_of_other_logs_slow_a_bulk_load(bool hasJournal)
+    {
+        JournalNode node = Start(hasJournal);
+        node.Time.Advance(TimeSpan.FromSeconds(2));
+        int pieces = 0;
+        node.Disk.BeforeSync = (call, _) => pieces += call == "sync_file_range" ? 1 : 0;
+
+        Assert.Equal(0, PiecesOf(log: 0, bytes: 300_000));
+        PiecesOf(log: 0, bytes: 90);
+        Assert.Equal(0, PiecesOf(log: 0, bytes: 300_000));
+        PiecesOf(log: 1, bytes: 90);
+        Assert.NotEqual(0, PiecesOf(log: 0, bytes: 300_000));
+
+        int PiecesOf(int log, int bytes)
+        {
+            pieces = 0;
+            node.Append(log, bytes);
+            node.Flush();
+            return pieces;
+        }
+    }
+
     [Fact]
     public void A_log_that_never_stops_growing_is_still_synced()
     {
