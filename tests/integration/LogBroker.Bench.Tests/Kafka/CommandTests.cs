@@ -71,7 +71,7 @@ public sealed class CommandTests
     public void Cpu_seconds_are_user_and_system() =>
         Assert.Equal(3.27, ProcessCpu.SecondsOf("4711 (a (b) c) S 1 4711 4711 0 -1 4194560 1 0 0 0 300 27 5 6 20 0 30 0 99 1 1"));
 
-    private static KafkaTarget Target(string name) => new("127.0.0.1:9", "bench", KafkaProperties.Topic(Named(name)));
+    private static KafkaTarget Target(string name) => new("127.0.0.1:9", "bench", KafkaProperties.Topic(Named(name).Class));
 
     private static Scenario Named(string name) => WorkloadCatalogue.All.SelectMany(w => w.Scenarios).Single(s => s.Name == name);
 }
