@@ -20,6 +20,7 @@ Runs LogBroker and Kafka in turn, and writes an HTML report. Without options it 
   --download-kafka               without a Kafka, downloads $kafka_version into artifacts/tools and does not ask
   --kgo-bench FILE               the load program with franz-go (default: \$KGO_BENCH, or built if Go is installed)
   --data-dir DIR                 the disk to measure on (default: the temporary directory)
+  --cloud-dir DIR                as --cloud-disk, with a model that bench/cloud-disk/cloud-disk.sh has mounted at its defaults
   --out FILE                     the raw results, a .json file; the report is beside it (default: in artifacts/bench)
 
 Clusters that you started. Only topics named logbroker-bench-* are created, and deleted again:
@@ -79,7 +80,7 @@ while [ $# -gt 0 ]; do
       ;;
     --keep-data) arguments+=("$option") ;;
     --kafka-home | --kgo-bench | --data-dir | --out | --logbroker-cluster | --kafka-cluster | --workloads | --scenarios | --systems \
-      | --rounds | --seconds | --warmup-seconds | --logbroker-server)
+      | --cloud-dir | --rounds | --seconds | --warmup-seconds | --logbroker-server)
       [[ -n ${1:-} && $1 != --* ]] || fail "$option needs a value; --help explains it"
       case $option in
         --kafka-home) kafka_home=$1 ;;

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # Many idle partitions on three nodes: partitions.sh [PARTITIONS] [SERVER]. PARTITIONS, by default 10,000, are spread over two topics.
-# SERVER is another logbrokerd to measure, or `kafka` for the one in KAFKA_HOME, with its default durability; that needs kcat.
+# SERVER is another logbrokerd to measure.
 # Prints a line for each figure, with its name and value. Needs a Release build.
 set -euo pipefail
 partitions=${1:-10000}
 server=${2:-}
-[[ -z $server || $server = kafka ]] || server=$(realpath "$server")
+[ -z "$server" ] || server=$(realpath "$server")
 # shellcheck source=bench/peers.bash
 source "$(dirname "$0")/peers.bash"
 [[ $partitions =~ ^[1-9][0-9]*[02468]$ ]] || fail "PARTITIONS must be an even number from 10 on; it is '$partitions'"
@@ -27,35 +27,6 @@ logbroker_until_healthy() { "$logbroker" cluster health --wait-healthy > health.
 logbroker_pid() { pgrep -f "logbrokerd .*$cluster/node-$1"; }
 logbroker_restart() { "$logbroker" dev restart 3 --dir "$cluster" > restart.err 2>&1; }
 
-kafka_start() { start_kafka 3 log.flush.interval.messages=9223372036854775807; }
-kafka_create() {
-  "$KAFKA_HOME/bin/kafka-topics.sh" --bootstrap-server "$kafka" --create --topic "$1" --partitions "$per_topic" > create.err
-}
-kafka_write() {
-  "$KAFKA_HOME/bin/kafka-producer-perf-test.sh" --bootstrap-server "$kafka" --topic "$1" --num-records "$per_topic" --record-size 1 \
-    --throughput -1 --command-property partitioner.class=org.apache.kafka.clients.producer.RoundRobinPartitioner batch.size=128 \
-    delivery.timeout.ms=600000 > "$1.err" 2>&1
-  grep -q "^$per_topic records sent" "$1.err"
-}
-kafka_until_healthy() {
-  local node deadline=$((SECONDS + 600))
-  for node in 1 2 3; do
-    until [ "$(find "kafka/$node" -maxdepth 1 -name 'wide-*' | wc -l)" -eq "$partitions" ] \
-      && [ "$(kcat -b "127.0.0.1:919$node" -L 2> /dev/null | grep -cE 'leader [1-3], .*isrs: .,.,.$')" -eq "$partitions" ]; do
-      [ "$SECONDS" -lt "$deadline" ] || fail "Kafka was not healthy after ten minutes"
-      sleep 1
-    done
-  done
-}
-kafka_pid() { echo "${children[$1 - 1]}"; }
-kafka_restart() {
-  KAFKA_HEAP_OPTS='-Xms1g -Xmx1g' "$KAFKA_HOME/bin/kafka-server-start.sh" 3.properties > kafka-3.out 2>&1 &
-  children[2]=$!
-}
-
-system=logbroker
-[ "$server" != kafka ] || system=kafka
-
 # Runs a command, and prints how long it took.
 timed() {
   local name=$1 started=$EPOCHREALTIME
@@ -74,25 +45,25 @@ for_topics() {
 }
 
 create() {
-  for_topics "${system}_create"
-  "${system}_until_healthy"
+  for_topics logbroker_create
+  logbroker_until_healthy
 }
 
 fail_over() {
-  kill -9 "$("${system}_pid" 3)"
-  for_topics "${system}_write"
+  kill -9 "$(logbroker_pid 3)"
+  for_topics logbroker_write
 }
 
 restart() {
-  "${system}_restart"
-  "${system}_until_healthy"
+  logbroker_restart
+  logbroker_until_healthy
 }
 
 cpu_ticks() { awk '{ print $14 + $15 }' "/proc/$1/stat"; }
 
 # The means of the three nodes, after they have had as long to settle.
 measure_idle() {
-  local pid ticks=0 kilobytes=0 pids=("$("${system}_pid" 1)" "$("${system}_pid" 2)" "$("${system}_pid" 3)")
+  local pid ticks=0 kilobytes=0 pids=("$(logbroker_pid 1)" "$(logbroker_pid 2)" "$(logbroker_pid 3)")
   sleep "$idle_seconds"
   for pid in "${pids[@]}"; do ticks=$((ticks - $(cpu_ticks "$pid"))); done
   sleep "$idle_seconds"
@@ -106,7 +77,6 @@ measure_idle() {
 
 # measure_busy NAME: one record at a time, so that each delay counts.
 measure_busy() {
-  [ "$system" = logbroker ] || return 0
   echo '{"Name":"BUSY","Workload":"BUSY","Class":"A","Kind":"Singles","RecordsInFlight":1,"Linger":"00:00:00","Nodes":3}' > scenario.json
   "$logbroker" topic create "busy-$1" --partitions 1 -q
   "$bench/bin/Release/net10.0/LogBroker.Bench" load --servers "$LOGBROKER_SERVERS" --topic "busy-$1" \
@@ -115,10 +85,10 @@ measure_busy() {
     | awk -v name="$1" '{ printf "a busy partition %s, records/s\t%.0f\n", name, $1 / $2 }'
 }
 
-"${system}_start"
+logbroker_start
 measure_busy before
 timed create create
-timed "a record to each" for_topics "${system}_write"
+timed "a record to each" for_topics logbroker_write
 measure_idle
 measure_busy after
 timed "a record to each after kill -9" fail_over

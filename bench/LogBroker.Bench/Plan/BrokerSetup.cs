@@ -6,7 +6,7 @@ internal sealed record BrokerSetup(int Nodes, bool IsOnCloudVolume)
     /// <summary>On two slow cores, Kafka's latency falls tenfold in its first 50 seconds under load, while its JIT compiles.</summary>
     public static readonly TimeSpan WarmupOfOneNode = TimeSpan.FromSeconds(75);
 
-    public static readonly TimeSpan WarmupOfThreeNodes = TimeSpan.FromSeconds(240);
+    public static readonly TimeSpan WarmupOfThreeNodes = TimeSpan.FromSeconds(180);
 
     public string Title => (Nodes == 1 ? "one node" : $"{Nodes} nodes") + (IsOnCloudVolume ? ", cloud volume" : "");
 

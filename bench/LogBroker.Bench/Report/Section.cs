@@ -34,8 +34,8 @@ internal sealed record Section(SectionKind Kind, string Title, string Text, IRea
             OfDefaults("One node", s => s is { Nodes: 1, IsOnCloudVolume: false }, ""),
             OfDefaults("One node on a model of a cloud volume", s => s.IsOnCloudVolume, CloudText),
             new(SectionKind.Costs, "CPU, memory and disk", CostsText, costs),
-            OfClass(SectionKind.EqualDurability, DurabilityClass.B),
-            OfClass(SectionKind.EqualDurability, DurabilityClass.A),
+            OfClass(DurabilityClass.B),
+            OfClass(DurabilityClass.A),
             .. all.Where(s => features.Contains(s.Workload)).GroupBy(s => s.Workload).Select(OfFeature),
         ];
         return [.. sections.Where(s => s.Comparisons.Count > 0)];
@@ -47,8 +47,12 @@ internal sealed record Section(SectionKind Kind, string Title, string Text, IRea
             return new(SectionKind.Defaults, title, string.Join(' ', sentences.Where(s => s.Length > 0)), Compare(scenarios));
         }
 
-        Section OfClass(SectionKind kind, DurabilityClass durability) =>
-            new(kind, Promise.Of(durability).Title, Promise.Of(durability).Text, Compare(byClass[durability]));
+        Section OfClass(DurabilityClass durability)
+        {
+            Promise promise = Promise.Of(durability);
+            string[] disk = durability == DurabilityClass.B ? [.. Circumstances.Disk(runs.File, byClass[durability])] : [];
+            return new(SectionKind.EqualDurability, promise.Title, string.Join(' ', [promise.Text, .. disk]), Compare(byClass[durability]));
+        }
 
         Section OfFeature(IGrouping<string, Scenario> scenarios)
         {

@@ -100,7 +100,7 @@ public sealed record VerifyResult(long RecordsExpected, long RecordsFound, bool?
 /// <summary>A result file, written by <c>compare</c>, and read by <c>--resume</c>, <c>report</c> and <c>publish</c>.</summary>
 public sealed record ResultFile
 {
-    public const int CurrentFormat = 1;
+    public const int CurrentFormat = 2;
     public int Format { get; init; } = CurrentFormat;
 
     /// <summary>Commit of the tree that was measured; ends in <c>-dirty</c> with uncommitted changes.</summary>

@@ -26,7 +26,7 @@ public sealed class GivenClusterTests : IAsyncDisposable
     {
         RunPlan plan = RunPlan.Create(new RunOptions { Full = true }, [Cluster("127.0.0.1:9")]);
 
-        Assert.Contains(DefaultsScenarios.Ladder, plan.Scenarios);
+        Assert.Contains(DefaultsScenarios.Keyed, plan.Scenarios);
         Assert.All(plan.Scenarios, s => Assert.True(s is { Nodes: 1, Restart: RestartKind.None }, s.Name));
         Assert.Contains(plan.LeftOut, line => line.Contains("W11-kill") && line.Contains("need control of the brokers' processes"));
         Assert.Contains("BULK-read: on a running cluster it needs kgo-bench", plan.LeftOut);

@@ -85,9 +85,10 @@ public sealed class WarmBrokersTests : IAsyncDisposable
     {
         KafkaBroker warm = await BorrowAsync();
 
-        await _brokers.KeepOnlyForAsync(DefaultsScenarios.LeaderKilled);
+        Scenario own = DefaultsScenarios.Write with { BrokerWarmup = TimeSpan.Zero };
+        await _brokers.KeepOnlyForAsync(own);
 
-        Assert.Null(await _system.BorrowAsync(DefaultsScenarios.LeaderKilled, _cancel));
+        Assert.Null(await _system.BorrowAsync(own, _cancel));
         Assert.Empty(warm.ProcessIds);
         Assert.Empty(Directory.EnumerateFileSystemEntries(_directory));
     }

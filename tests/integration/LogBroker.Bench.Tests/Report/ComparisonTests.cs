@@ -91,15 +91,15 @@ public sealed class ComparisonTests
 
     [Theory]
     [InlineData(0, Unit.Microseconds, "0 µs")]
-    [InlineData(999.4, Unit.Microseconds, "999 µs")]
-    [InlineData(1_734, Unit.Microseconds, "1.73 ms")]
-    [InlineData(999_600, Unit.Microseconds, "1.00 s")]
-    [InlineData(9_999, Unit.Count, "9,999")]
-    [InlineData(1_154_000, Unit.Count, "1.15 M")]
-    [InlineData(12_345, Unit.Plain, "12,345")]
-    [InlineData(301_400_000, Unit.Bytes, "301 MB")]
+    [InlineData(994, Unit.Microseconds, "990 µs")]
+    [InlineData(1_734, Unit.Microseconds, "1.7 ms")]
+    [InlineData(999_600, Unit.Microseconds, "1.0 s")]
+    [InlineData(9_999, Unit.Count, "10 k")]
+    [InlineData(1_154_000, Unit.Count, "1.2 M")]
+    [InlineData(12_345, Unit.Plain, "12,000")]
+    [InlineData(301_400_000, Unit.Bytes, "300 MB")]
     [InlineData(0.31, Unit.Seconds, "310 ms")]
-    [InlineData(0.0351, Unit.Ratio, "0.0351×")]
+    [InlineData(0.0351, Unit.Ratio, "0.035×")]
     public void Numbers_are_written_for_people(double value, Unit unit, string text) => Assert.Equal(text, Quantity.Text(value, unit));
 
     private static Comparison Compare(params RunResult[] runs) => Section.AllOf(Set(runs))[0].Comparisons[0];

@@ -16,10 +16,10 @@ public sealed class HtmlReportTests
             Made(keyed, "logbroker", "franz-go", 1, EndToEnd(3_000, 30_000)), Made(keyed, "kafka", "franz-go", 1, EndToEnd(9_000, 20_000)));
 
         AssertInOrder(
-            html, "An fsync took 250 ", "commit abc1234, Kafka 4.3.1", "<h2 id=\"section-0\">Defaults against defaults", "power failure",
+            html, "commit abc1234, Kafka 4.3.1", "power failure", "<h2 id=\"section-0\">One node",
             "10,000 records/s over 100 partitions <small>KEYED-100-partitions", "Kafka &#183; franz-go", "Latency by percentile",
-            "Equal durability: both fsync", "LogBroker &#183; SDK", "410 MB/s <small>400–420", "Kafka &#183; Java",
-            "<h2 id=\"losses\">", "<td>latency, p99</td><td>30.0 ms</td><td>Kafka: 20.0 ms</td>");
+            "Equal durability: both fsync", "fsync took 250 ", "LogBroker &#183; SDK", "410 MB/s <small>400–420", "Kafka &#183; Java",
+            "<h2 id=\"losses\">", "<td>latency, p99</td><td>30 ms</td><td>Kafka: 20 ms</td>");
         Assert.DoesNotMatch("<script|<link|src=|url\\(", html);
     }
 
@@ -35,7 +35,7 @@ public sealed class HtmlReportTests
     public void Measurements_are_shown_also_when_only_LogBroker_ran()
     {
         var load = new ClientResult { Client = "sdk", Measurements = [new("a rare word", 0.3, "s", IsHigherBetter: false)] };
-        AssertInOrder(Html(Made("W1-A", "logbroker", "sdk", 1, load)), "a rare word <small>less is better", "0.300 s", "In none of");
+        AssertInOrder(Html(Made("W1-A", "logbroker", "sdk", 1, load)), "a rare word <small>less is better", "0.30 s", "In none of");
     }
 
     [Fact]

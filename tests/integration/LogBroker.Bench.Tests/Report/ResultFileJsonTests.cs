@@ -44,10 +44,10 @@ public sealed class ResultFileJsonTests
     }
 
     [Theory]
-    [InlineData("{\"format\": 2}", "x.json: format 2 is unknown, this program reads format 1")]
+    [InlineData("{\"format\": 3}", "x.json: format 3 is unknown, this program reads format 2")]
     [InlineData("{}", "x.json: no result file: there is no number 'format' in it")]
     [InlineData("[1]", "x.json: no result file: there is no number 'format' in it")]
-    [InlineData("{\"format\": 1}", "x.json: no result file")]
+    [InlineData("{\"format\": 2}", "x.json: no result file")]
     [InlineData("not JSON", "x.json: no result file")]
     public void Another_text_is_refused_by_name(string json, string message) => Assert.StartsWith(
         message, Assert.Throws<BenchException>(() => ResultFileJson.Parse(json, "x.json")).Message, StringComparison.Ordinal);
