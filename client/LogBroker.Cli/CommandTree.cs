@@ -41,6 +41,7 @@ internal sealed class CommandTree
         Root.Subcommands.Add(ArchiveCommands.Create());
         Root.Subcommands.Add(MirrorCommands.Create());
         Root.Subcommands.Add(TopCommand.Create());
+        Root.Subcommands.Add(PerfCommand.Create());
         Root.Subcommands.Add(CertsCommands.Create());
         Root.Subcommands.Add(ProfileCommands.Create());
         Root.Subcommands.Add(UserCommands.WhoAmI());

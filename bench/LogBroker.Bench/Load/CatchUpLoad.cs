@@ -41,7 +41,7 @@ internal static class CatchUpLoad
     {
         Scenario scenario = target.Scenario;
         Pass[] warmup = await ReadAllAsync(WarmupOf(target), cancellationToken);
-        var span = new MeasuredSpan(scenario, Stopwatch.GetTimestamp());
+        MeasuredSpan span = scenario.SpanFrom(Stopwatch.GetTimestamp());
         long begin = span.Begin(Stopwatch.GetTimestamp());
         Pass[] passes = await ReadAllAsync(target, cancellationToken);
         double cpuSeconds = span.CpuSeconds();

@@ -18,11 +18,11 @@ internal static class FixedRateLoad
     {
         Scenario scenario = target.Scenario;
         await using TailReaders? readers = scenario.Consumers > 0
-            ? await TailReaders.StartAsync(target, Position.Start, cancellationToken)
+            ? await TailReaders.StartAsync(target.Plan, Position.Start, cancellationToken)
             : null;
         long start = Stopwatch.GetTimestamp() + MeasuredSpan.TicksOf(Lead);
         long measuredFrom = start + MeasuredSpan.TicksOf(scenario.Warmup);
-        var span = new MeasuredSpan(scenario, start);
+        MeasuredSpan span = scenario.SpanFrom(start);
         var publishDelay = new LatencyRecorder(measuredFrom, scenario.Duration);
         var ack = new LatencyRecorder(measuredFrom, scenario.Duration);
         var endToEnd = new LatencyRecorder(measuredFrom, scenario.Duration);
@@ -30,7 +30,7 @@ internal static class FixedRateLoad
         PacedProducer[] producers =
         [
             .. Enumerable.Range(0, scenario.Producers).Select(i =>
-                new PacedProducer(target, new Schedule(start, scenario.RecordsPerSecond, i, scenario.Producers), i)
+                new PacedProducer(target.Plan, new Schedule(start, scenario.RecordsPerSecond, i, scenario.Producers), i)
                 {
                     PublishDelay = publishDelay, Ack = ack, Span = span, MeasuredFromTicks = measuredFrom,
                 }),
@@ -41,7 +41,7 @@ internal static class FixedRateLoad
 
         double cpuSeconds = span.CpuSeconds();
         long records = producers.Sum(p => p.RecordsMeasured);
-        Throughput? consumed = readers?.Measured();
+        Throughput? consumed = readers?.ToThroughput(scenario.ValueBytes);
         return new ClientResult
         {
             Client = LoadProgram.ClientName,

@@ -18,8 +18,8 @@ internal static class IngestLoad
     {
         Scenario scenario = target.Scenario;
         bool hasReaders = scenario.Kind == LoadKind.Tail;
-        await using TailReaders? readers = hasReaders ? await TailReaders.StartAsync(target, Position.Start, cancellationToken) : null;
-        var span = new MeasuredSpan(scenario, Stopwatch.GetTimestamp());
+        await using TailReaders? readers = hasReaders ? await TailReaders.StartAsync(target.Plan, Position.Start, cancellationToken) : null;
+        MeasuredSpan span = scenario.SpanFrom(Stopwatch.GetTimestamp());
         readers?.Observe(span, null);
         UnthrottledProducer[] producers = await ProduceAsync(target, span, cancellationToken);
         long records = producers.Sum(p => p.Records);
@@ -27,7 +27,7 @@ internal static class IngestLoad
 
         double cpuSeconds = span.CpuSeconds();
         long recordsMeasured = producers.Sum(p => p.RecordsMeasured);
-        Throughput? consumed = readers?.Measured();
+        Throughput? consumed = readers?.ToThroughput(scenario.ValueBytes);
         return Result(producers) with
         {
             Produced = new Throughput(
@@ -50,7 +50,7 @@ internal static class IngestLoad
             Duration = TimeSpan.FromHours(1),
             InFlightBytesMax = Math.Max(target.Scenario.InFlightBytesMax, 32 * 1024 * 1024),
         };
-        var span = new MeasuredSpan(preload, Stopwatch.GetTimestamp());
+        MeasuredSpan span = preload.SpanFrom(Stopwatch.GetTimestamp());
         return Result(await ProduceAsync(target with { Scenario = preload }, span, cancellationToken));
     }
 

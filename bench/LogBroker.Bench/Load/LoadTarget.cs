@@ -15,8 +15,10 @@ internal sealed record LoadTarget(string Servers, string Topic, Scenario Scenari
     public string GroupName(int group) => string.Create(CultureInfo.InvariantCulture, $"{Topic}-{group}");
 
     /// <summary>The partitions of one of the readers that share them.</summary>
-    public int[] PartitionsOf(int consumer) =>
-        [.. Enumerable.Range(0, Scenario.Partitions).Where(p => p % Math.Max(1, Scenario.Consumers) == consumer)];
+    public int[] PartitionsOf(int consumer) => Plan.PartitionsOf(consumer);
+
+    public LoadPlan Plan =>
+        new(Topic, Scenario.Partitions, Scenario.ValueBytes, Connect) { ProducerOptions = ProducerOptions(), Readers = ReaderCount };
 
     /// <summary>Readers that get a partition, at least one.</summary>
     public int ReaderCount => Math.Clamp(Scenario.Consumers, 1, Scenario.Partitions);

@@ -23,7 +23,7 @@ internal static class SinglesLoad
         await using Producer producer = client.CreateProducer(target.ProducerOptions());
         long start = Stopwatch.GetTimestamp();
         long measuredFrom = start + MeasuredSpan.TicksOf(scenario.Warmup);
-        var span = new MeasuredSpan(scenario, start);
+        MeasuredSpan span = scenario.SpanFrom(start);
         var ack = new LatencyRecorder(measuredFrom, scenario.Duration);
         Caller[] callers = [.. Enumerable.Range(0, scenario.RecordsInFlight).Select(i => new Caller(target, i))];
         await Task.WhenAll(callers.Select(c => Task.Run(() => c.RunAsync(producer, span, measuredFrom, ack, cancellationToken))));

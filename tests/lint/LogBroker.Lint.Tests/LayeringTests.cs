@@ -36,6 +36,7 @@ public sealed class LayeringTests
         ["LogBroker.WebConsole"] = ["LogBroker.HttpApi", "LogBroker.Client", "LogBroker.Inspection", "LogBroker.Protocol"],
         ["LogBroker.Client"] = ["LogBroker.Protocol", "LogBroker.Rpc"],
         ["LogBroker.Inspection"] = ["LogBroker.Client", "LogBroker.Protocol", "LogBroker.Schemas"],
+        ["LogBroker.Load"] = ["LogBroker.Client"],
         ["LogBroker.Mirror"] = ["LogBroker.Client", "LogBroker.Kafka", "LogBroker.Protocol"],
         // The broker in process, for tests of programs that use it: the one place in client/ that knows broker/.
         ["LogBroker.Testing"] =
@@ -49,7 +50,7 @@ public sealed class LayeringTests
         ["LogBroker.Cli"] =
         [
             "LogBroker.Client", "LogBroker.Inspection", "LogBroker.Mirror", "LogBroker.Archive", "LogBroker.Storage", "LogBroker.Protocol",
-            "LogBroker.Archive.S3",
+            "LogBroker.Archive.S3", "LogBroker.Load",
         ],
     };
 

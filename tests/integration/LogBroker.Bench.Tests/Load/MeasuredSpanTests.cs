@@ -22,7 +22,7 @@ public sealed class MeasuredSpanTests
     [Fact]
     public void A_slow_run_is_bounded_by_time()
     {
-        var span = new MeasuredSpan(Shape, Start);
+        MeasuredSpan span = Shape.SpanFrom(Start);
         Assert.Equal(LoadStage.Warmup, span.Advance(At(4.9), 10));
         Assert.Equal(LoadStage.Measured, span.Advance(At(5.1), 10));
         Assert.Equal(At(5.1), span.StartTicks);
@@ -34,7 +34,7 @@ public sealed class MeasuredSpanTests
     [Fact]
     public void A_fast_run_warms_up_with_a_third_of_its_bytes()
     {
-        var span = new MeasuredSpan(Shape, Start);
+        MeasuredSpan span = Shape.SpanFrom(Start);
         Assert.Equal(LoadStage.Warmup, span.Advance(At(1), 999));
         Assert.Equal(LoadStage.Measured, span.Advance(At(1.1), 1));
         Assert.Equal(LoadStage.Measured, span.Advance(At(2), 1_999));
@@ -44,7 +44,7 @@ public sealed class MeasuredSpanTests
     [Fact]
     public void It_begins_once()
     {
-        var span = new MeasuredSpan(Shape, Start);
+        MeasuredSpan span = Shape.SpanFrom(Start);
         Assert.False(span.HasStarted);
         Assert.Equal(At(5), span.Begin(At(5)));
         Assert.Equal(At(5), span.Begin(At(6)));

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using LogBroker.Bench.Load;
 
 namespace LogBroker.Bench.Tests.Load;
 

@@ -1,5 +1,3 @@
-using LogBroker.Bench.Load;
-
 namespace LogBroker.Bench.Tests.Load;
 
 public sealed class ValueChecksumTests

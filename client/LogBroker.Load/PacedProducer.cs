@@ -1,20 +1,20 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using LogBroker.Bench.Plan;
 using LogBroker.Client;
 
-namespace LogBroker.Bench.Load;
+namespace LogBroker.Load;
 
 /// <summary>
 /// Sends records on schedule from a dedicated thread. After a late wake-up or SDK backpressure, it sends all overdue records immediately.
-/// That delay counts, because latencies are measured from the intended time.
+/// That delay counts, because latencies are measured from the intended time. Without a schedule it runs at full speed: each record is due
+/// when the SDK has accepted the one before.
 /// </summary>
 /// <remarks>
 /// It sleeps until the next record is due, but at least <see cref="GrainMicroseconds"/>: above 10,000 records a second several are
 /// sent per wake-up, which keeps the pacing below a tenth of a core. The partition is left to the SDK's own choice for records
 /// without a key, as with other clients.
 /// </remarks>
-internal sealed class PacedProducer(LoadTarget target, Schedule schedule, int index)
+internal sealed class PacedProducer(LoadPlan plan, Schedule? schedule, int index)
 {
     private const long GrainMicroseconds = 100;
 
@@ -24,7 +24,6 @@ internal sealed class PacedProducer(LoadTarget target, Schedule schedule, int in
         record.Owner.End(record, error);
     };
 
-    private readonly Scenario _scenario = target.Scenario;
     private readonly ConcurrentQueue<PendingRecord> _free = new();
     private long _acknowledged;
     private long _measured;
@@ -44,7 +43,7 @@ internal sealed class PacedProducer(LoadTarget target, Schedule schedule, int in
     public long EndTicks { get; private set; }
 
     /// <summary>Records the delay from the intended time to the send call.</summary>
-    public required LatencyRecorder PublishDelay { get; init; }
+    public LatencyRecorder? PublishDelay { get; init; }
 
     public required LatencyRecorder Ack { get; init; }
 
@@ -52,18 +51,32 @@ internal sealed class PacedProducer(LoadTarget target, Schedule schedule, int in
 
     public required long MeasuredFromTicks { get; init; }
 
-    /// <summary>Runs until the end of the measured part, and flushes.</summary>
+    public long RecordsMax { get; init; } = long.MaxValue;
+
+    /// <summary>Runs with a client of its own until the end of the measured part, and flushes.</summary>
     /// <exception cref="LogBrokerException">A record was not acknowledged.</exception>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        await using LogBrokerClient client = target.Connect();
-        await using Producer producer = client.CreateProducer(target.ProducerOptions());
+        await using LogBrokerClient client = plan.Connect();
+        await using Producer producer = client.CreateProducer(plan.ProducerOptions);
+        await RunAsync(producer, cancellationToken, cancellationToken);
+    }
+
+    /// <summary>Runs until the end of the measured part, <see cref="RecordsMax"/> or <paramref name="stop"/>, and flushes.</summary>
+    /// <exception cref="LogBrokerException">A record was not acknowledged. The first such record ends the run.</exception>
+    public async Task RunAsync(Producer producer, CancellationToken stop, CancellationToken cancellationToken)
+    {
         var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var thread = new Thread(() => Run(producer, ended, cancellationToken)) { IsBackground = true, Name = "pace" };
+        var thread = new Thread(() => Run(producer, ended, stop)) { IsBackground = true, Name = "pace" };
         thread.Start();
         await ended.Task;
         await producer.FlushAsync(cancellationToken);
         EndTicks = Stopwatch.GetTimestamp();
+        ThrowIfFailed();
+    }
+
+    private void ThrowIfFailed()
+    {
         if (Volatile.Read(ref _failure) is { } failure)
         {
             throw failure;
@@ -78,6 +91,11 @@ internal sealed class PacedProducer(LoadTarget target, Schedule schedule, int in
             Pace(producer, cancellationToken);
             ended.SetResult();
         }
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        {
+            // Stopped while a record waited for buffer space; it was not sent.
+            ended.SetResult();
+        }
         catch (Exception e)
         {
             ended.SetException(e);
@@ -86,18 +104,19 @@ internal sealed class PacedProducer(LoadTarget target, Schedule schedule, int in
 
     private void Pace(Producer producer, CancellationToken cancellationToken)
     {
-        var values = new ValueSource(_scenario.ValueBytes, index);
+        var values = new ValueSource(plan.ValueBytes, index);
         long grainTicks = GrainMicroseconds * Stopwatch.Frequency / 1_000_000;
         long now = Stopwatch.GetTimestamp();
-        for (long record = 0; !cancellationToken.IsCancellationRequested; record++)
+        for (long record = 0; record < RecordsMax && !cancellationToken.IsCancellationRequested; record++)
         {
-            long due = schedule.DueTicks(record);
+            ThrowIfFailed();
+            long due = schedule?.DueTicks(record) ?? Stopwatch.GetTimestamp();
             if (due >= Ack.EndTicks)
             {
                 return;
             }
 
-            if (due > now)
+            if (schedule is not null && due > now)
             {
                 PreciseSleep.Until(Math.Max(due, now + grainTicks));
                 now = Stopwatch.GetTimestamp();
@@ -108,21 +127,21 @@ internal sealed class PacedProducer(LoadTarget target, Schedule schedule, int in
                 Span.Begin(MeasuredFromTicks);
             }
 
-            now = HandOver(producer, values, due);
+            now = HandOver(producer, values, due, cancellationToken);
         }
     }
 
     /// <summary>Sends one record and returns the time of the send.</summary>
-    private long HandOver(Producer producer, ValueSource values, long dueTicks)
+    private long HandOver(Producer producer, ValueSource values, long dueTicks, CancellationToken cancellationToken)
     {
         byte[] value = values.Next(dueTicks);
         PendingRecord pending = _free.TryDequeue(out PendingRecord? free) ? free : new PendingRecord(this);
         pending.IntendedTicks = dueTicks;
         pending.Hash = values.LastHash;
         long now = Stopwatch.GetTimestamp();
-        PublishDelay.Record(dueTicks, now);
+        PublishDelay?.Record(dueTicks, now);
         var record = new ProducerRecord(value);
-        ValueTask taken = producer.EnqueueAsync(target.Topic, record, OnDelivered, pending);
+        ValueTask taken = producer.EnqueueAsync(plan.Topic, record, OnDelivered, pending, cancellationToken);
         if (!taken.IsCompletedSuccessfully)
         {
             taken.AsTask().GetAwaiter().GetResult();

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace LogBroker.Bench.Load;
+namespace LogBroker.Load;
 
 /// <summary>
 /// The open-loop send times of one producer, independent of how long earlier records took. Producers are interleaved, so that their

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace LogBroker.Bench.Load;
+namespace LogBroker.Load;
 
 /// <summary>
 /// Makes the values of one producer without allocating: bodies from a pool, half of their bytes random, and a head that says when the

@@ -1,8 +1,7 @@
 using System.Diagnostics;
 using HdrHistogram;
-using LogBroker.Bench.Results;
 
-namespace LogBroker.Bench.Load;
+namespace LogBroker.Load;
 
 /// <summary>
 /// Latencies of a run in microseconds, to three significant digits, as one histogram and one per second. What was due outside of the
@@ -13,28 +12,36 @@ internal sealed class LatencyRecorder
     /// <summary>Longer ones count as ten minutes in the percentiles; the maximum is exact.</summary>
     private const long MicrosecondsMax = 600_000_000;
 
-    private static readonly double[] CurvePercentiles =
-        [0, 10, 20, 30, 40, 50, 60, 70, 75, 80, 85, 90, 92.5, 95, 97, 98, 99, 99.5, 99.7, 99.8, 99.9, 99.95, 99.97, 99.99, 99.995, 99.999];
-
     private readonly Lock _lock = new();
     private readonly long _startTicks;
     private readonly LongHistogram _all = NewHistogram();
     private readonly LongHistogram?[] _seconds;
     private readonly double[] _secondsMax;
     private double _max;
+    private long _lastTicks;
 
     /// <param name="startTicks">Begin of the measured part, a timestamp of <see cref="Stopwatch"/>.</param>
     /// <param name="duration">Its length.</param>
-    public LatencyRecorder(long startTicks, TimeSpan duration)
+    /// <param name="keepsSeconds">False omits the histograms per second, whose memory grows with the duration.</param>
+    public LatencyRecorder(long startTicks, TimeSpan duration, bool keepsSeconds = true)
     {
         _startTicks = startTicks;
         EndTicks = startTicks + MeasuredSpan.TicksOf(duration);
-        _seconds = new LongHistogram?[Math.Max(1, (int)Math.Ceiling(duration.TotalSeconds))];
+        _seconds = new LongHistogram?[keepsSeconds ? Math.Max(1, (int)Math.Ceiling(duration.TotalSeconds)) : 0];
         _secondsMax = new double[_seconds.Length];
     }
 
     /// <summary>End of the measured part.</summary>
     public long EndTicks { get; }
+
+    public long Count => Locked(() => _all.TotalCount);
+
+    public double Max => Locked(() => _max);
+
+    public double Mean => Locked(_all.GetMean);
+
+    /// <summary>The latest actual time that was recorded.</summary>
+    public long LastTicks => Locked(() => _lastTicks);
 
     /// <summary>Records the latency between an intended and an actual <see cref="Stopwatch"/> timestamp.</summary>
     public void Record(long intendedTicks, long happenedTicks)
@@ -50,53 +57,47 @@ internal sealed class LatencyRecorder
         lock (_lock)
         {
             _all.RecordValue(rounded);
-            (_seconds[second] ??= NewHistogram()).RecordValue(rounded);
-            _secondsMax[second] = Math.Max(_secondsMax[second], microseconds);
             _max = Math.Max(_max, microseconds);
+            _lastTicks = Math.Max(_lastTicks, happenedTicks);
+            if (_seconds.Length > 0)
+            {
+                (_seconds[second] ??= NewHistogram()).RecordValue(rounded);
+                _secondsMax[second] = Math.Max(_secondsMax[second], microseconds);
+            }
         }
     }
 
-    /// <summary>Returns the distribution, or null if it is empty. Percentiles with no value beyond them are null or omitted.</summary>
-    public Latency? ToLatency()
+    /// <summary>The latency at a percentile from 0 to 100; 0 if nothing was recorded.</summary>
+    public double At(double percentile) => Locked(() => _all.TotalCount == 0 ? 0 : _all.GetValueAtPercentile(percentile));
+
+    /// <summary>As <see cref="At"/>, but null if there are too few values for one to lie beyond the percentile.</summary>
+    public double? Tail(double percentile) => Count * (100 - percentile) / 100 >= 1 - 1e-9 ? At(percentile) : null;
+
+    /// <summary>The seconds in which a record was due.</summary>
+    public List<(int Second, double P50, double P99, double Max)> Seconds()
     {
+        var seconds = new List<(int, double, double, double)>();
         lock (_lock)
         {
-            long count = _all.TotalCount;
-            if (count == 0)
+            for (int i = 0; i < _seconds.Length; i++)
             {
-                return null;
+                if (_seconds[i] is { } histogram)
+                {
+                    seconds.Add((i, histogram.GetValueAtPercentile(50), histogram.GetValueAtPercentile(99), _secondsMax[i]));
+                }
             }
-
-            return new Latency
-            {
-                Count = count,
-                P50 = _all.GetValueAtPercentile(50),
-                P90 = Tail(90),
-                P99 = _all.GetValueAtPercentile(99),
-                P999 = Tail(99.9),
-                P9999 = Tail(99.99),
-                Max = _max,
-                Mean = _all.GetMean(),
-                Curve =
-                [
-                    .. CurvePercentiles.Where(p => HasTail(count, p)).Select(p => new CurvePoint(p, _all.GetValueAtPercentile(p))),
-                    new CurvePoint(100, _max),
-                ],
-                OverTime = [.. Enumerable.Range(0, _seconds.Length).Where(i => _seconds[i] is not null).Select(OfSecond)],
-            };
         }
-    }
 
-    private static bool HasTail(long count, double percentile) => count * (100 - percentile) / 100 >= 1 - 1e-9;
+        return seconds;
+    }
 
     private static LongHistogram NewHistogram() => new(1, MicrosecondsMax, 3);
 
-    private double? Tail(double percentile) =>
-        HasTail(_all.TotalCount, percentile) ? _all.GetValueAtPercentile(percentile) : null;
-
-    private SecondPoint OfSecond(int second)
+    private T Locked<T>(Func<T> read)
     {
-        LongHistogram histogram = _seconds[second]!;
-        return new SecondPoint(second, histogram.GetValueAtPercentile(50), histogram.GetValueAtPercentile(99), _secondsMax[second]);
+        lock (_lock)
+        {
+            return read();
+        }
     }
 }

@@ -1,7 +1,7 @@
 using System.Numerics;
 using System.Runtime.InteropServices;
 
-namespace LogBroker.Bench.Load;
+namespace LogBroker.Load;
 
 /// <summary>
 /// An order-independent checksum over the values of a topic: the wrapping sum of a 64-bit hash of each, so that a value that is

@@ -1,7 +1,6 @@
 using System.Diagnostics;
-using LogBroker.Bench.Plan;
 
-namespace LogBroker.Bench.Load;
+namespace LogBroker.Load;
 
 /// <summary>The stages of a run.</summary>
 internal enum LoadStage
@@ -34,13 +33,12 @@ internal sealed class MeasuredSpan
     private long _startTicks;
     private TimeSpan _cpuAtStart;
 
-    /// <param name="scenario">Durations and the byte limit.</param>
-    /// <param name="nowTicks">When the run begins, a timestamp of <see cref="Stopwatch"/>.</param>
-    public MeasuredSpan(Scenario scenario, long nowTicks)
+    /// <summary>Begins a run at <paramref name="nowTicks"/>, a timestamp of <see cref="Stopwatch"/>.</summary>
+    public MeasuredSpan(TimeSpan warmup, TimeSpan duration, long bytesMax, long nowTicks)
     {
-        _warmupEndTicks = nowTicks + TicksOf(scenario.Warmup);
-        _durationTicks = TicksOf(scenario.Duration);
-        _bytesMax = scenario.BytesWrittenMax;
+        _warmupEndTicks = nowTicks + TicksOf(warmup);
+        _durationTicks = TicksOf(duration);
+        _bytesMax = bytesMax;
     }
 
     /// <summary>Begin of the measured part, a timestamp of <see cref="Stopwatch"/>; 0 during the warm-up.</summary>

@@ -1,8 +1,7 @@
 using System.Diagnostics;
-using LogBroker.Bench.Results;
 using LogBroker.Client;
 
-namespace LogBroker.Bench.Load;
+namespace LogBroker.Load;
 
 /// <summary>
 /// Readers at the tail of a topic. They share its partitions; they count what they get and, on request, record
@@ -10,10 +9,9 @@ namespace LogBroker.Bench.Load;
 /// </summary>
 internal sealed class TailReaders : IAsyncDisposable
 {
-    private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan DrainPeriod = TimeSpan.FromMilliseconds(2);
 
-    private readonly LoadTarget _target;
+    private readonly LoadPlan _plan;
     private readonly Position _from;
     private readonly CancellationTokenSource _stop;
     private readonly Reader[] _readers;
@@ -22,14 +20,14 @@ internal sealed class TailReaders : IAsyncDisposable
     private volatile Observation? _observation;
     private int _partitionsPending;
 
-    private TailReaders(LoadTarget target, Position from, CancellationToken cancellationToken)
+    private TailReaders(LoadPlan plan, Position from, CancellationToken cancellationToken)
     {
-        _target = target;
+        _plan = plan;
         _from = from;
         _stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        _partitionsPending = target.Scenario.Partitions;
-        _readers = [.. Enumerable.Range(0, target.ReaderCount).Select(_ => new Reader())];
-        _tasks = [.. _readers.Select((r, i) => Task.Run(() => ReadAsync(r, target.PartitionsOf(i)), CancellationToken.None))];
+        _partitionsPending = plan.Partitions;
+        _readers = [.. Enumerable.Range(0, plan.Readers).Select(_ => new Reader())];
+        _tasks = [.. _readers.Select((r, i) => Task.Run(() => ReadAsync(r, plan.PartitionsOf(i)), CancellationToken.None))];
     }
 
     /// <summary>The longest time from the send of a record in the measured part to its receipt.</summary>
@@ -38,12 +36,23 @@ internal sealed class TailReaders : IAsyncDisposable
     private long Records => _readers.Sum(r => Volatile.Read(ref r.Records));
 
     /// <summary>Starts the readers and waits until they reach the end of every partition.</summary>
-    public static async Task<TailReaders> StartAsync(LoadTarget target, Position from, CancellationToken cancellationToken)
+    /// <exception cref="TimeoutException">That took longer than <paramref name="timeout"/>.</exception>
+    public static async Task<TailReaders> StartAsync(
+        LoadPlan plan, Position from, CancellationToken cancellationToken, TimeSpan? timeout = null)
     {
-        var readers = new TailReaders(target, from, cancellationToken);
-        Task first = await Task.WhenAny([readers._attached.Task, .. readers._tasks]).WaitAsync(cancellationToken);
-        await first;
-        return readers;
+        var readers = new TailReaders(plan, from, cancellationToken);
+        try
+        {
+            Task first = await Task.WhenAny([readers._attached.Task, .. readers._tasks])
+                .WaitAsync(timeout ?? Timeout.InfiniteTimeSpan, cancellationToken);
+            await first;
+            return readers;
+        }
+        catch
+        {
+            await readers.DisposeAsync();
+            throw;
+        }
     }
 
     /// <summary>Sets the measured span and the latency recorders.</summary>
@@ -66,10 +75,10 @@ internal sealed class TailReaders : IAsyncDisposable
                 await ended;
             }
 
-            if (Stopwatch.GetElapsedTime(begin) > DrainTimeout)
+            if (Stopwatch.GetElapsedTime(begin) > _plan.ReadTimeout)
             {
                 return FormattableString.Invariant(
-                    $"{records - Records} records were not received within {DrainTimeout.TotalSeconds} s of the end");
+                    $"{records - Records} records were not received within {_plan.ReadTimeout.TotalSeconds} s of the end");
             }
 
             await Task.Delay(DrainPeriod, cancellationToken);
@@ -79,11 +88,11 @@ internal sealed class TailReaders : IAsyncDisposable
     }
 
     /// <summary>The throughput from the start of the measured part to the last receipt.</summary>
-    public Throughput Measured()
+    public (long Records, double Seconds) Measured()
     {
         long records = _readers.Sum(r => r.RecordsBefore < 0 ? 0 : Volatile.Read(ref r.Records) - r.RecordsBefore);
         double seconds = _observation!.Span.SecondsUntil(_readers.Max(r => Volatile.Read(ref r.LastTicks)));
-        return new Throughput(records, records * _target.Scenario.ValueBytes, seconds);
+        return (records, seconds);
     }
 
     public async ValueTask DisposeAsync()
@@ -104,9 +113,9 @@ internal sealed class TailReaders : IAsyncDisposable
     private async Task ReadAsync(Reader reader, int[] partitions)
     {
         var pending = partitions.ToHashSet();
-        await using LogBrokerClient client = _target.Connect();
+        await using LogBrokerClient client = _plan.Connect();
         await foreach (ReadEvent happened in client.ReadEventsAsync(
-            [_target.Topic], _from, partitions: partitions, cancellationToken: _stop.Token))
+            [_plan.Topic], _from, partitions: partitions, cancellationToken: _stop.Token))
         {
             if (happened.Kind == ReadEventKind.Record)
             {
