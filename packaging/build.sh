@@ -116,7 +116,7 @@ make_archive() {
     rm -r "$stage/published"
   done
   ln -s lib/logbrokerd lib/logbroker "$tree"
-  cp -r LICENSE packaging/NOTICES.txt packaging/archive/README.txt packaging/systemd "$stage/share" "$tree"
+  cp -r LICENSE packaging/NOTICES.txt packaging/archive/README.txt packaging/{systemd,monitoring} "$stage/share" "$tree"
   find "$tree" -type d -exec chmod 755 {} + -o -type f -exec chmod 644 {} +
   chmod 755 "$tree"/lib/{logbrokerd,logbroker,createdump}
   tar -C "$stage/$1" --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" -c logbroker \

@@ -13,14 +13,15 @@ cp -al "$tree"/{lib,logbrokerd,logbroker} "$package/opt/logbroker"
 ln -s /opt/logbroker/lib/{logbrokerd,logbroker} "$package/usr/bin"
 cp -r "$tree/share" "$package/usr"
 mv "$package/usr/share/powershell" "$package/usr/share/logbroker"
+cp -r "$tree/monitoring" "$package/usr/share/logbroker"
 gzip -9n "$package"/usr/share/man/man1/*
 put "$tree/NOTICES.txt" usr/share/doc/logbroker/NOTICES.txt
 put "$tree/LICENSE" usr/share/doc/logbroker/copyright
 put "$tree/systemd/logbrokerd.service" usr/lib/systemd/system/logbrokerd.service
 put "$tree/systemd/logbroker-mirror.service" usr/lib/systemd/system/logbroker-mirror.service
 put "$tree/systemd/logbroker.sysusers.conf" usr/lib/sysusers.d/logbroker.conf
-put "$here/logbroker.tmpfiles.conf" usr/lib/tmpfiles.d/logbroker.conf
-put "$here/logbrokerd.env" etc/logbroker/logbrokerd.env 640
+put "$tree/systemd/logbroker.tmpfiles.conf" usr/lib/tmpfiles.d/logbroker.conf
+put "$tree/systemd/logbrokerd.env" etc/logbroker/logbrokerd.env 640
 
 size=$(du -sk --apparent-size "$package" | cut -f 1)
 sums=$(cd "$package" && find opt usr -type f -print0 | sort -z | xargs -0 md5sum)
