@@ -62,6 +62,7 @@ add repairs full "restores, repairs and recoveries of a cluster with every kind 
 add mirror full "a Kafka is moved through kill -9"
 add registry full "schema registry clients and enforced schemas through kill -9"
 add guides full "the guides to filters and HTTP, on three nodes through kill -9"
+add three-machines full "three-machines.md, typed into network namespaces with the Debian package"
 add monitoring full "the dashboard and the alerts, by Prometheus' own tool"
 
 end_to_end=tests/integration/LogBroker.EndToEnd.Tests
@@ -141,13 +142,22 @@ step_seeds() {
   return 1
 }
 
-# No cache holds this version. The effort adds the chart's longer scenarios.
-step_packages() {
-  export LOGBROKER_PACKAGES=$root/artifacts/test-packages LOGBROKER_TEST_EFFORT=3
-  rm -rf "$LOGBROKER_PACKAGES"
-  within 2400 packaging/build.sh --out "$LOGBROKER_PACKAGES" --version "999.0.0-test.$(date +%s)" --quick nuget \
-    "deb-$(dpkg --print-architecture)" && run_built_tests tests/integration/LogBroker.Packaging.Tests
+# Two steps need the packages: the first builds them, and the other waits. No cache holds this version.
+build_packages() {
+  export LOGBROKER_PACKAGES=$root/artifacts/test-packages
+  {
+    flock 8
+    [ ! -e "$results/packages.built" ] || return 0
+    rm -rf "$LOGBROKER_PACKAGES"
+    within 2400 packaging/build.sh --out "$LOGBROKER_PACKAGES" --version "999.0.0-test.$(date +%s)" --quick nuget \
+      "deb-$(dpkg --print-architecture)" 8>&- && touch "$results/packages.built"
+  } 8> "$results/packages.lock"
 }
+
+# The effort adds the chart's longer scenarios.
+step_packages() { build_packages && LOGBROKER_TEST_EFFORT=3 run_built_tests tests/integration/LogBroker.Packaging.Tests; }
+
+step_three_machines() { build_packages && run_script tests/integration/three-machines/run.sh "$LOGBROKER_PACKAGES"; }
 
 step_long_tests() {
   local code=0

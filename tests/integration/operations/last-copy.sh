@@ -15,7 +15,6 @@ type_page() {
     echo "\$ $command"
     case $command in
       logbrokerd*) eval "start_node $(cut -d ' ' -f 3 <<< "$command") ${command#logbrokerd}" ;;
-      *'user set'*) eval "$command --password-stdin" <<< "$password" ;;
       *storage*) (cd host1 && eval "$command") ;;
       *) eval "timeout 120 $command" ;;
     esac
@@ -29,8 +28,7 @@ committed() { logbroker group describe billing -o json | grep -P '"(partition|co
 commits_of() { logbroker storage dump "host$1/data" --internal --topic __consumer_offsets --records --format '%p %o'; }
 has_commits() { [ "$(commits_of 1)" = "$(commits_of 2)" ] && [ "$(commits_of 1)" = "$(commits_of 3)" ]; }
 
-type_page security.md
-until_healthy
+start_secured_cluster "$password"
 server=host1:7070
 seq -f '%g:first' 1000 | as_shop produce orders -K :
 as_shop consume orders --group billing --count 400 > /dev/null

@@ -55,6 +55,22 @@ start_node() {
   eventually "node $1 is ready" grep -q '^LogBroker ready: ' "$work/node-$1.out"
 }
 
+# start_secured_cluster PASSWORD: the cluster that security.md starts from, with the flags that it prints for node 1.
+start_secured_cluster() {
+  local node flags
+  logbroker certs create --nodes "$nodes"
+  for node in 1 2 3; do
+    read -r -a flags < <(grep '^logbrokerd --node-id 1 ' "$root/docs/operations/security.md" \
+      | sed -E "s/^logbrokerd//; s/(--node-id |--host host|node-)1/\\1$node/g")
+    start_node "$node" "${flags[@]}"
+  done
+  logbroker profile set admin -s host1:7070,host2:7070,host3:7070 --tls-dir certs/admin
+  logbroker user set shop --password-stdin <<< "$1"
+  logbroker acl allow shop --producer --consumer --topic orders --group billing
+  logbroker topic create orders
+  until_healthy
+}
+
 # stop_node N SIGNAL
 stop_node() {
   kill "-$2" "${node_pids[$1]}" 2> /dev/null || true

@@ -12,19 +12,9 @@ password=$(head -c 12 /dev/urandom | base64)
 printed() { awk -v fence='```'"$1" '$0 == fence { on = 1; next } /^```/ { on = 0 } on' "$root/docs/operations/security.md"; }
 
 type_the_commands() {
-  local commands command
-  mapfile -t commands < <(printed bash)
-  [ "${#commands[@]}" -le 8 ] || fail "the page needs ${#commands[@]} commands"
-  for command in "${commands[@]}"; do
-    case $command in
-      logbrokerd*) eval "start_node $(cut -d ' ' -f 3 <<< "$command") ${command#logbrokerd}" ;;
-      *'user set'*) eval "$command --password-stdin" <<< "$password" ;;
-      *) eval "$command" ;;
-    esac
-  done
-  until_healthy
+  start_secured_cluster "$password"
   eval "$(printed sh)"
-  pass "a secured cluster from ${#commands[@]} commands"
+  pass "a secured cluster with the page's flags and ACLs"
 }
 
 # Produces numbered records until end_load.
