@@ -41,7 +41,7 @@ internal sealed class ConsoleProgress(TextWriter writer, IAnsiConsole? terminal)
     }
 
     private static string NameOf(PlannedRun run) =>
-        $"{run.Scenario.Title} ({Promise.Of(run.Scenario.Class).Words}), {new Contender(run.System.Name, run.Client)}";
+        $"{run.Scenario.Title} ({Circumstances.Setup(run.Scenario)}), {new Contender(run.System.Name, run.Client)}";
 
     private static string Bar(PlanPosition position)
     {
