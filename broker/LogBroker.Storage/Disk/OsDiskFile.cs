@@ -11,6 +11,12 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
     /// <summary>Parts up to this many bytes in sum are cheaper to copy together than to pin one by one.</summary>
     private const int CopyTogetherBytesMax = 256 * 1024;
 
+    /// <summary>
+    /// The page cache keeps a write in folios of up to its size, and writes each back as a whole. A folio of megabytes would go to the
+    /// disk with the first piece that <see cref="WriteBack"/> asks for.
+    /// </summary>
+    private const int WriteBytesMax = 256 * 1024;
+
     private const int SampleStepBytes = 512 * 1024;
 
     /// <summary>The kernel shortens a longer request to load, depending on the device.</summary>
@@ -100,7 +106,7 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
             int done = 0;
             while (done < bytes.Length)
             {
-                nint count = Posix.PWrite(_handle, start + done, bytes.Length - done, at + done);
+                nint count = Posix.PWrite(_handle, start + done, Math.Min(bytes.Length - done, WriteBytesMax), at + done);
                 if (count < 0)
                 {
                     int errno = Marshal.GetLastPInvokeError();
@@ -139,8 +145,17 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
 
         while (!parts.IsEmpty)
         {
-            int count = Math.Min(parts.Length, Posix.GatherPartsMax);
-            at += WriteGathered(at, parts[..count]);
+            int count = CountPartsOfOneWrite(parts, out long bytes);
+            if (count == 1)
+            {
+                Write(at, parts[0].Span);
+            }
+            else
+            {
+                WriteGathered(at, parts[..count]);
+            }
+
+            at += bytes;
             parts = parts[count..];
         }
     }
@@ -259,6 +274,19 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
         }
     }
 
+    /// <summary>Counts the first part, and those after it that fit into the same system call.</summary>
+    private static int CountPartsOfOneWrite(ReadOnlySpan<ReadOnlyMemory<byte>> parts, out long bytes)
+    {
+        int count = 1;
+        bytes = parts[0].Length;
+        while (count < Math.Min(parts.Length, Posix.GatherPartsMax) && bytes + parts[count].Length <= WriteBytesMax)
+        {
+            bytes += parts[count++].Length;
+        }
+
+        return count;
+    }
+
     private void WriteCopied(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts, int total)
     {
         byte[] combined = ArrayPool<byte>.Shared.Rent(total);
@@ -280,7 +308,7 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
     }
 
     /// <summary>One pwritev; what a short write left over follows part by part.</summary>
-    private long WriteGathered(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts)
+    private void WriteGathered(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts)
     {
         var pins = new MemoryHandle[parts.Length];
         Posix.IoVector* vectors = stackalloc Posix.IoVector[parts.Length];
@@ -300,8 +328,6 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
                 Write(at + position + partBytesWritten, part.Span[(int)partBytesWritten..]);
                 position += part.Length;
             }
-
-            return position;
         }
         finally
         {

@@ -29,6 +29,9 @@ public abstract class DiskContractTests : IDisposable
     [InlineData(3, 10)]
     [InlineData(40, 1_000)]
     [InlineData(2_500, 300)]
+    [InlineData(3_000, 100)]
+    [InlineData(5, 100_000)]
+    [InlineData(2, 600_000)]
     public void Parts_are_written_one_behind_the_other(int count, int bytes)
     {
         using IDiskFile file = Disk.Open(Root + "/a", DiskAccess.CreateNew);

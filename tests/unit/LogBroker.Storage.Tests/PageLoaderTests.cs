@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Runtime.InteropServices;
 
 namespace LogBroker.Storage.Tests;
@@ -9,6 +10,7 @@ public sealed partial class PageLoaderTests : IDisposable
     private const int Dropped = 4; // POSIX_FADV_DONTNEED
     private const int Readable = 1; // PROT_READ
     private const int Shared = 1; // MAP_SHARED
+    private const string ThreadIoPath = "/proc/thread-self/io";
 
     private readonly string _path = Path.GetTempFileName();
 
@@ -48,6 +50,26 @@ public sealed partial class PageLoaderTests : IDisposable
         await Wait.UntilAsync(() => PagesInMemory() >= Bytes / 3 / Environment.SystemPageSize);
         Assert.Equal(Bytes / 3 / Environment.SystemPageSize, PagesInMemory());
     }
+
+    /// <summary>The kernel charges a thread for the whole folio that it makes dirty, and writes back no less.</summary>
+    [Theory]
+    [InlineData(Bytes)]
+    [InlineData(10_000)]
+    public void ALargeWriteCanBeWrittenBackInSmallPieces(int partBytes)
+    {
+        Assert.SkipUnless(File.Exists(ThreadIoPath), "this kernel does not count the I/O of threads");
+        using IDiskFile file = new OsDisk().Open(_path, DiskAccess.ReadWrite);
+        file.Write(0, [.. new byte[Bytes].Chunk(partBytes).Select(part => new ReadOnlyMemory<byte>(part))]);
+        file.WriteBack(0, Bytes);
+
+        long before = BytesMadeDirty();
+        file.Write(0, "x"u8);
+        Assert.InRange(BytesMadeDirty() - before, 0, 300_000); // the file's metadata counts too
+    }
+
+    private static long BytesMadeDirty() => long.Parse(
+        File.ReadLines(ThreadIoPath).Single(line => line.StartsWith("write_bytes:", StringComparison.Ordinal)).Split(' ')[1],
+        CultureInfo.InvariantCulture);
 
     private int PagesInMemory()
     {
