@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using LogBroker.Client;
 using LogBroker.Kafka;
 using LogBroker.KafkaWire;
@@ -23,6 +24,7 @@ public sealed class MonitoringTests(SecuredServer secured)
         {
             await client.Queues.CreateAsync("shipping", ["orders"]);
             await using Producer producer = client.CreateProducer();
+            await producer.ProduceAsync("orders", new ProducerRecord(RandomNumberGenerator.GetBytes(200_000))); // for the bulk lane
             var refused = new ProducerRecord("x"u8.ToArray()) { ExpectedOffset = 99 };
             await Assert.ThrowsAnyAsync<LogBrokerException>(async () => await producer.ProduceAsync("orders", refused));
         }
@@ -50,6 +52,12 @@ public sealed class MonitoringTests(SecuredServer secured)
             },
             what: () => "all served:\n" + string.Join('\n', faults));
     }
+
+    [Theory]
+    [InlineData("logbroker_flush_small_wait_seconds")]
+    [InlineData("logbroker_flush_bulk_wait_seconds")]
+    public void The_dashboard_shows_the_wait_of_each_lane(string metric) =>
+        Assert.Contains(MonitoringQuery.OfDashboard(), query => query.Expression.Contains(metric, StringComparison.Ordinal));
 
     [Theory]
     [InlineData("sum by (topic) (rate(a_total{job=\"$job\", topic=~\"x\"}[5m])) > 0 and on (job) up", "{{topic}}", "")]
