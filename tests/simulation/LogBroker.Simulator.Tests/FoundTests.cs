@@ -330,6 +330,7 @@ public sealed class FoundTests
     [InlineData("default", 1624UL)]
     [InlineData("default", 1857UL)]
     [InlineData("default", 1919UL)]
+    [InlineData("every-factor", 191088020UL)] // the stored index had a transaction whose marker was compacted away
     public void SeedsThatBrokeSomethingBefore(string mixture, ulong seed)
     {
         Swarm swarm = mixture switch
@@ -341,6 +342,7 @@ public sealed class FoundTests
             "memory" => Swarm.OfMemory(seed),
             "default" => DefaultMix.Of( // as they were found
                 seed, new Narrowing { Without = new HashSet<Factor> { Factor.Snapshots, Factor.Quiet } }),
+            "every-factor" => DefaultMix.Of(seed, new Narrowing()),
             _ => Swarm.OfLog(seed),
         };
         Assert.Null(Simulation.Run(seed, swarm).Violation);

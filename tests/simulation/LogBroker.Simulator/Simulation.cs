@@ -41,7 +41,6 @@ internal sealed record SimulationResult(
 /// </summary>
 internal sealed partial class Simulation
 {
-    private static readonly long FormingTicksMax = SimScheduler.Ms(60_000);
     private static readonly long ConvergenceTicksMax = SimScheduler.Ms(60_000);
     private static readonly long ReadTicksMax = SimScheduler.Ms(30_000);
 
@@ -222,6 +221,7 @@ internal sealed partial class Simulation
         Converge();
         _archive?.Converge();
         ReadEverywhere();
+        Converge(); // a new transaction coordinator may have repeated its markers meanwhile
         CheckAbove();
         _clients.RunToEnd(RequireAcknowledgedRecords());
     }
@@ -255,9 +255,11 @@ internal sealed partial class Simulation
             _changes.CreateTables(() => made++);
         }
 
-        if (!_cluster.RunUntil(() => made == due, FormingTicksMax))
+        // Changes wait for a snapshot. In tiny parts it takes dozens of commits, and each lost message delays one by up to a sweep.
+        int minutes = _swarm is { SnapshotPartBytes: not null, Network.Loss: > 0 } ? 2 : 1;
+        if (!_cluster.RunUntil(() => made == due, minutes * TimeSpan.TicksPerMinute))
         {
-            throw new SimViolation("ClusterForms", $"{made} of {due} topics were made within a minute");
+            throw new SimViolation("ClusterForms", $"{made} of {due} topics were made within {minutes} min");
         }
     }
 
