@@ -85,8 +85,13 @@ internal sealed class SimUpgrade(SimCluster cluster, SimRandom random, double ol
         {
             if (await broker.Features.Use(_feature, CancellationToken.None) is null)
             {
-                _isUsed = true;
                 Uses++;
+                if (_isUsed)
+                {
+                    return; // a founder that was removed before the first use may have been added again
+                }
+
+                _isUsed = true;
                 IEnumerable<NodeId> founders = cluster.Founders.Intersect(cluster.Members).Where(n => cluster.Node(n).Joinings == 0);
                 foreach (NodeId old in founders.Except(_upgraded))
                 {
