@@ -31,6 +31,10 @@ public class JobWorker {
                     .filter(job -> error.isEmpty() && job.partition() == partition.partition())
                     .forEach(job -> print("Acknowledged", job)));
             }
+        } catch (RuntimeException e) {
+            // Java's source launcher hides an exception without a stack trace, as Kafka's are, behind one of its own.
+            e.printStackTrace();
+            System.exit(1);
         }
     }
 
