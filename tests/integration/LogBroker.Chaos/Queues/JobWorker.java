@@ -5,6 +5,7 @@ import java.util.Map;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 
 /** JobWorker.cs with Kafka's share consumer, except that no job is slow. Arguments: the servers, and the name of the queue and its topic. */
@@ -27,9 +28,13 @@ public class JobWorker {
                     consumer.acknowledge(job, type);
                 }
 
-                consumer.commitSync(Duration.ofSeconds(1)).forEach((partition, error) -> accepted.stream()
-                    .filter(job -> error.isEmpty() && job.partition() == partition.partition())
-                    .forEach(job -> print("Acknowledged", job)));
+                try {
+                    consumer.commitSync(Duration.ofSeconds(1)).forEach((partition, error) -> accepted.stream()
+                        .filter(job -> error.isEmpty() && job.partition() == partition.partition())
+                        .forEach(job -> print("Acknowledged", job)));
+                } catch (TimeoutException e) {
+                    // The outcome is unknown, so these jobs do not count as acknowledged.
+                }
             }
         } catch (RuntimeException e) {
             // Java's source launcher hides an exception without a stack trace, as Kafka's are, behind one of its own.
