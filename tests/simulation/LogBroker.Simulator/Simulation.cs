@@ -41,6 +41,7 @@ internal sealed record SimulationResult(
 /// </summary>
 internal sealed partial class Simulation
 {
+    private static readonly long FormingTicksMax = SimScheduler.Ms(60_000);
     private static readonly long ConvergenceTicksMax = SimScheduler.Ms(60_000);
     private static readonly long ReadTicksMax = SimScheduler.Ms(30_000);
 
@@ -255,11 +256,9 @@ internal sealed partial class Simulation
             _changes.CreateTables(() => made++);
         }
 
-        // Changes wait for a snapshot. In tiny parts it takes dozens of commits, and each lost message delays one by up to a sweep.
-        int minutes = _swarm is { SnapshotPartBytes: not null, Network.Loss: > 0 } ? 2 : 1;
-        if (!_cluster.RunUntil(() => made == due, minutes * TimeSpan.TicksPerMinute))
+        if (!_cluster.RunUntil(() => made == due, FormingTicksMax))
         {
-            throw new SimViolation("ClusterForms", $"{made} of {due} topics were made within {minutes} min");
+            throw new SimViolation("ClusterForms", $"{made} of {due} topics were made within a minute");
         }
     }
 
