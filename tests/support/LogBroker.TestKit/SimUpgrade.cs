@@ -10,7 +10,6 @@ internal sealed class SimUpgrade(SimCluster cluster, SimRandom random, double ol
 {
     private readonly ClusterFeature _feature = ClusterFeatureName.All.Except(oldFeatures).First();
     private readonly HashSet<NodeId> _upgraded = [];
-    private bool _isUsed;
     private bool _isOver;
 
     /// <summary>An older version that can run queues, moves and the archive. It lacks mirror topics, and all later features.</summary>
@@ -64,7 +63,7 @@ internal sealed class SimUpgrade(SimCluster cluster, SimRandom random, double ol
                 return $"node {node.Id} does not know that all nodes read {_feature}";
             }
 
-            if (_isUsed && !node.Broker.Features.InUse.Contains(_feature))
+            if (Uses > 0 && !node.Broker.Features.InUse.Contains(_feature))
             {
                 return $"node {node.Id} does not know that {_feature} are in use";
             }
@@ -86,12 +85,11 @@ internal sealed class SimUpgrade(SimCluster cluster, SimRandom random, double ol
             if (await broker.Features.Use(_feature, CancellationToken.None) is null)
             {
                 Uses++;
-                if (_isUsed)
+                if (Uses > 1)
                 {
                     return; // a founder that was removed before the first use may have been added again
                 }
 
-                _isUsed = true;
                 IEnumerable<NodeId> founders = cluster.Founders.Intersect(cluster.Members).Where(n => cluster.Node(n).Joinings == 0);
                 foreach (NodeId old in founders.Except(_upgraded))
                 {
