@@ -22,6 +22,9 @@ internal sealed class MetadataSnapshots(
     /// <summary>More than a batch and its record add to the bytes of a part.</summary>
     private const int PartOverheadBytes = 256;
 
+    /// <summary>All changes wait for a snapshot, so its parts share their round trips and syncs.</summary>
+    private const int PartsInFlightMax = 4;
+
     /// <summary>What each node has reported in this round.</summary>
     private readonly ConcurrentDictionary<NodeId, long> _applied = new();
 
@@ -138,12 +141,14 @@ internal sealed class MetadataSnapshots(
         Offset start = metadata.Applied;
         byte[] snapshot = metadata.State.WriteSnapshot();
         int partBytes = Math.Min(self.Settings.MetadataSnapshotPartBytes, metadata.BatchBytesMax - PartOverheadBytes);
-        int count = (snapshot.Length + partBytes - 1) / partBytes;
-        for (int index = 0; index < count && metadata.Applied == start + index && !changes.IsStopRequested; index++)
+        foreach (MetadataRecord.SnapshotPart[] parts in Split(snapshot, start, partBytes).Chunk(PartsInFlightMax))
         {
-            int from = index * partBytes;
-            ByteString bytes = UnsafeByteOperations.UnsafeWrap(snapshot.AsMemory(from, Math.Min(partBytes, snapshot.Length - from)));
-            if (await controller.Commit(new MetadataRecord.SnapshotPart(start, index, count, bytes)) is { } error)
+            if (metadata.Applied != start + parts[0].Index || changes.IsStopRequested)
+            {
+                break;
+            }
+
+            if (await metadata.ChangeEach(parts, self.WallClockMs) is { } error)
             {
                 return error;
             }
@@ -156,6 +161,17 @@ internal sealed class MetadataSnapshots(
 
         await hosting.Reconcile();
         return null;
+    }
+
+    private static IEnumerable<MetadataRecord.SnapshotPart> Split(byte[] snapshot, Offset start, int partBytes)
+    {
+        int count = (snapshot.Length + partBytes - 1) / partBytes;
+        for (int index = 0; index < count; index++)
+        {
+            int from = index * partBytes;
+            ByteString bytes = UnsafeByteOperations.UnsafeWrap(snapshot.AsMemory(from, Math.Min(partBytes, snapshot.Length - from)));
+            yield return new MetadataRecord.SnapshotPart(start, index, count, bytes);
+        }
     }
 
     /// <summary>The offset before which deletions are older than the last snapshot, and every member has applied them (R53).</summary>

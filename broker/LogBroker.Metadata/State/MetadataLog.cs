@@ -42,7 +42,40 @@ internal sealed class MetadataLog(PartitionReplica replica, IBrokerThreads threa
     public BrokerError? CatchUp() => Replay.Apply(replica.Log, replica.Log.Bounds.HighWatermark);
 
     /// <summary>Appends records as one batch, waits until they are committed, and applies them.</summary>
-    public async Task<BrokerError?> Change(IReadOnlyList<MetadataRecord> records, long nowMs)
+    public async Task<BrokerError?> Change(IReadOnlyList<MetadataRecord> records, long nowMs) =>
+        await WaitForCommit(await Append(records, nowMs, Epoch.None));
+
+    /// <summary>
+    /// Like <see cref="Change"/>, but with a batch for each record, and all in flight together. After an error any of them may be in the
+    /// log.
+    /// </summary>
+    public async Task<BrokerError?> ChangeEach(IEnumerable<MetadataRecord> records, long nowMs)
+    {
+        Epoch epoch = replica.View.Epoch; // so that no other leader's records come between them
+        List<Result<AwaitableProduce>> appends = [];
+        foreach (MetadataRecord record in records)
+        {
+            appends.Add(await Append([record], nowMs, epoch));
+        }
+
+        BrokerError? firstError = null;
+        foreach (Result<AwaitableProduce> append in appends)
+        {
+            BrokerError? error = await WaitForCommit(append);
+            firstError ??= error;
+        }
+
+        return firstError;
+    }
+
+    /// <summary>Null if the records fit into one batch; otherwise the error that <see cref="Change"/> would return.</summary>
+    public BrokerError? CheckSize(params IReadOnlyList<MetadataRecord> records)
+    {
+        using var builder = new BatchBuilder(Limits.BatchBytesDefault);
+        return Build(builder, records, 0, out _);
+    }
+
+    private async Task<Result<AwaitableProduce>> Append(IReadOnlyList<MetadataRecord> records, long nowMs, Epoch epoch)
     {
         using var builder = new BatchBuilder(Limits.BatchBytesDefault);
         if (Build(builder, records, nowMs, out ReadOnlyMemory<byte> batch) is { } tooLarge)
@@ -52,18 +85,21 @@ internal sealed class MetadataLog(PartitionReplica replica, IBrokerThreads threa
 
         var callback = new AwaitableProduce();
         int timeoutMs = settings.Cluster is null ? int.MaxValue : CommitMsMax;
-        var command = new ProduceCommand(replica.Name, 0, RequiredAcks.Quorum, timeoutMs, Epoch.None);
+        var command = new ProduceCommand(replica.Name, 0, RequiredAcks.Quorum, timeoutMs, epoch);
         await replica.Produce(command, BatchBuffer.CopyOf(new ReadOnlySequence<byte>(batch)), callback, isInternal: true);
-        await threads.Until(callback.Done);
-        ProduceOutcome outcome = await callback.Done;
-        return outcome.Error ?? CatchUp();
+        return callback;
     }
 
-    /// <summary>Null if the records fit into one batch; otherwise the error that <see cref="Change"/> would return.</summary>
-    public BrokerError? CheckSize(params IReadOnlyList<MetadataRecord> records)
+    private async Task<BrokerError?> WaitForCommit(Result<AwaitableProduce> append)
     {
-        using var builder = new BatchBuilder(Limits.BatchBytesDefault);
-        return Build(builder, records, 0, out _);
+        if (!append.IsOk)
+        {
+            return append.Error;
+        }
+
+        await threads.Until(append.Value.Done);
+        ProduceOutcome outcome = await append.Value.Done;
+        return outcome.Error ?? CatchUp();
     }
 
     private BrokerError? Build(BatchBuilder builder, IReadOnlyList<MetadataRecord> records, long nowMs, out ReadOnlyMemory<byte> batch)

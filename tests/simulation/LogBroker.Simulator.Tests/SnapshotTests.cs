@@ -109,9 +109,9 @@ public sealed class SnapshotTests
     [InlineData(3)]
     public void R51_AControllerThatCrashesInASnapshotTrimsNothing(int nodes)
     {
-        using ArchiveScript s = Start(nodes);
+        using ArchiveScript s = Start(nodes, partBytes: 10); // several times as many parts as are in flight together
         Trim(s, times: 1);
-        for (int parts = 1; parts <= 3; parts++)
+        for (int parts = 1; parts <= 9; parts++)
         {
             MetadataLog metadata = Controller(s);
             SnapshotRange whole = metadata.Snapshot!;
@@ -294,7 +294,8 @@ public sealed class SnapshotTests
     }
 
     /// <summary>A cluster with three records in <see cref="T"/>, whose snapshots have many parts.</summary>
-    private static ArchiveScript Start(int nodes, long snapshotBytes = 1, bool isChecked = true, bool storesBackups = true)
+    private static ArchiveScript Start(
+        int nodes, long snapshotBytes = 1, bool isChecked = true, bool storesBackups = true, int partBytes = 40)
     {
         var s = new ArchiveScript(
             nodes,
@@ -302,7 +303,7 @@ public sealed class SnapshotTests
             with: archive => archive with { StoresBackups = storesBackups, ObjectBytesMax = 600, BlockBytes = 300 },
             prepare: cluster =>
             {
-                cluster.Settings = cluster.Settings with { MetadataSnapshotBytes = snapshotBytes, MetadataSnapshotPartBytes = 40 };
+                cluster.Settings = cluster.Settings with { MetadataSnapshotBytes = snapshotBytes, MetadataSnapshotPartBytes = partBytes };
                 cluster.FetchBytesMax = 1;
             });
         s.Script.Create(T.Topic);
