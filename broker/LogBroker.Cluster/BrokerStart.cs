@@ -136,6 +136,11 @@ internal sealed class BrokerStart
             DeletedSegments = { SliceAgeMsMax = settings.StalledReadMsMax },
         };
         logs.Mappings.SetLimit(deps.Disk.MappingLimitOf(directory.Path).AtMost(settings.MappingsMax));
+        if (!isPumped && HostSystem.UsesLinuxCalls && RunQueue.TryOpen() is { } runQueue)
+        {
+            logs.Pacer.AreCoresBusy = Own(runQueue).AreCoresBusy;
+        }
+
         IBrokerThreads threads = isPumped
             ? new PumpedThreads(logs, isClusterNode: settings.Cluster is not null)
             : new BrokerThreads(logs, settings.PartitionLoops);
