@@ -40,6 +40,7 @@ public sealed class Journal : IDisposable
     private volatile bool _isStarted;
     private int _files;
     private int _filesMax;
+    private bool _growsAfterCheckpoint;
     private long? _refusedAt;
     private long? _unsyncedSince;
 
@@ -220,7 +221,7 @@ public sealed class Journal : IDisposable
     /// <summary>Keeps one file ready ahead of the commits, within the limits of size and free space.</summary>
     private bool TryAddFile(DiskPacer pacer)
     {
-        if (_writer.FreeFiles > 0 || _files >= _filesMax || IsPausedAfterRefusal())
+        if (_writer.FreeFiles > 0 || _files >= _filesMax || _growsAfterCheckpoint || IsPausedAfterRefusal())
         {
             return false;
         }
@@ -245,6 +246,9 @@ public sealed class Journal : IDisposable
         }
 
         _files++;
+
+        // Commits can fill files as fast as they are created. No checkpoint would then run until the journal is full.
+        _growsAfterCheckpoint = _writer.HasMuchUnsynced;
         return true;
     }
 
@@ -268,6 +272,7 @@ public sealed class Journal : IDisposable
 
         _unsyncedSince = null;
         _checkpoint.Step(IsNearlyFull ? null : pacer);
+        _growsAfterCheckpoint &= _checkpoint.IsRunning;
         return TimeSpan.Zero;
     }
 }

@@ -52,6 +52,25 @@ public sealed class JournalTests
     }
 
     [Fact]
+    public void Checkpoints_run_although_commits_fill_files_as_fast_as_they_are_created()
+    {
+        JournalNode node = new JournalNode(1)
+        {
+            Settings = Roomy with { FileBytes = 64 * 1024, BytesMax = 4 << 20 },
+            Config = new TopicConfig { SegmentBytesMax = 4 << 20 },
+        }.Start();
+        for (int commit = 0; commit < 24; commit++)
+        {
+            node.Append(0, valueBytes: 40_000);
+            node.Flush();
+        }
+
+        // A checkpoint is due after 14 commits.
+        Assert.InRange(node.Disk.List(JournalNode.JournalPath).Count, 14, 17);
+        RestartAndCheck(node);
+    }
+
+    [Fact]
     public void A_quiet_node_and_one_with_a_small_disk_have_no_journal()
     {
         var quiet = new JournalNode(1) { Settings = Roomy with { SyncsBeforeStart = 100 } };
