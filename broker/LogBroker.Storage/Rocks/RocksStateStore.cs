@@ -28,19 +28,19 @@ public sealed class RocksStateStore : IStateStore
     /// <summary>Held by readers, and by the writer while it reopens the store.</summary>
     private readonly ReaderWriterLockSlim _inUse = new();
 
-    /// <summary>Held by writers: nothing may be synced after a failed write.</summary>
-    private readonly Lock _gate = new();
+    private readonly StateGroupCommit _groupCommit;
 
+    // Changed only by the writes that _groupCommit runs.
     private OpenState _open;
     private long _written;
-    private long _durable;
     private long _unflushedBytes;
 
     private RocksStateStore(string directory, OpenState open)
     {
         _directory = directory;
         _open = open;
-        _written = _durable = open.Batch;
+        _written = open.Batch;
+        _groupCommit = new StateGroupCommit(Sync);
     }
 
     /// <summary>Opens or creates the store.</summary>
@@ -62,43 +62,7 @@ public sealed class RocksStateStore : IStateStore
         }
     }
 
-    public void Write(StateBatch batch, bool sync)
-    {
-        long number = 0;
-        lock (_gate)
-        {
-            KeyValuePair<byte[], byte[]>? batchNumberEntry = null;
-            if (sync)
-            {
-                number = ++_written;
-                var value = new byte[8];
-                BinaryPrimitives.WriteInt64BigEndian(value, number);
-                batchNumberEntry = new(BatchKey, value);
-            }
-
-            WriteRetryingWhileFull(batch, batchNumberEntry);
-            foreach ((byte[] key, byte[]? value) in batch.Changes)
-            {
-                _unflushedBytes += BytesPerChange + key.Length + (value?.Length ?? 0);
-            }
-        }
-
-        if (!sync)
-        {
-            return;
-        }
-
-        lock (_gate)
-        {
-            if (_durable < number)
-            {
-                long upTo = _written;
-                _open.Store.SyncLog(); // one sync for all waiting writers
-                _durable = upTo;
-                _open.Mark.Raise(upTo);
-            }
-        }
-    }
+    public void Write(StateBatch batch, bool sync) => _groupCommit.Run(() => Apply(batch, isNumbered: sync), waitsForSync: sync);
 
     public IReadOnlyList<KeyValuePair<byte[], byte[]>> Scan(ReadOnlySpan<byte> prefix)
     {
@@ -128,6 +92,29 @@ public sealed class RocksStateStore : IStateStore
     {
         _open.Dispose();
         _inUse.Dispose();
+    }
+
+    private void Apply(StateBatch batch, bool isNumbered)
+    {
+        KeyValuePair<byte[], byte[]>? batchNumberEntry = null;
+        if (isNumbered)
+        {
+            var value = new byte[8];
+            BinaryPrimitives.WriteInt64BigEndian(value, ++_written);
+            batchNumberEntry = new(BatchKey, value);
+        }
+
+        WriteRetryingWhileFull(batch, batchNumberEntry);
+        foreach ((byte[] key, byte[]? value) in batch.Changes)
+        {
+            _unflushedBytes += BytesPerChange + key.Length + (value?.Length ?? 0);
+        }
+    }
+
+    private void Sync()
+    {
+        _open.Store.SyncLog();
+        _open.Mark.Raise(_written);
     }
 
     private void WriteRetryingWhileFull(StateBatch batch, KeyValuePair<byte[], byte[]>? batchNumberEntry)
@@ -177,8 +164,6 @@ public sealed class RocksStateStore : IStateStore
             {
                 throw new DiskFailedException("open", _directory, 0, $"batch {written} is gone, {_open.Batch} is the last");
             }
-
-            _durable = Math.Min(written, _open.Batch);
         }
         finally
         {
