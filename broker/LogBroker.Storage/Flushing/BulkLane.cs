@@ -21,7 +21,7 @@ public sealed class BulkLane : IWorker, IDisposable
     // Guarded by _gate. Logs that need only one piece get every second turn, however many others wait.
     private readonly Queue<BulkFlush> _short = new();
     private readonly Queue<BulkFlush> _long = new();
-    private bool _wasShortLast;
+    private bool _wasLongOvertaken;
     private bool _isStopping;
     private int _threadsStarted;
 
@@ -36,12 +36,14 @@ public sealed class BulkLane : IWorker, IDisposable
         _threads = [.. Enumerable.Range(1, withThreads ? ThreadCount : 0).Select(number => new LaneThread(this, number))];
     }
 
-    public bool HasWork => Volatile.Read(ref _logs) > 0;
+    public bool HasWork => LogCount > 0;
 
     public long StepsDone => Volatile.Read(ref _steps);
 
     /// <summary>Each thread is a worker too, because one file may hang while the others make progress.</summary>
     internal IReadOnlyList<IWorker> Threads => _threads;
+
+    internal int LogCount => Volatile.Read(ref _logs);
 
     /// <summary>Without threads: gives the next log its turn. False if none waits.</summary>
     public bool RunStep()
@@ -124,8 +126,9 @@ public sealed class BulkLane : IWorker, IDisposable
                 Monitor.Wait(_gate);
             }
 
-            _wasShortLast = _short.Count > 0 && (!_wasShortLast || _long.Count == 0);
-            return (_wasShortLast ? _short : _long).TryDequeue(out flush) && !_queue.HasFailed;
+            bool takesShort = _short.Count > 0 && !_wasLongOvertaken;
+            _wasLongOvertaken = takesShort && _long.Count > 0;
+            return (takesShort ? _short : _long).TryDequeue(out flush) && !_queue.HasFailed;
         }
     }
 

@@ -71,6 +71,9 @@ internal sealed class LogFlush(PublishedLog log)
         }
     }
 
+    /// <summary>True if the active segment's file has never been synced. That takes several syncs, and may be slow on ext4.</summary>
+    public bool HasNewFile => log.Map.Tail is { IsDirectoryUnsynced: true };
+
     /// <summary>Takes the flush gate. Truncation and closing wait until <see cref="Exit"/>.</summary>
     public void Enter() => log.FlushGate.Enter();
 

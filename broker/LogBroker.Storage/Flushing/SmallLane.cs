@@ -14,6 +14,9 @@ public sealed class SmallLane : IWorker, IDisposable
     /// <summary>A flush of at most this many bytes always joins the next group commit.</summary>
     private const int TinyBytesMax = 8 * 1024;
 
+    /// <summary>New files go to the bulk lane until it has this many logs. Thousands are synced several times faster in a group.</summary>
+    private const int BulkLogsMax = 256;
+
     /// <summary>For this long after a large flush, a log's small flushes count as part of its bulk load.</summary>
     private static readonly TimeSpan BulkLoadTime = TimeSpan.FromMilliseconds(500);
 
@@ -189,7 +192,7 @@ public sealed class SmallLane : IWorker, IDisposable
                 _env.Pacer.OnSmallCommit(started);
             }
 
-            PassOnLargeSyncs();
+            PassOnSlowSyncs();
             FindLogsToSync();
             SyncDirectly();
             StoreCheckpoints();
@@ -236,13 +239,13 @@ public sealed class SmallLane : IWorker, IDisposable
         Array.Clear(_marks, 0, _group.Count);
     }
 
-    private void PassOnLargeSyncs()
+    private void PassOnSlowSyncs()
     {
         int kept = 0;
         for (int i = 0; i < _group.Count; i++)
         {
             PartitionLog log = _group[i];
-            if (_marks[i] is null && log.Flush.NeedsLargeSync && _queue.Bulk.TryAdd(log))
+            if (_marks[i] is null && BelongsInBulkLane(log.Flush) && _queue.Bulk.TryAdd(log))
             {
                 log.Flush.Exit();
                 continue;
@@ -255,6 +258,8 @@ public sealed class SmallLane : IWorker, IDisposable
 
         _group.RemoveRange(kept, _group.Count - kept);
     }
+
+    private bool BelongsInBulkLane(LogFlush flush) => flush.NeedsLargeSync || (flush.HasNewFile && _queue.Bulk.LogCount < BulkLogsMax);
 
     /// <summary>Logs without a flush mark are synced directly. The checkpoints of most others can wait.</summary>
     private void FindLogsToSync()

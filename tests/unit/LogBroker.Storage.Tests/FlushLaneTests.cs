@@ -96,6 +96,23 @@ public sealed class FlushLaneTests
     }
 
     [Theory]
+    [InlineData(100, 100)]
+    [InlineData(300, 256)]
+    public void New_files_leave_the_small_lane_until_the_bulk_lane_has_many(int logs, int passedOn)
+    {
+        var node = new JournalNode(logs);
+        node.Open();
+        foreach (PartitionLog log in node.Logs)
+        {
+            Assert.Null(log.AppendMarker(new Epoch(1), 0));
+            node.Flushes.Request(log);
+        }
+
+        Assert.Equal(logs - passedOn, node.Flushes.Small.RunGroupCommit());
+        Assert.Equal(passedOn, node.Flushes.Bulk.RunAll());
+    }
+
+    [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public void Only_the_small_flushes_of_other_logs_slow_a_bulk_load(bool hasJournal)
