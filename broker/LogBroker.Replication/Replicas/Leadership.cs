@@ -147,7 +147,7 @@ internal sealed class Leadership(
             return;
         }
 
-        logStart.AdoptReportedStart();
+        logStart.AdoptReportedStart(maySync: true);
         _mustAdvanceLogStart = logStart.IsBehindOthers;
         if (_mustAdvanceLogStart)
         {

@@ -252,7 +252,7 @@ internal sealed class PartitionReplica
     public void UpdateProgress() => Scheduler.Post(_leadership.Progress.Update);
 
     /// <summary>Schedules retention, expiry and snapshot checks. Any thread.</summary>
-    public void Maintain() => Scheduler.Post(_maintenance.Maintain);
+    public void Maintain() => _maintenance.Request();
 
     /// <summary>Stores the high watermark, a hint for the next start. Any thread.</summary>
     public void StoreHighWatermark() => Scheduler.Post(_maintenance.StoreHighWatermark);

@@ -21,6 +21,8 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
 
     private readonly List<PendingDeletion> _deletions = [];
     private Offset _leadersStart = Offset.Zero; // the highest that a leader has reported
+    private bool _awaitsMaintenancePoll;
+    private bool _isMaintenancePoll;
 
     /// <summary>A pending deletion.</summary>
     /// <param name="Before">The log start wanted.</param>
@@ -81,8 +83,9 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
     public bool TryMove()
     {
         Offset start = replica.Core.LogStart;
-        AdoptReportedStart();
-        ApplyDeletions();
+        AdoptReportedStart(maySync: _isMaintenancePoll);
+        ApplyDeletions(maySync: _isMaintenancePoll);
+        _isMaintenancePoll = false;
         return replica.Core.LogStart > start;
     }
 
@@ -90,7 +93,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
     /// Advances a follower's log start to its leader's, and a leader's to the highest among its voters, as far as the log is committed and
     /// locally durable.
     /// </summary>
-    public void AdoptReportedStart()
+    public void AdoptReportedStart(bool maySync)
     {
         Offset reported = HighestReportedStart;
         if (reported <= replica.Core.LogStart || replica.Log.Damage is not null)
@@ -101,7 +104,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
         Offset allowed = replica.Core.LogStartFor(reported).Offset;
         if (allowed > replica.Core.LogStart)
         {
-            _ = TryAdvance(allowed);
+            _ = TryAdvance(allowed, maySync);
         }
 
         if (replica.Core.Durable.Offset < Offset.Min(reported, replica.Core.HighWatermark))
@@ -119,7 +122,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
         start = Offset.Min(replica.Archive?.LocalStartFor(start) ?? start, replica.Stable.StableLimit);
         if (start > replica.Core.LogStart)
         {
-            _ = TryAdvance(start);
+            _ = TryAdvance(start, maySync: true);
         }
     }
 
@@ -176,12 +179,12 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
     }
 
     /// <summary>Applies pending deletions as far as the log is durable, and completes those that a majority has stored.</summary>
-    private void ApplyDeletions()
+    private void ApplyDeletions(bool maySync)
     {
         for (int i = 0; i < _deletions.Count; i++)
         {
             (Offset before, long deadlineMs, TaskCompletionSource<Result<Offset>> done) = _deletions[i];
-            bool isAppliedLocally = before <= replica.Core.LogStart || (before <= replica.Stable.StableLimit && TryAdvance(before));
+            bool isAppliedLocally = before <= replica.Core.LogStart || (before <= replica.Stable.StableLimit && TryAdvance(before, maySync));
             if (isAppliedLocally && replica.Core.IsLogStartOnMajority(before))
             {
                 done.SetResult(replica.Core.LogStart);
@@ -212,10 +215,18 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
     }
 
     /// <summary>Returns false until the offset is committed, locally durable, and covered by a stored producer snapshot.</summary>
-    private bool TryAdvance(Offset to)
+    /// <param name="to">The new log start.</param>
+    /// <param name="maySync">False leaves the advance, which takes several syncs, to a poll on the maintenance loop.</param>
+    private bool TryAdvance(Offset to, bool maySync)
     {
         if (replica.Core.LogStartFor(to).Offset < to || !producers.EnsureSnapshotCovers(to))
         {
+            return false;
+        }
+
+        if (!maySync)
+        {
+            RequestMaintenancePoll();
             return false;
         }
 
@@ -227,5 +238,20 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
         }
 
         return true;
+    }
+
+    private void RequestMaintenancePoll()
+    {
+        if (_awaitsMaintenancePoll)
+        {
+            return;
+        }
+
+        _awaitsMaintenancePoll = true;
+        replica.Scheduler.PostMaintenance(() =>
+        {
+            _awaitsMaintenancePoll = false;
+            _isMaintenancePoll = true;
+        });
     }
 }

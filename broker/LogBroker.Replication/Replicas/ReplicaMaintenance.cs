@@ -2,11 +2,34 @@ using LogBroker.Storage;
 
 namespace LogBroker.Replication;
 
-/// <summary>A replica's periodic maintenance: retention, expiry, snapshots and hints. Used only from the partition's loop.</summary>
+/// <summary>A replica's periodic maintenance: retention, expiry, snapshots and hints. Runs in the replica's polls.</summary>
 internal sealed class ReplicaMaintenance(ReplicaContext replica, ReplicaProducers producers, ReplicaLogStart logStart)
 {
-    public void Maintain()
+    private bool _isRequested;
+
+    /// <summary>Schedules the maintenance, unless it is waiting to run. Any thread.</summary>
+    public void Request()
     {
+        if (!Interlocked.Exchange(ref _isRequested, true))
+        {
+            replica.Scheduler.PostMaintenance(Maintain);
+        }
+    }
+
+    /// <summary>Stores the high watermark, a hint for the next start.</summary>
+    public void StoreHighWatermark()
+    {
+        if (replica.Lifecycle != ReplicaLifecycle.Stopped)
+        {
+            var batch = new StateBatch();
+            HardStateStore.PutHighWatermark(batch, replica.Id, replica.Core.HighWatermark);
+            replica.WriteState(batch, sync: false);
+        }
+    }
+
+    private void Maintain()
+    {
+        Interlocked.Exchange(ref _isRequested, false);
         if (replica.Lifecycle != ReplicaLifecycle.Running || replica.Log.Damage is not null)
         {
             return;
@@ -35,17 +58,6 @@ internal sealed class ReplicaMaintenance(ReplicaContext replica, ReplicaProducer
         if (replica.Core.CommitsBeforeFsync && replica.Log.IsDirty)
         {
             replica.RequestFlush();
-        }
-    }
-
-    /// <summary>Stores the high watermark, a hint for the next start.</summary>
-    public void StoreHighWatermark()
-    {
-        if (replica.Lifecycle != ReplicaLifecycle.Stopped)
-        {
-            var batch = new StateBatch();
-            HardStateStore.PutHighWatermark(batch, replica.Id, replica.Core.HighWatermark);
-            replica.WriteState(batch, sync: false);
         }
     }
 }

@@ -93,7 +93,7 @@ internal static class PartitionErrors
     public static BrokerError DeletionTimedOut(TopicPartition partition, Offset before) => Named(
         partition,
         ErrorCode.Timeout,
-        $"timed out waiting for the records of {partition} before offset {before} to be flushed; nothing was deleted");
+        $"timed out waiting for the disk to delete the records of {partition} before offset {before}; nothing was deleted, try again");
 
     public static BrokerError DeletionBlocked(TopicPartition partition, Offset before, Offset stable) => Named(
         partition,

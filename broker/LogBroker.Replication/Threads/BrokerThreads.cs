@@ -44,11 +44,10 @@ internal interface IBrokerThreads
     void StopLoops();
 }
 
-/// <summary>The threads of a real broker: two loops per core, those of the flush lanes, and some for cold reads.</summary>
+/// <summary>The threads of a real broker: three loops per core, those of the flush lanes, and some for cold reads.</summary>
 internal sealed class BrokerThreads : IBrokerThreads
 {
-    private readonly LoopPair[] _pairs;
-    private readonly PartitionLoop[] _loops;
+    private readonly LoopGroup[] _groups;
     private readonly InlinePolls _inlinePolls;
     private readonly CleanerThread _cleaner;
     private readonly IFatalFailure _fatal;
@@ -57,28 +56,20 @@ internal sealed class BrokerThreads : IBrokerThreads
     {
         int count = loops > 0 ? loops : Environment.ProcessorCount;
         _inlinePolls = new InlinePolls(env.Fatal);
-        _pairs = new LoopPair[count];
-        for (int i = 0; i < count; i++)
-        {
-            var small = new PartitionLoop($"partitions-{i}", env.Fatal, _inlinePolls);
-            var bulk = new PartitionLoop($"bulk-appends-{i}", env.Fatal, inlinePolls: null);
-            _pairs[i] = new LoopPair(small, bulk, _inlinePolls);
-        }
-
-        _loops = [.. _pairs.SelectMany(pair => pair.Loops)];
+        _groups = [.. Enumerable.Range(0, count).Select(number => new LoopGroup(number, env.Fatal, _inlinePolls))];
         Flushes = new FlushQueue(env, withThread: true);
         HardStates = new HardStateQueue(env, withThread: true);
         _cleaner = new CleanerThread(env.Fatal);
         _fatal = env.Fatal;
     }
 
-    public int ParallelOpens => _pairs.Length;
+    public int ParallelOpens => _groups.Length;
 
     public FlushQueue Flushes { get; }
 
     public HardStateQueue HardStates { get; }
 
-    public IReadOnlyList<IWorker> Loops => [.. _loops, _inlinePolls];
+    public IReadOnlyList<IWorker> Loops => [.. _groups.SelectMany(group => group.Loops), _inlinePolls];
 
     public ColdReads? Cold { get; } = new();
 
@@ -100,7 +91,7 @@ internal sealed class BrokerThreads : IBrokerThreads
 
     public IDisposable StartTicks(TimeProvider time, TimeSpan interval, Action tick) => new TickThread(interval, tick, _fatal);
 
-    public IPartitionScheduler SchedulerOf(int number) => _pairs[number % _pairs.Length];
+    public IPartitionScheduler SchedulerOf(int number) => _groups[number % _groups.Length];
 
     public Task Until(Task task) => task;
 
@@ -109,9 +100,9 @@ internal sealed class BrokerThreads : IBrokerThreads
     public void StopLoops()
     {
         _inlinePolls.Close();
-        foreach (PartitionLoop loop in _loops)
+        foreach (LoopGroup group in _groups)
         {
-            loop.Dispose();
+            group.Dispose();
         }
 
         Cold?.Dispose();
@@ -155,6 +146,13 @@ internal sealed class PumpedThreads(LogEnvironment env, bool isClusterNode) : IB
             _scheduled.Enqueue(replica);
         }
     }
+
+    /// <summary>Takes a step of its own, so that other polls may come first, as they do with a <see cref="MaintenanceLoop"/>.</summary>
+    public void PostMaintenance(ReplicaScheduler replica, Action action) => _work.Enqueue(() =>
+    {
+        replica.Post(action);
+        return Task.CompletedTask;
+    });
 
     public void Start(Func<Task> work) => _work.Enqueue(work);
 

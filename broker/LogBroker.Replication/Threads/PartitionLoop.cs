@@ -9,6 +9,9 @@ internal interface IPartitionScheduler
     /// <summary>Schedules a call of <see cref="ReplicaScheduler.Poll"/>, after those scheduled earlier.</summary>
     void Schedule(ReplicaScheduler replica);
 
+    /// <summary>See <see cref="ReplicaScheduler.PostMaintenance"/>.</summary>
+    void PostMaintenance(ReplicaScheduler replica, Action action) => replica.Post(action);
+
     /// <summary>Polls on the caller's thread, if that is possible now; see <see cref="InlinePolls"/>.</summary>
     bool TryPollHere(ReplicaScheduler replica) => false;
 }
@@ -105,7 +108,7 @@ internal sealed class PartitionLoop : IWorker, IWakeable, IDisposable
         _thread.Join();
     }
 
-    /// <summary>Posted actions stay on the loop, because they may take long, as retention does.</summary>
+    /// <summary>Posted actions stay on the loop, because they may take long.</summary>
     private ReplicaScheduler? TakeLoneReplica()
     {
         lock (_lock)

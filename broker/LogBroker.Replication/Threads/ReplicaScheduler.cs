@@ -2,8 +2,8 @@ namespace LogBroker.Replication;
 
 /// <summary>
 /// Schedules the work of one replica. Any thread with work schedules it, and the partition's loop polls it; posted actions run in the next
-/// poll. One thread polls at a time, without locking or blocking: a thread that finds a poll in progress makes that poll repeat, so no work
-/// submitted before its call is missed.
+/// poll. One thread polls at a time, and only <see cref="PollWith"/> waits: any other thread that finds a poll in progress makes that poll
+/// repeat, so no work submitted before its call is missed.
 /// After <see cref="Close"/> the loop may be gone, so a thread that submits work polls inline to complete it. Thread-safe.
 /// </summary>
 /// <param name="scheduler">The partition's loop.</param>
@@ -14,12 +14,15 @@ internal sealed class ReplicaScheduler(IPartitionScheduler scheduler, Action wor
     private Action? _afterPoll;
     private int _isScheduled;
     private int _pollRequests;
+    private bool _isNextPollReserved;
     private volatile bool _isClosed;
 
     /// <summary>True if many bytes were waiting when the last ones arrived.</summary>
     public bool IsBulk { get; private set; }
 
     public bool HasPosted => _posted.Count > 0;
+
+    private bool IsNextPollReserved => Volatile.Read(ref _isNextPollReserved);
 
     /// <summary>Reports the bytes that wait to be appended, before their poll is scheduled.</summary>
     public void OnBytesWaiting(long bytes) => IsBulk = bytes > ClusterSettings.SmallEntriesBytesMax;
@@ -49,6 +52,12 @@ internal sealed class ReplicaScheduler(IPartitionScheduler scheduler, Action wor
         ScheduleSubmitted();
     }
 
+    /// <summary>
+    /// Runs an action in a poll that may wait for the disk without delaying other replicas. Actions that are posted later may overtake it,
+    /// and it is dropped when the loops stop.
+    /// </summary>
+    public void PostMaintenance(Action action) => scheduler.PostMaintenance(this, action);
+
     /// <summary>Runs the actions posted so far; later ones wait, or a stream of them would starve appends. Call only from a poll.</summary>
     public void RunPosted()
     {
@@ -73,7 +82,7 @@ internal sealed class ReplicaScheduler(IPartitionScheduler scheduler, Action wor
     /// <summary>Does all pending work. Only loops call it, until they have stopped.</summary>
     public void Poll()
     {
-        if (Interlocked.Increment(ref _pollRequests) != 1)
+        if (IsNextPollReserved || Interlocked.Increment(ref _pollRequests) != 1)
         {
             return;
         }
@@ -83,9 +92,9 @@ internal sealed class ReplicaScheduler(IPartitionScheduler scheduler, Action wor
         {
             seen = Volatile.Read(ref _pollRequests);
             work();
-            if (IsBulk && !_isClosed)
+            if ((IsBulk || IsNextPollReserved) && !_isClosed)
             {
-                EndPoll(seen); // this may be the other loop, which must not go on with it
+                EndPoll(seen); // the next poll may belong to another loop
                 return;
             }
         }
@@ -97,7 +106,7 @@ internal sealed class ReplicaScheduler(IPartitionScheduler scheduler, Action wor
     /// <summary>Polls once, unless a poll is scheduled or running. Work submitted meanwhile is left to the loop.</summary>
     public bool TryPollOnce()
     {
-        if (Volatile.Read(ref _isScheduled) != 0 || Interlocked.CompareExchange(ref _pollRequests, 1, 0) != 0)
+        if (IsNextPollReserved || Volatile.Read(ref _isScheduled) != 0 || Interlocked.CompareExchange(ref _pollRequests, 1, 0) != 0)
         {
             return false;
         }
@@ -105,6 +114,17 @@ internal sealed class ReplicaScheduler(IPartitionScheduler scheduler, Action wor
         work();
         EndPoll(served: 1);
         return true;
+    }
+
+    /// <summary>For the replica's maintenance loop: waits for the running poll, and runs the next one itself, with an action.</summary>
+    public void PollWith(Action action)
+    {
+        Volatile.Write(ref _isNextPollReserved, true);
+        SpinWait.SpinUntil(() => Interlocked.CompareExchange(ref _pollRequests, 1, 0) == 0);
+        Interlocked.Exchange(ref _isNextPollReserved, false); // a full fence: this poll sees the work of those that found the flag set
+        _posted.Enqueue(action);
+        work();
+        EndPoll(served: 1);
     }
 
     /// <summary>Polls if the loop may be gone, whether the close or the submitted work came first.</summary>

@@ -45,4 +45,84 @@ public sealed class SmallBesideBulkTests
 
         Assert.Null((await large).Error);
     }
+
+    /// <summary>In KAFKA-15046, the syncs of a deletion blocked the threads that handle produce requests.</summary>
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public async Task Small_writes_are_acknowledged_while_the_sync_of_another_log_start_is_held(bool isHeldOnLeader, bool isRetention)
+    {
+        await using ThreeNodes cluster = await ThreeNodes.Start();
+        var old = new TopicPartition("old", 0);
+        int partitions = Environment.ProcessorCount; // one on each loop of each node
+        await cluster.Create("orders", partitions);
+        await cluster.Create(old.Topic, 1, ("retention.ms", isRetention ? "1" : "-1"));
+        int leader = await cluster.WaitForLeader(old);
+        int[] heldNodes = [.. Enumerable.Range(0, 3).Where(at => isHeldOnLeader ? at == leader : at != leader)];
+        var release = new TaskCompletionSource();
+        int held = 0;
+        foreach (int at in heldNodes)
+        {
+            cluster.DiskOf(at).BeforeSync = (_, path) =>
+            {
+                if (path.Contains("log-start", StringComparison.Ordinal))
+                {
+                    Interlocked.Increment(ref held);
+                    release.Task.Wait();
+                }
+            };
+        }
+
+        try
+        {
+            await cluster.Produce(old, TestBatches.Of(5));
+            if (!isRetention)
+            {
+                _ = cluster.ReplicaOf(leader, old).LogStart.DeleteRecords(new Offset(5), validateOnly: false);
+            }
+
+            await cluster.Until(() =>
+            {
+                cluster.ReplicaOf(leader, old).Maintain();
+                return Volatile.Read(ref held) == heldNodes.Length;
+            });
+            for (int index = 0; index < partitions; index++)
+            {
+                var orders = new TopicPartition("orders", index);
+                Assert.Null((await cluster.Produce(orders, TestBatches.Of(1))).Error);
+                await cluster.Until(() => heldNodes.All(at => cluster.ReplicaOf(at, orders).Log.Bounds.Flushed > Offset.Zero));
+            }
+        }
+        finally
+        {
+            release.SetResult();
+        }
+
+        await cluster.Until(() => Enumerable.Range(0, 3).All(at => cluster.ReplicaOf(at, old).Log.Bounds.LogStart == new Offset(5)));
+    }
+
+    [Fact(Timeout = 60_000)]
+    public async Task A_replica_that_is_never_idle_is_maintained_on_the_maintenance_loop()
+    {
+        var failure = new RecordedFailure();
+        using var loops = new LoopGroup(0, failure, new InlinePolls(failure));
+        var polling = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var maintainedOn = new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        ReplicaScheduler replica = null!;
+        replica = new ReplicaScheduler(loops, () =>
+        {
+            polling.TrySetResult();
+            replica.RunPosted();
+            if (!maintainedOn.Task.IsCompleted)
+            {
+                replica.Poll(); // makes the running poll repeat
+            }
+        });
+
+        replica.Schedule();
+        await polling.Task.WaitAsync(TestContext.Current.CancellationToken);
+        replica.PostMaintenance(() => maintainedOn.SetResult(Thread.CurrentThread.Name));
+        Assert.Equal("maintenance-0", await maintainedOn.Task);
+    }
 }
