@@ -17,11 +17,14 @@ internal sealed class ServedGroups(GroupSettings settings, ClusterView cluster, 
         InitialDelayMs = settings.InitialRebalanceDelayMs,
     };
 
-    /// <summary>True when the topics are known; then they stay known.</summary>
-    public bool AreTopicsKnown => topicsNow() is not null;
+    private GroupTopics? _lastTopics;
 
-    /// <summary>The topics that exist.</summary>
-    public GroupTopics Topics => topicsNow() ?? throw new InvariantViolationException("a coordinator serves before topics are known");
+    /// <summary>True when the topics are known now. From then on <see cref="Topics"/> may be read.</summary>
+    public bool AreTopicsKnown => ReadTopics() is not null;
+
+    /// <summary>The topics that exist. While the node is not ready, as after it was fenced, those that it knew last.</summary>
+    public GroupTopics Topics =>
+        ReadTopics() ?? _lastTopics ?? throw new InvariantViolationException("a coordinator serves before topics are known");
 
     public IReadOnlyCollection<CoordinatedGroup> All => _groups.Values;
 
@@ -58,4 +61,11 @@ internal sealed class ServedGroups(GroupSettings settings, ClusterView cluster, 
 
     /// <summary>A topic as this node hosts it, or null.</summary>
     public TopicInfo? TopicOf(TopicId topic) => cluster.Hosted.Catalog.Find(topic);
+
+    private GroupTopics? ReadTopics()
+    {
+        GroupTopics? topics = topicsNow();
+        _lastTopics = topics ?? _lastTopics;
+        return topics;
+    }
 }
