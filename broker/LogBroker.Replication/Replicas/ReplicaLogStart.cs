@@ -184,7 +184,8 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
         for (int i = 0; i < _deletions.Count; i++)
         {
             (Offset before, long deadlineMs, TaskCompletionSource<Result<Offset>> done) = _deletions[i];
-            bool isAppliedLocally = before <= replica.Core.LogStart || (before <= replica.Stable.StableLimit && TryAdvance(before, maySync));
+            bool isAppliedLocally = before <= replica.Core.LogStart
+                || (before <= replica.Stable.StableLimit && TryAdvance(before, maySync));
             if (isAppliedLocally && replica.Core.IsLogStartOnMajority(before))
             {
                 done.SetResult(replica.Core.LogStart);
