@@ -157,6 +157,7 @@ internal sealed class CoordinatorRuntime : IReplicaHook
         Volatile.Write(ref _seenUpTo, Store.UpTo?.Value ?? -1);
         Volatile.Write(ref _maintainedMs, NowMs);
         HasUnpublishedChanges = false;
+        Writer.TrimExcess();
         Coordinator.Maintain();
     }
 

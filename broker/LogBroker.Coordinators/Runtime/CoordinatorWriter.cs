@@ -168,6 +168,13 @@ internal sealed class CoordinatorWriter(CoordinatorRuntime runtime, PartitionRep
         _waitingBytes = _inFlight.Sum(c => c.Bytes);
     }
 
+    /// <summary>Releases the memory that a burst of changes has left, such as the expiry of many offsets.</summary>
+    public void TrimExcess()
+    {
+        _waiting.TrimExcess();
+        _inFlight.TrimExcess();
+    }
+
     /// <summary>Fails requests that timed out, and recomputes the next wake-up time.</summary>
     public void CheckTimers(long nowMs)
     {
