@@ -15,6 +15,7 @@ internal sealed class ClusterView
     private HostedTopics _hosted = HostedTopics.None;
     private TopicCatalog? _toHost;
     private volatile bool _wasCaughtUp;
+    private volatile bool _hasMembers; // a new cluster has no records to apply, so its offsets do not show this
     private NodeRecord[] _nodes = [];
     private volatile MemberList _members = MemberList.Of([]);
     private volatile string? _notServingReason;
@@ -128,7 +129,7 @@ internal sealed class ClusterView
             }
 
             ReplicaView view = metadata.Replica.AdvertisedView;
-            if (!_wasCaughtUp && metadata.Replica.Lag.FirstCommittedEnd is { } end && AppliedOffset >= end)
+            if (!_wasCaughtUp && _hasMembers && metadata.Replica.Lag.FirstCommittedEnd is { } end && AppliedOffset >= end)
             {
                 _wasCaughtUp = true;
             }
@@ -182,6 +183,7 @@ internal sealed class ClusterView
     {
         MetadataState state = Metadata.State;
         _members = state.Members;
+        _hasMembers = true;
         Volatile.Write(ref _moveBytesPerSecond, state.MoveBytesPerSecond);
         Volatile.Write(ref _draining, state.Draining.ToFrozenSet());
         if (state.FeaturesInUse.Count != _featuresInUse.Count)

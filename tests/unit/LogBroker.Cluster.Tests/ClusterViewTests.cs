@@ -1,0 +1,19 @@
+namespace LogBroker.Cluster.Tests;
+
+public sealed class ClusterViewTests
+{
+    /// <summary>Otherwise a topic that is created while the cluster forms is planned for one node.</summary>
+    [Fact]
+    public async Task A_node_that_has_applied_all_metadata_is_not_ready_before_it_knows_the_members()
+    {
+        await using ThreeNodes cluster = await ThreeNodes.Start();
+        ClusterView running = cluster.Brokers[0]!.Cluster;
+        var starting = new ClusterView { Metadata = running.Metadata, AppliedOffset = running.AppliedOffset };
+        await cluster.Stop(0); // its metadata no longer changes
+        Assert.NotNull(starting.NotReady);
+
+        starting.PublishNodes();
+        Assert.Null(starting.NotReady);
+        Assert.Equal(3, starting.NodeCount);
+    }
+}
