@@ -148,21 +148,13 @@ internal sealed class PumpedThreads(LogEnvironment env, bool isClusterNode) : IB
     }
 
     /// <summary>Takes a step of its own, so that other polls may come first, as they do with a <see cref="MaintenanceLoop"/>.</summary>
-    public void PostMaintenance(ReplicaScheduler replica, Action action) => _work.Enqueue(() =>
-    {
-        replica.Post(action);
-        return Task.CompletedTask;
-    });
+    public void PostMaintenance(ReplicaScheduler replica, Action action) => Enqueue(() => replica.Post(action));
 
     public void Start(Func<Task> work) => _work.Enqueue(work);
 
     public bool TryStartCleaning(Action work)
     {
-        _work.Enqueue(() =>
-        {
-            work();
-            return Task.CompletedTask;
-        });
+        Enqueue(work);
         return true;
     }
 
@@ -255,4 +247,10 @@ internal sealed class PumpedThreads(LogEnvironment env, bool isClusterNode) : IB
     public void StopLoops()
     {
     }
+
+    private void Enqueue(Action work) => _work.Enqueue(() =>
+    {
+        work();
+        return Task.CompletedTask;
+    });
 }

@@ -28,7 +28,7 @@ internal sealed class StateGroupCommit(Action sync)
         lock (_gate)
         {
             long number = ++_written;
-            Monitor.PulseAll(_gate); // they go on when this write has left the lock
+            Monitor.PulseAll(_gate); // earlier writers wait for this write before they sync
             RunUnlessFailed(write);
             if (waitsForSync)
             {
