@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# A rolling upgrade from the latest release, 0.3.0, and back, with the features that it has in use on old, mixed, new and again old nodes.
-# Each version also starts on the journal that a killed node of the other version left.
+# latest.sh [COMMIT]: a rolling upgrade from the latest release, 0.4.0, or from another one with format 5, and back. Its features are in use
+# on old, mixed, new and again old nodes. Each version also starts on the journal that a killed node of the other version left.
 set -euo pipefail
-released=68d7f7d3
+released=${1:-8e16b08f}
 # shellcheck source=tests/compatibility/upgrade/released.bash
 source "$(dirname "$0")/released.bash"
 # shellcheck source=tests/compatibility/upgrade/clients.bash
