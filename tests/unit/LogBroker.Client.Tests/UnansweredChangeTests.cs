@@ -18,10 +18,12 @@ public sealed class UnansweredChangeTests
             NodeConnectTimeout = Clients.ConnectTimeMax,
         });
 
-        // Until it is connected: that takes what it takes.
+        // The first calls may time out before the client is connected.
+        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         while (await Record.ExceptionAsync(() => client.Topics.CreateAsync("first"))
             is LogBrokerException { Reason: not ErrorCode.TopicAlreadyExists })
         {
+            Assert.False(patience.IsCancellationRequested, "the client did not connect");
         }
 
         broker.Pause();

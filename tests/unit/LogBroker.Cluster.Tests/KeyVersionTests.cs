@@ -175,8 +175,10 @@ public sealed class KeyVersionTests
     /// <summary>As a client does: once more while the view is being built.</summary>
     private static async Task<ProduceOutcome> Send(TestBroker broker, byte[] batch, long version)
     {
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         while (true)
         {
+            Assert.False(timeout.IsCancellationRequested, "the partition stays busy");
             Outcome outcome = broker.Send("t", 0, batch, expectsVersion: version);
             broker.Pump();
             ProduceOutcome response = await outcome.Value;

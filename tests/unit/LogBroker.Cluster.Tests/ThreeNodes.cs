@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
 using LogBroker.Protocol;
 using LogBroker.Storage;
 using LogBroker.TestKit;
@@ -158,15 +159,17 @@ internal sealed class ThreeNodes : IAsyncDisposable
         _states[at] = new SimStateStore(_machines[at]);
     }
 
-    public Task Until(Func<bool> holds) => Until(() => Task.FromResult(holds()));
+    public Task Until(Func<bool> holds, [CallerArgumentExpression(nameof(holds))] string condition = "") =>
+        Until(() => Task.FromResult(holds()), condition);
 
-    public async Task Until(Func<Task<bool>> holds)
+    public async Task Until(Func<Task<bool>> holds, [CallerArgumentExpression(nameof(holds))] string condition = "")
     {
         using var timeout = new CancellationTokenSource(WaitMax);
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(5));
         while (!await holds())
         {
-            await timer.WaitForNextTickAsync(timeout.Token);
+            Assert.False(timeout.IsCancellationRequested, $"after {WaitMax.TotalSeconds} s still not: {condition}");
+            await timer.WaitForNextTickAsync();
         }
     }
 
@@ -234,8 +237,8 @@ internal sealed class ThreeNodes : IAsyncDisposable
     }
 
     /// <summary>
-    /// Produces until it is acknowledged by some leader. A batch without a producer gets one of its own: it is in the log once, however
-    /// often it is sent.
+    /// Produces until some leader acknowledges it, for at most <see cref="WaitMax"/>. A batch without a producer gets one of its own:
+    /// it is in the log once, however often it is sent.
     /// </summary>
     public async Task<ProduceOutcome> Produce(TopicPartition partition, byte[] batch)
     {
@@ -246,15 +249,13 @@ internal sealed class ThreeNodes : IAsyncDisposable
             BatchHeader.StampCrc(batch);
         }
 
-        while (true)
+        ProduceOutcome outcome = default;
+        await Until(async () =>
         {
-            int leader = await WaitForLeader(partition);
-            ProduceOutcome outcome = await TryProduce(leader, partition, batch);
-            if (outcome.Error is null or { Code: not (ErrorCode.NotLeader or ErrorCode.OutcomeUnknown) })
-            {
-                return outcome;
-            }
-        }
+            outcome = await TryProduce(await WaitForLeader(partition), partition, batch);
+            return outcome.Error?.Code is not (ErrorCode.NotLeader or ErrorCode.OutcomeUnknown);
+        });
+        return outcome;
     }
 
     public async Task<ProduceOutcome> TryProduce(

@@ -23,8 +23,10 @@ public sealed class ClassicCoordinatorTests
         Assert.Equal([0, 1, 2, 3], a.Holds);
         var b = new ClassicClient(broker.Broker.Groups, Group, "c");
         Task<KafkaError> joining = b.Join(4);
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         while (await ClassicTester.Run(broker, a.Beat()) == KafkaError.None)
         {
+            Assert.False(timeout.IsCancellationRequested, "no rebalance began");
             broker.Pump();
             await Task.Yield();
         }

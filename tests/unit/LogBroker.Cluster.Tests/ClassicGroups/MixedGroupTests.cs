@@ -134,8 +134,10 @@ public sealed class MixedGroupTests
         var join = new ClassicJoin(
             Group, new ClassicIdentity("", null), "w", "", 10_000, 10_000, "connect", [new ClassicProtocol("sessioned", [1])]);
         Task<ClassicJoinResponse> joining = broker.Broker.Groups.Classic.Join(join, CancellationToken.None).AsTask();
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         while (!joining.IsCompleted)
         {
+            Assert.False(timeout.IsCancellationRequested, "the join did not complete");
             broker.Pump();
             await Task.Yield();
         }

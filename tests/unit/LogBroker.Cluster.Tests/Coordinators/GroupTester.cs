@@ -155,18 +155,12 @@ internal static class GroupTester
     /// </summary>
     public static async Task Coordinate(this ThreeNodes cluster, string group, TopicPartition place, int asked)
     {
-        while (!(await cluster.Brokers[asked]!.Groups.FindCoordinator(group, TestContext.Current.CancellationToken)).IsOk)
-        {
-            await cluster.WaitForLeader(new TopicPartition(MetadataPartition.TopicName, 0));
-        }
-
+        CancellationToken cancellation = TestContext.Current.CancellationToken;
+        await cluster.Until(async () => (await cluster.Brokers[asked]!.Groups.FindCoordinator(group, cancellation)).IsOk);
         await cluster.Until(() => cluster.Brokers.All(b => b!.Topics.Find(OffsetsTopic.Name) is not null));
         await cluster.Until(() => cluster.IsLedAsPreferred(place));
-        int at = await cluster.WaitForLeader(place);
-        while (!(await cluster.Brokers[at]!.Groups.FetchCommitted(group, null, TestContext.Current.CancellationToken)).IsOk)
-        {
-            at = await cluster.WaitForLeader(place);
-        }
+        await cluster.Until(async () =>
+            (await cluster.Brokers[await cluster.WaitForLeader(place)]!.Groups.FetchCommitted(group, null, cancellation)).IsOk);
     }
 
     public static byte[] Records(int count)

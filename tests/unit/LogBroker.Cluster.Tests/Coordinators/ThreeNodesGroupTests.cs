@@ -141,12 +141,12 @@ public sealed class ThreeNodesGroupTests
 
     private static async Task CommitSomewhere(ThreeNodes cluster, long offset)
     {
-        BrokerError? error;
-        do
+        BrokerError? error = null;
+        await cluster.Until(async () =>
         {
             error = await cluster.Brokers[await cluster.WaitForLeader(Place)]!.Groups.Commit(Group, "t", 0, offset);
-        }
-        while (error is not null && PassesInAMoment(error));
+            return error is null || !PassesInAMoment(error);
+        });
         Assert.Null(error);
     }
 
@@ -192,13 +192,13 @@ public sealed class ThreeNodesGroupTests
     private static async Task Resumed(ThreeNodes cluster, TestMember member)
     {
         MemberMessage.Assigned? before = member.Ear.Last;
-        do
+        await cluster.Until(async () =>
         {
             member.Ear.Recall(before);
             member.Resume(cluster.Brokers[await cluster.WaitForLeader(Place)]!.Groups, "t");
             await cluster.Until(() => member.Ear.HasEnded || member.Ear.Last is not null);
-        }
-        while (member.Ear.HasEnded && member.Ear.Error is { } error && PassesInAMoment(error));
+            return !(member.Ear.HasEnded && member.Ear.Error is { } error && PassesInAMoment(error));
+        });
         Assert.False(member.Ear.HasEnded, member.Ear.Error?.ToString());
     }
 }

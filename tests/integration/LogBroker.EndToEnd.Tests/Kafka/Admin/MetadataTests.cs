@@ -85,12 +85,12 @@ public sealed class MetadataTests
         MetadataResponse first = await AskAsync(listener, 12, "new");
         Assert.Equal((short)KafkaError.LeaderNotAvailable, Assert.Single(first.Topics).ErrorCode);
         Assert.Empty(first.Topics[0].Partitions);
-        MetadataResponse later;
-        do
+        MetadataResponse later = first;
+        await Wait.UntilAsync(async () =>
         {
             later = await AskAsync(listener, 12, "new");
-        }
-        while (later.Topics[0].ErrorCode == (short)KafkaError.LeaderNotAvailable);
+            return later.Topics[0].ErrorCode != (short)KafkaError.LeaderNotAvailable;
+        });
         Assert.Equal((0, 3), (later.Topics[0].ErrorCode, later.Topics[0].Partitions.Length));
     }
 
