@@ -31,6 +31,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
     private readonly RegistryCommands _registry;
     private readonly NodeCalls _calls;
     private readonly ClusterDescriber _describer;
+    private readonly LeaderReports _reports;
     private readonly NodeMessages _messages;
     private readonly NodeGauges _gauges;
     private readonly NodeTicks _ticks;
@@ -157,6 +158,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         _lookup = new PartitionLookup(peers, cluster, watches);
         _tables = new TableReader(self, tables, _changes, cluster);
         _describer = new ClusterDescriber(self, logs, peers, directory, cluster);
+        _reports = new LeaderReports(self, peers, watches);
         _gauges = new NodeGauges(self, logs, peers, metrics, env.Budget, threads, cluster, _describer, _reader, groupLags);
         _calls = new NodeCalls(self, peers, _changes);
         _messages.On<ForwardedRequest>(_calls.Handle);
@@ -334,6 +336,11 @@ public sealed class Broker : IBroker, IAsyncDisposable
     public TopicLocations? Locate(string topic) => _describer.Locator.Locate(topic);
 
     public ClusterDescription DescribeCluster() => _describer.Describe();
+
+    public async Task<ClusterDescription> DescribeProgress(string? topic, CancellationToken cancellation) =>
+        _describer.Describe(await _reports.RefreshOwn(topic, cancellation));
+
+    public Task<IReadOnlySet<NodeId>> AwaitLeaderReports(CancellationToken cancellation) => _reports.AwaitAll(cancellation);
 
     public IReadOnlyList<BrokerNode> Nodes => _describer.ReachableNodes;
 

@@ -124,8 +124,22 @@ public interface IBroker
     /// <summary>Forwards requests between the listeners of different nodes.</summary>
     INodeCalls NodeCalls { get; }
 
-    /// <summary>The cluster as this node sees it.</summary>
+    /// <summary>The cluster as this node sees it. For a verdict on the replicas' progress, use <see cref="DescribeProgress"/>.</summary>
     ClusterDescription DescribeCluster();
+
+    /// <summary>
+    /// Like <see cref="DescribeCluster"/>, with only such progress as this node's leaders measured after the call. It is empty for a
+    /// partition whose leader did not report within a second.
+    /// </summary>
+    /// <param name="topic">The topic whose progress is wanted; null for all.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    Task<ClusterDescription> DescribeProgress(string? topic, CancellationToken cancellation);
+
+    /// <summary>
+    /// Waits a few seconds at most until the reachable nodes, this one included, have reported the in-sync replicas of the partitions that
+    /// they lead. Returns the nodes that have: what <see cref="Locate"/> says of their partitions is newer than this call.
+    /// </summary>
+    Task<IReadOnlySet<NodeId>> AwaitLeaderReports(CancellationToken cancellation);
 
     /// <summary>
     /// Transfers a partition's leadership to one of its replicas (<see cref="Protocol.NodeId.None"/>: the preferred one). Must be called

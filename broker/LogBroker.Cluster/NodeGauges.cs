@@ -78,7 +78,7 @@ internal sealed class NodeGauges(
             "logbroker_replication_lag_records", null, "Records of partitions led here that the peer has not reported as durable.",
             n => ProgressOfPeer(n).Sum(l => l.LagRecords));
         PeerGauge(
-            "logbroker_replication_lag_seconds", "s", "Longest time for which the peer has missed records of a partition led here.",
+            "logbroker_replication_lag_seconds", "s", "Age of the oldest record of a partition led here that the peer lacks.",
             n => ProgressOfPeer(n).Select(l => l.LagMs).DefaultIfEmpty(0).Max() / 1000);
     }
 

@@ -68,7 +68,7 @@ public sealed class Progress(NodeId voter)
     internal FetchRequest? Unvalidated { get; set; }
 
     /// <summary>True while a matching fetch waits for something to return.</summary>
-    internal bool IsParked { get; private set; }
+    public bool IsParked { get; private set; }
 
     /// <summary>Entries after <see cref="Position"/> are in flight. The peer ignores other responses for it (R16).</summary>
     internal bool IsInFlight { get; private set; }
@@ -121,6 +121,7 @@ public sealed class Progress(NodeId voter)
         Directory = directory;
         HasVotingRights = false;
         MatchOffset = null;
+        Position = default;
         LogStart = Offset.Zero;
         EchoedCheck = 0;
         ReadmissionCheck = 0;

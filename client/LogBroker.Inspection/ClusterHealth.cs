@@ -132,7 +132,8 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
                 "logbroker cluster partitions");
         }
 
-        foreach (ClusterFinding finding in NodeProblems(view).Concat(UnderReplicated(view)).Concat(LeaderConflicts(view)))
+        var problems = NodeProblems(view).Concat(UnderReplicated(view)).Concat(Unreported(view)).Concat(LeaderConflicts(view));
+        foreach (ClusterFinding finding in problems)
         {
             yield return finding;
         }
@@ -187,6 +188,26 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
             $"{Counted(lagging.Length, "is", "are")} under-replicated, lagging on {string.Join(", ", nodes)}: "
                 + Names([.. lagging.Select(p => p.Name)]),
             "logbroker cluster partitions --under-replicated");
+    }
+
+    /// <summary>The partitions that cannot be called in sync for lack of a report, unless another finding gives the reason.</summary>
+    private static IEnumerable<ClusterFinding> Unreported(SurveyView view)
+    {
+        HashSet<int> responding = [.. view.Nodes.Where(n => n.Status is not null).Select(n => n.NodeId)];
+        bool HasOtherFinding(PartitionView partition) => partition switch
+        {
+            { State: PartitionState.Quarantined } => true,
+            { IsLeaderless: true } => !partition.IsInternal || view.ControllerNodeId == 0,
+            _ => !responding.Contains(partition.LeaderNodeId),
+        };
+        string[] names = [.. view.Partitions.Where(p => p.Progress.Count == 0 && !HasOtherFinding(p)).Select(p => p.Name)];
+        if (names.Length > 0)
+        {
+            yield return new ClusterFinding(
+                Severity.Warning,
+                $"{Counted(names.Length, "has", "have")} no leader that reports which replicas are in sync: {Names(names)}",
+                "logbroker cluster partitions");
+        }
     }
 
     /// <summary>

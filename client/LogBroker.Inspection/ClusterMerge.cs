@@ -157,6 +157,7 @@ internal static class ClusterMerge
             {
                 "" when leaderId == 0 && newest.LeaderNodeId != 0 => $"node {newest.LeaderNodeId} was the leader and does not respond",
                 "" when indirect is not null => $"node {leaderId} does not respond: replica progress is unknown",
+                "" when leader is { Replicas.Count: 0 } => $"node {leaderId} has not reported: replica progress is unknown",
                 _ => detail,
             },
             QuarantinedOn = damaged,

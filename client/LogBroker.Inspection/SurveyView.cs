@@ -73,7 +73,7 @@ internal sealed record PartitionView
     /// <summary>The nodes that have a replica, the preferred leader first.</summary>
     public required IReadOnlyList<int> ReplicaNodeIds { get; init; }
 
-    /// <summary>The progress of each replica; empty if the leader did not respond.</summary>
+    /// <summary>The progress of each replica; empty if no leader has reported it.</summary>
     public required IReadOnlyList<ReplicaProgress> Progress { get; init; }
 
     public required PartitionState State { get; init; }

@@ -87,12 +87,16 @@ internal sealed class ClusterDescriber(LocalNode self, LogEnvironment logs, Peer
         : new BrokerNode(node, "", "");
 
     /// <summary>Implements <c>IBroker.DescribeCluster</c>.</summary>
-    public ClusterDescription Describe()
+    public ClusterDescription Describe() => Describe(refreshed: null);
+
+    /// <summary>Describes the cluster, with the progress of only these partitions; null for all.</summary>
+    public ClusterDescription Describe(IReadOnlySet<PartitionId>? refreshed)
     {
         HostedTopics hosted = cluster.Hosted;
         ClusterPartition[] partitions =
         [
-            .. hosted.Topics.OrderBy(t => t.Info.Name, StringComparer.Ordinal).SelectMany(t => t.Partitions.Select(p => Describe(t, p))),
+            .. hosted.Topics.OrderBy(t => t.Info.Name, StringComparer.Ordinal)
+                .SelectMany(t => t.Partitions.Select(p => Describe(t, p, refreshed))),
         ];
         MetadataLog? metadata = cluster.MetadataIfBootstrapped;
         MemberList members = cluster.MemberList;
@@ -132,17 +136,25 @@ internal sealed class ClusterDescriber(LocalNode self, LogEnvironment logs, Peer
         ];
     }
 
-    private ClusterPartition Describe(HostedTopic topic, HostedPartition partition)
+    private ClusterPartition Describe(HostedTopic topic, HostedPartition partition, IReadOnlySet<PartitionId>? refreshed)
     {
         PartitionDescription described = partition.Describe();
+        IReadOnlyList<ReplicaProgress> progress = [];
+        if (self.IsStandalone && described.Leader == self.Id)
+        {
+            progress = [new ReplicaProgress(self.Id, true, 0, 0, true)];
+        }
+        else if (!self.IsStandalone && partition.Replica is { } replica && (refreshed is null || refreshed.Contains(replica.Id)))
+        {
+            progress = replica.Progress;
+        }
+
         return new ClusterPartition(
             new TopicPartition(topic.Info.Name, partition.Index),
             described.Leader,
             described.LeaderEpoch,
             topic.Info.ReplicasOf(partition.Index, described.Leader),
-            self.IsStandalone && described.Leader == self.Id
-                ? [new ReplicaProgress(self.Id, true, 0, 0, true)]
-                : partition.Replica?.Progress ?? [],
+            progress,
             described.State,
             described.Detail)
         {

@@ -38,7 +38,7 @@ public sealed record NodeDescription(
 /// <param name="Leader">Its leader as far as this node knows, or none.</param>
 /// <param name="LeaderEpoch">The epoch of that leader.</param>
 /// <param name="Replicas">Its current assignment, the preferred leader first; near the end of a move also its new leader.</param>
-/// <param name="Progress">Each replica's progress, when this node leads the partition; empty otherwise.</param>
+/// <param name="Progress">Each replica's progress, if this node leads the partition and has a report; else empty.</param>
 /// <param name="State">As this node sees it.</param>
 /// <param name="Detail">What is wrong, in one sentence; "" when nothing is.</param>
 public sealed record ClusterPartition(

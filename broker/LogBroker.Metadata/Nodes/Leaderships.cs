@@ -87,9 +87,9 @@ internal sealed class Leaderships(LocalNode self, PeerRouter peers, ClusterView 
                 ErrorCode.Timeout, $"the disk of node {target} is full or hangs; node {self.Id} still leads partition {partition}");
         }
 
-        // Pause producers only for a target that is nearly caught up; otherwise they would wait in vain.
+        // Pause producers only for a target that is in sync; otherwise they would wait in vain.
         if (!peers.IsReachable(target)
-            || !await watches.Until(() => !IsFarBehind(replica, target), TransferWaitMs).WaitAsync(cancellation)
+            || !await watches.Until(() => IsInSync(replica, target), TransferWaitMs).WaitAsync(cancellation)
             || !await replica.TransferLeadership(target, TransferWaitMs, force: false).WaitAsync(cancellation))
         {
             return new BrokerError(
@@ -206,12 +206,11 @@ internal sealed class Leaderships(LocalNode self, PeerRouter peers, ClusterView 
         return isDue ? preferred : NodeId.None;
     }
 
-    private static bool IsFarBehind(PartitionReplica replica, NodeId node) =>
-        replica.Progress.Any(p => p.Node == node && p is { IsInSync: false, LagRecords: > ProgressWatch.InSyncLagRecords });
+    private static bool IsInSync(PartitionReplica replica, NodeId node) => replica.Progress.Any(p => p.Node == node && p.IsInSync);
 
     private bool MayLead(PartitionReplica replica, NodeId node) =>
         peers.IsReachable(node)
         && !peers.Liveness!.IsLeaving(node)
         && peers.Liveness.ConditionOf(node) != NodeCondition.Unhealthy
-        && replica.Progress.Any(p => p.Node == node && p.IsInSync);
+        && IsInSync(replica, node);
 }

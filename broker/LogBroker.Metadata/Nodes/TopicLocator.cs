@@ -30,29 +30,39 @@ internal sealed class TopicLocator(LocalNode self, PeerRouter peers, ClusterView
         LedBy leadership = peers.Liveness?.LeaderOf(new PartitionId(topic.Id, partition.Index)) ?? default;
         if (partition.Replica is not { Log.Damage: null } replica)
         {
-            return LocationOf(topic, partition.Index, leadership);
+            return LocationOf(topic, partition.Index, leadership, isReported: true);
         }
 
         // The local replica may know of a newer leader, or that there is none, before that leader has announced itself.
         ReplicaView view = replica.AdvertisedView;
         if (view.Leader == self.Id)
         {
-            return LocationOf(topic, partition.Index, new LedBy(view.Leader, view.Epoch) { Lagging = replica.Lagging });
+            return LocationOf(topic, partition.Index, new LedBy(view.Leader, view.Epoch) { Lagging = replica.Lagging }, isReported: true);
         }
 
         bool isAnnounced = view.Leader == leadership.Node && view.Epoch == leadership.Epoch;
-        return LocationOf(topic, partition.Index, isAnnounced ? leadership : new LedBy(view.Leader, view.Epoch));
+        return LocationOf(topic, partition.Index, isAnnounced ? leadership : new LedBy(view.Leader, view.Epoch), isAnnounced);
     }
 
-    private PartitionLocation LocationOf(TopicInfo topic, int index, LedBy leadership)
+    private PartitionLocation LocationOf(TopicInfo topic, int index, LedBy leadership, bool isReported)
     {
         IReadOnlyList<NodeId> replicas = topic.ReplicasOf(index, leadership.Node);
-        return new PartitionLocation(leadership.Node, leadership.Epoch, replicas, InSync(replicas, leadership));
+        return new PartitionLocation(leadership.Node, leadership.Epoch, replicas, InSync(replicas, leadership, isReported));
     }
 
-    /// <summary>The leader's in-sync replicas, minus unreachable nodes: this node detects a failed peer sooner.</summary>
-    private IReadOnlyList<NodeId> InSync(IReadOnlyList<NodeId> replicas, LedBy leadership) =>
-        leadership.Lagging.Count == 0 && peers.CountReachable(replicas) == replicas.Count
+    /// <summary>
+    /// The leader's in-sync replicas, minus unreachable nodes: this node detects a failed peer sooner. Without a report from a reachable
+    /// leader, no follower is known to be in sync.
+    /// </summary>
+    private IReadOnlyList<NodeId> InSync(IReadOnlyList<NodeId> replicas, LedBy leadership, bool isReported)
+    {
+        if (!isReported || !peers.IsReachable(leadership.Node))
+        {
+            return [.. replicas.Where(node => node == leadership.Node)];
+        }
+
+        return leadership.Lagging.Count == 0 && peers.CountReachable(replicas) == replicas.Count
             ? replicas
             : [.. replicas.Where(node => node == leadership.Node || (!leadership.Lagging.Contains(node) && peers.IsReachable(node)))];
+    }
 }

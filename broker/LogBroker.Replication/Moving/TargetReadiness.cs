@@ -10,20 +10,17 @@ namespace LogBroker.Replication;
 /// </summary>
 /// <param name="replica">The leader.</param>
 /// <param name="copies">The leader's copies to its learners.</param>
+/// <param name="voters">The progress of the leader's voters.</param>
 /// <param name="voterSets">The current voter set.</param>
 /// <param name="target">The target assignment.</param>
-internal sealed class TargetReadiness(ReplicaContext replica, LearnerCopies copies, VoterLists voterSets, ReplicaAssignment target)
+internal sealed class TargetReadiness(
+    ReplicaContext replica, LearnerCopies copies, ProgressWatch voters, VoterLists voterSets, ReplicaAssignment target)
 {
     /// <summary>How long a change waits for its learners to be almost fully caught up, because producers wait for the remainder.</summary>
     private const int CatchUpWaitMs = 1_000;
 
-    /// <summary>A voter that stays is in sync if it has reached a high watermark sampled at most this long ago.</summary>
-    private const int SampleIntervalMs = 500;
-
     private readonly NodeId[] _learners = [.. target.Nodes.Except(voterSets.Voters)];
     private long? _readySinceMs;
-    private Offset _sampledWatermark;
-    private long _nextSampleMs;
 
     /// <summary>True if this instance was created for the given voter set and target.</summary>
     public bool Matches(VoterLists otherSets, ReplicaAssignment otherTarget) =>
@@ -43,13 +40,10 @@ internal sealed class TargetReadiness(ReplicaContext replica, LearnerCopies copi
             }
         }
 
-        return obstacle ?? ObstacleOfVoters(nowMs) ?? ObstacleOfLag(nowMs);
+        return obstacle ?? ObstacleOfVoters() ?? ObstacleOfLag(nowMs);
     }
 
-    /// <summary>True for a voter that is reachable, has voting rights and is in sync.</summary>
-    public bool IsInSync(NodeId voter) => voter == replica.Self.Id
-        || (replica.Env.Peers.IsReachable(voter) && replica.Core.FindPeer(voter) is { HasVotingRights: true } peer
-            && peer.MatchOffset >= _sampledWatermark);
+    public bool IsInSync(NodeId voter) => voter == replica.Self.Id || voters.IsInSync(voter);
 
     /// <summary>A learner of the metadata partition is never deleted, so its reassignment id does not matter.</summary>
     private bool IsReady(NodeId learner, int ticksMax) =>
@@ -71,14 +65,8 @@ internal sealed class TargetReadiness(ReplicaContext replica, LearnerCopies copi
         };
     }
 
-    private (MoveCause, NodeId)? ObstacleOfVoters(long nowMs)
+    private (MoveCause, NodeId)? ObstacleOfVoters()
     {
-        if (nowMs >= _nextSampleMs)
-        {
-            _sampledWatermark = replica.Core.HighWatermark;
-            _nextSampleMs = nowMs + SampleIntervalMs;
-        }
-
         if (!VoterSets.HasMajority(voterSets.Voters, IsInSync))
         {
             return (MoveCause.NoMajority, NodeId.None);

@@ -21,6 +21,7 @@ internal sealed class VoterChange
     private readonly ReplicaContext _replica;
     private readonly LearnerCopies _copies;
     private readonly LeadershipTransfer _transfer;
+    private readonly ProgressWatch _voters;
     private readonly MoveReport _report;
     private readonly ProducersFirst _producersFirst;
     private volatile SettledVoters? _settled;
@@ -29,11 +30,12 @@ internal sealed class VoterChange
     private TopicInfo? _seenTopic;
     private (Epoch Epoch, bool HoldsLeadership, bool IsMarkerCommitted) _seenLeaderState;
 
-    public VoterChange(ReplicaContext replica, LearnerCopies copies, LeadershipTransfer transfer)
+    public VoterChange(ReplicaContext replica, LearnerCopies copies, LeadershipTransfer transfer, ProgressWatch voters)
     {
         _replica = replica;
         _copies = copies;
         _transfer = transfer;
+        _voters = voters;
         _report = new MoveReport(replica, copies);
         _producersFirst = new ProducersFirst(replica);
     }
@@ -160,7 +162,7 @@ internal sealed class VoterChange
     {
         if (_readiness?.Matches(sets, target) != true)
         {
-            _readiness = new TargetReadiness(_replica, _copies, sets, target);
+            _readiness = new TargetReadiness(_replica, _copies, _voters, sets, target);
         }
 
         TargetReadiness readiness = _readiness!;

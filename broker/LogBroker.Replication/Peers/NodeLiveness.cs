@@ -42,6 +42,9 @@ internal sealed class NodeLiveness
     /// <summary>Rises whenever the reachable peers, or the partitions that a peer leads, may have changed.</summary>
     public long Version => Volatile.Read(ref _version);
 
+    /// <summary>The number of the heartbeats that this node sent last.</summary>
+    public long HeartbeatRound => Volatile.Read(ref _heartbeatRounds);
+
     /// <summary>The condition of this node, which its heartbeats report.</summary>
     public NodeCondition Condition { get => _condition; set => _condition = value; }
 
@@ -149,6 +152,7 @@ internal sealed class NodeLiveness
                 peer.Led = [];
                 peer.LedDigest = 0;
                 peer.LaggingDigest = 0;
+                peer.ListConfirmedRound = 0;
                 _version++;
             }
 
@@ -179,6 +183,11 @@ internal sealed class NodeLiveness
             if (isLedListCurrent)
             {
                 peer.Reports++;
+            }
+
+            if (isLedListCurrent && isEcho)
+            {
+                peer.ListConfirmedRound = Math.Max(peer.ListConfirmedRound, heartbeat.EchoSequence);
             }
 
             bool isListDue = !isLedListCurrent && peer.ListRequestedTick + (heartbeat.LedCount / ListedPartitionsPerTick) < _tick;
@@ -229,6 +238,18 @@ internal sealed class NodeLiveness
         lock (_lock)
         {
             return _peers.GetValueOrDefault(node.Value)?.Reports ?? 0;
+        }
+    }
+
+    /// <summary>
+    /// True if a peer has confirmed the known list of its partitions and their lagging replicas after it received a heartbeat that
+    /// followed this <see cref="HeartbeatRound"/> (R62).
+    /// </summary>
+    public bool HasConfirmedListAfter(NodeId node, long round)
+    {
+        lock (_lock)
+        {
+            return _peers.GetValueOrDefault(node.Value)?.ListConfirmedRound > round;
         }
     }
 
@@ -454,6 +475,9 @@ internal sealed class NodeLiveness
         public long ListRequestedTick { get; set; }
 
         public long Reports { get; set; }
+
+        /// <summary>The newest round that the peer echoed in a heartbeat whose digests matched <see cref="Led"/>.</summary>
+        public long ListConfirmedRound { get; set; }
 
         public Dictionary<PartitionId, LedPartition> Led { get; set; } = [];
 

@@ -31,7 +31,7 @@ internal sealed class Leadership(
 
     public ProgressWatch Progress { get; } = new(replica);
 
-    public bool NeedsTick => Transfer.HasDeadline || _mustAdvanceLogStart;
+    public bool NeedsTick => Transfer.HasDeadline || _mustAdvanceLogStart || Progress.NeedsTick;
 
     /// <summary>A new leader may know the high watermark at once, but knows the others' log starts only from their fetches (R26).</summary>
     private bool MayStartServing => replica.Core.KnowsHighWatermark && (replica.HasServed || replica.Core.IsMarkerCommitted);
@@ -86,6 +86,7 @@ internal sealed class Leadership(
             Transfer.HoldUntilServing();
         }
 
+        Progress.Update(); // first, so that no thread sees this leader without its report
         string detail = core switch
         {
             { IsLeader: true } => "its leader has not reached the start of its epoch yet",

@@ -66,7 +66,7 @@ internal sealed class PartitionReplica
         LogStart = new ReplicaLogStart(_replica, _producers);
         _leadership = new Leadership(_replica, _producers, Reads, _acks, Consistency, LogStart, Lag);
         _learnerCopies = new LearnerCopies(_replica);
-        _voterChange = new VoterChange(_replica, _learnerCopies, _leadership.Transfer);
+        _voterChange = new VoterChange(_replica, _learnerCopies, _leadership.Transfer, _leadership.Progress);
         _learnerPace = new LearnerPace(_replica);
         _pace = new FetchPace(_replica, _learnerPace);
         _appender = new FollowerAppender(_replica, _producers, _snapshotTransfer, Reads, Consistency, Lag, LogStart, Faults, _pace);
@@ -251,6 +251,9 @@ internal sealed class PartitionReplica
     /// <summary>Schedules an update of <see cref="Progress"/>. Any thread.</summary>
     public void UpdateProgress() => Scheduler.Post(_leadership.Progress.Update);
 
+    /// <inheritdoc cref="ProgressWatch.Refresh"/>
+    public Task RefreshProgress() => _leadership.Progress.Refresh();
+
     /// <summary>Schedules retention, expiry and snapshot checks. Any thread.</summary>
     public void Maintain() => _maintenance.Request();
 
@@ -354,6 +357,7 @@ internal sealed class PartitionReplica
     /// <summary>One poll: handles incoming events and messages, then appends, then acknowledgements.</summary>
     private void Work()
     {
+        _leadership.Progress.OnPollStarted();
         if (!IsStopped)
         {
             HandleEvents();
@@ -398,6 +402,10 @@ internal sealed class PartitionReplica
             _leadership.Progress.OnPollEnded();
             _needsTick = Core.NeedsTick || _leadership.NeedsTick || MoveNeedsTick;
             _isQuiet = Core.IsQuiet;
+        }
+        else
+        {
+            _leadership.Progress.OnPollEnded(); // completes a refresh
         }
 
         Reads.Waiters.OnChanged(); // before the acknowledgements, so that a fetch that follows one sees its records

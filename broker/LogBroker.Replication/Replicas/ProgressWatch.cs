@@ -4,136 +4,151 @@ using LogBroker.Raft;
 namespace LogBroker.Replication;
 
 /// <summary>
-/// Tracks the replication progress of a partition, for operators, metrics and the choice of a successor. The leader updates it
-/// periodically, not per message, and not while all replicas are in sync and idle. Used only from the partition's loop; any thread may read
-/// the result.
+/// Publishes the replication progress of a partition, for operators, metrics and the choice of a successor (R62). The leader publishes it
+/// when its epoch starts, when a voter gets in or out of sync, on request, and periodically while a voter lacks records. Used only from the
+/// partition's loop, except where noted; any thread may read the result. Rules: docs/internals/replication.md.
 /// </summary>
 internal sealed class ProgressWatch(ReplicaContext replica)
 {
-    /// <summary>A follower always lags a little under load; up to this many records it counts as in sync.</summary>
-    public const long InSyncLagRecords = 10_000;
-
-    /// <summary>A follower with a larger lag still counts as in sync for this long.</summary>
-    private const long InSyncLagMs = 2_000;
-
-    private readonly Dictionary<NodeId, long> _laggingSinceMs = [];
+    private VoterLag[] _voters = [];
+    private RecentAppends? _appends; // null unless this replica leads
+    private Epoch _epoch;
+    private TaskCompletionSource? _requested; // waits for the next poll
+    private TaskCompletionSource? _reporting; // waits for the end of this poll
     private volatile IReadOnlyList<ReplicaProgress> _replicas = [];
     private volatile IReadOnlyList<NodeId> _lagging = [];
     private volatile bool _isUpdateDue;
-    private Epoch _updatedEpoch;
+    private bool _hasPublishedLag;
 
-    /// <summary>False while an update would change nothing: every voter is in sync and has all records.</summary>
+    /// <summary>False while an update would change nothing: no voter lacks a record, and the last update said so.</summary>
     public bool IsUpdateDue => _isUpdateDue;
+
+    /// <summary>True while a voter in sync lacks records, because time alone can then put it out of sync.</summary>
+    public bool NeedsTick { get; private set; }
 
     /// <summary>Progress of the voters as of the last update; empty unless this replica leads.</summary>
     public IReadOnlyList<ReplicaProgress> Replicas => _replicas;
 
-    /// <summary>The voters that are not in sync, as of the last update; empty unless this one leads.</summary>
+    /// <summary>The voters that are not in sync. It outlasts the leadership, so that no late reader takes all to be in sync.</summary>
     public IReadOnlyList<NodeId> Lagging => _lagging;
+
+    /// <summary>Completes once <see cref="Replicas"/> comes from a poll that began after this call. Any thread.</summary>
+    public Task Refresh()
+    {
+        var own = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        TaskCompletionSource shared = Interlocked.CompareExchange(ref _requested, own, null) ?? own;
+        replica.Scheduler.ScheduleSubmitted();
+        return shared.Task;
+    }
+
+    /// <summary>True if another voter is in sync now.</summary>
+    public bool IsInSync(NodeId voter)
+    {
+        Check();
+        return Array.Find(_voters, v => v.Node == voter) is { IsInSync: true };
+    }
 
     /// <summary>The leadership was lost.</summary>
     public void Forget()
     {
-        _laggingSinceMs.Clear();
+        _voters = [];
+        _appends = null;
+        _epoch = Epoch.None;
         _replicas = [];
-        _lagging = [];
-        _updatedEpoch = Epoch.None;
+        _isUpdateDue = false;
+        NeedsTick = false;
+    }
+
+    public void OnPollStarted()
+    {
+        if (_reporting is null && Volatile.Read(ref _requested) is not null)
+        {
+            _reporting = Interlocked.Exchange(ref _requested, null);
+        }
     }
 
     /// <summary>Called at the end of each poll, which may have changed anything.</summary>
     public void OnPollEnded()
     {
-        if (!_isUpdateDue && replica.Core.HoldsLeadership && (replica.Core.Epoch != _updatedEpoch || !AreAllCaughtUp()))
+        if (_reporting is null)
         {
-            _isUpdateDue = true;
+            Check();
+        }
+        else if (!replica.Core.IsRenewingEpoch) // between two epochs, a leader knows no progress
+        {
+            Update();
+            _reporting.SetResult();
+            _reporting = null;
+            if (Volatile.Read(ref _requested) is not null)
+            {
+                replica.Scheduler.ScheduleSubmitted();
+            }
         }
     }
 
-    public void Update()
+    /// <summary>Publishes the progress as it is now.</summary>
+    public void Update() => Check(mustPublish: true);
+
+    private void Check(bool mustPublish = false)
     {
         RaftCore core = replica.Core;
-        NodeId self = replica.Self.Id;
-        if (!core.HoldsLeadership)
-        {
-            _replicas = [];
-            return;
-        }
-
-        if (core.IsRenewingEpoch)
+        if (!core.IsLeader)
         {
             return;
         }
 
-        long nowMs = replica.Self.MonotonicMs;
-        var progress = new List<ReplicaProgress>(replica.Voters.Count) { new(self, true, 0, 0, core.HasVotingRights) };
-        foreach (Progress peer in core.Peers.Where(p => p.IsVoter))
+        RecentAppends appends = _appends ??= new RecentAppends(core.End);
+        if (core.Epoch != _epoch)
         {
-            progress.Add(ProgressOf(peer, nowMs));
+            BeginEpoch(appends);
+            mustPublish = true;
         }
 
-        _replicas = progress;
-        NodeId[] lagging = [.. progress.Where(p => !p.IsInSync).Select(p => p.Node)];
+        if (core.End != appends.End)
+        {
+            appends.OnAppended(core.End, replica.Self.MonotonicMs);
+        }
+
+        bool isRecordLacked = false;
+        NeedsTick = false;
+        foreach (VoterLag voter in _voters)
+        {
+            bool wasInSync = voter.IsInSync;
+            voter.Check();
+            bool lacksRecords = voter.LacksRecords;
+            mustPublish |= voter.IsInSync != wasInSync;
+            isRecordLacked |= lacksRecords;
+            NeedsTick |= lacksRecords && voter.IsInSync;
+        }
+
+        if (!isRecordLacked)
+        {
+            appends.Clear();
+        }
+
+        if (mustPublish)
+        {
+            Publish();
+            _hasPublishedLag = isRecordLacked;
+        }
+
+        _isUpdateDue = isRecordLacked || _hasPublishedLag || _lagging.Count > 0;
+    }
+
+    private void BeginEpoch(RecentAppends appends)
+    {
+        _epoch = replica.Core.Epoch;
+        _voters = [.. replica.Core.Peers.Where(p => p.IsVoter).Select(p => new VoterLag(replica, p, appends))];
+    }
+
+    private void Publish()
+    {
+        _replicas = [new ReplicaProgress(replica.Self.Id, true, 0, 0, replica.Core.HasVotingRights), .. _voters.Select(v => v.Describe())];
+        NodeId[] lagging = [.. _voters.Where(v => !v.IsInSync).Select(v => v.Node)];
         if (!_lagging.SequenceEqual(lagging))
         {
             _lagging = lagging;
             replica.Env.Peers.OnLeaderStateChanged(replica.Id); // sent to the other nodes with the next heartbeat
         }
-
-        _updatedEpoch = core.Epoch;
-        _isUpdateDue = lagging.Length > 0 || !AreAllCaughtUp();
-    }
-
-    private bool AreAllCaughtUp()
-    {
-        RaftCore core = replica.Core;
-        IReadOnlyList<Progress> peers = core.Peers;
-        for (int i = 0; i < peers.Count; i++)
-        {
-            Progress peer = peers[i];
-            if (peer.IsVoter && !(peer.MatchOffset == core.End && peer.HasVotingRights && replica.Env.Peers.IsReachable(peer.Node)))
-            {
-                return false;
-            }
-        }
-
-        return true;
-    }
-
-    private ReplicaProgress ProgressOf(Progress peer, long nowMs)
-    {
-        RaftCore core = replica.Core;
-
-        // If a replica has not fetched from this leader, all that is known is that it lacks this epoch's records.
-        Offset epochStart = core.Epochs.LastEpoch == core.Epoch ? core.Epochs.LastStart : core.End;
-        Offset reached = peer.MatchOffset
-            ?? (peer.Directory == default ? epochStart : Offset.Min(peer.Position.Offset, core.HighWatermark));
-        long lag = Math.Max(0, core.End - reached);
-        bool lags = lag > 0 || peer.MatchOffset is null;
-        if (!lags)
-        {
-            _ = _laggingSinceMs.Remove(peer.Node);
-        }
-        else
-        {
-            _ = _laggingSinceMs.TryAdd(peer.Node, nowMs);
-        }
-
-        long lagMs = lags ? Math.Max(1, nowMs - _laggingSinceMs[peer.Node]) : 0;
-        bool isLagSmall = core.End - (peer.MatchOffset ?? Offset.Zero) <= InSyncLagRecords;
-        bool isInSync = replica.Env.Peers.IsReachable(peer.Node) && peer.HasVotingRights && peer.MatchOffset is not null
-            && (isLagSmall || lagMs < InSyncLagMs)
-            && !(lags && replica.Env.Peers.Liveness?.ConditionOf(peer.Node) == NodeCondition.Unhealthy);
-
-        // A replica that has not made contact in this epoch is not known to be wiped.
-        bool isWiped = peer.Directory != default && !peer.HasVotingRights;
-        return new ReplicaProgress(peer.Node, isInSync, lag, lagMs, !isWiped);
     }
 }
-
-/// <summary>A replica's progress, as its leader sees it.</summary>
-/// <param name="Node">The replica.</param>
-/// <param name="IsInSync">True when it is reachable, may vote, and lags by at most 10,000 records or less than two seconds.</param>
-/// <param name="LagRecords">Records of the leader that it has not reported as durable.</param>
-/// <param name="LagMs">Milliseconds since it was last caught up with the leader; 0 when it is caught up.</param>
-/// <param name="IsReadmitted">False while it has no voting rights because it lost its data.</param>
-public sealed record ReplicaProgress(NodeId Node, bool IsInSync, long LagRecords, long LagMs, bool IsReadmitted);

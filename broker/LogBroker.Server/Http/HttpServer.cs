@@ -73,10 +73,13 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
     });
 
     /// <summary>Adds a probe, which needs no authentication: 200 when healthy, else 503.</summary>
-    public void AddProbe(string path, Func<ProbeResult> probe) => _pages.Add(path, _ =>
+    public void AddProbe(string path, Func<ProbeResult> probe) => AddProbe(path, () => Task.FromResult(probe()));
+
+    /// <summary>Adds a probe that may wait for other nodes.</summary>
+    public void AddProbe(string path, Func<Task<ProbeResult>> probe) => _pages.Add(path, async _ =>
     {
-        var response = probe();
-        return new(new HttpPage(response.IsOk ? 200 : 503, PlainText, response.Text + "\n"));
+        var response = await probe();
+        return new HttpPage(response.IsOk ? 200 : 503, PlainText, response.Text + "\n");
     });
 
     /// <summary>Binds and serves.</summary>

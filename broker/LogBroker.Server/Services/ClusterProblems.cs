@@ -161,6 +161,13 @@ internal static class ClusterProblems
             Add(problems, Scope, false, "logbroker cluster partitions --under-replicated",
                 $"{lagging} partitions led by node {cluster.Self} have a replica that is not in sync");
         }
+
+        int unreported = cluster.Partitions.Count(p => p.Leader == cluster.Self && p is { State: PartitionState.Online, Progress: [] });
+        if (unreported > 0)
+        {
+            Add(problems, Scope, false, "logbroker cluster partitions",
+                $"node {cluster.Self} has no current report on the replicas of {Partitions(unreported)} that it leads");
+        }
     }
 
     private static string Partitions(int count) => count == 1 ? "1 partition" : FormattableString.Invariant($"{count} partitions");

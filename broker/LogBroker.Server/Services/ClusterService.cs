@@ -114,10 +114,10 @@ internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
         },
     };
 
-    private Task<GetStatusResponse> GetStatus(GetStatusRequest request, ServerCallContext context)
+    private async Task<GetStatusResponse> GetStatus(GetStatusRequest request, ServerCallContext context)
     {
+        var cluster = await broker.DescribeProgress(topic: null, context.CancellationToken);
         var status = broker.Status;
-        var cluster = broker.DescribeCluster();
         var problems = ClusterProblems.Of(
             status, cluster, facts.DiskLowPercent, context.Caller.Connection.Authenticator.CertificateProblem);
         problems.InsertRange(0, ClusterProblems.OfNode(broker)); // these may explain the others
@@ -147,7 +147,7 @@ internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
         response.Problems.Add(problems);
         response.OpenPorts.Add(facts.InsecurePorts);
         response.DifferingSettings.Add(SharedSettings.Differences([.. cluster.Nodes.Select(node => node.Registered).OfType<NodeRecord>()]));
-        return Task.FromResult(response);
+        return response;
     }
 
     private Task<ListNodesResponse> ListNodes(ListNodesRequest request, ServerCallContext context)
@@ -165,7 +165,7 @@ internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
         return Task.FromResult(response);
     }
 
-    private Task<ListClusterPartitionsResponse> ListClusterPartitions(
+    private async Task<ListClusterPartitionsResponse> ListClusterPartitions(
         ListClusterPartitionsRequest request, ServerCallContext context)
     {
         TopicPartition? last = ClusterMessages.ParsePageToken(request.PageToken);
@@ -179,13 +179,14 @@ internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
         error ??= request.Topic.Length > 0 ? broker.NotReady : context.Caller.CheckAllTopics(broker.Topics);
         if (error is not null)
         {
-            return Task.FromResult(context.Refuse<ListClusterPartitionsResponse>(error));
+            return context.Refuse<ListClusterPartitionsResponse>(error);
         }
 
         int size = request.PageSize == 0 ? PageSizeDefault : Math.Min(request.PageSize, PageSizeMax);
         var response = new ListClusterPartitionsResponse { NodeId = broker.NodeId.Value };
         Caller caller = context.Caller;
-        foreach (var partition in broker.DescribeCluster().Partitions.Where(p => IsRequested(request, p) && caller.MayList(p.Name.Topic)))
+        var cluster = await broker.DescribeProgress(request.Topic.Length > 0 ? request.Topic : null, context.CancellationToken);
+        foreach (var partition in cluster.Partitions.Where(p => IsRequested(request, p) && caller.MayList(p.Name.Topic)))
         {
             if (last is { } before && !ClusterMessages.IsAfter(partition.Name, before))
             {
@@ -202,7 +203,7 @@ internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
             response.Partitions.Add(ClusterMessages.ToInfo(partition));
         }
 
-        return Task.FromResult(response);
+        return response;
     }
 
     private static bool IsRequested(ListClusterPartitionsRequest request, ClusterPartition partition) =>

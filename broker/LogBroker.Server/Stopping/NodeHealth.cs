@@ -84,7 +84,7 @@ internal sealed class NodeHealth(HealthServiceImpl grpc)
     }
 
     /// <summary>The safe-to-stop probe: passes when stopping this node would cost no partition its majority.</summary>
-    public ProbeResult SafeToStopProbe() => SafeToStop.Check(_broker);
+    public Task<ProbeResult> SafeToStopProbe() => SafeToStop.Check(_broker);
 
     private void Set(NodePhase phase, ServingStatus status)
     {

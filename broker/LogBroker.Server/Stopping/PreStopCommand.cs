@@ -9,7 +9,7 @@ namespace LogBroker.Server.Stopping;
 /// <summary><c>logbrokerd pre-stop</c>: Kubernetes' preStop hook, which delays SIGTERM until the node is safe to stop.</summary>
 internal static class PreStopCommand
 {
-    /// <summary>The probe must pass this many times in a row, because a new leader takes a moment to report which replicas lag.</summary>
+    /// <summary>Passes in a row that are required, because a leader of 0.4.0 or older reports lagging replicas a second late.</summary>
     private const int PassesMin = 2;
 
     /// <summary>

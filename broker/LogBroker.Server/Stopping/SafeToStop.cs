@@ -9,20 +9,26 @@ internal static class SafeToStop
 {
     public const string Name = "safe-to-stop";
 
-    /// <summary>Applies <see cref="StopRisk"/> to every partition, with what the leaders have last reported to this node.</summary>
+    /// <summary>Applies <see cref="StopRisk"/> to every partition, with what the leaders report to this node after the call.</summary>
     /// <param name="broker">Null while the node starts.</param>
-    public static ProbeResult Check(IBroker? broker) => broker is not null && RisksOf(broker).FirstOrDefault() is { } risk
-        ? new(false, $"not safe to stop: a partition {risk}; `logbroker cluster safe-to-stop {broker.NodeId}` names it")
-        : new(true, "safe to stop");
+    public static async Task<ProbeResult> Check(IBroker? broker)
+    {
+        if (broker is not null && RisksOf(broker, await broker.AwaitLeaderReports(CancellationToken.None)).FirstOrDefault() is { } risk)
+        {
+            return new(false, $"not safe to stop: a partition {risk}; `logbroker cluster safe-to-stop {broker.NodeId}` names it");
+        }
 
-    private static IEnumerable<string> RisksOf(IBroker broker)
+        return new(true, "safe to stop");
+    }
+
+    private static IEnumerable<string> RisksOf(IBroker broker, IReadOnlySet<NodeId> reported)
     {
         HashSet<int> running = [.. broker.Nodes.Select(node => node.Node.Value)];
         foreach (TopicLocations locations in broker.Topics.Topics.Select(topic => broker.Locate(topic.Name)).OfType<TopicLocations>())
         {
             foreach (var (index, location) in locations.Partitions.Index())
             {
-                int[]? inSync = location.Leader == NodeId.None ? null : Ids(location.InSync);
+                int[]? inSync = reported.Contains(location.Leader) ? Ids(location.InSync) : null;
                 var risk = new StopRisk(Ids(location.Replicas), inSync, Ids(locations.Topic.TargetOf(index)?.Nodes ?? []));
                 if (risk.Of(broker.NodeId.Value, running) is { } reason)
                 {

@@ -49,7 +49,9 @@ internal static class TopicsApi
             p.SizeBytes,
             p.ArchivedBytes,
             p.State,
-            p.Detail,
+            Detail = p is { Detail: "", LeaderNodeId: > 0 } && !led.Contains(p.Partition)
+                ? $"node {p.LeaderNodeId} has not reported: replica progress is unknown"
+                : p.Detail,
             Progress = led[p.Partition].MaxBy(leader => leader.LeaderEpoch)?.Replicas ?? [],
         });
     }

@@ -115,7 +115,7 @@ internal static class DevUpCommand
     /// </summary>
     internal static bool IsReady(SurveyView view, int nodes) =>
         view.IsFormed && view.Nodes.Count == nodes && view.Nodes.All(n => n is { Presence: NodeContact.Online, HasJoined: true })
-        && view.ControllerNodeId != 0 && view.Partitions.All(p => !p.IsLeaderless && !p.IsUnderReplicated);
+        && view.ControllerNodeId != 0 && view.Partitions.All(p => p.Progress.Count > 0 && !p.IsUnderReplicated);
 
     private static void RequireRunning(string root, DevState state)
     {

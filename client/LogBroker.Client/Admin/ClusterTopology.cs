@@ -77,8 +77,8 @@ public sealed record ClusterPartition(
 
 /// <summary>The replication progress of a replica, as its leader sees it.</summary>
 /// <param name="NodeId">The node that has it.</param>
-/// <param name="IsInSync">True when it is reachable, is a voter, and lags by less than a second.</param>
+/// <param name="IsInSync">True when it is reachable, may vote, has caught up since it returned, and lags by less than two seconds.</param>
 /// <param name="LagRecords">Records of the leader that it has not reported as durable.</param>
-/// <param name="Lag">The time since it was last caught up with the leader; zero if it is caught up.</param>
+/// <param name="Lag">How long the leader has had the oldest of those records; zero if there is none.</param>
 /// <param name="IsReadmitted">False while a replica that lost its data has not regained its voting rights.</param>
 public sealed record ReplicaProgress(int NodeId, bool IsInSync, long LagRecords, TimeSpan Lag, bool IsReadmitted);

@@ -2,7 +2,7 @@ namespace LogBroker.Protocol;
 
 /// <summary>Decides whether stopping a node would cost one partition its majority. The broker's probe and the CLI share it.</summary>
 /// <param name="Replicas">The nodes that have the partition.</param>
-/// <param name="InSync">The replicas that its leader reports as in sync; null without a leader.</param>
+/// <param name="InSync">The replicas that its leader reports as in sync; null without such a report.</param>
 /// <param name="MovingTo">The target of its reassignment; empty without one.</param>
 public sealed record StopRisk(IReadOnlyList<int> Replicas, IReadOnlyList<int>? InSync, IReadOnlyList<int> MovingTo)
 {

@@ -119,8 +119,13 @@ public sealed class ThreeNodesTests
         cluster.Wipe(wiped);
         await cluster.Open(wiped);
         await cluster.Until(() => HighWatermark(cluster.Brokers[wiped]!) == new Offset(8));
-        await cluster.Until(() => cluster.Brokers.Any(b => b!.DescribeCluster().Partitions
-            .Any(p => p.Name == Orders && p.Progress.Count == 3 && p.Progress.All(r => r.IsReadmitted && r.IsInSync))));
+        await cluster.Until(async () =>
+        {
+            Broker leader = cluster.Brokers[await cluster.WaitForLeader(Orders)]!;
+            ClusterDescription described = await leader.DescribeProgress(Orders.Topic, CancellationToken.None);
+            return described.Partitions.Single(p => p.Name == Orders).Progress.Count(r => r.IsReadmitted && r.IsInSync) == 3;
+        });
+        Assert.True(cluster.ReplicaOf(wiped, Orders).HasVotingRights);
 
         // Its vote counts: with another one gone the two of them go on.
         int other = Enumerable.Range(0, 3).First(n => n != wiped && n != cluster.LeaderOf(Orders));

@@ -81,7 +81,7 @@ internal sealed class DescribeQuorumHandler(KafkaCluster cluster, TimeProvider t
             ReplicaDirectoryId = description?.Registered?.Directory.Value ?? Guid.Empty,
             LogEndOffset = progress is null ? -1 : Math.Max(0, highWatermark - progress.LagRecords),
             LastFetchTimestamp = description is null || description.SilentMs < 0 ? -1 : nowMs - description.SilentMs,
-            LastCaughtUpTimestamp = progress is null ? -1 : nowMs - progress.LagMs,
+            LastCaughtUpTimestamp = progress is null or { IsInSync: false, LagMs: 0 } ? -1 : nowMs - progress.LagMs,
         };
     }
 

@@ -18,6 +18,19 @@ public sealed class ClusterHealthTests
         Assert.Equal(ExitCode.Ok, health.Exit);
     }
 
+    /// <summary>The summary called a partition in sync although its new leader had not reported any replica.</summary>
+    [Theory]
+    [InlineData("orders", 1)]
+    [InlineData("__consumer_offsets", 0)]
+    public void A_partition_without_a_report_is_not_healthy(string topic, int leader)
+    {
+        NodeReport[] responses = Sayings.Healthy;
+        responses[0] = responses[0] with { Partitions = [.. responses[0].Partitions, Sayings.Followed(topic, 7, leader)] };
+        ClusterHealth health = Sayings.HealthOf(responses);
+        Assert.StartsWith($"1 partition has no leader that reports which replicas are in sync: {topic}/7;", health.Summary);
+        Assert.False(health.AllowsRollingRestart);
+    }
+
     [Theory]
     [InlineData(2, true)]
     [InlineData(3, false)]

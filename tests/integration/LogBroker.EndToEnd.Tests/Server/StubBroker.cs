@@ -80,6 +80,11 @@ internal sealed class StubBroker(int nodeId) : IBroker
 
     public ClusterDescription DescribeCluster() => Cluster;
 
+    public Task<ClusterDescription> DescribeProgress(string? topic, CancellationToken cancellation) => Task.FromResult(Cluster);
+
+    public Task<IReadOnlySet<NodeId>> AwaitLeaderReports(CancellationToken cancellation) =>
+        Task.FromResult<IReadOnlySet<NodeId>>(Nodes.Select(node => node.Node).ToHashSet());
+
     public IReadOnlyList<BrokerNode> Nodes => [.. Cluster.Nodes.Where(n => n.IsReachable).Select(n => new BrokerNode(n.Node, "", ""))];
 
     public int ReplicationFactorDefault => 1;
