@@ -25,7 +25,7 @@ internal sealed class Cleaning(
     /// <summary>Periodically checks for dirty logs, and starts a compaction if one is due and none runs.</summary>
     public void Tick()
     {
-        if (Volatile.Read(ref _isBusy) != 0 || _stop.IsCancellationRequested)
+        if (_stop.IsCancellationRequested)
         {
             return;
         }
@@ -39,8 +39,9 @@ internal sealed class Cleaning(
             }
         }
 
-        if (Interlocked.Exchange(ref _mayBeDue, 0) != 0
-            && replicas().Select(ReplicaCompaction.Of).Where(c => c.DirtyStats.IsDue).MaxBy(c => c.DirtyStats.Ratio) is { } dirtiest
+        if (Volatile.Read(ref _isBusy) == 0
+            && Interlocked.Exchange(ref _mayBeDue, 0) != 0
+            && replicas().Select(ReplicaCompaction.Of).Where(c => c.MayBegin).MaxBy(c => c.DirtyStats.Ratio) is { } dirtiest
             && Interlocked.Exchange(ref _isBusy, 1) == 0)
         {
             MarkDue(); // it may not be the only one

@@ -14,14 +14,21 @@ internal sealed class ReplicaCompaction(PartitionReplica replica, Cleaning clean
 
     private const int PauseMsMax = 16 * PauseMsMin;
 
-    private PublishedDirtyStats _dirtyStats = new(default);
+    private PublishedDirtyStats _dirtyStats = PublishedDirtyStats.None;
+    private bool _isRunning;
     private int _pauseMs;
     private long _retryAtMs; // monotonic time
 
-    private sealed record PublishedDirtyStats(DirtyStats Dirt);
+    private sealed record PublishedDirtyStats(DirtyStats Dirt, bool MayBegin)
+    {
+        public static readonly PublishedDirtyStats None = new(default, MayBegin: false);
+    }
 
-    /// <summary>The uncompacted part of the log as of the last check.</summary>
-    public DirtyStats DirtyStats => Volatile.Read(ref _dirtyStats).Dirt;
+    /// <summary>The uncompacted part of the log as of the last check. It stays due until a compaction has succeeded.</summary>
+    public DirtyStats DirtyStats => replica.Topic.Config.IsCompacted ? Volatile.Read(ref _dirtyStats).Dirt : default;
+
+    /// <summary>True if a compaction is due, has not begun, and does not back off after a failed one.</summary>
+    public bool MayBegin => Volatile.Read(ref _dirtyStats).MayBegin;
 
     public static ReplicaCompaction Of(PartitionReplica replica) => replica.Hooks.Find<ReplicaCompaction>()!;
 
@@ -31,15 +38,17 @@ internal sealed class ReplicaCompaction(PartitionReplica replica, Cleaning clean
     /// <summary>Compacts the log, and notifies the cleaner when it has finished.</summary>
     public void Begin() => replica.Post(() =>
     {
-        Volatile.Write(ref _dirtyStats, new PublishedDirtyStats(default)); // anything left over is checked again at the next interval
+        Volatile.Write(ref _dirtyStats, _dirtyStats with { MayBegin = false }); // anything left over is checked again at the next interval
         if (Plan() is not { } plan)
         {
             cleaning.OnFinished();
             return;
         }
 
+        _isRunning = true;
         cleaning.Run(plan, result => replica.Post(() =>
         {
+            _isRunning = false;
             Finish(result);
             cleaning.OnFinished();
         }));
@@ -99,8 +108,14 @@ internal sealed class ReplicaCompaction(PartitionReplica replica, Cleaning clean
 
     private void PublishDirtyStats()
     {
+        if (_isRunning)
+        {
+            return;
+        }
+
         if (!CanCompact)
         {
+            Volatile.Write(ref _dirtyStats, PublishedDirtyStats.None);
             return;
         }
 
@@ -113,8 +128,8 @@ internal sealed class ReplicaCompaction(PartitionReplica replica, Cleaning clean
         }
 
         bool isPaused = replica.Self.MonotonicMs < _retryAtMs;
-        Volatile.Write(ref _dirtyStats, new PublishedDirtyStats(stats with { IsDue = stats.IsDue && !isPaused }));
-        if (DirtyStats.IsDue)
+        Volatile.Write(ref _dirtyStats, new PublishedDirtyStats(stats, MayBegin: stats.IsDue && !isPaused));
+        if (MayBegin)
         {
             cleaning.MarkDue();
         }

@@ -66,6 +66,31 @@ public sealed class CompactedTopicTests
         Assert.Equal(new Offset(4), log.CleanedUpto);
     }
 
+    /// <summary>The lag was 0 while a compaction ran or backed off, so the alert never fired for a disk without space for one.</summary>
+    [Fact]
+    public async Task TheCleanersLagGrowsUntilACompactionHasSucceeded()
+    {
+        const string Lag = "logbroker_cleaner_lag_seconds";
+        await using TestBroker broker = await TestBroker.Open();
+        await broker.Create("table", 1, Compacted);
+        long appendedMs = broker.NowMs;
+        _ = await Fill(b => broker.ProduceOk("table", 0, b), batches: 300, keys: 9);
+        broker.Disk.TotalBytes -= broker.Disk.Space("/data").FreeBytes;
+        for (int i = 0; i < 20; i++)
+        {
+            broker.Time.Advance(TimeSpan.FromSeconds(5));
+            broker.Pump();
+        }
+
+        PartitionLog log = LogOf(broker.Broker);
+        Assert.Equal(0, log.Compactions);
+        Assert.Equal((broker.NowMs - appendedMs) / 1000, broker.Broker.Measure(Lag));
+
+        broker.Disk.TotalBytes = 1L << 40;
+        Clean(broker, log);
+        Assert.Equal(0, broker.Broker.Measure(Lag));
+    }
+
     [Fact]
     public async Task ARecordWithoutAKeyIsRefusedCompressedOrNot()
     {

@@ -2,11 +2,11 @@ using System.Diagnostics.Metrics;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>Reads what a broker measures of a group, as a scrape does.</summary>
-internal static class GroupMeasures
+/// <summary>Reads what a broker measures, as a scrape does.</summary>
+internal static class BrokerMeasures
 {
-    /// <summary>The sum of the series of a group; null when there is none.</summary>
-    public static long? Measure(this Broker broker, string name, string group)
+    /// <summary>The sum of all series, or of those of a group; null when there is none.</summary>
+    public static long? Measure(this Broker broker, string name, string? group = null)
     {
         long? value = null;
         using var listener = new MeterListener();
@@ -19,9 +19,9 @@ internal static class GroupMeasures
         };
         listener.SetMeasurementEventCallback<long>((_, measured, tags, _) =>
         {
-            foreach (KeyValuePair<string, object?> tag in tags)
+            if (group is null || tags.ToArray().Contains(new KeyValuePair<string, object?>("group", group)))
             {
-                value = tag.Key == "group" && group.Equals(tag.Value) ? (value ?? 0) + measured : value;
+                value = (value ?? 0) + measured;
             }
         });
         listener.Start();
