@@ -94,8 +94,8 @@ internal sealed class GroupLags(
 
         foreach ((LagPosition position, string topic, HostedPartition partition) in PositionsOf(group))
         {
-            (Offset Next, PartitionEnd End)? known = partition.Replica is { View.Serves: true } replica
-                ? (position.Next, FirstRecord.EndOf(replica, position.Next, withAge))
+            RemoteEnd? known = partition.Replica is { View.Serves: true } replica
+                ? new RemoteEnd(position.Next, FirstRecord.EndOf(replica, position.Next, withAge), self.MonotonicMs)
                 : _remoteEnds.Find(group.Group, position.Partition);
             IReadOnlyList<OffsetGap> gaps = cluster.Hosted.Find(topic)?.Info.GapsOf(partition.Index) ?? [];
             yield return known is not { } at
@@ -104,8 +104,28 @@ internal sealed class GroupLags(
                     topic,
                     IsKnown: true,
                     gaps.RecordsBetween(Offset.Max(at.Next, at.End.LogStart).Value, at.End.HighWatermark.Value),
-                    at.End.FirstMs > 0 ? Math.Max(0, self.WallClockMs - at.End.FirstMs) : 0);
+                    AgeMsOf(at, position.Next));
         }
+    }
+
+    /// <summary>
+    /// The reported record keeps ageing only while the group stays at that position. Otherwise a group that keeps up would seem to lag by
+    /// the time between two scrapes.
+    /// </summary>
+    private long AgeMsOf(RemoteEnd report, Offset next)
+    {
+        if (report.End.FirstMs <= 0)
+        {
+            return 0;
+        }
+
+        long ageMs = self.WallClockMs - report.End.FirstMs;
+        if (next != report.Next)
+        {
+            ageMs -= self.MonotonicMs - report.AtMs;
+        }
+
+        return Math.Max(0, ageMs);
     }
 
     private IEnumerable<RemotePosition> RemotePositions() =>

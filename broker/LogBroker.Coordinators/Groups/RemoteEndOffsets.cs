@@ -5,6 +5,9 @@ namespace LogBroker.Coordinators;
 /// <summary>A group's position in a partition that another node leads.</summary>
 internal readonly record struct RemotePosition(NodeId Leader, string Group, LagPosition Position);
 
+/// <summary>A leader's report on a partition, for the group position <paramref name="Next"/>. It arrived at a monotonic time.</summary>
+internal readonly record struct RemoteEnd(Offset Next, PartitionEnd End, long AtMs);
+
 /// <summary>
 /// Caches, for lag metrics, the end offsets that other nodes report for partitions they lead. A scrape sends new requests, at most once a
 /// second, and shows the results of earlier ones; without scrapes nothing is sent. Thread-safe and non-blocking.
@@ -15,7 +18,7 @@ internal sealed class RemoteEndOffsets(LocalNode self, PeerRouter peers, long fi
     private const int ExpiryMs = 300_000;
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<(string Group, PartitionId Partition), Report> _reports = [];
+    private readonly Dictionary<(string Group, PartitionId Partition), RemoteEnd> _reports = [];
     private readonly Dictionary<NodeId, Round> _pendingRequests = [];
     private long _requestedMs = -requestMsMin;
     private long _lastRequestId = firstRequestId - 1;
@@ -35,7 +38,7 @@ internal sealed class RemoteEndOffsets(LocalNode self, PeerRouter peers, long fi
 
             _requestedMs = nowMs;
             _lastRequestId++;
-            foreach (KeyValuePair<(string, PartitionId), Report> old in _reports.Where(t => nowMs - t.Value.AtMs > ExpiryMs).ToArray())
+            foreach (KeyValuePair<(string, PartitionId), RemoteEnd> old in _reports.Where(t => nowMs - t.Value.AtMs > ExpiryMs).ToArray())
             {
                 _reports.Remove(old.Key);
             }
@@ -72,27 +75,25 @@ internal sealed class RemoteEndOffsets(LocalNode self, PeerRouter peers, long fi
                 {
                     RemotePosition remote = round.Positions[i];
                     _reports[(remote.Group, remote.Position.Partition)] =
-                        new Report(remote.Position.Next, report.Ends[i], self.MonotonicMs);
+                        new RemoteEnd(remote.Position.Next, report.Ends[i], self.MonotonicMs);
                 }
             }
         }
     }
 
-    /// <summary>Returns the last report on a partition and the group position it was for; null if there is no recent one.</summary>
-    public (Offset Next, PartitionEnd End)? Find(string group, PartitionId partition)
+    /// <summary>Returns the last report on a partition; null if there is no recent one.</summary>
+    public RemoteEnd? Find(string group, PartitionId partition)
     {
         lock (_lock)
         {
-            return _reports.TryGetValue((group, partition), out Report report) && self.MonotonicMs - report.AtMs <= ExpiryMs
-                ? (report.Next, report.End)
+            return _reports.TryGetValue((group, partition), out RemoteEnd report) && self.MonotonicMs - report.AtMs <= ExpiryMs
+                ? report
                 : null;
         }
     }
 
     private long ReportedAtMs(RemotePosition remote) =>
-        _reports.TryGetValue((remote.Group, remote.Position.Partition), out Report report) ? report.AtMs : long.MinValue;
-
-    private readonly record struct Report(Offset Next, PartitionEnd End, long AtMs);
+        _reports.TryGetValue((remote.Group, remote.Position.Partition), out RemoteEnd report) ? report.AtMs : long.MinValue;
 
     private sealed record Round(long Number, RemotePosition[] Positions);
 }

@@ -202,7 +202,7 @@ internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoor
     private void TakeRemoteAge(Reader reader, TopicId topic)
     {
         Lookup asked = reader.Requested;
-        if (asked.AtMs > 0 && remote.Find(reader.Lag.Group, new PartitionId(topic, asked.Of.Partition)) is var (next, end)
+        if (asked.AtMs > 0 && remote.Find(reader.Lag.Group, new PartitionId(topic, asked.Of.Partition)) is var (next, end, _)
             && next.Value == asked.Of.Next)
         {
             reader.Found = asked.With(end);

@@ -51,6 +51,24 @@ public sealed class ThreeNodesLagTests
         await cluster.Until(() => coordinator.Measure(Lag, Group) == 0 && coordinator.Measure(Lag + "_seconds", Group) == 0);
     }
 
+    /// <summary>The record of the last report kept ageing after its commit, so every busy group lagged by the scrape interval.</summary>
+    [HeavyFact]
+    public async Task TheTimeBetweenTwoScrapesIsNoLagOfAGroupThatHasCommitted()
+    {
+        var time = Stopwatch.StartNew();
+        await using ThreeNodes cluster = await Start(3);
+        Broker coordinator = cluster.Brokers[await cluster.WaitForLeader(Place)]!;
+        int elsewhere = Enumerable.Range(0, 3).First(p => cluster.Brokers[cluster.LeaderOf(new TopicPartition("t", p))] != coordinator);
+        await coordinator.Groups.CommitOk(Group, "t", elsewhere, 4);
+        await cluster.Until(() => coordinator.Measure(Lag, Group) == 6);
+        await coordinator.Groups.CommitOk(Group, "t", elsewhere, 10);
+        TimeSpan committed = time.Elapsed;
+
+        await cluster.Until(() => time.Elapsed > (2 * committed) + TimeSpan.FromSeconds(3)); // the time without a scrape
+
+        Assert.InRange(coordinator.Measure(Lag + "_seconds", Group) ?? -1, 0, (long)committed.TotalSeconds + 1);
+    }
+
     /// <summary>A replica that copies said its own end, so that a group looked as if it had read everything.</summary>
     [Fact]
     public async Task AGroupIsToldTheEndOfAPartitionOnlyByItsLeader()
