@@ -138,6 +138,12 @@ public sealed record Scenario
     /// <summary>The partitions of a second topic that two producers fill at full speed during the load; 0 for none.</summary>
     public int BackfillPartitions { get; init; }
 
+    /// <summary>The topic's <c>segment.bytes</c>; null for the broker's default.</summary>
+    public int? SegmentBytes { get; init; }
+
+    /// <summary>The topic's <c>retention.bytes</c>, for each partition; null keeps all records.</summary>
+    public long? RetentionBytes { get; init; }
+
     /// <summary>Nodes of the cluster.</summary>
     public int Nodes { get; init; } = 1;
 

@@ -21,8 +21,10 @@ internal static class Figures
 
     public static readonly Figure AckP50 = Time("time to the acknowledgement, p50", r => r.Load?.Ack?.P50);
     public static readonly Figure AckP99 = Time("time to the acknowledgement, p99", r => r.Load?.Ack?.P99);
+    public static readonly Figure AckP999 = Time("time to the acknowledgement, p99.9", r => r.Load?.Ack?.P999);
     public static readonly Figure EndToEndP50 = Time("latency, p50", r => r.Load?.EndToEnd?.P50);
     public static readonly Figure EndToEndP99 = Time("latency, p99", r => r.Load?.EndToEnd?.P99);
+    public static readonly Figure EndToEndP999 = Time("latency, p99.9", r => r.Load?.EndToEnd?.P999);
 
     public static readonly Figure Pause = new("longest wait of a record", Unit.Seconds, false, r => r.Load?.PauseSeconds);
 
@@ -56,6 +58,10 @@ internal static class Figures
     {
         // These name their own rates: transactions and jobs, not records.
         _ when scenario is { Feature: Feature.Transactions } or { Feature: Feature.Queues, Kind: LoadKind.Tail } => [],
+
+        // Only these are long enough for the p99.9, and a deletion is rare enough to hide below the p99.
+        LoadKind.FixedRate when scenario.Workload == SteadyScenarios.Id =>
+            IsEndToEnd(runs) ? [EndToEndP50, EndToEndP99, EndToEndP999] : [AckP50, AckP99, AckP999],
         LoadKind.FixedRate => IsEndToEnd(runs) ? [EndToEndP50, EndToEndP99] : [AckP50, AckP99],
         LoadKind.Ingest or LoadKind.Tail when scenario.Class == DurabilityClass.Defaults => [Burst, UntilOnDisk],
         LoadKind.Ingest or LoadKind.Tail => scenario.ValueBytes < 512 ? [InRecords] : [InMegabytes],

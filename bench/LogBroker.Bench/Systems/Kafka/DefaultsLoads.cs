@@ -32,6 +32,7 @@ internal sealed class DefaultsLoads(KafkaBroker broker, IDefaultsClient client, 
     {
         { Kind: LoadKind.Ladder } => RateLadder.ClimbAsync(scenario, step => client.OfferAsync(step, cancellationToken)),
         { BackfillPartitions: > 0 } => BesideBackfillAsync(scenario, cancellationToken),
+        { RetentionBytes: not null } => BesideRetentionAsync(scenario, cancellationToken),
         _ when HasBacklog(scenario) => BesideBacklogAsync(scenario, cancellationToken),
         _ => client.RunAsync(scenario, cancellationToken),
     };
@@ -60,6 +61,22 @@ internal sealed class DefaultsLoads(KafkaBroker broker, IDefaultsClient client, 
         Task<Throughput> drain = BacklogReader.ReadAsync(leader, BacklogTopic, bytesPerSecond, load, cancellationToken);
         await Task.WhenAll(load, drain);
         return await load with { Drained = await drain };
+    }
+
+    /// <summary>If fewer records are left than the measured time has written, retention has deleted in that time.</summary>
+    private async Task<ClientResult> BesideRetentionAsync(Scenario scenario, CancellationToken cancellationToken)
+    {
+        ClientResult load = await client.RunAsync(scenario, cancellationToken);
+        long left = await broker.CountRecordsAsync(cancellationToken);
+        long measured = (long)(scenario.RecordsPerSecond * scenario.Duration.TotalSeconds);
+        if (left >= measured)
+        {
+            throw new BenchException(
+                $"retention deleted none of the {measured} measured records, and {left} records are left; it is checked every "
+                + $"{SteadyScenarios.RetentionCheckInterval.TotalSeconds:0} s, so let --seconds cover two checks");
+        }
+
+        return load;
     }
 
     private async Task<ClientResult> BesideBackfillAsync(Scenario scenario, CancellationToken cancellationToken)

@@ -124,7 +124,7 @@ internal sealed class KafkaBroker : IAsyncDisposable, INodes
     public async Task CreateTopicAsync(string topic, Scenario scenario, CancellationToken cancellationToken)
     {
         await KafkaRequests.CreateTopicAsync(
-            AnyAddress, topic, scenario.Partitions, scenario.Replicas, Target.TopicConfig, cancellationToken);
+            AnyAddress, topic, scenario.Partitions, scenario.Replicas, Target.TopicConfigOf(scenario), cancellationToken);
         await WaitAsync(
             partitions => partitions.Count(p => p.Topic == topic && p.Leader >= 0) >= scenario.Partitions, PollInterval, cancellationToken);
     }
@@ -142,8 +142,11 @@ internal sealed class KafkaBroker : IAsyncDisposable, INodes
 
     /// <summary>The records of all topics but Kafka's own.</summary>
     public async Task<long> CountRecordsAsync(CancellationToken cancellationToken) =>
-        await SumOffsetsAsync(KafkaRequests.LatestOffset, cancellationToken)
-        - await SumOffsetsAsync(KafkaRequests.EarliestOffset, cancellationToken);
+        await CountAppendedAsync(cancellationToken) - await SumOffsetsAsync(KafkaRequests.EarliestOffset, cancellationToken);
+
+    /// <summary>The same, with the records that retention has deleted.</summary>
+    public Task<long> CountAppendedAsync(CancellationToken cancellationToken) =>
+        SumOffsetsAsync(KafkaRequests.LatestOffset, cancellationToken);
 
     /// <summary>The address of the leader of a topic's first partition.</summary>
     public async Task<string> LeaderAddressAsync(string topic, CancellationToken cancellationToken) =>

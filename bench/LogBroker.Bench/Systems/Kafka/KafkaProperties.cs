@@ -18,7 +18,8 @@ internal static class KafkaProperties
 
     /// <summary>
     /// Kafka's defaults, except: the replication of internal topics; one offsets partition, so that partition counts reflect the scenario;
-    /// prompt removal of deleted files, so that it does not fall into the next run. In a cluster, two replicas must acknowledge.
+    /// prompt removal of deleted files, so that it does not fall into the next run; retention checks as often as LogBroker's. In a
+    /// cluster, two replicas must acknowledge.
     /// </summary>
     public static string Broker(KafkaMembers members, int index, string logDirectory, Scenario scenario)
     {
@@ -48,6 +49,7 @@ internal static class KafkaProperties
             "auto.create.topics.enable=false",
             "log.initial.task.delay.ms=1000",
             "log.segment.delete.delay.ms=500",
+            $"log.retention.check.interval.ms={(long)SteadyScenarios.RetentionCheckInterval.TotalMilliseconds}",
             .. Own(scenario),
             "",
         ]);

@@ -54,7 +54,7 @@ internal static class KgoCommands
 
     private static IEnumerable<string> Common(KafkaTarget target, Scenario scenario)
     {
-        string config = string.Join(',', target.TopicConfig.Select(c => $"{c.Key}={c.Value}"));
+        string config = string.Join(',', target.TopicConfigOf(scenario).Select(c => $"{c.Key}={c.Value}"));
         return
         [
             "-brokers", target.Address,

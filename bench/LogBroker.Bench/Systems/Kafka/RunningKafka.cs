@@ -101,7 +101,9 @@ internal sealed class RunningKafka(
             return null;
         }
 
-        long found = await broker.CountRecordsAsync(cancellationToken);
+        long found = scenario.RetentionBytes is null
+            ? await broker.CountRecordsAsync(cancellationToken)
+            : await broker.CountAppendedAsync(cancellationToken);
 
         return new VerifyResult(expected, found, null);
     }
