@@ -224,7 +224,8 @@ internal sealed class Followers
     /// <summary>
     /// R24: a wiped voter is readmitted when (a) every other voter, itself readmitted, has echoed a leadership check that began after the
     /// replica came back (with five voters a majority would not be enough); (b) a majority without it durably has this epoch's marker and
-    /// everything below the high watermark; and (c) it has them too.
+    /// everything below the high watermark; and (c) it has the marker, and what was committed when it came back. Later commits relied
+    /// neither on it nor on its earlier data directory, and under load it might never reach the current high watermark.
     /// </summary>
     private bool MayReadmitVoter(Progress peer, Offset replicated, Offset highWatermark)
     {
@@ -237,7 +238,7 @@ internal sealed class Followers
             }
         }
 
-        return replicated >= highWatermark && QuorumOffset >= highWatermark; // (c), (b): a replica without a vote is never counted
+        return replicated >= peer.CatchUpOffset && QuorumOffset >= highWatermark; // (c), (b): a replica without a vote is never counted
     }
 
     /// <summary>
