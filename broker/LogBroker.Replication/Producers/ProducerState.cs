@@ -36,6 +36,9 @@ internal sealed class ProducerState(ProducerId id)
     /// <summary>Monotonic time of the last append, in milliseconds.</summary>
     public long LastAppendMs { get; set; }
 
+    /// <summary>The base offset of the batch that was its newest when a compaction was planned; zero before the first.</summary>
+    public Offset PlannedBatch { get; set; } = Offset.Zero;
+
     /// <summary>The previous producer in the order of last appends.</summary>
     public ProducerState? Older { get; set; }
 

@@ -128,12 +128,13 @@ public sealed class ProducerTable(int producersMax, long expiryMs)
 
     /// <summary>
     /// The batches that compaction before an offset must keep, so that a replay finds each producer's last write. If all of a producer's
-    /// remembered batches are after the offset, all its batches are kept, because its last earlier one is unknown.
+    /// remembered batches are after the offset, its last earlier one is unknown, so all are kept from the newest that an earlier
+    /// call has seen before the offset.
     /// </summary>
     internal KeptBatches KeptBefore(Offset end)
     {
         var offsets = new HashSet<Offset>();
-        var producers = new HashSet<ProducerId>();
+        var producers = new Dictionary<ProducerId, Offset>();
         foreach (ProducerState state in OldestFirst)
         {
             bool hasBatchBeforeEnd = false;
@@ -143,9 +144,15 @@ public sealed class ProducerTable(int producersMax, long expiryMs)
                 offsets.Add(state[i].BaseOffset);
             }
 
+            bool isPlannedBeforeEnd = state.PlannedBatch < end;
             if (!hasBatchBeforeEnd)
             {
-                producers.Add(state.Id);
+                producers.Add(state.Id, isPlannedBeforeEnd ? state.PlannedBatch : Offset.Zero);
+            }
+
+            if (isPlannedBeforeEnd && state.Count > 0)
+            {
+                state.PlannedBatch = state[state.Count - 1].BaseOffset;
             }
         }
 

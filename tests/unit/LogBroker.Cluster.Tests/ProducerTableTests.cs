@@ -1,6 +1,8 @@
+using System.Buffers.Binary;
 using FsCheck;
 using FsCheck.Fluent;
 using LogBroker.Protocol;
+using LogBroker.Storage;
 
 namespace LogBroker.Cluster.Tests;
 
@@ -228,6 +230,34 @@ public sealed class ProducerTableTests
                 }
             }
         }));
+
+    /// <summary>Compaction kept an empty header for every batch of a producer whose last five were never all flushed.</summary>
+    [Fact]
+    public void Compaction_keeps_a_busy_producers_batches_only_from_the_newest_of_its_previous_pass()
+    {
+        static bool Keeps(KeptBatches kept, long offset)
+        {
+            byte[] batch = ProducerBatches.Of(id: 7, epoch: 0, sequence: 0);
+            BinaryPrimitives.WriteInt64BigEndian(batch, offset);
+            return kept.Keeps(new RecordBatch(batch));
+        }
+
+        KeptBatches PlanAfterTenBatches()
+        {
+            for (int i = 0; i < 10; i++)
+            {
+                Append((int)_end, 1);
+            }
+
+            return _table.KeptBefore(new Offset(_end - 7));
+        }
+
+        Assert.True(Keeps(PlanAfterTenBatches(), offset: 0));
+        KeptBatches second = PlanAfterTenBatches();
+        Assert.False(Keeps(second, offset: 8));
+        Assert.True(Keeps(second, offset: 9));
+        Assert.True(Keeps(second, offset: 12));
+    }
 
     private static ProducerBatch Batch(int sequence, int count) =>
         new(new ProducerId(7), 0, sequence, (int)((sequence + count - 1L) & int.MaxValue), 100 + count, (uint)sequence);

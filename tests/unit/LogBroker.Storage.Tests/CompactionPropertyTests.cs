@@ -113,7 +113,7 @@ public sealed class CompactionPropertyTests
         public KeptBatches Kept(KeyedLog log)
         {
             log.World.Commit();
-            return new KeptBatches(_known.Values.Select(k => k.Last).ToHashSet(), new HashSet<ProducerId>());
+            return new KeptBatches(_known.Values.Select(k => k.Last).ToHashSet(), new Dictionary<ProducerId, Offset>());
         }
 
         /// <summary>Whoever reads the log anew knows what each producer wrote last.</summary>

@@ -208,13 +208,13 @@ public sealed class CompactionTests
         Offset last = log.AppendOf(7, 2, ("a", "2"), ("b", "2"));
         log.Append(("a", "3"), ("b", "3"));
         log.Roll();
-        log.Compact(new KeptBatches(new HashSet<Offset> { last }, new HashSet<ProducerId>()));
+        log.Compact(new KeptBatches(new HashSet<Offset> { last }, new Dictionary<ProducerId, Offset>()));
         DumpedBatch kept = Assert.Single(log.Dump(), d => !d.Batch.IsEpochRow && d.Batch.ProducerId.IsSome);
         Assert.Equal((last, 2, 3, true), (kept.Batch.BaseOffset, kept.Batch.BaseSequence, kept.Batch.LastSequence, kept.Batch.IsEmpty));
         Assert.Contains(log.Dump(), d => d.Batch.IsEmpty && d.Batch.BaseOffset == first);
         log.Check();
         log.Roll();
-        log.Compact(new KeptBatches(new HashSet<Offset>(), new HashSet<ProducerId> { new(7) }));
+        log.Compact(new KeptBatches(new HashSet<Offset>(), new Dictionary<ProducerId, Offset> { [new(7)] = Offset.Zero }));
         Assert.Single(log.Dump(), d => !d.Batch.IsEpochRow && d.Batch.ProducerId.IsSome);
         log.Roll();
         log.Compact();
