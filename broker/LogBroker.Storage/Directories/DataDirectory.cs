@@ -307,12 +307,13 @@ public sealed partial class DataDirectory : IDisposable
 
     /// <summary>
     /// Removes a topic whose deletion is committed: its state, then its name, then its files. All its logs must be closed. Durable when it
-    /// returns; an interrupted removal is finished at the next start. Does nothing for an unknown topic.
+    /// returns, though a scheduler deletes the files later; an interrupted removal is finished at the next start. Does nothing for an
+    /// unknown topic.
     /// </summary>
-    public void DeleteTopic(string topic, TopicId id, IStateStore state)
+    public void DeleteTopic(string topic, TopicId id, IStateStore state, DeleteScheduler? deletions = null)
     {
         DeleteState(state, StateKey.OfTopic(id), kept: null);
-        _topics.Delete(topic, id);
+        _topics.Delete(topic, id, deletions);
     }
 
     /// <summary>
@@ -323,10 +324,10 @@ public sealed partial class DataDirectory : IDisposable
     /// A crash leaves the whole replica, or all its files without state as after a lost state store, or nothing. So no state is ever
     /// applied to other files than those it was written for.
     /// </remarks>
-    public void DeletePartition(string topic, TopicId id, int index, IStateStore state)
+    public void DeletePartition(string topic, TopicId id, int index, IStateStore state, DeleteScheduler? deletions = null)
     {
         DeleteState(state, StateKey.OfPartition(new PartitionId(id, index)), kept: StateKind.ReplicaIdentity);
-        _topics.Delete(topic, id, index);
+        _topics.Delete(topic, id, index, deletions);
     }
 
     /// <summary>Deletes a closed partition's state and renames its directory so that it is never opened. Returns the new path.</summary>

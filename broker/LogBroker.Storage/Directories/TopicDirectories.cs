@@ -14,7 +14,7 @@ internal sealed class TopicDirectories(IDisk disk, string root)
 
     private static readonly SearchValues<char> IdDigits = SearchValues.Create("0123456789abcdef");
 
-    private readonly Lock _gate = new(); // held while a topic directory is created, or removed because it is empty
+    private readonly Lock _gate = new(); // keeps the removal of an empty topic directory apart from its other uses
     private readonly HashSet<TopicId> _unsynced = [];
 
     public static string NameOf(string topic, TopicId id) =>
@@ -48,22 +48,31 @@ internal sealed class TopicDirectories(IDisk disk, string root)
         }
     }
 
-    public void Delete(string topic, TopicId id)
+    public void Delete(string topic, TopicId id, DeleteScheduler? deletions)
     {
         string path = PathOf(topic, id);
-        if (disk.DirectoryExists(path))
+        string deleted = path + DeletedSuffix;
+        lock (_gate)
         {
-            // An earlier directory of this topic remains if it had foreign files.
-            string deleted = disk.DirectoryExists(path + DeletedSuffix)
-                ? DirectoryTree.UnusedName(disk, path + ".", DeletedSuffix)
-                : path + DeletedSuffix;
+            if (!disk.DirectoryExists(path))
+            {
+                return;
+            }
+
+            if (disk.DirectoryExists(deleted))
+            {
+                // An earlier directory of this topic remains if it had foreign files.
+                deleted = DirectoryTree.UnusedName(disk, path + ".", DeletedSuffix);
+            }
+
             disk.Rename(path, deleted);
-            disk.SyncDirectory(root);
-            DirectoryTree.Delete(disk, deleted, OwnFiles.IsOfTopic);
         }
+
+        disk.SyncDirectory(root);
+        DeleteRenamed(deleted, deletions, onDeleted: null);
     }
 
-    public void Delete(string topic, TopicId id, int partition)
+    public void Delete(string topic, TopicId id, int partition, DeleteScheduler? deletions)
     {
         string path = PathOf(topic, id, partition);
         if (disk.DirectoryExists(path))
@@ -71,31 +80,17 @@ internal sealed class TopicDirectories(IDisk disk, string root)
             string deleted = DirectoryTree.UnusedName(disk, path + ".", DeletedSuffix); // an earlier replica's directory may remain
             disk.Rename(path, deleted);
             disk.SyncDirectory(PathOf(topic, id));
-            DirectoryTree.Delete(disk, deleted, OwnFiles.IsOfTopic);
-            DeleteIfEmpty(PathOf(topic, id));
+            DeleteRenamed(deleted, deletions, onDeleted: () => DeleteIfEmpty(PathOf(topic, id)));
         }
     }
 
     /// <summary>All directories of partitions, in order of name and number.</summary>
     public List<PartitionDirectory> List()
     {
-        var found = new List<PartitionDirectory>();
-        foreach (DiskEntry topic in disk.DirectoryExists(root) ? disk.List(root) : [])
+        lock (_gate)
         {
-            if (!IsTopicDirectory(topic))
-            {
-                continue;
-            }
-
-            string path = root + "/" + topic.Name;
-            found.AddRange(disk.List(path)
-                .Where(e => e.IsDirectory && int.TryParse(e.Name, NumberStyles.None, CultureInfo.InvariantCulture, out _))
-                .Select(e => new PartitionDirectory(
-                    topic.Name, int.Parse(e.Name, NumberStyles.None, CultureInfo.InvariantCulture), path + "/" + e.Name))
-                .OrderBy(p => p.Index));
+            return ListPartitions();
         }
-
-        return found;
     }
 
     /// <summary>At startup, finishes removals that a crash interrupted, and syncs directory entries that may not be durable yet.</summary>
@@ -141,6 +136,40 @@ internal sealed class TopicDirectories(IDisk disk, string root)
     private static bool IsDeleted(DiskEntry entry) => entry.IsDirectory && entry.Name.EndsWith(DeletedSuffix, StringComparison.Ordinal);
 
     private string PathOf(string topic, TopicId id) => root + "/" + NameOf(topic, id);
+
+    private List<PartitionDirectory> ListPartitions()
+    {
+        var found = new List<PartitionDirectory>();
+        foreach (DiskEntry topic in disk.DirectoryExists(root) ? disk.List(root) : [])
+        {
+            if (!IsTopicDirectory(topic))
+            {
+                continue;
+            }
+
+            string path = root + "/" + topic.Name;
+            found.AddRange(disk.List(path)
+                .Where(e => e.IsDirectory && int.TryParse(e.Name, NumberStyles.None, CultureInfo.InvariantCulture, out _))
+                .Select(e => new PartitionDirectory(
+                    topic.Name, int.Parse(e.Name, NumberStyles.None, CultureInfo.InvariantCulture), path + "/" + e.Name))
+                .OrderBy(p => p.Index));
+        }
+
+        return found;
+    }
+
+    private void DeleteRenamed(string path, DeleteScheduler? deletions, Action? onDeleted)
+    {
+        if (deletions is null)
+        {
+            DirectoryTree.Delete(disk, path, OwnFiles.IsOfTopic);
+            onDeleted?.Invoke();
+        }
+        else
+        {
+            deletions.DeleteDirectory(path, onDeleted);
+        }
+    }
 
     /// <summary>Removes the directory of a topic that has no partition on this node any more.</summary>
     private void DeleteIfEmpty(string topicPath)

@@ -14,17 +14,20 @@ internal static class DirectoryTree
     /// Deletes the broker's own entries of a directory, and then the directory. It stays if it is a link or a mount point, or has other
     /// entries: an operator's copy, an open file on NFS, a NAS index.
     /// </summary>
-    public static void Delete(IDisk disk, string path, Func<DiskEntry, bool> isOwn)
+    public static void Delete(IDisk disk, string path, Func<DiskEntry, bool> isOwn) => Delete(disk, path, isOwn, disk.DeleteFile);
+
+    /// <inheritdoc cref="Delete(IDisk, string, Func{DiskEntry, bool})"/>
+    public static void Delete(IDisk disk, string path, Func<DiskEntry, bool> isOwn, Action<string> deleteFile)
     {
         foreach (DiskEntry entry in disk.List(path).Where(isOwn))
         {
             if (entry.IsDirectory)
             {
-                Delete(disk, path + "/" + entry.Name, isOwn);
+                Delete(disk, path + "/" + entry.Name, isOwn, deleteFile);
             }
             else
             {
-                disk.DeleteFile(path + "/" + entry.Name);
+                deleteFile(path + "/" + entry.Name);
             }
         }
 

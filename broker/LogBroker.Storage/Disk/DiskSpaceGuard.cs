@@ -56,6 +56,16 @@ public sealed class DiskSpaceGuard
         }
     }
 
+    /// <summary>True if the disk is full, or has less than twice its headroom free.</summary>
+    public bool IsNearlyFull
+    {
+        get
+        {
+            DiskSpace space = Space;
+            return IsFull || space.FreeBytes < 2 * HeadroomBytes(space.TotalBytes);
+        }
+    }
+
     /// <summary>The current size and free space of the file system.</summary>
     public DiskSpace Space => _disk.Space(_path);
 

@@ -115,6 +115,15 @@ public interface IDiskFile : IDisposable
     /// <summary>True when the process is near its descriptor limit. .NET needs the rest, so the caller should close other files.</summary>
     bool IsNearDescriptorLimit => false;
 
+    /// <summary>The space that it takes on the disk, which leaves out holes; its length if the system does not report that.</summary>
+    long AllocatedBytes => Length;
+
+    /// <summary>
+    /// True if the file has no name left, and no other descriptor or mapping in any process; false if that is unknown. Mappings that were
+    /// made through this object do not count.
+    /// </summary>
+    bool IsLastReference => false;
+
     /// <summary>Reads until <paramref name="destination"/> is full or the file ends; returns the number of bytes.</summary>
     /// <exception cref="DiskReadException">The disk could not be read.</exception>
     int Read(long at, Span<byte> destination);

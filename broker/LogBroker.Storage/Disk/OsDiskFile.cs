@@ -38,6 +38,10 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
         }
     }
 
+    public long AllocatedBytes => StatusWith(Posix.StatBlocks) is { } status ? status.Blocks * Posix.StatBlockBytes : Length;
+
+    public bool IsLastReference => StatusWith(Posix.StatLinks) is { Links: 0 } && IsOnlyOpenHere();
+
     public int Read(long at, Span<byte> destination)
     {
         int done = 0;
@@ -285,6 +289,23 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
         }
 
         return count;
+    }
+
+    private Posix.FileStatus? StatusWith(uint field) =>
+        Posix.StatX(_handle, "", Posix.AtEmptyPath, field, out Posix.FileStatus status) == 0 && (status.Mask & field) != 0 ? status : null;
+
+    /// <summary>Linux grants a write lease only if the file is not open or mapped anywhere else.</summary>
+    private bool IsOnlyOpenHere()
+    {
+        // An open through /proc during the lease sends a signal. The default, SIGIO, would end the process; SIGURG is ignored.
+        if (Posix.FControl(_handle, Posix.SetSignal, Posix.SignalUrgent) != 0
+            || Posix.FControl(_handle, Posix.SetLease, Posix.LeaseWrite) != 0)
+        {
+            return false;
+        }
+
+        _ = Posix.FControl(_handle, Posix.SetLease, Posix.LeaseNone);
+        return true;
     }
 
     private void WriteCopied(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts, int total)

@@ -27,12 +27,22 @@ internal static unsafe partial class Posix
     /// <summary>For <see cref="FControl"/>: duplicates a descriptor, with close-on-exec (F_DUPFD_CLOEXEC).</summary>
     public const int DuplicateClosedOnExec = 1030;
 
+    public const int SetSignal = 10;
+    public const int SignalUrgent = 23;
+    public const int SetLease = 1024;
+    public const int LeaseWrite = 1;
+    public const int LeaseNone = 2;
+
     public const uint SyncRangeWrite = 2;
     public const uint SyncRangeWriteAndWait = 7;
     public const int LockSharedNonBlocking = 5;
     public const int LockExclusiveNonBlocking = 6;
 
     public const int AtWorkingDirectory = -100;
+    public const int AtEmptyPath = 0x1000;
+    public const uint StatLinks = 0x4;
+    public const uint StatBlocks = 0x400;
+    public const int StatBlockBytes = 512;
     public const uint StatBirth = 0x800;
     public const ulong StatMountRoot = 0x2000;
 
@@ -98,6 +108,12 @@ internal static unsafe partial class Posix
 
         [FieldOffset(8)]
         public ulong Attributes;
+
+        [FieldOffset(16)]
+        public uint Links;
+
+        [FieldOffset(48)]
+        public long Blocks;
 
         [FieldOffset(80)]
         public long BirthSeconds;

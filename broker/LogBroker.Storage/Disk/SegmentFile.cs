@@ -43,21 +43,11 @@ internal sealed class SegmentFile : IDiskFile
 
     public string Path { get; private set; }
 
-    public long Length
-    {
-        get
-        {
-            IDiskFile file = Enter();
-            try
-            {
-                return file.Length;
-            }
-            finally
-            {
-                Exit();
-            }
-        }
-    }
+    public long Length => Query(static file => file.Length);
+
+    public long AllocatedBytes => Query(static file => file.AllocatedBytes);
+
+    public bool IsLastReference => Query(static file => file.IsLastReference);
 
     /// <summary>False when the next call has to open it first.</summary>
     public bool IsOpen => Volatile.Read(ref _callsInFlight) != NotOpen;
@@ -397,6 +387,19 @@ internal sealed class SegmentFile : IDiskFile
         finally
         {
             _gate.Exit();
+        }
+    }
+
+    private T Query<T>(Func<IDiskFile, T> query)
+    {
+        IDiskFile file = Enter();
+        try
+        {
+            return query(file);
+        }
+        finally
+        {
+            Exit();
         }
     }
 

@@ -18,9 +18,9 @@ public sealed class LogEnvironment
         StorageMetrics metrics,
         TimeProvider time,
         int openFilesMax = OpenFilesMaxDefault,
-        Journal? journal = null)
+        Journal? journal = null,
+        DeletionSettings? deletions = null)
     {
-        Disk = disk;
         State = state;
         Fatal = fatal;
         Space = space;
@@ -31,10 +31,15 @@ public sealed class LogEnvironment
         DeletedSegments = new DeletedSegments(time);
         Files = new OpenFiles(disk, fatal, openFilesMax);
         Mappings = new MappingCache(this, MappingCache.CountMaxDefault);
+        Deletions = deletions is null ? null : new DeleteScheduler(this, disk, deletions);
+        Disk = Deletions is null ? disk : new ScheduledDeletionDisk(disk, Deletions);
     }
 
     /// <summary>All file access.</summary>
     public IDisk Disk { get; }
+
+    /// <summary>Frees the space of deleted files; the creator disposes of it. Null if the thread that deletes a file frees it.</summary>
+    public DeleteScheduler? Deletions { get; }
 
     /// <summary>Log starts and checkpoints.</summary>
     public IStateStore State { get; }

@@ -140,6 +140,7 @@ internal sealed class LogRetention(
             dropCount++;
         }
 
+        dropCount = log.Env.Deletions?.AdmitSegments(dropCount) ?? dropCount;
         if (dropCount == 0)
         {
             return;

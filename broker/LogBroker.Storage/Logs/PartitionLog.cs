@@ -216,6 +216,13 @@ public sealed class PartitionLog : IDisposable
     /// </summary>
     public Offset EntryStartOf(Offset offset) => _reader.EntryStartOf(offset);
 
+    /// <summary>The base offset of the segment that holds an offset; the log start if that is later. Only for the writer.</summary>
+    public Offset SegmentStartOf(Offset offset)
+    {
+        int index = _log.Map.IndexOf(offset);
+        return index < 0 ? Bounds.LogStart : Offset.Max(Bounds.LogStart, _log.Map.Segments[index].Base);
+    }
+
     /// <summary>
     /// True when a read from here would probably wait for the disk, so that it should not run on a thread that others need. A cheap guess:
     /// a segment whose index or file is not in use counts as cold. Any thread.
@@ -290,7 +297,7 @@ public sealed class PartitionLog : IDisposable
 
     /// <summary>
     /// Deletes the segments before the log start, including the active one if all its records are deleted. A file that is blocked by a
-    /// slice, a flush or a full disk is deleted by a later call.
+    /// slice, a flush, a full disk or the backlog of the <see cref="DeleteScheduler"/> is deleted by a later call.
     /// </summary>
     /// <returns>True when a file was deleted.</returns>
     public bool DeleteSegmentsBeforeLogStart() => _retention.DeleteSegmentsBeforeLogStart();

@@ -133,7 +133,7 @@ internal sealed class PublishedLog(LogEnvironment env, PartitionId id, string di
     /// <summary>Ends a segment's need for the journal. Call it before the file is shortened, replaced, deleted or closed.</summary>
     public void ReleaseFromJournal(Segment segment) => Env.Journal?.Release(segment.File);
 
-    /// <summary>Deletes a segment's files. Their space is freed when the last slice is disposed.</summary>
+    /// <summary>Deletes a segment's files. Their space is freed after the last slice is disposed.</summary>
     public void Delete(Segment segment)
     {
         ReleaseFromJournal(segment);

@@ -188,7 +188,7 @@ internal sealed class Segment
         lock (_gate)
         {
             Volatile.Write(ref _isUnlinked, true);
-            _file.KeepOpen(isNeeded: _holders > 1);
+            _file.KeepOpen(isNeeded: _holders > 1 || Mapping is not null); // a mapped file can be shortened only through a descriptor
         }
     }
 
@@ -435,6 +435,12 @@ internal sealed class Segment
     /// <summary>Drops the mapping and closes the descriptor, because either would hold the disk space of a deleted file.</summary>
     private void CloseFile()
     {
+        if (Env.Deletions is { } deletions)
+        {
+            deletions.Close(this);
+            return;
+        }
+
         Env.Mappings.Drop(Mapping);
         _file.Dispose();
     }

@@ -54,6 +54,9 @@ internal static partial class StorageLog
     [LoggerMessage(2010, LogLevel.Warning, "Partition {Partition}: a segment is no longer part of the log, and is kept as {CutFile}")]
     public static partial void SegmentKept(ILogger logger, PartitionId partition, string cutFile);
 
+    [LoggerMessage(2015, LogLevel.Warning, "The deleted directory {Path} cannot be removed now, and is retried every second: {Reason}")]
+    public static partial void DeletionPostponed(ILogger logger, string path, string reason);
+
     [LoggerMessage(2020, LogLevel.Information, "Reads are mapped, at most {Count} segments at once: {Reason}")]
     public static partial void ReadsMapped(ILogger logger, int count, string reason);
 

@@ -31,6 +31,8 @@ public sealed class StorageMetrics : IDisposable
         RecoverySeconds = Seconds("logbroker_recovery_duration_seconds", "Recovery of one partition.", SecondsBuckets.LatencyToHours);
         SegmentsRolled = _meter.CreateCounter<long>("logbroker_segments_rolled_total", null, "Segments rolled.");
         SegmentsDeleted = _meter.CreateCounter<long>("logbroker_segments_deleted_total", null, "Segments removed.");
+        DeletionsPending = _meter.CreateUpDownCounter<long>(
+            "logbroker_deletions_pending", null, "Deleted files and directories whose space is not freed yet.");
         Compactions = _meter.CreateCounter<long>("logbroker_cleaner_runs_total", null, "Compactions of a log that were put in place.");
         CompactionsAbandoned = _meter.CreateCounter<long>(
             "logbroker_cleaner_abandoned_total", null, "Compactions aborted for lack of disk space; they are retried.");
@@ -84,6 +86,9 @@ public sealed class StorageMetrics : IDisposable
 
     /// <summary>Segments removed.</summary>
     public Counter<long> SegmentsDeleted { get; }
+
+    /// <summary>The backlog of the <see cref="DeleteScheduler"/>.</summary>
+    public UpDownCounter<long> DeletionsPending { get; }
 
     /// <summary>Compactions put in place.</summary>
     public Counter<long> Compactions { get; }

@@ -23,6 +23,28 @@ public sealed partial class SimDisk
             }
         }
 
+        public long AllocatedBytes
+        {
+            get
+            {
+                lock (disk._gate)
+                {
+                    return (long)file.Pages.Count * SimFile.PageBytes;
+                }
+            }
+        }
+
+        public bool IsLastReference
+        {
+            get
+            {
+                lock (disk._gate)
+                {
+                    return file is { Names: 0, Handles: 1 };
+                }
+            }
+        }
+
         public int Read(long at, Span<byte> destination)
         {
             lock (disk._gate)
@@ -134,6 +156,7 @@ public sealed partial class SimDisk
 
         public void Dispose()
         {
+            bool hasFreed = false;
             lock (disk._gate)
             {
                 if (!_closed)
@@ -141,9 +164,11 @@ public sealed partial class SimDisk
                     _closed = true;
                     file.Handles--;
                     disk.OpenFiles--;
-                    disk.FreeIfUnused(file);
+                    hasFreed = disk.FreeIfUnused(file);
                 }
             }
+
+            disk.Report(hasFreed, path);
         }
 
         private void Sync(string operation, bool isDurable = true)

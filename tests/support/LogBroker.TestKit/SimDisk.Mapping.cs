@@ -65,14 +65,17 @@ public sealed partial class SimDisk
 
         public void Dispose()
         {
+            bool hasFreed;
             lock (disk._gate)
             {
                 Invariant.Require(!_isUnmapped);
                 _isUnmapped = true;
                 file.Handles--;
                 disk.Mappings--;
-                disk.FreeIfUnused(file);
+                hasFreed = disk.FreeIfUnused(file);
             }
+
+            disk.Report(hasFreed, path);
         }
 
         private bool IsInFile(long page) => page * SimFile.PageBytes < file.Length;

@@ -40,6 +40,9 @@ public sealed partial class SimDisk : IDisk, ISimulatedDevice
     /// <summary>Receives the operation and path of each sync and write-back. It may block without stopping other files.</summary>
     public Action<string, string>? BeforeSync { get; set; }
 
+    /// <summary>Receives the path of each file whose space a call has freed. It may block that call without stopping others.</summary>
+    public Action<string>? WhileFreeing { get; set; }
+
     /// <summary>The number of requests to drop bytes from the page cache.</summary>
     public int Evictions { get; private set; }
 
@@ -161,6 +164,7 @@ public sealed partial class SimDisk : IDisk, ISimulatedDevice
 
     public void DeleteFile(string path)
     {
+        bool hasFreed;
         lock (_gate)
         {
             ThrowFault("unlink", path);
@@ -173,13 +177,16 @@ public sealed partial class SimDisk : IDisk, ISimulatedDevice
             (SimDirectory parent, string name) = Parent(path);
             parent.Change(new KeyValuePair<string, object?>(name, null));
             file.Names--;
-            FreeIfUnused(file);
+            hasFreed = FreeIfUnused(file);
             ThrowIf(stops);
         }
+
+        Report(hasFreed, path);
     }
 
     public void Rename(string from, string to)
     {
+        bool hasFreed = false;
         lock (_gate)
         {
             ThrowFault("rename", from);
@@ -191,12 +198,14 @@ public sealed partial class SimDisk : IDisk, ISimulatedDevice
             if (parent.Seen.GetValueOrDefault(newName) is SimFile replaced)
             {
                 replaced.Names--;
-                FreeIfUnused(replaced);
+                hasFreed = FreeIfUnused(replaced);
             }
 
             parent.Change(new KeyValuePair<string, object?>(name, null), new KeyValuePair<string, object?>(newName, moved));
             ThrowIf(stops);
         }
+
+        Report(hasFreed, to);
     }
 
     public void SyncDirectory(string path)
@@ -384,12 +393,23 @@ public sealed partial class SimDisk : IDisk, ISimulatedDevice
         }
     }
 
-    private void FreeIfUnused(SimFile file)
+    private bool FreeIfUnused(SimFile file)
     {
-        if (file is { Names: 0, Handles: 0 })
+        if (file is not { Names: 0, Handles: 0, Pages.Count: > 0 })
         {
-            _pages -= file.Pages.Count;
-            file.Pages.Clear();
+            return false;
+        }
+
+        _pages -= file.Pages.Count;
+        file.Pages.Clear();
+        return true;
+    }
+
+    private void Report(bool hasFreed, string path)
+    {
+        if (hasFreed)
+        {
+            WhileFreeing?.Invoke(path);
         }
     }
 

@@ -43,6 +43,9 @@ internal sealed class LogWorld : IFlushListener
     /// <summary>Stands for the data directory; takes effect at the next start.</summary>
     public Action? RaiseFormat { get; set; }
 
+    /// <summary>Takes effect at the next start.</summary>
+    public DeletionSettings? Deletions { get; set; }
+
     public LogEnvironment Env { get; private set; } = null!;
 
     public FlushQueue Flushes { get; private set; } = null!;
@@ -59,7 +62,10 @@ internal sealed class LogWorld : IFlushListener
     public void Start()
     {
         var space = new DiskSpaceGuard(Disk, Directory, HeadroomBytes);
-        Env = new LogEnvironment(Disk, State, Failure, space, new StorageMetrics(), Time, OpenFilesMax) { RaiseFormat = RaiseFormat };
+        Env = new LogEnvironment(Disk, State, Failure, space, new StorageMetrics(), Time, OpenFilesMax, journal: null, Deletions)
+        {
+            RaiseFormat = RaiseFormat,
+        };
         Flushes = new FlushQueue(Env, withThread: false);
         Opening = PartitionLog.Open(Env, Id, Directory, Config, new LogOpenOptions(NowMs));
         if (Opening.Log is { } log)

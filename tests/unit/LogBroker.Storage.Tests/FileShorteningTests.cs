@@ -1,0 +1,84 @@
+using System.Diagnostics;
+
+namespace LogBroker.Storage.Tests;
+
+/// <summary>What Linux reports about a deleted file, on the real file system.</summary>
+public sealed class FileShorteningTests : IDisposable
+{
+    private const int StepBytes = 64 * 1024;
+    private const int FileBytes = 4 * StepBytes;
+
+    private readonly string _root = Directory.CreateTempSubdirectory("logbroker-shortening-").FullName;
+    private readonly OsDisk _disk = new();
+    private readonly IDiskFile _file;
+
+    public FileShorteningTests()
+    {
+        _file = _disk.Open(_root + "/segment", DiskAccess.CreateNew);
+        _file.Write(0, Enumerable.Range(0, FileBytes).Select(_ => (byte)Random.Shared.Next()).ToArray());
+        _file.Sync();
+    }
+
+    public void Dispose()
+    {
+        _file.Dispose();
+        Directory.Delete(_root, recursive: true);
+    }
+
+    [Fact]
+    public void A_deleted_file_is_shortened_in_steps_and_its_hole_takes_none()
+    {
+        _file.SetLength(1L << 30);
+        _disk.DeleteFile(_file.Path);
+        Assert.InRange(Shorten(), 3, 4);
+        Assert.InRange(_file.Length, 1, StepBytes);
+    }
+
+    [Fact]
+    public void A_file_that_still_has_its_name_stays_whole() => RequireUntouched();
+
+    /// <summary>RocksDB's scheduler once truncated the files of checkpoints (facebook/rocksdb 4093).</summary>
+    [Fact]
+    public void A_file_with_a_hard_link_in_a_backup_stays_whole()
+    {
+        using (var link = Process.Start("ln", [_file.Path, _root + "/backup"]))
+        {
+            link.WaitForExit();
+        }
+
+        _disk.DeleteFile(_file.Path);
+        RequireUntouched();
+        Assert.Equal(FileBytes, new FileInfo(_root + "/backup").Length);
+    }
+
+    [Fact]
+    public void A_file_that_a_backup_is_reading_stays_whole()
+    {
+        using IDiskFile backup = _disk.Open(_file.Path, DiskAccess.ReadOnly);
+        _disk.DeleteFile(_file.Path);
+        RequireUntouched();
+    }
+
+    [Fact]
+    public void A_file_that_is_mapped_through_a_closed_descriptor_stays_whole()
+    {
+        IDiskFile reader = _disk.Open(_file.Path, DiskAccess.ReadOnly);
+        using IDiskMapping mapping = reader.Map(FileBytes);
+        reader.Dispose();
+        _disk.DeleteFile(_file.Path);
+        RequireUntouched();
+    }
+
+    private void RequireUntouched()
+    {
+        Assert.Equal(0, Shorten());
+        Assert.Equal(FileBytes, _file.Length);
+    }
+
+    private int Shorten()
+    {
+        int steps = 0;
+        FileShortening.Shorten(_disk, _file, StepBytes, _ => steps++);
+        return steps;
+    }
+}
