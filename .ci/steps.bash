@@ -44,6 +44,7 @@ add security always "a secured cluster in three network namespaces"
 add lint always "layers, names, documents and line lengths; ShellCheck, ESLint and tsc"
 add membership always "a chaos run in which nodes come and go, and partitions move"
 add service always "a chaos run of a hosted service behind a load balancer"
+add one-cpu always "some of the process tests, on nodes that have one CPU"
 add real-input always "Debian's package index through kill -9, on one node and on three"
 add smoke always "a broker without configuration, and the README's three nodes"
 add crash-points full "a crash at every I/O of the log, the journal, compaction and moves, and of their recovery"
@@ -123,6 +124,15 @@ step_lint() {
 step_membership() { run_chaos '--membership --seconds 30'; }
 
 step_service() { run_chaos --service; }
+
+# The thread pool then has one thread, so whatever blocks it delays heartbeats.
+step_one_cpu() {
+  local code=0
+  export DOTNET_PROCESSOR_COUNT=1
+  run_built_tests "$end_to_end" --filter 'FullyQualifiedName~KilledNodesTests|FullyQualifiedName~DiskFullTests' || code=1
+  run_script tests/integration/smoke/three-nodes.sh || code=1
+  return "$code"
+}
 
 step_real_input() { all real_input 1 3; }
 

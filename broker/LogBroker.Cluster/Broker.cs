@@ -16,7 +16,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
     private readonly ReplicaEnvironment _env;
     private readonly DataDirectory _directory;
     private readonly IStateStore? _ownedState;
-    private readonly ChangeLock _changes = new();
+    private readonly ChangeLock _changes;
     private readonly MetadataFollower _metadata;
     private readonly TopicCommands _topics;
     private readonly ProducerIdAllocator _producerIds;
@@ -46,6 +46,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         Cluster = cluster;
         _directory = directory;
         _ownedState = ownedState;
+        _changes = new ChangeLock(threads.Changes);
 
         // Features with state in each replica.
         var router = new TransactionRouter(self, peers, cluster);
@@ -62,9 +63,10 @@ public sealed class Broker : IBroker, IAsyncDisposable
 
         // Hosting of partitions.
         var opener = new PartitionOpener(env, threads, directory, Plugins);
-        var hosting = new TopicHosting(self, logs, peers, threads, directory, cluster, opener, Plugins);
+        var scans = new LogScans(threads);
+        var hosting = new TopicHosting(self, logs, peers, threads, directory, cluster, opener, scans, Plugins);
         _metadata = new MetadataFollower(self, logs, peers, threads, directory, _changes, cluster, opener, hosting);
-        var renewal = new DiskRenewal(self, logs, peers, threads, directory, _changes, cluster, _metadata);
+        var renewal = new DiskRenewal(self, logs, peers, threads, directory, _changes, cluster, _metadata, scans);
 
         // The controller, and the cluster's members and features.
         var watches = new TickWatches(self, _changes);
@@ -145,8 +147,8 @@ public sealed class Broker : IBroker, IAsyncDisposable
 
         // Repair of damaged replicas, and the recovery of one partition.
         var replicaLogs = new ReplicaLogs(self, logs, directory);
-        var states = new ReplicaStates(env, threads, _changes, cluster, replicaLogs, watches);
-        var repairs = new ReplicaRepairs(env, threads, _changes, cluster, hosting, _metadata, replicaLogs, states);
+        var states = new ReplicaStates(env, threads, _changes, cluster, replicaLogs, scans, watches);
+        var repairs = new ReplicaRepairs(env, threads, _changes, cluster, hosting, _metadata, replicaLogs, scans, states);
         _recoveries = new PartitionRecoveries(self, peers, cluster, controller, Features, states);
         _messages.On<ReplicaStatesMessage>((from, message) => states.Receive(from, message.Frame));
 
@@ -418,6 +420,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
     {
         _cleaning.Stop();
         Threads.StopCleaning();
+        Threads.StopFileWork();
         await _env.Peers.StopAsync();
         Threads.StopLoops();
         Threads.HardStates.Dispose();
@@ -480,6 +483,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         _registry.Stop();
         _calls.Stop();
         _env.Logs.Journal?.Dispose();
+        _env.Logs.Deletions?.Dispose();
         _ownedState?.Dispose();
         _directory.Dispose();
     }

@@ -129,12 +129,19 @@ internal sealed class BrokerStart
         ClusterMetrics metrics = Own(new ClusterMetrics());
         var space = new DiskSpaceGuard(deps.Disk, directory.Path, settings.DiskHeadroomBytes);
         Journal? journal = settings.Journal is { } sizes ? Own(directory.CreateJournal(sizes, space, storageMetrics, deps.Time)) : null;
-        var logs = new LogEnvironment(deps.Disk, state, deps.Fatal, space, storageMetrics, deps.Time, settings.OpenFilesMax, journal)
+        DeletionSettings? deletions = isPumped ? null : new DeletionSettings();
+        var logs = new LogEnvironment(
+            deps.Disk, state, deps.Fatal, space, storageMetrics, deps.Time, settings.OpenFilesMax, journal, deletions)
         {
             Log = deps.Loggers.CreateLogger("LogBroker.Storage"),
             RaiseFormat = directory.RaiseFormat,
             DeletedSegments = { SliceAgeMsMax = settings.StalledReadMsMax },
         };
+        if (logs.Deletions is not null)
+        {
+            _owned.Push(logs.Deletions);
+        }
+
         logs.Mappings.SetLimit(deps.Disk.MappingLimitOf(directory.Path).AtMost(settings.MappingsMax));
         if (!isPumped && HostSystem.UsesLinuxCalls && RunQueue.TryOpen() is { } runQueue)
         {
@@ -235,6 +242,7 @@ internal sealed class BrokerStart
         public void Dispose()
         {
             threads.StopLoops();
+            threads.StopFileWork();
             threads.HardStates.Dispose();
             threads.Flushes.Dispose();
         }

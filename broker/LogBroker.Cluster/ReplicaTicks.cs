@@ -50,7 +50,7 @@ internal sealed class ReplicaTicks(
     {
         DropExpiredMappings();
         long nowMs = self.MonotonicMs;
-        if (nowMs - _maintainedMs < self.Settings.RetentionCheckMs)
+        if (nowMs - _maintainedMs < self.Settings.RetentionCheckMs && logs.Deletions?.TakeRetentionRetry() != true)
         {
             return;
         }
@@ -69,7 +69,7 @@ internal sealed class ReplicaTicks(
         }
     }
 
-    /// <summary>Unmaps on the thread pool, so that no heartbeat is late. A simulated broker has only one thread.</summary>
+    /// <summary>Unmaps on a thread for cold reads, so that no heartbeat is late. A simulated broker has only one thread.</summary>
     private void DropExpiredMappings()
     {
         if (threads.Cold is null)
@@ -78,7 +78,7 @@ internal sealed class ReplicaTicks(
         }
         else if (_unmapping.IsCompleted && logs.Mappings.HasExpired)
         {
-            _unmapping = Task.Run(logs.Mappings.DropExpired);
+            _unmapping = threads.Cold.Run(logs.Mappings.DropExpired);
         }
     }
 

@@ -11,7 +11,7 @@ namespace LogBroker.Cluster;
 /// </summary>
 internal sealed class DiskRenewal(
     LocalNode self, LogEnvironment logs, PeerRouter peers, IBrokerThreads threads, DataDirectory directory, ChangeLock changes,
-    ClusterView cluster, MetadataFollower metadata)
+    ClusterView cluster, MetadataFollower metadata, LogScans scans)
 {
     /// <summary>Tick thread only.</summary>
     private bool _isRenewing;
@@ -65,6 +65,7 @@ internal sealed class DiskRenewal(
     {
         OwnDisk disk = peers.Disks!.Own;
         RecoveryLog.StaleDirectory(self.Log, disk.StaleReporter.Value);
+        await scans.AllFinished(); // a repair stores its replica's directory id
         directory.ReplaceDirectoryId(logs.State);
         self.ReplicaDirectory = directory.Meta.DirectoryId;
         foreach (PartitionReplica replica in cluster.Hosted.Replicas.ToArray())

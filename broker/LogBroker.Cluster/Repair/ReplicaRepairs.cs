@@ -6,11 +6,11 @@ namespace LogBroker.Cluster;
 /// <summary>
 /// Repairs this node's quarantined replicas. Such a replica is closed, so it neither votes nor leads, and its files and state stay as they
 /// are until its peers' reports allow a change (R21 and R57 in docs/internals/replication.md). Ticks run on the tick thread, at most one
-/// attempt runs at a time, and changes run under <see cref="ChangeLock"/>.
+/// attempt runs at a time, files are repaired by <see cref="LogScans"/>, and replicas are opened under <see cref="ChangeLock"/>.
 /// </summary>
 internal sealed class ReplicaRepairs(
     ReplicaEnvironment env, IBrokerThreads threads, ChangeLock changes, ClusterView cluster, TopicHosting hosting,
-    MetadataFollower metadata, ReplicaLogs logs, ReplicaStates states)
+    MetadataFollower metadata, ReplicaLogs logs, LogScans scans, ReplicaStates states)
 {
     private const int PauseMsMin = 200;
     private const int PauseMsMax = 3_000;
@@ -79,7 +79,7 @@ internal sealed class ReplicaRepairs(
                     await states.Query(env.Peers.Liveness!.ReachablePeers, some.Select(replica => replica.Id));
                 foreach (Quarantined replica in some)
                 {
-                    await changes.Run(() => Repair(replica, [.. reports[replica.Id]]));
+                    await Repair(replica, [.. reports[replica.Id]]);
                 }
             }
         }
@@ -92,18 +92,41 @@ internal sealed class ReplicaRepairs(
 
     private async Task Repair(Quarantined replica, ReportedReplica[] others)
     {
-        if (!ReferenceEquals(cluster.HostedOrQuarantined.Find(replica.Id), replica.Hosted))
+        Task<bool>? repair = null;
+        await changes.Run(() =>
         {
-            return; // it was deleted or recovered meanwhile
-        }
+            if (IsCurrent(replica))
+            {
+                PartitionInfo partition = PartitionOf(replica.Id);
+                repair = scans.Start(replica.Id, () => TryRepair(replica, partition, others));
+            }
 
-        PartitionInfo partition = PartitionOf(replica.Id);
+            return Task.CompletedTask;
+        });
+        if (repair is not null && await repair)
+        {
+            await changes.Run(() => Reopen(replica));
+        }
+    }
+
+    private async Task Reopen(Quarantined replica)
+    {
+        if (IsCurrent(replica))
+        {
+            PartitionInfo partition = PartitionOf(replica.Id);
+            await metadata.Reopen(partition, "the replica is being repaired", damage: null);
+            await hosting.ApplyAssignments(partition);
+        }
+    }
+
+    /// <summary>False if the replica was deleted or recovered meanwhile.</summary>
+    private bool IsCurrent(Quarantined replica) => ReferenceEquals(cluster.HostedOrQuarantined.Find(replica.Id), replica.Hosted);
+
+    private bool TryRepair(Quarantined replica, PartitionInfo partition, ReportedReplica[] others)
+    {
         try
         {
-            if (replica.Hosted.Damage is { } damage && !TryRepairFiles(partition, damage, Self.MonotonicMs - replica.SinceMs, others))
-            {
-                return;
-            }
+            return replica.Hosted.Damage is not { } damage || TryRepairFiles(partition, damage, Self.MonotonicMs - replica.SinceMs, others);
         }
         catch (DiskFailedException e)
         {
@@ -113,11 +136,8 @@ internal sealed class ReplicaRepairs(
         catch (DiskException e)
         {
             ControlLog.NotHosted(Self.Log, partition.Name.ToString(), e.Message);
-            return;
+            return false;
         }
-
-        await metadata.Reopen(partition, "the replica is being repaired", damage: null);
-        await hosting.ApplyAssignments(partition);
     }
 
     /// <summary>Returns true if the log may be opened again.</summary>
@@ -133,7 +153,7 @@ internal sealed class ReplicaRepairs(
             return true;
         }
 
-        if ((damage.IsUnreadable && waitedMs < ReadErrorMs) || LeadersHighWatermark(partition.Id, others) is not { } highWatermark)
+        if ((damage.IsUnreadable && waitedMs < ReadErrorMs) || LeadersHighWatermark(partition, others) is not { } highWatermark)
         {
             return false;
         }
@@ -167,13 +187,13 @@ internal sealed class ReplicaRepairs(
     }
 
     /// <summary>Null without a confirmed leader. An older version cannot confirm, so the claim in its heartbeats must do.</summary>
-    private Offset? LeadersHighWatermark(PartitionId id, ReportedReplica[] others)
+    private Offset? LeadersHighWatermark(PartitionInfo partition, ReportedReplica[] others)
     {
+        PartitionId id = partition.Id;
         Epoch own = logs.StoredEpochOf(id) ?? Epoch.None;
         if (Array.Find(others, other => other.State.IsConfirmedLeader) is { } leader)
         {
             // After a recovery that this node has not applied yet, the leader may lack this log's records (R59).
-            PartitionInfo partition = PartitionOf(id);
             int known = Math.Max(own.Value, ReplicaRecovery.RecordedEpochOf(env.Peers, partition.Topic, id.Index).Value);
             return leader.State.Epoch - known <= Raft.RaftCore.EpochJumpMax ? new Offset(leader.State.HighWatermark) : null;
         }

@@ -21,7 +21,8 @@ internal sealed record ReportedReplica(NodeId Node, DirectoryId Directory, Repli
 /// timeout and uses what has arrived. Thread-safe.
 /// </summary>
 internal sealed class ReplicaStates(
-    ReplicaEnvironment env, IBrokerThreads threads, ChangeLock changes, ClusterView cluster, ReplicaLogs logs, TickWatches watches)
+    ReplicaEnvironment env, IBrokerThreads threads, ChangeLock changes, ClusterView cluster, ReplicaLogs logs, LogScans scans,
+    TickWatches watches)
 {
     /// <summary>The number of partitions in one request.</summary>
     public const int PartitionsMax = 500;
@@ -35,7 +36,7 @@ internal sealed class ReplicaStates(
     private readonly ConditionalWeakTable<PartitionReplica, Task<bool>> _checks = [];
 
     /// <summary>A scan may outlast its request. The repeated request then finds the result.</summary>
-    private readonly ConditionalWeakTable<LogDamage, IntactPrefix> _scans = [];
+    private readonly ConditionalWeakTable<LogDamage, Task<IntactPrefix?>> _prefixes = [];
 
     /// <summary>Queries those of the nodes that are reachable; this node may be one of them.</summary>
     /// <param name="nodes">The nodes.</param>
@@ -121,6 +122,11 @@ internal sealed class ReplicaStates(
             }
         }
 
+        if (request.HasScanAtMetadataOffset)
+        {
+            await ScanQuarantined(ids);
+        }
+
         await changes.Run(() =>
         {
             var response = new ReplicaStatesFrame
@@ -139,6 +145,37 @@ internal sealed class ReplicaStates(
         });
     }
 
+    private async Task ScanQuarantined(PartitionId[] ids)
+    {
+        var running = new List<Task>();
+        await changes.Run(() =>
+        {
+            HostedTopics topics = cluster.HostedOrQuarantined;
+            foreach (PartitionId id in ids)
+            {
+                if (topics.Find(id) is { Replica: null, Damage: { } damage })
+                {
+                    running.Add(ScanOnce(new PartitionInfo(topics.Catalog.Find(id.Topic)!, id.Index), damage));
+                }
+            }
+
+            return Task.CompletedTask;
+        });
+        await threads.UntilAll(running);
+    }
+
+    /// <summary>Starts a scan, unless one runs or has succeeded.</summary>
+    private Task<IntactPrefix?> ScanOnce(PartitionInfo partition, LogDamage damage)
+    {
+        if (!_prefixes.TryGetValue(damage, out Task<IntactPrefix?>? scan) || scan is { IsCompletedSuccessfully: true, Result: null })
+        {
+            scan = scans.Start(partition.Id, () => TryFindIntactPrefix(partition));
+            _prefixes.AddOrUpdate(damage, scan);
+        }
+
+        return scan;
+    }
+
     private Task<bool> CheckLeadership(PartitionReplica replica)
     {
         if (!_checks.TryGetValue(replica, out Task<bool>? check) || check.IsCompleted)
@@ -151,10 +188,9 @@ internal sealed class ReplicaStates(
     }
 
     /// <summary>Null for a partition that is unknown here, or that is about to be opened or closed.</summary>
-    private ReplicaState? StateOf(PartitionId id, HashSet<PartitionReplica> confirmed, bool scans)
+    private ReplicaState? StateOf(PartitionId id, HashSet<PartitionReplica> confirmed, bool needsPrefix)
     {
-        HostedTopics topics = cluster.HostedOrQuarantined;
-        if (topics.Find(id) is not { IsMissing: false } hosted || hosted.Replica?.Log.Damage is not null)
+        if (cluster.HostedOrQuarantined.Find(id) is not { IsMissing: false } hosted || hosted.Replica?.Log.Damage is not null)
         {
             return null;
         }
@@ -174,7 +210,7 @@ internal sealed class ReplicaStates(
             state.Damage = damage.ToString();
             state.Start = damage.MissingBefore?.Value ?? 0;
             state.HighWatermark = HardStateStore.LoadHighWatermark(env.Logs.State, id).Value;
-            if (scans && !TryDescribeIntactPrefix(state, new PartitionInfo(topics.Catalog.Find(id.Topic)!, id.Index), damage))
+            if (needsPrefix && !TryDescribeIntactPrefix(state, damage))
             {
                 return null;
             }
@@ -183,17 +219,28 @@ internal sealed class ReplicaStates(
         return state;
     }
 
-    private bool TryDescribeIntactPrefix(ReplicaState state, PartitionInfo partition, LogDamage damage)
+    private bool TryDescribeIntactPrefix(ReplicaState state, LogDamage damage)
+    {
+        _ = _prefixes.TryGetValue(damage, out Task<IntactPrefix?>? scan);
+        if (scan is not { IsCompletedSuccessfully: true, Result: { } prefix })
+        {
+            return false;
+        }
+
+        Describe(state, prefix);
+        return true;
+    }
+
+    private IntactPrefix? TryFindIntactPrefix(PartitionInfo partition)
     {
         try
         {
-            Describe(state, _scans.GetValue(damage, _ => logs.Of(partition).FindIntactPrefix()));
-            return true;
+            return logs.Of(partition).FindIntactPrefix();
         }
         catch (DiskException e) when (e is DiskFullException or DiskBusyException or { Operation: "open" })
         {
             ControlLog.NotHosted(env.Self.Log, partition.Name.ToString(), e.Message);
-            return false;
+            return null;
         }
         catch (DiskException e)
         {

@@ -160,12 +160,14 @@ internal sealed class GroupLags(
             return;
         }
 
-        threads.Start(() =>
+        threads.Start(async () =>
         {
+            // The position of a group that lags is usually not in memory.
             HostedTopics hosted = cluster.Hosted;
-            peers.Send(to, new PartitionEndsReport(request.Round, [.. request.Positions.Select(p => EndAt(hosted, p))]));
+            PartitionEnd[] ReadEnds() => [.. request.Positions.Select(p => EndAt(hosted, p))];
+            PartitionEnd[] ends = threads.Cold is { } cold ? await cold.Run(ReadEnds) : ReadEnds();
+            peers.Send(to, new PartitionEndsReport(request.Round, [.. ends]));
             _ = _responding.TryRemove(to, out _);
-            return Task.CompletedTask;
         });
     }
 

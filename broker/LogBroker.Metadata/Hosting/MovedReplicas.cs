@@ -83,8 +83,9 @@ internal sealed class MovedReplicas(
                 plugin.OnDeleted(partition.Id);
             }
 
-            if (TryOrPostpone(
-                partition, () => directory.DeletePartition(partition.Topic.Name, partition.Topic.Id, partition.Index, logs.State)))
+            TopicInfo topic = partition.Topic;
+            void DeleteFiles() => directory.DeletePartition(topic.Name, topic.Id, partition.Index, logs.State, logs.Deletions);
+            if (TryOrPostpone(partition, DeleteFiles))
             {
                 MoveLog.ReplicaDeleted(self.Log, partition.Name.ToString(), string.Join(", ", partition.Nodes));
             }

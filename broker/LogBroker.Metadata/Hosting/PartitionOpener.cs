@@ -118,8 +118,7 @@ internal sealed class PartitionOpener(
         }
         else
         {
-            var options = new ParallelOptions { MaxDegreeOfParallelism = threads.ParallelOpens, CancellationToken = cancellation };
-            await Task.Run(() => Parallel.For(0, wanted.Count, options, OpenOne), cancellation);
+            await OnOwnThreads(wanted.Count, OpenOne, cancellation);
         }
 
         scans.OnProgress = null;
@@ -156,6 +155,23 @@ internal sealed class PartitionOpener(
         {
             await threads.UntilAll([.. replicas.Select(r => r.Served)]);
         }
+    }
+
+    /// <summary>Calls an action for each number below a count. The threads are not the pool's, because heartbeats need those.</summary>
+    private Task OnOwnThreads(int count, Action<int> action, CancellationToken cancellation)
+    {
+        int taken = -1;
+        void Work()
+        {
+            for (int i = Interlocked.Increment(ref taken); i < count; i = Interlocked.Increment(ref taken))
+            {
+                cancellation.ThrowIfCancellationRequested();
+                action(i);
+            }
+        }
+
+        return Task.WhenAll(Enumerable.Range(0, Math.Min(count, threads.ParallelOpens))
+            .Select(_ => Task.Factory.StartNew(Work, cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default)));
     }
 
     /// <summary>

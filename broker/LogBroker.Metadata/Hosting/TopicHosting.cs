@@ -10,7 +10,7 @@ namespace LogBroker.Metadata;
 /// </summary>
 internal sealed class TopicHosting(
     LocalNode self, LogEnvironment logs, PeerRouter peers, IBrokerThreads threads, DataDirectory directory, ClusterView cluster,
-    PartitionOpener opener, List<IReplicaPlugin> plugins)
+    PartitionOpener opener, LogScans scans, List<IReplicaPlugin> plugins)
 {
     private readonly MovedReplicas _moved = new(self, logs, peers, threads, directory, cluster, plugins);
 
@@ -40,6 +40,7 @@ internal sealed class TopicHosting(
     /// <param name="damage">Its known damage, or null.</param>
     public async Task<HostedPartition> Reopen(PartitionInfo partition, string why, LogDamage? damage)
     {
+        await scans.Finished(partition.Id);
         if (cluster.Hosted.Find(partition)!.Replica is { } current)
         {
             peers.Remove(current);
@@ -202,6 +203,11 @@ internal sealed class TopicHosting(
             await threads.Until(replica.Retire());
         }
 
+        foreach (PartitionInfo partition in PartitionInfo.AllOf(topic.Info))
+        {
+            await scans.Finished(partition.Id);
+        }
+
         DeleteFiles(topic.Info.Name, topic.Info.Id);
         foreach (PartitionInfo partition in PartitionInfo.AllOf(topic.Info))
         {
@@ -218,7 +224,7 @@ internal sealed class TopicHosting(
     {
         try
         {
-            directory.DeleteTopic(topic, id, logs.State);
+            directory.DeleteTopic(topic, id, logs.State, logs.Deletions);
         }
         catch (DiskException e) when (e is not DiskReadException)
         {

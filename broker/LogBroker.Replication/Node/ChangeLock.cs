@@ -6,7 +6,8 @@ namespace LogBroker.Replication;
 /// Serializes this node's changes to topics, hosted replicas and cluster membership. No change starts once the broker is stopping.
 /// Thread-safe, but not reentrant: a change that starts another one deadlocks.
 /// </summary>
-internal sealed class ChangeLock
+/// <param name="scheduler">Runs the changes, which wait for files; null for the caller's thread.</param>
+internal sealed class ChangeLock(TaskScheduler? scheduler)
 {
     private const int CancelledStopMs = 2_000;
 
@@ -28,7 +29,7 @@ internal sealed class ChangeLock
         {
             if (!_isStopping)
             {
-                await change();
+                await (scheduler is null ? change() : Start(change, scheduler).Unwrap());
             }
         }
         finally
@@ -43,9 +44,12 @@ internal sealed class ChangeLock
         await _gate.WaitAsync(cancellation);
         try
         {
-            return _isStopping
-                ? new BrokerError(ErrorCode.ShuttingDown, "the node is stopping; nothing was changed")
-                : await change();
+            if (_isStopping)
+            {
+                return new BrokerError(ErrorCode.ShuttingDown, "the node is stopping; nothing was changed");
+            }
+
+            return await (scheduler is null ? change() : Start(change, scheduler).Unwrap());
         }
         finally
         {
@@ -77,4 +81,7 @@ internal sealed class ChangeLock
 
         return isFirst;
     }
+
+    private static Task<T> Start<T>(Func<T> change, TaskScheduler scheduler) =>
+        Task.Factory.StartNew(change, CancellationToken.None, TaskCreationOptions.DenyChildAttach, scheduler);
 }

@@ -40,6 +40,11 @@ internal static partial class ReplicationLog
         "Compaction of partition {Partition} was aborted with nothing changed; retrying in {Seconds} s")]
     public static partial void CompactionAborted(ILogger log, string partition, int seconds);
 
+    [LoggerMessage(3064, LogLevel.Warning,
+        "Retention has been waiting since its last check to delete the records of partition {Partition} before offset {Offset}: the newest "
+        + "records must be committed and flushed first. Check the partition's replicas and their disks")]
+    public static partial void RetentionWaits(ILogger log, string partition, long offset);
+
     [LoggerMessage(3028, LogLevel.Error,
         "Node {Node} sent a message for partition {Partition} that contradicts this replica's state ({Count} so far): ignored")]
     public static partial void ProtocolViolation(ILogger log, int node, string partition, long count);

@@ -31,6 +31,9 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
     /// <summary>The producers' sequences. The instance is replaced whenever the state is dropped.</summary>
     public ProducerTable Table => _table;
 
+    /// <summary>The stored snapshot covers the records before this offset; none if that is not known yet.</summary>
+    public Offset StoredUpTo => _storedUpTo;
+
     /// <summary>Counts bytes that the leader appended; their producers are already in the table.</summary>
     public void OnAppended(int bytes) => _bytesSinceSnapshot += bytes;
 
@@ -169,6 +172,16 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
         StoreSnapshot();
     }
 
+    /// <summary>Stores the snapshot that waits, if the log is now committed and durable that far.</summary>
+    public void StoreSnapshot()
+    {
+        if (_snapshot is { } snapshot && Offset.Min(replica.Core.Durable.Offset, replica.Core.HighWatermark) >= _snapshotUpTo)
+        {
+            Store(snapshot, _snapshotUpTo);
+            _snapshot = null;
+        }
+    }
+
     /// <summary>True if a stored snapshot covers the records before an offset, so they may be deleted. Else starts one.</summary>
     public bool EnsureSnapshotCovers(Offset before)
     {
@@ -288,15 +301,6 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
             _snapshotUpTo = replica.HasServed ? replica.Core.End : covered;
             _snapshot = ProducerSnapshot.Write(_table, _snapshotUpTo, replica.Self.MonotonicMs);
             _bytesSinceSnapshot = 0;
-        }
-    }
-
-    private void StoreSnapshot()
-    {
-        if (_snapshot is { } snapshot && Offset.Min(replica.Core.Durable.Offset, replica.Core.HighWatermark) >= _snapshotUpTo)
-        {
-            Store(snapshot, _snapshotUpTo);
-            _snapshot = null;
         }
     }
 

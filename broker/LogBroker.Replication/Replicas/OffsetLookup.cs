@@ -88,8 +88,9 @@ internal sealed class OffsetLookup(ReplicaContext replica)
             start < localStart ? await replica.Archive!.FindTimestamp(timestampMs, localStart) : (TimestampHit?)null;
         if (found.IsOk && (timestampMs is null || found.Value is null))
         {
-            Result<TimestampHit?> local =
+            Result<TimestampHit?> Scan() =>
                 timestampMs is { } ms ? replica.Log.FindTimestamp(ms, end) : replica.Log.FindLargestTimestamp(end);
+            Result<TimestampHit?> local = replica.Env.Threads.Cold is { } cold ? await cold.Run(Scan) : Scan();
             if (!local.IsOk || found.Value is not { } archived || local.Value?.TimestampMs > archived.TimestampMs)
             {
                 found = local;

@@ -382,6 +382,7 @@ internal sealed class PartitionReplica
         {
             _pace.Update();
             ApplyReady();
+            _maintenance.OnPoll();
             if (LogStart.TryMove())
             {
                 ApplyReady(); // reports the new log start, and resets followers that are before it

@@ -113,18 +113,11 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
         }
     }
 
-    /// <summary>Advances the log start as far as retention requires.</summary>
-    public void ApplyRetention()
-    {
-        Offset start = replica.Log.RetentionStart(replica.Self.DeletionClockMs);
-        start = Offset.Min(replica.Archive?.RetentionStart(start) ?? start, replica.Stable.StableLimit);
-        start = replica.Hooks.LimitRetention(start);
-        start = Offset.Min(replica.Archive?.LocalStartFor(start) ?? start, replica.Stable.StableLimit);
-        if (start > replica.Core.LogStart)
-        {
-            _ = TryAdvance(start, maySync: true);
-        }
-    }
+    /// <summary>True if an offset is committed, locally durable, and covered by a stored producer snapshot. Starts that snapshot.</summary>
+    public bool MayAdvanceTo(Offset to) => replica.Core.LogStartFor(to).Offset >= to && producers.EnsureSnapshotCovers(to);
+
+    /// <summary>Advances the log start, unless <see cref="MayAdvanceTo"/> is false. Only in a poll on the maintenance loop.</summary>
+    public bool TryAdvance(Offset to) => TryAdvance(to, maySync: true);
 
     /// <summary>
     /// Passes the log start, and the base offset of its batch, to the core. Compaction may merge that batch into a larger one.
@@ -215,12 +208,12 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
             : PartitionErrors.DeletionTimedOut(replica.Name, before);
     }
 
-    /// <summary>Returns false until the offset is committed, locally durable, and covered by a stored producer snapshot.</summary>
+    /// <summary>Returns false until <see cref="MayAdvanceTo"/> is true.</summary>
     /// <param name="to">The new log start.</param>
     /// <param name="maySync">False leaves the advance, which takes several syncs, to a poll on the maintenance loop.</param>
     private bool TryAdvance(Offset to, bool maySync)
     {
-        if (replica.Core.LogStartFor(to).Offset < to || !producers.EnsureSnapshotCovers(to))
+        if (!MayAdvanceTo(to))
         {
             return false;
         }

@@ -5,6 +5,7 @@ namespace LogBroker.Replication;
 /// <summary>A replica's periodic maintenance: retention, expiry, snapshots and hints. Runs in the replica's polls.</summary>
 internal sealed class ReplicaMaintenance(ReplicaContext replica, ReplicaProducers producers, ReplicaLogStart logStart)
 {
+    private readonly ReplicaRetention _retention = new(replica, producers, logStart);
     private bool _isRequested;
 
     /// <summary>Schedules the maintenance, unless it is waiting to run. Any thread.</summary>
@@ -14,6 +15,13 @@ internal sealed class ReplicaMaintenance(ReplicaContext replica, ReplicaProducer
         {
             replica.Scheduler.PostMaintenance(Maintain);
         }
+    }
+
+    /// <summary>Continues the maintenance that has waited for appends to be committed and durable.</summary>
+    public void OnPoll()
+    {
+        producers.StoreSnapshot();
+        _retention.OnPoll();
     }
 
     /// <summary>Stores the high watermark, a hint for the next start.</summary>
@@ -41,11 +49,7 @@ internal sealed class ReplicaMaintenance(ReplicaContext replica, ReplicaProducer
         }
 
         producers.Expire();
-        if (replica.View.Serves)
-        {
-            logStart.ApplyRetention();
-        }
-
+        _retention.Check();
         if (replica.Log.DeleteSegmentsBeforeLogStart())
         {
             logStart.SyncLogStart();

@@ -19,6 +19,15 @@ internal interface IBrokerThreads
     /// <summary>Starts background work off the caller's thread. With <see cref="PumpedThreads"/>, work starts in call order.</summary>
     void Start(Func<Task> work);
 
+    /// <summary>Runs the changes of the <see cref="ChangeLock"/>; null to keep them on the caller's thread.</summary>
+    TaskScheduler? Changes { get; }
+
+    /// <summary>Runs work that may read a whole log, after all that was queued earlier.</summary>
+    Task<T> Scan<T>(Func<T> work);
+
+    /// <summary>Waits for the queued scans, and stops their thread and that of <see cref="Changes"/>.</summary>
+    void StopFileWork();
+
     /// <summary>Queues a compaction on the cleaner thread; false if that thread has stopped.</summary>
     bool TryStartCleaning(Action work);
 
@@ -50,6 +59,8 @@ internal sealed class BrokerThreads : IBrokerThreads
     private readonly LoopGroup[] _groups;
     private readonly InlinePolls _inlinePolls;
     private readonly CleanerThread _cleaner;
+    private readonly DedicatedThread _changes = new("changes");
+    private readonly DedicatedThread _scans = new("scans");
     private readonly IFatalFailure _fatal;
 
     public BrokerThreads(LogEnvironment env, int loops)
@@ -72,6 +83,17 @@ internal sealed class BrokerThreads : IBrokerThreads
     public IReadOnlyList<IWorker> Loops => [.. _groups.SelectMany(group => group.Loops), _inlinePolls];
 
     public ColdReads? Cold { get; } = new();
+
+    public TaskScheduler? Changes => _changes;
+
+    public Task<T> Scan<T>(Func<T> work) =>
+        Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.RunContinuationsAsynchronously, _scans);
+
+    public void StopFileWork()
+    {
+        _scans.Dispose();
+        _changes.Dispose();
+    }
 
     public void Start(Func<Task> work) => _ = Task.Run(async () =>
     {
@@ -119,6 +141,7 @@ internal sealed class PumpedThreads(LogEnvironment env, bool isClusterNode) : IB
 
     private readonly Queue<ReplicaScheduler> _scheduled = new();
     private readonly Queue<Func<Task>> _work = new();
+    private bool _hasStoppedScans;
 
     public int ParallelOpens => 1;
 
@@ -137,6 +160,8 @@ internal sealed class PumpedThreads(LogEnvironment env, bool isClusterNode) : IB
 
     public ColdReads? Cold => null;
 
+    public TaskScheduler? Changes => null;
+
     public IPartitionScheduler SchedulerOf(int number) => this;
 
     public void Schedule(ReplicaScheduler replica)
@@ -151,6 +176,22 @@ internal sealed class PumpedThreads(LogEnvironment env, bool isClusterNode) : IB
     public void PostMaintenance(ReplicaScheduler replica, Action action) => Enqueue(() => replica.Post(action));
 
     public void Start(Func<Task> work) => _work.Enqueue(work);
+
+    public Task<T> Scan<T>(Func<T> work)
+    {
+        var scan = new Task<T>(work, TaskCreationOptions.RunContinuationsAsynchronously);
+        Enqueue(() =>
+        {
+            if (!_hasStoppedScans)
+            {
+                scan.RunSynchronously(TaskScheduler.Default);
+            }
+        });
+        return scan;
+    }
+
+    /// <summary>Drops the queued scans, because nothing can wait for them here.</summary>
+    public void StopFileWork() => _hasStoppedScans = true;
 
     public bool TryStartCleaning(Action work)
     {

@@ -36,6 +36,13 @@ internal sealed class ColdReads(string name = "cold-reads") : IDisposable
         return done.Task;
     }
 
+    /// <inheritdoc cref="Run{T}"/>
+    public Task Run(Action read) => Run(() =>
+    {
+        read();
+        return true;
+    });
+
     /// <summary>Finishes the queued reads, then stops the threads.</summary>
     public void Dispose()
     {

@@ -16,6 +16,9 @@ internal sealed class ReplicaTransactionIndex
     private Offset _readUntil; // no transactional batch is at or after it
     private Offset _storedUpTo;
 
+    /// <summary>Waits for a flush, because the index itself may change again before each flush.</summary>
+    private TransactionIndex? _copyToStore;
+
     /// <param name="replica">The replica, just opened.</param>
     /// <param name="isInUse">False while no log of this node can have a transaction.</param>
     public ReplicaTransactionIndex(ReplicaContext replica, Func<bool> isInUse)
@@ -81,6 +84,7 @@ internal sealed class ReplicaTransactionIndex
 
         Index = new TransactionIndex(_replica.Log.Bounds.LogStart);
         _storedUpTo = Offset.None;
+        _copyToStore = null;
     }
 
     /// <summary>
@@ -90,17 +94,21 @@ internal sealed class ReplicaTransactionIndex
     public bool TryStore()
     {
         LogBounds bounds = _replica.Log.Bounds;
-        if (Index.ChangedUpTo > bounds.Flushed)
+        TransactionIndex durable = Index.ChangedUpTo <= bounds.Flushed ? Index : _copyToStore ??= Index.Copy();
+        if (durable.ChangedUpTo > bounds.Flushed)
         {
             return false;
         }
 
-        Index.Aborted = Index.Aborted.WithoutThoseBefore(Offset.Max(bounds.LogStart, _replica.Log.CleanedUpto));
-        Offset upTo = Offset.Max(_storedUpTo, Offset.Min(Index.Covered, bounds.Flushed));
-        if (upTo > _storedUpTo || !_store.Has(Index.Aborted))
+        _copyToStore = null;
+        Offset firstKept = Offset.Max(bounds.LogStart, _replica.Log.CleanedUpto);
+        Index.Aborted = Index.Aborted.WithoutThoseBefore(firstKept);
+        durable.Aborted = durable.Aborted.WithoutThoseBefore(firstKept);
+        Offset upTo = Offset.Max(_storedUpTo, Offset.Min(durable.Covered, bounds.Flushed));
+        if (upTo > _storedUpTo || !_store.Has(durable.Aborted))
         {
             var batch = new StateBatch();
-            _store.Put(batch, Index, upTo);
+            _store.Put(batch, durable, upTo);
             _storedUpTo = upTo;
             _replica.WriteState(batch, sync: false);
         }

@@ -32,6 +32,17 @@ internal sealed class TransactionIndex(Offset covered)
         _byFirst.Add(transaction.First.Value, transaction);
     }
 
+    public TransactionIndex Copy()
+    {
+        var copy = new TransactionIndex(Covered) { ChangedUpTo = ChangedUpTo, Aborted = Aborted };
+        foreach (OpenTransaction transaction in Open)
+        {
+            copy.Add(transaction);
+        }
+
+        return copy;
+    }
+
     /// <summary>Applies whole batches that end at <paramref name="next"/>.</summary>
     public void Apply(ReadOnlySpan<byte> batches, Offset next)
     {

@@ -8,6 +8,7 @@ internal sealed class TableHost(Func<ITableStore> open, IBrokerThreads threads, 
     : IReplicaPlugin, IDisposable
 {
     private readonly Lock _gate = new();
+    private readonly ColdReads? _workers = threads.Cold is null ? null : new ColdReads("tables");
     private ITableStore? _store;
     private bool _isClosed;
 
@@ -24,9 +25,14 @@ internal sealed class TableHost(Func<ITableStore> open, IBrokerThreads threads, 
         }
     }
 
-    /// <summary>Runs work for a view on a background thread.</summary>
+    /// <summary>Runs work for a view in the background. It reads the log and writes the store, so it stays off the thread pool.</summary>
     public void Start(Action work) => threads.Start(() =>
     {
+        if (_workers is not null)
+        {
+            return _workers.Run(work);
+        }
+
         work();
         return Task.CompletedTask;
     });
@@ -63,6 +69,8 @@ internal sealed class TableHost(Func<ITableStore> open, IBrokerThreads threads, 
             _store?.Dispose();
             Volatile.Write(ref _store, null);
         }
+
+        _workers?.Dispose();
     }
 
     private ITableStore? Open()

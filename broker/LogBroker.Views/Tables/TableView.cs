@@ -310,6 +310,7 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
     private bool ApplySlice(ITableStore store, out string? error)
     {
         error = null;
+        long startedMs = replica.Self.MonotonicMs;
         LogBounds bounds = replica.Log.Bounds;
         Offset applied = Applied;
         if (applied < bounds.LogStart)
@@ -351,6 +352,17 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
                 _fold.Clear();
             }
         });
+        if (Applied >= end)
+        {
+            // It has all that was committed when this step began, though a busy log has more by now.
+            Volatile.Write(ref _behindSinceMs, Math.Max(1, startedMs));
+        }
+
+        if (Applied > applied && (Applied >= end || _isReady))
+        {
+            CompleteWaiters();
+        }
+
         error = bytes.Error?.Message;
         return bytes.IsOk && (bytes.Value > 0 || replica.Log.Bounds.LogStart > applied);
     }
@@ -389,10 +401,6 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
         _epoch = _fold.LastEpoch;
         Volatile.Write(ref _entries, entries);
         Volatile.Write(ref _applied, next.Value);
-        if (next >= StableEnd || _isReady)
-        {
-            CompleteWaiters();
-        }
     }
 
     private void PutCheckpoint(StateBatch changes, LogPosition applied, long entries, long clearedBelowMs) =>

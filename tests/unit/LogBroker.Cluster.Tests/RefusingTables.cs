@@ -7,12 +7,15 @@ internal sealed class RefusingTables(ITableStore inner) : ITableStore
 {
     public bool Refuses { get; set; }
 
+    public Action? BeforeWrite { get; set; }
+
     public byte[]? Get(ReadOnlySpan<byte> key) => inner.Get(key);
 
     public bool Has(ReadOnlySpan<byte> key) => inner.Has(key);
 
     public void Write(StateBatch batch)
     {
+        BeforeWrite?.Invoke();
         if (Refuses)
         {
             throw new DiskFailedException("write", "/tables", 5, "the table's disk is away");
