@@ -65,6 +65,8 @@ add registry full "schema registry clients and enforced schemas through kill -9"
 add guides full "the guides to filters and HTTP, on three nodes through kill -9"
 add three-machines full "three-machines.md, typed into network namespaces with the Debian package"
 add monitoring full "the dashboard and the alerts, by Prometheus' own tool"
+# This one comes last, and runs alone too: on a machine that another step overloads, leaders do change.
+add steady-load full "three machines under load: Prometheus' alerts, every gauge that they use, and a rolling restart"
 
 end_to_end=tests/integration/LogBroker.EndToEnd.Tests
 bench=tests/integration/LogBroker.Bench.Tests
@@ -78,6 +80,11 @@ step_tools() {
   done
   if is_selected console && ! command -v chromium-headless-shell chromium > /dev/null; then
     missing+=(chromium-headless-shell fonts-dejavu-core fonts-inter)
+  fi
+  if is_selected three-machines || is_selected steady-load; then
+    for need in nft:nftables jq:jq openssl:openssl; do
+      PATH=$PATH:/usr/sbin command -v "${need%:*}" > /dev/null || missing+=("${need#*:}")
+    done
   fi
   if [ "$(id -u)" -eq 0 ] && command -v apt-get > /dev/null; then
     within 300 apt-get -qq update || return
@@ -152,7 +159,7 @@ step_seeds() {
   return 1
 }
 
-# Two steps need the packages: the first builds them, and the other waits. No cache holds this version.
+# Several steps need the packages: the first builds them, and the others wait. No cache holds this version.
 build_packages() {
   export LOGBROKER_PACKAGES=$root/artifacts/test-packages
   {
@@ -168,6 +175,8 @@ build_packages() {
 step_packages() { build_packages && LOGBROKER_TEST_EFFORT=3 run_built_tests tests/integration/LogBroker.Packaging.Tests; }
 
 step_three_machines() { build_packages && run_script tests/integration/three-machines/run.sh "$LOGBROKER_PACKAGES"; }
+
+step_steady_load() { build_packages && run_script tests/integration/steady-load/run.sh "$LOGBROKER_PACKAGES"; }
 
 step_long_tests() {
   local code=0
