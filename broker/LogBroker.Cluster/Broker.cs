@@ -17,6 +17,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
     private readonly DataDirectory _directory;
     private readonly IStateStore? _ownedState;
     private readonly ChangeLock _changes;
+    private readonly LogScans _scans;
     private readonly MetadataFollower _metadata;
     private readonly TopicCommands _topics;
     private readonly ProducerIdAllocator _producerIds;
@@ -63,10 +64,10 @@ public sealed class Broker : IBroker, IAsyncDisposable
 
         // Hosting of partitions.
         var opener = new PartitionOpener(env, threads, directory, Plugins);
-        var scans = new LogScans(threads);
-        var hosting = new TopicHosting(self, logs, peers, threads, directory, cluster, opener, scans, Plugins);
+        _scans = new LogScans(threads);
+        var hosting = new TopicHosting(self, logs, peers, threads, directory, cluster, opener, _scans, Plugins);
         _metadata = new MetadataFollower(self, logs, peers, threads, directory, _changes, cluster, opener, hosting);
-        var renewal = new DiskRenewal(self, logs, peers, threads, directory, _changes, cluster, _metadata, scans);
+        var renewal = new DiskRenewal(self, logs, peers, threads, directory, _changes, cluster, _metadata, _scans);
 
         // The controller, and the cluster's members and features.
         var watches = new TickWatches(self, _changes);
@@ -147,8 +148,8 @@ public sealed class Broker : IBroker, IAsyncDisposable
 
         // Repair of damaged replicas, and the recovery of one partition.
         var replicaLogs = new ReplicaLogs(self, logs, directory);
-        var states = new ReplicaStates(env, threads, _changes, cluster, replicaLogs, scans, watches);
-        var repairs = new ReplicaRepairs(env, threads, _changes, cluster, hosting, _metadata, replicaLogs, scans, states);
+        var states = new ReplicaStates(env, threads, _changes, cluster, replicaLogs, _scans, watches);
+        var repairs = new ReplicaRepairs(env, threads, _changes, cluster, hosting, _metadata, replicaLogs, _scans, states);
         _recoveries = new PartitionRecoveries(self, peers, cluster, controller, Features, states);
         _messages.On<ReplicaStatesMessage>((from, message) => states.Receive(from, message.Frame));
 
@@ -420,6 +421,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
     {
         _cleaning.Stop();
         Threads.StopCleaning();
+        _ = _scans.EndAll();
         Threads.StopFileWork();
         await _env.Peers.StopAsync();
         Threads.StopLoops();

@@ -129,7 +129,9 @@ internal sealed class BrokerStart
         ClusterMetrics metrics = Own(new ClusterMetrics());
         var space = new DiskSpaceGuard(deps.Disk, directory.Path, settings.DiskHeadroomBytes);
         Journal? journal = settings.Journal is { } sizes ? Own(directory.CreateJournal(sizes, space, storageMetrics, deps.Time)) : null;
-        DeletionSettings? deletions = isPumped ? null : new DeletionSettings();
+
+        // Windows renames a file or a directory atomically only if it is closed, so there no file may wait for the scheduler.
+        DeletionSettings? deletions = isPumped || OperatingSystem.IsWindows() ? null : new DeletionSettings();
         var logs = new LogEnvironment(
             deps.Disk, state, deps.Fatal, space, storageMetrics, deps.Time, settings.OpenFilesMax, journal, deletions)
         {

@@ -19,7 +19,6 @@ internal sealed class ReplicaTicks(
     private PartitionReplica[] _all = [];
     private IReadOnlyList<NodeId>? _reachable;
     private long _ticks;
-    private Task _unmapping = Task.CompletedTask;
     private long _maintainedMs;
 
     /// <summary>Ticks only the replicas that need it: an idle partition with a reachable leader costs nothing.</summary>
@@ -48,9 +47,17 @@ internal sealed class ReplicaTicks(
     /// <summary>Periodically schedules a check of retention and segment age on every replica.</summary>
     public void Maintain()
     {
-        DropExpiredMappings();
+        logs.Mappings.DropExpired();
+        if (logs.Deletions?.TakeRetentionRetry() == true)
+        {
+            foreach (PartitionReplica replica in cluster.Hosted.Replicas)
+            {
+                replica.DeleteRemainingSegments();
+            }
+        }
+
         long nowMs = self.MonotonicMs;
-        if (nowMs - _maintainedMs < self.Settings.RetentionCheckMs && logs.Deletions?.TakeRetentionRetry() != true)
+        if (nowMs - _maintainedMs < self.Settings.RetentionCheckMs)
         {
             return;
         }
@@ -66,19 +73,6 @@ internal sealed class ReplicaTicks(
         if (hosted.Topics.Any(t => t.Partitions.Any(p => p.IsMissing)))
         {
             threads.Start(() => changes.Run(() => hosting.Reconcile()));
-        }
-    }
-
-    /// <summary>Unmaps on a thread for cold reads, so that no heartbeat is late. A simulated broker has only one thread.</summary>
-    private void DropExpiredMappings()
-    {
-        if (threads.Cold is null)
-        {
-            logs.Mappings.DropExpired();
-        }
-        else if (_unmapping.IsCompleted && logs.Mappings.HasExpired)
-        {
-            _unmapping = threads.Cold.Run(logs.Mappings.DropExpired);
         }
     }
 

@@ -65,7 +65,7 @@ internal sealed class DiskRenewal(
     {
         OwnDisk disk = peers.Disks!.Own;
         RecoveryLog.StaleDirectory(self.Log, disk.StaleReporter.Value);
-        await scans.AllFinished(); // a repair stores its replica's directory id
+        await scans.EndAll(); // a repair stores its replica's directory id
         directory.ReplaceDirectoryId(logs.State);
         self.ReplicaDirectory = directory.Meta.DirectoryId;
         foreach (PartitionReplica replica in cluster.Hosted.Replicas.ToArray())

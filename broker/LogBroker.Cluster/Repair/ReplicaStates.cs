@@ -167,7 +167,8 @@ internal sealed class ReplicaStates(
     /// <summary>Starts a scan, unless one runs or has succeeded.</summary>
     private Task<IntactPrefix?> ScanOnce(PartitionInfo partition, LogDamage damage)
     {
-        if (!_prefixes.TryGetValue(damage, out Task<IntactPrefix?>? scan) || scan is { IsCompletedSuccessfully: true, Result: null })
+        if (!_prefixes.TryGetValue(damage, out Task<IntactPrefix?>? scan)
+            || scan is { IsCanceled: true } or { IsCompletedSuccessfully: true, Result: null })
         {
             scan = scans.Start(partition.Id, () => TryFindIntactPrefix(partition));
             _prefixes.AddOrUpdate(damage, scan);

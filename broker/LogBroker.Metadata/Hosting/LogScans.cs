@@ -4,31 +4,74 @@ namespace LogBroker.Metadata;
 
 /// <summary>
 /// Scans and repairs the logs of quarantined replicas, one at a time. That may take minutes, so it runs on a thread of its own, and without
-/// the <see cref="ChangeLock"/>. All methods are called under that lock.
-/// Invariant: a change waits for a partition's scans before it opens or deletes that partition's files.
+/// the <see cref="ChangeLock"/>. Thread-safe.
+/// Invariant: a change ends a partition's scans before it opens or deletes that partition's files.
 /// </summary>
 internal sealed class LogScans(IBrokerThreads threads)
 {
-    /// <summary>The last scan of each partition. The earlier ones end before it.</summary>
-    private readonly Dictionary<PartitionId, Task> _last = [];
+    private readonly Lock _gate = new();
+    private readonly List<Scan> _queued = [];
+    private Scan? _latest; // running or finished
 
-    /// <summary>Queues work on the files of a quarantined replica. Await the result after releasing the lock.</summary>
-    public Task<T> Start<T>(PartitionId partition, Func<T> scan)
+    /// <summary>Queues work on the files of a quarantined replica. Call it under the change lock, and await it outside.</summary>
+    public Task<T> Start<T>(PartitionId partition, Func<T> work)
     {
-        foreach ((PartitionId id, Task earlier) in _last)
+        var result = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var scan = new Scan(partition, result.Task, result.SetCanceled);
+        lock (_gate)
         {
-            if (earlier.IsCompleted)
-            {
-                _last.Remove(id);
-            }
+            _queued.Add(scan);
         }
 
-        Task<T> started = threads.Scan(scan);
-        _last[partition] = started;
-        return started;
+        threads.StartScan(() =>
+        {
+            try
+            {
+                if (TryBegin(scan))
+                {
+                    result.SetResult(work());
+                }
+            }
+            catch (Exception e)
+            {
+                result.SetException(e);
+            }
+        });
+        return result.Task;
     }
 
-    public Task Finished(PartitionId partition) => _last.GetValueOrDefault(partition, Task.CompletedTask);
+    /// <summary>Cancels the partition's queued scans, and completes when none of it runs.</summary>
+    public Task End(PartitionId partition) => End(scan => scan.Partition == partition);
 
-    public Task AllFinished() => threads.UntilAll([.. _last.Values]);
+    public Task EndAll() => End(_ => true);
+
+    private Task End(Predicate<Scan> isAffected)
+    {
+        lock (_gate)
+        {
+            foreach (Scan scan in _queued.FindAll(isAffected))
+            {
+                _queued.Remove(scan);
+                scan.Cancel();
+            }
+
+            return _latest is { Result.IsCompleted: false } running && isAffected(running) ? running.Result : Task.CompletedTask;
+        }
+    }
+
+    private bool TryBegin(Scan scan)
+    {
+        lock (_gate)
+        {
+            if (!_queued.Remove(scan))
+            {
+                return false;
+            }
+
+            _latest = scan;
+            return true;
+        }
+    }
+
+    private sealed record Scan(PartitionId Partition, Task Result, Action Cancel);
 }

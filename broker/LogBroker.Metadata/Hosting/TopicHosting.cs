@@ -40,7 +40,7 @@ internal sealed class TopicHosting(
     /// <param name="damage">Its known damage, or null.</param>
     public async Task<HostedPartition> Reopen(PartitionInfo partition, string why, LogDamage? damage)
     {
-        await scans.Finished(partition.Id);
+        await scans.End(partition.Id);
         if (cluster.Hosted.Find(partition)!.Replica is { } current)
         {
             peers.Remove(current);
@@ -205,7 +205,7 @@ internal sealed class TopicHosting(
 
         foreach (PartitionInfo partition in PartitionInfo.AllOf(topic.Info))
         {
-            await scans.Finished(partition.Id);
+            await scans.End(partition.Id);
         }
 
         DeleteFiles(topic.Info.Name, topic.Info.Id);

@@ -257,6 +257,9 @@ internal sealed class PartitionReplica
     /// <summary>Schedules retention, expiry and snapshot checks. Any thread.</summary>
     public void Maintain() => _maintenance.Request();
 
+    /// <summary>Schedules the deletion of segments that are left before the log start. Any thread.</summary>
+    public void DeleteRemainingSegments() => _maintenance.RequestDeletion();
+
     /// <summary>Stores the high watermark, a hint for the next start. Any thread.</summary>
     public void StoreHighWatermark() => Scheduler.Post(_maintenance.StoreHighWatermark);
 

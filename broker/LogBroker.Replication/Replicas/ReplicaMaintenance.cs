@@ -8,12 +8,23 @@ internal sealed class ReplicaMaintenance(ReplicaContext replica, ReplicaProducer
     private readonly ReplicaRetention _retention = new(replica, producers, logStart);
     private bool _isRequested;
 
+    private bool IsRunning => replica.Lifecycle == ReplicaLifecycle.Running && replica.Log.Damage is null;
+
     /// <summary>Schedules the maintenance, unless it is waiting to run. Any thread.</summary>
     public void Request()
     {
         if (!Interlocked.Exchange(ref _isRequested, true))
         {
             replica.Scheduler.PostMaintenance(Maintain);
+        }
+    }
+
+    /// <summary>Schedules the deletion of segments that are left before the log start, if there are any. Any thread.</summary>
+    public void RequestDeletion()
+    {
+        if (replica.Log.HasSegmentsBeforeLogStart)
+        {
+            replica.Scheduler.PostMaintenance(DeleteSegments);
         }
     }
 
@@ -38,7 +49,7 @@ internal sealed class ReplicaMaintenance(ReplicaContext replica, ReplicaProducer
     private void Maintain()
     {
         Interlocked.Exchange(ref _isRequested, false);
-        if (replica.Lifecycle != ReplicaLifecycle.Running || replica.Log.Damage is not null)
+        if (!IsRunning)
         {
             return;
         }
@@ -50,11 +61,7 @@ internal sealed class ReplicaMaintenance(ReplicaContext replica, ReplicaProducer
 
         producers.Expire();
         _retention.Check();
-        if (replica.Log.DeleteSegmentsBeforeLogStart())
-        {
-            logStart.SyncLogStart();
-        }
-
+        DeleteSegments();
         producers.SnapshotIfDue();
         replica.Hooks.Each(static hook => hook.Maintain());
 
@@ -62,6 +69,14 @@ internal sealed class ReplicaMaintenance(ReplicaContext replica, ReplicaProducer
         if (replica.Core.CommitsBeforeFsync && replica.Log.IsDirty)
         {
             replica.RequestFlush();
+        }
+    }
+
+    private void DeleteSegments()
+    {
+        if (IsRunning && replica.Log.DeleteSegmentsBeforeLogStart())
+        {
+            logStart.SyncLogStart();
         }
     }
 }

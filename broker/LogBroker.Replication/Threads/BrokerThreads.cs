@@ -22,8 +22,8 @@ internal interface IBrokerThreads
     /// <summary>Runs the changes of the <see cref="ChangeLock"/>; null to keep them on the caller's thread.</summary>
     TaskScheduler? Changes { get; }
 
-    /// <summary>Runs work that may read a whole log, after all that was queued earlier.</summary>
-    Task<T> Scan<T>(Func<T> work);
+    /// <summary>Queues work that may read a whole log, and that throws nothing. One runs at a time.</summary>
+    void StartScan(Action work);
 
     /// <summary>Waits for the queued scans, and stops their thread and that of <see cref="Changes"/>.</summary>
     void StopFileWork();
@@ -86,8 +86,7 @@ internal sealed class BrokerThreads : IBrokerThreads
 
     public TaskScheduler? Changes => _changes;
 
-    public Task<T> Scan<T>(Func<T> work) =>
-        Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.RunContinuationsAsynchronously, _scans);
+    public void StartScan(Action work) => _ = Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.None, _scans);
 
     public void StopFileWork()
     {
@@ -141,7 +140,6 @@ internal sealed class PumpedThreads(LogEnvironment env, bool isClusterNode) : IB
 
     private readonly Queue<ReplicaScheduler> _scheduled = new();
     private readonly Queue<Func<Task>> _work = new();
-    private bool _hasStoppedScans;
 
     public int ParallelOpens => 1;
 
@@ -177,21 +175,11 @@ internal sealed class PumpedThreads(LogEnvironment env, bool isClusterNode) : IB
 
     public void Start(Func<Task> work) => _work.Enqueue(work);
 
-    public Task<T> Scan<T>(Func<T> work)
-    {
-        var scan = new Task<T>(work, TaskCreationOptions.RunContinuationsAsynchronously);
-        Enqueue(() =>
-        {
-            if (!_hasStoppedScans)
-            {
-                scan.RunSynchronously(TaskScheduler.Default);
-            }
-        });
-        return scan;
-    }
+    public void StartScan(Action work) => Enqueue(work);
 
-    /// <summary>Drops the queued scans, because nothing can wait for them here.</summary>
-    public void StopFileWork() => _hasStoppedScans = true;
+    public void StopFileWork()
+    {
+    }
 
     public bool TryStartCleaning(Action work)
     {

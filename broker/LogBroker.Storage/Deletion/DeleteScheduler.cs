@@ -23,6 +23,7 @@ public sealed class DeleteScheduler : IDisposable
     private readonly Thread? _thread;
     private readonly WakeSignal _wake = new();
     private readonly ManualResetEventSlim _stopping = new();
+    private readonly ConcurrentQueue<SegmentMapping> _mappings = new();
     private readonly ConcurrentQueue<PendingFile> _files = new();
     private readonly ConcurrentQueue<PendingDirectory> _directories = new();
 
@@ -90,11 +91,20 @@ public sealed class DeleteScheduler : IDisposable
     /// <summary>Runs an action that removes a file's name. If the file cannot be kept open, that action also frees its space.</summary>
     internal void Unlink(string path, Action removeName) => Unlink(path, removeName, _env.Time.GetTimestamp());
 
-    /// <summary>Unmaps and closes a segment that has no holder left. It may be deleted already, or before it is closed.</summary>
-    internal void Close(Segment segment)
+    /// <summary>Unmaps a mapping that has no reference left, before any file that is closed afterwards.</summary>
+    internal void Unmap(SegmentMapping mapping)
     {
-        segment.File.KeepOpen(isNeeded: false);
-        Add(new PendingFile(segment.File, segment, _env.Time.GetTimestamp()));
+        if (!TryEnqueue(_mappings, mapping))
+        {
+            _env.Mappings.Free(mapping);
+        }
+    }
+
+    /// <summary>Closes the file of a segment that has no holder left. It may be deleted already, or before it is closed.</summary>
+    internal void Close(SegmentFile file)
+    {
+        file.KeepOpen(isNeeded: false);
+        Add(new PendingFile(file, IsUnlinked: false, _env.Time.GetTimestamp()));
     }
 
     /// <summary>Deletes a topic's or a replica's directory. It must durably have a name that the next start removes.</summary>
@@ -150,7 +160,7 @@ public sealed class DeleteScheduler : IDisposable
             if (file is not null)
             {
                 Interlocked.Increment(ref _unlinked);
-                Add(new PendingFile(file, Segment: null, requestedAt));
+                Add(new PendingFile(file, IsUnlinked: true, requestedAt));
             }
         }
     }
@@ -199,8 +209,18 @@ public sealed class DeleteScheduler : IDisposable
         return true;
     }
 
+    private void FreeMappings()
+    {
+        while (_mappings.TryDequeue(out SegmentMapping? mapping))
+        {
+            _env.Mappings.Free(mapping);
+            _env.Metrics.DeletionsPending.Add(-1);
+        }
+    }
+
     private void FreeFiles()
     {
+        FreeMappings();
         while (_files.TryDequeue(out PendingFile file))
         {
             Free(file);
@@ -211,7 +231,7 @@ public sealed class DeleteScheduler : IDisposable
     /// <summary>A segment is in the queue twice, for its own descriptor and for its name. The later entry finds no other user.</summary>
     private void Free(PendingFile pending)
     {
-        _env.Mappings.Drop(pending.Segment?.Mapping);
+        FreeMappings();
         long bytesLeft = 0;
         try
         {
@@ -229,7 +249,7 @@ public sealed class DeleteScheduler : IDisposable
             pending.File.Dispose();
         }
 
-        if (pending.Segment is null)
+        if (pending.IsUnlinked)
         {
             Interlocked.Decrement(ref _unlinked);
         }
@@ -238,6 +258,7 @@ public sealed class DeleteScheduler : IDisposable
         {
             if (bytes > 0)
             {
+                FreeMappings();
                 _pace.OnFreed(bytes, pending.RequestedAt);
             }
         }
@@ -298,9 +319,9 @@ public sealed class DeleteScheduler : IDisposable
     }
 
     /// <param name="File">The descriptor to close.</param>
-    /// <param name="Segment">The segment that it belongs to; null if it was opened to remove a name.</param>
+    /// <param name="IsUnlinked">True if it was opened to remove a name, false for a segment's own.</param>
     /// <param name="RequestedAt">A timestamp.</param>
-    private readonly record struct PendingFile(SegmentFile File, Segment? Segment, long RequestedAt);
+    private readonly record struct PendingFile(SegmentFile File, bool IsUnlinked, long RequestedAt);
 
     private sealed record PendingDirectory(string Path, Action? OnDeleted, long RequestedAt)
     {

@@ -3,7 +3,7 @@ namespace LogBroker.Storage;
 /// <summary>The pace of a <see cref="DeleteScheduler"/>. The defaults free up to 800 MiB a second.</summary>
 public sealed record DeletionSettings
 {
-    /// <summary>The bytes that are freed between two pauses.</summary>
+    /// <summary>The bytes that are freed between two pauses; a multiple of the largest folio of the page cache.</summary>
     public long StepBytes { get; init; } = 8 << 20;
 
     public TimeSpan Pause { get; init; } = TimeSpan.FromMilliseconds(10);

@@ -25,9 +25,11 @@ internal static class FileShortening
 
             while (bytes > stepBytes)
             {
-                file.SetLength(bytes - stepBytes);
-                bytes -= stepBytes;
-                onStep(stepBytes);
+                // A cut inside a page or folio would zero its rest, which sendfile may have queued in a socket.
+                long shorter = (bytes - 1) / stepBytes * stepBytes;
+                file.SetLength(shorter);
+                onStep(bytes - shorter);
+                bytes = shorter;
             }
         }
         catch (DiskException e) when (e is DiskFullException or DiskBusyException)

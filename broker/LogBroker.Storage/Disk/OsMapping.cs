@@ -9,6 +9,8 @@ namespace LogBroker.Storage;
 [SupportedOSPlatform("linux")]
 internal sealed unsafe class OsMapping : MemoryManager<byte>, IDiskMapping
 {
+    private const int DropStepBytes = 8 << 20;
+
     private static readonly int PageBytes = Environment.SystemPageSize;
 
     private nint _address;
@@ -57,6 +59,12 @@ internal sealed unsafe class OsMapping : MemoryManager<byte>, IDiskMapping
     {
         if (Interlocked.Exchange(ref _address, 0) is not 0 and nint address)
         {
+            // munmap would hold up every mmap of the process, and the reads after those, for as long as it takes to drop all pages.
+            for (long at = 0; Length - at > DropStepBytes; at += DropStepBytes)
+            {
+                _ = Posix.MAdvise(address + (nint)at, DropStepBytes, Posix.AdviseDontNeed);
+            }
+
             _ = Posix.MUnmap(address, Length);
         }
     }

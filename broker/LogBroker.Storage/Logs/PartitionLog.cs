@@ -76,6 +76,9 @@ public sealed class PartitionLog : IDisposable
     /// <summary>Number of segments. Any thread.</summary>
     public int SegmentCount => _log.Map.Segments.Length;
 
+    /// <summary>True if a closed segment before the log start is not deleted yet. Any thread.</summary>
+    public bool HasSegmentsBeforeLogStart => _log.Map.IndexOf(Bounds.LogStart) > 0;
+
     /// <summary>True while something appended waits for a sync. Any thread.</summary>
     public bool IsDirty => _log.Bounds.IsDirty;
 

@@ -35,9 +35,6 @@ public sealed class MappingCache
     /// <summary>The number of mappings.</summary>
     public int Count => _count;
 
-    /// <summary>True when <see cref="DropExpired"/> has work to do.</summary>
-    public bool HasExpired => Oldest is { } oldest && IsExpired(oldest);
-
     private SegmentMapping? Oldest
     {
         get
@@ -63,7 +60,7 @@ public sealed class MappingCache
         }
     }
 
-    /// <summary>Drops the mappings that are older than <see cref="AgeMax"/>. Each may take milliseconds.</summary>
+    /// <summary>Drops the mappings that are older than <see cref="AgeMax"/>.</summary>
     public void DropExpired()
     {
         while (Oldest is { } oldest && IsExpired(oldest))
@@ -120,7 +117,20 @@ public sealed class MappingCache
         mapping.Release();
     }
 
+    /// <summary>Unmapping takes milliseconds, and may free a deleted file, so a reader leaves it to the scheduler.</summary>
     internal void OnLastRelease(SegmentMapping mapping)
+    {
+        if (_env.Deletions is { } deletions)
+        {
+            deletions.Unmap(mapping);
+        }
+        else
+        {
+            Free(mapping);
+        }
+    }
+
+    internal void Free(SegmentMapping mapping)
     {
         Unmap(mapping);
         Unreserve();

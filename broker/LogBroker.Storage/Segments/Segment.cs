@@ -435,14 +435,15 @@ internal sealed class Segment
     /// <summary>Drops the mapping and closes the descriptor, because either would hold the disk space of a deleted file.</summary>
     private void CloseFile()
     {
+        Env.Mappings.Drop(Mapping);
         if (Env.Deletions is { } deletions)
         {
-            deletions.Close(this);
-            return;
+            deletions.Close(_file);
         }
-
-        Env.Mappings.Drop(Mapping);
-        _file.Dispose();
+        else
+        {
+            _file.Dispose();
+        }
     }
 
     /// <summary>Read while holding _gate.</summary>

@@ -32,7 +32,7 @@ public sealed class StorageMetrics : IDisposable
         SegmentsRolled = _meter.CreateCounter<long>("logbroker_segments_rolled_total", null, "Segments rolled.");
         SegmentsDeleted = _meter.CreateCounter<long>("logbroker_segments_deleted_total", null, "Segments removed.");
         DeletionsPending = _meter.CreateUpDownCounter<long>(
-            "logbroker_deletions_pending", null, "Deleted files and directories whose space is not freed yet.");
+            "logbroker_deletions_pending", null, "Files, directories and mappings that wait to be freed.");
         Compactions = _meter.CreateCounter<long>("logbroker_cleaner_runs_total", null, "Compactions of a log that were put in place.");
         CompactionsAbandoned = _meter.CreateCounter<long>(
             "logbroker_cleaner_abandoned_total", null, "Compactions aborted for lack of disk space; they are retried.");

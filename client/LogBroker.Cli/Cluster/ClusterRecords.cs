@@ -83,7 +83,7 @@ internal static class ClusterRecords
             { "leaderNodeId", partition.LeaderNodeId, partition.IsLeaderless ? "none" : null },
             { "leaderEpoch", partition.LeaderEpoch },
             { "replicaNodeIds", partition.ReplicaNodeIds },
-            { "inSyncNodeIds", isKnown || partition.IsLeaderless ? inSync : null, isKnown ? null : "?" },
+            { "inSyncNodeIds", inSync, isKnown ? null : "?" },
             { "lagRecords", lagRecords, lagRecords is { } records ? HumanSize.Count(records) : "?" },
             { "lagMs", isKnown ? (long)lag.TotalMilliseconds : null, isKnown ? LagText(lag) : "?" },
             { "state", partition.State.ToString().ToLowerInvariant() },

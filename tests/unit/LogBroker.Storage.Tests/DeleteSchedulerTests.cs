@@ -87,6 +87,7 @@ public sealed class DeleteSchedulerTests
         while (deletions.RunPending() && deletions.TakeRetentionRetry())
         {
             int count = freed.Count;
+            Assert.True(world.Log.HasSegmentsBeforeLogStart);
             Assert.True(world.Log.DeleteSegmentsBeforeLogStart());
             Assert.Equal(count, freed.Count);
             Assert.InRange(world.Disk.OpenFiles, 1, filesMax);

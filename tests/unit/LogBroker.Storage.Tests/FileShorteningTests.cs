@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.Net;
+using System.Net.Sockets;
 
 namespace LogBroker.Storage.Tests;
 
@@ -67,6 +69,27 @@ public sealed class FileShorteningTests : IDisposable
         reader.Dispose();
         _disk.DeleteFile(_file.Path);
         RequireUntouched();
+    }
+
+    [Fact]
+    public void Bytes_that_sendfile_has_queued_in_a_socket_do_not_change()
+    {
+        long stepBytes = new DeletionSettings().StepBytes;
+        byte[] bytes = [.. Enumerable.Repeat((byte)1, (int)stepBytes + 1_000)];
+        _file.Write(0, bytes);
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        using var sender = new TcpClient();
+        sender.Connect((IPEndPoint)listener.LocalEndpoint);
+        using TcpClient receiver = listener.AcceptTcpClient();
+        Assert.Equal(8_192, _file.Send(sender.Client.SafeHandle, 0, 8_192));
+
+        _disk.DeleteFile(_file.Path);
+        FileShortening.Shorten(_disk, _file, stepBytes, _ => { });
+        Assert.InRange(_file.Length, 1, stepBytes);
+        var received = new byte[8_192];
+        receiver.GetStream().ReadExactly(received);
+        Assert.Equal(bytes[..8_192], received);
     }
 
     private void RequireUntouched()

@@ -41,7 +41,8 @@ public sealed class MappingCacheTests
     public void Old_mappings_expire_and_one_that_is_in_use_goes_with_its_slice()
     {
         _world.ReadAll();
-        Assert.False(_world.Env.Mappings.HasExpired);
+        _world.Env.Mappings.DropExpired();
+        Assert.Equal(Segments, _world.Disk.Mappings);
         using (LogSlice slice = Read(3))
         {
             _clock.Now += MappingCache.AgeMax;
