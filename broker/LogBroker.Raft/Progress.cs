@@ -10,7 +10,12 @@ namespace LogBroker.Raft;
 public sealed class Progress(NodeId voter)
 {
     private const int FormerDirectoriesMax = 64;
+
+    /// <summary>A large response counts as lost after half a minute, because a follower repeats its fetch every three seconds.</summary>
+    private const int RepetitionsPerLargeResponse = 10;
+
     private List<DirectoryId>? _formerDirectories;
+    private int _repetitionsToIgnore;
     private bool _mayDefer;
     private bool _hasWaitedForWatermark;
 
@@ -176,7 +181,14 @@ public sealed class Progress(NodeId voter)
             return; // a later fetch has overtaken this report, and its request for entries must stay
         }
 
-        if (fetch.WantsEntries || !IsParked || fetch.Appended != Position)
+        bool wantsEntries = fetch.WantsEntries;
+        if (IsInFlight && fetch.Repetition != 0 && fetch.Appended == Position && _repetitionsToIgnore > 0)
+        {
+            _repetitionsToIgnore--;
+            wantsEntries = false; // R55: a slow link is still carrying the entries, and a copy would only delay the next ones
+        }
+
+        if (wantsEntries || !IsParked || fetch.Appended != Position)
         {
             WantsEntries = fetch.WantsEntries;
             IsInFlight = false;
@@ -202,6 +214,9 @@ public sealed class Progress(NodeId voter)
         Unvalidated = null;
     }
 
+    /// <summary>Reports that the entries in flight are many, so that a slow link may need longer than a repeated fetch waits.</summary>
+    public void OnLargeEntriesSent() => _repetitionsToIgnore = RepetitionsPerLargeResponse;
+
     /// <summary>Records the values sent in a response.</summary>
     internal void OnResponseSent(bool withEntries, Offset highWatermark, Offset logStart, long round, bool readmit)
     {
@@ -212,5 +227,9 @@ public sealed class Progress(NodeId voter)
         IsReadmissionSent |= readmit;
         WantsEntries &= !withEntries;
         IsInFlight |= withEntries;
+        if (withEntries)
+        {
+            _repetitionsToIgnore = 0;
+        }
     }
 }

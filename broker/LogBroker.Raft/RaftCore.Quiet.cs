@@ -49,7 +49,7 @@ public sealed partial class RaftCore
 
         if (!IsLeader)
         {
-            _isRepetitionDue = true;
+            _isRepetitionDue = !_isAppendRefused; // after a refusal the entries are known to be gone
             Refetch();
             return;
         }

@@ -88,6 +88,9 @@ public enum ClusterFeature
 
     /// <summary>Fetches and small fetch responses may come on both links of a peer. Stores no data, so it is never in use.</summary>
     FetchesOnBothLinks,
+
+    /// <summary>Responses to vote requests may come on both links of a peer. Stores no data, so it is never in use.</summary>
+    VotesOnBothLinks,
 }
 
 /// <summary>The feature names used in the metadata log and on the wire. They never change.</summary>
@@ -97,7 +100,7 @@ public static class ClusterFeatureName
     [
         "codecs", "classic-groups", "access", "membership", "topic-settings", "recovery", "peer-secret-tls", "transactions", "queues",
         "mirror", "schemas", "archive", "mirror-origins", "gaps", "any-first-sequence", "consumer-group-settings", "snapshots",
-        "schema-enforcement", "filters", "caller-tickets", "partition-recovery", "fetches-on-both-links",
+        "schema-enforcement", "filters", "caller-tickets", "partition-recovery", "fetches-on-both-links", "votes-on-both-links",
     ];
 
     /// <summary>The features that this version supports.</summary>

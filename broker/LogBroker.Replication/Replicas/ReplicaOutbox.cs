@@ -237,6 +237,10 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, ProducerSnapshotTran
             entries?.Dispose(); // the log start has overtaken the position
             entries = null;
         }
+        else if (entries?.Length > ClusterSettings.SmallEntriesBytesMax)
+        {
+            peer.OnLargeEntriesSent();
+        }
 
         Send(peer.Node, new PartitionMessage(replica.Id, replica.Identity.Directory, result)
         {

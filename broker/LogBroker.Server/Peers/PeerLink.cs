@@ -1,4 +1,5 @@
 using LogBroker.Protocol;
+using LogBroker.Raft;
 using LogBroker.Replication;
 using LogBroker.Rpc;
 using LogBroker.Storage;
@@ -40,7 +41,8 @@ internal sealed class PeerLink
     private readonly CancellationTokenSource _writeCancellation;
     private readonly Action<PeerLink, ClusterId> _onClusterJoined;
     private RpcException? _closeReason;
-    private readonly bool _allowsBothDirections;
+    private readonly bool _carriesFetchesBothWays;
+    private readonly bool _carriesVotesBothWays;
     private long _largeWrittenAt; // 0 before the first large frame
 
     public PeerLink(
@@ -50,8 +52,10 @@ internal sealed class PeerLink
         Peer = peer.Identity;
         Cluster = peer.Cluster;
         Features = peer.Features;
-        _allowsBothDirections = settings.Features.Contains(ClusterFeature.FetchesOnBothLinks)
-            && peer.Features.Contains(ClusterFeatureName.Of(ClusterFeature.FetchesOnBothLinks));
+        bool BothSupport(ClusterFeature feature) =>
+            settings.Features.Contains(feature) && peer.Features.Contains(ClusterFeatureName.Of(feature));
+        _carriesFetchesBothWays = BothSupport(ClusterFeature.FetchesOnBothLinks);
+        _carriesVotesBothWays = BothSupport(ClusterFeature.VotesOnBothLinks);
         _settings = settings;
         _receiver = receiver;
         _onClusterJoined = joined;
@@ -91,8 +95,12 @@ internal sealed class PeerLink
     }
 
     /// <summary>True for a frame that this link may carry in both directions.</summary>
-    public bool AllowsBothDirections(PeerFrame frame) =>
-        _allowsBothDirections && frame is { Kind: PeerFrameKind.Fetch or PeerFrameKind.FetchAnswer, IsLarge: false };
+    public bool AllowsBothDirections(PeerFrame frame) => frame switch
+    {
+        { Kind: PeerFrameKind.Fetch or PeerFrameKind.FetchAnswer, IsLarge: false } => _carriesFetchesBothWays,
+        { Message: PartitionMessage { Message: VoteResult } } => _carriesVotesBothWays,
+        _ => false,
+    };
 
     /// <summary>Queues a frame; the link takes ownership.</summary>
     public void Post(PeerFrame frame)

@@ -69,8 +69,8 @@ internal sealed class PeerNode(ClusterNode node, PeerTransportSettings settings)
     public PeerLink? LinkOf(LinkSide side) => side is LinkSide.Dialed ? Volatile.Read(ref _dialed) : Volatile.Read(ref _accepted);
 
     /// <summary>
-    /// Sends a fetch or a small fetch response on the accepted link, where a frame needs the fewest thread hops. While large frames fill
-    /// that link, it takes the dialed one, so that it does not wait behind them.
+    /// Sends a fetch, a small fetch response or a vote on the accepted link, where a frame needs the fewest thread hops. While large frames
+    /// fill that link, it takes the dialed one, so that it does not wait behind them.
     /// </summary>
     /// <returns>False if the frame must take its usual link.</returns>
     public bool TryPostOnFasterLink(PeerFrame frame)

@@ -6,12 +6,10 @@
 # a scrape and the command line take.
 current_seconds=8
 
-# Few records, which the slow link needs 15 s for. It becomes fast again after that time, so this does not show that a node catches up
-# over a link that stays slow.
+# Few records, which the slow link needs at least 15 s for. It stays slow until the cluster is healthy.
 backlog_records=300
 backlog_record_bytes=100000
 slow_link=16mbit
-slow_seconds=15
 
 # manual_command NAME NODE: runs `logbroker cluster NAME` with the arguments that the manual gives it.
 manual_command() {
@@ -64,12 +62,13 @@ check_rolling_restart() {
     if [ "$node" -eq 1 ]; then
       check_lag_while_copying "${stopped[0]}" &
       background+=("$!")
-      { sleep "$slow_seconds" && tc qdisc delete dev port1 root; } &
-      background+=("$!")
     fi
 
     manual_command health "$node"
     expect_current "when the cluster is healthy after the restart of node $node" 1 2 3
+    if [ "$node" -eq 1 ]; then
+      tc qdisc delete dev port1 root
+    fi
   done
   wait "${background[@]}"
 }

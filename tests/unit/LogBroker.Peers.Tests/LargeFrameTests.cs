@@ -72,6 +72,29 @@ public sealed class LargeFrameTests
         Assert.Empty(receiver.Receiver.All.OfType<LinkDownEvent>());
     }
 
+    /// <summary>A node that was catching up over a slow link got its votes too late, and campaigned again and again.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_vote_passes_large_entries_that_are_held_back_if_the_candidate_supports_that(bool isSupported)
+    {
+        var features = ClusterFeatureName.All.Where(feature => isSupported || feature != ClusterFeature.VotesOnBothLinks).ToList();
+        var pair = await TestNode.PairAsync(s => s.Self.Value == 1 ? s : s with { Received = new(bytesMax: 1), Features = features });
+        await using var voter = pair.One;
+        await using var candidate = pair.Two;
+        voter.Send(2, PeerSamples.Answer(FakeSlice.Random(Large)));
+        var first = (PartitionMessage)(await candidate.Receiver.WaitAsync<MessageEvent>()).Message;
+        voter.Send(2, PeerSamples.Answer(FakeSlice.Random(32 * Large)));
+        voter.Send(2, PeerSamples.VoteResult);
+        if (!isSupported)
+        {
+            first.Received!.Value.Return();
+        }
+
+        await candidate.Receiver.WaitAsync<MessageEvent>(1, e => e.Message is PartitionMessage { Message: Raft.VoteResult });
+        Assert.Empty(candidate.Receiver.All.OfType<LinkDownEvent>());
+    }
+
     [Fact]
     public async Task A_link_is_read_while_the_thread_that_read_its_last_frame_waits_for_the_disk()
     {
