@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using LogBroker.Protocol;
-using LogBroker.Storage;
 using LogBroker.TestKit;
 
 namespace LogBroker.Cluster.Tests;

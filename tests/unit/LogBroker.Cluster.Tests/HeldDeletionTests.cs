@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using LogBroker.Protocol;
-using LogBroker.TestKit;
 
 namespace LogBroker.Cluster.Tests;
 
