@@ -154,7 +154,9 @@ check_outages() {
   local partitions
   partitions=$(all_partitions)
 
-  # A node notices this only when a write fails.
+  # A node notices a full disk only when a write fails, so retention must not free space meanwhile.
+  logbroker --quiet topic alter orders --set retention.ms=-1 --yes
+  logbroker --quiet topic alter clicks --set retention.ms=-1 --set local.retention.ms=-1 --yes
   on host3 "fallocate -l $(($(free_bytes host3) - (1 << 20))) /var/lib/logbroker/.filler"
   write uploads 30 100000 --timeout 5s 2> refused.err || echo "a leader on the full disk refused records"
   expect 'logbroker_disk_full{instance="host3:7080"}' 1
