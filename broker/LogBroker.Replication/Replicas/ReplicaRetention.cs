@@ -76,7 +76,7 @@ internal sealed class ReplicaRetention(ReplicaContext replica, ReplicaProducers 
         });
     }
 
-    /// <summary>Chooses the start anew each time, because the topic's settings may have changed since the check.</summary>
+    /// <summary>Recomputes the start each time, because the topic's settings may have changed since the check.</summary>
     private void Apply(Offset limit)
     {
         _target = Offset.Min(ChooseStart(), limit);
