@@ -11,6 +11,9 @@ internal readonly record struct NodePresence(bool IsAvailable, DirectoryId? Dire
     /// <summary>True if the node sends no heartbeats, so it may have another data directory than the registered one.</summary>
     public bool IsSilent { get; init; }
 
+    /// <summary>True if a new process of the node has connected, and has not reported its data directory yet.</summary>
+    public bool IsStarting { get; init; }
+
     public static NodePresence Of(NodeId node, LocalNode self, PeerRouter peers)
     {
         NodeLiveness liveness = peers.Liveness!;
@@ -19,7 +22,12 @@ internal readonly record struct NodePresence(bool IsAvailable, DirectoryId? Dire
         bool isStale = directory is not null && peers.Disks!.Others.IsReportedStale(node, directory.Value);
         NodeCondition condition = isSelf ? liveness.Condition : liveness.ConditionOf(node);
         bool isAvailable = liveness.IsReachable(node) && !liveness.IsLeaving(node) && condition != NodeCondition.Unhealthy && !isStale;
-        return new NodePresence(isAvailable, directory, isStale) { IsSilent = directory is null && !liveness.IsReachable(node) };
+        bool isStarting = liveness.AwaitsFirstHeartbeat(node);
+        return new NodePresence(isAvailable && !isStarting, directory, isStale)
+        {
+            IsSilent = directory is null && !liveness.IsReachable(node),
+            IsStarting = isStarting,
+        };
     }
 
     /// <summary>The node as a voter of a new partition.</summary>

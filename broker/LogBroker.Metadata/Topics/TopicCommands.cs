@@ -161,11 +161,12 @@ internal sealed class TopicCommands(
         foreach (PartitionPlacement placement in placements)
         {
             // Only a leader restores voting rights (R24), so a partition without a majority that has them would never elect one.
-            NodeId[] stale = [.. placement.Nodes.Where(node => presences[node].IsStale)];
-            if (2 * stale.Length >= placement.Nodes.Count)
+            NodeId[] unsure = [.. placement.Nodes.Where(node => presences[node].IsStale || presences[node].IsStarting)];
+            if (2 * unsure.Length >= placement.Nodes.Count)
             {
+                string missing = presences[unsure[0]].IsStale ? "renewed its stale" : "reported its";
                 return new BrokerError(
-                    ErrorCode.NotLeader, $"node {stale[0]} is assigned a replica but has not renewed its stale data directory yet");
+                    ErrorCode.NotLeader, $"node {unsure[0]} is assigned a replica but has not {missing} data directory yet");
             }
 
             if (placement.Nodes.All(node => presences[node].IsSilent))

@@ -200,6 +200,23 @@ internal sealed class NodeLiveness
         }
     }
 
+    public void OnLinkUp(PeerIdentity from)
+    {
+        lock (_lock)
+        {
+            _peers.GetValueOrDefault(from.Node.Value)?.ConnectedBoot = from.Boot;
+        }
+    }
+
+    /// <summary>True if a new process of a peer has connected, and has not reported its data directory in a heartbeat yet.</summary>
+    public bool AwaitsFirstHeartbeat(NodeId node)
+    {
+        lock (_lock)
+        {
+            return _peers.GetValueOrDefault(node.Value) is { ConnectedBoot: { } connected } peer && connected != peer.Boot;
+        }
+    }
+
     /// <summary>Marks a node whose process is known to be dead as unreachable, until its next heartbeat.</summary>
     public void MarkDead(NodeId node)
     {
@@ -208,6 +225,7 @@ internal sealed class NodeLiveness
             if (_peers.TryGetValue(node.Value, out Peer? peer))
             {
                 peer.IsGone = true;
+                peer.ConnectedBoot = null;
                 UpdateReachable();
             }
         }
@@ -449,7 +467,11 @@ internal sealed class NodeLiveness
 
         public long Sequence { get; set; }
 
+        /// <summary>The process of the last heartbeat.</summary>
         public BootId Boot { get; set; }
+
+        /// <summary>The process of the last handshake; null once it is known to be dead.</summary>
+        public BootId? ConnectedBoot { get; set; }
 
         public long ReceivedSequence { get; set; }
 

@@ -246,6 +246,7 @@ internal sealed class PeerRouter : IPeerReceiver
 
     public void LinkUp(PeerIdentity peer)
     {
+        Liveness?.OnLinkUp(peer);
         foreach (PartitionReplica replica in All())
         {
             replica.Inbox.LinkUp(peer.Node);

@@ -91,6 +91,22 @@ public sealed class PlacementTests
         Assert.Equal(Offset.Zero, _script.Send(new TopicPartition("t", 0), _script.Batch(1)).BaseOffset);
     }
 
+    /// <summary>One of the partition's two voters was the lost directory, so it never got a leader.</summary>
+    [Fact]
+    public void APartitionWaitsForTheFirstHeartbeatOfANodeThatHasConnected()
+    {
+        _other.Kill(LossMode.KeepAll);
+        _other.Wipe(disk: true, store: true);
+        _script.Cluster.Checks.Excuse(_other.Id);
+        _other.Start();
+        _script.RunUntil(() => Peers.Liveness!.AwaitsFirstHeartbeat(_other.Id));
+
+        CreateTopicCommand command = Command(1, 2) with { Replicas = [[_other.Id, _controller.Id]] };
+        Assert.Contains("has not reported its data directory", TryCreate(command)?.Message, StringComparison.Ordinal);
+        _script.Ask(broker => broker.CreateTopic(command, CancellationToken.None));
+        Assert.Equal(Offset.Zero, _script.Send(new TopicPartition("t", 0), _script.Batch(1)).BaseOffset);
+    }
+
     private static CreateTopicCommand Command(int partitions, int replicas) =>
         new("t", partitions, replicas, new Dictionary<string, string>(), "t", false);
 
