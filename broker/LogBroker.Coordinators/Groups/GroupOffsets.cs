@@ -363,21 +363,17 @@ internal sealed class GroupOffsets(
 
     /// <summary>
     /// Deletes the offsets of deleted topics. On expiry, also deletes old offsets of empty groups (aged from when the last member left) and
-    /// of unsubscribed topics (aged from the commit), and removes groups that have nothing left.
+    /// of unsubscribed topics (aged from the commit), and removes groups that have nothing left. An offset that an uncommitted write or
+    /// an open transaction may replace does not expire.
     /// </summary>
     public void DeleteOffsets(bool isExpiry)
     {
         long beforeMs = isExpiry ? self.DeletionClockMs - settings.OffsetsRetentionMs : long.MinValue;
         foreach (CoordinatedGroup group in runtime.IsServing ? groups.All.ToArray() : [])
         {
-            if (group.Pending.Count > 0 || (isExpiry && !group.PendingOffsets.IsEmpty))
-            {
-                continue; // it is in use
-            }
-
             bool isEmpty = group.MembersCount == 0;
             Func<string, bool> isSubscribedTo = group.Subscriptions();
-            var tombstones = new List<(TopicPartition, CommittedEntry?)>();
+            var tombstones = new List<(TopicPartition Partition, CommittedEntry? Entry)>();
             foreach ((TopicPartition partition, CommittedEntry entry) in group.Offsets)
             {
                 long unusedSinceMs = entry.CommittedAtMs;
@@ -390,14 +386,21 @@ internal sealed class GroupOffsets(
                     unusedSinceMs = long.MaxValue;
                 }
 
-                if (groups.IsDeleted(entry.Topic) || (isExpiry && unusedSinceMs <= beforeMs))
+                bool isDue = groups.IsDeleted(entry.Topic) || (isExpiry && unusedSinceMs <= beforeMs);
+                if (isDue && !(isExpiry && group.PendingOffsets.Of(partition).Count > 0))
                 {
                     tombstones.Add((partition, null));
                 }
             }
 
-            bool removesGroup = isEmpty && isExpiry && tombstones.Count == group.Offsets.Count && group.EmptySinceMs <= beforeMs;
-            if (removesGroup)
+            if (tombstones.Count > 0 && group.Pending.Count > 0)
+            {
+                IReadOnlySet<byte[]> beingWritten = group.PendingKeys();
+                tombstones.RemoveAll(tombstone => beingWritten.Contains(OffsetRecord.Key(group.Id, tombstone.Partition)));
+            }
+
+            bool isUnused = isEmpty && group.Pending.Count == 0 && group.PendingOffsets.IsEmpty;
+            if (isExpiry && isUnused && tombstones.Count == group.Offsets.Count && group.EmptySinceMs <= beforeMs)
             {
                 Remove(group, response: null);
             }

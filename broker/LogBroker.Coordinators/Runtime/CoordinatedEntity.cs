@@ -1,4 +1,5 @@
 using LogBroker.Protocol;
+using LogBroker.Storage;
 
 namespace LogBroker.Coordinators;
 
@@ -12,6 +13,10 @@ internal class CoordinatedEntity(string id)
 
     /// <summary>The newest pending change.</summary>
     public CoordinatorWrite? Newest { get; set; }
+
+    /// <summary>The keys of the records that the pending changes write.</summary>
+    public IReadOnlySet<byte[]> PendingKeys() =>
+        new SortedSet<byte[]>(Pending.SelectMany(write => write.Records).Select(record => record.Key), StateKeyOrder.Instance);
 
     /// <summary>Runs an action once all changes so far are committed; immediately if none is pending.</summary>
     public void AfterCommit(Action action)

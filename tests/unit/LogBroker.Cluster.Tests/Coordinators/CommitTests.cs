@@ -229,6 +229,27 @@ public sealed class CommitTests
     }
 
     [Fact]
+    public async Task AnOldOffsetExpiresWhileACommitOfAnotherPartitionIsInFlight()
+    {
+        await using TestBroker broker = await Open(
+            s => s with { Groups = s.Groups with { OffsetsRetentionMs = 60_000, OffsetsCheckMs = 3_600_000 } });
+        IGroups groups = broker.Broker.Groups;
+        await groups.CommitOk(Group, "t", 0, 5);
+        await groups.CommitOk(Group, "t", 1, 0);
+        Pass(broker, TimeSpan.FromMinutes(2));
+
+        int partition = CoordinatorKeys.PartitionOf(Group, 2);
+        GroupOffsets offsets = broker.Broker.Coordinators.Single(c => c.Runtime.Replica.Name.Partition == partition).Offsets;
+        var commit = new OffsetCommit(Group, "", 0, [new OffsetToStore(new TopicPartition("t", 1), 7, -1, "")]);
+        offsets.Commit(commit, [broker.Broker.Topics.Find("t")!.Id], [null], Assert.Null);
+        offsets.Expire();
+        broker.Pump();
+
+        Assert.Equal(-1, await groups.Committed(Group, "t", 0));
+        Assert.Equal(7, await groups.Committed(Group, "t", 1));
+    }
+
+    [Fact]
     public async Task CommitsOfADeletedTopicSayNothingOfItsSuccessor()
     {
         await using TestBroker broker = await Open();
