@@ -55,8 +55,7 @@ internal sealed class ReplicaCompaction(PartitionReplica replica, Cleaning clean
     });
 
     /// <summary>A compaction stores when its tombstones expire, so it needs the time.</summary>
-    private bool CanCompact =>
-        replica.Context.Lifecycle == ReplicaLifecycle.Running && replica.Log.Damage is null && replica.Self.Clock.Estimate.IsKnown;
+    private bool CanCompact => replica.Context.IsHealthy && replica.Self.Clock.Estimate.IsKnown;
 
     private CompactionPlan? Plan()
     {

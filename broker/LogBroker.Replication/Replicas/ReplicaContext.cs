@@ -119,6 +119,9 @@ internal sealed class ReplicaContext(
         set => _life = value;
     }
 
+    /// <summary>True while the replica is running and its log is not damaged.</summary>
+    public bool IsHealthy => Lifecycle == ReplicaLifecycle.Running && log.Damage is null;
+
     /// <summary>True if the replica is stopping because its topic was deleted.</summary>
     public bool IsTopicDeleted { get; set; }
 

@@ -8,8 +8,6 @@ internal sealed class ReplicaMaintenance(ReplicaContext replica, ReplicaProducer
     private readonly ReplicaRetention _retention = new(replica, producers, logStart);
     private bool _isRequested;
 
-    private bool IsRunning => replica.Lifecycle == ReplicaLifecycle.Running && replica.Log.Damage is null;
-
     /// <summary>Schedules the maintenance, unless it is waiting to run. Any thread.</summary>
     public void Request()
     {
@@ -49,7 +47,7 @@ internal sealed class ReplicaMaintenance(ReplicaContext replica, ReplicaProducer
     private void Maintain()
     {
         Interlocked.Exchange(ref _isRequested, false);
-        if (!IsRunning)
+        if (!replica.IsHealthy)
         {
             return;
         }
@@ -74,7 +72,7 @@ internal sealed class ReplicaMaintenance(ReplicaContext replica, ReplicaProducer
 
     private void DeleteSegments()
     {
-        if (IsRunning && replica.Log.DeleteSegmentsBeforeLogStart())
+        if (replica.IsHealthy && replica.Log.DeleteSegmentsBeforeLogStart())
         {
             logStart.SyncLogStart();
         }

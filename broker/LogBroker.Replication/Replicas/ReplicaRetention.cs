@@ -16,7 +16,7 @@ internal sealed class ReplicaRetention(ReplicaContext replica, ReplicaProducers 
 
     private bool _isPosted;
 
-    private bool MayDelete => replica.Lifecycle == ReplicaLifecycle.Running && replica.Log.Damage is null && replica.View.Serves;
+    private bool MayDelete => replica.IsHealthy && replica.View.Serves;
 
     /// <summary>Call in a poll on the maintenance loop.</summary>
     public void Check()

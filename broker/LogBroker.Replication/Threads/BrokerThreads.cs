@@ -58,7 +58,7 @@ internal sealed class BrokerThreads : IBrokerThreads
 {
     private readonly LoopGroup[] _groups;
     private readonly InlinePolls _inlinePolls;
-    private readonly CleanerThread _cleaner;
+    private readonly DedicatedThread _cleaner = new("cleaner", YieldToOtherWork);
     private readonly DedicatedThread _changes = new("changes");
     private readonly DedicatedThread _scans = new("scans");
     private readonly IFatalFailure _fatal;
@@ -70,7 +70,6 @@ internal sealed class BrokerThreads : IBrokerThreads
         _groups = [.. Enumerable.Range(0, count).Select(number => new LoopGroup(number, env.Fatal, _inlinePolls))];
         Flushes = new FlushQueue(env, withThread: true);
         HardStates = new HardStateQueue(env, withThread: true);
-        _cleaner = new CleanerThread(env.Fatal);
         _fatal = env.Fatal;
     }
 
@@ -106,7 +105,17 @@ internal sealed class BrokerThreads : IBrokerThreads
         }
     });
 
-    public bool TryStartCleaning(Action work) => _cleaner.TryRun(work);
+    public bool TryStartCleaning(Action work) => _cleaner.TryRun(() =>
+    {
+        try
+        {
+            work();
+        }
+        catch (Exception e)
+        {
+            _fatal.Fail("cleaner thread", e);
+        }
+    });
 
     public void StopCleaning() => _cleaner.Dispose();
 
@@ -127,6 +136,13 @@ internal sealed class BrokerThreads : IBrokerThreads
         }
 
         Cold?.Dispose();
+    }
+
+    private static void YieldToOtherWork()
+    {
+        Thread.CurrentThread.Priority = ThreadPriority.Lowest;
+        HostSystem.LowerThreadPriority();
+        DiskPacer.PaceReadsOfThisThread();
     }
 }
 

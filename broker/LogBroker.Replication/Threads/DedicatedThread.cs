@@ -6,11 +6,28 @@ namespace LogBroker.Replication;
 /// Runs tasks in order on one thread, so that they may wait for the disk without blocking the thread pool. An async method that runs here
 /// also continues here after each <c>await</c>. The thread starts with the first task. Thread-safe.
 /// </summary>
-internal sealed class DedicatedThread(string name) : TaskScheduler, IDisposable
+/// <param name="name">The thread's name.</param>
+/// <param name="onStarted">Runs on the thread before the first task.</param>
+internal sealed class DedicatedThread(string name, Action? onStarted = null) : TaskScheduler, IDisposable
 {
     private readonly BlockingCollection<Task> _tasks = [];
     private readonly Lock _gate = new();
     private Thread? _thread;
+
+    /// <summary>Queues an action that throws nothing. Returns false after disposal.</summary>
+    public bool TryRun(Action work)
+    {
+        lock (_gate)
+        {
+            if (_tasks.IsAddingCompleted)
+            {
+                return false;
+            }
+
+            new Task(work).Start(this);
+            return true;
+        }
+    }
 
     /// <summary>Runs the queued tasks, and stops the thread. Later tasks run on the thread pool.</summary>
     public void Dispose()
@@ -53,6 +70,7 @@ internal sealed class DedicatedThread(string name) : TaskScheduler, IDisposable
 
     private void Run()
     {
+        onStarted?.Invoke();
         foreach (Task task in _tasks.GetConsumingEnumerable())
         {
             _ = TryExecuteTask(task);

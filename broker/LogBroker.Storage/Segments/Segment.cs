@@ -30,7 +30,7 @@ internal sealed class Segment
     // Written by the owner of the log, read by anyone.
     private long _bytes;
     private long _next;
-    private RecentAppends _recent;
+    private CachedTail _cachedTail;
 
     // Set by the owner after a write, cleared by a flush lane before its sync.
     private int _dirty;
@@ -105,7 +105,7 @@ internal sealed class Segment
     /// <summary>Publishes that bytes were appended.</summary>
     public void OnAppended(long bytes, Offset next)
     {
-        _recent.OnAppend(_bytes, Env.Time);
+        _cachedTail.OnAppend(_bytes, Env.Time);
         Volatile.Write(ref _dirty, 1);
         Volatile.Write(ref _next, next.Value);
         Volatile.Write(ref _bytes, bytes);
@@ -430,7 +430,7 @@ internal sealed class Segment
         Env.Disk.DeleteFile(SegmentName.PathOf(_directory, Base, SegmentName.Log));
     }
 
-    private bool IsJustWritten(long at) => !IsClosed && _recent.Contains(at, Bytes, Env.Time);
+    private bool IsJustWritten(long at) => !IsClosed && _cachedTail.Contains(at, Bytes, Env.Time);
 
     /// <summary>Drops the mapping and closes the descriptor, because either would hold the disk space of a deleted file.</summary>
     private void CloseFile()

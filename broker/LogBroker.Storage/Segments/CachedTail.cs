@@ -4,7 +4,7 @@ namespace LogBroker.Storage;
 /// Tracks which bytes at the end of a segment were written within the last second. Readers assume that those are in the page cache, and
 /// save the system calls that would check. It is only a hint, so a race between the writer and a reader does no harm.
 /// </summary>
-internal struct RecentAppends
+internal struct CachedTail
 {
     private const int BytesMax = 1024 * 1024;
 
