@@ -8,7 +8,7 @@ internal sealed class DeletionPace(DeletionSettings settings, DiskSpaceGuard spa
 {
     private long _bytesSincePause;
 
-    /// <summary>Pauses after a step's bytes, unless the deletion has waited too long or the disk is nearly full.</summary>
+    /// <summary>Pauses after a step's bytes, the shorter the longer the deletion has waited, and not on a nearly full disk.</summary>
     /// <param name="bytes">The bytes that were just freed.</param>
     /// <param name="requestedAt">The timestamp at which their deletion was requested.</param>
     public void OnFreed(long bytes, long requestedAt)
@@ -20,9 +20,10 @@ internal sealed class DeletionPace(DeletionSettings settings, DiskSpaceGuard spa
         }
 
         _bytesSincePause = 0;
-        if (time.GetElapsedTime(requestedAt) <= settings.WaitMax && !space.IsNearlyFull)
+        double timeLeft = 1 - (time.GetElapsedTime(requestedAt) / settings.WaitMax);
+        if (timeLeft > 0 && !space.IsNearlyFull)
         {
-            pause(settings.Pause);
+            pause(settings.Pause * timeLeft);
         }
     }
 }

@@ -157,16 +157,21 @@ public sealed class DeleteSchedulerTests
     }
 
     [Theory]
-    [InlineData(0, 1000, 2)]
+    [InlineData(0, 1000, 40)]
+    [InlineData(45, 1000, 10)]
     [InlineData(61, 1000, 0)]
     [InlineData(0, 15, 0)]
-    public void Each_step_is_followed_by_a_pause_unless_the_backlog_is_old_or_the_disk_is_nearly_full(
-        int waitedSeconds, int freePages, int pauses)
+    public void The_pause_after_each_step_shrinks_as_a_deletion_waits_and_ends_on_a_nearly_full_disk(
+        int waitedSeconds, int freePages, int pausedMs)
     {
         var time = new FakeTimeProvider();
         var disk = new SimDisk(new SimMachine()) { TotalBytes = freePages * 4096 };
-        int paused = 0;
-        var pace = new DeletionPace(Stepped, new DiskSpaceGuard(disk, "/", headroomBytes: 8 * 4096), time, _ => paused++);
+        TimeSpan paused = TimeSpan.Zero;
+        var pace = new DeletionPace(
+            Stepped with { Pause = TimeSpan.FromMilliseconds(20) },
+            new DiskSpaceGuard(disk, "/", headroomBytes: 8 * 4096),
+            time,
+            pause => paused += pause);
         long requestedAt = time.GetTimestamp();
         time.Advance(TimeSpan.FromSeconds(waitedSeconds));
         for (int i = 0; i < 4; i++)
@@ -174,7 +179,7 @@ public sealed class DeleteSchedulerTests
             pace.OnFreed(StepBytes / 2, requestedAt);
         }
 
-        Assert.Equal(pauses, paused);
+        Assert.Equal(pausedMs, paused.TotalMilliseconds);
     }
 
     /// <summary>The scheduler runs right after each unlink and rename, before the caller can sync the directory.</summary>
