@@ -57,9 +57,11 @@ public sealed partial class LogBrokerClient : IAsyncDisposable, IDisposable
     public AccessAdmin Access { get; }
 
     /// <summary>Copies another cluster's batches and group offsets into mirror topics.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public MirrorsAdmin Mirrors => field ??= new MirrorsAdmin(_calls, Metadata);
 
     /// <summary>Inspects and checks the archive, and restores a cluster from it.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public ArchiveAdmin Archive => field ??= new ArchiveAdmin(_calls, Metadata);
 
     /// <summary>Reads and changes the schema registry.</summary>
@@ -115,7 +117,7 @@ public sealed partial class LogBrokerClient : IAsyncDisposable, IDisposable
     /// Where to stop in every partition, resolved when reading starts; <see cref="Position.End"/> reads the existing records. A time
     /// selects all records with an earlier timestamp (and not before <paramref name="from"/>, if that is a time), in any log order.
     /// </param>
-    /// <param name="partitions">The partitions to read; null for all.</param>
+    /// <param name="partitions">The partitions to read; null for all. Without an end, that includes those that are added later.</param>
     /// <param name="options">Prefetching and limits.</param>
     /// <param name="cancellationToken">Stops the enumeration with <see cref="OperationCanceledException"/>.</param>
     /// <returns>Records whose bytes are valid until the next <c>MoveNextAsync</c>; see <see cref="ConsumedRecord.Copy"/>.</returns>

@@ -6,6 +6,7 @@ namespace LogBroker.Client;
 /// <param name="NodeId">Its id, from 1.</param>
 /// <param name="Address">Where clients reach it, as <c>host:port</c>.</param>
 /// <param name="Rack">Its rack, or empty.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BrokerNode(int NodeId, string Address, string Rack)
 {
     /// <summary>Its software version, or empty.</summary>
@@ -17,6 +18,7 @@ public sealed record BrokerNode(int NodeId, string Address, string Rack)
 /// <param name="NodeId">The responding node.</param>
 /// <param name="Nodes">All nodes.</param>
 /// <param name="Topics">The requested topics that exist.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClusterMetadata(string ClusterId, int NodeId, IReadOnlyList<BrokerNode> Nodes, IReadOnlyList<TopicMetadata> Topics);
 
 /// <summary>The client-facing metadata of a topic.</summary>
@@ -26,6 +28,7 @@ public sealed record ClusterMetadata(string ClusterId, int NodeId, IReadOnlyList
 /// <param name="MessageBytesMax">
 /// The largest batch that it accepts, in bytes: max.message.bytes, or less when a segment or a request cannot hold as much.
 /// </param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TopicMetadata(string Name, string TopicId, IReadOnlyList<PartitionMetadata> Partitions, int MessageBytesMax)
 {
     /// <summary>Its ids in the clusters that it was mirrored from. Mirrored records may name those.</summary>
@@ -40,6 +43,7 @@ public sealed record TopicMetadata(string Name, string TopicId, IReadOnlyList<Pa
 /// <param name="LeaderNodeId">The node that leads it; 0 for none.</param>
 /// <param name="LeaderEpoch">The leader epoch.</param>
 /// <param name="ReplicaNodeIds">The nodes that host a replica.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PartitionMetadata(int Partition, int LeaderNodeId, int LeaderEpoch, IReadOnlyList<int> ReplicaNodeIds)
 {
     /// <summary>The error that a node reports for a replica that needs an operator's repair; or null.</summary>
@@ -53,6 +57,7 @@ public sealed record PartitionMetadata(int Partition, int LeaderNodeId, int Lead
 }
 
 /// <summary>The health of a cluster, as the responding node sees it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClusterStatus
 {
     /// <summary>The cluster.</summary>
@@ -122,6 +127,7 @@ public sealed record ClusterStatus
 /// <summary>Something that needs attention.</summary>
 /// <param name="Sentence">A one-sentence description.</param>
 /// <param name="Command">A command line that shows more.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClusterProblem(string Sentence, string Command)
 {
     /// <summary>True for a problem of the responding node; false for a cluster problem, which other nodes may see differently.</summary>
@@ -137,6 +143,7 @@ public sealed record ClusterProblem(string Sentence, string Command)
 /// <param name="Origin">Where it comes from: default, file, environment or flag.</param>
 /// <param name="Documentation">Its description.</param>
 /// <param name="Unit">The unit of the value, or empty.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeConfigEntry(string Key, string Value, string Origin, string Documentation, string Unit);
 
 /// <summary>The offset that a position resolves to in a partition.</summary>

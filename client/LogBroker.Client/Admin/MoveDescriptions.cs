@@ -4,11 +4,13 @@ namespace LogBroker.Client;
 /// <param name="Topic">Its topic.</param>
 /// <param name="Partition">Its number, from 0.</param>
 /// <param name="NodeIds">The nodes, the preferred leader first.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WantedNodes(string Topic, int Partition, IReadOnlyList<int> NodeIds);
 
 /// <summary>A reassignment plan: the moves and their effect on each node.</summary>
 /// <param name="Moves">The partitions whose nodes or preferred leader change, in order of topic and number.</param>
 /// <param name="Nodes">All nodes, in order of id.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MovePlan(IReadOnlyList<PlannedMove> Moves, IReadOnlyList<NodeShare> Nodes)
 {
     /// <summary>The target assignments to pass to <see cref="ClusterAdmin.ReassignAsync"/> to execute the plan.</summary>
@@ -24,6 +26,7 @@ public sealed record MovePlan(IReadOnlyList<PlannedMove> Moves, IReadOnlyList<No
 /// <param name="FromNodeIds">Its nodes now, the preferred leader first.</param>
 /// <param name="ToNodeIds">Its target nodes.</param>
 /// <param name="SizeBytes">The size of one replica; 0 also when no leader has reported it.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PlannedMove(string Topic, int Partition, IReadOnlyList<int> FromNodeIds, IReadOnlyList<int> ToNodeIds, long SizeBytes)
 {
     /// <summary>The total bytes that its new replicas have to copy.</summary>
@@ -35,15 +38,18 @@ public sealed record PlannedMove(string Topic, int Partition, IReadOnlyList<int>
 /// <param name="Rack">Its rack, or empty.</param>
 /// <param name="Before">Its current load.</param>
 /// <param name="After">Its load when all moves are done.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeShare(int NodeId, string Rack, NodeLoad Before, NodeLoad After);
 
 /// <summary>The replicas, preferred leaders and bytes on a node.</summary>
 /// <param name="Replicas">Its replicas.</param>
 /// <param name="Leaders">The partitions of which it is the preferred leader.</param>
 /// <param name="SizeBytes">The bytes of its replicas.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct NodeLoad(int Replicas, int Leaders, long SizeBytes);
 
 /// <summary>The state of a move. The numeric values are those of the gRPC API.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum MoveState
 {
     /// <summary>A value that this version of the client does not know.</summary>
@@ -70,6 +76,7 @@ public enum MoveState
 /// <param name="RemovingNodeIds">Nodes that are removed as soon as they have no replicas.</param>
 /// <param name="ThrottleBytesPerSecond">The throttle; 0 for none.</param>
 /// <param name="IsFromController">False if the controller was unavailable; the responding node may lack the latest change.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MovesReport(
     IReadOnlyList<PartitionMove> Moves, IReadOnlyList<int> RemovingNodeIds, long ThrottleBytesPerSecond, bool IsFromController)
 {
@@ -78,6 +85,7 @@ public sealed record MovesReport(
 }
 
 /// <summary>The move of one partition.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PartitionMove
 {
     /// <summary>Its topic.</summary>

@@ -8,6 +8,7 @@ namespace LogBroker.Client;
 /// <param name="IsComplete">True if that log certainly has every committed record.</param>
 /// <param name="MayBeArchived">True if the archive's store may have records of the partition. The recovery does not read it.</param>
 /// <param name="Replicas">The replicas on reachable nodes.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PartitionRecovery(
     int SourceNodeId,
     long StartOffset,
@@ -23,4 +24,5 @@ public sealed record PartitionRecovery(
 /// <param name="EndOffset">The offset after its last intact record.</param>
 /// <param name="CanVote">True if it is intact and has voting rights.</param>
 /// <param name="Damage">Why it is quarantined, or "".</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PartitionRecoveryReplica(int NodeId, long StartOffset, long EndOffset, bool CanVote, string Damage);

@@ -25,6 +25,7 @@ public sealed record TopicDescription(
 /// <param name="Source">The value of <c>mirror.source</c>.</param>
 /// <param name="LastReport">What the mirror last reported; null if the node has had no report since it started.</param>
 /// <param name="ReportAge">The time since that report.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MirrorStatus(string Source, MirrorReport? LastReport, TimeSpan ReportAge);
 
 /// <summary>The lag of a mirror topic.</summary>
@@ -32,6 +33,7 @@ public sealed record MirrorStatus(string Source, MirrorReport? LastReport, TimeS
 /// <param name="LagRecords">The offsets that are not copied yet, over all partitions.</param>
 /// <param name="LagTime">How far the copy is behind in time, if known.</param>
 /// <param name="Problem">Why the copy has stopped or waits; empty if it does not.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MirrorReport(string Topic, long LagRecords, TimeSpan? LagTime = null, string Problem = "");
 
 /// <summary>A snapshot of a partition.</summary>

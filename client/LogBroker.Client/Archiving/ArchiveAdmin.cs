@@ -8,6 +8,7 @@ namespace LogBroker.Client;
 /// Inspects and checks the archive, and restores a cluster from it; from <see cref="LogBrokerClient.Archive"/>. Thread-safe. All methods
 /// throw <see cref="LogBrokerException"/>. Those that read the store run until they are done or cancelled.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ArchiveAdmin
 {
     /// <summary>The topic key that sends a topic's records to the archive.</summary>

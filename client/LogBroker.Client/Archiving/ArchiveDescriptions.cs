@@ -5,6 +5,7 @@ namespace LogBroker.Client;
 /// <summary>The state of the archive, as all nodes report it.</summary>
 /// <param name="Nodes">By id.</param>
 /// <param name="Partitions">Those that the responding nodes lead and keep in the store, by topic and number.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ArchiveStatus(IReadOnlyList<ArchiveNode> Nodes, IReadOnlyList<ArchivedPartition> Partitions);
 
 /// <summary>One node's store.</summary>
@@ -13,9 +14,11 @@ public sealed record ArchiveStatus(IReadOnlyList<ArchiveNode> Nodes, IReadOnlyLi
 /// <param name="Url">Its <c>Archive:Url</c>; empty if it has no store.</param>
 /// <param name="StoresBackups">True if it stores backups of metadata, committed offsets and compacted topics.</param>
 /// <param name="Problem">Why it cannot use the store, or did not respond; otherwise empty.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ArchiveNode(int NodeId, bool HasResponded, string Url, bool StoresBackups, string Problem);
 
 /// <summary>Why a partition is in the store. The numeric values are those of the gRPC API.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ArchiveKind
 {
     /// <summary>Its topic has <c>remote.storage.enable=true</c>.</summary>
@@ -33,6 +36,7 @@ public enum ArchiveKind
 /// <param name="Partition">Its number.</param>
 /// <param name="LeaderNodeId">The node that reported it.</param>
 /// <param name="Kind">Why it is in the store.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ArchivedPartition(string Topic, int Partition, int LeaderNodeId, ArchiveKind Kind)
 {
     /// <summary>False until the leader has listed the objects. The archive's offsets and sizes are 0 meanwhile.</summary>
@@ -78,6 +82,7 @@ public sealed record ArchivedPartition(string Topic, int Partition, int LeaderNo
 /// <param name="Objects">How many were moved.</param>
 /// <param name="Bytes">Their size.</param>
 /// <param name="CanBeRestored">False if the cluster stores no backup of its metadata, without which no restore reads them.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SetAsideHistory(
     string ClusterId, IReadOnlyList<TopicPartition> Partitions, long Objects, long Bytes, bool CanBeRestored);
 
@@ -85,6 +90,7 @@ public sealed record SetAsideHistory(
 /// <param name="Objects">How many were checked.</param>
 /// <param name="Bytes">Their size.</param>
 /// <param name="Faults">At most 1,000; none if the archive is intact.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ArchiveVerification(int Objects, long Bytes, IReadOnlyList<UnreadableRange> Faults);
 
 /// <summary>Offsets that cannot be read from the archive.</summary>
@@ -92,10 +98,12 @@ public sealed record ArchiveVerification(int Objects, long Bytes, IReadOnlyList<
 /// <param name="UntilOffset">The offset after the last one.</param>
 /// <param name="Key">The damaged object; empty if no object has the offsets.</param>
 /// <param name="Problem">What is wrong.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record UnreadableRange(long FromOffset, long UntilOffset, string Key, string Problem);
 
 /// <summary>The objects below the cluster's prefix that belong to none of its partitions.</summary>
 /// <param name="Keys">The first 1,000.</param>
 /// <param name="Count">The number of all.</param>
 /// <param name="Bytes">The size of all.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record UnknownObjects(IReadOnlyList<string> Keys, long Count, long Bytes);

@@ -1,6 +1,7 @@
 namespace LogBroker.Client;
 
 /// <summary>The options of <see cref="ArchiveAdmin.RestoreAsync"/>. Immutable.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RestoreOptions
 {
     /// <summary>Lets retention and deletions remove the source's objects. False, the default, only reads them.</summary>
@@ -20,6 +21,7 @@ public sealed record RestoreOptions
 /// <param name="PartitionsReady">The partitions that serve all their restored records.</param>
 /// <param name="Partitions">The partitions that have restored records.</param>
 /// <param name="Problem">Why one of the others makes no progress; otherwise empty.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RestoreProgress(int PartitionsReady, int Partitions, string Problem);
 
 /// <summary>What a restore brought back.</summary>
@@ -28,6 +30,7 @@ public sealed record RestoreProgress(int PartitionsReady, int Partitions, string
 /// <param name="Topics">Its topics.</param>
 /// <param name="Groups">Its consumer groups that had committed offsets.</param>
 /// <param name="Losses">What could not be restored, one sentence each.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RestoreReport(
     string SourceClusterId,
     DateTimeOffset MetadataChanged,
@@ -52,6 +55,7 @@ public sealed record RestoreReport(
 }
 
 /// <summary>Where a restored topic's records come from. The numeric values are those of the gRPC API.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum RestoredRecords
 {
     /// <summary>The topic was neither archived nor compacted, so it is empty.</summary>
@@ -68,6 +72,7 @@ public enum RestoredRecords
 /// <param name="Name">Its name.</param>
 /// <param name="Records">Where its records come from.</param>
 /// <param name="Partitions">Its partitions, by number.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TopicRestore(string Name, RestoredRecords Records, IReadOnlyList<PartitionRestore> Partitions);
 
 /// <summary>A restored partition.</summary>
@@ -76,6 +81,7 @@ public sealed record TopicRestore(string Name, RestoredRecords Records, IReadOnl
 /// <param name="EndOffset">The offset after the last restored record.</param>
 /// <param name="NextOffset">The offset of the first new record.</param>
 /// <param name="LastRecord">When the last restored record was appended; null if there is none.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PartitionRestore(int Partition, long StartOffset, long EndOffset, long NextOffset, DateTimeOffset? LastRecord);
 
 /// <summary>The offsets of a restored consumer group.</summary>
@@ -83,4 +89,5 @@ public sealed record PartitionRestore(int Partition, long StartOffset, long EndO
 /// <param name="Offsets">The number of its offsets in the backup.</param>
 /// <param name="Stored">How many this call stored. It leaves out partitions for which the group already has an offset.</param>
 /// <param name="Problem">Why offsets are still missing; otherwise empty. Repeat the restore when that is fixed.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GroupRestore(string Group, int Offsets, int Stored, string Problem);

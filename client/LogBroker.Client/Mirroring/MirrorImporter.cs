@@ -7,6 +7,7 @@ namespace LogBroker.Client;
 /// Appends another cluster's batches to mirror topics, over one stream to each leader; from <see cref="MirrorsAdmin.CreateImporter"/>.
 /// Thread-safe. Any number of imports may be in flight, and those of one partition are sent in the order of the calls.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MirrorImporter : IAsyncDisposable
 {
     /// <summary>The client waits this much longer than the broker, whose error says more.</summary>

@@ -6,9 +6,11 @@ namespace LogBroker.Client;
 /// <param name="Partition">A partition of a mirror topic.</param>
 /// <param name="Offset">The next offset to read; at most the end offset of the mirror topic's partition.</param>
 /// <param name="Metadata">The text that was committed with it.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MirroredOffset(TopicPartition Partition, long Offset, string Metadata);
 
 /// <summary>The result of <see cref="MirrorsAdmin.CommitOffsetsAsync"/>. The numeric values are those of the gRPC API.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum MirrorCommitResult
 {
     /// <summary>The offsets were stored.</summary>
@@ -28,4 +30,5 @@ public enum MirrorCommitResult
 /// <param name="NextOffset">The offset to fetch next.</param>
 /// <param name="LogStartOffset">The partition's first offset.</param>
 /// <param name="HighWatermark">The offset after the last one that can be read.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FetchedBatches(ReadOnlyMemory<byte> Batches, long NextOffset, long LogStartOffset, long HighWatermark);

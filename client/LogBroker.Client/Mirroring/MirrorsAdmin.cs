@@ -8,6 +8,7 @@ namespace LogBroker.Client;
 /// Writes to mirror topics, which hold another cluster's records at their original offsets; from <see cref="LogBrokerClient.Mirrors"/>.
 /// Thread-safe. All methods throw <see cref="LogBrokerException"/>; changes fail with <see cref="ErrorCode.NotAMirror"/> after a promotion.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MirrorsAdmin
 {
     /// <summary>The topic key that makes a topic a mirror, and identifies its source. Removing it promotes the topic.</summary>

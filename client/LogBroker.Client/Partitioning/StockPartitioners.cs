@@ -1,6 +1,7 @@
 namespace LogBroker.Client;
 
 /// <summary>The default partitioners of Kafka's clients, by the names that configuration and the command line use.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class StockPartitioners
 {
     /// <summary><c>murmur2</c> (Java, kafkajs, franz-go, this SDK), <c>crc32</c> (librdkafka) and <c>fnv1a</c> (sarama).</summary>

@@ -6,6 +6,7 @@ namespace LogBroker.Client;
 /// A cluster's address, TLS files and credentials as text: an entry of <see cref="ProfileFile"/>, or the environment variables that each
 /// property names. A null property is unset.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClientProfile
 {
     /// <summary><see cref="LogBrokerClientOptions.Servers"/>; <c>LOGBROKER_SERVERS</c>.</summary>

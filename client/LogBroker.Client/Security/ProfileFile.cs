@@ -8,6 +8,7 @@ namespace LogBroker.Client;
 /// The profiles that <c>logbroker profile</c> keeps: in the file <c>LOGBROKER_PROFILES</c>, else in <c>logbroker/profiles.json</c> below
 /// <c>XDG_CONFIG_HOME</c> or <c>~/.config</c>. Not thread-safe.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class ProfileFile
 {
     private ProfileFile(string? location) => Location = location;

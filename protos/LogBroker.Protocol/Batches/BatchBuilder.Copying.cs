@@ -28,6 +28,7 @@ public sealed partial class BatchBuilder
 }
 
 /// <summary>Walks over the records that a <see cref="BatchBuilder"/> was given.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public ref struct BuiltRecordCursor
 {
     private readonly ReadOnlySpan<byte> _records;

@@ -13,6 +13,7 @@ namespace LogBroker.Protocol;
 /// A finished batch may be stamped with another producer id, epoch or sequence as often as needed, because a batch is
 /// resequenced when an earlier one fails permanently.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class BatchBuilder : IDisposable
 {
     private const int InitialBytes = 4096;

@@ -1,6 +1,7 @@
 namespace LogBroker.Protocol;
 
 /// <summary>The reasons why stored bytes are not a valid batch.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum BatchFault
 {
     /// <summary>No fault.</summary>

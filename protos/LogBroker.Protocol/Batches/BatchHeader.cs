@@ -23,6 +23,7 @@ namespace LogBroker.Protocol;
 /// The members patch or read single fields in place; <see cref="RecordBatch"/> is the view for reading. Pure and thread-safe; a
 /// span that is too short is a bug of the caller.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class BatchHeader
 {
     /// <summary>Size of the header in bytes, so of the smallest batch.</summary>

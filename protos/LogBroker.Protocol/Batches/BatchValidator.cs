@@ -6,6 +6,7 @@ namespace LogBroker.Protocol;
 /// <param name="TimestampMsMin">Smallest accepted timestamp, milliseconds since 1970-01-01.</param>
 /// <param name="TimestampMsMax">Largest accepted timestamp: the present plus <see cref="Limits.TimestampAheadMsMax"/>.</param>
 /// <param name="RequiresKeys">True when every record must have a key.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct BatchRules(
     int BatchBytesMax, TimestampType TimestampType, long TimestampMsMin, long TimestampMsMax, bool RequiresKeys = false)
 {
@@ -40,6 +41,7 @@ public readonly record struct BatchRules(
 /// <param name="BaseSequence">Sequence of the first record, or -1.</param>
 /// <param name="LastSequence">Sequence of the last record, or -1.</param>
 /// <param name="Crc">The checksum, which distinguishes a resent batch from another one with the same sequences.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct BatchFacts(
     int TotalBytes,
     int RecordsCount,
@@ -55,6 +57,7 @@ public readonly record struct BatchFacts(
 /// Validates that the bytes of a produce request are one well-formed record batch, so that every consumer can read it. Checks record
 /// lengths and counts in one pass, decompressing into pooled memory if needed. No allocation per record. Pure and thread-safe.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class BatchValidator
 {
     /// <summary>

@@ -14,6 +14,7 @@ namespace LogBroker.Protocol;
 /// </code>
 /// Pure and thread-safe.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class EmptyBatch
 {
     /// <summary>Size in bytes.</summary>

@@ -17,6 +17,7 @@ namespace LogBroker.Protocol;
 /// </summary>
 /// <param name="Epoch">The epoch that starts, at least 1 (0 only in a repeated marker of a log without leaders).</param>
 /// <param name="Start">The offset that the epoch's first record has or will get.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct EpochRow(Epoch Epoch, Offset Start)
 {
     /// <summary>Size in bytes of a marker without voter sets.</summary>

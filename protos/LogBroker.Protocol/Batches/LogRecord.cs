@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 namespace LogBroker.Protocol;
 
 /// <summary>One record of a batch: a view of the batch's bytes, valid as long as they are. Thread-safe.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly struct LogRecord
 {
     private readonly ReadOnlyMemory<byte> _records;

@@ -7,6 +7,7 @@ namespace LogBroker.Protocol;
 /// bytes) or the whole batch, which <see cref="Records"/>, <see cref="ComputeCrc"/> and <see cref="Bytes"/> need. Nothing is
 /// checked on construction: <see cref="TryParse"/> and <see cref="Check"/> do that. Lives as long as its bytes.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly ref struct RecordBatch
 {
     private readonly ReadOnlySpan<byte> _bytes;

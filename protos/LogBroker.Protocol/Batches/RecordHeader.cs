@@ -17,6 +17,7 @@ public readonly record struct RecordHeader(string Key, ReadOnlyMemory<byte>? Val
 /// The headers of one record, in order, parsed on demand. Lives as long as the bytes of the batch;
 /// thread-safe. Enumerating makes one string per header; <see cref="TryGet"/> makes none.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly struct RecordHeaders : IReadOnlyCollection<RecordHeader>
 {
     private readonly ReadOnlyMemory<byte> _records;

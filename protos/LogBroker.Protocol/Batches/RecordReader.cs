@@ -16,6 +16,7 @@ namespace LogBroker.Protocol;
 ///   }
 /// </code>
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public struct RecordReader
 {
     private ReadOnlyMemory<byte> _records;

@@ -9,6 +9,7 @@ namespace LogBroker.Protocol;
 /// zero-based indexes such as <c>3,17-20</c>. All of them have the reported fault. Records with another fault, and those omitted from a
 /// long list, are reported on a later attempt. Pure and thread-safe.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class RefusedRecords
 {
     /// <summary>The key of the metadata.</summary>

@@ -1,6 +1,7 @@
 namespace LogBroker.Protocol;
 
 /// <summary>How the records of a batch are compressed; numbers as in attribute bits 0 to 2.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum CompressionCodec
 {
     /// <summary>Not compressed.</summary>
@@ -20,6 +21,7 @@ public enum CompressionCodec
 }
 
 /// <summary>The source of a batch's timestamps; numbers as in attribute bit 3.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum TimestampType
 {
     /// <summary>The producer's, one per record.</summary>

@@ -1,6 +1,7 @@
 namespace LogBroker.Protocol;
 
 /// <summary>The levels of codecs, counted as in Kafka's settings <c>compression.gzip.level</c> and the like.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class CompressionLevels
 {
     /// <summary>The lowest and the highest level of a codec; null for one without levels.</summary>

@@ -4,6 +4,7 @@ namespace LogBroker.Protocol;
 /// Limits on the decompressed size of a batch. Log lines in a JSON envelope compress at most 40:1 (zstd, level 19), and identical records
 /// much more; a batch beyond these limits is treated as malicious.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class InflationBounds
 {
     /// <summary>The default limit on the decompressed size, whatever the compressed size.</summary>

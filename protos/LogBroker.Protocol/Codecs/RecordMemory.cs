@@ -6,6 +6,7 @@ namespace LogBroker.Protocol;
 /// A reusable buffer for the records of one compressed batch at a time. It comes from the shared pool and grows as needed;
 /// <see cref="Dispose"/> gives it back, after which it may be used again. Not thread-safe.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RecordMemory : IDisposable
 {
     private byte[] _array = [];

@@ -1,6 +1,7 @@
 namespace LogBroker.Protocol;
 
 /// <summary>The canonical status codes of gRPC, by number; LogBroker.Protocol does not depend on a gRPC library.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum CanonicalStatus
 {
 #pragma warning disable CS1591 // the names are gRPC's own
@@ -25,6 +26,7 @@ public enum CanonicalStatus
 }
 
 /// <summary>The exit code of the command line program for a failure.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ExitCode
 {
     /// <summary>Success.</summary>
@@ -75,6 +77,7 @@ public enum ExitCode
 /// <param name="Exit">The exit code of the command line program.</param>
 /// <param name="Cause">Why it happens.</param>
 /// <param name="ClientAction">What to do about it.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ErrorCatalogueEntry(
     ErrorCode Code,
     string Reason,
@@ -85,6 +88,7 @@ public sealed record ErrorCatalogueEntry(
     string ClientAction);
 
 /// <summary>The list of error codes: the source of gRPC statuses, SDK exceptions, exit codes and docs/reference/errors.md.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ErrorCatalogue
 {
     /// <summary>The domain of every <c>google.rpc.ErrorInfo</c>.</summary>

@@ -5,6 +5,7 @@ namespace LogBroker.Protocol;
 /// <summary>An expected failure that callers can handle. Immutable.</summary>
 /// <param name="Code">The entry of <see cref="ErrorCatalogue"/>.</param>
 /// <param name="Message">One sentence that names the field, the value (truncated to 64 escaped characters) and the limit.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BrokerError(ErrorCode Code, string Message)
 {
     /// <summary>The variable parts of the message, for programs; keys in lower camel case.</summary>
@@ -17,6 +18,7 @@ public sealed record BrokerError(ErrorCode Code, string Message)
 }
 
 /// <summary>A value or a <see cref="BrokerError"/>: how failures are returned where exceptions would be too slow or too vague.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly struct Result<T>
 {
     private readonly T? _value;

@@ -10,6 +10,7 @@ namespace LogBroker.Protocol;
 /// Errors on the wire: a <see cref="BrokerError"/> as <c>google.rpc.Status</c> with an <c>ErrorInfo</c> (reason, domain, metadata) and,
 /// where waiting helps, a <c>RetryInfo</c>; and back. Pure and thread-safe.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class StatusDetails
 {
     // The last segment of a type URL names the type. What stands before it is any host.

@@ -14,6 +14,7 @@ namespace LogBroker.Protocol;
 /// thirds of the unit idle. Large inputs are therefore split into three lanes that run interleaved; CRCs are linear, so a lane's
 /// state is moved past the bytes of the next lane by one table look-up per byte of the state.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Crc32C
 {
     private const int LongLaneBytes = 4096;

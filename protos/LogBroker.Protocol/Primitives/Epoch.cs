@@ -3,6 +3,7 @@ using System.Globalization;
 namespace LogBroker.Protocol;
 
 /// <summary>A partition's leader epoch (Raft's term), raised by elections from 1. <see cref="None"/> (0) precedes the first.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Epoch(int Value) : IComparable<Epoch>
 {
     /// <summary>Before the first leader; also "not known" in requests.</summary>

@@ -1,6 +1,7 @@
 namespace LogBroker.Protocol;
 
 /// <summary>The number of a broker in its cluster: 1 to 2^31 - 1. <see cref="None"/> (0) means no node.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct NodeId(int Value)
 {
     /// <summary>No node: a partition without a leader, for example.</summary>
@@ -11,6 +12,7 @@ public readonly record struct NodeId(int Value)
 }
 
 /// <summary>Identifies a data directory; a wiped or restored directory gets a new id. Stored in <c>meta.json</c>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct DirectoryId(Guid Value)
 {
     /// <inheritdoc/>
@@ -18,6 +20,7 @@ public readonly record struct DirectoryId(Guid Value)
 }
 
 /// <summary>Identifies a cluster; assigned at bootstrap and never changed.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ClusterId(Guid Value)
 {
     /// <inheritdoc/>
@@ -25,6 +28,7 @@ public readonly record struct ClusterId(Guid Value)
 }
 
 /// <summary>Identifies a topic permanently: a topic deleted and created again under the same name gets a new id.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct TopicId(Guid Value)
 {
     /// <summary>32 lower-case hex digits.</summary>
@@ -35,6 +39,7 @@ public readonly record struct TopicId(Guid Value)
 }
 
 /// <summary>A partition by topic id: used inside the broker. Clients use <see cref="TopicPartition"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct PartitionId(TopicId Topic, int Index)
 {
     /// <inheritdoc/>
@@ -52,6 +57,7 @@ public readonly record struct TopicPartition(string Topic, int Partition)
 /// Identifies an idempotent producer: 1 to 2^63 - 1, handed out by the broker and never reused. <see cref="None"/> is -1, as in a
 /// batch header.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ProducerId(long Value)
 {
     private const long DeadLetterPrefix = 0x7DEAD;

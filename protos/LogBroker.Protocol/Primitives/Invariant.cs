@@ -4,6 +4,7 @@ using System.Runtime.CompilerServices;
 namespace LogBroker.Protocol;
 
 /// <summary>Conditions that cannot be false unless the program is wrong. On in production.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Invariant
 {
     /// <summary>Throws <see cref="InvariantViolationException"/> when <paramref name="condition"/> is false.</summary>
@@ -41,4 +42,5 @@ public static class Invariant
 }
 
 /// <summary>A broken invariant. Never recovered from: the thread's owner logs one line and exits with a non-zero code.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class InvariantViolationException(string message) : Exception(message);

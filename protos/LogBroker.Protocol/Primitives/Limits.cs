@@ -4,6 +4,7 @@ namespace LogBroker.Protocol;
 /// Bounds on everything a client can send or make the broker hold. Those that an operator may change are options with these
 /// values as defaults; the rest are part of the format or contract.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Limits
 {
     /// <summary>Longest topic name, in characters.</summary>

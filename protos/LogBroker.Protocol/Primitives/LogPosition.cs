@@ -4,6 +4,7 @@ namespace LogBroker.Protocol;
 /// Identifies a prefix of a partition's log: the epoch of its last epoch marker and the offset after its last record. Compared
 /// lexicographically, so a longer prefix is greater. An offset alone is not enough, because markers take no offset.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct LogPosition(Epoch Epoch, Offset Offset) : IComparable<LogPosition>
 {
     /// <summary>The position of the empty log.</summary>

@@ -4,6 +4,7 @@ namespace LogBroker.Protocol;
 /// Special values that Kafka clients may commit instead of an offset. A committed <see cref="Latest"/> has a commit time; "nothing
 /// committed", which is -1 too, has none.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class LogicalOffset
 {
     /// <summary>The end of the partition, wherever it is when a member starts to read.</summary>

@@ -6,6 +6,7 @@ namespace LogBroker.Protocol;
 /// The number of a record in its partition, dense from 0; as an end, the number that the next record will get.
 /// Differences of offsets are counts of records. <see cref="None"/> is -1.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Offset(long Value) : IComparable<Offset>
 {
     /// <summary>The first offset of every partition.</summary>

@@ -3,9 +3,11 @@ namespace LogBroker.Protocol;
 /// <summary>Offsets of a partition that a restore or a forced promotion has skipped. No record has them.</summary>
 /// <param name="From">The first one.</param>
 /// <param name="Until">The offset after the last one.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct OffsetGap(long From, long Until);
 
 /// <summary>Counts records by their offsets, without a partition's gaps. The gaps are in order, and do not overlap.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class OffsetGaps
 {
     /// <summary>The offsets from one up to another that are in no gap; 0 if the second is not greater.</summary>

@@ -1,6 +1,7 @@
 namespace LogBroker.Protocol;
 
 /// <summary>Bytes that may be absent: a null key or value differs from an empty one. Converts from arrays, memory and spans.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly ref struct OptionalBytes
 {
     private readonly bool _isSome;

@@ -7,6 +7,7 @@ namespace LogBroker.Protocol;
 /// Zig-zag LEB128 as in records of batch v2: small numbers of either sign take few bytes; at most 5 for 32 bits and 10 for 64.
 /// Longer than necessary encodings within these bounds are read; bits beyond the width are refused.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Varint
 {
     /// <summary>Longest encoding of 32 bits.</summary>

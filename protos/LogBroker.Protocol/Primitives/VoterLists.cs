@@ -11,6 +11,7 @@ namespace LogBroker.Protocol;
 /// <param name="Voters">The voter set; the old one during a change.</param>
 /// <param name="Next">The new voter set; empty unless the configuration is joint.</param>
 /// <param name="Change">Id (metadata log offset) of the last reassignment, or <see cref="NoChange"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record VoterLists(IReadOnlyList<NodeId> Voters, IReadOnlyList<NodeId> Next, long Change)
 {
     /// <summary>The maximum number of nodes in one voter set.</summary>

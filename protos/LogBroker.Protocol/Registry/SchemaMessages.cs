@@ -3,6 +3,7 @@ using LogBroker.Protocol.V1;
 namespace LogBroker.Protocol;
 
 /// <summary>Converts between the registry's types and their gRPC messages. It validates nothing.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class SchemaMessages
 {
     /// <summary>The message of a definition.</summary>

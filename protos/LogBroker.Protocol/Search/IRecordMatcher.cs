@@ -1,6 +1,7 @@
 namespace LogBroker.Protocol;
 
 /// <summary>Chooses the records that a <see cref="BatchFilter"/> keeps.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IRecordMatcher
 {
     /// <summary>The size of all that this matcher has decoded, which can be many times that of the records.</summary>
@@ -14,6 +15,7 @@ public interface IRecordMatcher
 }
 
 /// <summary>Key, value and headers of a record, in place. Lives as long as the bytes of its batch.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly ref struct RecordParts
 {
     internal RecordParts(ReadOnlySpan<byte> records, scoped in RecordLayout layout)
@@ -77,6 +79,7 @@ public readonly ref struct RecordParts
 }
 
 /// <summary>Walks over the headers of a record without allocating.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public ref struct HeaderCursor
 {
     private readonly ReadOnlySpan<byte> _records;

@@ -4,6 +4,7 @@ namespace LogBroker.Protocol;
 /// A decimal number in ASCII, such as <c>-12.50</c> or <c>1e6</c>. It is compared digit by digit, so long ids that would round to the
 /// same double still differ. It refers to the parsed bytes and does not copy them.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly ref struct NumberText
 {
     private const long ExponentMax = 1_000_000_000_000;

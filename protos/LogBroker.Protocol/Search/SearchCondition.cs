@@ -3,6 +3,7 @@ using System.Text;
 namespace LogBroker.Protocol;
 
 /// <summary>The part of a record that a condition tests.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum SearchPart
 {
     /// <summary>The key.</summary>
@@ -16,6 +17,7 @@ public enum SearchPart
 }
 
 /// <summary>The comparison that a condition applies to a field.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum SearchOperator
 {
     /// <summary><c>exists</c>; negated, <c>missing</c>.</summary>
@@ -49,12 +51,14 @@ public enum SearchOperator
 /// <summary>One step of the path to a JSON field.</summary>
 /// <param name="Name">A member of an object; null for a step into an array.</param>
 /// <param name="Index">An element of an array, from 0; null for any.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct SearchStep(string? Name, int? Index);
 
 /// <summary>
 /// One condition of a search, such as <c>key = k1</c>, <c>header.source contains web</c>, <c>value.items[0].price &gt;= 9.5</c> or
 /// <c>value.error exists</c>. Immutable.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SearchCondition
 {
     internal SearchCondition()

@@ -1,6 +1,7 @@
 namespace LogBroker.Protocol;
 
 /// <summary>A query such as <c>timeout (payment or refund) not value.total &lt; 100</c>, or a part of one. Immutable.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class SearchExpression
 {
     private protected SearchExpression(string source) => Source = source;
@@ -30,6 +31,7 @@ public abstract class SearchExpression
 }
 
 /// <summary>Parts joined by <c>and</c> or by <c>or</c>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SearchGroup : SearchExpression
 {
     internal SearchGroup(string source, bool needsAll, IReadOnlyList<SearchExpression> parts)
@@ -47,6 +49,7 @@ public sealed class SearchGroup : SearchExpression
 }
 
 /// <summary>A part after <c>not</c>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SearchNegation : SearchExpression
 {
     internal SearchNegation(string source, SearchExpression negated)
@@ -57,6 +60,7 @@ public sealed class SearchNegation : SearchExpression
 }
 
 /// <summary>A condition within a query. <c>FIELD:*text*</c> is the condition <c>FIELD contains text</c>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SearchComparison : SearchExpression
 {
     internal SearchComparison(string source, SearchCondition condition)
@@ -67,6 +71,7 @@ public sealed class SearchComparison : SearchExpression
 }
 
 /// <summary>How a <see cref="SearchTerm"/> is matched.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum SearchTermKind
 {
     /// <summary>One word, or several in this order with only signs between them.</summary>
@@ -80,6 +85,7 @@ public enum SearchTermKind
 }
 
 /// <summary>A word, a phrase, a prefix or a substring.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SearchTerm : SearchExpression
 {
     internal SearchTerm(string source, SearchTermKind kind, string text, SearchCondition? field)

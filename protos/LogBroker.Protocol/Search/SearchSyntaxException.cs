@@ -1,6 +1,7 @@
 namespace LogBroker.Protocol;
 
 /// <summary>A query or a condition of a search cannot be parsed.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SearchSyntaxException : FormatException
 {
     internal SearchSyntaxException(string what, string text, int index, string problem)

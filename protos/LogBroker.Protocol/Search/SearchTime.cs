@@ -6,6 +6,7 @@ namespace LogBroker.Protocol;
 /// Reads the times that conditions compare: <c>2026-01-15</c>, <c>2026-01-15T08:30Z</c> or <c>2026-01-15 08:30:00.123+01:00</c>. A time
 /// without a zone is in UTC, and a date is its midnight. Pure, and allocates nothing.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class SearchTime
 {
     /// <summary>The length of a date without a time of day.</summary>

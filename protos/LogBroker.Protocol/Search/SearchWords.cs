@@ -4,6 +4,7 @@ using System.Text;
 namespace LogBroker.Protocol;
 
 /// <summary>The role of a character in the words of a search.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum SearchCharKind : byte
 {
     /// <summary>Separates words.</summary>
@@ -17,6 +18,7 @@ public enum SearchCharKind : byte
 }
 
 /// <summary>Defines the words of a search, for queries, records and the index alike (I2 in docs/internals/search.md). Pure.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class SearchWords
 {
     /// <summary>Classifies a character.</summary>

@@ -1,6 +1,7 @@
 namespace LogBroker.Protocol;
 
 /// <summary>Reads the filter of a reader, a consumer group or a queue. Pure.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class SubscriptionFilter
 {
     /// <summary>The form in which filters are stored and compared: without space at the ends, and "" for none.</summary>

@@ -3,6 +3,7 @@ using LogBroker.Protocol.V1;
 namespace LogBroker.Protocol;
 
 /// <summary>Converts ACLs and quotas to and from gRPC messages, without validation.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class AccessMessages
 {
     /// <summary>The header in which a call names its client id, percent-encoded, for quotas.</summary>

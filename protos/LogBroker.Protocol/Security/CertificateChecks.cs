@@ -6,6 +6,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace LogBroker.Protocol;
 
 /// <summary>Validates the remote certificate for brokers and clients, and explains .NET's validation errors.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class CertificateChecks
 {
     /// <summary>A node's certificate has this URI, followed by the node id, among its subject alternative names.</summary>

@@ -8,6 +8,7 @@ namespace LogBroker.Protocol;
 /// </summary>
 /// <param name="Certificates">Copies of the certificates, from the leaf to the anchor.</param>
 /// <param name="Errors">The reasons why the path is not valid.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CertificatePath(IReadOnlyList<X509Certificate2> Certificates, X509ChainStatusFlags Errors)
 {
     /// <summary>True when the path is valid and ends at a trust anchor.</summary>

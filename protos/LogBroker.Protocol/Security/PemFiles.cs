@@ -10,6 +10,7 @@ namespace LogBroker.Protocol;
 /// Reads certificates and keys from PEM files, including UTF-16 ones saved on Windows. Every fault is an <see cref="InvalidDataException"/>
 /// that names the file and the cause.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class PemFiles
 {
     /// <summary>The CA file of a certificate directory. The three names are those of Kubernetes' TLS secrets.</summary>

@@ -3,6 +3,7 @@ using System.Globalization;
 namespace LogBroker.Protocol;
 
 /// <summary>Converts the header that schedules a record in a queue (Q14 in docs/internals/queues.md). Pure.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class DeliverAtHeader
 {
     /// <summary>The key of the header.</summary>

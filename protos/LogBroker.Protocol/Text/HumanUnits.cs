@@ -7,6 +7,7 @@ namespace LogBroker.Protocol;
 /// <c>1.5h</c>, <c>7d</c>, <c>1h 30m</c>, <c>00:00:45</c>. KiB, MiB, GiB, TiB are powers of 1024, kB, MB, GB, TB of 1000; case does not
 /// matter, and the units of time have their long names too. Everything that this class formats, it can parse. Pure.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class HumanUnits
 {
     /// <summary>The units of time in the order in which help and errors name them.</summary>

@@ -9,6 +9,7 @@ namespace LogBroker.Protocol;
 /// cached, so a client cannot grow it without bound. Thread-safe.
 /// </summary>
 /// <param name="namesMax">How many names are kept.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NameCache(int namesMax)
 {
     private readonly ConcurrentDictionary<string, string> _names = new(StringComparer.Ordinal);

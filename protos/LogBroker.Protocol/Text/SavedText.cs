@@ -7,6 +7,7 @@ namespace LogBroker.Protocol;
 /// Text files as editors, Windows and spreadsheets save them: with a byte-order mark, in UTF-16, with characters that only look like
 /// what a program expects. Pure.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class SavedText
 {
     /// <summary>The UTF-8 byte-order mark.</summary>

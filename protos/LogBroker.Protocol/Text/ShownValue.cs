@@ -4,6 +4,7 @@ using System.Text;
 namespace LogBroker.Protocol;
 
 /// <summary>Makes any text safe to show in an error or a log line: one line, printable ASCII, bounded.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ShownValue
 {
     /// <summary>

@@ -1,6 +1,7 @@
 namespace LogBroker.Protocol;
 
 /// <summary>The rules of topic names: <c>[a-zA-Z0-9._-]{1,249}</c>, not "." or ".."; a few names belong to the broker.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class TopicName
 {
     /// <summary>Begins the names of internal topics. Others may begin with it too.</summary>

@@ -6,6 +6,7 @@ using RpcStatus = Google.Rpc.Status;
 namespace LogBroker.Protocol;
 
 /// <summary>All of a <c>FetchedPartition</c> but its batches; fields as in consumer.proto.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct FetchedHead(
     string Topic,
     int Partition,
@@ -19,6 +20,7 @@ public readonly record struct FetchedHead(
 }
 
 /// <summary>A <c>FetchedPartition</c> parsed in place: topic and batches are slices of the response and share their lifetime.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public struct FetchedPartitionView
 {
     /// <summary>UTF-8; <see cref="NameCache"/> turns it into a string.</summary>
@@ -50,6 +52,7 @@ public struct FetchedPartitionView
 /// A manual codec for <c>FetchResponse</c>, byte-identical to the generated one. A response is a sequence of partitions, each ending with
 /// its batches, so a writer alternates between <see cref="WriteHead"/> and copying from a slice. Pure and thread-safe.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class FetchCodec
 {
     internal const int PartitionsField = 1;
@@ -168,6 +171,7 @@ public static class FetchCodec
 }
 
 /// <summary>Walks over the partitions of a <c>FetchResponse</c> in place; made by <see cref="FetchCodec.Read"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public ref struct FetchResponseReader
 {
     private WireReader _reader;

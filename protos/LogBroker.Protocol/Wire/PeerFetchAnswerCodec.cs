@@ -4,6 +4,7 @@ namespace LogBroker.Protocol;
 
 /// <summary>A peer <c>FetchAnswer</c> (see peer.proto) without its entries. Not validated: the outcome may be undefined.</summary>
 /// <remarks>Echoed: the position of the request. Round: the number of a leadership check. Readmit: restores voting rights.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct PeerFetchAnswer(
     PartitionId Partition,
     DirectoryId Directory,
@@ -35,6 +36,7 @@ public readonly record struct PeerFetchAnswer(
 /// from the slice to the transport, and parsed without copying. A flag after them reports whether they could all be read, which is known
 /// only after the copy. Pure and thread-safe.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class PeerFetchAnswerCodec
 {
     private const int TopicIdField = 1;

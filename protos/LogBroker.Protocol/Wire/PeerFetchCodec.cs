@@ -4,6 +4,7 @@ namespace LogBroker.Protocol;
 
 /// <summary>A <c>Fetch</c> between nodes; fields as in peer.proto. Nothing is checked but that it parses.</summary>
 /// <remarks>SeenRound: the last leadership check seen. IsReadmitted: has regained voting rights. Items: log entries.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct PeerFetch(
     PartitionId Partition,
     DirectoryId Directory,
@@ -29,6 +30,7 @@ public readonly record struct PeerFetch(
 /// <summary>
 /// A manual codec for <c>Fetch</c> frames: the same bytes as the generated one, without its objects. Pure and thread-safe.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class PeerFetchCodec
 {
     private const int TopicIdField = 1;

@@ -4,6 +4,7 @@ namespace LogBroker.Protocol;
 
 /// <summary>A <c>Heartbeat</c> between nodes; fields as in peer.proto. Nothing is checked but that it parses.</summary>
 /// <remarks>EchoBoot and EchoSequence echo the receiver's last heartbeat. "Led" means the partitions that the sender leads.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct PeerHeartbeat(
     long Sequence, Guid EchoBoot, long EchoSequence, ulong LedDigest, int LedCount, bool IsLeaving)
 {
@@ -36,6 +37,7 @@ public readonly record struct PeerHeartbeat(
 }
 
 /// <summary>A manual codec for <c>Heartbeat</c> frames: the same bytes as the generated one. Pure and thread-safe.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class PeerHeartbeatCodec
 {
     private const int SequenceField = 1;

@@ -8,6 +8,7 @@ namespace LogBroker.Protocol;
 /// <summary>
 /// A <c>ProduceResponse</c> with an ack: an error, or else the fields of the receipt; fields as in producer.proto.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ProduceAckView(
     ulong CorrelationId,
     RpcStatus? Error,
@@ -25,6 +26,7 @@ public readonly record struct ProduceAckView(
 /// A manual codec for the acks in <c>ProduceResponse</c>: the same bytes as the generated one. Allocates only for errors. The other
 /// members of that oneof are rare: the generated codec serves them. Pure and thread-safe.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ProduceAckCodec
 {
     private const int AckField = 2;

@@ -5,6 +5,7 @@ using LogBroker.Protocol.V1;
 namespace LogBroker.Protocol;
 
 /// <summary>All of a <c>ProduceBatch</c> but its records; fields as in producer.proto.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ProduceHead(
     ulong CorrelationId,
     string Topic,
@@ -23,6 +24,7 @@ public readonly record struct ProduceHead(
 }
 
 /// <summary>Which member of the oneof a <c>ProduceRequest</c> has.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ProduceRequestKind
 {
     /// <summary>None, or one that this version does not know.</summary>
@@ -39,6 +41,7 @@ public enum ProduceRequestKind
 }
 
 /// <summary>A <c>ProduceRequest</c> parsed in place: texts and records are slices of the request and share their lifetime.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public struct ProduceRequestView
 {
     /// <summary>The message kind; only the fields of that kind are set.</summary>
@@ -88,6 +91,7 @@ public struct ProduceRequestView
 /// A manual codec for <c>ProduceRequest</c>: the same bytes as the generated one, written around records that are not copied
 /// through a message, and parsed without allocating. The records are the last bytes of the message. Pure and thread-safe.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ProduceCodec
 {
     private const int OpenField = 1;

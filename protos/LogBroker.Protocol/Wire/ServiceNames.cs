@@ -1,6 +1,7 @@
 namespace LogBroker.Protocol;
 
 /// <summary>The full names of the gRPC services, as constants: building the descriptors would cost a tenth of startup time.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ServiceNames
 {
     /// <summary>Users, ACLs and quotas.</summary>
