@@ -12,6 +12,7 @@ internal abstract class ClientCall : IDisposable
     private readonly CancellationTokenSource _cancellation = new();
     private readonly TaskCompletionSource<Metadata> _headers = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _lock = new();
+    private readonly ChannelConnections _connections;
     private CancellationTokenRegistration _registration;
     private CancellationTokenRegistration _closing;
     private ITimer? _timer;
@@ -31,6 +32,7 @@ internal abstract class ClientCall : IDisposable
         Content = content;
         _receiveBytesMax = channel.Options.ReceiveBytesMax;
         _awaitsCredentials = channel.Options.Authorization is not null;
+        _connections = channel.AcquireConnections();
     }
 
     private static Status DeadlineStatus => new(StatusCode.DeadlineExceeded, "The deadline of the call passed.");
@@ -98,6 +100,8 @@ internal abstract class ClientCall : IDisposable
         {
             _response?.Dispose();
         }
+
+        _connections.Release();
     }
 
     /// <summary>Ends the call after an exception of the transport, and makes the exception that the caller gets.</summary>
@@ -128,16 +132,20 @@ internal abstract class ClientCall : IDisposable
     /// <summary>Ends the call with the status in the trailers. Call it once the body was read to its end.</summary>
     public CallEnd EndByTrailers(bool partialMessage)
     {
-        if (partialMessage)
+        var trailers = _response!.TrailingHeaders;
+        if (!partialMessage && ResponseHead.StatusOf(trailers) is { } status)
         {
-            End(new Status(StatusCode.Internal, "The response ended within a message."));
+            End(status, ResponseHead.MetadataOf(trailers), byServer: true);
+        }
+        else if (partialMessage)
+        {
+            End(new Status(StatusCode.Internal, "The response ended within a message."), cause: EndedEarly());
         }
         else
         {
-            var trailers = _response!.TrailingHeaders;
-            var status = ResponseHead.StatusOf(trailers)
-                ?? new Status(StatusCode.Unknown, "The response ended without a grpc-status.");
-            End(status, ResponseHead.MetadataOf(trailers), byServer: true);
+            End(
+                new Status(StatusCode.Unknown, "The response ended without a grpc-status."),
+                ResponseHead.MetadataOf(trailers), EndedEarly(), byServer: true);
         }
         return RequireEnd();
     }
@@ -185,6 +193,8 @@ internal abstract class ClientCall : IDisposable
             _started = SendAsync(request);
         }
     }
+
+    private static HttpIOException EndedEarly() => new(HttpRequestError.ResponseEnded);
 
     private static void AddHeaders(HttpRequestMessage request, Metadata? headers)
     {
@@ -247,7 +257,7 @@ internal abstract class ClientCall : IDisposable
                     return;
                 }
             }
-            var response = await Channel.Invoker.SendAsync(request, _cancellation.Token).ConfigureAwait(false);
+            var response = await _connections.Invoker.SendAsync(request, _cancellation.Token).ConfigureAwait(false);
             lock (_lock)
             {
                 _response = response;
@@ -259,7 +269,8 @@ internal abstract class ClientCall : IDisposable
             }
             if (ResponseHead.Validate(response) is { } refusal)
             {
-                End(refusal, ResponseHead.MetadataOf(response.Headers));
+                HttpRequestException? cause = response.IsSuccessStatusCode ? null : new(refusal.Detail, null, response.StatusCode);
+                End(refusal, ResponseHead.MetadataOf(response.Headers), cause);
                 return;
             }
             if (ResponseHead.StatusOf(response.Headers) is { } status)

@@ -1,6 +1,4 @@
 using System.Collections.Concurrent;
-using System.Net;
-using System.Net.Security;
 
 namespace LogBroker.Rpc;
 
@@ -10,34 +8,17 @@ namespace LogBroker.Rpc;
 /// </summary>
 public sealed class GrpcChannel : IAsyncDisposable, IDisposable
 {
-    private readonly SocketsHttpHandler _handler;
+    private readonly Lock _lock = new();
     private readonly ConcurrentDictionary<string, Uri> _uris = new();
     private readonly CancellationTokenSource _closed = new();
+    private ChannelConnections? _connections;
     private volatile bool _disposed;
 
     private GrpcChannel(Uri address, GrpcChannelOptions options)
     {
         Address = address;
         Options = options;
-        _handler = new SocketsHttpHandler
-        {
-            AllowAutoRedirect = false,
-            AutomaticDecompression = DecompressionMethods.None,
-            ConnectCallback = address.Scheme == Uri.UriSchemeHttps && options.Tls is { } tls
-                ? (context, cancellationToken) => TlsConnection.ConnectAsync(context, tls, cancellationToken)
-                : ReadAheadStream.ConnectAsync,
-            ConnectTimeout = options.ConnectTimeout,
-            EnableMultipleHttp2Connections = options.EnableMultipleHttp2Connections,
-            InitialHttp2StreamWindowSize = options.StreamWindowBytes,
-            KeepAlivePingDelay = options.KeepAlivePingDelay,
-            KeepAlivePingTimeout = options.KeepAlivePingTimeout,
-            KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
-            PooledConnectionIdleTimeout = options.IdleTimeout,
-            UseCookies = false,
-            UseProxy = false,
-            SslOptions = new SslClientAuthenticationOptions { ApplicationProtocols = [SslApplicationProtocol.Http2] },
-        };
-        Invoker = new HttpMessageInvoker(_handler, disposeHandler: true);
+        _connections = new ChannelConnections(address, options);
     }
 
     /// <summary>The server's address.</summary>
@@ -45,8 +26,6 @@ public sealed class GrpcChannel : IAsyncDisposable, IDisposable
 
     /// <summary>The limits that the channel was made with.</summary>
     public GrpcChannelOptions Options { get; }
-
-    internal HttpMessageInvoker Invoker { get; }
 
     /// <summary>Fires when the channel is disposed.</summary>
     internal CancellationToken Closed => _closed.Token;
@@ -118,13 +97,22 @@ public sealed class GrpcChannel : IAsyncDisposable, IDisposable
         return new AsyncDuplexStreamingCall<TRequest, TResponse>(call, call.Writer!, call.Reader);
     }
 
+    /// <summary>Starts later calls on a new connection. Running calls continue on theirs, which is closed after them.</summary>
+    public void Reconnect()
+    {
+        lock (_lock)
+        {
+            _connections?.Release();
+            _connections = null;
+        }
+    }
+
     /// <summary>Closes all connections; calls that run end with UNAVAILABLE or CANCELLED.</summary>
     public void Dispose()
     {
         _disposed = true;
-        // The handler leaves a connection open until its last call has ended.
-        _closed.Cancel();
-        Invoker.Dispose();
+        _closed.Cancel(); // a connection stays open until its last call has ended
+        Reconnect();
     }
 
     /// <inheritdoc cref="Dispose"/>
@@ -132,6 +120,18 @@ public sealed class GrpcChannel : IAsyncDisposable, IDisposable
     {
         Dispose();
         return ValueTask.CompletedTask;
+    }
+
+    /// <summary>Returns the current connections with a reference, which the call releases when it ends.</summary>
+    internal ChannelConnections AcquireConnections()
+    {
+        lock (_lock)
+        {
+            ObjectDisposedException.ThrowIf(_disposed, this);
+            _connections ??= new ChannelConnections(Address, Options);
+            _connections.AddReference();
+            return _connections;
+        }
     }
 
     internal Uri UriOf(Method method) =>

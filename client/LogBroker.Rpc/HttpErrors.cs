@@ -39,9 +39,10 @@ internal static class HttpErrors
         tls.Message.Contains("inner exception", StringComparison.Ordinal) ? tls.GetBaseException().Message : tls.Message;
 
     // Source: grpc/doc/PROTOCOL-HTTP2.md, "Errors"; NO_ERROR is what a server that stops sends with GOAWAY.
+    // That page makes PROTOCOL_ERROR internal, but .NET also reports a ping without a response with it.
     private static StatusCode CodeOf(long error) => error switch
     {
-        GrpcProtocol.ErrorNone or GrpcProtocol.ErrorRefusedStream => StatusCode.Unavailable,
+        GrpcProtocol.ErrorNone or GrpcProtocol.ErrorProtocol or GrpcProtocol.ErrorRefusedStream => StatusCode.Unavailable,
         GrpcProtocol.ErrorCancel => StatusCode.Cancelled,
         GrpcProtocol.ErrorEnhanceYourCalm => StatusCode.ResourceExhausted,
         GrpcProtocol.ErrorInadequateSecurity => StatusCode.PermissionDenied,

@@ -20,8 +20,8 @@ internal sealed class BrokerCalls : IDisposable
         _options = options;
         _retry = new RetryPolicy(options);
         _log = new GuardedLog(options.LoggerFactory.CreateLogger(SdkTelemetry.Name));
-        Servers = new KnownServers(ServerList.Parse(options.Servers), options.TimeProvider);
         Channels = new ChannelPool(options, _log);
+        Servers = new KnownServers(ServerList.Parse(options.Servers), options.TimeProvider) { OnUnreachable = Channels.Reconnect };
         Advertised = new AdvertisedAddresses(this);
     }
 
@@ -113,7 +113,15 @@ internal sealed class BrokerCalls : IDisposable
     {
         using AsyncUnaryCall<TResponse> call = Channels.For(server, ChannelUse.Control).Unary(
             method, request, new CallOptions(timeout: Max(timeout, TimeSpan.FromMilliseconds(1)), cancellationToken: cancellation));
-        return await call.ResponseAsync.ConfigureAwait(false);
+        try
+        {
+            return await call.ResponseAsync.ConfigureAwait(false);
+        }
+        catch (RpcException e) when (e is { StatusCode: StatusCode.DeadlineExceeded, RpcStatus: null })
+        {
+            Channels.Reconnect(server);
+            throw;
+        }
     }
 
     /// <summary>Sends one request to one server, within <see cref="LogBrokerClientOptions.RequestTimeout"/>.</summary>
@@ -147,9 +155,7 @@ internal sealed class BrokerCalls : IDisposable
     private TimeSpan TimeoutOf(CallRules rules, int attempt, TimeSpan elapsed)
     {
         TimeSpan left = _options.RequestTimeout - elapsed;
-        return rules is { IsRepeatable: true, AttemptTimeout: { } first } && Servers.HasSeveral
-            ? Min(left, CallRules.TimeoutOfAttempt(first, attempt))
-            : left;
+        return rules is { IsRepeatable: true, AttemptTimeout: { } first } ? Min(left, CallRules.TimeoutOfAttempt(first, attempt)) : left;
     }
 
     /// <summary>Records a server's failure; throws if a retry is not allowed. True if the server may have applied the request.</summary>

@@ -1,3 +1,4 @@
+using System.Net;
 using LogBroker.Protocol;
 using LogBroker.Rpc;
 using StatusDetails = LogBroker.Protocol.StatusDetails;
@@ -65,9 +66,21 @@ internal static class CallErrors
     public static LogBrokerException ToException(RpcException e, CallInfo callInfo) => ToException(StatusOf(e), callInfo, e);
 
     /// <summary>The status of a failed call, with the details if there are any.</summary>
-    public static Google.Rpc.Status StatusOf(RpcException e) => IsTlsFailure(e)
-        ? new Google.Rpc.Status { Code = (int)StatusCode.Unauthenticated, Message = LowerCaseCannot(e.Status.Detail) }
-        : e.RpcStatus ?? new Google.Rpc.Status { Code = (int)e.StatusCode, Message = e.Status.Detail };
+    public static Google.Rpc.Status StatusOf(RpcException e)
+    {
+        if (IsTlsFailure(e))
+        {
+            return new Google.Rpc.Status { Code = (int)StatusCode.Unauthenticated, Message = LowerCaseCannot(e.Status.Detail) };
+        }
+
+        // gRPC calls a reset or a proxy's failure INTERNAL or UNKNOWN, but they say nothing about the request.
+        bool isLost = e.StatusCode is StatusCode.Internal or StatusCode.Unknown && IsTransportFailure(e.InnerException);
+        return e.RpcStatus ?? new Google.Rpc.Status
+        {
+            Code = (int)(isLost ? StatusCode.Unavailable : e.StatusCode),
+            Message = e.Status.Detail,
+        };
+    }
 
     /// <summary>True when the server's certificate is not trusted, or the server requires TLS and the client has none.</summary>
     public static bool IsTlsFailure(Exception? e) =>
@@ -100,6 +113,15 @@ internal static class CallErrors
 
         return false;
     }
+
+    /// <summary>True for an HTTP/2 error, a response that ends early, and a proxy's timeout or server error.</summary>
+    private static bool IsTransportFailure(Exception? e) => e switch
+    {
+        null => false,
+        HttpIOException => true,
+        HttpRequestException { StatusCode: HttpStatusCode.RequestTimeout or >= HttpStatusCode.InternalServerError } => true,
+        _ => IsTransportFailure(e.InnerException),
+    };
 
     private static ErrorCode ReasonOf(Google.Rpc.Status status, Google.Rpc.ErrorInfo? info)
     {

@@ -6,8 +6,8 @@ namespace LogBroker.Client;
 /// <param name="NeedsController">True when only the controller can handle it; other nodes redirect the call.</param>
 /// <param name="UseOtherServer">True to start with a different server than last time.</param>
 /// <param name="AttemptTimeout">
-/// For repeatable calls with several servers: the timeout per server in the first round, which grows with each round. Null gives each
-/// attempt all the remaining time.
+/// For repeatable calls: the timeout per server in the first round, which grows with each round. Null gives each attempt all the remaining
+/// time.
 /// </param>
 /// <param name="IsChange">True for a write: a timeout after a lost response is then reported as an unknown outcome.</param>
 internal readonly record struct CallRules(

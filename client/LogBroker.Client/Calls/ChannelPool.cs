@@ -59,6 +59,18 @@ internal sealed class ChannelPool : IDisposable
                 () => GrpcChannel.ForAddress((options.Tls is null ? "http://" : "https://") + key.Address, options)),
             use == ChannelUse.Fetch ? _fetchOptions : _options).Value;
 
+    /// <summary>
+    /// Makes later calls to an address use new connections. An old one may be dead without notice, or lead through a load balancer to a
+    /// node that hangs.
+    /// </summary>
+    public void Reconnect(string address)
+    {
+        foreach (ChannelUse use in Enum.GetValues<ChannelUse>())
+        {
+            _channels.GetValueOrDefault((_route(address), use))?.Value.Reconnect();
+        }
+    }
+
     /// <summary>The options of a long stream that carries records.</summary>
     public CallOptions StreamOptions(CancellationToken cancellation = default) =>
         new(cancellationToken: cancellation) { AllowDirectConnection = _allowsDirect };

@@ -32,6 +32,9 @@ internal sealed class KnownServers
 
     public IReadOnlyList<string> Bootstrap => _bootstrap;
 
+    /// <summary>Called by <see cref="MarkUnreachable"/>, outside the lock.</summary>
+    public Action<string>? OnUnreachable { get; init; }
+
     /// <summary>True when there is more than one server to try.</summary>
     public bool HasSeveral => _nodes.Count > 1 || _bootstrap.Length > 1;
 
@@ -181,6 +184,8 @@ internal sealed class KnownServers
             double seconds = BackoffMin.TotalSeconds * (1 << Math.Min(failures - 1, 10));
             SetBackoff(server, failures, TimeSpan.FromSeconds(Math.Min(seconds, BackoffMax.TotalSeconds)));
         }
+
+        OnUnreachable?.Invoke(server);
     }
 
     /// <summary>Briefly prefers other servers after a timeout or a broken connection.</summary>

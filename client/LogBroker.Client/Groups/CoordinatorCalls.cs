@@ -100,7 +100,7 @@ internal sealed class CoordinatorCalls(
     protected override TimeSpan TimeoutOfAttempt(int attempt, TimeSpan left)
     {
         TimeSpan timeout = CallRules.TimeoutOfAttempt(CallRules.WorkTimeout, attempt);
-        return timeout < left && Calls.Servers.HasSeveral ? timeout : left;
+        return timeout < left ? timeout : left;
     }
 
     protected override TimeSpan LimitAfter(LogBrokerException failure, TimeSpan limit) =>

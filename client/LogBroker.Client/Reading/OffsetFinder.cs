@@ -151,7 +151,7 @@ internal sealed class OffsetFinder(BrokerCalls calls, MetadataCache metadata)
             WithAge = WithAge,
         }));
         TimeSpan timeout = CallRules.TimeoutOfAttempt(CallRules.QueryTimeout, callInfo.Attempts);
-        if (!calls.Servers.HasSeveral || timeout > calls.Options.RequestTimeout)
+        if (timeout > calls.Options.RequestTimeout)
         {
             timeout = calls.Options.RequestTimeout;
         }

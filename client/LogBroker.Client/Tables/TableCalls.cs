@@ -192,7 +192,7 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
             {
                 TimeSpan left = _calls.Options.RequestTimeout - _calls.Options.TimeProvider.GetElapsedTime(_begin);
                 TimeSpan one = CallRules.TimeoutOfAttempt(CallRules.WorkTimeout, _attempt);
-                return _calls.Servers.HasSeveral && one < left ? one : left;
+                return one < left ? one : left;
             }
         }
 
@@ -231,6 +231,7 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
             else if (failure.Reason == ErrorCode.Timeout && failure.Endpoint is { } slow)
             {
                 _calls.Servers.Suspect(slow);
+                _calls.Channels.Reconnect(slow);
             }
 
             // All calls skip an unreachable replica. If a replica returns an error, only this request falls back to the leader.

@@ -26,6 +26,7 @@ public sealed class ClientTests
 
     [Theory]
     [InlineData(0x0, StatusCode.Unavailable)]
+    [InlineData(0x1, StatusCode.Unavailable)]
     [InlineData(0x2, StatusCode.Internal)]
     [InlineData(0x8, StatusCode.Cancelled)]
     [InlineData(0xb, StatusCode.ResourceExhausted)]
