@@ -15,6 +15,7 @@ internal sealed class HandlerInvoker<TInput>(
 
     public async ValueTask<AttemptFailure?> CallAsync(TInput input, CancellationToken token, CancellationToken abort)
     {
+        HandlerScope scope = HandlerScope.Begin();
         try
         {
             bool needsThread = HandlerThreads.NeedsOwnThreads && Volatile.Read(ref _blockingCalls) > 0;
@@ -29,6 +30,10 @@ internal sealed class HandlerInvoker<TInput>(
         catch (Exception e)
         {
             return new AttemptFailure(e, IsUnreadable: false);
+        }
+        finally
+        {
+            scope.End();
         }
     }
 

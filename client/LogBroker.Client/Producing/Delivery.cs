@@ -1,6 +1,10 @@
 namespace LogBroker.Client;
 
-/// <summary>A record's listener: a <see cref="ReceiptSource"/>, a <see cref="DeliveryCallback"/> with its state, or none.</summary>
+/// <summary>A record's listener.</summary>
+/// <param name="Target">
+/// A <see cref="ReceiptSource"/>, a <see cref="DeliveryCallback"/>, a <see cref="FlushScope"/>, a <see cref="HandlerScope"/>, or null.
+/// </param>
+/// <param name="State">A callback's state, or the <see cref="HandlerScope"/> in which a scope's record was enqueued, or null.</param>
 internal readonly record struct Delivery(object? Target, object? State);
 
 /// <summary>A listener and the record of the batch that it listens to.</summary>

@@ -13,6 +13,10 @@ public interface IProducer
 
     /// <inheritdoc cref="Producer.FlushAsync"/>
     Task FlushAsync(CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="Producer.CreateFlushScope"/>
+    /// <remarks>The default returns this instance, which suits a mock. A wrapper should wrap a scope of its inner producer.</remarks>
+    IProducer CreateFlushScope() => this;
 }
 
 /// <summary>The application-facing part of a <see cref="Producer{TKey, TValue}"/>.</summary>
@@ -41,4 +45,7 @@ public interface IProducer<in TKey, in TValue>
 
     /// <inheritdoc cref="Producer{TKey, TValue}.FlushAsync"/>
     Task FlushAsync(CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="IProducer.CreateFlushScope"/>
+    IProducer<TKey, TValue> CreateFlushScope() => this;
 }

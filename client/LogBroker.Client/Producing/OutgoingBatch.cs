@@ -82,7 +82,7 @@ internal sealed partial class OutgoingBatch
 
     public int Records => Builder.RecordsCount;
 
-    /// <summary>The number of records without a delivery callback or task. Only the next flush reports their failure.</summary>
+    /// <summary>The number of records without a listener. Only the producer's flush reports their failure.</summary>
     public int UnobservedRecords => Builder.RecordsCount - (_deliveries.Count - _failures.Count);
 
     /// <summary>Initializes a new or pooled batch for a partition.</summary>
@@ -202,11 +202,13 @@ internal sealed partial class OutgoingBatch
     private void NotifyListeners(ProducerCore core, in IndexedDelivery indexed)
     {
         LogBrokerException? failure = indexed.Index < 0 ? _failures[~indexed.Index] : Failure;
-        ProduceReceipt receipt = failure is null ? ReceiptOf(indexed) : default;
         switch (indexed.Delivery.Target)
         {
+            case FlushScope or HandlerScope when failure is not null:
+                core.FlushFailures.AddOwned(failure, indexed.Delivery.Target as FlushScope, (HandlerScope?)indexed.Delivery.State);
+                break;
             case ReceiptSource source when failure is null:
-                source.Succeed(receipt);
+                source.Succeed(ReceiptOf(indexed));
                 break;
             case ReceiptSource source:
                 source.Fail(failure);
@@ -215,7 +217,7 @@ internal sealed partial class OutgoingBatch
                 DeferredContinuation.StopDeferring();
                 try
                 {
-                    callback(indexed.Delivery.State, receipt, failure);
+                    callback(indexed.Delivery.State, failure is null ? ReceiptOf(indexed) : default, failure);
                 }
                 catch (Exception e)
                 {

@@ -14,6 +14,9 @@ public sealed class Producer : IProducer, IAsyncDisposable, IDisposable
     private readonly LogBrokerClient _client;
     private readonly ProducerCore _core;
 
+    /// <summary>Null unless this is a view from <see cref="CreateFlushScope"/>.</summary>
+    private readonly FlushScope? _scope;
+
     internal Producer(LogBrokerClient client, ProducerOptions options, string? transactionalId = null)
     {
         options.Validate();
@@ -22,11 +25,23 @@ public sealed class Producer : IProducer, IAsyncDisposable, IDisposable
         _core = new ProducerCore(client, options) { TransactionalId = transactionalId };
     }
 
+    private Producer(Producer viewed)
+    {
+        Options = viewed.Options;
+        _client = viewed._client;
+        _core = viewed._core;
+        _scope = new FlushScope(viewed._scope);
+    }
+
     /// <summary>The options that the producer was created with.</summary>
     public ProducerOptions Options { get; }
 
     /// <summary>The memory held by records that are not yet acknowledged.</summary>
     public long BufferedBytes => _core.BufferedBytes;
+
+    /// <summary>Runs at the start of disposal. A host closes its producer here, with its own time limit and log.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public Func<Task>? OnDisposing { get; set; }
 
     internal ProducerCore Core => _core;
 
@@ -47,6 +62,15 @@ public sealed class Producer : IProducer, IAsyncDisposable, IDisposable
         Check.Topic(topic);
         return new(this, topic, keySerializer ?? Serde.Default<TKey>(), valueSerializer ?? Serde.Default<TValue>(), isView: true);
     }
+
+    /// <summary>
+    /// Returns a view whose flush throws if and only if a record that was enqueued through it has failed since its last flush, from
+    /// whichever method or task. Create one for each request or job that shares this producer. It shares the buffer and the connections,
+    /// and need not be disposed of. A failure that it has not reported also reaches this producer's own flush and disposal.
+    /// </summary>
+    public Producer CreateFlushScope() => new(this);
+
+    IProducer IProducer.CreateFlushScope() => CreateFlushScope();
 
     /// <summary>As <see cref="LogBrokerClient.OpenTable"/>, but it writes through this producer and need not be disposed of.</summary>
     /// <exception cref="InvalidOperationException">The table's partitioner does not match this producer's.</exception>
@@ -98,15 +122,20 @@ public sealed class Producer : IProducer, IAsyncDisposable, IDisposable
     }
 
     /// <summary>Sends everything now and waits until every buffered record is acknowledged or has failed.</summary>
-    /// <exception cref="LogBrokerException">Records that were enqueued without a callback have failed. A caller learns of its own,
-    /// even if another has flushed in between. It may be told of other callers' records too.</exception>
-    public Task FlushAsync(CancellationToken cancellationToken = default) => _core.FlushAsync(cancellationToken);
+    /// <remarks>
+    /// The flush of a scope throws for the records that were enqueued through it. In a handler, a producer's flush throws for that call's
+    /// records, and for unreported failures that belong to no running call. Elsewhere it throws for the failures that no flush had
+    /// reported when it began, and for those since its own method's first unflushed record. So callers that share a producer through
+    /// helpers or tasks need <see cref="CreateFlushScope"/> or <see cref="ProduceAsync"/>.
+    /// </remarks>
+    /// <exception cref="LogBrokerException">Records that were enqueued without a callback have failed.</exception>
+    public Task FlushAsync(CancellationToken cancellationToken = default) => _core.FlushAsync(_scope, cancellationToken);
 
     /// <summary>
-    /// Flushes and closes the streams. It may take up to <see cref="ProducerOptions.DeliveryTimeout"/>, and throws like
-    /// <see cref="FlushAsync"/>.
+    /// Flushes and closes the streams. It may take up to <see cref="ProducerOptions.DeliveryTimeout"/>, and throws for the failures that no
+    /// flush has reported. A scope does nothing.
     /// </summary>
-    public ValueTask DisposeAsync() => new(CloseAsync(CancellationToken.None));
+    public ValueTask DisposeAsync() => new(OnDisposing is { } hook ? CloseAfterAsync(hook()) : CloseAsync(CancellationToken.None));
 
     /// <summary>As <see cref="DisposeAsync"/>, but blocks the thread.</summary>
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
@@ -114,6 +143,11 @@ public sealed class Producer : IProducer, IAsyncDisposable, IDisposable
     /// <summary>As <see cref="DisposeAsync"/>. Once the token is cancelled, unacknowledged records fail, and are logged.</summary>
     public Task CloseAsync(CancellationToken cancellationToken)
     {
+        if (_scope is not null)
+        {
+            return Task.CompletedTask;
+        }
+
         _core.FlushFailures.ForgetCaller();
         return _core.FlushAndCloseAsync(cancellationToken);
     }
@@ -121,11 +155,19 @@ public sealed class Producer : IProducer, IAsyncDisposable, IDisposable
     /// <summary>Ties a record that an async method will enqueue to the caller's flush; see <see cref="FlushFailures"/>.</summary>
     internal void OnEnqueueing()
     {
-        if (_core.TransactionalId is null && Results is null)
+        if (Results is null)
         {
-            _core.FlushFailures.OnEnqueue();
+            _ = ListenerOfFlush();
         }
     }
+
+    private async Task CloseAfterAsync(Task first)
+    {
+        await first.ConfigureAwait(false);
+        await CloseAsync(CancellationToken.None).ConfigureAwait(false);
+    }
+
+    private Delivery ListenerOfFlush() => _core.TransactionalId is null ? _core.FlushFailures.OnEnqueue(_scope) : default;
 
     private ValueTask<ProduceReceipt> Produce(string topic, in ProducerRecord record, CancellationToken cancel) =>
         Results is { } results ? results.AddAsync(_core, topic, record, cancel) : _core.ProduceAsync(topic, record, cancel);
@@ -134,5 +176,5 @@ public sealed class Producer : IProducer, IAsyncDisposable, IDisposable
         string topic, in ProducerRecord record, DeliveryCallback? callback, object? state, CancellationToken cancel) =>
         Results is { } results
             ? results.EnqueueAsync(_core, topic, record, callback, state, cancel)
-            : _core.EnqueueAsync(topic, record, callback, state, cancel);
+            : _core.EnqueueAsync(topic, record, callback is null ? ListenerOfFlush() : new Delivery(callback, state), cancel);
 }

@@ -44,7 +44,6 @@ internal sealed class ProducerCore
         _waiting = new WaitingAppends(this);
         Batches = new BatchPool(options);
         Reports = new BatchReports(this);
-        FlushFailures = new FlushFailures(Clock);
         Identities = new ProducerIdentities(this);
         Sweeper = new ProducerSweeper(this);
         Routes = new LeaderRoutes(this);
@@ -85,7 +84,7 @@ internal sealed class ProducerCore
 
     public BatchReports Reports { get; }
 
-    public FlushFailures FlushFailures { get; }
+    public FlushFailures FlushFailures { get; } = new();
 
     public ProducerIdentities Identities { get; }
 
@@ -161,8 +160,7 @@ internal sealed class ProducerCore
         return AppendAndWaitAsync(GetTopic(topic), record, source, cancellation);
     }
 
-    public ValueTask EnqueueAsync(
-        string topic, in ProducerRecord record, DeliveryCallback? onDelivered, object? state, CancellationToken cancellation)
+    public ValueTask EnqueueAsync(string topic, in ProducerRecord record, in Delivery delivery, CancellationToken cancellation)
     {
         if (cancellation.IsCancellationRequested)
         {
@@ -170,12 +168,6 @@ internal sealed class ProducerCore
         }
 
         RecordChecks.Check(record);
-        if (onDelivered is null && TransactionalId is null)
-        {
-            FlushFailures.OnEnqueue();
-        }
-
-        var delivery = new Delivery(onDelivered, state);
         if (TryAppendNow(topic, record, delivery, out LogBrokerException? failure))
         {
             return failure is null ? ValueTask.CompletedTask : ValueTask.FromException(failure);
@@ -188,8 +180,9 @@ internal sealed class ProducerCore
     public ValueTask<int> ChoosePartitionAsync(string topic, in ProducerRecord record, CancellationToken cancellation) =>
         _waiting.ChoosePartitionAsync(GetTopic(topic), record, cancellation);
 
-    public Task FlushAsync(CancellationToken cancellation) =>
-        TransactionalId is null ? FlushFailures.FlushAsync(WaitForRecordsAsync, cancellation) : FlushAsOnlyCallerAsync(cancellation);
+    public Task FlushAsync(FlushScope? scope, CancellationToken cancellation) => TransactionalId is null
+        ? FlushFailures.FlushAsync(scope, WaitForRecordsAsync, cancellation)
+        : FlushAsOnlyCallerAsync(cancellation);
 
     private async Task FlushAsOnlyCallerAsync(CancellationToken cancellation)
     {
@@ -251,7 +244,11 @@ internal sealed class ProducerCore
     /// <summary>Flushes until it is cancelled, fails the records that are left, and closes the streams.</summary>
     public async Task FlushAndCloseAsync(CancellationToken cancellation)
     {
-        await WaitForSerializersAsync(cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!_isDisposed)
+        {
+            await WaitForSerializersAsync(cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
         if (_isDisposed)
         {
             return;

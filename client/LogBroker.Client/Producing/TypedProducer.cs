@@ -80,9 +80,14 @@ public sealed class Producer<TKey, TValue> : IProducer<TKey, TValue>, IAsyncDisp
         }
     }
 
+    /// <inheritdoc cref="Producer.CreateFlushScope"/>
+    public Producer<TKey, TValue> CreateFlushScope() => new(Untyped.CreateFlushScope(), Topic, _keys, _values, isView: true);
+
+    IProducer<TKey, TValue> IProducer<TKey, TValue>.CreateFlushScope() => CreateFlushScope();
+
     /// <summary>
-    /// Waits until everything is acknowledged or has failed; see <see cref="Producer.FlushAsync"/>. A view flushes the whole producer, and
-    /// throws for the records of other views too.
+    /// Waits until everything is acknowledged or has failed; see <see cref="Producer.FlushAsync"/>. A view from <see cref="Producer.For"/>
+    /// flushes the producer or scope that it came from, and so throws for the records of other topics too.
     /// </summary>
     public Task FlushAsync(CancellationToken cancellationToken = default) => Untyped.FlushAsync(cancellationToken);
 

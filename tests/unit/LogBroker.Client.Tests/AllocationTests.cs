@@ -6,12 +6,15 @@ namespace LogBroker.Client.Tests;
 [Collection(nameof(AllocationTests))]
 public sealed class AllocationTests
 {
-    [Fact]
-    public async Task EnqueueingAllocatesNothingPerRecord()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task EnqueueingAllocatesNothingPerRecord(bool inScope)
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
-        await using Producer producer = client.CreateProducer();
+        await using Producer shared = client.CreateProducer();
+        Producer producer = inScope ? shared.CreateFlushScope() : shared;
         var record = new ProducerRecord(new byte[100]);
         await producer.ProduceAsync("t", record);
         long least = long.MaxValue;

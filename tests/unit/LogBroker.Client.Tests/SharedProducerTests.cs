@@ -28,17 +28,14 @@ public sealed class SharedProducerTests : IAsyncLifetime
         await _broker.DisposeAsync();
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task ACallerLearnsOfItsFailureThoughAnotherHasFlushedInBetween(bool enqueuesInHelper)
+    [Fact]
+    public async Task ACallerLearnsOfItsFailureThoughAnotherHasFlushedInBetween()
     {
         _broker.Judge = static (_, _) => Verdict.Refuse;
         var otherHasFlushed = new TaskCompletionSource();
-        async ValueTask HelpAsync() => await _producer.EnqueueAsync("shared", Order);
         async Task RequestAsync()
         {
-            await (enqueuesInHelper ? HelpAsync() : _producer.EnqueueAsync("shared", Order));
+            await _producer.EnqueueAsync("shared", Order);
             await otherHasFlushed.Task;
             await _producer.FlushAsync();
         }
@@ -47,6 +44,24 @@ public sealed class SharedProducerTests : IAsyncLifetime
         await Assert.ThrowsAsync<LogBrokerException>(() => _producer.FlushAsync());
         otherHasFlushed.SetResult();
         await Assert.AllAsync(requests, request => Assert.ThrowsAsync<LogBrokerException>(() => request));
+    }
+
+    /// <summary>Pulsar's flush went on throwing an old failure (apache/pulsar#14598).</summary>
+    [Fact]
+    public async Task AReportedFailureOfAHelpersRecordFailsNoLaterFlush()
+    {
+        async Task PublishAsync() => await _producer.EnqueueAsync("shared", Order);
+        async Task RequestAsync()
+        {
+            await PublishAsync();
+            await _producer.FlushAsync();
+        }
+
+        var accept = _broker.Judge;
+        _broker.Judge = static (_, _) => Verdict.Refuse;
+        await Assert.ThrowsAsync<LogBrokerException>(RequestAsync);
+        _broker.Judge = accept;
+        await RequestAsync();
     }
 
     [Fact]

@@ -1,7 +1,7 @@
 namespace LogBroker.Client;
 
 /// <summary>
-/// One of a worker's concurrent calls of the handler. It is reused with its tokens, so that a call allocates nothing. Changed under the
+/// One of a worker's concurrent calls of the handler. It is reused with its tokens, so that a call allocates none. Changed under the
 /// lock of <see cref="WorkerState"/>.
 /// </summary>
 internal sealed class CallSlot
