@@ -24,11 +24,17 @@ internal sealed class DeserializerPair<TKey, TValue>(IDeserializer<TKey>? keys, 
     public ValueTask<Record<TKey, TValue>> DeserializeAsync(in ConsumedRecord record, string topic, CancellationToken cancellation) =>
         IsSynchronous ? new(Deserialize(record)) : WithContextAsync(record, topic, cancellation);
 
+    /// <summary>Copies the bytes for a deserializer that gets memory, which it may keep. The others get a span, and cannot.</summary>
+    private static ReadOnlyMemory<byte>? BytesFor<T>(IDeserializer<T> deserializer, ReadOnlyMemory<byte>? bytes) =>
+        deserializer is IRecordDeserializer<T> && bytes is { } borrowed ? new ReadOnlyMemory<byte>(borrowed.ToArray()) : bytes;
+
     private async ValueTask<Record<TKey, TValue>> WithContextAsync(ConsumedRecord record, string topic, CancellationToken cancellation)
     {
         RecordHeader[] headers = record.CopyHeaders();
-        TKey key = await _keys.CallAsync(record.Key, new(topic, IsKey: true, headers), cancellation).ConfigureAwait(false);
-        TValue value = await _values.CallAsync(record.Value, new(topic, IsKey: false, headers), cancellation).ConfigureAwait(false);
+        ReadOnlyMemory<byte>? keyBytes = BytesFor(_keys, record.Key);
+        ReadOnlyMemory<byte>? valueBytes = BytesFor(_values, record.Value);
+        TKey key = await _keys.CallAsync(keyBytes, new(topic, IsKey: true, headers), cancellation).ConfigureAwait(false);
+        TValue value = await _values.CallAsync(valueBytes, new(topic, IsKey: false, headers), cancellation).ConfigureAwait(false);
         return new Record<TKey, TValue>(record.Topic, record.Partition, record.Offset, record.Timestamp, key, value, headers);
     }
 }

@@ -35,7 +35,7 @@ public interface IRecordSerializer<in T> : ISerializer<T>
 /// </summary>
 public interface IRecordDeserializer<T> : IDeserializer<T>
 {
-    /// <summary>Reads a value. Null bytes are no key, or a tombstone. The bytes are valid only until the task completes.</summary>
+    /// <summary>Reads a value. Null bytes are no key, or a tombstone. The bytes stay valid, so the value may keep them.</summary>
     /// <exception cref="SerializerUnavailableException">The reader tries again. Any other exception means a bad record.</exception>
     ValueTask<T> DeserializeAsync(ReadOnlyMemory<byte>? bytes, DeserializerContext context, CancellationToken cancellationToken);
 
