@@ -73,6 +73,9 @@ internal static partial class LogEvents
     [LoggerMessage(303, LogLevel.Warning, "a serializer of {Topic} is unavailable, trying again in {WaitSeconds:0.###} s: {Message}")]
     public static partial void SerializerUnavailable(ILogger log, string topic, double waitSeconds, string message);
 
+    [LoggerMessage(304, LogLevel.Information, "{Topic} has {Partitions} partitions now; the new ones are read from their start")]
+    public static partial void PartitionsAdded(ILogger log, string topic, int partitions);
+
     [LoggerMessage(400, LogLevel.Information, "group {Group}: assigned {Added}; revoked {Revoked}")]
     public static partial void PartitionsAssigned(ILogger log, string group, string added, string revoked);
 
@@ -116,6 +119,11 @@ internal static partial class LogEvents
 
     [LoggerMessage(EventId = 412, Message = "group {Group}: this member is waiting: {WaitReason}")]
     public static partial void MemberWaits(ILogger log, LogLevel level, string group, string waitReason);
+
+    [LoggerMessage(413, LogLevel.Warning,
+        "group {Group}: offset {Offset} of {Partition} has not been marked as done for {Seconds:0} s, so later records are not committed; "
+        + "call MarkDone for every record, also for one that fails or is skipped")]
+    public static partial void CommitsHeldBack(ILogger log, string group, TopicPartition partition, long offset, double seconds);
 
     [LoggerMessage(500, LogLevel.Warning, "The last good certificates stay in use: {Reason}")]
     public static partial void TlsFilesKept(ILogger log, string reason);

@@ -17,6 +17,7 @@ internal sealed class EventReader : IAsyncDisposable
     private readonly CancellationTokenSource _cancellation;
     private readonly CancellationToken _token;
     private readonly Fetcher _fetcher;
+    private AddedPartitions? _addedPartitions;
     private int _openPartitions = -1;
     private PartitionCursor? _cursor;
     private readonly CompletedFetch _iterator;
@@ -57,6 +58,7 @@ internal sealed class EventReader : IAsyncDisposable
             FinishPart();
         }
 
+        _addedPartitions?.Dispose();
         await _fetcher.DisposeAsync().ConfigureAwait(false);
         _cancellation.Dispose();
     }
@@ -99,11 +101,11 @@ internal sealed class EventReader : IAsyncDisposable
     private async Task BeginAsync()
     {
         var partitions = new List<TopicPartition>();
-        var topicIds = new Dictionary<string, string>();
+        var topics = new Dictionary<string, TopicMetadata>();
         foreach (string topic in _plan.Topics.Distinct(StringComparer.Ordinal))
         {
             TopicMetadata known = await _metadata.RefreshAsync(topic, _token).ConfigureAwait(false);
-            topicIds[topic] = known.TopicId;
+            topics[topic] = known;
             foreach (TopicPartition named in _plan.Starts.Keys.Where(p => p.Topic == topic))
             {
                 OffsetFinder.CheckPartition(known, named.Partition);
@@ -126,12 +128,16 @@ internal sealed class EventReader : IAsyncDisposable
         var cursors = partitions
             .Select((p, i) => new PartitionCursor(p, from[i].Offset, UntilOf(i, until))
             {
-                TopicId = topicIds[p.Topic],
+                TopicId = topics[p.Topic].TopicId,
                 LastFetchedEpoch = from[i].LeaderEpoch,
             })
             .ToList();
         _openPartitions = cursors.Count;
         _fetcher.Begin(cursors);
+        if (_plan is { Partitions: null, Until: null, Topics.Length: > 0 })
+        {
+            _addedPartitions = new AddedPartitions(_fetcher, topics);
+        }
     }
 
     /// <summary>
