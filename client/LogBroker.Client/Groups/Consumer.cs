@@ -111,12 +111,20 @@ public sealed class Consumer : IAsyncDisposable
     /// </summary>
     /// <exception cref="CommitFailedException">Some offsets were not stored, for example those of revoked partitions.</exception>
     /// <exception cref="LogBrokerException">Nothing was stored.</exception>
-    public Task CommitProvenAsync(CancellationToken cancellationToken = default) => _core.Committer.CommitAsync(
-        () => _core.Partitions.Uncommitted(), _core.Calls.Options.RequestTimeout, cancellationToken);
+    public Task CommitProvenAsync(CancellationToken cancellationToken = default)
+    {
+        if (!_core.Callbacks.IsInside)
+        {
+            _core.Partitions.ForgetChosenOffsets();
+        }
+
+        return _core.Committer.CommitAsync(() => _core.Partitions.Uncommitted(), _core.Calls.Options.RequestTimeout, cancellationToken);
+    }
 
     /// <summary>
     /// Commits chosen offsets of assigned partitions, and waits until they are durable. Each is the next offset to read: that of the last
-    /// processed record plus 1. The consumer's position does not change.
+    /// processed record plus 1. The consumer's position does not change. From then on, <see cref="CommitAsync"/> in a rebalance callback,
+    /// as at disposal, leaves these partitions alone, until you seek there or commit outside of a callback.
     /// </summary>
     /// <exception cref="InvalidOperationException">The mode is not <see cref="CommitMode.Manual"/>.</exception>
     /// <exception cref="ArgumentOutOfRangeException">An offset is negative. Nothing was stored.</exception>
@@ -136,12 +144,13 @@ public sealed class Consumer : IAsyncDisposable
             commits.Add(new PendingCommit(held, offset, LeaderEpoch: -1));
         }
 
+        _core.Partitions.ProtectChosenOffsets(commits);
         return _core.Committer.CommitAsync(() => commits, _core.Calls.Options.RequestTimeout, cancellationToken);
     }
 
     /// <summary>
     /// Lets commits pass a record. Call it from any thread and in any order. It does nothing for a record that is done already, or whose
-    /// partition has moved to another member. A new enumeration, like a new owner, starts at the first record that is not done.
+    /// partition has moved to another member. A new enumeration, like a new owner, gets the records that are not done.
     /// </summary>
     /// <exception cref="InvalidOperationException">The mode is not <see cref="CommitMode.WhenDone"/>.</exception>
     public void MarkDone(ConsumedRecord record) => MarkDoneAt(new(record.Topic, record.Partition), record.Offset, record.Timestamp);

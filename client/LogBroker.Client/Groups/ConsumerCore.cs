@@ -46,7 +46,8 @@ internal sealed class ConsumerCore
         Metadata = client.Metadata;
         ReadOptions read = options.AutoOffsetReset == AutoOffsetReset.None ? options.Read with { FailOnTruncation = true } : options.Read;
         Fetcher = new Fetcher(Calls, Metadata, read with { Filter = options.GroupFilter });
-        Partitions = new OwnedPartitions(Fetcher) { TracksUnfinished = options.CommitMode == CommitMode.WhenDone };
+        bool isWhenDone = options.CommitMode == CommitMode.WhenDone;
+        Partitions = new OwnedPartitions(Fetcher) { TracksUnfinished = isWhenDone, KeepsFinished = isWhenDone };
         Coordinator = new CoordinatorCalls(Calls, options.GroupId);
         Committer = new OffsetCommitter(this);
         StartPositions = new StartPositionResolver(this);

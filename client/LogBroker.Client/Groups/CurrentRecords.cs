@@ -45,7 +45,7 @@ internal sealed class CurrentRecords(Lock gate, OwnedCursors reading)
                 MarkProcessedAndClear();
             }
 
-            held.Unfinished?.Add(next - 1, timestampMs);
+            held.Unfinished?.Add(next - 1, timestampMs, leaderEpoch);
             _record = held;
             _recordNext = next;
             _recordEpoch = leaderEpoch;
@@ -69,10 +69,37 @@ internal sealed class CurrentRecords(Lock gate, OwnedCursors reading)
             ref (long, int) end = ref CollectionsMarshal.GetValueRefOrAddDefault(_collecting, held, out bool isKnown);
             _previousEnd = isKnown ? end : null;
             end = (next, leaderEpoch);
-            held.Unfinished?.Add(next - 1, timestampMs);
+            held.Unfinished?.Add(next - 1, timestampMs, leaderEpoch);
             held.Position = next;
             cursor.Next = next;
             return true;
+        }
+    }
+
+    /// <summary>Moves past a record that was marked as done before its partition was read again. False for any other record.</summary>
+    public bool TryPassFinished(PartitionCursor cursor, long offset, int leaderEpoch)
+    {
+        lock (gate)
+        {
+            HeldPartition held = cursor.Held!;
+            if (held.Cursor != cursor || held.FinishedBefore is not { } finished)
+            {
+                return false;
+            }
+
+            if (leaderEpoch > finished.LeaderEpoch)
+            {
+                held.FinishedBefore = FinishedOffsets.None;
+                return false;
+            }
+
+            bool isFinished = finished.Contains(offset);
+            if (isFinished)
+            {
+                PassFiltered(cursor, offset + 1, leaderEpoch);
+            }
+
+            return isFinished;
         }
     }
 

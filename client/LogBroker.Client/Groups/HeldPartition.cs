@@ -42,11 +42,14 @@ internal sealed class HeldPartition(PartitionKey key)
     public PendingCommit Committable => CommitAt(
         Unfinished is null ? Math.Min(Processed, Work?.FirstPending ?? long.MaxValue) : Unfinished.First ?? Position);
 
-    /// <summary>What earlier owners have finished after the committed offset. Null if no such list is kept, as after a seek.</summary>
+    /// <summary>What earlier owners have finished after the committed offset. Null if no such list is kept.</summary>
     public FinishedOffsets? FinishedBefore { get; set; }
 
     /// <summary>The list of finished offsets in the last commit, or "".</summary>
     public string CommittedMetadata { get; set; } = "";
+
+    /// <summary>True from a commit of a chosen offset until the application seeks, or commits outside of a callback.</summary>
+    public bool HasChosenOffset { get; set; }
 
     /// <summary>The group's committed offset; -1 for none.</summary>
     public long Committed { get; set; } = -1;
@@ -84,9 +87,18 @@ internal sealed class HeldPartition(PartitionKey key)
     public PendingCommit CommittableWithFinished(string source)
     {
         PendingCommit commit = Committable;
-        return FinishedBefore is { } before
-            ? commit with { Metadata = (Work?.Finished() ?? before).ToMetadata(source, commit.Offset) }
-            : commit;
+        return Finished() is { } finished ? commit with { Metadata = finished.ToMetadata(source, commit.Offset) } : commit;
+    }
+
+    /// <summary>The records that are finished although an earlier one is not. Null if no such list is kept.</summary>
+    public FinishedOffsets? Finished()
+    {
+        if (FinishedBefore is not { } before)
+        {
+            return null;
+        }
+
+        return Work?.Finished() ?? Unfinished?.Finished(Position, before) ?? before;
     }
 }
 

@@ -20,10 +20,12 @@ internal sealed class OffsetCommitter(ConsumerCore core)
     {
         Activity.Current = null; // this outlives the call that has started it
         using var timer = new PeriodicTimer(core.Options.CommitInterval, core.Calls.Options.TimeProvider);
+        HeldBackCommits? heldBack = core.Partitions.TracksUnfinished ? new(core) : null;
         try
         {
             while (await timer.WaitForNextTickAsync(stop).ConfigureAwait(false))
             {
+                heldBack?.Check();
                 await AutoCommitAsync(null, core.Calls.Options.RequestTimeout, stop).ConfigureAwait(false);
             }
         }

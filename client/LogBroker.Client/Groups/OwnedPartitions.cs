@@ -34,7 +34,7 @@ internal sealed class OwnedPartitions
 
     public CurrentRecords Current { get; }
 
-    /// <summary>True if commits list the <see cref="FinishedOffsets"/> of a handler. Set before the first poll.</summary>
+    /// <summary>True if commits list the <see cref="FinishedOffsets"/>. Set before the first poll.</summary>
     public bool KeepsFinished { get; set; }
 
     /// <summary>True with <see cref="CommitMode.WhenDone"/>.</summary>
@@ -237,7 +237,8 @@ internal sealed class OwnedPartitions
         {
             held.Unfinished?.RemoveFrom(position);
             Current.Drop(held);
-            held.FinishedBefore = null;
+            held.FinishedBefore = TracksUnfinished ? FinishedOffsets.None : null;
+            held.HasChosenOffset = false;
             held.IsStarted = true;
             held.Position = position;
             held.Processed = position;
@@ -258,6 +259,7 @@ internal sealed class OwnedPartitions
         lock (_lock)
         {
             Current.MarkForCommit();
+            ForgetChosenOffsets();
             IEnumerable<PendingCommit> moved = _held.Values.Where(static h => !h.IsLost).Select(static h => h.Committable)
                 .Where(static c => c.Offset >= 0 && (c.Offset != c.Held.Committed || c.Offset != c.Held.RewindTo));
             return _hasDroppedUncommitted || _held.Values.Any(static h => h.IsLost && h.Position != h.RewindTo) ? null : [.. moved];
@@ -287,7 +289,7 @@ internal sealed class OwnedPartitions
         }
     }
 
-    /// <summary>Delivers each partition again from its first record that was not marked as done.</summary>
+    /// <summary>Delivers the records again that were not marked as done.</summary>
     public void RewindToUnfinished()
     {
         lock (_lock)
@@ -296,8 +298,59 @@ internal sealed class OwnedPartitions
             {
                 if (held.Unfinished?.First is { } first)
                 {
+                    FinishedOffsets? finished = held.Finished();
                     Seek(held, first);
+                    held.FinishedBefore = finished;
                 }
+            }
+        }
+    }
+
+    /// <summary>The first record of each partition that is not marked as done although a later one is.</summary>
+    public List<(HeldPartition Held, long Offset)> RecordsThatHoldBackCommits()
+    {
+        lock (_lock)
+        {
+            return
+            [
+                .. _held.Values.Where(static h => h.Unfinished?.HasDoneAfterFirst(h.Position) == true)
+                    .Select(static h => (h, h.Unfinished!.First!.Value)),
+            ];
+        }
+    }
+
+    /// <summary>Keeps commits in callbacks away from these partitions, because the application has chosen their offsets.</summary>
+    public void ProtectChosenOffsets(List<PendingCommit> chosen)
+    {
+        lock (_lock)
+        {
+            foreach (PendingCommit commit in chosen)
+            {
+                commit.Held.HasChosenOffset = true;
+            }
+        }
+    }
+
+    /// <summary>Ends the effect of <see cref="ProtectChosenOffsets"/>, because the application commits its position.</summary>
+    public void ForgetChosenOffsets()
+    {
+        lock (_lock)
+        {
+            foreach (HeldPartition held in _held.Values)
+            {
+                held.HasChosenOffset = false;
+            }
+        }
+    }
+
+    /// <summary>Fetches from the position again, after a cursor was removed from its fetcher and its records were used up.</summary>
+    public void FetchAgain(PartitionCursor cursor)
+    {
+        lock (_lock)
+        {
+            if (cursor.Held!.Cursor == cursor)
+            {
+                _reading.Restart(cursor.Held);
             }
         }
     }
@@ -371,7 +424,8 @@ internal sealed class OwnedPartitions
         {
             return
             [
-                .. (some ?? _held.Values).Where(static h => !h.IsLost).Select(h => h.CommittableWithFinished(SourceOf(h)))
+                .. (some ?? _held.Values).Where(static h => !h.IsLost && !h.HasChosenOffset)
+                    .Select(h => h.CommittableWithFinished(SourceOf(h)))
                     .Where(static c => c.Offset >= 0 && (c.Offset != c.Held.Committed || c.Metadata != c.Held.CommittedMetadata)),
             ];
         }

@@ -108,6 +108,22 @@ internal sealed class RecordPump(ConsumerCore core)
         }
     }
 
+    /// <summary>Counts the records that were returned from a part, and releases it.</summary>
+    public void Finish(CompletedFetch iterator)
+    {
+        PartitionCursor cursor = iterator.Cursor;
+        FetchedPart part = iterator.End();
+        if (iterator.Delivered > 0 && SdkTelemetry.ConsumedMessages.Enabled)
+        {
+            TagList tags = SdkTelemetry.GroupTags("receive", "receive", core.Options.GroupId, cursor.Topic, cursor.Partition, part.Server);
+            SdkTelemetry.Report(
+                core.Calls.Log, (Count: iterator.Delivered, Tags: tags), static s => SdkTelemetry.ConsumedMessages.Add(s.Count, s.Tags));
+        }
+
+        iterator.Delivered = 0;
+        Discard(part);
+    }
+
     /// <summary>Drops the buffered records after the fetch position was reset; they are fetched again.</summary>
     private void FinishReplacedPart()
     {
@@ -121,7 +137,7 @@ internal sealed class RecordPump(ConsumerCore core)
     {
         try
         {
-            if (_isPutBack || _iterator.MoveNext())
+            if (_isPutBack || MoveToUnfinished())
             {
                 _isPutBack = false;
                 CurrentRecords current = core.Partitions.Current;
@@ -157,6 +173,21 @@ internal sealed class RecordPump(ConsumerCore core)
         }
 
         FinishPart();
+        return false;
+    }
+
+    /// <summary>Moves to the next record of the part that was not marked as done before.</summary>
+    private bool MoveToUnfinished()
+    {
+        while (_iterator.MoveNext())
+        {
+            if (_iterator.Cursor.Held is not { Unfinished: not null, FinishedBefore.Ranges.Length: > 0 }
+                || !core.Partitions.Current.TryPassFinished(_iterator.Cursor, _iterator.Offset, _iterator.LeaderEpoch))
+            {
+                return true;
+            }
+        }
+
         return false;
     }
 
@@ -265,24 +296,8 @@ internal sealed class RecordPump(ConsumerCore core)
 
     private void FinishPart()
     {
-        PartitionCursor cursor = _iterator.Cursor;
         _isPutBack = false;
-        FetchedPart part = _iterator.End();
-        if (_iterator.Delivered > 0)
-        {
-            if (SdkTelemetry.ConsumedMessages.Enabled)
-            {
-                TagList tags = SdkTelemetry.GroupTags(
-                    "receive", "receive", core.Options.GroupId, cursor.Topic, cursor.Partition, part.Server);
-                SdkTelemetry.Report(
-                    core.Calls.Log, (Count: _iterator.Delivered, Tags: tags),
-                    static s => SdkTelemetry.ConsumedMessages.Add(s.Count, s.Tags));
-            }
-
-            _iterator.Delivered = 0;
-        }
-
-        Discard(part);
+        Finish(_iterator);
     }
 
     private void Discard(FetchedPart? part)

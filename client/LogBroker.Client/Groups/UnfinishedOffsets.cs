@@ -12,11 +12,37 @@ internal sealed class UnfinishedOffsets
     private readonly List<Entry> _entries = [];
     private int _first; // the index of the first entry that is not done
     private int _done;
+    private int _leaderEpoch; // of the last record that was added
 
     public long? First => _first < _entries.Count ? _entries[_first].Offset : null;
 
     /// <summary>Adds a record after all others.</summary>
-    public void Add(long offset, long timestampMs) => _entries.Add(new Entry(offset, timestampMs));
+    public void Add(long offset, long timestampMs, int leaderEpoch)
+    {
+        _entries.Add(new Entry(offset, timestampMs));
+        _leaderEpoch = leaderEpoch;
+    }
+
+    /// <summary>True if an offset between the first record that is not done and the position is finished.</summary>
+    public bool HasDoneAfterFirst(long position) => position - First > _entries.Count - _done;
+
+    /// <summary>The gaps between the records that are not done, and what earlier owners have finished from the position on.</summary>
+    public FinishedOffsets Finished(long position, FinishedOffsets before)
+    {
+        var ranges = new List<(long First, long End)>();
+        long? afterPrevious = null;
+        foreach (long offset in _entries.Where(static entry => !entry.IsDone).Select(static entry => entry.Offset).Append(position))
+        {
+            if (afterPrevious < offset)
+            {
+                ranges.Add((afterPrevious.Value, offset));
+            }
+
+            afterPrevious = offset + 1;
+        }
+
+        return new FinishedOffsets(Math.Max(_leaderEpoch, before.LeaderEpoch), [.. ranges, .. before.From(position)]);
+    }
 
     /// <summary>Ignores unknown records. The timestamp tells a record from one at the same offset of a deleted topic.</summary>
     public void MarkDone(long offset, DateTimeOffset timestamp)

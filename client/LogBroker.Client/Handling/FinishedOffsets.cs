@@ -6,7 +6,7 @@ using System.Text;
 namespace LogBroker.Client;
 
 /// <summary>
-/// The offsets after a committed one whose records a handler has finished. They are kept in the commit's metadata:
+/// The offsets after a committed one whose records are finished. They are kept in the commit's metadata:
 /// <code>
 ///   finished-v1:TOPIC-ID[-HASH-OF-FILTER]:COMMITTED-OFFSET:BASE64
 /// </code>

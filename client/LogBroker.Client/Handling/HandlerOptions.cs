@@ -87,8 +87,8 @@ public sealed record HandlerOptions
     public TimeSpan DrainTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// Reading pauses while this many records are pending. Default 1,000; 1 to 1,000,000. Unless it is set, a queue's worker whose calls
-    /// are short holds up to 4,000.
+    /// While this many records are pending, each partition is read only until it has one pending record, or one batch. Default 1,000; 1 to
+    /// 1,000,000. Unless it is set, a queue's worker whose calls are short holds up to 4,000.
     /// </summary>
     public int PendingRecordsMax
     {
@@ -96,7 +96,10 @@ public sealed record HandlerOptions
         init => _pendingRecordsMax = value;
     }
 
-    /// <summary>Reading pauses while pending records and uncommitted results hold this many bytes. Default 32 MiB; at least 1.</summary>
+    /// <summary>
+    /// While pending records and uncommitted results hold this many bytes, only partitions that have none are read. Default 32 MiB; at
+    /// least 1.
+    /// </summary>
     public long PendingBytesMax { get; init; } = 32 * 1024 * 1024;
 
     /// <summary>

@@ -26,7 +26,7 @@ internal sealed class HandlerRun
         LogBrokerClient client, ConsumerOptions consumer, HandlerOptions options, IHandlerCall call, IBatchCall? batchCall = null)
     {
         _options = options;
-        _budget = new PendingBudget(options);
+        _budget = new PendingBudget(options, batchCall is null ? 1 : options.BatchSize, () => Core.Fetcher.WakeReader());
         _deadLetters = new DeadLetterWriter(client);
         var slots = new HandlerSlots(options);
         _attempts = new RecordAttempts(client, consumer.GroupId, options, slots, call, _deadLetters);
@@ -42,7 +42,7 @@ internal sealed class HandlerRun
         });
         Core.Committer.Transactions = options.ExactlyOnce ? new HandlerTransactions(client, consumer.GroupId, Fail) : null;
         Core.Partitions.KeepsFinished = !options.ExactlyOnce; // else a record is finished only by the commit of its results
-        Core.Pump.Interleaved = new InterleavedParts(Core.Fetcher);
+        Core.Pump.Interleaved = new InterleavedParts(Core, _budget, slots);
     }
 
     /// <summary>The dead letters to handle when this is a replay; else null.</summary>
@@ -94,7 +94,6 @@ internal sealed class HandlerRun
             {
                 try
                 {
-                    await WaitForSpaceAsync(stop).ConfigureAwait(false);
                     await records.MoveNextAsync().ConfigureAwait(false);
                     Dispatch(Core.Pump.CurrentPartition, records.Current);
                 }
@@ -104,20 +103,6 @@ internal sealed class HandlerRun
                 }
             }
         }
-    }
-
-    private async ValueTask WaitForSpaceAsync(CancellationToken stop)
-    {
-        ValueTask space = _budget.WaitAsync(stop);
-        if (!space.IsCompletedSuccessfully)
-        {
-            _budget.OnExhausted();
-
-            // Count the wait as a poll, so that it neither uses up the poll interval nor holds up a rebalance.
-            await Core.OnPollAsync(stop).ConfigureAwait(false);
-        }
-
-        await space.ConfigureAwait(false);
     }
 
     /// <summary>Makes a record pending. That must happen before the next poll, which would let its offset be committed.</summary>

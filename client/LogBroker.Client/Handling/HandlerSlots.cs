@@ -7,6 +7,9 @@ internal sealed class HandlerSlots(HandlerOptions options)
 {
     private readonly SemaphoreSlim _slots = new(options.Concurrency);
 
+    /// <summary>True if a further record could be handled now.</summary>
+    public bool HasFree => _slots.CurrentCount > 0 && !options.IsPaused;
+
     /// <exception cref="OperationCanceledException">The partition's work is aborted, or it closes during a pause.</exception>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     public async ValueTask EnterAsync(PartitionWork work)

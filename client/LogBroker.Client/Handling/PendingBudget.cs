@@ -1,55 +1,82 @@
 namespace LogBroker.Client;
 
-/// <summary>Bounds the records that are read but not yet handled, by number and by bytes. Thread-safe.</summary>
-internal sealed class PendingBudget(HandlerOptions options)
+/// <summary>
+/// Bounds the records that are read but not yet handled, by number and by bytes. At a limit only the partitions that have pending records
+/// pause, so one that waits holds up no other. Thread-safe.
+/// </summary>
+/// <param name="options">The limits.</param>
+/// <param name="recordsPerCall">The size of a batch, or 1. A partition may have that many records whatever the others have.</param>
+/// <param name="wakeReader">Called after <see cref="WakeOnRelease"/>.</param>
+internal sealed class PendingBudget(HandlerOptions options, int recordsPerCall, Action wakeReader)
 {
-    private readonly PrefetchBudget _records = new(options.PendingRecordsMax);
-    private readonly PrefetchBudget _bytes = new(options.PendingBytesMax);
     private readonly Lock _lock = new();
-    private TaskCompletionSource? _exhausted;
+    private TaskCompletionSource? _bytesExhausted;
+    private long _bytes;
+    private int _records;
+    private bool _isReaderWaiting;
 
-    /// <summary>
-    /// Waits until there is capacity for one more record of any size. Only the single caller of <see cref="Reserve"/> may wait.
-    /// </summary>
-    public async ValueTask WaitAsync(CancellationToken cancellation)
+    public int RecordsPerCall { get; } = Math.Min(recordsPerCall, options.PendingRecordsMax);
+
+    private bool AreBytesExhausted => Volatile.Read(ref _bytes) >= options.PendingBytesMax;
+
+    /// <summary>True if a partition may take one more record of any size.</summary>
+    public bool Admits(PartitionWork? work)
     {
-        await _records.WaitAsync(cancellation).ConfigureAwait(false);
-        await _bytes.WaitAsync(cancellation).ConfigureAwait(false);
+        if (work is null)
+        {
+            return true;
+        }
+
+        return AreBytesExhausted
+            ? work is { PendingCount: 0, Results.IsEmpty: true }
+            : Volatile.Read(ref _records) < options.PendingRecordsMax || work.PendingCount < RecordsPerCall;
+    }
+
+    /// <summary>Wakes the reader once, when records or results are next released.</summary>
+    public void WakeOnRelease() => Interlocked.Exchange(ref _isReaderWaiting, true);
+
+    /// <summary>Completes when the limit of bytes is reached, so that a batch would wait for more records in vain.</summary>
+    public Task WhenBytesExhausted()
+    {
+        lock (_lock)
+        {
+            return AreBytesExhausted
+                ? Task.CompletedTask
+                : (_bytesExhausted ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+        }
     }
 
     public void Reserve(long bytes)
     {
-        _records.Add(1);
-        _bytes.Add(bytes);
+        Interlocked.Increment(ref _records);
+        ReserveBytes(bytes);
     }
-
-    /// <summary>Completes when no more records can be read, so that a batch would wait for them in vain.</summary>
-    public Task WhenExhausted()
-    {
-        lock (_lock)
-        {
-            return _records.IsFull || _bytes.IsFull
-                ? Task.CompletedTask
-                : (_exhausted ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
-        }
-    }
-
-    /// <summary>Called when <see cref="WaitAsync"/> has to wait.</summary>
-    public void OnExhausted()
-    {
-        lock (_lock)
-        {
-            _exhausted?.SetResult();
-            _exhausted = null;
-        }
-    }
-
-    /// <summary>Counts the bytes of an exactly-once handler's uncommitted output. A negative number releases them.</summary>
-    public void AdjustResultBytes(long bytes) => _bytes.Remove(-bytes);
 
     public void Release(long bytes)
     {
-        _bytes.Remove(bytes);
-        _records.Remove(1);
+        Interlocked.Decrement(ref _records);
+        ReleaseBytes(bytes);
+    }
+
+    /// <summary>Counts bytes without a record, such as an exactly-once handler's uncommitted output.</summary>
+    public void ReserveBytes(long bytes)
+    {
+        if (Interlocked.Add(ref _bytes, bytes) >= options.PendingBytesMax)
+        {
+            lock (_lock)
+            {
+                _bytesExhausted?.SetResult();
+                _bytesExhausted = null;
+            }
+        }
+    }
+
+    public void ReleaseBytes(long bytes)
+    {
+        Interlocked.Add(ref _bytes, -bytes);
+        if (Volatile.Read(ref _isReaderWaiting) && Interlocked.Exchange(ref _isReaderWaiting, false))
+        {
+            wakeReader();
+        }
     }
 }

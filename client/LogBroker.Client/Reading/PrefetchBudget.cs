@@ -7,7 +7,7 @@ internal sealed class PrefetchBudget(long bytesMax)
     private long _held;
     private TaskCompletionSource? _space;
 
-    public bool IsFull => Volatile.Read(ref _held) >= bytesMax;
+    public long Held => Volatile.Read(ref _held);
 
     /// <summary>Waits until less than the bound is held. Then one more response is allowed, whatever its size.</summary>
     public async ValueTask WaitAsync(CancellationToken cancellation)

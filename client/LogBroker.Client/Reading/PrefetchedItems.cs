@@ -10,6 +10,12 @@ internal sealed class PrefetchedItems(long prefetchBytes)
     private readonly Channel<PrefetchedItem> _items =
         Channel.CreateUnbounded<PrefetchedItem>(new UnboundedChannelOptions { SingleReader = true, AllowSynchronousContinuations = true });
 
+    /// <summary>The bytes of the parts that were added and not released.</summary>
+    public long Bytes => _budget.Held;
+
+    /// <summary>True while nothing more is fetched.</summary>
+    public bool IsFull => _budget.Held >= prefetchBytes;
+
     /// <summary>Takes the next item, if there is one.</summary>
     public bool TryRead(out PrefetchedItem item) => _items.Reader.TryRead(out item);
 

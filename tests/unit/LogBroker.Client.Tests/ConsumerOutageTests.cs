@@ -1,6 +1,4 @@
-using System.Collections.Concurrent;
 using LogBroker.Protocol;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 
 namespace LogBroker.Client.Tests;
@@ -21,7 +19,7 @@ public sealed class ConsumerOutageTests
         }
 
         await broker.KillAsync();
-        var lines = new Lines();
+        var lines = new LogLines();
         await using LogBrokerClient client = Impatient(broker, lines);
         await using var run = new ConsumerRun(client, ConsumerRun.Options());
         await Wait.UntilAsync(() => lines.All.Any(static l => l.StartsWith("409 Warning group g: no broker has responded for")));
@@ -38,7 +36,7 @@ public sealed class ConsumerOutageTests
     public async Task TheLimitOfAnOutageIsAnOption(bool hadJoined)
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
-        await using LogBrokerClient client = Impatient(broker, new Lines());
+        await using LogBrokerClient client = Impatient(broker, new LogLines());
         await ConsumerRun.ProduceAsync(client, 0, 1);
         await using Consumer consumer = client.CreateConsumer(
             ConsumerRun.Options() with { UnreachableTimeout = TimeSpan.FromMilliseconds(200), GroupInstanceId = "pod-0" });
@@ -64,7 +62,7 @@ public sealed class ConsumerOutageTests
     public async Task DisposingWithADeadBrokerTakesTenSecondsAndSaysWhatWasNotCommitted()
     {
         var clock = new FakeTimeProvider();
-        var lines = new Lines();
+        var lines = new LogLines();
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using var client = new LogBrokerClient(new LogBrokerClientOptions
         {
@@ -121,7 +119,7 @@ public sealed class ConsumerOutageTests
         Assert.Equal(newer.Consumer.MemberId, broker.Groups.Look("g", static g => Assert.Single(g.Members).Key));
     }
 
-    private static LogBrokerClient Impatient(FakeBroker broker, Lines lines) => new(new LogBrokerClientOptions
+    private static LogBrokerClient Impatient(FakeBroker broker, LogLines lines) => new(new LogBrokerClientOptions
     {
         Servers = broker.Address,
         ConnectTimeout = TimeSpan.FromMilliseconds(100),
@@ -129,28 +127,4 @@ public sealed class ConsumerOutageTests
         RetryBackoffMax = TimeSpan.FromMilliseconds(50),
         LoggerFactory = lines,
     });
-
-    private sealed class Lines : ILoggerFactory, ILogger
-    {
-        public ConcurrentQueue<string> All { get; } = new();
-
-        public ILogger CreateLogger(string categoryName) => this;
-
-        public void AddProvider(ILoggerProvider provider)
-        {
-        }
-
-        public void Dispose()
-        {
-        }
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => true;
-
-        public void Log<TState>(
-            LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-            All.Enqueue($"{eventId.Id} {logLevel} {formatter(state, exception)}");
-    }
 }

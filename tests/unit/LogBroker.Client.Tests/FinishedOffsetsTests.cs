@@ -27,7 +27,7 @@ public sealed class FinishedOffsetsTests
     public void ARecordThatReplacesALostOneIsNotSkipped()
     {
         var held = new HeldPartition(default) { FinishedBefore = FinishedOffsets.Parse(Metadata, "id", 10) };
-        var work = new PartitionWork(held, new PendingBudget(new HandlerOptions()));
+        var work = new PartitionWork(held, new PendingBudget(new HandlerOptions(), recordsPerCall: 1, () => { }));
         Assert.False(work.OnRead(11, leaderEpoch: 7));
         Assert.True(work.OnRead(12, leaderEpoch: 8));
         Assert.Empty(work.Finished().Ranges);

@@ -13,8 +13,8 @@ internal sealed class BatchAttempts(
     public async ValueTask<PendingRecord?> ProcessAsync(PartitionWork work, PendingRecord first)
     {
         // The time limit is on the inner task, so that the outer one always ends, and leaves no continuation with the budget.
-        Task filled = work.WhenPending(options.BatchSize).WaitAsync(options.BatchWait, calls.Options.TimeProvider, work.Closing);
-        await Task.WhenAny(IgnoreFailureAsync(filled), budget.WhenExhausted()).ConfigureAwait(false);
+        Task filled = work.WhenPending(budget.RecordsPerCall).WaitAsync(options.BatchWait, calls.Options.TimeProvider, work.Closing);
+        await Task.WhenAny(IgnoreFailureAsync(filled), budget.WhenBytesExhausted()).ConfigureAwait(false);
 
         int suspects = 0; // the unfinished records of the last call that failed
         int left = Math.Min(work.PendingCount, options.BatchSize);

@@ -14,6 +14,8 @@ internal sealed class UncommittedResults(PendingBudget budget)
     private long _reservedBytes;
     private bool _isClosed;
 
+    public bool IsEmpty => Volatile.Read(ref _reservedBytes) == 0;
+
     public void Add(long offset, HandlerResult[] results)
     {
         lock (_lock)
@@ -73,10 +75,19 @@ internal sealed class UncommittedResults(PendingBudget budget)
 
     private void Reserve(long bytes)
     {
-        if (!_isClosed)
+        if (_isClosed)
         {
-            _reservedBytes += bytes;
-            budget.AdjustResultBytes(bytes);
+            return;
+        }
+
+        _reservedBytes += bytes;
+        if (bytes > 0)
+        {
+            budget.ReserveBytes(bytes);
+        }
+        else
+        {
+            budget.ReleaseBytes(-bytes);
         }
     }
 }

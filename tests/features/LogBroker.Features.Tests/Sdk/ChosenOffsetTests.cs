@@ -96,6 +96,70 @@ public sealed class ChosenOffsetTests(HandlerBroker broker) : IClassFixture<Hand
         Assert.Contains("needs WhenDone", Assert.Throws<InvalidOperationException>(() => consumer.MarkDone(records[0])).Message);
     }
 
+    [Theory]
+    [InlineData("stop", 1)]
+    [InlineData("seek", 2)]
+    [InlineData("commit", 4)]
+    public async Task A_callback_commits_over_a_chosen_offset_only_after_a_seek_or_a_commit_of_the_loop(string then, long committed)
+    {
+        string topic = await broker.TopicAsync(1, "a", "b", "c", "d", "e");
+        var partition = new TopicPartition(topic, 0);
+        await using (var consumer = broker.Client.CreateConsumer<string, string>(new ConsumerOptions
+        {
+            GroupId = topic,
+            Topics = [topic],
+            CommitMode = CommitMode.Manual,
+            OnRevoking = async (member, _, stop) => await member.CommitAsync(stop),
+        }))
+        {
+            await consumer.ConsumeAsync().Take(4).ToListAsync();
+            await consumer.CommitOffsetsAsync(new Dictionary<TopicPartition, long> { [partition] = 1 });
+            if (then == "seek")
+            {
+                await consumer.SeekAsync(partition, Position.At(2));
+            }
+            else if (then == "commit")
+            {
+                await consumer.CommitAsync();
+                await consumer.ConsumeAsync().Take(2).ToListAsync();
+            }
+        }
+
+        Assert.Equal(committed, await broker.CommittedAsync(topic));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_next_enumeration_and_the_next_member_get_only_unmarked_records(bool inBatches)
+    {
+        string topic = await broker.TopicAsync(1, "0", "1", "2", "3", "4", "5", "6");
+        async Task<long[]> ReadAsync(Consumer<string, string> consumer, int count, params long[] toMark)
+        {
+            IReadOnlyList<Record<string, string>> records = inBatches
+                ? await consumer.ConsumeBatchesAsync(count, TimeSpan.FromMinutes(1)).FirstAsync()
+                : await consumer.ConsumeAsync().Take(count).ToListAsync();
+            records.Where(record => toMark.Contains(record.Offset)).ToList().ForEach(consumer.MarkDone);
+            return [.. records.Select(record => record.Offset)];
+        }
+
+        await using (var first = Consumer(topic, CommitMode.WhenDone))
+        {
+            await ReadAsync(first, 6, 0, 2, 3, 5);
+            Assert.Equal(1, Assert.Single(await ReadAsync(first, 1)));
+            var unmarked = await ReadAsync(first, 2);
+            Assert.Equal([1L, 4L], unmarked);
+        }
+
+        await using (var second = Consumer(topic, CommitMode.WhenDone))
+        {
+            var left = await ReadAsync(second, 3, 1, 4, 6);
+            Assert.Equal([1L, 4L, 6L], left);
+        }
+
+        Assert.Equal(7, await broker.CommittedAsync(topic));
+    }
+
     [Fact]
     public async Task Each_partition_starts_at_its_own_position()
     {
