@@ -25,6 +25,7 @@ public static class LogBrokerHosting
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(connectionName);
         builder.Services.AddLogBroker(settings => Bind(builder.Configuration, connectionName, settings, configure));
+        builder.Services.AddSingleton(new BoundSection($"{Section}:{connectionName}"));
         return AddObservability(builder, null);
     }
 
@@ -34,6 +35,7 @@ public static class LogBrokerHosting
     {
         ArgumentNullException.ThrowIfNull(builder);
         builder.Services.AddKeyedLogBroker(name, null, settings => Bind(builder.Configuration, name, settings, configure));
+        builder.Services.AddSingleton(new BoundSection($"{Section}:{name}"));
         return AddObservability(builder, name);
     }
 

@@ -86,6 +86,12 @@ public static class LogBrokerRegistration
     {
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<LogBrokerSettings>, SettingsValidation>());
         OptionsBuilder<LogBrokerSettings> options = services.AddOptions<LogBrokerSettings>(name).ValidateOnStart();
+        services.AddHostedService(static provider => new UnboundSettings(provider));
+        if (configuration is IConfigurationSection section)
+        {
+            services.AddSingleton(new BoundSection(section.Path));
+        }
+
         if (configuration is not null)
         {
             options.Configure(settings => SettingsBinding.Bind(configuration, settings));

@@ -5,16 +5,29 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Client.Extensions;
 
 /// <summary>
-/// Flushes the registered producers after all services have stopped, within the host's shutdown timeout. Their disposal would wait for
-/// the whole delivery timeout.
+/// Flushes the registered producers after all services have stopped, within the host's shutdown timeout, and closes them when they are
+/// disposed of. It logs failed records, because an exception would keep the host from stopping and disposing of its other services.
 /// </summary>
 internal sealed class ProducerShutdown : IHostedLifecycleService
 {
+    /// <summary>For records that services write while they are disposed of. The host's shutdown timeout has ended by then.</summary>
+    private static readonly TimeSpan DisposalTimeout = TimeSpan.FromSeconds(10);
+
     private readonly ConcurrentBag<(Producer Producer, ILogger Log)> _producers = [];
+    private volatile bool _isHosted;
 
-    public void Add(Producer producer, ILoggerFactory logs) => _producers.Add((producer, logs.CreateLogger("LogBroker.Client")));
+    public void Add(Producer producer, ILoggerFactory logs)
+    {
+        ILogger log = logs.CreateLogger("LogBroker.Client");
+        _producers.Add((producer, log));
+        producer.OnDisposing = () => _isHosted ? LogFailureAsync(CloseAsync(producer), log) : Task.CompletedTask;
+    }
 
-    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    public Task StartingAsync(CancellationToken cancellationToken)
+    {
+        _isHosted = true;
+        return Task.CompletedTask;
+    }
 
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
@@ -25,14 +38,13 @@ internal sealed class ProducerShutdown : IHostedLifecycleService
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task StoppedAsync(CancellationToken cancellationToken) =>
-        Task.WhenAll(_producers.Where(static known => known.Producer.BufferedBytes > 0)
-            .Select(known => StopAsync(known.Producer, known.Log, cancellationToken)));
+        Task.WhenAll(_producers.Select(known => LogFailureAsync(FlushOrCloseAsync(known.Producer, cancellationToken), known.Log)));
 
-    private static async Task StopAsync(Producer producer, ILogger log, CancellationToken timeout)
+    private static async Task LogFailureAsync(Task flush, ILogger log)
     {
         try
         {
-            await FlushOrCloseAsync(producer, timeout).ConfigureAwait(false);
+            await flush.ConfigureAwait(false);
         }
         catch (LogBrokerException e)
         {
@@ -52,5 +64,11 @@ internal sealed class ProducerShutdown : IHostedLifecycleService
         {
             await producer.CloseAsync(timeout).ConfigureAwait(false);
         }
+    }
+
+    private static async Task CloseAsync(Producer producer)
+    {
+        using var timeout = new CancellationTokenSource(DisposalTimeout);
+        await producer.CloseAsync(timeout.Token).ConfigureAwait(false);
     }
 }

@@ -12,6 +12,12 @@ internal delegate void Setter<T>(ref T options, IConfigurationSection entry);
 /// </summary>
 internal static class SettingsBinding
 {
+    private static readonly string[] Groups =
+    [
+        nameof(LogBrokerSettings.Producers), nameof(LogBrokerSettings.Consumers), nameof(LogBrokerSettings.Handlers),
+        nameof(LogBrokerSettings.Health), nameof(ConsumerOptions.Read),
+    ];
+
     private static readonly Dictionary<string, Setter<LogBrokerHealthOptions>> Health = new(StringComparer.OrdinalIgnoreCase)
     {
         [nameof(LogBrokerHealthOptions.Groups)] = static (ref o, e) => Array.ForEach(SettingValue.List(e), o.Groups.Add),
@@ -118,6 +124,12 @@ internal static class SettingsBinding
         [nameof(LogBrokerSettings.Handlers)] = static (ref s, e) => BindNamed(e, s.Handlers, Handler, static _ => new HandlerOptions()),
         [nameof(LogBrokerSettings.Health)] = static (ref s, e) => Bind(e, s.Health, Health),
     };
+
+    /// <summary>True for the name of an option, and false for a section that only groups options.</summary>
+    public static bool IsOption(string key) =>
+        !Groups.Contains(key, StringComparer.OrdinalIgnoreCase)
+        && (Settings.ContainsKey(key) || Producer.ContainsKey(key) || Consumer.ContainsKey(key) || Handler.ContainsKey(key)
+            || Read.ContainsKey(key) || Health.ContainsKey(key));
 
     /// <summary>Copies a section into the settings.</summary>
     /// <exception cref="OptionsValidationException">A key is unknown or a value is wrong; the message names it.</exception>

@@ -1,6 +1,8 @@
+using System.Buffers;
 using System.Collections.Concurrent;
 using LogBroker.Client;
 using LogBroker.Client.Extensions;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -34,7 +36,7 @@ public sealed class ServiceProcessTests(HandlerBroker broker) : IClassFixture<Ha
         await using var own = new HandlerBroker();
         await own.InitializeAsync();
         string topic = await own.TopicAsync(1);
-        using var log = new ErrorLog();
+        using var log = new LogLines(LogLevel.Error);
         using IHost host = Build(own, services => services
             .Configure<HostOptions>(options => options.ShutdownTimeout = TimeSpan.FromMilliseconds(100))
             .AddSingleton<ILoggerProvider>(log));
@@ -48,6 +50,58 @@ public sealed class ServiceProcessTests(HandlerBroker broker) : IClassFixture<Ha
         Assert.Contains(log.Lines, line => line.Contains("1 records", StringComparison.Ordinal));
         Assert.Contains(log.Lines, line => line.Contains("the producer was closed", StringComparison.Ordinal));
         Assert.Equal(1, Environment.ExitCode);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_failed_record_is_logged_and_the_host_is_still_disposed_of(bool isWrittenAfterTheStop)
+    {
+        string topic = $"compacted-{isWrittenAfterTheStop}";
+        await broker.Client.Topics.CreateAsync(topic, t => t.Config["cleanup.policy"] = "compact");
+        using var log = new LogLines(LogLevel.Error);
+        IHost host = Build(broker, services => services.AddSingleton<ILoggerProvider>(log));
+        await host.StartAsync();
+        Producer producer = host.Services.GetRequiredService<Producer>();
+        await (isWrittenAfterTheStop ? host.StopAsync() : Task.CompletedTask);
+        await producer.EnqueueAsync(topic, new ProducerRecord("no key"u8.ToArray()));
+        await Wait.UntilAsync(() => producer.BufferedBytes == 0);
+        await (isWrittenAfterTheStop ? Task.CompletedTask : host.StopAsync());
+
+        host.Dispose();
+        Assert.Single(log.Lines, line => line.StartsWith("the host stops with records", StringComparison.Ordinal));
+        Assert.Equal(1, Environment.ExitCode);
+    }
+
+    [Fact]
+    public async Task A_host_stops_at_its_timeout_while_a_serializer_hangs()
+    {
+        IHost host = Build(broker, services => services.Configure<HostOptions>(o => o.ShutdownTimeout = TimeSpan.FromMilliseconds(100)));
+        await host.StartAsync();
+        var hanging = new HangingSerializer();
+        Task write = host.Services.GetRequiredService<Producer>().For("orders", Serde.String, hanging).EnqueueAsync("a", "b").AsTask();
+
+        await host.StopAsync();
+        await ((IAsyncDisposable)host).DisposeAsync();
+        hanging.Result.SetResult(false);
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => write);
+    }
+
+    [Fact]
+    public async Task An_option_in_a_section_that_no_client_reads_is_logged_without_its_value()
+    {
+        using var log = new LogLines(LogLevel.Warning);
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        string[] ignored = ["Handlers:copy:Attempts", "LogBroker:Handlers:copy:ExactlyOnce", "LogBrokerClient:lgo:Credentials"];
+        string[] others = ["LogBrokerClient:log:Handlers:copy:Attempts", "LogBroker:Storage:DiskLowWatermark", "Kafka:Acks"];
+        builder.Configuration.AddInMemoryCollection(ignored.Concat(others).ToDictionary(key => key, string? (_) => "77"));
+        builder.AddLogBrokerClient("log", settings => settings.Servers = broker.Server.Servers).Services.AddSingleton<ILoggerProvider>(log);
+        using IHost host = builder.Build();
+        await host.StartAsync();
+        await host.StopAsync();
+
+        Assert.Equal(ignored, log.Lines.Select(line => line.Split(' ')[2]));
+        Assert.All(log.Lines, line => Assert.EndsWith("settings from LogBrokerClient:log", line, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -105,16 +159,29 @@ public sealed class ServiceProcessTests(HandlerBroker broker) : IClassFixture<Ha
         public Task HandleAsync(Record<string, string> record, CancellationToken cancellationToken) => Task.CompletedTask;
     }
 
-    private sealed class ErrorLog : ILoggerProvider, ILogger
+    private sealed class HangingSerializer : IRecordSerializer<string>
+    {
+        public TaskCompletionSource<bool> Result { get; } = new();
+
+        public ValueTask<bool> SerializeAsync(
+            string value, IBufferWriter<byte> output, SerializerContext context, CancellationToken cancellationToken) => new(Result.Task);
+    }
+
+    private sealed class LogLines(LogLevel levelMin) : ILoggerProvider, ILogger
     {
         public ConcurrentQueue<string> Lines { get; } = [];
 
         public ILogger CreateLogger(string categoryName) => this;
 
-        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Error;
+        public bool IsEnabled(LogLevel logLevel) => logLevel >= levelMin;
 
-        public void Log<T>(LogLevel logLevel, EventId eventId, T state, Exception? exception, Func<T, Exception?, string> formatter) =>
-            Lines.Enqueue(formatter(state, exception));
+        public void Log<T>(LogLevel logLevel, EventId eventId, T state, Exception? exception, Func<T, Exception?, string> formatter)
+        {
+            if (IsEnabled(logLevel))
+            {
+                Lines.Enqueue(formatter(state, exception));
+            }
+        }
 
         public void Dispose() => Lines.Clear();
 
