@@ -56,11 +56,12 @@ internal static class OrderService
 
         private async Task ServeAsync(long order)
         {
+            IProducer<string, long> request = orders.CreateFlushScope();
             try
             {
-                await orders.EnqueueAsync(order % 3 == 0 ? "wholesale" : $"customer-{order % 100}", order);
+                await request.EnqueueAsync(order % 3 == 0 ? "wholesale" : $"customer-{order % 100}", order);
                 await Wait.ForAsync(TimeSpan.FromMilliseconds(Random.Shared.Next(300))); // other callers flush meanwhile
-                await orders.FlushAsync();
+                await request.FlushAsync();
                 history.Flushed.Enqueue(order);
             }
             catch (LogBrokerException)

@@ -4,8 +4,8 @@ namespace LogBroker.Chaos;
 internal static class ServiceProgram
 {
     private const string Usage = """
-        Kills nodes under two instances of a service that know only a load balancer, and restarts the instances. No order whose flush
-        succeeded may be missing, and none may be handled twice.
+        Kills nodes under two instances of a service that know only a load balancer, and restarts the instances. Then it freezes a
+        node. No order whose flush succeeded may be missing, and none may be handled twice.
 
           --service
           --rounds N       kills, each followed by a restart of an instance; default 4

@@ -1,14 +1,16 @@
-using System.Net;
 using LogBroker.Client;
-using LogBroker.Testing;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
 namespace LogBroker.Chaos;
 
-/// <summary>Kills nodes under two instances of <see cref="OrderService"/>, restarts the instances, and checks the history.</summary>
-internal sealed class ServiceRun(ChaosCluster cluster, LogBrokerClient client, string bootstrap, CancellationToken stop)
+/// <summary>Kills and freezes nodes under two instances of <see cref="OrderService"/>, restarts those, and checks the history.</summary>
+internal sealed class ServiceRun(ChaosCluster cluster, LogBrokerClient client, LoadBalancer balancer, CancellationToken stop)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+
+    /// <summary>Longer than a connection's ping and its timeout.</summary>
+    private static readonly TimeSpan FreezeTime = TimeSpan.FromSeconds(25);
 
     private readonly OrderHistory _history = new();
 
@@ -19,11 +21,8 @@ internal sealed class ServiceRun(ChaosCluster cluster, LogBrokerClient client, s
             new LogBrokerClientOptions { Servers = stage.Cluster.Servers, RequestTimeout = Patience });
         await client.Topics.EnsureAsync(OrderService.Topic, topic => (topic.Partitions, topic.ReplicationFactor) = (6, 3), stop);
 
-        int[] nodePorts = [.. stage.Cluster.Servers.Split(',').Select(server => IPEndPoint.Parse(server).Port)];
-        int connections = 0;
-        using var port = new HeldPorts(1);
-        await using var balancer = new TcpProxy(port.Numbers[0], () => nodePorts[Interlocked.Increment(ref connections) % 3]);
-        var run = new ServiceRun(stage.Cluster, client, balancer.Address, stop);
+        await using var balancer = new LoadBalancer(stage.Cluster.Servers);
+        var run = new ServiceRun(stage.Cluster, client, balancer, stop);
         await run.KillAndRestartAsync(new Random(seed), rounds);
         return await run.DrainAndCheckAsync(seed);
     }
@@ -36,9 +35,17 @@ internal sealed class ServiceRun(ChaosCluster cluster, LogBrokerClient client, s
         }
     }
 
+    private static void RequireRunning(IHost[] instances)
+    {
+        if (instances.Any(host => host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping.IsCancellationRequested))
+        {
+            throw new InvalidOperationException("an instance of the service has stopped by itself while a node was frozen");
+        }
+    }
+
     private async Task KillAndRestartAsync(Random random, int rounds)
     {
-        IHost[] instances = [await OrderService.StartAsync(bootstrap, _history), await OrderService.StartAsync(bootstrap, _history)];
+        IHost[] instances = [await StartInstanceAsync(), await StartInstanceAsync()];
         for (int round = 0; round < rounds; round++)
         {
             await UntilWorkingAsync();
@@ -50,11 +57,30 @@ internal sealed class ServiceRun(ChaosCluster cluster, LogBrokerClient client, s
 
             await UntilWorkingAsync();
             await StopAsync(instances[round % 2]);
-            instances[round % 2] = await OrderService.StartAsync(bootstrap, _history);
+            instances[round % 2] = await StartInstanceAsync();
         }
 
+        await FreezeAsync(random.Next(1, 4), instances);
         await Task.WhenAll(instances.Select(StopAsync));
     }
+
+    /// <summary>One instance keeps running. The other starts again, and its first connection leads to the frozen node.</summary>
+    private async Task FreezeAsync(int frozen, IHost[] instances)
+    {
+        await UntilWorkingAsync();
+        await StopAsync(instances[0]);
+        cluster.Pause(frozen);
+        balancer.LeadNextConnectionTo(frozen);
+        instances[0] = await StartInstanceAsync();
+        await Wait.ForAsync(FreezeTime, stop);
+        await UntilWorkingAsync();
+        RequireRunning(instances);
+        cluster.Resume(frozen);
+
+        await UntilWorkingAsync();
+    }
+
+    private Task<IHost> StartInstanceAsync() => OrderService.StartAsync(balancer.Address, _history);
 
     /// <summary>A stop is clean only if the coordinator can store its commit.</summary>
     private async Task UntilWorkingAsync()
@@ -68,7 +94,7 @@ internal sealed class ServiceRun(ChaosCluster cluster, LogBrokerClient client, s
 
     private async Task<(string Report, bool IsValid)> DrainAndCheckAsync(int seed)
     {
-        IHost last = await OrderService.StartAsync(bootstrap, _history, takesOrders: false);
+        IHost last = await OrderService.StartAsync(balancer.Address, _history, takesOrders: false);
         List<long> log = await client.ReadAsync<string, long>(OrderService.Topic, Position.Start, Position.End)
             .Select(record => record.Value).ToListAsync(stop);
         await Wait.UntilAsync(
@@ -77,7 +103,7 @@ internal sealed class ServiceRun(ChaosCluster cluster, LogBrokerClient client, s
 
         string[] faults = [.. cluster.UnexpectedEnds, .. _history.Check(log)];
         string report = $"""
-            # A service through kill -9, seed {seed}
+            # A service through kill -9 and a frozen node, seed {seed}
 
             | what | count |
             |---|---|
