@@ -91,6 +91,41 @@ public sealed partial class SdkGuideTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Jobs_share_a_producer_through_scopes()
+    {
+        async Task ImportAsync(IProducer<string, string> shared, IEnumerable<string> rows)
+        {
+            IProducer<string, string> mine = shared.CreateFlushScope();
+            await Parallel.ForEachAsync(rows, (row, stop) => mine.EnqueueAsync(row, row, stop));
+            await mine.FlushAsync();    // throws if and only if one of these rows failed
+        }
+
+        await using var orders = _broker.Client.CreateProducer<string, string>("orders");
+        await Task.WhenAll(ImportAsync(orders, ["a", "b"]), ImportAsync(orders, ["c"]));
+        Assert.Equal(3, (await _broker.ReadAsync("orders")).Count);
+    }
+
+    [Fact]
+    public async Task A_program_from_confluent_kafka_learns_that_a_record_was_not_written()
+    {
+        await using var orders = _broker.Client.CreateProducer<string, string>("missing");
+        try
+        {
+            await orders.ProduceAsync("customer-7", "two coffees");
+        }
+        catch (OutcomeUnknownException e)    // PersistenceStatus.PossiblyPersisted
+        {
+            Console.WriteLine($"writing it again may duplicate it: {e.Message}");
+        }
+        catch (LogBrokerException e)    // PersistenceStatus.NotPersisted
+        {
+            Console.WriteLine($"not written: {e.Reason}; try later: {e.IsRetriable}");
+        }
+
+        Assert.StartsWith("not written: UnknownTopicOrPartition", Console.Single());
+    }
+
+    [Fact]
     public async Task Errors_name_their_cause()
     {
         var client = _broker.Client;
@@ -302,6 +337,17 @@ public sealed partial class SdkGuideTests : IAsyncLifetime
             await orders.ProduceAsync(id, order, headers: [TextHeader.Of("source", "web")]);
             return Results.Accepted();
         });
+        app.MapPost("/orders", async (Dictionary<string, Order> many, IProducer<string, Order> orders) =>
+        {
+            IProducer<string, Order> request = orders.CreateFlushScope();
+            foreach ((string id, Order order) in many)
+            {
+                await request.EnqueueAsync(id, order);
+            }
+
+            await request.FlushAsync();    // throws only for this request's orders
+            return Results.Accepted();
+        });
         app.MapPost("/import/pause", ([FromKeyedServices("import")] HandlerControl import) => import.Pause());
         app.MapPost("/import/resume", ([FromKeyedServices("import")] HandlerControl import) => import.Resume());
 
@@ -312,8 +358,10 @@ public sealed partial class SdkGuideTests : IAsyncLifetime
         Assert.Empty(database.Rows);
         (await http.PostAsync("/import/resume", null)).EnsureSuccessStatusCode();
         await Wait.UntilAsync(() => database.Rows.Length > 0);
-        await app.StopAsync();
         Assert.Equal([("a", new Order(2, "coffee"), "web")], database.Rows);
+        (await http.PostAsJsonAsync("/orders", new Dictionary<string, Order> { ["b"] = new(1, "tea") })).EnsureSuccessStatusCode();
+        await Wait.UntilAsync(() => database.Rows.Length == 2);
+        await app.StopAsync();
     }
 
     [Fact]
