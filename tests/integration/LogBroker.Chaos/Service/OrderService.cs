@@ -22,6 +22,9 @@ internal static class OrderService
         {
             settings.Servers = bootstrap;
             settings.Producers["Default"] = new ProducerOptions { DeliveryTimeout = TimeSpan.FromSeconds(2) };
+
+            // A member whose session expires while all nodes restart cannot commit, so its last records would rightly be handled again.
+            settings.Consumers["billing"] = new ConsumerOptions { GroupId = "billing", SessionTimeout = TimeSpan.FromMinutes(5) };
         });
         builder.Services.AddSingleton(history).AddSingleton(new Billing(history, TimeSpan.FromMilliseconds(takesOrders ? 200 : 0)));
         builder.Services.AddLogBrokerHandler<Billing>(Topic, "billing", options => options with { DrainTimeout = TimeSpan.FromSeconds(6) });
