@@ -307,6 +307,7 @@ public sealed class LogBrokerTestNode
 
     private sealed class NodeFailure(LogBrokerTestNode node, NodeDisk disk, NodeStateStore state) : IFatalFailure
     {
-        public void Fail(string what, Exception cause) => node.Fail($"{what}: {cause.Message}", disk, state);
+        public void Fail(string what, Exception cause) =>
+            node.Fail($"{what}: {(cause is DiskException ? cause.Message : cause.ToString())}", disk, state);
     }
 }
