@@ -8,6 +8,9 @@ internal static partial class BrokerLog
     [LoggerMessage(3000, LogLevel.Information, "Data directory {Path}: cluster {Cluster}, node {Node}, clean shutdown {WasClean}")]
     public static partial void Opened(ILogger log, string path, string cluster, int node, bool wasClean);
 
+    [LoggerMessage(3039, LogLevel.Information, "Active segments are not preallocated, and grow with each append: {Reason}")]
+    public static partial void SegmentsGrow(ILogger log, string reason);
+
     [LoggerMessage(3036, LogLevel.Warning,
         "Unclean shutdown: the previous process was killed, or the machine went down. Checking the ends of the logs")]
     public static partial void UncleanStop(ILogger log);

@@ -108,6 +108,11 @@ internal sealed class BrokerStart
         BrokerSettings settings = deps.Settings;
         ILogger log = deps.Loggers.CreateLogger("LogBroker.Cluster");
         LogOpened(directory, log);
+        if (deps.Disk.ProbeHoles(directory.Path) is { } noHoles)
+        {
+            BrokerLog.SegmentsGrow(log, noHoles);
+        }
+
         IStateStore? ownedState = null;
         if (deps.State is null)
         {

@@ -111,6 +111,8 @@ internal sealed class NodeDisk(IDisk disk) : IDisk, IDisposable
         return IsFull ? space with { FreeBytes = 0 } : space;
     }
 
+    public string? ProbeHoles(string directory) => disk.ProbeHoles(directory);
+
     public IDisposable? TryLock(string path)
     {
         BeginIo("flock", path);

@@ -5,17 +5,29 @@ namespace LogBroker.Server.Metrics;
 /// <summary>Measures the resident memory of this process without the pages of mapped files, which belong to the page cache.</summary>
 internal static class AnonymousMemory
 {
-    /// <summary>Returns RssAnon on Linux. Other systems map no segments, so their working set stands in for it.</summary>
+    /// <summary>Returns RssAnon where Linux reports it, and else the working set. Other systems map no segments.</summary>
     public static long ReadBytes()
     {
-        if (!OperatingSystem.IsLinux())
+        // In pages: virtual size, resident size, and file-backed resident size.
+        if (OperatingSystem.IsLinux() && ReadStatm().Split(' ') is [_, var residentText, var sharedText, ..]
+            && long.TryParse(residentText, CultureInfo.InvariantCulture, out long resident)
+            && long.TryParse(sharedText, CultureInfo.InvariantCulture, out long shared))
         {
-            return Environment.WorkingSet;
+            return Math.Max(0, resident - shared) * Environment.SystemPageSize;
         }
 
-        // In pages: virtual size, resident size, and file-backed resident size.
-        string[] pages = File.ReadAllText("/proc/self/statm").Split(' ');
-        long anonymous = long.Parse(pages[1], CultureInfo.InvariantCulture) - long.Parse(pages[2], CultureInfo.InvariantCulture);
-        return anonymous * Environment.SystemPageSize;
+        return Environment.WorkingSet;
+    }
+
+    private static string ReadStatm()
+    {
+        try
+        {
+            return File.ReadAllText("/proc/self/statm");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return ""; // a sandbox hides it, or no descriptor is free
+        }
     }
 }

@@ -34,6 +34,8 @@ internal sealed class ScheduledDeletionDisk(IDisk disk, DeleteScheduler schedule
 
     public MappingLimit MappingLimitOf(string directory) => disk.MappingLimitOf(directory);
 
+    public string? ProbeHoles(string directory) => disk.ProbeHoles(directory);
+
     public IDisposable? TryLock(string path) => disk.TryLock(path);
 
     public bool IsLocked(string path) => disk.IsLocked(path);

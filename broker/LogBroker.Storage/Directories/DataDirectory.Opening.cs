@@ -146,8 +146,7 @@ public sealed partial class DataDirectory
             {
                 return;
             }
-            catch (DiskFailedException e)
-                when (e.Errno is LinuxErrno.Einval or LinuxErrno.Erofs or LinuxErrno.Enosys or LinuxErrno.Eopnotsupp)
+            catch (DiskFailedException e) when (e.Errno is LinuxErrno.Einval or LinuxErrno.Erofs || LinuxErrno.IsUnsupported(e.Errno))
             {
                 // The next one up may be of another file system.
             }

@@ -18,9 +18,6 @@ public enum DiskAccess
 /// <summary>One name in a directory.</summary>
 public readonly record struct DiskEntry(string Name, bool IsDirectory);
 
-/// <summary>Size of a file system in bytes; <paramref name="FreeBytes"/> is what an unprivileged process may still use.</summary>
-public readonly record struct DiskSpace(long FreeBytes, long TotalBytes);
-
 /// <summary>
 /// All file access of the broker. Implemented for Linux (<see cref="OsDisk"/>), for all systems (<see cref="PortableDisk"/>), and by a
 /// simulation that loses, tears and fails writes on demand. One test suite checks this contract for all of them. Thread-safe.
@@ -80,6 +77,13 @@ public interface IDisk
 
     /// <summary>Returns how many files of a directory may be mapped at a time (<see cref="IDiskFile.Map"/>).</summary>
     MappingLimit MappingLimitOf(string directory) => new(0, "mapped reads need Linux and Storage:Disk=auto");
+
+    /// <summary>
+    /// Tests whether the files of a directory can have holes that take no space and that <see cref="IDiskFile.FindData"/> skips. If not, it
+    /// returns the reason, and <see cref="IDiskFile.SetLength"/> extends no file that is opened later. The caller must hold the directory's
+    /// lock. A disk that does not depend on holes tests nothing.
+    /// </summary>
+    string? ProbeHoles(string directory) => null;
 
     /// <summary>
     /// Locks a file, which is created if needed, against other processes and other holders in this one. Null when someone else holds it.
@@ -148,7 +152,10 @@ public interface IDiskFile : IDisposable
     /// <summary>Writes all parts one after the other, in one system call where possible. Failures as for one part.</summary>
     void Write(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts);
 
-    /// <summary>Truncates the file, or extends it sparsely with zeros. The extension may be gone after reopening.</summary>
+    /// <summary>
+    /// Truncates the file, or extends it sparsely with zeros. The extension may be gone after reopening, and is left out where
+    /// <see cref="IDisk.ProbeHoles"/> has found no holes.
+    /// </summary>
     void SetLength(long length);
 
     /// <summary>Hints that a sync follows, so that the system starts to write. Does not wait, and leaves failures to that sync.</summary>

@@ -22,4 +22,7 @@ internal static class LinuxErrno
     public const int Enotempty = 39;
     public const int Eopnotsupp = 95;
     public const int Edquot = 122;
+
+    /// <summary>True if the kernel, a sandbox or the file system does not have a call.</summary>
+    public static bool IsUnsupported(int errno) => errno is Enosys or Eopnotsupp;
 }

@@ -6,13 +6,15 @@ namespace LogBroker.Storage;
 
 /// <summary>
 /// File access through Linux system calls. Failed writes and syncs become exceptions with their errno. Only calls that a signal interrupted
-/// before they did anything are retried. Stateless and thread-safe.
+/// before they did anything are retried. Thread-safe.
 /// </summary>
 [SupportedOSPlatform("linux")]
 public sealed class OsDisk : IDisk
 {
     private const int ModeFile = 0b110_100_000;
     private const int ModeDirectory = 0b111_101_000;
+
+    private volatile bool _extendsFiles = true;
 
     public IDiskFile Open(string path, DiskAccess access)
     {
@@ -26,7 +28,7 @@ public sealed class OsDisk : IDisk
 
         // Otherwise each read after an append changes the inode, also with relatime. It is refused unless we own the file.
         _ = Posix.FControl(handle, Posix.SetStatusFlags, Posix.OpenNoAccessTime);
-        return new OsDiskFile(path, handle);
+        return new OsDiskFile(path, handle) { CanExtend = _extendsFiles };
     }
 
     public bool FileExists(string path) => File.Exists(path);
@@ -115,8 +117,22 @@ public sealed class OsDisk : IDisk
 
     public DiskSpace Space(string path)
     {
-        var drive = new DriveInfo(path);
-        return new DiskSpace(drive.AvailableFreeSpace, drive.TotalSize);
+        Posix.FileSystemStatus status;
+        while (Posix.StatFs(path, out status) != 0)
+        {
+            int errno = Marshal.GetLastPInvokeError();
+            if (LinuxErrno.IsUnsupported(errno))
+            {
+                return DiskSpace.Unlimited;
+            }
+
+            if (errno != LinuxErrno.Eintr)
+            {
+                throw Failure("statfs", path, errno);
+            }
+        }
+
+        return DiskSpace.OfBlocks(status.AvailableBlocks, status.Blocks, status.BlockBytes > 0 ? status.BlockBytes : status.TransferBytes);
     }
 
     public long CreationTimeOf(string path) =>
@@ -126,6 +142,13 @@ public sealed class OsDisk : IDisk
             : 0;
 
     public MappingLimit MappingLimitOf(string directory) => OsMappingLimit.Of(directory);
+
+    public string? ProbeHoles(string directory)
+    {
+        string? reason = HoleProbe.Run(new OsDisk(), directory);
+        _extendsFiles = reason is null;
+        return reason;
+    }
 
     public IDisposable? TryLock(string path)
     {

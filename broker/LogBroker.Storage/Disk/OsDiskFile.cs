@@ -26,6 +26,9 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
 
     public string Path { get; } = path;
 
+    /// <summary>False where the file system has no holes: only writes then make the file longer.</summary>
+    public bool CanExtend { get; init; } = true;
+
     /// <summary>The kernel gives the lowest free number, so a high one means that few are left.</summary>
     public bool IsNearDescriptorLimit => _handle >= Posix.DescriptorsMax - OpenFiles.KeptForRuntime;
 
@@ -38,7 +41,9 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
         }
     }
 
-    public long AllocatedBytes => StatusWith(Posix.StatBlocks) is { } status ? status.Blocks * Posix.StatBlockBytes : Length;
+    public long AllocatedBytes => StatusWith(Posix.StatBlocks) is { Blocks: >= 0 and <= DiskSpace.BytesMax / Posix.StatBlockBytes } status
+        ? status.Blocks * Posix.StatBlockBytes
+        : Length;
 
     public bool IsLastReference => StatusWith(Posix.StatLinks) is { Links: 0 } && IsOnlyOpenHere();
 
@@ -122,6 +127,11 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
                     throw OsDisk.Failure("pwrite", Path, errno);
                 }
 
+                if (count == 0)
+                {
+                    throw new DiskFailedException("pwrite", Path, 0, "the file system took no bytes and reported no error");
+                }
+
                 done += (int)count;
             }
         }
@@ -166,6 +176,11 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
 
     public void SetLength(long length)
     {
+        if (!CanExtend && length > Length)
+        {
+            return;
+        }
+
         while (Posix.FTruncate(_handle, length) != 0)
         {
             int errno = Marshal.GetLastPInvokeError();
@@ -185,9 +200,12 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
             return;
         }
 
-        // A sandbox or a system call filter may refuse the call itself. It has then consumed no error.
+        // A sandbox or a system call filter may refuse the call itself. It has then consumed no error. A device can also fail a write with
+        // EOPNOTSUPP, but then a call without flags, which does nothing, succeeds.
         int errno = Marshal.GetLastPInvokeError();
-        if (errno is not (LinuxErrno.Enosys or LinuxErrno.Eperm))
+        bool isRefused = errno is LinuxErrno.Enosys or LinuxErrno.Eperm
+            || (errno == LinuxErrno.Eopnotsupp && Posix.SyncFileRange(_handle, at, bytes, flags: 0) != 0);
+        if (!isRefused)
         {
             throw OsDisk.SyncFailure("sync_file_range", Path, errno);
         }
@@ -216,16 +234,21 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
         long found = Posix.LSeek(_handle, from, Posix.SeekData);
         if (found >= 0)
         {
-            return found;
+            return Math.Max(found, from); // an earlier position would keep the caller's search from ending
         }
 
         int errno = Marshal.GetLastPInvokeError();
-        return errno switch
+        if (errno == LinuxErrno.Enxio)
         {
-            LinuxErrno.Enxio => -1,
-            LinuxErrno.Einval => from < Length ? from : -1,
-            _ => throw ReadFailure("lseek", errno),
-        };
+            return -1;
+        }
+
+        if (errno == LinuxErrno.Einval || LinuxErrno.IsUnsupported(errno))
+        {
+            return from < Length ? from : -1;
+        }
+
+        throw ReadFailure("lseek", errno);
     }
 
     public void Prefetch(long at, long bytes, DiskPacer pacer)

@@ -73,7 +73,7 @@ internal static class OsMappingLimit
         {
             return long.Parse(File.ReadAllText("/proc/sys/vm/max_map_count"), CultureInfo.InvariantCulture);
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or FormatException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or FormatException or OverflowException)
         {
             return MaxMapCountDefault; // a sandbox hides /proc/sys
         }

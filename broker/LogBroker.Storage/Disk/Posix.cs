@@ -127,10 +127,25 @@ internal static unsafe partial class Posix
     }
 
     /// <summary>The part of the result of <see cref="StatFs"/> that is used.</summary>
-    [StructLayout(LayoutKind.Sequential, Size = 256)]
+    [StructLayout(LayoutKind.Explicit, Size = 256)]
     public struct FileSystemStatus
     {
+        [FieldOffset(0)]
         public uint Type;
+
+        /// <summary>The best size for a read or write (f_bsize). It can be far larger than a block.</summary>
+        [FieldOffset(8)]
+        public long TransferBytes;
+
+        [FieldOffset(16)]
+        public long Blocks;
+
+        [FieldOffset(32)]
+        public long AvailableBlocks;
+
+        /// <summary>The unit of the block counts (f_frsize).</summary>
+        [FieldOffset(72)]
+        public long BlockBytes;
     }
 
     [LibraryImport(LibC, EntryPoint = "statfs", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]

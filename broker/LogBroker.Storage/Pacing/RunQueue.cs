@@ -44,7 +44,8 @@ public sealed class RunQueue : IDisposable
 
         // proc_loadavg(5): in "0.20 0.18 0.12 3/80 11206", three threads are runnable.
         line = line[..Math.Max(0, line.IndexOf((byte)'/'))];
-        return Utf8Parser.TryParse(line[(line.LastIndexOf((byte)' ') + 1)..], out int runnable, out _) && runnable - 1 > _cores;
+        return Utf8Parser.TryParse(line[(line.LastIndexOf((byte)' ') + 1)..], out int runnable, out _)
+            && _cores > 0 && runnable > _cores + 1;
     }
 
     public void Dispose() => _loadAverage.Dispose();

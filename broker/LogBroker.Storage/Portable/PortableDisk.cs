@@ -104,8 +104,11 @@ public sealed class PortableDisk : IDisk
             throw new DiskFailedException("statfs", path, 0, "the free space of a network share is unknown; use a local drive");
         }
 
-        var drive = new DriveInfo(full);
-        return new DiskSpace(drive.AvailableFreeSpace, drive.TotalSize);
+        return Change("statfs", path, _ =>
+        {
+            var drive = new DriveInfo(full);
+            return DiskSpace.OfBlocks(BytesOrNegative(() => drive.AvailableFreeSpace), BytesOrNegative(() => drive.TotalSize), 1);
+        });
     }
 
     /// <remarks>On Linux, .NET returns the time of the last change instead.</remarks>
@@ -148,6 +151,19 @@ public sealed class PortableDisk : IDisk
         else
         {
             File.Move(from, to, overwrite: true);
+        }
+    }
+
+    /// <summary>.NET throws for a size that is negative as a signed number.</summary>
+    private static long BytesOrNegative(Func<long> read)
+    {
+        try
+        {
+            return read();
+        }
+        catch (OverflowException)
+        {
+            return -1;
         }
     }
 

@@ -77,7 +77,7 @@ internal sealed class TrustedSegments(RecoveringLog log)
         return true;
     }
 
-    /// <summary>A tail that ends exactly at the checkpoint was trimmed by an orderly close.</summary>
+    /// <summary>A tail that ends exactly at the checkpoint, as after an orderly close, needs no scan if its index files fit it.</summary>
     private bool TryTrustTail(RecoveryCheckpoint checkpoint)
     {
         if (checkpoint.InfoOf(checkpoint.FileBase) is not { } info || info.Bytes != checkpoint.FileBytes)

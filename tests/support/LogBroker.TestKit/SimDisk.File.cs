@@ -122,6 +122,11 @@ public sealed partial class SimDisk
             lock (disk._gate)
             {
                 Invariant.Require(!_closed);
+                if (!disk.ExtendsFiles && length > file.Length)
+                {
+                    return;
+                }
+
                 disk.ThrowFault("ftruncate", path);
                 bool stops = disk.Machine.StopsAtNext("ftruncate", path);
                 int before = file.Pages.Count;

@@ -25,6 +25,9 @@ public sealed partial class SimDisk : IDisk, ISimulatedDevice
     /// <summary>Size of the disk; no limit unless set.</summary>
     public long TotalBytes { get; set; } = 1L << 40;
 
+    /// <summary>False for a disk on which <see cref="IDisk.ProbeHoles"/> has found no holes: only writes make a file longer.</summary>
+    public bool ExtendsFiles { get; set; } = true;
+
     /// <summary>Called before each operation with the system call's name and the path. A returned exception is thrown.</summary>
     public Func<string, string, DiskException?>? Fault { get; set; }
 

@@ -6,23 +6,19 @@ namespace LogBroker.Storage.Tests;
 [Trait(TestTraits.Category, TestTraits.CrashPoints)]
 public sealed class CrashAtEveryOperationTests
 {
-    private static readonly Lazy<SimCrashPoints> Points = new(() =>
-    {
-        var script = new CrashScript();
-        return SimCrashPoints.Of(script.Machine, script.Run);
-    });
+    private static readonly Lazy<SimCrashPoints> Points = new(() => PointsOf(hasHoles: true));
+
+    public static MatrixTheoryData<LossMode, bool> LossesAndHoles => new(Enum.GetValues<LossMode>(), [true, false]);
 
     [Theory]
-    [InlineData(LossMode.KeepAll)]
-    [InlineData(LossMode.LoseUnsynced)]
-    [InlineData(LossMode.Torn)]
-    [InlineData(LossMode.Reordered)]
-    public void Fault2_every_operation_may_be_the_last(LossMode mode)
+    [MemberData(nameof(LossesAndHoles))]
+    public void Fault2_every_operation_may_be_the_last(LossMode mode, bool hasHoles)
     {
-        Assert.InRange(Points.Value.Count, 200, 2_000);
-        foreach (int at in Points.Value.Sample(TestEffort.Stride(4), mode))
+        SimCrashPoints points = PointsOf(hasHoles);
+        Assert.InRange(points.Count, 200, 2_000);
+        foreach (int at in points.Sample(TestEffort.Stride(4), mode))
         {
-            CrashScript script = CrashAt(at, mode, seed: at);
+            CrashScript script = CrashAt(at, mode, seed: at, hasHoles);
             script.Open();
             script.CheckRestarted($"{mode}, operation {at}");
             if (at % 2 == 0)
@@ -77,9 +73,15 @@ public sealed class CrashAtEveryOperationTests
         }
     }
 
-    private static CrashScript CrashAt(long operation, LossMode mode, int seed)
+    private static SimCrashPoints PointsOf(bool hasHoles)
     {
-        var script = new CrashScript();
+        var script = new CrashScript { Disk = { ExtendsFiles = hasHoles } };
+        return SimCrashPoints.Of(script.Machine, script.Run);
+    }
+
+    private static CrashScript CrashAt(long operation, LossMode mode, int seed, bool hasHoles = true)
+    {
+        var script = new CrashScript { Disk = { ExtendsFiles = hasHoles } };
         script.Machine.CrashAt = operation;
         Assert.Throws<SimulatedCrashException>(script.Run);
         script.Crash(mode, seed);

@@ -6,8 +6,9 @@ namespace LogBroker.Storage.Tests;
 [Trait(TestTraits.Category, TestTraits.CrashPoints)]
 public sealed class JournalCrashTests
 {
-    public static MatrixTheoryData<string, LossMode> KindsAndLosses =>
-        new([JournalScript.Lazy, JournalScript.Eager, JournalScript.Tight, JournalScript.Lanes], Enum.GetValues<LossMode>());
+    public static MatrixTheoryData<string, LossMode> KindsAndLosses => new(
+        [JournalScript.Lazy, JournalScript.Eager, JournalScript.Tight, JournalScript.Lanes, JournalScript.Growing],
+        Enum.GetValues<LossMode>());
 
     [Theory]
     [MemberData(nameof(KindsAndLosses))]

@@ -20,12 +20,16 @@ internal static class JournalScript
     /// <summary>Large and small appends are mixed, and the two flush lanes take their steps in a random order.</summary>
     public const string Lanes = "lanes";
 
+    /// <summary>As <see cref="Lazy"/>, on a file system without holes: the journal has bytes beyond a file's synced length.</summary>
+    public const string Growing = "growing";
+
     public static JournalNode NodeOf(string kind)
     {
         JournalSettings lazy = JournalNode.Small with { CheckpointInterval = TimeSpan.MaxValue };
         return kind switch
         {
             Lazy => new() { Settings = lazy with { FileBytes = 32 * 1024, BytesMax = 128 * 1024 } },
+            Growing => new() { Settings = lazy with { FileBytes = 32 * 1024, BytesMax = 128 * 1024 }, Disk = { ExtendsFiles = false } },
             Eager => new() { Settings = lazy with { CheckpointInterval = TimeSpan.Zero, RecoveryCheckpointDelay = TimeSpan.Zero } },
             Lanes => new()
             {

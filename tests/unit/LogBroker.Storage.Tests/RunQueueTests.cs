@@ -21,5 +21,14 @@ public sealed class RunQueueTests : IDisposable
     }
 
     [Fact]
+    public void A_system_that_lists_no_cores_is_never_busy()
+    {
+        File.WriteAllText(Path.Combine(_proc, "stat"), "cpu  2 0 2\n");
+        File.WriteAllText(Path.Combine(_proc, "loadavg"), "0.20 0.18 0.12 4/80 11206\n");
+        using RunQueue queue = RunQueue.TryOpen(_proc)!;
+        Assert.False(queue.AreCoresBusy());
+    }
+
+    [Fact]
     public void A_system_may_hide_the_count() => Assert.Null(RunQueue.TryOpen(_proc));
 }

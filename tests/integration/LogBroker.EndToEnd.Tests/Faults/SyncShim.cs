@@ -65,20 +65,8 @@ internal sealed class SyncShim
     };
 
     /// <summary>Compiles it into a directory; the test is skipped where there is no C compiler.</summary>
-    public static async Task<SyncShim> BuildAsync(TestDirectory directory)
-    {
-        string compiler = Tools.Require("cc");
-        string source = directory.File("shim.c");
-        string library = directory.File("shim.so");
-        await File.WriteAllTextAsync(source, Source);
-        var built = await ProgramRun.RunAsync(compiler, ["-shared", "-fPIC", "-O1", "-o", library, source, "-ldl"]);
-        if (built.ExitCode != 0)
-        {
-            Assert.Skip("cc cannot build a shared library here: " + built.Error);
-        }
-
-        return new SyncShim(library, directory.File("shim.control"));
-    }
+    public static async Task<SyncShim> BuildAsync(TestDirectory directory) =>
+        new(await Tools.CompileLibraryAsync(directory, Source), directory.File("shim.control"));
 
     /// <summary>From now on syncs of files whose path has this part fail.</summary>
     public void Fail(int errno, string partOfPath) => Write(errno, 0, partOfPath);

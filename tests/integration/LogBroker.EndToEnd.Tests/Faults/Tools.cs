@@ -27,6 +27,22 @@ internal static class Tools
         return path;
     }
 
+    /// <summary>Compiles C into a library for LD_PRELOAD, and returns its path. The test is skipped where that cannot be done.</summary>
+    public static async Task<string> CompileLibraryAsync(TestDirectory directory, string code)
+    {
+        string compiler = Require("cc");
+        string source = directory.File("shim.c");
+        string library = directory.File("shim.so");
+        await File.WriteAllTextAsync(source, code);
+        var built = await ProgramRun.RunAsync(compiler, ["-shared", "-fPIC", "-O1", "-o", library, source, "-ldl"]);
+        if (built.ExitCode != 0)
+        {
+            Assert.Skip("cc cannot build a shared library here: " + built.Error);
+        }
+
+        return library;
+    }
+
     /// <summary>Ends the test for anybody but root.</summary>
     public static void RequireRoot()
     {
