@@ -36,9 +36,10 @@ internal sealed class CommandLine
         }
 
         _root.SetAction((parsed, _) => Serve(parsed));
-        _root.Subcommands.Add(ConfigCommand());
+        _root.Subcommands.Add(new ConfigCommand(_file, FlagValuesOf).Create());
         _root.Subcommands.Add(ProbeCommand.Create(LoadConfig));
         _root.Subcommands.Add(PreStopCommand.Create(LoadConfig));
+        _root.Subcommands.Add(ReloadCommand());
         _root.Options.OfType<VersionOption>().Single().Action = new ShowVersion();
         _root.Options.OfType<HelpOption>().Single().Action = new ServerHelp();
     }
@@ -120,13 +121,14 @@ internal sealed class CommandLine
         }
 
         var known = _flags.Values.SelectMany(key => (string[])[key.Flag, key.ShortFlag ?? key.Flag])
+            .Concat(parsed.CommandResult.Command.Options.Select(option => option.Name))
             .Concat(["--config", "--help", "--version"]);
         string name = unknown.Split('=')[0];
         string? nearest = NearestName.Of(name, known);
         return $"unknown flag {Protocol.ShownValue.Of(name)}" + (nearest is null ? "" : $" (did you mean {nearest}?)");
     }
 
-    private EffectiveConfig? Load(ParseResult parsed, out IReadOnlyList<ConfigError> errors)
+    private List<RawConfigValue> FlagValuesOf(ParseResult parsed)
     {
         var rawValues = new List<RawConfigValue>();
         foreach (var (option, key) in _flags)
@@ -140,8 +142,11 @@ internal sealed class CommandLine
             rawValues.Add(new RawConfigValue(key.Name, text, ConfigOrigin.Flag, "flag " + (result.IdentifierToken?.Value ?? key.Flag)));
         }
 
-        return ConfigLoader.Load(parsed.GetValue(_file), Environment.GetEnvironmentVariables(), rawValues, out errors);
+        return rawValues;
     }
+
+    private EffectiveConfig? Load(ParseResult parsed, out IReadOnlyList<ConfigError> errors) =>
+        ConfigLoader.Load(parsed.GetValue(_file), Environment.GetEnvironmentVariables(), FlagValuesOf(parsed), out errors);
 
     private BrokerOptions? LoadOptions(ParseResult parsed, out IReadOnlyList<ConfigError> errors) =>
         Load(parsed, out errors) is { } config ? BrokerOptions.From(config, Environment.GetEnvironmentVariable, out errors) : null;
@@ -167,34 +172,14 @@ internal sealed class CommandLine
         }
     }
 
-    private Command ConfigCommand()
+    private Command ReloadCommand()
     {
-        var json = new Option<bool>("--json") { Description = "Write one JSON document." };
-        var list = new Command("list", "Shows every key with its value and where it comes from.") { json };
-        list.SetAction(parsed => ShowConfig(parsed, (text, config) => ConfigText.List(text, config, parsed.GetValue(json))));
-        var name = new Argument<string>("KEY") { Description = "Section:Key, or a topic configuration key." };
-        var explain = new Command("explain", "Explains one key.") { name };
-        explain.SetAction(parsed => Explain(parsed, parsed.GetRequiredValue(name)));
-        var validate = new Command("validate", "Checks the configuration without starting.");
-        validate.SetAction(parsed =>
-        {
-            if (LoadOptions(parsed, out var errors) is not { } options)
-            {
-                StartupOptions.Report(errors, Console.Error);
-                return ServerExit.Configuration;
-            }
-
-            foreach (string warning in options.Security.Warnings)
-            {
-                Console.Error.WriteLine("warning: " + warning);
-            }
-
-            Console.Out.WriteLine("the configuration is valid");
-            return ServerExit.Ok;
-        });
-        var docs = new Command("docs", "Writes the reference of all keys as Markdown.");
-        docs.SetAction(_ => Console.Out.Write(ConfigDocument.Markdown()));
-        return new Command("config", "Shows, explains and checks the configuration.") { list, explain, validate, docs };
+        var reload = new Command(
+            "reload", "Gives the running broker at Listen:Http the Logging:Level of this configuration. Other keys need a restart.");
+        reload.SetAction(async (parsed, _) => LoadConfig(parsed) is { } config
+            ? await ControlRequest.RunAsync(config, ServerControl.ReloadRequestOf(config))
+            : ServerExit.Configuration);
+        return reload;
     }
 
     private EffectiveConfig? LoadConfig(ParseResult parsed)
@@ -202,31 +187,6 @@ internal sealed class CommandLine
         var config = Load(parsed, out var errors);
         StartupOptions.Report(errors, Console.Error);
         return config;
-    }
-
-    private int ShowConfig(ParseResult parsed, Action<TextWriter, EffectiveConfig> show)
-    {
-        if (LoadConfig(parsed) is not { } config)
-        {
-            return ServerExit.Configuration;
-        }
-
-        show(Console.Out, config);
-        return ServerExit.Ok;
-    }
-
-    private int Explain(ParseResult parsed, string name)
-    {
-        var key = ConfigTable.Find(name) ?? ConfigTable.Find("TopicDefaults:" + name);
-        if (key is not null)
-        {
-            return ShowConfig(parsed, (text, config) => ConfigText.Explain(text, config[key]));
-        }
-
-        string? nearest = NearestName.Of(name, ConfigTable.All.SelectMany(known => (string[])[known.Name, known.TopicKey ?? known.Name]));
-        Console.Error.WriteLine($"logbrokerd: no configuration key {Protocol.ShownValue.Of(name)}"
-            + (nearest is null ? "" : $"; did you mean {nearest}?"));
-        return ServerExit.Usage;
     }
 
     private sealed class ShowVersion : System.CommandLine.Invocation.SynchronousCommandLineAction

@@ -4,16 +4,24 @@ using Microsoft.Extensions.Logging.Console;
 
 namespace LogBroker.Server;
 
-/// <summary>Sets up logging: everything goes to stderr, as text lines or as JSON.</summary>
-internal static class ServerLogging
+/// <summary>Sets up logging: everything goes to stderr, as text lines or as JSON. Thread-safe.</summary>
+internal sealed class ServerLogging(EffectiveConfig config)
 {
-    /// <summary>Creates the factory. Dispose it last, because that flushes queued messages.</summary>
-    public static ILoggerFactory Create(EffectiveConfig config) => LoggerFactory.Create(builder =>
+    private volatile LogLevel _level = Enum.Parse<LogLevel>(config.Text(ConfigTable.LogLevel));
+
+    /// <summary>The minimum level. A change applies at once to all loggers.</summary>
+    public LogLevel Level
     {
-        var level = Enum.Parse<LogLevel>(config.Text(ConfigTable.LogLevel));
+        get => _level;
+        set => _level = value;
+    }
+
+    /// <summary>Creates the factory. Dispose it last, because that flushes queued messages.</summary>
+    public ILoggerFactory CreateFactory() => LoggerFactory.Create(builder =>
+    {
         bool isJson = config.Text(ConfigTable.LogFormat) == "json";
-        builder.SetMinimumLevel(level);
-        builder.AddFilter("Microsoft", level > LogLevel.Warning ? level : LogLevel.Warning);
+        builder.AddFilter(level => level >= _level);
+        builder.AddFilter("Microsoft", level => level >= _level && level >= LogLevel.Warning);
         builder.AddConsole(console =>
         {
             console.LogToStandardErrorThreshold = LogLevel.Trace;

@@ -57,7 +57,8 @@ internal static class ServerNode
     private static async Task<int> ServeAsync(BrokerOptions options)
     {
         using var signals = new StopSignals();
-        using var loggers = ServerLogging.Create(options.Config);
+        var logging = new ServerLogging(options.Config);
+        using var loggers = logging.CreateFactory();
         var log = loggers.CreateLogger("LogBroker.Server");
         if (CheckStartup(options, log) is { } code)
         {
@@ -79,6 +80,7 @@ internal static class ServerNode
             return ExitWithError(ServerExit.Failed, httpError);
         }
 
+        using var control = new ServerControl(options.Config, logging, log).TryListen(http.BoundEndPoints[0].Port);
         string advertised = "";
         var removed = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
         var cluster = PeerWiring.ClusterOf(options, () => Volatile.Read(ref advertised), why => removed.TrySetResult(why));
@@ -192,6 +194,11 @@ internal static class ServerNode
         {
             var effective = options.Config[overridden.Key];
             ServerLog.Overridden(log, effective.Key.Name, effective.Text, effective.Source, overridden.Text, overridden.Source);
+        }
+
+        foreach (ConfigError mistake in VariableMistakes.InEnvironment(Environment.GetEnvironmentVariables(), options.Config))
+        {
+            ServerLog.ConfigWarning(log, mistake.ToString());
         }
 
         if (HostSystem.UsesLinuxCalls)

@@ -7,7 +7,7 @@ namespace LogBroker.Server;
 /// <summary>Loads the startup options. At boot the node's own host name may not resolve yet, so it waits for that.</summary>
 internal static class StartupOptions
 {
-    /// <summary>Shorter than the systemd unit's TimeoutStartSec, but long enough that restarts never reach its StartLimitBurst.</summary>
+    /// <summary>Shorter than the systemd unit's TimeoutStartSec.</summary>
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(90);
 
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);

@@ -22,7 +22,12 @@ internal static class ConfigDocument
         Sizes are written as `512KiB`, `1GiB` or a number of bytes; times as `250ms`, `30s`, `5m`, `7d`, `1h 30m`
         or a number of milliseconds.
         `logbrokerd config list` shows what is in effect and where it comes from, `logbrokerd config explain KEY` explains one key,
-        `logbrokerd config validate` checks without starting.
+        `logbrokerd config validate` checks without starting. With `--env-file FILE` they read the variables from that file, as systemd
+        does. Without any flag or variable, `validate` checks the service's `/etc/logbroker/logbrokerd.env` if that exists; it does not read
+        the unit's drop-ins.
+
+        `validate` also fails for two mistakes of which a start only warns: a comment after a variable's value, and a variable that would be
+        a key with other underscores, such as `LOGBROKER_CLUSTER_PEERS`. Other `LOGBROKER_…` variables are ignored.
 
         ```json
         {

@@ -5,10 +5,10 @@ using LogBroker.Storage;
 
 namespace LogBroker.Server.Configuration;
 
-/// <summary>The value of every key. Immutable, thread-safe.</summary>
+/// <summary>The value of every key. Only a reload changes one. Thread-safe.</summary>
 internal sealed class EffectiveConfig
 {
-    private readonly Dictionary<ConfigKey, ConfigValue> _values;
+    private volatile Dictionary<ConfigKey, ConfigValue> _values;
 
     internal EffectiveConfig(Dictionary<ConfigKey, ConfigValue> values, IEnumerable<ConfigValue> overridden)
     {
@@ -35,6 +35,9 @@ internal sealed class EffectiveConfig
     /// <summary>As a list that commas or semicolons separate.</summary>
     public string[] List(ConfigKey key) =>
         Text(key).Split([',', ';'], StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+
+    /// <summary>Records a value that a reload has put into effect. One caller at a time.</summary>
+    public void Replace(ConfigValue value) => _values = new(_values) { [value.Key] = value };
 
     /// <summary>Creates an error for the value of a key.</summary>
     public ConfigError Error(ConfigKey key, string problem, string remedy) => new(this[key].Source, key.Name, Text(key), problem, remedy);

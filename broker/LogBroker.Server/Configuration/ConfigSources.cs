@@ -16,19 +16,25 @@ internal static class ConfigSources
     /// <summary>The name of the object that a configuration file may wrap its sections in.</summary>
     public const string RootSection = "LogBroker";
 
-    private const long FileBytesMax = 1024 * 1024;
+    /// <summary>Precedes a variable's name in messages, unless the variable was read from a file.</summary>
+    public const string EnvironmentPlace = "environment variable";
 
-    /// <summary>Every <c>LOGBROKER__Section__Key</c> variable, by name. Strips the byte-order mark that an env file may add.</summary>
-    public static IEnumerable<RawConfigValue> FromEnvironment(IDictionary variables) =>
-        variables.Cast<DictionaryEntry>()
-            .Select(entry => (Name: ((string)entry.Key).TrimStart('\ufeff'), Text: (string?)entry.Value ?? ""))
+    public const long FileBytesMax = 1024 * 1024;
+
+    /// <summary>Every <c>LOGBROKER__Section__Key</c> variable, by name. Its source is <paramref name="place"/> and its name.</summary>
+    public static IEnumerable<RawConfigValue> FromEnvironment(IDictionary variables, string place = EnvironmentPlace) =>
+        EntriesOf(variables)
             .Where(entry => entry.Name.StartsWith(EnvironmentPrefix, StringComparison.OrdinalIgnoreCase))
-            .OrderBy(entry => entry.Name, StringComparer.Ordinal)
             .Select(entry => new RawConfigValue(
                 entry.Name[EnvironmentPrefix.Length..].Replace("__", ":", StringComparison.Ordinal),
                 entry.Text,
                 ConfigOrigin.Environment,
-                "environment variable " + entry.Name));
+                $"{place} {entry.Name}"));
+
+    /// <summary>All variables, by name. Strips the byte-order mark that an env file may add.</summary>
+    public static IEnumerable<(string Name, string Text)> EntriesOf(IDictionary variables) => variables.Keys.Cast<string>()
+        .Select(name => (Name: name.TrimStart('\ufeff'), Text: (string?)variables[name] ?? ""))
+        .OrderBy(entry => entry.Name, StringComparer.Ordinal);
 
     /// <summary>
     /// Reads every leaf of a JSON file: sections are objects, keys are their members, and comments are allowed. A root object "LogBroker"

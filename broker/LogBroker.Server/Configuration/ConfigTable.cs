@@ -288,7 +288,7 @@ internal static class ConfigTable
     { Min = 100, Max = 3_600_000 };
 
     public static readonly ConfigKey LogLevel = new("Logging:Level", ConfigType.Choice, "Information",
-        "The minimum level of the messages that are logged.")
+        "The minimum level of the messages that are logged. `logbrokerd reload` changes it without a restart.")
     { Choices = ["Trace", "Debug", "Information", "Warning", "Error", "Critical", "None"] };
 
     public static readonly ConfigKey LogFormat = new("Logging:Format", ConfigType.Choice, "console",

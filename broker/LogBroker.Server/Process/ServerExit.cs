@@ -22,7 +22,8 @@ internal static class ServerExit
     public static IReadOnlyList<(int Code, string Meaning)> All { get; } =
     [
         (Ok, "Stopped by SIGTERM, SIGINT or Ctrl-C."),
-        (Failed, "The start or the run failed for a reason that the last line on stderr names, such as a port in use."),
+        (Failed, "The start or the run failed for a reason that the last line on stderr names, such as a port in use, or an internal "
+            + "error with its stack trace."),
         (Usage, "The command line is wrong."),
         (DiskFailed, "A write or fsync failed. Nothing was acknowledged after it. An immediate restart does not help: fix the disk "
             + "first; a start on the same data directory that fails again waits for a while before it exits."),

@@ -53,6 +53,17 @@ internal static partial class ServerLog
         "Configuration: {Key} is {Value}, from {Place}; {BeatenValue}, from {BeatenPlace}, has no effect")]
     public static partial void Overridden(ILogger logger, string key, string value, string place, string beatenValue, string beatenPlace);
 
+    [LoggerMessage(1018, LogLevel.Information, "Logging:Level changed from {Before} to {After}")]
+    public static partial void LevelChanged(ILogger logger, string before, string after);
+
+    [LoggerMessage(1019, LogLevel.Warning,
+        "An operator released the preStop hook: this node stops even if a partition needs it for its majority")]
+    public static partial void PreStopReleased(ILogger logger);
+
+    [LoggerMessage(1020, LogLevel.Warning,
+        "The control socket cannot be opened: {Reason}. `logbrokerd reload` and `logbrokerd pre-stop --release` do not reach this broker")]
+    public static partial void NoControlSocket(ILogger logger, string reason);
+
     [LoggerMessage(1010, LogLevel.Warning, "Configuration: {What}")]
     public static partial void ConfigWarning(ILogger logger, string what);
 

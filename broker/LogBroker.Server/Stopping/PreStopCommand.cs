@@ -27,8 +27,23 @@ internal static class PreStopCommand
     /// <param name="load">Reads the configuration; null when it has reported what is wrong with it.</param>
     public static Command Create(Func<ParseResult, EffectiveConfig?> load)
     {
-        var command = new Command("pre-stop", "Waits until stopping the broker at Listen:Http would cost no partition its majority.");
-        command.SetAction(async (parsed, _) => load(parsed) is { } config ? await RunAsync(config) : ServerExit.Failed);
+        var release = new Option<bool>("--release")
+        {
+            Description = "End the wait of a pre-stop that is running, so that the broker stops even if a partition needs it.",
+        };
+        var command = new Command("pre-stop", "Waits until stopping the broker at Listen:Http would cost no partition its majority.")
+        {
+            release,
+        };
+        command.SetAction(async (parsed, _) =>
+        {
+            if (load(parsed) is not { } config)
+            {
+                return ServerExit.Failed;
+            }
+
+            return await (parsed.GetValue(release) ? ControlRequest.RunAsync(config, PreStopWaits.ReleaseRequest) : RunAsync(config));
+        });
         return command;
     }
 
@@ -38,8 +53,21 @@ internal static class PreStopCommand
         long passesAfterWait = PassesMin + (PassesPerId * ((config.Number(ConfigTable.NodeId) - 1) % IdsStaggered));
         long passesLeft = PassesMin;
         string lastText = "";
+        Task<(bool? IsOk, string Text)> release = AwaitReleaseAsync(config);
         for (int failures = 0, unresolved = 0; failures < FailuresMax; await Task.Delay(Interval))
         {
+            if (release.IsCompleted)
+            {
+                var (isReleased, response) = await release;
+                if (isReleased == true)
+                {
+                    Console.Out.WriteLine(response);
+                    return ServerExit.Ok;
+                }
+
+                release = AwaitReleaseAsync(config); // the broker may not have been listening yet
+            }
+
             var (isSafe, text) = await ProbeCommand.RequestAsync(config, SafeToStop.Name);
             if (text != lastText)
             {
@@ -63,6 +91,10 @@ internal static class PreStopCommand
 
         return ServerExit.Failed;
     }
+
+    /// <summary>Kubernetes cannot end a running hook, even by deleting the pod with a shorter grace period (kubernetes#83916).</summary>
+    private static Task<(bool? IsOk, string Text)> AwaitReleaseAsync(EffectiveConfig config) =>
+        ControlSocket.RequestAsync(ControlRequest.AddressOf(config).ToString(), PreStopWaits.WaitRequest, Timeout.InfiniteTimeSpan);
 
     /// <summary>
     /// True when DNS reports that a name does not exist; a DNS outage does not count. The trailing dot bypasses the hosts file, where

@@ -114,6 +114,7 @@ startupSeconds: 1800
 # How long a pod must be ready to count as available.
 minReadySeconds: 30
 # How long a pod that is to stop keeps serving while a partition needs it for its majority: a week. 0: it does not wait.
+# `kubectl exec POD -- logbrokerd pre-stop --release` ends the wait of a Terminating pod.
 safeStopSeconds: 604800
 # How long the stop itself may take: twice Node:StopTimeout, and a minute to flush.
 terminationGracePeriodSeconds: 90

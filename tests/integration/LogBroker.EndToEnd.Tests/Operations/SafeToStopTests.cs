@@ -45,4 +45,39 @@ public sealed class SafeToStopTests
         Assert.Equal("safe to stop", hook.OutputLines[^1]);
         (await cluster.RunAsync("cluster safe-to-stop 1 --wait")).MustSucceed();
     }
+
+    /// <summary>Deleting a pod again does not end its hook (kubernetes#83916). A restarted kubelet may run a second one.</summary>
+    [Fact]
+    public async Task A_release_ends_the_hooks_that_wait_and_no_later_one()
+    {
+        await using ThreeKafkaNodes cluster = await ThreeKafkaNodes.StartAsync();
+        await cluster.KillAsync(2);
+        await cluster.UntilAsync(0, response => response.Brokers.Length == 2);
+        string[] preStop = ["pre-stop", "--http", cluster.Nodes[0]!.HttpAddress];
+        async Task<ProgramRun> StartWaitingHookAsync()
+        {
+            var hook = ProgramRun.Start(ServerProcess.ProgramPath, preStop);
+            await hook.WaitForOutputAsync(line => line.StartsWith("not safe to stop", StringComparison.Ordinal), TestClient.CallTime);
+            return hook;
+        }
+
+        ProgramResult early = await ServerProcess.RunAsync([.. preStop, "--release"]);
+        Assert.Equal(1, early.ExitCode);
+        Assert.Contains("nothing was released", early.Error, StringComparison.Ordinal);
+
+        await using ProgramRun first = await StartWaitingHookAsync();
+        await using ProgramRun second = await StartWaitingHookAsync();
+        Assert.Equal(0, (await ServerProcess.RunAsync([.. preStop, "--release"])).ExitCode);
+        foreach (ProgramRun hook in (ProgramRun[])[first, second])
+        {
+            Assert.Equal(0, await hook.WaitForExitAsync(TestClient.CallTime));
+            Assert.StartsWith("released", hook.OutputLines[^1], StringComparison.Ordinal);
+        }
+
+        await using ProgramRun later = await StartWaitingHookAsync();
+        await cluster.StartAsync(2);
+        Assert.Equal(0, await later.WaitForExitAsync(TestClient.CallTime));
+        Assert.Equal("safe to stop", later.OutputLines[^1]);
+        Assert.Equal(1, (await ServerProcess.RunAsync([.. preStop, "--release"])).ExitCode);
+    }
 }
