@@ -34,7 +34,7 @@ internal static partial class BrokerLog
     public static partial void StateMovedAside(ILogger log, string path, string reason);
 
     [LoggerMessage(3034, LogLevel.Warning,
-        "restored.signal: the whole cluster is restored from backups; writes acknowledged after the earliest backup began may be lost")]
+        "restored.signal: all nodes are restored from backups; writes acknowledged after the earliest backup began may be lost")]
     public static partial void Restored(ILogger log);
 
     [LoggerMessage(3070, LogLevel.Error, "Startup is waiting for free disk space and will resume automatically: {Reason}")]

@@ -211,12 +211,8 @@ internal sealed class BrokerStart
         isNewDisk = condition != StateCondition.Intact || hasLostVotes;
         nodes = null;
 
-        if (deps.Settings.Cluster is null)
-        {
-            return null;
-        }
-
-        if (MemberListSync.Load(deps.Disk, directory, log, out ClusterMembers? members) is { } failure)
+        ClusterMembers? members = null;
+        if (deps.Settings.Cluster is not null && MemberListSync.Load(deps.Disk, directory, log, out members) is { } failure)
         {
             return failure;
         }
@@ -224,6 +220,11 @@ internal sealed class BrokerStart
         if (RestoredCluster.RestoreIfSignaled(deps.Disk, directory, state, ref members))
         {
             BrokerLog.Restored(log);
+        }
+
+        if (deps.Settings.Cluster is null)
+        {
+            return null;
         }
 
         Result<RecoveryState> recovery =

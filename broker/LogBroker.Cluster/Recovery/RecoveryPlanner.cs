@@ -45,6 +45,7 @@ internal static class RecoveryPlanner
             },
             DeletedTopics = { metadata.DeletedTopics.Intersect(replicas.Select(copy => copy.Key.Topic.Value.ToBytes())) },
         };
+        KeepDeletions(decision, reports.Values);
         if (decision.Partitions.Any(partition => partition.Stored is not null))
         {
             decision.StoreId = metadata.StoreId;
@@ -95,8 +96,34 @@ internal static class RecoveryPlanner
             End = best.End,
             Voters = { best.Voters.Union(best.NextVoters).Intersect(withVote).Take(VoterLists.NodesMax - 1).Union([source]) },
             LostMajority = lostMajority,
+            HasAllCommitted = MeetEveryMajority(withVote, best.Voters)
+                && (best.NextVoters.Count == 0 || MeetEveryMajority(withVote, best.NextVoters)),
             Diverging = { replicas.Where(copy => lostMajority && copy.Replica.Epoch != best.Epoch).Select(copy => copy.Node) },
         };
+    }
+
+    private static bool MeetEveryMajority(int[] nodes, IReadOnlyCollection<int> voters) =>
+        voters.Count > 0 && 2 * voters.Count(nodes.Contains) >= voters.Count;
+
+    /// <summary>
+    /// Gives each partition the greatest start that a survivor has stored (R63). A replica from before the partition's last recovery does
+    /// not count, because new records have its offsets. The metadata log may start only at a snapshot of its own (R51).
+    /// </summary>
+    private static void KeepDeletions(RecoveryDecision decision, IEnumerable<RecoveryReport> reports)
+    {
+        ILookup<PartitionId, RecoveryReport.Types.Partition> reported = reports.SelectMany(r => r.Partitions).ToLookup(p => p.Partition());
+        foreach (RecoveryDecision.Types.Partition partition in decision.Partitions.Skip(1))
+        {
+            IEnumerable<RecoveryReport.Types.Partition> entries = reported[partition.Partition()];
+            int recovered = entries.Max(entry => entry.RecoveryEpoch);
+            long deleted = entries.Max(entry => entry.Replica?.Epoch >= recovered ? entry.Replica.DeletedBefore : 0);
+            if (partition.Stored is null)
+            {
+                partition.End = Math.Max(partition.End, deleted);
+            }
+
+            partition.DeletedBefore = Math.Min(deleted, partition.End);
+        }
     }
 
     private readonly record struct Copy(PartitionId Partition, int Node, Replica Replica);

@@ -14,6 +14,7 @@ internal sealed class RecoveryWriter(
     private const int BatchRecordsMax = 200;
 
     private readonly RecoveryMark _mark = new(new Epoch(decision.Epoch), decision.Id.ToId());
+    private readonly ContinuedLog _continued = new(self, logs);
 
     /// <summary>Writes everything, and returns the member list with which the node continues.</summary>
     public ClusterMembers Write(ClusterMembers before)
@@ -44,6 +45,9 @@ internal sealed class RecoveryWriter(
         MembersFile.Write(logs.Disk, directory, members);
         return members;
     }
+
+    private static bool MayHaveLostEnd(RecoveryDecision.Types.Partition partition) =>
+        partition is { LostMajority: true, HasAllCommitted: false };
 
     /// <summary>Moves aside partitions that the metadata does not know, or they would be mistaken for partitions added later.</summary>
     private void SetOrphansAside()
@@ -76,6 +80,11 @@ internal sealed class RecoveryWriter(
                 batch.Put(RecoveryMark.KeyOf(id), _mark.ToValue());
             }
 
+            if (isVoter && MayHaveLostEnd(partition))
+            {
+                LostEnd.Put(batch, logs.State, id, EndLoss.Assumed, _mark.Epoch);
+            }
+
             if (partition.Diverging.Contains(self.Id.Value))
             {
                 RestoredCluster.ForgetCommitted(logs.State, StateKey.OfPartition(id), batch);
@@ -87,6 +96,7 @@ internal sealed class RecoveryWriter(
 
     private void ContinueLog(PartitionLog log, RecoveryDecision.Types.Partition partition)
     {
+        _continued.DeleteBefore(log, new Offset(partition.DeletedBefore));
         bool hasMarker = log.Epochs.Last == _mark.Epoch;
         if (!hasMarker && log.Bounds.End.Value != partition.End)
         {
@@ -109,6 +119,10 @@ internal sealed class RecoveryWriter(
             {
                 Append(log, records);
             }
+        }
+        else if (MayHaveLostEnd(partition))
+        {
+            SurvivingLogs.ThrowIfError(_continued.AbortOpenTransactions(log, surviving.NameOf(log.Id)));
         }
 
         if (partition.LostMajority)

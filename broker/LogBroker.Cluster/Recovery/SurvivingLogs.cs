@@ -91,8 +91,8 @@ internal sealed class SurvivingLogs
             }
 
             int greatestEpoch = Math.Max(entry.Replica?.Epoch ?? 0, HardStateStore.Load(_logs.State, id)?.Epoch.Value ?? 0);
-            int recoveredEpoch = Metadata.Topic(id.Topic)?.LastRecoveryOf(id.Index)?.Position.Epoch.Value ?? 0;
-            report.Epoch = Math.Max(report.Epoch, Math.Max(greatestEpoch, recoveredEpoch));
+            entry.RecoveryEpoch = Metadata.Topic(id.Topic)?.LastRecoveryOf(id.Index)?.Position.Epoch.Value ?? 0;
+            report.Epoch = Math.Max(report.Epoch, Math.Max(greatestEpoch, entry.RecoveryEpoch));
             report.Partitions.Add(entry);
         }
 
@@ -183,6 +183,7 @@ internal sealed class SurvivingLogs
         {
             Epoch = ReplicaRecovery.MarkersOf(log)[^1].Epoch.Value,
             End = log.Bounds.End.Value,
+            DeletedBefore = _replicaLogs.Of(log.Id, log.Directory, log.Config).LoadDeletedBefore().Value,
             HasVote = identity.HasVotingRights,
             Voters = { sets.Voters.Select(voter => voter.Value) },
             NextVoters = { sets.Next.Select(voter => voter.Value) },

@@ -1,6 +1,7 @@
 using LogBroker.Protocol;
 using LogBroker.Raft;
 using LogBroker.Storage;
+using ChosenLog = LogBroker.Protocol.Peer.V1.ChosenLog;
 
 namespace LogBroker.Cluster;
 
@@ -29,14 +30,25 @@ internal sealed class PartitionRecoveries(
         ReportedReplica[] replicas = [.. (await states.Query(asked, [partition.Id], cluster.AppliedOffset))[partition.Id]];
         if (asked.Except(replicas.Select(replica => replica.Node)).ToArray() is [var silent, ..])
         {
-            return new BrokerError(
-                ErrorCode.Busy, $"node {silent} has not reported its replica of {partition.Name} yet; nothing was changed: try again");
+            return NotReported(partition, silent);
         }
 
         bool isComplete = HaveAllCommitted(partition, replicas);
         ReportedReplica best = replicas.Where(replica => replica.CanVote || !isComplete)
             .MaxBy(replica => (replica.State.EndEpoch, replica.State.End, -replica.State.Start, !replica.IsDamaged))!;
-        PartitionRecoveryPlan plan = PlanOf(partition, best, replicas, isComplete);
+        int known = replicas.Select(replica => replica.Epoch)
+            .Append(ReplicaRecovery.RecordedEpochOf(peers, partition.Topic, partition.Index).Value)
+            .Max();
+        long deletedBefore = DeletedBefore(partition, replicas);
+        var chosen = new ChosenLog
+        {
+            Epoch = command.ValidateOnly ? 0 : unchecked(known + EpochGap),
+            Start = Math.Max(best.State.Start, deletedBefore),
+            End = Math.Max(best.State.End, deletedBefore),
+            DeletedBefore = deletedBefore,
+            HasAllCommitted = isComplete,
+        };
+        PartitionRecoveryPlan plan = PlanOf(partition, best.Node, chosen, replicas);
         if (HaveMajority(replicas) || replicas.Any(replica => replica.State.IsConfirmedLeader))
         {
             return plan with { Source = NodeId.None };
@@ -50,10 +62,34 @@ internal sealed class PartitionRecoveries(
                 + $"records up with --lost {list}");
         }
 
+        if (known > int.MaxValue / 2)
+        {
+            return new BrokerError(
+                ErrorCode.LimitExceeded,
+                $"{partition.Name} is in epoch {known}, and can be recovered up to {int.MaxValue / 2}; use: logbroker storage recover");
+        }
+
+        Result<OpenTransaction[]> aborted = await Prepare(partition, best, chosen);
+        if (!aborted.IsOk)
+        {
+            return aborted.Error;
+        }
+
+        plan = plan with { AbortedTransactions = aborted.Value };
         return command.ValidateOnly
             ? plan
             : await controller.RunReconciled<PartitionRecoveryPlan>(
-                cancellation, async () => (Find(command).Error ?? await Commit(partition, best, replicas)) is { } error ? error : plan);
+                cancellation, async () => (Find(command).Error ?? await Commit(partition, best, chosen)) is { } error ? error : plan);
+    }
+
+    private static BrokerError NotReported(PartitionInfo partition, NodeId node) =>
+        new(ErrorCode.Busy, $"node {node} has not reported its replica of {partition.Name} yet; nothing was changed: try again");
+
+    /// <summary>A replica from before the partition's last recovery does not count, because new records have its offsets.</summary>
+    private static long DeletedBefore(PartitionInfo partition, ReportedReplica[] replicas)
+    {
+        int recovered = partition.Topic.LastRecoveryOf(partition.Index)?.Position.Epoch.Value ?? 0;
+        return replicas.Where(replica => replica.Epoch >= recovered).Select(replica => replica.State.DeletedBefore).Append(0).Max();
     }
 
     /// <summary>True if the replicas that can vote are a majority by the most advanced of their logs, and so elect a leader.</summary>
@@ -95,34 +131,51 @@ internal sealed class PartitionRecoveries(
         return features.Refusal(ClusterFeature.PartitionRecovery) is { } refusal ? refusal : new PartitionInfo(topic, name.Partition);
     }
 
-    private PartitionRecoveryPlan PlanOf(PartitionInfo partition, ReportedReplica best, ReportedReplica[] replicas, bool isComplete)
+    private PartitionRecoveryPlan PlanOf(PartitionInfo partition, NodeId source, ChosenLog chosen, ReportedReplica[] replicas)
     {
         TopicConfig config = partition.Topic.Config;
         IEnumerable<SurvivingReplica> surviving = replicas.Where(replica => partition.Includes(replica.Node))
-            .Select(r => new SurvivingReplica(r.Node, new Offset(r.State.Start), r.End.Offset, r.CanVote, r.State.Damage));
+            .Select(r => new SurvivingReplica(r.Node, new Offset(r.State.Start), r.End.Offset, r.CanVote, r.State.Damage)
+            {
+                DeletedBefore = new Offset(r.State.DeletedBefore),
+            });
         var committedEnd = new Offset(replicas.Max(replica => replica.State.HighWatermark));
-        isComplete &= config.Durability != TopicDurability.Memory;
-        return new PartitionRecoveryPlan(best.Node, new Offset(best.State.Start), best.End.Offset, committedEnd, isComplete, [.. surviving])
+        bool isComplete = chosen.HasAllCommitted && config.Durability != TopicDurability.Memory; // its markers are fsynced even so
+        return new PartitionRecoveryPlan(source, new Offset(chosen.Start), new Offset(chosen.End), committedEnd, isComplete, [.. surviving])
         {
             MayBeArchived = config.IsArchived || (config.IsCompacted && self.Settings.HasArchive),
         };
     }
 
-    private async Task<BrokerError?> Commit(PartitionInfo partition, ReportedReplica best, ReportedReplica[] replicas)
+    /// <summary>Sends the plan to the chosen replica, and returns the transactions that it will abort (R63).</summary>
+    private async Task<Result<OpenTransaction[]>> Prepare(PartitionInfo partition, ReportedReplica best, ChosenLog chosen)
+    {
+        if (!best.State.HasDeletedBefore)
+        {
+            bool mayHaveOpen = !chosen.HasAllCommitted && chosen.Start < chosen.End && features.InUse.Contains(ClusterFeature.Transactions);
+            return mayHaveOpen || chosen.DeletedBefore > best.State.Start
+                ? MoveErrors.Invalid(
+                    $"node {best.Node} has the best replica of {partition.Name}, but its version could serve aborted or deleted records "
+                    + "after a recovery; nothing was changed: upgrade that node first")
+                : Array.Empty<OpenTransaction>();
+        }
+
+        ReportedReplica? prepared = (await states.Query([best.Node], [partition.Id], chosen: chosen))[partition.Id].SingleOrDefault();
+        if (prepared?.State.ToAbort is not { } toAbort)
+        {
+            return NotReported(partition, best.Node);
+        }
+
+        return toAbort.Transactions
+            .Select(open => new OpenTransaction(new ProducerId(open.ProducerId), (short)open.ProducerEpoch, new Offset(open.FirstOffset)))
+            .ToArray();
+    }
+
+    private async Task<BrokerError?> Commit(PartitionInfo partition, ReportedReplica best, ChosenLog chosen)
     {
         if (cluster.Metadata.State.Find(partition.Id) is not { } current || current.Assignments != partition.Assignments)
         {
             return new BrokerError(ErrorCode.Busy, $"{partition.Name} has changed meanwhile; nothing was recovered: try again");
-        }
-
-        int known = replicas.Select(replica => Math.Max(replica.State.Epoch, replica.State.EndEpoch))
-            .Append(ReplicaRecovery.RecordedEpochOf(peers, partition.Topic, partition.Index).Value)
-            .Max();
-        if (known > int.MaxValue / 2)
-        {
-            return new BrokerError(
-                ErrorCode.LimitExceeded,
-                $"{partition.Name} is in epoch {known}, and can be recovered up to {int.MaxValue / 2}; use: logbroker storage recover");
         }
 
         BrokerError? error = await features.CommitUnderLock(ClusterFeature.Membership)
@@ -133,8 +186,8 @@ internal sealed class PartitionRecoveries(
         }
 
         var source = new RecoverySource(
-            new FormedVoter(best.Node, best.Directory), new Offset(best.State.Start), best.End.Epoch, cluster.Metadata.Applied.Value);
-        var at = new LogPosition(new Epoch(known + EpochGap), best.End.Offset);
+            new FormedVoter(best.Node, best.Directory), new Offset(chosen.Start), best.End.Epoch, cluster.Metadata.Applied.Value);
+        var at = new LogPosition(new Epoch(chosen.Epoch), new Offset(chosen.End));
         List<MetadataRecord> records = [new MetadataRecord.ReplicaChosen(partition.Id, at, source)];
         if (!VoterSets.AreSame(partition.FinalNodes, [best.Node]))
         {

@@ -10,8 +10,8 @@ public sealed record RecoverPartitionCommand(TopicPartition Partition, IReadOnly
 
 /// <summary>What the recovery of a partition keeps (R58 in docs/internals/replication.md).</summary>
 /// <param name="Source">The node whose log the partition continues from; none if it has its majority, and needs no recovery.</param>
-/// <param name="Start">The first offset of that log.</param>
-/// <param name="End">The offset after its last intact record, which the next record gets.</param>
+/// <param name="Start">The first offset that stays: not before a start that a trim or retention has stored on any replica.</param>
+/// <param name="End">The offset after its last intact record, or the start if that is greater.</param>
 /// <param name="CommittedEnd">The greatest high watermark that a replica knows. Later records may have been committed too.</param>
 /// <param name="IsComplete">True if that log certainly has every committed record.</param>
 /// <param name="Replicas">The replicas on reachable nodes.</param>
@@ -20,6 +20,9 @@ public sealed record PartitionRecoveryPlan(
 {
     /// <summary>True if the archive's store may have records of the partition. The recovery does not read it.</summary>
     public bool MayBeArchived { get; init; }
+
+    /// <summary>The transactions that are open at the end, and are aborted although they may have been committed. Oldest first.</summary>
+    public IReadOnlyList<OpenTransaction> AbortedTransactions { get; init; } = [];
 }
 
 /// <summary>A replica of an offline partition.</summary>
@@ -28,4 +31,8 @@ public sealed record PartitionRecoveryPlan(
 /// <param name="End">The offset after its last intact record.</param>
 /// <param name="CanVote">True if it is intact and has voting rights.</param>
 /// <param name="Damage">Why it is quarantined, or "".</param>
-public sealed record SurvivingReplica(NodeId Node, Offset Start, Offset End, bool CanVote, string Damage);
+public sealed record SurvivingReplica(NodeId Node, Offset Start, Offset End, bool CanVote, string Damage)
+{
+    /// <summary>The start that a trim or retention has stored. A greater <see cref="Start"/> means that segments are missing.</summary>
+    public Offset DeletedBefore { get; init; }
+}

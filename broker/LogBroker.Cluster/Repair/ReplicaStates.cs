@@ -13,6 +13,9 @@ internal sealed record ReportedReplica(NodeId Node, DirectoryId Directory, Repli
 
     public bool CanVote => State.HasVote && !IsDamaged;
 
+    /// <summary>The newest epoch that it has seen.</summary>
+    public int Epoch => Math.Max(State.Epoch, State.EndEpoch);
+
     public LogPosition End => new(new Epoch(State.EndEpoch), new Offset(State.End));
 }
 
@@ -38,15 +41,18 @@ internal sealed class ReplicaStates(
     /// <summary>A scan may outlast its request. The repeated request then finds the result.</summary>
     private readonly ConditionalWeakTable<LogDamage, Task<IntactPrefix?>> _prefixes = [];
 
+    private readonly ChosenReplicas _chosen = new(env, threads, changes, cluster, logs, scans);
+
     /// <summary>Queries those of the nodes that are reachable; this node may be one of them.</summary>
     /// <param name="nodes">The nodes.</param>
     /// <param name="partitions">At most <see cref="PartitionsMax"/>.</param>
     /// <param name="scanAt">See <c>scan_at_metadata_offset</c> in recovery.proto.</param>
+    /// <param name="chosen">See <c>chosen</c> there.</param>
     public async Task<ILookup<PartitionId, ReportedReplica>> Query(
-        IEnumerable<NodeId> nodes, IEnumerable<PartitionId> partitions, Offset? scanAt = null)
+        IEnumerable<NodeId> nodes, IEnumerable<PartitionId> partitions, Offset? scanAt = null, ChosenLog? chosen = null)
     {
         Guid id = env.Self.Settings.NewId();
-        var request = new ReplicaStatesFrame { RequestId = id.ToBytes(), Replicas = { partitions.Select(EmptyStateOf) } };
+        var request = new ReplicaStatesFrame { RequestId = id.ToBytes(), Chosen = chosen, Replicas = { partitions.Select(EmptyStateOf) } };
         if (scanAt is { } offset)
         {
             request.ScanAtMetadataOffset = offset.Value;
@@ -110,7 +116,7 @@ internal sealed class ReplicaStates(
         PartitionId[] ids = [.. request.Replicas.Take(PartitionsMax).Select(state => state.Partition()).Distinct()];
         Dictionary<PartitionReplica, Task<bool>> checks = ids.Select(id => cluster.Hosted.Find(id)?.Replica)
             .OfType<PartitionReplica>()
-            .Where(replica => replica.View.Serves)
+            .Where(replica => replica.View.Serves && request.Chosen is null) // the controller chooses only after such a check has failed
             .ToDictionary(replica => replica, CheckLeadership);
         await watches.Until(() => checks.Values.All(check => check.IsCompleted), LeadershipCheckMs);
         HashSet<PartitionReplica> confirmed = [];
@@ -127,6 +133,7 @@ internal sealed class ReplicaStates(
             await ScanQuarantined(ids);
         }
 
+        TransactionsToAbort? toAbort = request.Chosen is { } chosen && ids is [var only] ? await _chosen.Prepare(only, chosen) : null;
         await changes.Run(() =>
         {
             var response = new ReplicaStatesFrame
@@ -138,6 +145,11 @@ internal sealed class ReplicaStates(
             if (env.Peers.MayParticipate && cluster.AppliedOffset.Value >= request.ScanAtMetadataOffset)
             {
                 response.Replicas.Add(ids.Select(id => StateOf(id, confirmed, request.HasScanAtMetadataOffset)).OfType<ReplicaState>());
+            }
+
+            if (response.Replicas is [var state])
+            {
+                state.ToAbort = toAbort;
             }
 
             Send(to, response);
@@ -198,6 +210,12 @@ internal sealed class ReplicaStates(
 
         ReplicaState state = EmptyStateOf(id);
         state.Epoch = logs.StoredEpochOf(id)?.Value ?? 0;
+        if (needsPrefix)
+        {
+            TopicInfo topic = cluster.HostedOrQuarantined.Catalog.Find(id.Topic)!;
+            state.DeletedBefore = logs.Of(new PartitionInfo(topic, id.Index)).LoadDeletedBefore().Value;
+        }
+
         if (hosted.Replica is { } replica)
         {
             LogBounds bounds = replica.Log.Bounds;

@@ -81,9 +81,10 @@ internal sealed class GroupTransactions(
     /// <summary>Registers the transactions of the loaded pending offsets, so that their outcomes are requested.</summary>
     public void OnServing()
     {
+        EndLoss loss = runtime.FindEndLoss();
         foreach (PendingOffset offset in groups.All.SelectMany(static g => g.PendingOffsets.All).DistinctBy(static o => o.Producer.Id))
         {
-            Gate.AddOpen(offset.Producer.Id, offset.Producer.Epoch);
+            Gate.AddOpen(offset.Producer.Id, offset.Producer.Epoch, loss);
             runtime.WakeAt(Gate.WakeAtMs);
         }
     }

@@ -80,6 +80,13 @@ internal sealed class CoordinatorRuntime : IReplicaHook
 
     private long NowMs => _replica.Self.MonotonicMs;
 
+    /// <summary>
+    /// Whether the log may have lost what followed its last record (T28 in docs/internals/transactions.md). Call it in
+    /// <see cref="ICoordinator.OnServing"/>: a later record shows that a coordinator has dealt with the loss.
+    /// </summary>
+    public EndLoss FindEndLoss() =>
+        LostEnd.Load(_replica.Context.Env.Logs.State, _replica.Id).After(_replica.Log, _replica.Log.Bounds.HighWatermark - 1);
+
     /// <summary>Runs a command on the partition's loop. Thread-safe.</summary>
     public void Post(Action command) => _replica.Post(command);
 

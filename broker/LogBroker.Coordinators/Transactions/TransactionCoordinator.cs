@@ -109,6 +109,9 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
             case MarkerResponse response:
                 _store.OnMarkerResponse(response);
                 break;
+            case OutcomeRequest { Fences: true } request when _store.Find(request.Producer) is { } entity:
+                Fence(entity, from, request);
+                break;
             case OutcomeRequest request:
                 _requests.Confirm("", () => ReportOutcome(from, request), Ignore);
                 break;
@@ -135,7 +138,16 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
         return null;
     }
 
-    public void OnServing() => Runtime.WakeAt(0);
+    public void OnServing()
+    {
+        EndLoss loss = Runtime.FindEndLoss();
+        if (loss != EndLoss.None)
+        {
+            ContinueAfter(loss);
+        }
+
+        Runtime.WakeAt(0);
+    }
 
     public void OnLoadFailed(BrokerError error) => TransactionLog.Unreadable(_self.Log, Runtime.Replica.Name.ToString(), error.Message);
 
@@ -230,6 +242,25 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
 
         OutcomeResponse response = TransactionMachine.Outcome(entity?.Written, request);
         (entity ?? new CoordinatedEntity("")).AfterCommit(() => _router.Send(from, response));
+    }
+
+    private void Fence(TransactionalId entity, NodeId from, OutcomeRequest request) => _requests.Run(new TransactionRequest(
+        entity.Id,
+        machine => machine.Fence(new ProducerIdentity(request.Producer, request.Epoch)),
+        (_, state) => _router.Send(from, TransactionMachine.Outcome(state, request)),
+        Ignore));
+
+    private void ContinueAfter(EndLoss loss)
+    {
+        foreach (TransactionalId entity in _store.All.ToArray())
+        {
+            TransactionState next =
+                new TransactionMachine(entity.Id, entity.State, _self.WallClockMs, _store.NewProducerId).AfterLoss(loss);
+            if (!ReferenceEquals(next, entity.State))
+            {
+                _store.Write(entity.Id, next);
+            }
+        }
     }
 
     private void AbortIf(TransactionalId entity, EndedBy by, Func<TransactionState, bool> applies) => _requests.Run(new TransactionRequest(

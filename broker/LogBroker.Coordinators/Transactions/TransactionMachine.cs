@@ -177,6 +177,34 @@ internal readonly struct TransactionMachine(string id, TransactionState? state, 
         return Decide(commits: false, by, bumpsEpoch: true) with { HasEpochPerTransaction = false };
     }
 
+    /// <summary>Ends a producer's epoch, unless that is over, and aborts its open transaction (T28).</summary>
+    public Decision Fence(ProducerIdentity producer)
+    {
+        if (state is null)
+        {
+            return TransactionCoordinatorErrors.Unknown(id);
+        }
+
+        if (producer != state.Identity)
+        {
+            return state;
+        }
+
+        return state.OpenPartitions.IsEmpty
+            ? state.WithNextEpoch(newProducerId) with { Previous = null, HasEpochPerTransaction = false }
+            : Abort(EndedBy.Operator);
+    }
+
+    /// <summary>
+    /// Returns the state with which an id continues after the coordinator's log may have lost its end (T28). The open transaction may have
+    /// been aborted there. Later epochs may have been used too, and only a new producer id keeps their transactions apart from new ones.
+    /// </summary>
+    public TransactionState AfterLoss(EndLoss loss)
+    {
+        TransactionState aborted = Abort(EndedBy.Operator).State!;
+        return loss == EndLoss.Assumed ? aborted with { Producer = newProducerId(), Name = default } : aborted;
+    }
+
     /// <summary>Builds the response to a partition that requests its open transaction's outcome, from committed state (T13).</summary>
     public static OutcomeResponse Outcome(TransactionState? state, OutcomeRequest request)
     {

@@ -54,6 +54,7 @@ internal sealed class PartitionOpener(
             };
         }
 
+        _logs.RecordLostEnd(partition, log);
         ReplicaIdentity identity = _identities.Of(partition);
         if (identity.HasVotingRights)
         {

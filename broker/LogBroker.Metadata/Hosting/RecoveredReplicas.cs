@@ -1,6 +1,7 @@
 using LogBroker.Protocol;
 using LogBroker.Raft;
 using LogBroker.Storage;
+using ChosenLog = LogBroker.Protocol.Peer.V1.ChosenLog;
 
 namespace LogBroker.Metadata;
 
@@ -12,6 +13,7 @@ internal sealed class RecoveredReplicas(LocalNode self, LogEnvironment logs, Dat
 {
     private readonly ReplicaIdentities _identities = new(self, logs, directory);
     private readonly ReplicaLogs _replicaLogs = new(self, logs, directory);
+    private readonly ContinuedLog _continued = new(self, logs);
 
     /// <summary>Returns null if the replica can be opened now, or else the damage that remains.</summary>
     /// <param name="partition">A partition for which <see cref="ReplicaLogs.IsRecoveryDue"/> is true.</param>
@@ -33,9 +35,11 @@ internal sealed class RecoveredReplicas(LocalNode self, LogEnvironment logs, Dat
         Epoch last = (end ?? LogPosition.Zero).Epoch;
         if (recovery.Source!.Replica == new FormedVoter(self.Id, self.ReplicaDirectory) && last <= recovery.Position.Epoch)
         {
-            if ((bounds?.End ?? closed.FindIntactPrefix().End.Offset) >= recovery.Position.Offset)
+            ChosenLog chosen = StoredChosenLog.Load(logs.State, partition.Id, recovery.Position.Epoch);
+            Offset intactEnd = bounds?.End ?? closed.FindIntactPrefix().End.Offset;
+            if (Offset.Max(intactEnd, new Offset(chosen.DeletedBefore)) >= recovery.Position.Offset)
             {
-                return Continue(partition, recovery, isIntact);
+                return Continue(partition, recovery, chosen, isIntact);
             }
 
             // It has less than it was chosen for. A read error may pass; otherwise the operator must decide again.
@@ -67,8 +71,8 @@ internal sealed class RecoveredReplicas(LocalNode self, LogEnvironment logs, Dat
             && bounds.End <= recovery.Position.Offset
             && bounds.LogStart == recovery.Source.Start);
 
-    /// <summary>Appends the marker that makes this replica the only voter.</summary>
-    private LogDamage? Continue(PartitionInfo partition, RecoveredEnd recovery, bool isIntact)
+    /// <summary>Appends the marker that makes this replica the only voter, and keeps what was deleted or aborted so (R63).</summary>
+    private LogDamage? Continue(PartitionInfo partition, RecoveredEnd recovery, ChosenLog chosen, bool isIntact)
     {
         _identities.RaiseFormat();
         _identities.RevokeVotes([partition]);
@@ -82,16 +86,26 @@ internal sealed class RecoveredReplicas(LocalNode self, LogEnvironment logs, Dat
 
         Epoch epoch = recovery.Position.Epoch;
         long reassignmentId = recovery.Source!.ReassignmentId;
-        if (log.Epochs.Last < epoch && log.AppendMarker(epoch, self.WallClockMs, VoterLists.Of([self.Id], reassignmentId)) is { } error)
+        log.MayUseHeadroom = true;
+        _continued.DeleteBefore(log, new Offset(chosen.DeletedBefore));
+        BrokerError? error =
+            log.Epochs.Last < epoch ? log.AppendMarker(epoch, self.WallClockMs, VoterLists.Of([self.Id], reassignmentId)) : null;
+        var batch = new StateBatch();
+        if (error is null && !chosen.HasAllCommitted)
+        {
+            LostEnd.Put(batch, logs.State, partition.Id, EndLoss.Assumed, epoch);
+            error = _continued.AbortOpenTransactions(log, partition.Name);
+        }
+
+        if (error is not null)
         {
             return new LogDamage(log.Directory, 0, error.Message) { IsTransient = true };
         }
 
         log.Close();
-        var batch = new StateBatch();
         ReplicaIdentityStore.Put(batch, partition.Id, _identities.NewIdentity(reassignmentId) with { HasVotingRights = true });
         StoreEpoch(batch, partition.Id, epoch);
-        ControlLog.RecoveredHere(self.Log, partition.Name.ToString(), log.Bounds.End.Value);
+        ControlLog.RecoveredHere(self.Log, partition.Name.ToString(), recovery.Position.Offset.Value);
         return null;
     }
 
@@ -119,6 +133,7 @@ internal sealed class RecoveredReplicas(LocalNode self, LogEnvironment logs, Dat
 
     private void StoreEpoch(StateBatch batch, PartitionId id, Epoch epoch)
     {
+        StoredChosenLog.Delete(batch, id);
         HardStateStore.Put(batch, id, new HardState(epoch, NodeId.None, default));
         logs.StoreState(batch, "epoch of a recovered partition");
     }

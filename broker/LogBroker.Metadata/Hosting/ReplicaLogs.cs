@@ -126,6 +126,30 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
         }
     }
 
+    /// <summary>
+    /// Remembers that a sole voter's log may have lost its end, which no leader will bring back (T28 in docs/internals/transactions.md).
+    /// Without its hard state it has also lost the checkpoint that would show that. Call it before the replica starts.
+    /// </summary>
+    public void RecordLostEnd(PartitionInfo partition, PartitionLog log)
+    {
+        byte[] doubtKey = StateKey.Of(partition.Id, StateKind.TailInDoubt);
+        bool isInDoubt = logs.State.Get(doubtKey) is not null;
+        Epoch last = log.Epochs.Last;
+        bool isSoleVoter = self.IsStandalone || VoterSetsOf(partition, log.Epochs.LastVoters).IsOnly(self.Id);
+        var batch = new StateBatch();
+        if (isSoleVoter && (isInDoubt || (StoredEpochOf(partition.Id) ?? Epoch.None) < last))
+        {
+            bool lacksCommitted = HardStateStore.LoadHighWatermark(logs.State, partition.Id) > log.Bounds.End
+                && partition.Topic.Config.Durability != TopicDurability.Memory;
+            LostEnd.Put(batch, logs.State, partition.Id, lacksCommitted ? EndLoss.Assumed : EndLoss.Possible, new Epoch(last.Value + 1));
+        }
+
+        if (isInDoubt || batch.Count > 0)
+        {
+            logs.StoreState(batch.Delete(doubtKey), "end of a log that may have lost records");
+        }
+    }
+
     /// <summary>Opens the intact prefix of a log whose rest no other replica will bring back.</summary>
     public LogOpening KeepIntactPrefix(PartitionInfo partition)
     {
@@ -161,6 +185,9 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
         return replay.Apply(log, log.Bounds.End) is null && replay.Snapshot is not null;
     }
 
+    private static VoterLists VoterSetsOf(PartitionInfo partition, VoterLists? ofLastMarker) =>
+        ofLastMarker ?? VoterLists.Of(partition.Topic.Placements[partition.Index].Nodes);
+
     /// <summary>Either the log or the metadata may be the older one, so both must say it. Reads the last segment.</summary>
     private bool IsSoleVoter(PartitionInfo partition)
     {
@@ -169,7 +196,7 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
             return false;
         }
 
-        VoterLists sets = tail.VoterSets ?? VoterLists.Of(partition.Topic.Placements[partition.Index].Nodes);
+        VoterLists sets = VoterSetsOf(partition, tail.VoterSets);
         return sets.IsOnly(self.Id) && partition.ReassignmentId <= sets.Change;
     }
 
@@ -189,6 +216,14 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
 
         ReplicaIdentity identity = _identities.Of(partition);
         bool hasLostJournal = !identity.HasVotingRights && DataDirectory.HasLostJournal(logs.State, identity.Directory);
-        return hasLostJournal ? KeepIntactPrefix(partition) : damaged;
+        if (!hasLostJournal)
+        {
+            return damaged;
+        }
+
+        var batch = new StateBatch();
+        LostEnd.Put(batch, logs.State, partition.Id, EndLoss.Assumed, new Epoch((options.EpochMax?.Value ?? 0) + 1));
+        logs.StoreState(batch, "end of a log that has lost records");
+        return KeepIntactPrefix(partition);
     }
 }

@@ -17,6 +17,9 @@ internal interface IAppendGate
     /// <summary>Called on a follower with the leader's entries, not validated yet. False if it cannot append them now.</summary>
     bool TryBeginReplicating(ReadOnlySpan<byte> entries);
 
+    /// <summary>Called after every truncation. In a restored cluster, that may remove records that were committed.</summary>
+    void OnTruncated(Offset end);
+
     /// <summary>True while a producer has an open transaction, so that its sequence numbers must be kept (T16).</summary>
     bool IsInTransaction(ProducerId producer);
 }

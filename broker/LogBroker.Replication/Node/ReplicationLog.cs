@@ -29,6 +29,16 @@ internal static partial class ReplicationLog
         + "memory: reopening the replica to follow the leader's log")]
     public static partial void GivenUp(ILogger log, string partition, string position);
 
+    [LoggerMessage(3213, LogLevel.Warning,
+        "Aborting the transaction of producer id {Producer} in partition {Partition}, from offset {First}: its marker may be among the "
+        + "lost records. It may have been committed in other partitions")]
+    public static partial void AbortedByRecovery(ILogger log, long producer, string partition, long first);
+
+    [LoggerMessage(3214, LogLevel.Warning,
+        "Fencing producer id {Producer}: its transaction is open in partition {Partition} from offset {First}, and that log may have lost "
+        + "its end")]
+    public static partial void FencedAfterLoss(ILogger log, long producer, string partition, long first);
+
     [LoggerMessage(3025, LogLevel.Warning, "Node {Node} sent an implausible epoch for partition {Partition}: ignored")]
     public static partial void ImplausibleEpoch(ILogger log, int node, string partition);
 

@@ -6,7 +6,7 @@ using LogBroker.Storage;
 namespace LogBroker.Replication;
 
 /// <summary>
-/// Restores a whole cluster from backups taken at different times; the operator requests it with a signal file in each data directory.
+/// Restores all nodes from backups, perhaps of different times; the operator requests it with a signal file in each data directory.
 /// Discards the recorded generations of the peers and the state derived from committed records. Skips all epochs that any backup has seen,
 /// because their records could now differ. The member list counts restores, so nodes with older data are rejected.
 /// </summary>
@@ -71,7 +71,9 @@ internal static class RestoredCluster
         {
             if (StateKey.KindOf(key) == StateKind.HardState && HardStateStore.Read(value) is { } hard)
             {
-                batch.Put(key, HardStateStore.ValueOf(new HardState(new Epoch(hard.Epoch.Value + EpochGap), NodeId.None, default)));
+                var next = new Epoch(hard.Epoch.Value + EpochGap);
+                batch.Put(key, HardStateStore.ValueOf(new HardState(next, NodeId.None, default)));
+                LostEnd.Put(batch, state, StateKey.PartitionOf(key), EndLoss.Possible, next);
             }
         }
 

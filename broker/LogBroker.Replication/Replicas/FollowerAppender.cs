@@ -69,6 +69,7 @@ internal sealed class FollowerAppender(
             return; // the log is damaged, and will be copied from the leader again
         }
 
+        replica.Hooks.Gate?.OnTruncated(end);
         hooks?.Each(hook => hook.AfterTruncate(end));
         LogBounds bounds = replica.Log.Bounds;
         ReplicationLog.Truncated(replica.Self.Log, replica.Name.ToString(), before.ToString(), bounds.Appended.ToString());

@@ -30,6 +30,9 @@ internal sealed class GateProducer(ProducerId id)
     /// <summary>True while only the epoch of the open transaction is known, because an earlier leader began it.</summary>
     public bool IsNumberUnknown { get; set; }
 
+    /// <summary>Whether the log may have lost the marker of the open transaction (T28 in docs/internals/transactions.md).</summary>
+    public EndLoss Loss { get; set; }
+
     /// <summary>
     /// True once a coordinator with confirmed leadership has admitted the producer. Every later marker then updates the floor.
     /// </summary>

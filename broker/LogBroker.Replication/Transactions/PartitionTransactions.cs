@@ -1,4 +1,5 @@
 using LogBroker.Protocol;
+using LogBroker.Storage;
 
 namespace LogBroker.Replication;
 
@@ -14,6 +15,7 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
     private readonly ReplicaTransactionIndex _index;
     private readonly List<ProduceEntry> _resumed = [];
     private volatile TransactionGate? _gate;
+    private volatile PendingFences? _fences;
     private LeaderMarkers? _markers;
     private Offset _gateFrom = Offset.Zero; // a gate needs an index that covers all that was appended before it
     private bool _isStoreDue;
@@ -23,21 +25,36 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         _replica = replica;
         _participants = participants;
         _index = new ReplicaTransactionIndex(replica.Context, () => participants.MayHaveTransactions);
+        if (participants.MayHaveTransactions && PendingFences.Load(State, replica.Id) is [_, ..] toFence)
+        {
+            _fences = new PendingFences(replica.Context, participants.Router, toFence);
+        }
+
         Publish();
     }
 
     /// <summary>Oldest first.</summary>
     public IReadOnlyCollection<OpenTransaction> Open => _index.Index.Open;
 
-    /// <summary>The monotonic time at which the gate's timers must next be checked. Any thread.</summary>
-    public long WakeAtMs => _gate?.WakeAtMs ?? long.MaxValue;
+    /// <summary>The monotonic time at which the timers must next be checked. Any thread.</summary>
+    public long WakeAtMs => Math.Min(_gate?.WakeAtMs ?? long.MaxValue, _fences?.WakeAtMs ?? long.MaxValue);
+
+    private IStateStore State => _replica.Context.Env.Logs.State;
 
     /// <summary>Null while the replica does not lead, or its index is behind.</summary>
     private TransactionGate? Gate => _gate ??= _replica.View.Serves && _index.Index.Covered >= _gateFrom ? OpenGate() : null;
 
     public static PartitionTransactions? Of(PartitionReplica replica) => replica.Hooks.Find<PartitionTransactions>();
 
-    public void Receive(NodeId from, TransactionMessage message) => Gate?.Receive(from, message);
+    public void Receive(NodeId from, TransactionMessage message)
+    {
+        if (message is OutcomeResponse response && !_replica.IsStopped)
+        {
+            _fences?.Receive(response);
+        }
+
+        Gate?.Receive(from, message);
+    }
 
     public void OnPoll()
     {
@@ -53,6 +70,11 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
             {
                 gate.CheckTimers(nowMs);
             }
+        }
+
+        if (_fences is { } fences)
+        {
+            SendFences(fences);
         }
 
         if (_isStoreDue && !_replica.IsStopped)
@@ -80,7 +102,9 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         _gate?.OnCommitted();
     }
 
-    public void AfterTruncate(Offset end)
+    public void AfterTruncate(Offset end) => OnTruncated(end);
+
+    public void OnTruncated(Offset end)
     {
         if (end < _index.Index.Covered)
         {
@@ -163,7 +187,8 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
             return false;
         }
 
-        Result<Admission?> admission = gate.Check(write);
+        Result<Admission?> admission =
+            _fences?.Includes(write) == true ? TransactionErrors.FencedAfterLoss(write.Producer) : gate.Check(write);
         if (admission is { IsOk: true, Value: null })
         {
             Hold(gate, write, entry);
@@ -216,13 +241,37 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
 
         _markers = new LeaderMarkers(_replica, () => _index.Index.Covered.Value);
         var gate = new TransactionGate(_replica.Self, _replica.Id, _markers, _participants.Router);
+        var lostEnd = LostEnd.Load(State, _replica.Id);
         foreach (OpenTransaction transaction in Open)
         {
-            gate.AddOpen(transaction.Producer, transaction.Epoch);
+            EndLoss loss = lostEnd.After(_replica.Log, transaction.First);
+            if (loss != EndLoss.None)
+            {
+                ReplicationLog.FencedAfterLoss(
+                    _replica.Self.Log, transaction.Producer.Value, _replica.Name.ToString(), transaction.First.Value);
+            }
+
+            gate.AddOpen(transaction.Producer, transaction.Epoch, loss);
         }
 
         _participants.StartTicking(this, _replica);
         return gate;
+    }
+
+    private void SendFences(PendingFences fences)
+    {
+        if (!fences.IsEmpty && !_replica.IsStopped)
+        {
+            _participants.StartTicking(this, _replica);
+            fences.SendIfDue();
+            return;
+        }
+
+        _fences = null;
+        if (_gate is null)
+        {
+            _participants.StopTicking(this);
+        }
     }
 
     private BrokerError NoGateError(ProducerId producer) => _replica.Context.CheckServesAsLeader(_replica.View, Epoch.None)

@@ -32,7 +32,7 @@ internal sealed class ReplicaTransactionIndex
         TransactionIndex? stored = mayHaveTransactions ? _store.Load() : null;
         Index = stored ?? new TransactionIndex(mayHaveTransactions ? bounds.LogStart : bounds.HighWatermark);
         _storedUpTo = stored?.Covered ?? Offset.None;
-        if (stored is not null && (stored.Covered > bounds.End || stored.Covered < bounds.LogStart || MayMissMarker(stored)))
+        if (stored?.Fits(bounds.LogStart, bounds.End, replica.Log.CleanedUpto) == false)
         {
             Restart();
         }
@@ -115,9 +115,6 @@ internal sealed class ReplicaTransactionIndex
 
         return true;
     }
-
-    /// <summary>True if compaction has passed a transaction that is stored as open. It has ended, and its marker may be gone.</summary>
-    private bool MayMissMarker(TransactionIndex stored) => stored.Open.Any(open => open.First < _replica.Log.CleanedUpto);
 
     /// <summary>A damaged log is quarantined and reopened; after other errors the next poll tries again.</summary>
     private bool TryRead(Offset limit)

@@ -31,6 +31,10 @@ internal static class TransactionErrors
         ErrorCode.ProducerFenced,
         $"producer id {producer} is at epoch {current}, not {epoch}: its transaction has timed out, or a newer producer has replaced it");
 
+    public static BrokerError FencedAfterLoss(ProducerId producer) => new(
+        ErrorCode.ProducerFenced,
+        $"producer id {producer} is fenced, because the partition may have lost records of its transaction; start a new producer");
+
     public static BrokerError NotAdmitted(ProducerId producer, string why) =>
         new(ErrorCode.Busy, $"the transaction of producer id {producer} cannot write here yet: {why}; nothing was written");
 

@@ -25,15 +25,22 @@ internal sealed partial class TransactionGate
             producer.OutcomeRequestId = ++_lastRequestId;
         }
 
-        router.Send(new OutcomeRequest(producer.Id, partition, producer.OutcomeRequestId, producer.Floor.Epoch));
+        router.Send(new OutcomeRequest(producer.Id, partition, producer.OutcomeRequestId, producer.Floor.Epoch)
+        {
+            Fences = producer.Loss != EndLoss.None,
+        });
     }
 
     private void OnOutcome(GateProducer producer, NodeId from, OutcomeResponse response)
     {
         if (response.Marker is { } marker)
         {
-            AppendMarker(producer, marker);
+            AppendMarker(producer, marker with { Commits = marker.Commits && producer.Loss != EndLoss.Assumed });
             ReportWhenCommitted(producer, response.Name, from);
+        }
+        else if (producer.Loss != EndLoss.None)
+        {
+            router.Send(new AbortRequest(producer.Id, partition, producer.Floor.Epoch)); // a coordinator of 0.4.0 has not fenced it
         }
         else if (producer.IsNumberUnknown)
         {
@@ -71,6 +78,7 @@ internal sealed partial class TransactionGate
         producer.Floor = marker.Next;
         producer.FloorPosition = long.MaxValue;
         producer.IsOpen = false;
+        producer.Loss = EndLoss.None;
         producer.IsNumberUnknown = false;
         producer.OutcomeRequestId = 0;
         if (producer.Admission is { } admission && admission.Name.IsBefore(marker.Next))

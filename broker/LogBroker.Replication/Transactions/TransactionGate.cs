@@ -44,12 +44,13 @@ internal sealed partial class TransactionGate(LocalNode self, PartitionId partit
     public long WakeAtMs { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } = long.MaxValue;
 
     /// <summary>Adds a transaction that is open in the committed log when the leadership begins.</summary>
-    public void AddOpen(ProducerId id, short epoch)
+    public void AddOpen(ProducerId id, short epoch, EndLoss loss)
     {
         GateProducer producer = GetOrAddProducer(id);
         producer.Floor = new TransactionName(epoch, 0);
         producer.IsOpen = true;
         producer.IsNumberUnknown = true;
+        producer.Loss = loss;
         AskOutcome(producer);
     }
 
@@ -69,6 +70,11 @@ internal sealed partial class TransactionGate(LocalNode self, PartitionId partit
         if (write.Epoch < producer.Floor.Epoch) // includes a negative epoch
         {
             return TransactionErrors.Fenced(write.Producer, write.Epoch, producer.Floor.Epoch);
+        }
+
+        if (producer.Loss != EndLoss.None && write.Epoch == producer.Floor.Epoch)
+        {
+            return TransactionErrors.FencedAfterLoss(write.Producer);
         }
 
         bool mixesEpochs = producer.IsOpen && producer.Floor.Epoch < write.Epoch; // T11

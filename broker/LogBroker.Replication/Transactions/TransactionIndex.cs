@@ -26,6 +26,13 @@ internal sealed class TransactionIndex(Offset covered)
 
     public bool IsOpen(ProducerId producer) => _byProducer.ContainsKey(producer);
 
+    /// <summary>
+    /// True if a stored index can be continued in a log. If compaction has passed a transaction that is stored as open, that has ended,
+    /// and its marker may be gone.
+    /// </summary>
+    public bool Fits(Offset logStart, Offset logEnd, Offset cleanedUpto) =>
+        Covered >= logStart && Covered <= logEnd && Open.All(open => open.First >= cleanedUpto);
+
     public void Add(OpenTransaction transaction)
     {
         _byProducer.Add(transaction.Producer, transaction);

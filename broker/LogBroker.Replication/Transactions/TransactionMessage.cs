@@ -33,7 +33,11 @@ public sealed record AdmissionResponse(ProducerId Producer, PartitionId Partitio
 
 /// <summary>Asks the coordinator for the outcome of a producer epoch's transaction that is open in a partition (T13).</summary>
 public sealed record OutcomeRequest(ProducerId Producer, PartitionId Partition, long Id, short Epoch)
-    : TransactionMessage(Producer, Partition);
+    : TransactionMessage(Producer, Partition)
+{
+    /// <summary>True if the partition may have lost its end, so the coordinator must first end this epoch (T28).</summary>
+    public bool Fences { get; init; }
+}
 
 /// <summary>Identifies the open transaction. If it has ended, <paramref name="Marker"/> says how.</summary>
 public sealed record OutcomeResponse(ProducerId Producer, PartitionId Partition, long Id, TransactionName Name, Marker? Marker)

@@ -66,7 +66,7 @@ internal sealed class TransactionParticipants(
     {
         lock (_ticking)
         {
-            _ticking.Add(transactions, replica);
+            _ticking[transactions] = replica;
         }
     }
 

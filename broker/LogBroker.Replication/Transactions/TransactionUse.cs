@@ -22,7 +22,7 @@ internal sealed class TransactionUse
     {
         _logs = logs;
         _replicas = replicas;
-        _hasBegun = logs.State.Get(Key) is not null;
+        _hasBegun = HasBegunIn(logs.State);
         MetaFile meta = directory.Meta;
         if (_hasBegun || meta.FormatVersion < MetaFile.TransactionsFormatVersion)
         {
@@ -40,6 +40,8 @@ internal sealed class TransactionUse
     }
 
     public bool HasBegun => _hasBegun;
+
+    public static bool HasBegunIn(IStateStore state) => state.Get(Key) is not null;
 
     /// <summary>
     /// Call at the first sign of a transaction. The replicas that are open by then have none, and get an empty index, so that their logs

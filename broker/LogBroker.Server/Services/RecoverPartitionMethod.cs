@@ -39,6 +39,16 @@ internal sealed class RecoverPartitionMethod(IBroker broker)
                 EndOffset = replica.End.Value,
                 CanVote = replica.CanVote,
                 Damage = replica.Damage,
+                DeletedBeforeOffset = replica.DeletedBefore.Value,
+            }),
+        },
+        AbortedTransactions =
+        {
+            plan.AbortedTransactions.Select(transaction => new RecoverPartitionResponse.Types.Transaction
+            {
+                ProducerId = transaction.Producer.Value,
+                ProducerEpoch = transaction.Epoch,
+                FirstOffset = transaction.First.Value,
             }),
         },
     };

@@ -26,6 +26,11 @@ public sealed partial class DataDirectory
         var journal = new JournalDirectory(_disk, Path);
         string? damage = Meta.Journal is { } id ? Replay(journal, id, log) : FindUnnamedEntries(journal);
         bool losesVotes = damage is not null && !Meta.IsSingleNode && !IsRestored;
+        if (damage is not null)
+        {
+            DoubtAllTails(state);
+        }
+
         if (losesVotes)
         {
             ReplaceDirectoryId(state);
@@ -49,6 +54,20 @@ public sealed partial class DataDirectory
     /// <summary>Creates the journal of this process, which writes nothing until group commits need it. The caller disposes of it.</summary>
     public Journal CreateJournal(JournalSettings settings, DiskSpaceGuard space, StorageMetrics metrics, TimeProvider time) =>
         new(new JournalDirectory(_disk, Path), _options.NewId(), settings, space, metrics, time, RecordJournal);
+
+    private static void DoubtAllTails(IStateStore state)
+    {
+        var batch = new StateBatch();
+        foreach ((byte[] key, _) in state.Scan(StateKey.OfPartitions()))
+        {
+            if (StateKey.KindOf(key) == StateKind.HardState)
+            {
+                batch.Put(StateKey.Of(StateKey.PartitionOf(key), StateKind.TailInDoubt), [1]);
+            }
+        }
+
+        state.Write(batch, sync: true);
+    }
 
     /// <summary>Returns the journal's damage, or null.</summary>
     private string? Replay(JournalDirectory journal, Guid id, ILogger log)

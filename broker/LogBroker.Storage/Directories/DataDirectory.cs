@@ -56,7 +56,7 @@ public sealed record PartitionDirectory(string TopicDirectory, int Index, string
 ///   meta.json                <see cref="MetaFile"/>
 ///   nodes.json               the members of a cluster whose nodes change, as last known; written by the broker
 ///   clean-shutdown           present after a clean shutdown, removed at start
-///   restored.signal          created by an operator who restored the whole cluster, removed at start
+///   restored.signal          created by an operator who restored all nodes, removed at start
 ///   journal/                 the <see cref="Journal"/> of a busy node; replayed and removed at start, removed at a clean shutdown
 ///   state/                   the state store
 ///   tables/                  materialized tables, created on first use; rebuilt from the logs if missing or damaged

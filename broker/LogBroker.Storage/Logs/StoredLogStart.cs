@@ -10,6 +10,7 @@ namespace LogBroker.Storage;
 /// <code>
 ///   LogStart       int32 epoch, int64 offset, then the <see cref="VoterLists"/> of that epoch if it has any
 ///   MissingBefore  the same, for the last start that was stored because earlier segments were missing
+///   DeletedBefore  int64 offset: the start that a deletion had stored before that
 ///   ResetBegun     int8 version 1; present only during a reset, and marks all existing segment files as obsolete
 /// </code>
 /// </summary>
@@ -25,14 +26,23 @@ internal static class StoredLogStart
         batch.Put(StateKey.Of(partition, StateKind.LogStart), Encode(start));
 
     /// <summary>Adds a start that passes missing segments. If they come back, they are kept.</summary>
-    public static void PutAfterMissing(StateBatch batch, PartitionId partition, EpochRow start)
+    public static void PutAfterMissing(StateBatch batch, PartitionId partition, EpochRow start, Offset deletedBefore)
     {
+        var deleted = new byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64BigEndian(deleted, deletedBefore.Value);
+        batch.Put(StateKey.Of(partition, StateKind.DeletedBefore), deleted);
         Put(batch, partition, start);
         batch.Put(StateKey.Of(partition, StateKind.MissingBefore), Encode(start));
     }
 
     public static Offset LoadMissingBefore(IStateStore state, PartitionId partition) =>
         Decode(state.Get(StateKey.Of(partition, StateKind.MissingBefore)))?.Start ?? Offset.Zero;
+
+    /// <summary>The start that a deletion had stored before <see cref="LoadMissingBefore"/> replaced it.</summary>
+    public static Offset LoadDeletedBefore(IStateStore state, PartitionId partition) =>
+        state.Get(StateKey.Of(partition, StateKind.DeletedBefore)) is { Length: sizeof(long) } value
+            ? new Offset(BinaryPrimitives.ReadInt64BigEndian(value))
+            : Offset.Zero;
 
     /// <summary>Adds the new log start of a reset, and a flag that marks the current files as obsolete.</summary>
     public static void BeginReset(StateBatch batch, PartitionId partition, EpochRow start)

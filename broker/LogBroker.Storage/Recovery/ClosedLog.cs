@@ -73,6 +73,16 @@ public sealed class ClosedLog(LogEnvironment env, PartitionId id, string directo
         }
     }
 
+    /// <summary>
+    /// The start that a trim or retention has stored; missing segments do not count (R57). Only reads, so the log may be open.
+    /// </summary>
+    public Offset LoadDeletedBefore()
+    {
+        Offset start = Offset.Max(StoredLogStart.Load(env.State, id)?.Start ?? Offset.Zero, LoadStartFile());
+        bool passesMissing = start > Offset.Zero && start == StoredLogStart.LoadMissingBefore(env.State, id);
+        return passesMissing ? StoredLogStart.LoadDeletedBefore(env.State, id) : start;
+    }
+
     /// <summary>Stores the beginning of the first segment as the log start. Returns false if that is damaged.</summary>
     public bool TryStartAt(Offset firstSegment)
     {
@@ -82,7 +92,7 @@ public sealed class ClosedLog(LogEnvironment env, PartitionId id, string directo
         }
 
         var batch = new StateBatch();
-        StoredLogStart.PutAfterMissing(batch, id, start);
+        StoredLogStart.PutAfterMissing(batch, id, start, LoadDeletedBefore());
         env.State.Write(batch, sync: true);
         return true;
     }
@@ -165,6 +175,18 @@ public sealed class ClosedLog(LogEnvironment env, PartitionId id, string directo
     }
 
     private static Offset? SegmentOf(LogDamage damage) => SegmentName.TryParse(Path.GetFileName(damage.File), SegmentName.Log);
+
+    private Offset LoadStartFile()
+    {
+        try
+        {
+            return LogStartFile.Load(env.Disk, directory)?.Start ?? Offset.Zero;
+        }
+        catch (DiskReadException)
+        {
+            return Offset.Zero; // the state store has the primary copy
+        }
+    }
 
     /// <summary>Makes the next <see cref="Open"/> scan the log and accept a shorter one.</summary>
     private void ForgetCheckpoint()

@@ -24,6 +24,11 @@ internal sealed class TailTruncation(RecoveringLog log, bool savesBytes)
         long position = segment.Bytes;
         long dataEnd = SegmentTail.FindDataEnd(segment.File, position, stopAtFirst: false);
         bool isDamage = savesBytes && (laterBases.Count > 0 || SegmentTail.HasValidBatchAfter(segment.File, position, dataEnd));
+        if (isDamage)
+        {
+            log.Env.State.Write(new StateBatch().Put(StateKey.Of(log.Id, StateKind.TailInDoubt), [1]), sync: true);
+        }
+
         if (isDamage && dataEnd > position)
         {
             SaveCutFile(segment, position, dataEnd);

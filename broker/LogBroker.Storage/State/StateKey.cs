@@ -96,6 +96,21 @@ public enum StateKind : byte
     /// <summary>The log start was moved here because earlier segments were missing. Written by the log, in one batch with it.</summary>
     MissingBefore = (byte)'M',
 
+    /// <summary>The start that a deletion had stored before <see cref="MissingBefore"/>. Written by the log, with that.</summary>
+    DeletedBefore = (byte)'D',
+
+    /// <summary>The log may have lost flushed entries. Synced before it is cut, and deleted when its replica is opened.</summary>
+    TailInDoubt = (byte)'C',
+
+    /// <summary>The epochs before which the log may have lost its end for good. Synced before the replica leads.</summary>
+    LostEnd = (byte)'L',
+
+    /// <summary>What the controller has planned for this replica's recovery. Synced before the controller commits that.</summary>
+    ChosenLog = (byte)'O',
+
+    /// <summary>The producers that a recovery has yet to fence. Synced before their transactions are aborted.</summary>
+    PendingFences = (byte)'F',
+
     /// <summary>Present while the log is being emptied (reset). Written by the log, synced with the new log start.</summary>
     ResetBegun = (byte)'r',
 

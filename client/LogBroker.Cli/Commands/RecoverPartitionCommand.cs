@@ -57,8 +57,16 @@ internal sealed class RecoverPartitionCommand
             { "end", plan.EndOffset },
             { "recovered", applies && plan.SourceNodeId != 0 },
             { "outlook", outlook, description },
+            { "abortedTransactions", plan.AbortedTransactions.Select(ToRecord).ToList(), null, false },
         };
     }
+
+    private static OutputRecord ToRecord(PartitionRecoveryTransaction transaction) => new()
+    {
+        { "producerId", transaction.ProducerId },
+        { "producerEpoch", transaction.ProducerEpoch },
+        { "firstOffset", transaction.FirstOffset },
+    };
 
     private static void Explain(CommandContext context, string name, PartitionRecovery plan)
     {
@@ -81,14 +89,33 @@ internal sealed class RecoverPartitionCommand
             context.Info("records after the damage are kept in .cut files; to serve those instead, see docs/operations/damaged-data.md");
         }
 
-        if (!plan.IsComplete && plan.Replicas.Any(replica => replica.StartOffset < Math.Min(plan.StartOffset, replica.EndOffset)))
+        if (plan.Replicas.Any(replica => replica.StartOffset < Math.Min(plan.StartOffset, replica.EndOffset)))
         {
-            context.Info($"warning: {name} also loses its records before offset {plan.StartOffset}, which node {plan.SourceNodeId} lacks");
+            ExplainStart(context, name, plan);
+        }
+
+        foreach (PartitionRecoveryTransaction transaction in plan.AbortedTransactions)
+        {
+            context.Info(
+                $"warning: {name} aborts the transaction of producer id {transaction.ProducerId} from offset {transaction.FirstOffset}, "
+                + "and fences that producer. The transaction may have been committed");
         }
 
         if (plan is { MayBeArchived: true, IsComplete: false })
         {
             context.Info($"warning: the archive may have more of {name}. Only logbroker storage recover continues from there");
+        }
+    }
+
+    private static void ExplainStart(CommandContext context, string name, PartitionRecovery plan)
+    {
+        if (plan.Replicas.FirstOrDefault(replica => replica.DeletedBeforeOffset == plan.StartOffset) is { } deleted)
+        {
+            context.Info($"{name} starts at offset {plan.StartOffset}: a trim or retention stored that on node {deleted.NodeId}");
+        }
+        else if (!plan.IsComplete)
+        {
+            context.Info($"warning: {name} also loses its records before offset {plan.StartOffset}, which node {plan.SourceNodeId} lacks");
         }
     }
 
@@ -128,6 +155,7 @@ internal sealed class RecoverPartitionCommand
         context.Host.Stdout.Flush();
         if (isNeeded && lost.Length > 0)
         {
+            context.Info("warning: this plan cannot know of a trim that only the lost nodes have stored; repeat it afterwards");
             context.Info("warning: one node alone acknowledges writes until the lost ones are back, or: logbroker cluster reassign");
         }
 

@@ -96,6 +96,14 @@ internal sealed class StorageRecoverCommand
             context.Info("if the cluster has an archive, the recovery keeps what that has too; add --archive URL to see it in this plan");
         }
 
+        if (Count(RecoveryOutlook.TailAtRisk) + Count(RecoveryOutlook.FromArchive) > 0)
+        {
+            context.Info(
+                "warning: where the newest records may be lost, open transactions are aborted although they may have been committed; the "
+                + "node logs each (event 3213)");
+            context.Info("warning: this plan cannot know of a trim that only the lost nodes have stored; repeat it afterwards");
+        }
+
         if (plan.Partitions[0].Outlook == RecoveryOutlook.FromArchive)
         {
             context.Info("the archive has newer metadata than this node, so topics that are not listed here may come back too");

@@ -70,7 +70,7 @@ internal sealed class MirrorPromoteCommand
             given.GetValue(_yes),
             $"promote {string.Join(", ", topics.Take(NamesShownMax))}"
             + (topics.Length > NamesShownMax ? $" and {topics.Length - NamesShownMax} more" : "")
-            + (isForced ? "? Records that were not yet copied are lost." : "? Nothing more is copied afterwards."),
+            + (isForced ? "? Records and trims that were not yet copied are lost." : "? Nothing more is copied afterwards."),
             ct);
         if (!isForced)
         {

@@ -122,6 +122,11 @@ public sealed partial class ClusterAdmin
         (RecoverPartitionResponse plan, _) = await _calls
             .CallAsync(ClusterMethods.RecoverPartition, request, ControllerRules(isChange: !validateOnly), cancellationToken)
             .ConfigureAwait(false);
+        IEnumerable<PartitionRecoveryReplica> replicas = plan.Replicas.Select(
+            r => new PartitionRecoveryReplica(r.NodeId, r.StartOffset, r.EndOffset, r.CanVote, r.Damage)
+            {
+                DeletedBeforeOffset = r.DeletedBeforeOffset,
+            });
         return new PartitionRecovery(
             plan.SourceNodeId,
             plan.StartOffset,
@@ -129,7 +134,11 @@ public sealed partial class ClusterAdmin
             plan.CommittedEndOffset,
             plan.Complete,
             plan.MayBeArchived,
-            [.. plan.Replicas.Select(r => new PartitionRecoveryReplica(r.NodeId, r.StartOffset, r.EndOffset, r.CanVote, r.Damage))]);
+            [.. replicas])
+        {
+            AbortedTransactions =
+                [.. plan.AbortedTransactions.Select(t => new PartitionRecoveryTransaction(t.ProducerId, t.ProducerEpoch, t.FirstOffset))],
+        };
     }
 
     /// <summary>Lists running and recently finished moves. The controller responds, or another node if it is unavailable.</summary>

@@ -2,8 +2,8 @@ namespace LogBroker.Client;
 
 /// <summary>What the recovery of an offline partition keeps.</summary>
 /// <param name="SourceNodeId">The node whose log the partition continues from; 0 if it has its majority, and nothing was changed.</param>
-/// <param name="StartOffset">The first offset of that log.</param>
-/// <param name="EndOffset">The offset after its last intact record, which the next record gets.</param>
+/// <param name="StartOffset">The first offset that stays: not before a start that a trim or retention has stored on any replica.</param>
+/// <param name="EndOffset">The offset after its last intact record, or the start if that is greater.</param>
 /// <param name="CommittedEndOffset">The greatest high watermark that a replica knows. Later records may have been committed too.</param>
 /// <param name="IsComplete">True if that log certainly has every committed record.</param>
 /// <param name="MayBeArchived">True if the archive's store may have records of the partition. The recovery does not read it.</param>
@@ -16,7 +16,21 @@ public sealed record PartitionRecovery(
     long CommittedEndOffset,
     bool IsComplete,
     bool MayBeArchived,
-    IReadOnlyList<PartitionRecoveryReplica> Replicas);
+    IReadOnlyList<PartitionRecoveryReplica> Replicas)
+{
+    /// <summary>
+    /// The transactions that are open at the end of a log that may have lost records, oldest first. Each is aborted in this partition and
+    /// its producer is fenced, although it may have been committed. Each abort takes one offset from <see cref="EndOffset"/> on.
+    /// </summary>
+    public IReadOnlyList<PartitionRecoveryTransaction> AbortedTransactions { get; init; } = [];
+}
+
+/// <summary>A transaction that the recovery of a partition aborts.</summary>
+/// <param name="ProducerId">Its producer id.</param>
+/// <param name="ProducerEpoch">Its producer's epoch.</param>
+/// <param name="FirstOffset">The offset of its first record in the partition.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record PartitionRecoveryTransaction(long ProducerId, int ProducerEpoch, long FirstOffset);
 
 /// <summary>A replica of an offline partition.</summary>
 /// <param name="NodeId">Its node.</param>
@@ -25,4 +39,8 @@ public sealed record PartitionRecovery(
 /// <param name="CanVote">True if it is intact and has voting rights.</param>
 /// <param name="Damage">Why it is quarantined, or "".</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PartitionRecoveryReplica(int NodeId, long StartOffset, long EndOffset, bool CanVote, string Damage);
+public sealed record PartitionRecoveryReplica(int NodeId, long StartOffset, long EndOffset, bool CanVote, string Damage)
+{
+    /// <summary>The start that a trim or retention has stored. A greater <see cref="StartOffset"/> means missing segments.</summary>
+    public long DeletedBeforeOffset { get; init; }
+}
