@@ -35,7 +35,8 @@ namespace LogBroker.Raft.Injected.Tests;
 /// of a small append overtakes its log's earlier large sync.
 /// Of snapshots of the metadata: 801 a node that was reset applies the records after the gap to the state that it has.
 /// Of quiet partitions: 701 a leader does not remind a quiet follower that has lost a message.
-/// Of lost files: 901 a log's first file counts as its start; 902 a damaged log is deleted before a leader is confirmed.
+/// Of lost files: 901 a log's first file counts as its start; 902 a damaged log is deleted before a leader is confirmed; 903 a
+/// recovered partition leaves its open transactions to their coordinators; 904 it ignores the starts that other replicas have stored.
 /// </summary>
 public static class InjectedBugs
 {

@@ -27,6 +27,24 @@ public sealed class InjectedScenarioTests
         scenario.End("{1,3}");
     });
 
+    /// <summary>The event of the default seeds, alone on a quiet cluster. Each seed draws its replicas, their damage and a trim.</summary>
+    [Theory]
+    [InlineData(903, "AbortedStaysHidden")]
+    [InlineData(904, "DeletedStaysDeleted")]
+    public void ARecoveredPartitionForgetsNoDecision(int bug, string invariant) => AssertIsFound(bug, invariant, () =>
+    {
+        for (ulong seed = 1; seed <= 16; seed++)
+        {
+            var script = Script.Start(3, seed, isChecked: false);
+            foreach (SimNode node in script.Cluster.Nodes)
+            {
+                node.Ended = () => script.Cluster.Scheduler.After(1, node.Start);
+            }
+
+            script.Clients.RunToEnd(new DamagedPartition(script.Clients, hasTransaction: true).Run());
+        }
+    });
+
     private static void AssertIsFound(int script, string invariant, Action scenario)
     {
         scenario();

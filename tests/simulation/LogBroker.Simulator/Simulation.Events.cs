@@ -32,7 +32,7 @@ internal sealed partial class Simulation
 
         if (_swarm.HasDamagedPartition && _cluster.InService.Count >= 3)
         {
-            RunHealthy(() => _clients.RunToEnd(new DamagedPartition(_clients).Run()));
+            RunHealthy(() => _clients.RunToEnd(new DamagedPartition(_clients, _swarm.Transactions is not null).Run()));
             _events.Add(Factor.DamagedPartition);
         }
 

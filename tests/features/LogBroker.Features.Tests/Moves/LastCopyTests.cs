@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Features.Tests;
 
-/// <summary><c>storage recover</c> on three nodes with real directories and links, and what clients see of it.</summary>
+/// <summary>Recoveries on three nodes with real directories and links, and what clients see of it.</summary>
 public sealed class LastCopyTests : IAsyncLifetime
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
@@ -14,7 +14,7 @@ public sealed class LastCopyTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        var few = new Dictionary<string, string> { ["Groups:OffsetsPartitions"] = "1" };
+        var few = new Dictionary<string, string> { ["Groups:OffsetsPartitions"] = "1", ["Transactions:Partitions"] = "1" };
         _cluster = await ServerTests.StartAsync(new LogBrokerTestServerOptions { Nodes = 3, InMemory = false, Configuration = few });
         _client = new LogBrokerClient(new LogBrokerClientOptions { Servers = _cluster.Servers, RequestTimeout = Patience });
         await ServerTests.CreateAsync(_client, "t");
@@ -129,6 +129,36 @@ public sealed class LastCopyTests : IAsyncLifetime
         Assert.True(await RegisterAsync("string") > lost);
         Assert.Equal("\"int\"", (await _client.Schemas.GetAsync(kept)).Schema.Definition.Text);
         Assert.Equal(ErrorCode.UnknownSchema, (await Assert.ThrowsAsync<LogBrokerException>(() => _client.Schemas.GetAsync(lost))).Reason);
+    }
+
+    [Fact]
+    public async Task The_recovery_of_a_partition_shows_and_keeps_its_trim_and_aborts_its_open_transaction()
+    {
+        await using TransactionalProducer producer = _client.CreateTransactionalProducer("till");
+        await using Transaction transaction = await producer.BeginAsync();
+        await transaction.EnqueueAsync("t", "key", "open");
+        await transaction.FlushAsync();
+        await StopWhenInSyncAsync(1);
+        await RunAsync("topic", "trim", "t", "--before", "1", "--yes");
+        await Task.WhenAll(Node(2).StopAsync(), Node(3).StopAsync());
+        foreach (string topic in TopicDirectories(2).Concat(TopicDirectories(3)))
+        {
+            File.Delete(Path.Combine(topic, "0", "00000000000000000000.log"));
+        }
+
+        await Task.WhenAll(_cluster.Nodes.Select(node => node.StartAsync()));
+        PartitionRecovery plan = await _client.Cluster.RecoverPartitionAsync("t", 0, validateOnly: true);
+        Assert.Equal((1, 1, 3), (plan.SourceNodeId, plan.StartOffset, plan.EndOffset));
+        Assert.Equal([0, 1, 1], plan.Replicas.Select(replica => replica.DeletedBeforeOffset));
+        PartitionRecoveryTransaction open = Assert.Single(plan.AbortedTransactions);
+        Assert.Equal(2, open.FirstOffset);
+
+        CliRun run = await CliRun.Of("cluster", "recover-partition", "t/0", "--apply", "-o", "json", "-s", _cluster.Servers);
+        Assert.Contains("firstOffset", run.MustSucceed().Output);
+        Assert.Contains("t/0 starts at offset 1: a trim or retention stored that on node 2", run.Error);
+        Assert.Contains($"producer id {open.ProducerId} from offset 2, and fences that producer. The transaction may have been", run.Error);
+        await WriteAsync("new", 1);
+        Assert.Equal(["kept", "new"], await ServerTests.ReadAsync(_client, "t"));
     }
 
     private static IAsyncEnumerable<string> ValuesOf(IAsyncEnumerable<ConsumedRecord> records) =>

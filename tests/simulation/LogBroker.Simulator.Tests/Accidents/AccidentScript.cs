@@ -44,6 +44,8 @@ internal sealed class AccidentScript(Script script) : IDisposable
 
     public string[] Segments(int node) => SimFiles.SegmentsOf(Node(node), T.Topic);
 
+    public void Await(Task task) => script.Clients.RunToEnd(task);
+
     public TResult Await<TResult>(Task<TResult> task)
     {
         script.Clients.RunToEnd(task);
@@ -116,6 +118,25 @@ internal sealed class AccidentScript(Script script) : IDisposable
     public PartitionRecoveryPlan Recover(TopicPartition partition, bool validateOnly = false, params int[] lost) =>
         script.Ask<PartitionRecoveryPlan>(
             async b => await b.RecoverPartition(new(partition, [.. lost.Select(node => new NodeId(node))], validateOnly), default));
+
+    /// <summary>Stops all nodes, and starts the survivors as after <c>storage recover</c>.</summary>
+    public void RecoverOffline(params int[] survivors)
+    {
+        SimNode[] lost = [.. Cluster.Nodes.Except(survivors.Select(Node))];
+        foreach (SimNode node in lost)
+        {
+            Cluster.TakeOutOfService(node, LossMode.KeepAll);
+        }
+
+        Restart(survivors, node =>
+        {
+            var recovery = new OfflineRecovery(node.Disk, Cluster.Settings.DataDirectory);
+            RecoveryPreview plan = recovery.Preview([.. lost.Select(each => each.Id)], null, CancellationToken.None).Value;
+            Assert.Null(recovery.Request(plan, new Guid(node.Id.Value, 0, 0, new byte[8])));
+        });
+    }
+
+    public void Trim(int before) => script.Ask(b => b.DeleteRecords(T, new Offset(before), false, default));
 
     /// <summary>True if exactly these nodes are the voters, with the same log.</summary>
     public bool IsInSync(TopicPartition partition, params int[] nodes) => nodes.All(

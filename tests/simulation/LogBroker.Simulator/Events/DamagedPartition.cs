@@ -6,17 +6,20 @@ namespace LogBroker.Simulator;
 
 /// <summary>
 /// Creates a topic with one to three replicas, and takes segments from some of them. No other record may be deleted. If the partition has
-/// lost its majority, an operator recovers it while a node crashes, and it must then serve what the plan said. Not thread-safe.
+/// lost its majority, an operator recovers it while a node crashes, and it must then serve what the plan said, and nothing that
+/// was aborted or trimmed. Not thread-safe.
 /// </summary>
-internal sealed class DamagedPartition(Clients clients)
+internal sealed class DamagedPartition(Clients clients, bool hasTransaction)
 {
     private const int Records = 12;
+    private const int TrimmedMax = 5;
     private const int ValueBytes = 15_000;
     private const int SettleMs = 3_000;
     private static readonly TopicPartition Partition = new("damaged", 0);
 
     private readonly RetryingClient _client = new(clients);
     private readonly List<byte[]> _values = [];
+    private readonly WithdrawnRecords _withdrawn = new();
 
     private SimCluster Cluster => clients.Cluster;
 
@@ -31,21 +34,32 @@ internal sealed class DamagedPartition(Clients clients)
         {
             Replicas = [[.. nodes.Select(node => node.Id)]],
         });
-        for (int i = 0; i < Records; i++)
-        {
-            await _client.Write(Partition, NewBatch);
-        }
-
+        ForgottenAbort? aborted = hasTransaction ? new ForgottenAbort(clients, Partition, _withdrawn) : null;
+        await Write(TrimmedMax);
+        int mayBeTrimmed = _values.Count;
+        await (aborted?.Write() ?? Task.CompletedTask);
+        await Write(Records - TrimmedMax);
+        await (aborted?.Abort() ?? Task.CompletedTask);
         List<RecordId> written = await _client.ReadAll(Partition);
         await UntilInSync(nodes);
         await clients.Sleep(SettleMs); // for the checkpoints
 
         SimNode[] damaged = [.. nodes.Take(1 + Random.Next(nodes.Length))];
+        if (nodes.Length == 3 && damaged.Length < 3 && Random.Chance(0.7))
+        {
+            var start = new Offset(1 + Random.Next(TrimmedMax));
+            written.RemoveAll(record => record.Offset < start);
+            _values.RemoveRange(0, mayBeTrimmed);
+            await TrimWithout(nodes[^1], start);
+        }
+
         LoseSegments(damaged);
         HashSet<byte[]> intact = SimFiles.ValuesOn(nodes, Partition.Topic, _values);
         await clients.Sleep(SettleMs);
 
+        await (aborted?.BeginNext() ?? Task.CompletedTask);
         PartitionRecoveryPlan plan = await Recover(nodes);
+        await (aborted?.CommitNext() ?? Task.CompletedTask);
         RecordId[] later = await _client.Write(Partition, NewBatch);
         await UntilInSync(nodes);
         if (SimFiles.ValuesOn(nodes, Partition.Topic, intact).Count < intact.Count)
@@ -54,7 +68,9 @@ internal sealed class DamagedPartition(Clients clients)
         }
 
         IEnumerable<RecordId> due = written.Where(r => damaged.Length < nodes.Length || (r.Offset >= plan.Start && r.Offset < plan.End));
-        if (due.Concat(later).Except(await _client.ReadAll(Partition)).ToArray() is [var lost, ..])
+        List<RecordId> read = await _client.ReadAll(Partition);
+        _withdrawn.RequireNotServed(Partition, read);
+        if (due.Concat(later).Except(read).ToArray() is [var lost, ..])
         {
             throw new SimViolation("OnlyDecisionsDelete", $"{Partition}: offset {lost.Offset} is not served, after {plan}");
         }
@@ -63,6 +79,26 @@ internal sealed class DamagedPartition(Clients clients)
             (await broker.DeleteTopic(Partition.Topic, null, false, default)).Error is { Code: not ErrorCode.UnknownTopicOrPartition } error
                 ? error
                 : true);
+    }
+
+    private async Task Write(int records)
+    {
+        for (int i = 0; i < records; i++)
+        {
+            await _client.Write(Partition, NewBatch);
+        }
+    }
+
+    /// <summary>The node misses the trim, and starts again when that is acknowledged.</summary>
+    private async Task TrimWithout(SimNode node, Offset start)
+    {
+        Action? restart = node.Ended;
+        node.Ended = null;
+        node.Kill(LossMode.KeepAll);
+        await _client.Ask($"a trim of {Partition}", broker => broker.DeleteRecords(Partition, start, false, default));
+        _withdrawn.OnTrimmed(Partition, start);
+        node.Ended = restart;
+        node.Start();
     }
 
     private byte[] NewBatch()

@@ -67,10 +67,11 @@ internal sealed class Rollback
         batches.NoteBeforeLoss(before.Cluster, survivors ?? []);
         var records = new AcknowledgedRecords(topics);
         new SurvivingRecords(before.Cluster, topics, queue, new StoredRecords(store)).AddTo(records, survivors);
+        var withdrawn = WithdrawnRecords.Of(before.Cluster, topics, survivors);
         var rollback = new Rollback(before, store, records, trace);
         try
         {
-            return rollback.Run(topics, survivors, batches);
+            return rollback.Run(topics, survivors, batches, withdrawn);
         }
         finally
         {
@@ -78,7 +79,7 @@ internal sealed class Rollback
         }
     }
 
-    private List<Factor> Run(TopicChanges topics, NodeId[]? survivors, RecoveredRecords batches)
+    private List<Factor> Run(TopicChanges topics, NodeId[]? survivors, RecoveredRecords batches, WithdrawnRecords withdrawn)
     {
         var happened = new List<Factor>();
         if (survivors is not null)
@@ -94,7 +95,7 @@ internal sealed class Rollback
             StartAll();
         }
 
-        var workload = new RollbackWorkload(_clients, topics, _records, _store);
+        var workload = new RollbackWorkload(_clients, topics, _records, withdrawn, _store);
         if (survivors is not null)
         {
             _clients.RunToEnd(workload.GoOnAndCheck(isRestored: false));
@@ -113,7 +114,7 @@ internal sealed class Rollback
     /// <summary>Follows docs/operations/backup.md, for a single node or a whole cluster.</summary>
     private void RestoreOldCopies(RollbackWorkload workload)
     {
-        _clients.RunToEnd(workload.UseFeatures());
+        _clients.RunToEnd(workload.PrepareCopies());
         StopAll();
         SimDiskCopy[] copies = [.. _cluster.InService.Select(node => node.Copy())];
         long addedAtCopy = _records.Added;
@@ -123,7 +124,9 @@ internal sealed class Rollback
         foreach ((SimNode node, SimDiskCopy copy) in _cluster.InService.Zip(copies))
         {
             node.Restore(copy, isSnapshot: _clients.Random.Chance(0.5));
-            if (!_cluster.IsStandalone)
+
+            // A single node may do without the signal, unless it has transactions.
+            if (!_cluster.IsStandalone || _swarm.Transactions is not null)
             {
                 node.Disk.Open("/data/restored.signal", DiskAccess.CreateNew).Dispose();
             }

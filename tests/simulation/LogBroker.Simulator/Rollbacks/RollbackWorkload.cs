@@ -17,16 +17,20 @@ internal sealed class RollbackWorkload
     private readonly Clients _clients;
     private readonly TopicChanges _topics;
     private readonly AcknowledgedRecords _records;
+    private readonly WithdrawnRecords _withdrawn;
     private readonly SimObjectStore? _store;
     private readonly RetryingClient _client;
     private readonly List<TopicPartition> _partitions;
+    private ForgottenAbort? _forgottenAbort;
     private long _batches;
 
-    public RollbackWorkload(Clients clients, TopicChanges topics, AcknowledgedRecords records, SimObjectStore? store)
+    public RollbackWorkload(
+        Clients clients, TopicChanges topics, AcknowledgedRecords records, WithdrawnRecords withdrawn, SimObjectStore? store)
     {
         _clients = clients;
         _topics = topics;
         _records = records;
+        _withdrawn = withdrawn;
         _store = store;
         _client = new RetryingClient(clients);
         _partitions = [.. topics.All];
@@ -47,7 +51,7 @@ internal sealed class RollbackWorkload
     private SimRandom Random => _clients.Random;
 
     /// <summary>Writes to every partition, also in transactions, commits the ends as a group's offsets, and finishes some jobs.</summary>
-    public async Task UseFeatures(int batchesMax = 4)
+    private async Task UseFeatures(int batchesMax = 4)
     {
         await Write(batchesMax);
         if (Swarm.Transactions is not null && _partitions.Count > 0)
@@ -66,9 +70,25 @@ internal sealed class RollbackWorkload
         await WorkOnEachNode();
     }
 
+    /// <summary>Makes the history that the copies get. It ends with an open transaction.</summary>
+    public async Task PrepareCopies()
+    {
+        await UseFeatures();
+        if (Swarm.Transactions is not null && _partitions.Count > 0)
+        {
+            _forgottenAbort = new ForgottenAbort(_clients, _partitions[0], _withdrawn);
+            await _forgottenAbort.Write();
+        }
+    }
+
     /// <summary>Makes the history that the restore abandons. The store gets its records, and the starts of its trims.</summary>
     public async Task MoveAheadOfCopies()
     {
+        if (_forgottenAbort is not null)
+        {
+            await _forgottenAbort.Abort();
+        }
+
         await UseFeatures();
         await _clients.Sleep(Random.Next(3) * (Swarm.Archive?.Settings.UploadIntervalMs ?? 0));
         foreach (TopicPartition partition in _partitions.Where(p => _topics.MayBeTrimmed(p) && Random.Chance(0.7)))
@@ -85,6 +105,11 @@ internal sealed class RollbackWorkload
     /// <summary>After a rollback: gives the lost offsets to new records, waits for whatever might delete them, and checks all.</summary>
     public async Task GoOnAndCheck(bool isRestored)
     {
+        if (_forgottenAbort is not null && await _forgottenAbort.BeginNext() is null)
+        {
+            await _forgottenAbort.CommitNext();
+        }
+
         await RequireGroupsSkipNothing(await Write(batchesMax: 3));
         await _clients.Sleep(Random.Next(2) * Random.UpTo(2_000));
         await UseFeatures(batchesMax: 12);
@@ -219,6 +244,7 @@ internal sealed class RollbackWorkload
         {
             List<RecordId> read = await _client.ReadAll(partition);
             _records.RequireKept(partition, read, stored);
+            _withdrawn.RequireNotServed(partition, read);
             if (_topics.IsCompacted(partition))
             {
                 await RequireTableIsFold(partition, read);

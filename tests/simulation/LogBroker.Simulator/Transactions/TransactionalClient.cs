@@ -74,8 +74,7 @@ internal sealed class TransactionalClient(Clients clients, string id, Transactio
 
     /// <summary>Adds a partition where the protocol needs it.</summary>
     public async Task<BrokerError?> Add(TopicPartition partition) => !IsOld ? null : (await AskCoordinator(async (transactions, caller) =>
-        clients.Cluster.Checks.Find(partition) is { } known ? Done(await transactions.Add(caller, [known.Id], default)) : NoResponse))
-            .Error;
+        FindId(partition) is { } known ? Done(await transactions.Add(caller, [known], default)) : NoResponse)).Error;
 
     public async Task<BrokerError?> AddGroup(string group) => !IsOld ? null
         : (await AskCoordinator(async (transactions, caller) => Done(await transactions.AddGroup(caller, group, default)))).Error;
@@ -135,6 +134,10 @@ internal sealed class TransactionalClient(Clients clients, string id, Transactio
     }
 
     private static Result<bool> Done(BrokerError? error) => error is null ? true : error;
+
+    /// <summary>The model of the log knows only the topics that it checks.</summary>
+    private PartitionId? FindId(TopicPartition partition) => clients.Cluster.Checks.Find(partition)?.Id
+        ?? (clients.Cluster.Newest?.Topics.Find(partition.Topic) is { } topic ? new PartitionId(topic.Id, partition.Partition) : null);
 
     private BrokerError? Take(Result<ProducerIdentity> next)
     {
