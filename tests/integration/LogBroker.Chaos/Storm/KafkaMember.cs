@@ -31,6 +31,7 @@ internal sealed class KafkaMember
             GroupId = order.Group,
             AutoOffsetReset = AutoOffsetReset.Earliest,
             EnableAutoCommit = false,
+            Debug = "consumer,cgrp,topic", // assignments, commits, fetched offsets and resets
             GroupProtocol = order.Kind == MemberKind.KafkaClassic ? GroupProtocol.Classic : GroupProtocol.Consumer,
         };
         if (order.Kind == MemberKind.KafkaClassic)

@@ -44,6 +44,7 @@ internal sealed class StormMember
         {
             Servers = _servers,
             ClientId = _clientId,
+            LoggerFactory = new MemberDebugLog(),
             ConnectTimeout = TimeSpan.FromSeconds(2),
             RequestTimeout = TimeSpan.FromSeconds(20),
         }))

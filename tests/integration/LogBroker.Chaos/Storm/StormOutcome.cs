@@ -22,6 +22,9 @@ internal sealed record StormOutcome(
     TimeSpan Settled,
     string Logs)
 {
+    /// <summary>Has the logs of all nodes and members. It is kept if the run has failed.</summary>
+    public string Directory { get; init; } = "";
+
     public bool IsValid => Group.Findings.Count == 0 && Writes.IsValid && Problems.Count == 0;
 
     public override string ToString()
@@ -60,7 +63,7 @@ internal sealed record StormOutcome(
 
         if (!IsValid)
         {
-            text.Append(Logs);
+            text.Append("the logs of all nodes and members are kept in ").Append(Directory).Append('\n').Append(Logs);
         }
 
         return text.ToString();

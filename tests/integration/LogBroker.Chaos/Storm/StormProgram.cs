@@ -15,7 +15,7 @@ internal static class StormProgram
           --nodes N        1 or 3 brokers; default 3
           --clients X      sdk; mixed: members of Confluent.Kafka too; classic: only those, in Kafka's classic protocol; default sdk
           --report FILE    where the report goes, as Markdown; default: the output
-          --directory DIR  where logs and data lie; default: a temporary directory, removed at the end
+          --directory DIR  where logs and data lie; default: a temporary directory, removed unless the checks fail
         """;
 
     private static readonly Dictionary<string, IReadOnlyList<MemberKind>> Kinds = new()

@@ -18,6 +18,7 @@ internal sealed class StormScenario : IAsyncDisposable
     private Task _writing = Task.CompletedTask;
     private Task _watching = Task.CompletedTask;
     private int _lastMember;
+    private bool _hasFailed;
 
     private StormScenario(StormSettings settings, string directory, ChaosCluster cluster)
     {
@@ -159,8 +160,12 @@ internal sealed class StormScenario : IAsyncDisposable
     }
 
     /// <summary>Stops the writers, lets the group reach the log end, stops it, reads all replicas and checks the histories.</summary>
-    public Task<StormOutcome> FinishAsync(GroupCheckOptions minimum) =>
-        new StormEnd(this, _recorder, StopWritingAsync, StopWatchingAsync).RunAsync(minimum);
+    public async Task<StormOutcome> FinishAsync(GroupCheckOptions minimum)
+    {
+        StormOutcome outcome = await new StormEnd(this, _recorder, StopWritingAsync, StopWatchingAsync).RunAsync(minimum);
+        _hasFailed = !outcome.IsValid;
+        return outcome with { Directory = _directory };
+    }
 
     /// <summary>The tails of the nodes' logs, for a failure message.</summary>
     public string TailOfLogs() => string.Join('\n', Cluster.Nodes.Select(node => $"--- node {node.Id}\n{node.Process?.LastLines}"));
@@ -175,7 +180,7 @@ internal sealed class StormScenario : IAsyncDisposable
         }
 
         await Cluster.DisposeAsync();
-        if (Settings.Directory is null)
+        if (Settings.Directory is null && !_hasFailed)
         {
             Directory.Delete(_directory, recursive: true);
         }

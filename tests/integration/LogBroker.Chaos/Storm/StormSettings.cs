@@ -36,7 +36,7 @@ internal sealed record StormSettings
     /// <summary>Readers that follow the topic without a group.</summary>
     public int Readers { get; init; }
 
-    /// <summary>The directory for logs and data. Null uses a temporary one that is deleted at the end.</summary>
+    /// <summary>The directory for logs and data. Null uses a temporary one that is deleted unless the checks fail.</summary>
     public string? Directory { get; init; }
 
     /// <summary>The minimum activity required of a storm of this length.</summary>

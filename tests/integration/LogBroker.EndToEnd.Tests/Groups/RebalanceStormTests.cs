@@ -19,4 +19,27 @@ public sealed class RebalanceStormTests
         var (outcome, fired) = await StormRun.RunAsync(settings, progress);
         Assert.True(outcome.IsValid, StormReport.Of(settings, outcome, fired, "the test"));
     }
+
+    /// <summary>This storm fails because no member is killed in it.</summary>
+    [HeavyFact]
+    public async Task A_mixed_storm_that_fails_keeps_the_debug_logs_of_its_members()
+    {
+        var settings = new StormSettings { Seed = 1, Time = TimeSpan.Zero, NodesCount = 1, MemberKinds = StormSettings.Mixed };
+        StormOutcome outcome;
+        await using (StormScenario scenario = await StormScenario.StartAsync(settings, members: 2))
+        {
+            outcome = await scenario.FinishAsync(settings.Minimum);
+        }
+
+        try
+        {
+            Assert.Contains($"are kept in {outcome.Directory}", outcome.ToString(), StringComparison.Ordinal);
+            Assert.Contains("|CGRPSTATE|", File.ReadAllText(Path.Combine(outcome.Directory, "member1.log")), StringComparison.Ordinal);
+            Assert.Contains("SDK Debug: ", File.ReadAllText(Path.Combine(outcome.Directory, "member2.log")), StringComparison.Ordinal);
+        }
+        finally
+        {
+            Directory.Delete(outcome.Directory, recursive: true);
+        }
+    }
 }
