@@ -46,6 +46,24 @@ public sealed class PartsTests
     }
 
     [Fact]
+    public void ASuspensionStopsMonotonicTimeAndTimersButNotTheWallClock()
+    {
+        var scheduler = new SimScheduler();
+        var process = new SimProcess(scheduler, () => 0);
+        int fired = 0;
+        using ITimer timer = process.Time.CreateTimer(_ => fired++, null, TimeSpan.FromMilliseconds(50), TimeSpan.FromMilliseconds(50));
+        RunFor(scheduler, 30);
+        process.Suspend();
+        RunFor(scheduler, 1_000);
+        process.Resume();
+        RunFor(scheduler, 19);
+        Assert.Equal((0, TimeSpan.FromMilliseconds(49)), (fired, process.Time.GetElapsedTime(0)));
+        Assert.Equal(SimTime.Begin.AddMilliseconds(1_049), process.Time.GetUtcNow());
+        RunFor(scheduler, 51);
+        Assert.Equal(2, fired);
+    }
+
+    [Fact]
     public void TheWallClockJumpsAndRunningTimeDoesNot()
     {
         var scheduler = new SimScheduler();

@@ -22,6 +22,14 @@ public sealed class SeedTests
         Assert.InRange(results.Sum(r => r.Faults.Values.Sum()), 4 * SeedsPerCase, int.MaxValue);
     }
 
+    [Fact]
+    public void InvariantsHoldWhenMachinesAreSuspended()
+    {
+        var narrowing = new Narrowing { With = new HashSet<Factor> { Factor.Suspensions } };
+        SimulationResult[] results = RunAll(1, seed => DefaultMix.Of(seed, narrowing));
+        Assert.InRange(results.Sum(r => r.Faults.GetValueOrDefault("suspension")), SeedsPerCase / 2, int.MaxValue);
+    }
+
     /// <summary>
     /// Groups: one owner at a time, no commit of an old epoch, no commit that moves back, nothing skipped, whoever coordinates.
     /// </summary>
@@ -149,7 +157,7 @@ public sealed class SeedTests
                 s => s.Wipes, s => s.Restores, s => s.Flips, s => s.Network.Loss, s => s.Network.Duplication, s => s.Network.Reordering,
                 s => s.ClientLoss, s => s.ChangesPerSecond, s => s.Members, s => s.TableReaders, s => s.Conditionals,
                 s => s.IsInMemory ? 1 : 0, s => s.OldVersions, s => s.SurvivorDownSeconds,
-                s => s.LostFiles, s => s.ReadErrors, s => s.WrongClocks,
+                s => s.LostFiles, s => s.ReadErrors, s => s.WrongClocks, s => s.SuspensionsPerSecond,
             },
             rate => Assert.InRange(swarms.Count(s => rate(s) > 0), 10, 190));
         Assert.Contains(swarms, s => s.Losses.Contains(LossMode.Torn) && s.Losses.Contains(LossMode.Reordered));

@@ -27,6 +27,8 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
 
     private Accidents Accidents => field ??= new Accidents(cluster, swarm, Count);
 
+    private Suspensions Suspensions => field ??= new Suspensions(cluster, swarm, Count);
+
     public void Begin()
     {
         cluster.Scheduler.After(BeatTicks, Beat);
@@ -133,6 +135,7 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
         Try(swarm.FailedSyncsPerSecond, () => Count("failed sync", Any(), FailSync));
         Try(swarm.FullDisksPerSecond, () => Count("full disk", Any(), FillDisk));
         Try(_asleep is null ? swarm.Membership?.SleepsPerSecond ?? 0 : 0, () => Count("sleep", Any(), Sleep));
+        Suspensions.OnBeat(BeatSeconds);
     }
 
     private void AimAtMessage(PeerIdentity from, NodeId to, PeerMessage message)

@@ -81,6 +81,7 @@ internal sealed partial class Simulation
             (Factor.Quiet, _swarm.SweepTicks < SimCluster.SweepTicksUsual && _cluster.Network.HasConfirmed),
             (Factor.Crashes, HadFault("crash", "crash of all")),
             (Factor.Cuts, HadFault("partition", "one-way partition", "partial partition", "swizzle")),
+            (Factor.Suspensions, HadFault("suspension")),
             (Factor.Wipes, HadFault("wipe")),
             (Factor.OldCopy, HadFault("old copy", "old snapshot")),
             (Factor.Moves, _membership?.Counts.Finished > 0),

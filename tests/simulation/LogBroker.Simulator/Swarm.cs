@@ -43,6 +43,9 @@ internal sealed record Swarm
 
     public double PauseSecondsMax { get; init; } = 3;
 
+    /// <summary>Pauses during which a machine's monotonic clock stands still.</summary>
+    public double SuspensionsPerSecond { get; init; }
+
     public double PartitionsPerSecond { get; init; }
 
     /// <summary>The fraction of network partitions that let one direction through.</summary>

@@ -202,6 +202,13 @@ internal sealed class SimNode
         _process?.Pause();
     }
 
+    /// <summary>Pauses it with its monotonic clock stopped, until <see cref="Resume"/>.</summary>
+    public void Suspend()
+    {
+        _cluster.Trace.Note("suspend", Id.Value);
+        _process?.Suspend();
+    }
+
     public void Resume()
     {
         _cluster.Trace.Note("resume", Id.Value);

@@ -13,10 +13,17 @@ internal sealed class SimProcess(SimScheduler scheduler, Func<long> wallOffsetTi
     private readonly int _thread = Environment.CurrentManagedThreadId;
     private bool _isInside;
     private Exception? _escaped;
+    private long? _suspendedAtTicks;
 
     public bool IsAlive { get; private set; } = true;
 
     public bool IsPaused { get; private set; }
+
+    /// <summary>Its monotonic time, which is the simulation's without the suspensions.</summary>
+    public long MonotonicTicks => (_suspendedAtTicks ?? scheduler.NowTicks) - SuspendedTicks;
+
+    /// <summary>The total length of the suspensions that have ended.</summary>
+    public long SuspendedTicks { get; private set; }
 
     /// <summary>Called when there is something to run; the owner schedules a step.</summary>
     public Action? HasWork { get; set; }
@@ -83,8 +90,17 @@ internal sealed class SimProcess(SimScheduler scheduler, Func<long> wallOffsetTi
 
     public void Pause() => IsPaused = true;
 
+    /// <summary>Pauses it and stops its monotonic clock, as when the machine sleeps. Its wall clock goes on.</summary>
+    public void Suspend()
+    {
+        IsPaused = true;
+        _suspendedAtTicks ??= scheduler.NowTicks;
+    }
+
     public void Resume()
     {
+        SuspendedTicks = scheduler.NowTicks - MonotonicTicks;
+        _suspendedAtTicks = null;
         IsPaused = false;
         Action[] waiting = [.. _waiting];
         _waiting.Clear();

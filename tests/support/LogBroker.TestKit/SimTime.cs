@@ -1,8 +1,8 @@
 namespace LogBroker.TestKit;
 
 /// <summary>
-/// The clock of one process. Monotonic time is the simulation's; the wall clock may jump. Timers fire in the process, in order. Those that
-/// were due during a pause fire once when it resumes. Not thread-safe.
+/// The clock of one process. Monotonic time stands still during a suspension; the wall clock may jump. Timers fire in the process, in
+/// order. Those that were due during a pause fire once when it resumes, and a suspension postpones them by its length. Not thread-safe.
 /// </summary>
 internal sealed class SimTime(SimProcess process, SimScheduler scheduler, Func<long> wallOffsetTicks) : TimeProvider
 {
@@ -10,7 +10,7 @@ internal sealed class SimTime(SimProcess process, SimScheduler scheduler, Func<l
 
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
-    public override long GetTimestamp() => scheduler.NowTicks;
+    public override long GetTimestamp() => process.MonotonicTicks;
 
     public override DateTimeOffset GetUtcNow() => Begin.AddTicks(scheduler.NowTicks + wallOffsetTicks());
 
@@ -25,6 +25,8 @@ internal sealed class SimTime(SimProcess process, SimScheduler scheduler, Func<l
     {
         private SimEvent? _due;
         private TimeSpan _period = Timeout.InfiniteTimeSpan;
+        private long _dueTicks;
+        private long _suspendedTicksWhenPlanned;
         private bool _isDisposed;
 
         public bool Change(TimeSpan dueTime, TimeSpan period)
@@ -38,7 +40,7 @@ internal sealed class SimTime(SimProcess process, SimScheduler scheduler, Func<l
             _period = period;
             if (dueTime != Timeout.InfiniteTimeSpan)
             {
-                _due = scheduler.After(dueTime.Ticks, Fire);
+                Plan(scheduler.NowTicks + dueTime.Ticks);
             }
 
             return true;
@@ -56,6 +58,13 @@ internal sealed class SimTime(SimProcess process, SimScheduler scheduler, Func<l
             return ValueTask.CompletedTask;
         }
 
+        private void Plan(long dueTicks)
+        {
+            _dueTicks = dueTicks;
+            _suspendedTicksWhenPlanned = process.SuspendedTicks;
+            _due = scheduler.At(dueTicks, Fire);
+        }
+
         private void Fire()
         {
             if (process.IsAlive)
@@ -71,9 +80,15 @@ internal sealed class SimTime(SimProcess process, SimScheduler scheduler, Func<l
                 return;
             }
 
+            if (process.SuspendedTicks > _suspendedTicksWhenPlanned)
+            {
+                Plan(_dueTicks + process.SuspendedTicks - _suspendedTicksWhenPlanned);
+                return;
+            }
+
             if (_period != Timeout.InfiniteTimeSpan && _period > TimeSpan.Zero)
             {
-                _due = scheduler.After(_period.Ticks, Fire);
+                Plan(scheduler.NowTicks + _period.Ticks);
             }
 
             callback(state);

@@ -18,6 +18,7 @@ internal sealed class DefaultMix
     private readonly SimRandom _snapshotRandom; // likewise
     private readonly SimRandom _quietRandom; // likewise
     private readonly SimRandom _accidentRandom; // likewise
+    private readonly SimRandom _suspensionRandom; // likewise
     private readonly HashSet<Factor> _factors;
 
     private DefaultMix(ulong seed, Narrowing narrowing)
@@ -28,6 +29,7 @@ internal sealed class DefaultMix
         _snapshotRandom = new SimRandom(seed ^ 0x5AA9_0000_5AA9_0000);
         _quietRandom = new SimRandom(seed ^ 0x901E_0000_901E_0000);
         _accidentRandom = new SimRandom(seed ^ 0xACC1_0000_ACC1_0000);
+        _suspensionRandom = new SimRandom(seed ^ 0x5050_0000_5050_0000);
         _factors = [.. Factors.All.Where(factor => RandomOf(factor).Chance(ChanceOf(factor)))];
         _factors.UnionWith(narrowing.With);
         _factors.ExceptWith(narrowing.Without);
@@ -68,7 +70,7 @@ internal sealed class DefaultMix
         Factor.Crashes or Factor.Cuts or Factor.Journal => 0.7,
         Factor.Archive or Factor.Trims or Factor.StoreOutages or Factor.Snapshots or Factor.Quiet => 0.5,
         Factor.Memory or Factor.Recovery or Factor.OldCopiesOfAll or Factor.Upgrades or Factor.OfflinePartition => 0.2,
-        Factor.SickNode => 0.12,
+        Factor.SickNode or Factor.Suspensions => 0.12,
         Factor.DamagedPartition => 0.25,
         _ => 0.33,
     };
@@ -95,6 +97,7 @@ internal sealed class DefaultMix
         Factor.Journal => _journalRandom,
         Factor.Snapshots => _snapshotRandom,
         Factor.Quiet => _quietRandom,
+        Factor.Suspensions => _suspensionRandom,
         Factor.DamagedPartition => _accidentRandom,
         _ => _random,
     };
@@ -128,6 +131,7 @@ internal sealed class DefaultMix
         swarm = swarm with
         {
             CrashesPerSecond = RateOf(Factor.Crashes, swarm.CrashesPerSecond, 1),
+            SuspensionsPerSecond = Has(Factor.Suspensions) ? 0.15 + _suspensionRandom.UpTo(0.5) : 0,
             PartitionsPerSecond = RateOf(Factor.Cuts, swarm.PartitionsPerSecond, 1),
             SwizzlesPerSecond = Has(Factor.Cuts) ? swarm.SwizzlesPerSecond : 0,
             FullDisksPerSecond = RateOf(Factor.FullDisks, 0, 0.3),

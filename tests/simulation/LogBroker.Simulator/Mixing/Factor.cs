@@ -19,6 +19,7 @@ internal enum Factor
     Quiet,
     Crashes,
     Cuts,
+    Suspensions,
     Wipes,
     OldCopy,
     OldCopiesOfAll,
