@@ -48,7 +48,7 @@ internal sealed class TransactionStore(
         Index(entity);
         if (!state.OpenPartitions.IsEmpty && !state.IsAborting)
         {
-            long leftMs = state.StartMs + state.TimeoutMs - self.SteadyClockMs;
+            long leftMs = state.StartMs + state.TimeoutMs - self.EarliestClockMs;
             entity.TimeoutAtMs = self.MonotonicMs + Math.Min(state.TimeoutMs, Math.Max(leftMs, TakeoverMsMin));
         }
 

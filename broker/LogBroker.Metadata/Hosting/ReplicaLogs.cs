@@ -14,7 +14,7 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
     private readonly ReplicaIdentities _identities = new(self, logs, directory);
 
     /// <summary>A clock that no peer has confirmed must not date records: if it is behind, they would expire at once (R60).</summary>
-    private long NowMs => self.Clock.Estimate.IsKnown ? self.WallClockMs : -1;
+    private long NowMs => self.AppendTime is { Certainty: TimeCertainty.Final } now ? now.Ms : -1;
 
     public ClosedLog Of(PartitionInfo partition) =>
         Of(partition.Id, directory.PathOf(partition.Topic.Name, partition.Topic.Id, partition.Index), partition.Topic.Config);

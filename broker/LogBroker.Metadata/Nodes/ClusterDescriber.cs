@@ -53,6 +53,7 @@ internal sealed class ClusterDescriber(LocalNode self, LogEnvironment logs, Peer
             {
                 PartitionsUnderReplicated = underReplicated,
                 ClockOffsetMs = self.ClockOffsetMs,
+                HasClockMajority = self.Clock.Estimate.Basis == ClockBasis.Agreed,
                 ClockSpreadMs = self.Clock.Estimate.SpreadMs,
                 MetadataDamage = cluster.QuarantinedMetadata?.Find(MetadataPartition.PartitionId)?.Detail,
             };

@@ -78,6 +78,9 @@ public sealed record BrokerStatus(
     /// <summary>How far this machine's clock is ahead of the time that a majority agrees on; 0 within a few seconds of it.</summary>
     public long ClockOffsetMs { get; init; }
 
+    /// <summary>False if <see cref="ClockOffsetMs"/> is measured against a time that a majority agreed on earlier.</summary>
+    public bool HasClockMajority { get; init; }
+
     /// <summary>By how much the clocks of the reachable nodes differ, while no majority has agreed on the time; else 0.</summary>
     public long ClockSpreadMs { get; init; }
 

@@ -22,8 +22,8 @@ internal sealed class QueueNode(LocalNode self, QueueSettings settings, ClusterV
     /// <summary>See <see cref="IQueues.UseFilters"/>.</summary>
     public Func<SearchExpression, IScanFilter>? OpenFilter { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
-    /// <summary>The time for schedules and backoff, in Unix milliseconds. It follows a large forward jump only after a delay.</summary>
-    public long NowMs => self.SteadyClockMs + Volatile.Read(ref _advancedMs);
+    /// <summary>The time for schedules and backoff, in Unix milliseconds.</summary>
+    public long NowMs => self.EarliestClockMs + Volatile.Read(ref _advancedMs);
 
     public long MemoryBytes => Volatile.Read(ref _memoryBytes);
 

@@ -118,7 +118,7 @@ internal sealed class ReplicaCompaction(PartitionReplica replica, Cleaning clean
             return;
         }
 
-        replica.Log.SetUnknownAppendTimes(replica.Self.WallClockMs);
+        replica.Log.SetUnknownAppendTimes(replica.Self.AppendTime);
         int segments = replica.Log.SegmentCount;
         DirtyStats stats = replica.Log.MeasureDirty(replica.Self.WallClockMs);
         if (replica.Log.SegmentCount > segments)

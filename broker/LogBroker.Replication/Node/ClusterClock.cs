@@ -1,5 +1,6 @@
 using LogBroker.Protocol;
 using LogBroker.Raft;
+using LogBroker.Storage;
 
 namespace LogBroker.Replication;
 
@@ -20,7 +21,10 @@ internal enum ClockBasis
     /// <summary>This machine's clock alone, because the node has no peers or they run an older version.</summary>
     Own,
 
-    /// <summary>The clocks of a majority agree, or did so earlier.</summary>
+    /// <summary>No majority agrees now. The time that one last agreed on continues monotonically, and so misses a suspension.</summary>
+    LastAgreed,
+
+    /// <summary>The clocks of a majority agree.</summary>
     Agreed,
 }
 
@@ -42,9 +46,15 @@ internal sealed class ClusterClock(ClockBasis initial)
     private const long ReportAgeMsMax = 3_000;
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<NodeId, (ClockReport Report, long ReceivedMs)> _peers = [];
+    private readonly Dictionary<NodeId, PeerClock> _peers = [];
     private readonly List<long> _offsets = [];
-    private volatile ClockEstimate _estimate = new(initial, 0, 0, long.MaxValue);
+    private volatile ClockEstimate _estimate = new(initial, 0, 0, long.MaxValue, 0);
+    private long? _ownOffsetMs;
+
+    /// <summary>
+    /// When this machine's clock last jumped. Monotonic time may have stood still then, so an earlier round trip has an unknown length.
+    /// </summary>
+    private long _jumpedAtMs;
 
     public ClockEstimate Estimate => _estimate;
 
@@ -58,7 +68,7 @@ internal sealed class ClusterClock(ClockBasis initial)
         {
             lock (_lock)
             {
-                _peers[from] = (report, monotonicMs);
+                _peers[from] = new PeerClock(report, echoedMs, monotonicMs);
             }
         }
     }
@@ -68,19 +78,26 @@ internal sealed class ClusterClock(ClockBasis initial)
     {
         lock (_lock)
         {
+            long own = ownMs - monotonicMs;
+            if (_ownOffsetMs is { } before && Math.Abs(own - before) > ToleranceMs)
+            {
+                _jumpedAtMs = monotonicMs;
+            }
+
+            _ownOffsetMs = own;
             _offsets.Clear();
-            _offsets.Add(ownMs - monotonicMs);
+            _offsets.Add(own);
             long? peersAgreed = null;
             bool hasOlderPeer = false;
             for (int i = 0; i < others.Count; i++)
             {
-                if (!_peers.TryGetValue(others[i].Node, out (ClockReport Report, long ReceivedMs) peer))
+                if (!_peers.TryGetValue(others[i].Node, out PeerClock peer))
                 {
                     continue;
                 }
 
                 hasOlderPeer |= peer.Report.OwnMs == 0;
-                if (peer.Report.OwnMs != 0 && monotonicMs - peer.ReceivedMs <= ReportAgeMsMax)
+                if (peer.Report.OwnMs != 0 && monotonicMs - peer.ReceivedMs <= ReportAgeMsMax && peer.EchoedMs >= _jumpedAtMs)
                 {
                     _offsets.Add(peer.Report.OwnMs - peer.ReceivedMs);
                     peersAgreed ??= peer.Report.AgreedMs != 0 ? peer.Report.AgreedMs - peer.ReceivedMs : null;
@@ -88,7 +105,7 @@ internal sealed class ClusterClock(ClockBasis initial)
             }
 
             _offsets.Sort();
-            _estimate = Decide(Quorum.Majority(others.Count + 1), ownMs - monotonicMs, peersAgreed, hasOlderPeer);
+            _estimate = Decide(Quorum.Majority(others.Count + 1), own, peersAgreed, hasOlderPeer);
         }
     }
 
@@ -101,49 +118,78 @@ internal sealed class ClusterClock(ClockBasis initial)
         if (hasMajority && latest - earliest <= AgreementMs)
         {
             long agreed = own >= earliest - ToleranceMs && own <= latest + ToleranceMs ? own : earliest;
-            return Reuse(ClockBasis.Agreed, agreed, agreed, ToleranceMs);
+            return Reuse(ClockBasis.Agreed, agreed, agreed, ToleranceMs, own);
         }
 
-        if ((_estimate.Basis == ClockBasis.Agreed ? _estimate.EarliestOffsetMs : peersAgreed) is { } last)
+        if ((_estimate.HasAgreedTime ? _estimate.EarliestOffsetMs : peersAgreed) is { } last)
         {
-            return Reuse(ClockBasis.Agreed, last, last, ownWithinMs: 0);
+            return Reuse(ClockBasis.LastAgreed, last, last, ownWithinMs: 0, own);
         }
 
         if (hasMajority)
         {
-            return Reuse(ClockBasis.Disputed, earliest, latest, ownWithinMs: 0);
+            return Reuse(ClockBasis.Disputed, earliest, latest, ownWithinMs: 0, own);
         }
 
-        return hasOlderPeer ? Reuse(ClockBasis.Own, 0, 0, long.MaxValue) : Reuse(ClockBasis.None, earliest, latest, ownWithinMs: 0);
+        return hasOlderPeer
+            ? Reuse(ClockBasis.Own, 0, 0, long.MaxValue, own)
+            : Reuse(ClockBasis.None, earliest, latest, ownWithinMs: 0, own);
     }
 
     /// <summary>An idle node allocates nothing: its two clocks differ by a millisecond of rounding from tick to tick.</summary>
-    private ClockEstimate Reuse(ClockBasis basis, long earliest, long latest, long ownWithinMs)
+    private ClockEstimate Reuse(ClockBasis basis, long earliest, long latest, long ownWithinMs, long own)
     {
         ClockEstimate last = _estimate;
         bool isSame = last.Basis == basis
             && last.OwnWithinMs == ownWithinMs
             && Math.Abs(last.EarliestOffsetMs - earliest) <= 1
-            && Math.Abs(last.LatestOffsetMs - latest) <= 1;
-        return isSame ? last : new ClockEstimate(basis, earliest, latest, ownWithinMs);
+            && Math.Abs(last.LatestOffsetMs - latest) <= 1
+            && Math.Abs(last.OwnOffsetMs - own) <= 1;
+        return isSame ? last : new ClockEstimate(basis, earliest, latest, ownWithinMs, own);
     }
+
+    private readonly record struct PeerClock(ClockReport Report, long EchoedMs, long ReceivedMs);
 }
 
 /// <summary>The earliest and the latest time that it may be, as offsets from monotonic time. They are equal unless clocks differ.</summary>
 /// <param name="Basis">What they rest on.</param>
-/// <param name="EarliestOffsetMs">For expiry.</param>
+/// <param name="EarliestOffsetMs">For schedules and expiry.</param>
 /// <param name="LatestOffsetMs">For stamps.</param>
 /// <param name="OwnWithinMs">The machine's clock is used in their place while it is this close.</param>
-internal sealed record ClockEstimate(ClockBasis Basis, long EarliestOffsetMs, long LatestOffsetMs, long OwnWithinMs)
+/// <param name="OwnOffsetMs">The machine's clock when the clocks were compared.</param>
+internal sealed record ClockEstimate(ClockBasis Basis, long EarliestOffsetMs, long LatestOffsetMs, long OwnWithinMs, long OwnOffsetMs)
 {
+    public bool HasAgreedTime => Basis is ClockBasis.Agreed or ClockBasis.LastAgreed;
+
     /// <summary>True if the time may be stored, for a later expiry to count from it.</summary>
-    public bool IsKnown => Basis is ClockBasis.Own or ClockBasis.Agreed;
+    public bool IsKnown => HasAgreedTime || Basis == ClockBasis.Own;
 
     public long SpreadMs => Basis == ClockBasis.Disputed ? LatestOffsetMs - EarliestOffsetMs : 0;
 
     public long EarliestMs(long ownMs, long monotonicMs) => OwnIfClose(ownMs, monotonicMs + EarliestOffsetMs);
 
     public long LatestMs(long ownMs, long monotonicMs) => OwnIfClose(ownMs, monotonicMs + LatestOffsetMs);
+
+    /// <summary>Includes the machine's clock, unless a majority has outvoted that since it last jumped.</summary>
+    public (long FromMs, long ToMs) PossibleTimes(long ownMs, long monotonicMs)
+    {
+        long earliestMs = EarliestMs(ownMs, monotonicMs);
+        long latestMs = LatestMs(ownMs, monotonicMs);
+        bool isCurrent = Basis == ClockBasis.Agreed && Math.Abs(ownMs - monotonicMs - OwnOffsetMs) <= ClusterClock.ToleranceMs;
+        return isCurrent ? (earliestMs, latestMs) : (Math.Min(earliestMs, ownMs), Math.Max(latestMs, ownMs));
+    }
+
+    /// <summary>The latest possible time, which is final if all possible times agree.</summary>
+    public AppendTime AppendTime(long ownMs, long monotonicMs)
+    {
+        (long fromMs, long toMs) = PossibleTimes(ownMs, monotonicMs);
+        if (Basis == ClockBasis.None)
+        {
+            return new AppendTime(toMs, TimeCertainty.Unconfirmed);
+        }
+
+        return new AppendTime(toMs, toMs - fromMs <= ClusterClock.AgreementMs ? TimeCertainty.Final : TimeCertainty.Provisional);
+    }
 
     private long OwnIfClose(long ownMs, long estimatedMs) => Math.Abs(ownMs - estimatedMs) <= OwnWithinMs ? ownMs : estimatedMs;
 }

@@ -1,7 +1,7 @@
 namespace LogBroker.Replication;
 
 /// <summary>
-/// The wall clock for time-based retention. A forward jump of more than ten minutes is accepted only after it has lasted for a period
+/// The wall clock for what cannot be undone. A forward jump of more than ten minutes is accepted only after it has lasted for a period
 /// of monotonic time, so a briefly wrong clock deletes nothing. A backward jump is accepted immediately: it only delays deletion.
 /// Only <see cref="ClusterClock"/> detects a clock that is already wrong at startup. Thread-safe.
 /// </summary>

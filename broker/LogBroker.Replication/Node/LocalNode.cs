@@ -1,9 +1,12 @@
 using LogBroker.Protocol;
+using LogBroker.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Replication;
 
-/// <summary>This node's identity, settings, clocks and logger. Thread-safe.</summary>
+/// <summary>
+/// This node's identity, settings, clocks and logger. R60 in docs/internals/replication.md lists the users of each clock. Thread-safe.
+/// </summary>
 internal sealed class LocalNode(TimeProvider time, bool hasPeers = false)
 {
     private readonly long _started = time.GetTimestamp();
@@ -34,8 +37,17 @@ internal sealed class LocalNode(TimeProvider time, bool hasPeers = false)
     /// <summary>Milliseconds since 1970-01-01 by this machine's clock, which may be wrong.</summary>
     public long MachineClockMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <summary>Milliseconds since 1970-01-01 by the cluster's clock: to stamp and check records.</summary>
+    /// <summary>Milliseconds since 1970-01-01 by the cluster's clock, for stamps; the latest time if clocks differ.</summary>
     public long WallClockMs => hasPeers ? Clock.Estimate.LatestMs(MachineClockMs, MonotonicMs) : MachineClockMs;
+
+    /// <summary>The same for schedules and stored timeouts; the earliest time if clocks differ.</summary>
+    public long EarliestClockMs => Clock.Estimate.EarliestMs(MachineClockMs, MonotonicMs);
+
+    /// <summary>The times that it may be, to check a producer's timestamps.</summary>
+    public (long FromMs, long ToMs) PossibleTimes => Clock.Estimate.PossibleTimes(MachineClockMs, MonotonicMs);
+
+    /// <summary>The time from which retention counts for a record that is appended now.</summary>
+    public AppendTime AppendTime => hasPeers ? Clock.Estimate.AppendTime(MachineClockMs, MonotonicMs) : MachineClockMs;
 
     /// <summary>How far this machine's clock is ahead of the agreed time; 0 within the tolerance, and without an agreed time.</summary>
     public long ClockOffsetMs
@@ -47,38 +59,45 @@ internal sealed class LocalNode(TimeProvider time, bool hasPeers = false)
         }
     }
 
-    /// <summary>The cluster's clock for schedules and timeouts; it follows a forward jump only after a delay.</summary>
-    public long SteadyClockMs => SteadyClockBy(Clock.Estimate);
+    /// <summary>
+    /// The earliest time, for what cannot be undone. It follows a forward jump only after a delay. It is 0, so that nothing is old, until
+    /// the clocks of a majority are known.
+    /// </summary>
+    public long DeletionClockMs
+    {
+        get
+        {
+            ClockEstimate estimate = Clock.Estimate;
+            if (estimate.Basis == ClockBasis.None)
+            {
+                return 0;
+            }
 
-    /// <summary>The same for deletion by age. It is 0, so that nothing is old, until the clocks of a majority are known.</summary>
-    public long DeletionClockMs => Clock.Estimate is { Basis: not ClockBasis.None } estimate ? SteadyClockBy(estimate) : 0;
+            long monotonicMs = MonotonicMs;
+            long nowMs = estimate.EarliestMs(MachineClockMs, monotonicMs);
+            return LazyInitializer.EnsureInitialized(ref _deletionClock, () => NewDeletionClock(_wallAtStartMs)).At(nowMs, monotonicMs);
+        }
+    }
 
     /// <summary>Monotonic time in milliseconds, for deadlines and expiry, which clock jumps must not affect.</summary>
     public long MonotonicMs => Time.GetElapsedTime(_started).Ticks / TimeSpan.TicksPerMillisecond;
 
     /// <summary>The clocks for a heartbeat.</summary>
-    public ClockReport ReportClocks() => new(MachineClockMs, Clock.Estimate.Basis == ClockBasis.Agreed ? WallClockMs : 0);
+    public ClockReport ReportClocks() => new(MachineClockMs, Clock.Estimate.HasAgreedTime ? WallClockMs : 0);
 
     /// <summary>Updates <see cref="Clock"/>. Tick thread only.</summary>
     public void CompareClocks(IReadOnlyList<ClusterNode> others)
     {
         long ownMs = MachineClockMs;
         long monotonicMs = MonotonicMs;
-        ClockBasis before = Clock.Estimate.Basis;
+        bool hadAgreedTime = Clock.Estimate.HasAgreedTime;
         Clock.Update(others, ownMs, monotonicMs);
         ClockEstimate estimate = Clock.Estimate;
         long nowMs = estimate.EarliestMs(ownMs, monotonicMs);
-        if (estimate.Basis == ClockBasis.Agreed && before != ClockBasis.Agreed)
+        if (estimate.HasAgreedTime && !hadAgreedTime)
         {
             Volatile.Write(ref _deletionClock, NewDeletionClock(nowMs - monotonicMs)); // the first agreement is no jump
         }
-    }
-
-    private long SteadyClockBy(ClockEstimate estimate)
-    {
-        long monotonicMs = MonotonicMs;
-        long nowMs = estimate.EarliestMs(MachineClockMs, monotonicMs);
-        return LazyInitializer.EnsureInitialized(ref _deletionClock, () => NewDeletionClock(_wallAtStartMs)).At(nowMs, monotonicMs);
     }
 
     private DeletionClock NewDeletionClock(long wallAtStartMs) =>

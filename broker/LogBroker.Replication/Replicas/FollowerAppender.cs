@@ -116,10 +116,8 @@ internal sealed class FollowerAppender(
             return;
         }
 
-        // A node that has just started may not know yet that its clock is behind.
-        long nowMs = replica.Self.Clock.Estimate.IsKnown ? replica.Self.WallClockMs : Math.Max(replica.Self.WallClockMs, appendedMs);
         ReplicationOutcome outcome = replica.Log.AppendReplicated(
-            entries.Memory, replica.Core.Epoch, nowMs, appendedMs > 0 ? appendedMs : null, result.HighWatermark);
+            entries.Memory, replica.Core.Epoch, replica.Self.AppendTime, appendedMs > 0 ? appendedMs : null, result.HighWatermark);
         ImmutableArray<EpochRow> markers = replica.Log.Epochs.Markers;
         if (outcome.Error is { } error)
         {

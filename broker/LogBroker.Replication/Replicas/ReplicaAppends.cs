@@ -200,11 +200,11 @@ internal sealed class ReplicaAppends(
 
     private long TimestampMsMin(TopicConfig config) => config.TimestampBehindMsMax == long.MaxValue
         ? long.MinValue
-        : replica.Self.WallClockMs - config.TimestampBehindMsMax;
+        : replica.Self.PossibleTimes.FromMs - config.TimestampBehindMsMax;
 
     private long TimestampMsMax(TopicConfig config)
     {
-        long nowMs = replica.Self.WallClockMs;
+        long nowMs = replica.Self.PossibleTimes.ToMs;
         return nowMs + Math.Min(config.TimestampAheadMsMax, long.MaxValue - nowMs);
     }
 
@@ -453,7 +453,7 @@ internal sealed class ReplicaAppends(
     /// <summary>Writes the group. Batches that the log rejects fail, as do their duplicates and batches validated against them.</summary>
     private void Write(int batches, int bytes, long records)
     {
-        AppendOutcome outcome = replica.Log.Append(_batches.AsSpan(0, batches), replica.Core.Epoch, replica.Self.WallClockMs);
+        AppendOutcome outcome = replica.Log.Append(_batches.AsSpan(0, batches), replica.Core.Epoch, replica.Self.AppendTime);
         if (outcome.Error is null)
         {
             outbox.OnAppended(replica.Core.AppendedPosition, replica.Log.Bounds.End, _batches.AsSpan(0, batches), bytes);

@@ -52,11 +52,7 @@ internal sealed class ReplicaMaintenance(ReplicaContext replica, ReplicaProducer
             return;
         }
 
-        if (replica.Self.Clock.Estimate.Basis != ClockBasis.None)
-        {
-            replica.Log.SetUnknownAppendTimes(replica.Self.WallClockMs);
-        }
-
+        replica.Log.SetUnknownAppendTimes(replica.Self.AppendTime);
         producers.Expire();
         _retention.Check();
         DeleteSegments();

@@ -109,8 +109,11 @@ internal static class ClusterProblems
         if (status.ClockOffsetMs != 0)
         {
             string direction = status.ClockOffsetMs > 0 ? "ahead of" : "behind";
+            string other = status.HasClockMajority
+                ? "the majority's, which is used instead: set it"
+                : "the time that a majority last agreed on: start the other nodes, and set the clocks that are wrong";
             Add(problems, Problem.Types.Scope.Node, false, NodesCommand,
-                $"the clock is {Duration(Math.Abs(status.ClockOffsetMs))} {direction} the majority's, which is used instead: set it");
+                $"the clock is {Duration(Math.Abs(status.ClockOffsetMs))} {direction} {other}");
         }
         else if (status.ClockSpreadMs != 0)
         {

@@ -50,7 +50,7 @@ internal sealed class LogCompaction(
             dirty += segment.Bytes;
             if (oldestMs < 0)
             {
-                oldestMs = segment.FirstAppendMs;
+                oldestMs = segment.Times.FirstMs;
             }
         }
 
@@ -159,7 +159,7 @@ internal sealed class LogCompaction(
         for (int i = 0; i < map.Segments.Length - 1; i++)
         {
             Segment segment = map.Segments[i];
-            bool isYoung = log.Config.CompactionLagMsMin > 0 && nowMs - segment.LastAppendMs < log.Config.CompactionLagMsMin;
+            bool isYoung = log.Config.CompactionLagMsMin > 0 && nowMs - segment.Times.LastMs < log.Config.CompactionLagMsMin;
 
             // The stored checkpoint may still point into the segment of the last flush, or into a later one.
             if (!segment.IsClosed || segment.NextOffset > limit || segment.Base >= flush.LastMark.TailBase || isYoung)
@@ -194,6 +194,7 @@ internal sealed class LogCompaction(
                 old.PrepareUnlink();
             }
 
+            replacement.New.Times = replacement.Old.Select(old => old.Times).Aggregate((times, next) => times.MergedWith(next));
             string path = replacement.Old[0].Path;
             log.Env.Space.RetryWhileFull(() => log.Env.Disk.Rename(replacement.Path, path));
             replacement.New.File.OnRenamed(path);
@@ -241,7 +242,7 @@ internal sealed class LogCompaction(
         long lastMs = -1;
         for (int i = map.Segments.Length - 1; i >= 0 && lastMs < 0; i--)
         {
-            lastMs = map.Segments[i].LastAppendMs;
+            lastMs = map.Segments[i].Times.LastMs;
         }
 
         long idleMs = Math.Max(IdleMsMin, Math.Max(log.Config.DeleteRetentionMs, map.Bytes / IdleBytesPerMs));

@@ -101,8 +101,6 @@ internal sealed class SegmentRewrite : IDisposable
         Segment.SetFileBytes(_bytes);
         _file.WriteBack(Pacer);
         _file.Sync();
-        Segment.FirstAppendMs = _group.Min(s => s.FirstAppendMs);
-        Segment.LastAppendMs = _group.Max(s => s.LastAppendMs);
         Segment.Index.SaveTemporary(_disk);
         Segment.MarkClosed();
         _isFileKept = true;

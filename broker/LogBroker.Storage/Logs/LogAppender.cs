@@ -18,7 +18,7 @@ internal sealed class LogAppender(
 {
     private bool _isRefusing;
 
-    public AppendOutcome Append(ReadOnlySpan<Memory<byte>> batches, Epoch epoch, long nowMs)
+    public AppendOutcome Append(ReadOnlySpan<Memory<byte>> batches, Epoch epoch, AppendTime now)
     {
         log.RequireUsable();
         Invariant.Require(epoch == log.Epochs.Last && epoch > Epoch.None);
@@ -40,7 +40,7 @@ internal sealed class LogAppender(
             totalBytes += bytes.Length;
         }
 
-        AppendOutcome outcome = AppendStamped(batches, totalBytes, nowMs, nowMs, isBacklog: false, isUncommittedCopy: false);
+        AppendOutcome outcome = AppendStamped(batches, totalBytes, now, now.Ms, isBacklog: false, isUncommittedCopy: false);
         log.Env.Metrics.AppendSeconds.Record(log.Env.Time.GetElapsedTime(started).TotalSeconds);
         return outcome;
     }
@@ -106,7 +106,7 @@ internal sealed class LogAppender(
     /// true on a follower if the leader has committed none of them.
     /// </summary>
     public AppendOutcome AppendStamped(
-        ReadOnlySpan<Memory<byte>> batches, long totalBytes, long nowMs, long sinceMs, bool isBacklog, bool isUncommittedCopy)
+        ReadOnlySpan<Memory<byte>> batches, long totalBytes, AppendTime now, long sinceMs, bool isBacklog, bool isUncommittedCopy)
     {
         Offset first = log.Bounds.End;
         if (!HasSpaceFor(batches, totalBytes, isUncommittedCopy) || !tailWriter.TryEraseLeftover())
@@ -119,10 +119,10 @@ internal sealed class LogAppender(
         {
             while (done < batches.Length)
             {
-                Segment tail = SegmentFor(batches[done].Span, nowMs);
+                Segment tail = SegmentFor(batches[done].Span, now.Ms);
                 int count = CountBatchesThatFit(tail, batches[done..]);
                 tailWriter.Write(tail, AsReadOnly(batches.Slice(done, count)));
-                OnAppended(tail, batches.Slice(done, count), nowMs);
+                OnAppended(tail, batches.Slice(done, count), now);
                 done += count;
                 if (isBacklog)
                 {
@@ -144,7 +144,7 @@ internal sealed class LogAppender(
         {
             if (done > 0)
             {
-                appendTimes.OnAppended(first, sinceMs, nowMs);
+                appendTimes.OnAppended(first, sinceMs, now.Ms);
                 log.PublishAppended(log.Map.Tail!, log.Map.Tail!.NextOffset);
             }
         }
@@ -171,7 +171,7 @@ internal sealed class LogAppender(
         bool mustRoll = tail.Bytes + batch.Length > log.SegmentBytesLimit
             || tail.Index.IsFull
             || new RecordBatch(batch).LastOffset - tail.Base > int.MaxValue
-            || (tail.FirstAppendMs >= 0 && nowMs - tail.FirstAppendMs >= log.Config.RollMsMax);
+            || (tail.Times.FirstMs >= 0 && nowMs - tail.Times.FirstMs >= log.Config.RollMsMax);
         return mayRoll && mustRoll ? roller.Roll() : tail;
     }
 
@@ -191,7 +191,7 @@ internal sealed class LogAppender(
         return count;
     }
 
-    private void OnAppended(Segment tail, ReadOnlySpan<Memory<byte>> batches, long nowMs)
+    private void OnAppended(Segment tail, ReadOnlySpan<Memory<byte>> batches, AppendTime now)
     {
         long position = tail.Bytes;
         Offset next = tail.NextOffset;
@@ -204,13 +204,13 @@ internal sealed class LogAppender(
             next = batch.NextOffset;
         }
 
-        if (tail.FirstAppendMs < 0)
+        SegmentTimes before = tail.Times;
+        tail.Times = before.AppendedBy(now);
+        if (tail.Times.IsFinal != before.IsFinal)
         {
-            tail.FirstAppendMs = nowMs;
             checkpoint.OnSegmentsChanged();
         }
 
-        tail.LastAppendMs = Math.Max(tail.LastAppendMs, nowMs);
         tail.EndsWithRecord = true;
         tail.OnAppended(position, next);
     }

@@ -112,12 +112,7 @@ internal sealed class LogCheckpoint(PublishedLog log, AppendTimes appendTimes)
         {
             if (segment.Base <= lastBase)
             {
-                infos.Add(new SegmentInfo(
-                    segment.Base,
-                    segment.Bytes,
-                    segment.Index.MaxTimestampMs,
-                    segment.FirstAppendMs,
-                    segment.LastAppendMs));
+                infos.Add(new SegmentInfo(segment.Base, segment.Bytes, segment.Index.MaxTimestampMs, segment.Times));
             }
         }
 

@@ -98,22 +98,15 @@ internal sealed class LogRetention(
         return dropCount > 0 ? Offset.Max(log.Bounds.LogStart, map.Segments[dropCount].Base) : log.Bounds.LogStart;
     }
 
-    public void SetUnknownAppendTimes(long nowMs)
+    public void SetUnknownAppendTimes(AppendTime now)
     {
         foreach (Segment segment in log.Map.Segments)
         {
-            if (segment.LastAppendMs >= 0 || segment.NextOffset == segment.Base)
+            if (segment.NextOffset != segment.Base && segment.Times.IsLessCertainThan(now))
             {
-                continue;
+                segment.Times = segment.Times.AppendedBy(now);
+                checkpoint.OnSegmentsChanged();
             }
-
-            if (segment.FirstAppendMs < 0)
-            {
-                segment.FirstAppendMs = nowMs;
-            }
-
-            segment.LastAppendMs = nowMs;
-            checkpoint.OnSegmentsChanged();
         }
     }
 

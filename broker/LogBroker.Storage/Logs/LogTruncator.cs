@@ -216,15 +216,11 @@ internal sealed class LogTruncator(
 
         old.Release();
         old.Index.DeleteFiles(log.Env.Disk);
-        var segment = new Segment(log.Env, log.Directory, old.Base, file, position)
-        {
-            FirstAppendMs = old.FirstAppendMs,
-            LastAppendMs = old.LastAppendMs,
-        };
+        var segment = new Segment(log.Env, log.Directory, old.Base, file, position) { Times = old.Times };
         Reindex(segment, position);
         if (segment.NextOffset == segment.Base)
         {
-            segment.FirstAppendMs = segment.LastAppendMs = -1;
+            segment.Times = SegmentTimes.None;
         }
 
         log.Env.Space.RetryWhileFull(() => segment.SetFileBytes(Math.Max(position, log.SegmentBytesLimit)));

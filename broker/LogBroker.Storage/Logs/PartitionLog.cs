@@ -148,9 +148,8 @@ public sealed class PartitionLog : IDisposable
     /// </summary>
     /// <param name="batches">Whole valid batches with records, one per element; their headers are changed.</param>
     /// <param name="epoch">The leader's epoch, which must be that of the last epoch marker.</param>
-    /// <param name="nowMs">The broker's clock, for age and retention.</param>
-    public AppendOutcome Append(ReadOnlySpan<Memory<byte>> batches, Epoch epoch, long nowMs) =>
-        _appender.Append(batches, epoch, nowMs);
+    /// <param name="now">The broker's clock, for age and retention.</param>
+    public AppendOutcome Append(ReadOnlySpan<Memory<byte>> batches, Epoch epoch, AppendTime now) => _appender.Append(batches, epoch, now);
 
     /// <summary>Appends the marker that starts a leader's epoch. It may use the disk's headroom. Durable after the next flush.</summary>
     /// <param name="epoch">The new epoch.</param>
@@ -167,12 +166,12 @@ public sealed class PartitionLog : IDisposable
     /// </summary>
     /// <param name="entries">Complete entries.</param>
     /// <param name="epochMax">The stored epoch of the partition.</param>
-    /// <param name="nowMs">The broker's clock, for age and retention.</param>
+    /// <param name="now">The broker's clock, for age and retention.</param>
     /// <param name="sinceMs">When the leader's log appended the first of them; null if unknown.</param>
     /// <param name="committed">The leader's high watermark. Entries far below it are not kept in the page cache.</param>
     public ReplicationOutcome AppendReplicated(
-        Memory<byte> entries, Epoch epochMax, long nowMs, long? sinceMs = null, Offset committed = default) =>
-        _replicatedAppender.Append(entries, epochMax, nowMs, sinceMs, committed);
+        Memory<byte> entries, Epoch epochMax, AppendTime now, long? sinceMs = null, Offset committed = default) =>
+        _replicatedAppender.Append(entries, epochMax, now, sinceMs, committed);
 
     /// <summary>Advances the durable position to a flush mark. Writer only. False if the log was truncated meanwhile.</summary>
     public bool CompleteFlush(FlushMark mark) => Flush.Complete(mark);
@@ -262,7 +261,7 @@ public sealed class PartitionLog : IDisposable
             return null;
         }
 
-        long appendedMs = map.Segments[index].LastAppendMs;
+        long appendedMs = map.Segments[index].Times.LastMs;
         return appendedMs >= 0 ? appendedMs : null;
     }
 
@@ -310,8 +309,8 @@ public sealed class PartitionLog : IDisposable
     /// <returns>Segments deleted.</returns>
     public int ApplyRetention(long nowMs) => _retention.Apply(nowMs);
 
-    /// <summary>Gives this append time to the records that recovery left without one, and that could not expire so far.</summary>
-    public void SetUnknownAppendTimes(long nowMs) => _retention.SetUnknownAppendTimes(nowMs);
+    /// <summary>Gives this append time to the records that have none, or a provisional one if this is final (R60).</summary>
+    public void SetUnknownAppendTimes(AppendTime now) => _retention.SetUnknownAppendTimes(now);
 
     /// <summary>
     /// Returns the log start that retention.bytes and retention.ms (by append time) call for; the current one if nothing is due. First

@@ -14,7 +14,7 @@ internal sealed class ReplicatedAppender(PublishedLog log, LogAppender appender)
     /// <summary>The newest bytes of a partition that stay in the page cache while a replica catches up, for consumers.</summary>
     internal const long CachedBytes = 64 * 1024 * 1024;
 
-    public ReplicationOutcome Append(Memory<byte> entries, Epoch epochMax, long nowMs, long? sinceMs, Offset committed)
+    public ReplicationOutcome Append(Memory<byte> entries, Epoch epochMax, AppendTime now, long? sinceMs, Offset committed)
     {
         log.RequireUsable();
         if (log.Damage is { } damage)
@@ -53,7 +53,7 @@ internal sealed class ReplicatedAppender(PublishedLog log, LogAppender appender)
             }
             else if (batch.LeaderEpoch != log.Epochs.Last)
             {
-                error = AppendPending(pendingBatches, nowMs, sinceMs ?? nowMs, committed) ?? AppendMarker(batch, epochMax);
+                error = AppendPending(pendingBatches, now, sinceMs ?? now.Ms, committed) ?? AppendMarker(batch, epochMax);
             }
 
             if (error is null)
@@ -62,7 +62,7 @@ internal sealed class ReplicatedAppender(PublishedLog log, LogAppender appender)
             }
         }
 
-        BrokerError? last = AppendPending(pendingBatches, nowMs, sinceMs ?? nowMs, committed);
+        BrokerError? last = AppendPending(pendingBatches, now, sinceMs ?? now.Ms, committed);
         return new ReplicationOutcome(log.Bounds.Appended, error ?? last);
     }
 
@@ -96,7 +96,7 @@ internal sealed class ReplicatedAppender(PublishedLog log, LogAppender appender)
             : appender.AppendMarker(marker, batch.Bytes);
     }
 
-    private BrokerError? AppendPending(List<Memory<byte>> pendingBatches, long nowMs, long sinceMs, Offset committed)
+    private BrokerError? AppendPending(List<Memory<byte>> pendingBatches, AppendTime now, long sinceMs, Offset committed)
     {
         if (pendingBatches.Count == 0)
         {
@@ -106,7 +106,7 @@ internal sealed class ReplicatedAppender(PublishedLog log, LogAppender appender)
         long bytes = pendingBatches.Sum(b => (long)b.Length);
         bool isBacklog = IsBacklog(bytes, new RecordBatch(pendingBatches[^1].Span).NextOffset, committed);
         AppendOutcome outcome = appender.AppendStamped(
-            CollectionsMarshal.AsSpan(pendingBatches), bytes, nowMs, sinceMs, isBacklog, isUncommittedCopy: committed <= log.Bounds.End);
+            CollectionsMarshal.AsSpan(pendingBatches), bytes, now, sinceMs, isBacklog, isUncommittedCopy: committed <= log.Bounds.End);
         pendingBatches.Clear();
         return outcome.Error;
     }

@@ -77,7 +77,7 @@ internal sealed class SegmentRoller(PublishedLog log, TailWriter tailWriter, Log
     {
         Segment tail = log.Map.Tail!;
         TopicConfig config = log.Config;
-        bool isOld = tail.FirstAppendMs >= 0 && nowMs - tail.FirstAppendMs >= config.RollMsMax
+        bool isOld = tail.Times.FirstMs >= 0 && nowMs - tail.Times.FirstMs >= config.RollMsMax
             && (tail.EndsWithRecord || config.IsCompacted); // a roll after markers syncs, which pays off only for compaction
         if (isOld || tail.HasExpired(retentionMs, nowMs))
         {

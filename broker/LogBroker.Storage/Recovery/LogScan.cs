@@ -279,8 +279,11 @@ internal sealed class LogScan(RecoveringLog log, TailTruncation truncation, LogO
         }
 
         SegmentInfo? stored = log.Checkpoint?.InfoOf(segment.Base);
-        segment.FirstAppendMs = stored is { FirstAppendMs: >= 0 } known ? known.FirstAppendMs : options.NowMs;
-        bool isAllKnown = stored is { LastAppendMs: >= 0 } last && last.Bytes == segment.Bytes;
-        segment.LastAppendMs = isAllKnown ? stored!.Value.LastAppendMs : options.NowMs;
+        segment.Times = stored?.Times ?? SegmentTimes.None;
+        if (!segment.Times.IsFinal || stored?.Bytes != segment.Bytes)
+        {
+            TimeCertainty certainty = options.NowMs >= 0 ? TimeCertainty.Final : TimeCertainty.Unconfirmed;
+            segment.Times = segment.Times.AppendedBy(new AppendTime(options.NowMs, certainty));
+        }
     }
 }

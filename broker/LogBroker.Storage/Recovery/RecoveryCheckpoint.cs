@@ -64,8 +64,8 @@ internal sealed record RecoveryCheckpoint(LogPosition Position, Offset FileBase,
             BinaryPrimitives.WriteInt64BigEndian(at, segments[i].Base.Value);
             BinaryPrimitives.WriteInt64BigEndian(at[8..], segments[i].Bytes);
             BinaryPrimitives.WriteInt64BigEndian(at[16..], segments[i].MaxTimestampMs);
-            BinaryPrimitives.WriteInt64BigEndian(at[24..], segments[i].FirstAppendMs);
-            BinaryPrimitives.WriteInt64BigEndian(at[32..], segments[i].LastAppendMs);
+            BinaryPrimitives.WriteInt64BigEndian(at[24..], segments[i].Times.StoredFirstMs);
+            BinaryPrimitives.WriteInt64BigEndian(at[32..], segments[i].Times.StoredLastMs);
         }
 
         batch.Put(StateKey.Of(partition, StateKind.Segments), value);
@@ -165,8 +165,7 @@ internal sealed record RecoveryCheckpoint(LogPosition Position, Offset FileBase,
                 new Offset(ReadInt64(value, at)),
                 ReadInt64(value, at + 8),
                 ReadInt64(value, at + 16),
-                ReadInt64(value, at + 24),
-                ReadInt64(value, at + 32)));
+                SegmentTimes.FromStored(ReadInt64(value, at + 24), ReadInt64(value, at + 32))));
         }
 
         return segments;
@@ -178,4 +177,4 @@ internal sealed record RecoveryCheckpoint(LogPosition Position, Offset FileBase,
 }
 
 /// <summary>A segment's metadata in the state store.</summary>
-internal readonly record struct SegmentInfo(Offset Base, long Bytes, long MaxTimestampMs, long FirstAppendMs, long LastAppendMs);
+internal readonly record struct SegmentInfo(Offset Base, long Bytes, long MaxTimestampMs, SegmentTimes Times);

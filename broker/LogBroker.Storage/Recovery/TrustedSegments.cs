@@ -69,8 +69,7 @@ internal sealed class TrustedSegments(RecoveringLog log)
         }
 
         segment.OnRecovered(info.Bytes, bases[at + 1], endsWithRecord: true);
-        segment.FirstAppendMs = info.FirstAppendMs;
-        segment.LastAppendMs = info.LastAppendMs;
+        segment.Times = info.Times;
         segment.Index.MarkClosed(info.MaxTimestampMs);
         segment.MarkClosed();
         log.Segments.Add(segment);
@@ -96,8 +95,7 @@ internal sealed class TrustedSegments(RecoveringLog log)
         log.End = checkpoint.Position.Offset;
         bool endsWithRecord = log.End > checkpoint.FileBase && log.Epochs.Markers[^1].Start < log.End;
         segment.OnRecovered(info.Bytes, log.End, endsWithRecord);
-        segment.FirstAppendMs = info.FirstAppendMs;
-        segment.LastAppendMs = info.LastAppendMs;
+        segment.Times = info.Times;
         log.Segments.Add(segment);
         HasTail = true;
         return true;

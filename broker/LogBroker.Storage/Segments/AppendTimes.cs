@@ -44,17 +44,17 @@ internal sealed class AppendTimes
 
         foreach (Segment segment in map.Segments)
         {
-            if (segment.FirstAppendMs < 0)
+            if (segment.Times.FirstMs < 0)
             {
                 continue;
             }
 
             if (!isKnown)
             {
-                times.OnAppended(segment.Base, segment.FirstAppendMs, segment.FirstAppendMs);
+                times.OnAppended(segment.Base, segment.Times.FirstMs, segment.Times.FirstMs);
             }
 
-            times._lastMs = Math.Max(times._lastMs, segment.LastAppendMs);
+            times._lastMs = Math.Max(times._lastMs, segment.Times.LastMs);
         }
 
         times.TruncateTo(end);

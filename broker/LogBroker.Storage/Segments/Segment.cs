@@ -80,15 +80,12 @@ internal sealed class Segment
     /// <summary>Length of the file, including the unwritten tail. Exact only for the owner.</summary>
     public long FileBytes { get; private set; }
 
-    /// <summary>Append time of the first record, by the broker's clock; -1 without records. Owner only.</summary>
-    public long FirstAppendMs { get; set; } = -1;
-
-    /// <summary>Append time of the last record. Owner only.</summary>
-    public long LastAppendMs { get; set; } = -1;
+    /// <summary>When its records were appended. Owner only.</summary>
+    public SegmentTimes Times { get; set; } = SegmentTimes.None;
 
     /// <summary>True when all records were appended more than retentionMs ago; never with -1. Owner only.</summary>
     public bool HasExpired(long retentionMs, long nowMs) =>
-        retentionMs >= 0 && LastAppendMs >= 0 && LastAppendMs <= nowMs && nowMs - LastAppendMs > retentionMs;
+        retentionMs >= 0 && Times.LastMs >= 0 && Times.LastMs <= nowMs && nowMs - Times.LastMs > retentionMs;
 
     /// <summary>True when the last entry is a record, not an epoch marker. Owner only.</summary>
     public bool EndsWithRecord { get; set; }

@@ -88,7 +88,7 @@ internal sealed class AppendConditions(PartitionReplica replica, ReplicaTable ta
     /// </summary>
     private long VersionOf(TableView view, TailKeys tail, ReadOnlyMemory<byte> key)
     {
-        long nowMs = replica.Self.SteadyClockMs;
+        long nowMs = replica.Self.DeletionClockMs;
         if (tail.TryFind(key, out TailKey newest))
         {
             return !newest.IsTombstone && view.IsVisible(newest.Offset, newest.TimestampMs, nowMs) ? newest.Offset : -1;

@@ -157,6 +157,16 @@ internal sealed class Script
         throw new InvalidOperationException("the batch was never acknowledged");
     }
 
+    /// <summary>Sends a batch to a node once. The node must respond.</summary>
+    public ProduceOutcome SendOnce(int node, ProduceCommand command, byte[] batch)
+    {
+        (CallEnd End, ProduceOutcome Outcome)? result = null;
+        _clients.Produce(_link, new NodeId(node), command, batch, (end, outcome) => result = (end, outcome));
+        RunUntil(() => result is not null);
+        Assert.Equal(CallEnd.Answered, result!.Value.End);
+        return result.Value.Outcome;
+    }
+
     /// <summary>An idempotent producer that writes to a partition from now on, whatever happens.</summary>
     public IdempotentProducer KeepWriting(TopicPartition partition)
     {

@@ -70,15 +70,148 @@ public sealed class WrongClockTests
         script.Script.RunUntil(() => script.Replica(1, T)!.Log.Bounds.LogStart.Value >= 12);
     }
 
+    /// <summary>Records with a retention of seconds stayed for a month, and with them all later ones.</summary>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void RecordsThatWereAppendedWhileClocksDifferedExpireOnceTheyAgree(int wrongNode)
+    {
+        using var script = Start(3, [1], "retention.ms=20000");
+        script.Node(3).Kill(LossMode.KeepAll);
+        script.Restart([1, 2], node => node.WallOffsetTicks = node.Id.Value == wrongNode ? 30 * TimeSpan.TicksPerDay : 0);
+        script.Script.RunUntil(() => script.Node(1).Broker?.Status.ClockSpreadMs > 0);
+        script.Write(12);
+        script.Script.Run(5_000);
+        script.Restart([wrongNode], node => node.WallOffsetTicks = 0);
+        script.Script.Run(19_000);
+        Assert.InRange(script.Replica(1, T)!.Log.Bounds.LogStart.Value, 0, 12);
+        script.Script.RunUntil(() => script.Replica(1, T)!.Log.Bounds.LogStart.Value == 24);
+    }
+
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(1, true)]
+    [InlineData(3, false)]
+    [InlineData(3, true)]
+    public void ClocksThatGoBackAYearAndReturnDeleteNothing(int nodes, bool restarts)
+    {
+        int[] all = [.. Enumerable.Range(1, nodes)];
+        using var script = Start(nodes, all, prepare: WithoutHold);
+        script.Restart(restarts ? all : [], node => node.WallOffsetTicks = -365 * TimeSpan.TicksPerDay);
+        SetClocks(script, TimeSpan.FromDays(-365));
+        script.Script.Run(10_000);
+        script.Write(6);
+        script.Script.Run(5_000);
+        SetClocks(script, TimeSpan.Zero);
+        script.Script.Run(10_000);
+        script.AssertServes(0, 18);
+    }
+
+    [Fact]
+    public void WithoutAMajorityATimestampMayFitTheNodesClockOrTheLastAgreedTime()
+    {
+        using var script = Start(3, [1]);
+        var limited = new TopicPartition("limited", 0);
+        script.Create(limited, [1], "message.timestamp.before.max.ms=3600000");
+        script.Script.Run(2_000);
+        script.Node(2).Kill(LossMode.KeepAll);
+        script.Node(3).Kill(LossMode.KeepAll);
+        foreach (int days in (int[])[2, -2])
+        {
+            script.Node(1).WallOffsetTicks = days * TimeSpan.TicksPerDay;
+            script.Script.Run(5_000);
+            Assert.Null(TryWrite(script, limited, aheadMs: days * DayMs));
+            Assert.Null(TryWrite(script, limited, aheadMs: 0));
+            Assert.Equal(ErrorCode.InvalidTimestamp, TryWrite(script, limited, aheadMs: 2 * days * DayMs));
+            Assert.Equal(ErrorCode.InvalidTimestamp, TryWrite(script, limited, aheadMs: -days * DayMs));
+        }
+    }
+
+    [Fact]
+    public void AMajorityRefusesATimestampThatFitsOnlyTheLeadersWrongClock()
+    {
+        using var script = Start(3, [1]);
+        script.Node(1).WallOffsetTicks = 2 * TimeSpan.TicksPerDay;
+        script.Script.Run(2_000);
+        Assert.Equal(ErrorCode.InvalidTimestamp, TryWrite(script, T, aheadMs: 2 * DayMs));
+    }
+
+    /// <summary>
+    /// The last agreed time, and the heartbeats from before the sleep, are behind by its length. A record that was dated by them would
+    /// expire as soon as the nodes agree again.
+    /// </summary>
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(60, false)]
+    [InlineData(10_000, true)]
+    public void ARecordThatIsWrittenAfterALongSleepIsAcceptedAndKept(int awakeMs, bool isAlone)
+    {
+        using var script = Start(3, [1], prepare: WithoutHold);
+        var empty = new TopicPartition("empty", 0);
+        script.Create(empty, [1]);
+        script.Script.Run(2_000);
+        SimNode[] others = [script.Node(2), script.Node(3)];
+        foreach (SimNode other in others)
+        {
+            other.Suspend();
+        }
+
+        SetClocks(script, TimeSpan.FromDays(30));
+        script.Script.Run(awakeMs);
+        Assert.Null(TryWrite(script, empty, aheadMs: 30 * DayMs));
+        script.Script.Run(isAlone ? 5_000 : 0);
+        foreach (SimNode other in others)
+        {
+            other.Resume();
+        }
+
+        script.Script.RunUntil(() => script.Replica(1, T)!.Log.Bounds.LogStart.Value == 12);
+        script.Script.Run(5_000);
+        Assert.Single(script.ReadAll(empty));
+    }
+
+    [Fact]
+    public void AClockThatNoPeerHasConfirmedFreesNoKey()
+    {
+        using var script = Start(3, [1]);
+        var locks = new TopicPartition("locks", 0);
+        script.Create(locks, [1], "cleanup.policy=compact table.ttl.ms=600000");
+        script.Script.Run(2_000);
+        Assert.Null(TryWrite(script, locks, aheadMs: 0, expectedVersion: -1));
+        script.Node(2).Kill(LossMode.KeepAll);
+        script.Node(3).Kill(LossMode.KeepAll);
+        script.Restart([1], node => node.WallOffsetTicks = TimeSpan.TicksPerDay);
+        script.Script.Run(10_000);
+        Assert.Equal(ErrorCode.KeyVersionMismatch, TryWrite(script, locks, aheadMs: 0, expectedVersion: -1));
+    }
+
+    private static void WithoutHold(SimCluster cluster) => cluster.Settings = cluster.Settings with { ClockJumpHoldMs = 0 };
+
+    private static void SetClocks(AccidentScript script, TimeSpan offset)
+    {
+        foreach (SimNode node in script.Cluster.Nodes)
+        {
+            node.WallOffsetTicks = offset.Ticks;
+        }
+    }
+
+    private static long TrueTimeMs(AccidentScript script) =>
+        SimTime.Begin.AddTicks(script.Cluster.Scheduler.NowTicks).ToUnixTimeMilliseconds();
+
+    /// <summary>Sends one record to node 1, once, and returns its error.</summary>
+    private static ErrorCode? TryWrite(AccidentScript script, TopicPartition partition, long aheadMs, long? expectedVersion = null)
+    {
+        var command = new ProduceCommand(partition, 0, RequiredAcks.Quorum, 5_000, Epoch.None) { ExpectedKeyVersion = expectedVersion };
+        ProduceOutcome outcome = script.Script.SendOnce(1, command, Batch([1], timestampMs: TrueTimeMs(script) + aheadMs));
+        return outcome.Error?.Code;
+    }
+
     private static void Lead(AccidentScript script)
     {
         script.UntilInSync(1, 2, 3);
         script.Script.Ask(b => b.TransferLeader(T, new NodeId(1), default));
     }
 
-    private static void WriteWithTheTrueTime(AccidentScript script)
-    {
-        long nowMs = SimTime.Begin.AddTicks(script.Cluster.Scheduler.NowTicks).ToUnixTimeMilliseconds();
-        script.Script.Send(T, Batch([1], timestampMs: nowMs), new NodeId(1));
-    }
+    private static void WriteWithTheTrueTime(AccidentScript script) =>
+        script.Script.Send(T, Batch([1], timestampMs: TrueTimeMs(script)), new NodeId(1));
 }

@@ -1,4 +1,5 @@
 using LogBroker.Protocol;
+using LogBroker.TestKit;
 using static LogBroker.Queues.SettleAction;
 using static LogBroker.Simulator.Tests.QueueScript;
 
@@ -92,6 +93,29 @@ public sealed class QueueDeliveryTests
         Assert.Equal((5, 4), (script.Counts.InvalidSchedules, script.Counts.Waiting));
         Assert.Equal([0, 6, 7, 8], worker.Fetch(waitMs: 10_000));
         Assert.InRange(script.NowMs - dueMs, 0, 20);
+    }
+
+    /// <summary>Schedules followed the clock of retention, which ignores the time that a machine has slept for an hour.</summary>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void AScheduledRecordComesOnTimeAfterTheMachinesHaveSlept(int nodes)
+    {
+        const long SleepMs = 30 * 60_000;
+        using var script = new QueueScript("queue.schedule=true", nodes);
+        script.Produce(1, deliverAt: _ => script.NowMs + (SleepMs / 2));
+        ScriptedWorker worker = script.Worker("a");
+        Assert.Empty(worker.Fetch());
+        foreach (SimNode node in script.Cluster.Nodes)
+        {
+            node.WallOffsetTicks = SleepMs * TimeSpan.TicksPerMillisecond;
+        }
+
+        long dueMs = script.NowMs + SleepMs + 2_000;
+        script.Produce(1, deliverAt: _ => dueMs);
+        Assert.Equal([0], worker.Fetch(waitMs: 1_500));
+        Assert.Equal([1], worker.Fetch(waitMs: 10_000));
+        Assert.InRange(script.NowMs + SleepMs - dueMs, 0, 100);
     }
 
     [Fact]
