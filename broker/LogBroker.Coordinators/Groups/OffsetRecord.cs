@@ -11,6 +11,9 @@ namespace LogBroker.Coordinators;
 /// <param name="Topic">The topic's id at the time of the commit.</param>
 internal sealed record CommittedEntry(long Offset, int LeaderEpoch, string Metadata, long CommittedAtMs, TopicId Topic)
 {
+    /// <summary>Epochs begin at 1. A client sends 0 for an unset field, and consumers that got it back would rewind to offset 0.</summary>
+    public int LeaderEpoch { get; init; } = LeaderEpoch > 0 ? LeaderEpoch : -1;
+
     /// <summary>True if a mirror copied it from another cluster. Needs <see cref="ClusterFeature.Mirror"/>.</summary>
     public bool IsImported { get; init; }
 

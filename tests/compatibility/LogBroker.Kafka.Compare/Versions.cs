@@ -16,6 +16,24 @@ internal enum VersionLevel
 /// <summary>The version of each API at a level.</summary>
 internal static class Versions
 {
+    /// <summary>Kafka 4 has removed the older versions of these, which LogBroker serves.</summary>
+    private static readonly Dictionary<KafkaApi, short> Lowest = new()
+    {
+        [KafkaApi.ListOffsets] = 1,
+        [KafkaApi.OffsetCommit] = 2,
+        [KafkaApi.OffsetFetch] = 1,
+        [KafkaApi.CreateTopics] = 2,
+        [KafkaApi.DeleteTopics] = 1,
+        [KafkaApi.OffsetForLeaderEpoch] = 2,
+        [KafkaApi.WriteTxnMarkers] = 1,
+        [KafkaApi.DescribeAcls] = 1,
+        [KafkaApi.CreateAcls] = 1,
+        [KafkaApi.DeleteAcls] = 1,
+        [KafkaApi.DescribeConfigs] = 1,
+        [KafkaApi.AlterReplicaLogDirs] = 1,
+        [KafkaApi.DescribeLogDirs] = 1,
+    };
+
     private static readonly Dictionary<KafkaApi, short> Common = new()
     {
         [KafkaApi.Produce] = 7,
@@ -54,7 +72,7 @@ internal static class Versions
         var known = KafkaApis.Find((short)api)!;
         return level switch
         {
-            VersionLevel.Lowest => known.Min,
+            VersionLevel.Lowest => Lowest.GetValueOrDefault(api, known.Min),
             VersionLevel.Common when Common.TryGetValue(api, out short common) => common,
             _ => Highest.GetValueOrDefault(api, known.Max),
         };

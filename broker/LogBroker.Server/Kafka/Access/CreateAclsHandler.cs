@@ -8,7 +8,7 @@ namespace LogBroker.Server.Kafka;
 
 /// <summary>CreateAcls: adds the valid ACLs, in one change.</summary>
 internal sealed class CreateAclsHandler(IBroker broker)
-    : ControllerHandler<CreateAclsRequest, CreateAclsResponse>(KafkaApi.CreateAcls, 1, 3, broker)
+    : ControllerHandler<CreateAclsRequest, CreateAclsResponse>(KafkaApi.CreateAcls, 0, 3, broker)
 {
     protected override async ValueTask<CreateAclsResponse> ExecuteAsync(
         CreateAclsRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation)

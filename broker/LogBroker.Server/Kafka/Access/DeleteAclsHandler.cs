@@ -7,7 +7,7 @@ namespace LogBroker.Server.Kafka;
 
 /// <summary>DeleteAcls: deletes the ACLs that match filters, in one change.</summary>
 internal sealed class DeleteAclsHandler(IBroker broker)
-    : ControllerHandler<DeleteAclsRequest, DeleteAclsResponse>(KafkaApi.DeleteAcls, 1, 3, broker)
+    : ControllerHandler<DeleteAclsRequest, DeleteAclsResponse>(KafkaApi.DeleteAcls, 0, 3, broker)
 {
     protected override async ValueTask<DeleteAclsResponse> ExecuteAsync(
         DeleteAclsRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation)

@@ -6,7 +6,7 @@ namespace LogBroker.Server.Kafka;
 
 /// <summary>DescribeAcls: the ACLs that match a filter, by resource.</summary>
 internal sealed class DescribeAclsHandler(IBroker broker)
-    : KafkaHandler<DescribeAclsRequest, DescribeAclsResponse>(KafkaApi.DescribeAcls, 1, 3)
+    : KafkaHandler<DescribeAclsRequest, DescribeAclsResponse>(KafkaApi.DescribeAcls, 0, 3)
 {
     protected override ValueTask<DescribeAclsResponse?> RespondAsync(DescribeAclsRequest request, KafkaCall call)
     {

@@ -8,7 +8,7 @@ namespace LogBroker.Server.Kafka;
 /// for a plan that names directories, as its own rollback files do.
 /// </summary>
 internal sealed class AlterReplicaLogDirsHandler(KafkaCluster cluster, string directory)
-    : KafkaHandler<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse>(KafkaApi.AlterReplicaLogDirs, 1, 2)
+    : KafkaHandler<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse>(KafkaApi.AlterReplicaLogDirs, 0, 2)
 {
     protected override ValueTask<AlterReplicaLogDirsResponse?> RespondAsync(AlterReplicaLogDirsRequest request, KafkaCall call)
     {

@@ -8,7 +8,7 @@ namespace LogBroker.Server.Kafka;
 
 /// <summary>Creates topics. Each succeeds or fails independently.</summary>
 internal sealed class CreateTopicsHandler(IBroker broker, KafkaTopicConfigs configs)
-    : ControllerHandler<CreateTopicsRequest, CreateTopicsResponse>(KafkaApi.CreateTopics, 2, 7, broker)
+    : ControllerHandler<CreateTopicsRequest, CreateTopicsResponse>(KafkaApi.CreateTopics, 0, 7, broker)
 {
     /// <summary>In requests: the broker's default.</summary>
     public const int Default = -1;

@@ -8,7 +8,7 @@ namespace LogBroker.Server.Kafka;
 
 /// <summary>Deletes topics, each independently. A topic is gone by the time of the response.</summary>
 internal sealed class DeleteTopicsHandler(IBroker broker)
-    : ControllerHandler<DeleteTopicsRequest, DeleteTopicsResponse>(KafkaApi.DeleteTopics, 1, 6, broker)
+    : ControllerHandler<DeleteTopicsRequest, DeleteTopicsResponse>(KafkaApi.DeleteTopics, 0, 6, broker)
 {
     private const short IdsVersion = 6;
 

@@ -9,7 +9,7 @@ namespace LogBroker.Server.Kafka;
 /// <summary>Describes the configuration of topics, groups and this node, each value with its source.</summary>
 internal sealed class DescribeConfigsHandler(
     KafkaCluster cluster, KafkaTopicConfigs topics, KafkaNodeConfigs node, ConsumerGroupConfigs consumerGroups)
-    : KafkaHandler<DescribeConfigsRequest, DescribeConfigsResponse>(KafkaApi.DescribeConfigs, 1, 4)
+    : KafkaHandler<DescribeConfigsRequest, DescribeConfigsResponse>(KafkaApi.DescribeConfigs, 0, 4)
 {
     protected override ValueTask<DescribeConfigsResponse?> RespondAsync(DescribeConfigsRequest request, KafkaCall call) =>
         ValueTask.FromResult<DescribeConfigsResponse?>(new DescribeConfigsResponse
@@ -31,7 +31,11 @@ internal sealed class DescribeConfigsHandler(
             ErrorMessage = error.Message,
             ResourceType = resource.ResourceType,
             ResourceName = resource.ResourceName,
-            Configs = [.. entries.Where(e => keys?.Contains(e.Name) != false).Select(e => ToWire(e, request))],
+            Configs =
+            [
+                .. entries.Where(e => keys?.Contains(e.Name) != false)
+                    .Select(e => ToWire(e, (KafkaResource)resource.ResourceType, request)),
+            ],
         };
     }
 
@@ -77,11 +81,13 @@ internal sealed class DescribeConfigsHandler(
     }
 
     private static DescribeConfigsResponse.DescribeConfigsResourceResult ToWire(
-        KafkaConfigEntry entry, DescribeConfigsRequest request) => new()
+        KafkaConfigEntry entry, KafkaResource resource, DescribeConfigsRequest request) => new()
         {
             Name = entry.Name,
             Value = entry.Value,
             ReadOnly = entry.IsReadOnly,
+            IsDefault = entry.Source == KafkaConfigSource.Default
+                || (resource == KafkaResource.Topic && entry.Source != KafkaConfigSource.Topic), // a topic inherits the node's values
             ConfigSource = (sbyte)entry.Source,
             Synonyms = request.IncludeSynonyms
             ?

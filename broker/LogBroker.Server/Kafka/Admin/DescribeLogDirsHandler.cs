@@ -6,7 +6,7 @@ namespace LogBroker.Server.Kafka;
 
 /// <summary>Reports the sizes of the partitions in this node's data directory.</summary>
 internal sealed class DescribeLogDirsHandler(KafkaCluster cluster, string directory)
-    : KafkaHandler<DescribeLogDirsRequest, DescribeLogDirsResponse>(KafkaApi.DescribeLogDirs, 1, 5)
+    : KafkaHandler<DescribeLogDirsRequest, DescribeLogDirsResponse>(KafkaApi.DescribeLogDirs, 0, 5)
 {
     protected override ValueTask<DescribeLogDirsResponse?> RespondAsync(DescribeLogDirsRequest request, KafkaCall call)
     {

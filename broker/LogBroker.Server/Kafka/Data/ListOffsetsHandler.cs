@@ -64,8 +64,15 @@ internal sealed class ListOffsetsHandler(IBroker broker)
             return response;
         }
 
-        // If no record matches a timestamp, return no offset: one without a timestamp would fail Java clients.
         FoundOffset position = found.Value;
+        if (call.Version == 0)
+        {
+            // Version 0 asks where to begin reading, so a time after all records yields the end.
+            response.OldStyleOffsets = requested.MaxNumOffsets > 0 ? [position.Offset.Value] : [];
+            return response;
+        }
+
+        // If no record matches a timestamp, return no offset: one without a timestamp would fail Java clients.
         bool isByTime = query.Kind is LogQueryKind.Timestamp or LogQueryKind.LargestTimestamp;
         if (position.Offset != Offset.None && (!isByTime || position.TimestampMs >= 0))
         {

@@ -24,6 +24,8 @@ internal static class SourceVersions
             KafkaApi.ListOffsets => (2, 7),
             KafkaApi.FindCoordinator => (1, 3),
             KafkaApi.OffsetFetch => (2, 7),
+            KafkaApi.DescribeConfigs => (1, 4),
+            KafkaApi.DescribeAcls => (1, 3),
             KafkaApi.SaslHandshake => (1, 1),
             _ => (KafkaApis.Find((short)api)!.Min, KafkaApis.Find((short)api)!.Max),
         };

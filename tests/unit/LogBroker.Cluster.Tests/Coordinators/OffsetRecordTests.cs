@@ -18,6 +18,16 @@ public sealed class OffsetRecordTests
             Convert.ToHexStringLower(value));
     }
 
+    [Theory]
+    [InlineData("00000000", -1)]
+    [InlineData("00000001", 1)]
+    public void AStoredLeaderEpochOfZeroIsUnknown(string stored, int epoch)
+    {
+        byte[] value = Convert.FromHexString(
+            "0004" + "0000000000000102" + stored + "026d" + "0000000000000304" + "010010" + "000102030405060708090a0b0c0d0e0f");
+        Assert.Equal(epoch, OffsetRecord.Read(value)!.LeaderEpoch);
+    }
+
     [Fact]
     public void AnImportedOffsetHasAnEmptyTagAndAnEmptyTopicIdIsWritten()
     {

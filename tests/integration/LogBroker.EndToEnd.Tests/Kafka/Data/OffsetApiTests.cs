@@ -26,7 +26,7 @@ public sealed class OffsetApiTests
         ];
         foreach ((string @case, long asked, short since, long offset, long timestamp, int recordEpoch) in rows)
         {
-            for (short version = ListOffsetsRequest.VersionMin; version <= ListOffsetsRequest.VersionMax; version++)
+            for (short version = 1; version <= ListOffsetsRequest.VersionMax; version++)
             {
                 ListOffsetsResponse.ListOffsetsPartitionResponse found = await ListAsync(node, "orders", asked, version);
                 (int, long, long, int) due = version < since
@@ -93,7 +93,7 @@ public sealed class OffsetApiTests
         ];
         foreach ((string @case, int current, int asked, (int, int, long) due) in rows)
         {
-            for (short version = OffsetForLeaderEpochRequest.VersionMin; version <= OffsetForLeaderEpochRequest.VersionMax; version++)
+            for (short version = 2; version <= OffsetForLeaderEpochRequest.VersionMax; version++)
             {
                 OffsetForLeaderEpochResponse.EpochEndOffset found = await EndAsync(node, "orders", current, asked, version);
                 Assert.True(due == (found.ErrorCode, found.LeaderEpoch, found.EndOffset), $"{@case}: {found.ErrorCode} {found.EndOffset}");

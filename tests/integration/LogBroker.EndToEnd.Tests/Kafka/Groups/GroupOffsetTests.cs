@@ -9,6 +9,7 @@ namespace LogBroker.EndToEnd.Tests;
 public sealed class GroupOffsetTests(GroupListener listener)
 {
     [Theory]
+    [InlineData(1)]
     [InlineData(2)]
     [InlineData(8)]
     [InlineData(9)]
@@ -63,6 +64,19 @@ public sealed class GroupOffsetTests(GroupListener listener)
         await Wait.UntilAsync(() => Task.FromResult(first.IsCompleted || consumer.Assignment is [{ Position: >= 0 }]));
         await producer.ProduceAsync("key", "new");
         Assert.Equal(meant, await first);
+    }
+
+    /// <summary>Java's consumer was told that epoch 0 ended at offset 0, and read all records again.</summary>
+    [Theory]
+    [InlineData(0, -1)]
+    [InlineData(1, 1)]
+    public async Task A_leader_epoch_of_zero_is_unknown(int committed, int fetched)
+    {
+        string group = await listener.GroupAsync();
+        object[] partition = [1, await listener.TopicAsync(), 1, 0];
+        await using KafkaConnection kafka = await listener.ConnectAsync();
+        await kafka.ExpectAsync(KafkaApi.OffsetCommit, 6, [group, -1, "", partition, 80L, committed, ""], [0, partition, (short)0]);
+        await kafka.ExpectAsync(KafkaApi.OffsetFetch, 5, [group, partition], [0, partition, 80L, fetched, "", (short)0, (short)0]);
     }
 
     [Fact]
