@@ -15,6 +15,9 @@ internal sealed class AccessCommands(ClusterView cluster, Controller controller,
     public bool HasMemberWithout(ClusterFeature feature) => cluster.Nodes.Any(registered =>
         !registered.Supports(feature) && cluster.Members.Any(member => member.Node == registered.Node));
 
+    public ScramCredential? PreviousCredentialOf(string user, ScramMechanism mechanism) =>
+        cluster.MetadataIfBootstrapped?.PreviousCredentials.Find(user, mechanism);
+
     public bool IsKnown
     {
         get

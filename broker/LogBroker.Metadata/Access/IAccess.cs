@@ -17,6 +17,9 @@ public interface IAccess
     /// <summary>True when this node knows of a member that has registered without a feature.</summary>
     bool HasMemberWithout(ClusterFeature feature) => false;
 
+    /// <summary>The credential that the user's current one has replaced; null unless this process has applied that change.</summary>
+    ScramCredential? PreviousCredentialOf(string user, ScramMechanism mechanism) => null;
+
     /// <summary>Applies changes atomically; they are durable on return. Works only on the controller.</summary>
     /// <param name="plan">Computes the changes from the newest state. It may be called more than once.</param>
     /// <param name="cancellation">Cancels the wait.</param>

@@ -23,6 +23,8 @@ internal sealed class MetadataLog(PartitionReplica replica, IBrokerThreads threa
     /// <summary>The state built from the records applied so far. Loading a snapshot replaces the object.</summary>
     public MetadataState State => Replay.State;
 
+    public PreviousCredentials PreviousCredentials => Replay.PreviousCredentials;
+
     /// <summary>The newest whole snapshot among the applied records, or null. Any thread.</summary>
     public SnapshotRange? Snapshot => Replay.Snapshot;
 

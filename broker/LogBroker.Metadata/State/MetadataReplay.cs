@@ -25,6 +25,8 @@ internal sealed class MetadataReplay(MetadataState state, IReadOnlyList<ClusterF
     /// <summary>The state at <see cref="Applied"/>. Loading a snapshot replaces the object.</summary>
     public MetadataState State { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } = state;
 
+    public PreviousCredentials PreviousCredentials { get; } = new();
+
     /// <summary>Records before this offset are applied.</summary>
     public Offset Applied { get; private set; }
 
@@ -66,6 +68,7 @@ internal sealed class MetadataReplay(MetadataState state, IReadOnlyList<ClusterF
         if (isNext)
         {
             applied = read.Value;
+            PreviousCredentials.OnRecord(State.Access, applied);
             State.Apply(applied, logged.Offset.Value, logged.TimestampMs);
             Applied = logged.Offset + 1;
             BytesAfterSnapshot += value.Length + RecordOverheadBytes;
@@ -125,6 +128,7 @@ internal sealed class MetadataReplay(MetadataState state, IReadOnlyList<ClusterF
                 return ErrorAt(snapshot.Start, loaded.Error);
             }
 
+            PreviousCredentials.OnSnapshot(State.Access, loaded.Value.Access);
             State = loaded.Value;
             Applied = snapshot.End;
         }

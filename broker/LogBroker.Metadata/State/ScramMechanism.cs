@@ -43,6 +43,15 @@ public sealed record ScramMechanism(sbyte Number, string Name, HashAlgorithmName
     public ScramCredential CredentialOf(string password) =>
         CredentialOf(password, RandomNumberGenerator.GetBytes(SaltBytes), IterationsDefault);
 
+    /// <summary>
+    /// A credential that keeps the salt of the one that it replaces, if that has the broker's format. A SCRAM client derives its proof from
+    /// the current salt, so only then can a node recognize a proof of the previous password.
+    /// </summary>
+    public ScramCredential CredentialReplacing(ScramCredential? current, string password) =>
+        current is { Salt.Length: SaltBytes, Iterations: IterationsDefault }
+            ? CredentialOf(password, current.Salt, IterationsDefault)
+            : CredentialOf(password);
+
     /// <summary>The credential of a password.</summary>
     public ScramCredential CredentialOf(string password, byte[] salt, int iterations) =>
         CredentialOf(Rfc2898DeriveBytes.Pbkdf2(Encoding.UTF8.GetBytes(password), salt, iterations, Algorithm, KeyBytes), salt, iterations);

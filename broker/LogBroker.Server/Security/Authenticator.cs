@@ -28,7 +28,9 @@ internal sealed class Authenticator : IDisposable
         Certificates = Watch(options.Tls);
         PeerCertificates = Watch(options.PeerTls) ?? Certificates;
         Principals = new PrincipalChecks(options, () => State, _log);
-        Passwords = options.Methods.Contains(Identity.ByPassword) ? new Passwords(() => State, time) : null;
+        Passwords = options.Methods.Contains(Identity.ByPassword)
+            ? new Passwords(() => State, (user, mechanism) => _access?.PreviousCredentialOf(user, mechanism), time)
+            : null;
         Tokens = options.Tokens is { } tokens ? new Tokens(tokens, time, _log) : null;
         Tickets = new CallerTickets(() => State);
         Quotas = new Quotas(() => State, time);

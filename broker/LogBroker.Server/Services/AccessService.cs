@@ -32,11 +32,21 @@ internal sealed class AccessService(IBroker broker)
         Unrestricted = context.Caller.IsUnrestricted,
     });
 
-    private Task<SetUserResponse> SetUser(SetUserRequest request, ServerCallContext context) =>
-        AccessChecks.CheckPassword(request.Password) is { } error
-            ? Task.FromResult(context.Refuse<SetUserResponse>(error))
-            : Change<SetUserResponse>(
-                context, [.. ScramMechanism.All.Select(m => new AccessChange.OfUser(request.Name, m, m.CredentialOf(request.Password)))]);
+    private Task<SetUserResponse> SetUser(SetUserRequest request, ServerCallContext context)
+    {
+        if (AccessChecks.CheckPassword(request.Password) is { } error)
+        {
+            return Task.FromResult(context.Refuse<SetUserResponse>(error));
+        }
+
+        AccessChange ChangeOf(ScramMechanism mechanism)
+        {
+            ScramCredential? current = broker.Access.State.Credentials.GetValueOrDefault((request.Name, mechanism));
+            return new AccessChange.OfUser(request.Name, mechanism, mechanism.CredentialReplacing(current, request.Password));
+        }
+
+        return Change<SetUserResponse>(context, [.. ScramMechanism.All.Select(ChangeOf)]);
+    }
 
     private async Task<DeleteUserResponse> DeleteUser(DeleteUserRequest request, ServerCallContext context)
     {

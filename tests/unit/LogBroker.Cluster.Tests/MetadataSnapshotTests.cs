@@ -82,6 +82,25 @@ public sealed class MetadataSnapshotTests
     }
 
     [Fact]
+    public void ThePreviousCredentialIsKnownFromRecordsAndSnapshotsUntilItsUserIsDeleted()
+    {
+        ScramMechanism scram = ScramMechanism.All[0];
+        ScramCredential[] credentials = [.. "abc".Select(password => scram.CredentialOf($"{password}"))];
+        MetadataRecord Set(ScramCredential? credential) => new AccessChanged([new AccessChange.OfUser("shop", scram, credential)]);
+        var replay = new MetadataReplay(NewState(), ClusterFeatureName.All);
+        Feed(replay, 0, Set(credentials[0]), Set(credentials[1]), Set(credentials[1]));
+        Assert.True(credentials[0].IsSameAs(replay.PreviousCredentials.Find("shop", scram)));
+
+        MetadataState later = NewState();
+        later.Apply(Set(credentials[2]), 8, 1_000);
+        Feed(replay, 9, PartsOf(later, start: 9));
+        Assert.True(credentials[1].IsSameAs(replay.PreviousCredentials.Find("shop", scram)));
+
+        Feed(replay, 12, Set(null));
+        Assert.Null(replay.PreviousCredentials.Find("shop", scram));
+    }
+
+    [Fact]
     public void R51_ThePartsOfADeposedControllerAreNoSnapshot()
     {
         MetadataRecord[] parts = PartsOf(RandomState(1), start: 5);

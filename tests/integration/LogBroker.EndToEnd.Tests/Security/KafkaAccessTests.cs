@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Security.Cryptography;
 using System.Text;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
@@ -72,6 +74,42 @@ public sealed class KafkaAccessTests(SecuredServer secured)
         Assert.Equal([1, 2], await SetAsync(2));
     }
 
+    /// <summary>After three failures, no more than five attempts of an address may wait, so some of a burst would be turned away.</summary>
+    [Theory]
+    [InlineData("PLAIN")]
+    [InlineData("SCRAM-SHA-256")]
+    [InlineData("SCRAM-SHA-512")]
+    public async Task Clients_with_the_previous_password_lock_no_client_out(string mechanism)
+    {
+        string user = "stale-" + mechanism;
+        await secured.Admin.Access.SetUserAsync(user, "the-previous-password");
+        await secured.Admin.Access.SetUserAsync(user, SecuredServer.Password);
+        Task<short[]> BurstAsync(string password) =>
+            Task.WhenAll(Enumerable.Range(0, 12).Select(_ => AuthenticateAsync(mechanism, user, password)));
+        for (int burst = 0; burst < 2; burst++)
+        {
+            Assert.All(await BurstAsync("the-previous-password"), code => Assert.Equal(58, code));
+        }
+
+        Assert.All(await BurstAsync(SecuredServer.Password), code => Assert.Equal(0, code));
+        await secured.LoggedAsync("previous password", user);
+    }
+
+    [Fact]
+    public async Task Version_0_of_the_ACL_requests_knows_only_literal_names()
+    {
+        await using KafkaConnection admin = await secured.KafkaAsync(secured.Authority.Issue("admin"));
+        var prefixed = new Protocol.AccessRule("User:old-tool", Protocol.AccessOperation.Read, Protocol.AccessResource.Topic, "old");
+        await secured.Admin.Access.CreateRulesAsync([prefixed with { Pattern = Protocol.AccessPattern.Prefixed }]);
+        const sbyte Topic = 2;
+        object[] rule = ["User:old-tool", "*", (sbyte)3, (sbyte)3];
+        object[] success = [(short)0, RawKafka.NullString];
+        await admin.ExpectAsync(KafkaApi.CreateAcls, 0, [1, Topic, "old", rule], [0, 1, success]);
+        await admin.ExpectAsync(KafkaApi.DescribeAcls, 0, [Topic, "old", rule], [0, success, 1, Topic, "old", 1, rule]);
+        await admin.ExpectAsync(KafkaApi.DeleteAcls, 0, [1, Topic, "old", rule], [0, 1, success, 1, success, Topic, "old", rule]);
+        await admin.ExpectAsync(KafkaApi.DescribeAcls, 0, [Topic, "old", rule], [0, success, 0]);
+    }
+
     [Fact]
     public async Task The_most_specific_quota_counts()
     {
@@ -109,5 +147,27 @@ public sealed class KafkaAccessTests(SecuredServer secured)
 
         Assert.Equal((short)KafkaError.FetchSessionIdNotFound, (await other.AskAsync<FetchResponse>(next, 12)).ErrorCode);
         Assert.Equal(0, (await owner.AskAsync<FetchResponse>(next, 12)).ErrorCode);
+    }
+
+    /// <summary>Returns the error code of one SASL exchange on a new connection.</summary>
+    private async Task<short> AuthenticateAsync(string mechanism, string user, string password)
+    {
+        await using KafkaConnection kafka = await secured.KafkaAsync();
+        if (Metadata.ScramMechanism.All.FirstOrDefault(known => known.Name == mechanism) is not { } scram)
+        {
+            return (await SecuredServer.SaslAsync(kafka, mechanism, $"\0{user}\0{password}")).ErrorCode;
+        }
+
+        string first = $"n={user},r=nonce";
+        string challenge = Encoding.UTF8.GetString((await SecuredServer.SaslAsync(kafka, mechanism, "n,," + first)).AuthBytes);
+        string[] values = [.. challenge.Split(',').Select(attribute => attribute[2..])];
+        int iterations = int.Parse(values[2], CultureInfo.InvariantCulture);
+        byte[] salted =
+            Rfc2898DeriveBytes.Pbkdf2(password, Convert.FromBase64String(values[1]), iterations, scram.Algorithm, scram.KeyBytes);
+        byte[] clientKey = scram.Hmac(salted, "Client Key"u8);
+        string last = $"c=biws,r={values[0]}";
+        byte[] signature = scram.Hmac(scram.Hash(clientKey), Encoding.UTF8.GetBytes($"{first},{challenge},{last}"));
+        byte[] proof = [.. clientKey.Zip(signature, (a, b) => (byte)(a ^ b))];
+        return (await SecuredServer.SaslAsync(kafka, $"{last},p={Convert.ToBase64String(proof)}")).ErrorCode;
     }
 }

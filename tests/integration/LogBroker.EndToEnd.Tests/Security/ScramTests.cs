@@ -58,7 +58,7 @@ public sealed class ScramTests
     {
         ScramCredential ofJava = Scram.CredentialOf("pencil", [.. "1abcdefghijklmnopqrstuvwxy"u8], 4096);
         AccessState state = AccessState.Empty.With([new AccessChange.OfUser("java", Scram, ofJava)]);
-        var passwords = new Passwords(() => state, TimeProvider.System);
+        var passwords = new Passwords(() => state, (_, _) => null, TimeProvider.System);
         ScramCredential[] Decoys() => [.. Enumerable.Range(0, 200).Select(n => passwords.Find($"nobody-{n}", Scram))];
         Assert.All(Decoys(), d => Assert.Matches("^4096 [0-9a-z]{22,26}$", $"{d.Iterations} {Encoding.UTF8.GetString(d.Salt)}"));
 
@@ -73,10 +73,10 @@ public sealed class ScramTests
     public async Task Failures_take_the_same_time_and_after_three_every_attempt_waits(string user)
     {
         var time = new FakeTimeProvider();
-        var passwords = new Passwords(() => State, time);
+        var passwords = new Passwords(() => State, (_, _) => null, time);
         for (int i = 0; i < 3; i++)
         {
-            Task<AuthResult> failure = passwords.CheckAsync(user, "wrong", IPAddress.Loopback, default);
+            Task<AuthResult> failure = passwords.CheckAsync(user, $"wrong-{i}", IPAddress.Loopback, default);
             time.Advance(TimeSpan.FromMilliseconds(99));
             Assert.False(failure.IsCompleted);
             time.Advance(TimeSpan.FromMilliseconds(1));
@@ -91,7 +91,35 @@ public sealed class ScramTests
         Assert.NotNull((await passwords.CheckAsync("user", "pencil", IPAddress.IPv6Loopback, default)).Identity);
     }
 
-    private static ScramExchange Exchange() => new(Scram, new(() => State, TimeProvider.System), IPAddress.Loopback) { Nonce = Servers };
+    [Theory]
+    [InlineData("user", "previous previous previous previous guess-1 guess-2", false)]
+    [InlineData("user", "guess-1 guess-2 guess-1 guess-2 guess-1 guess-2", false)]
+    [InlineData("nobody", "guess-1 guess-2 guess-1 guess-2 guess-1 guess-2", false)]
+    [InlineData("user", "guess-1 previous guess-2 guess-1 guess-3", true)]
+    [InlineData("nobody", "guess-1 previous guess-2", true)]
+    public async Task The_previous_password_and_a_repeated_one_are_refused_but_are_no_failures(string user, string tried, bool isLimited)
+    {
+        var time = new FakeTimeProvider();
+        ScramCredential previous = Scram.CredentialOf("previous");
+        var passwords = new Passwords(() => State, (name, _) => name == "user" ? previous : null, time);
+        foreach (string password in tried.Split(' '))
+        {
+            Task<AuthResult> failure = passwords.CheckAsync(user, password, IPAddress.Loopback, default);
+            time.Advance(TimeSpan.FromMilliseconds(99));
+            Assert.False(failure.IsCompleted);
+            time.Advance(TimeSpan.FromMilliseconds(1));
+            AuthResult result = await failure.WaitAsync(TimeSpan.FromSeconds(30));
+            Assert.Equal((null, "the user name or the password is wrong"), (result.Identity, result.Problem));
+        }
+
+        Task<AuthResult>[] next =
+            [.. Enumerable.Range(0, 6).Select(_ => passwords.CheckAsync(user, "pencil", IPAddress.Loopback, default))];
+        time.Advance(TimeSpan.FromMilliseconds(100));
+        Assert.Equal(isLimited, (await next[5]).IsRetriable);
+    }
+
+    private static ScramExchange Exchange() =>
+        new(Scram, new(() => State, (_, _) => null, TimeProvider.System), IPAddress.Loopback) { Nonce = Servers };
 
     private static async Task<(string, AuthResult?)> FinishAsync(string last)
     {
