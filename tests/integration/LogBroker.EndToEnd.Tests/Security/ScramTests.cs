@@ -113,9 +113,9 @@ public sealed class ScramTests
         }
 
         Task<AuthResult>[] next =
-            [.. Enumerable.Range(0, 6).Select(_ => passwords.CheckAsync(user, "pencil", IPAddress.Loopback, default))];
+            [.. Enumerable.Range(0, 6).Select(_ => passwords.CheckAsync(user, "guess-1", IPAddress.Loopback, default))];
         time.Advance(TimeSpan.FromMilliseconds(100));
-        Assert.Equal(isLimited, (await next[5]).IsRetriable);
+        Assert.Equal(isLimited, (await next[5].WaitAsync(TimeSpan.FromSeconds(30))).IsRetriable);
     }
 
     private static ScramExchange Exchange() =>

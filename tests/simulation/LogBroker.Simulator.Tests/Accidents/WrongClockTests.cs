@@ -176,13 +176,25 @@ public sealed class WrongClockTests
         using var script = Start(3, [1]);
         var locks = new TopicPartition("locks", 0);
         script.Create(locks, [1], "cleanup.policy=compact table.ttl.ms=600000");
-        script.Script.Run(2_000);
-        Assert.Null(TryWrite(script, locks, aheadMs: 0, expectedVersion: -1));
+        Assert.Null(TryLock());
         script.Node(2).Kill(LossMode.KeepAll);
         script.Node(3).Kill(LossMode.KeepAll);
         script.Restart([1], node => node.WallOffsetTicks = TimeSpan.TicksPerDay);
         script.Script.Run(10_000);
-        Assert.Equal(ErrorCode.KeyVersionMismatch, TryWrite(script, locks, aheadMs: 0, expectedVersion: -1));
+        Assert.Equal(ErrorCode.KeyVersionMismatch, TryLock());
+
+        // The first conditional write is refused until the table is loaded.
+        ErrorCode? TryLock()
+        {
+            ErrorCode? error = ErrorCode.Busy;
+            for (int tries = 0; error == ErrorCode.Busy && tries < 100; tries++)
+            {
+                script.Script.Run(50);
+                error = TryWrite(script, locks, aheadMs: 0, expectedVersion: -1);
+            }
+
+            return error;
+        }
     }
 
     private static void WithoutHold(SimCluster cluster) => cluster.Settings = cluster.Settings with { ClockJumpHoldMs = 0 };
