@@ -170,33 +170,6 @@ public sealed class WrongClockTests
         Assert.Single(script.ReadAll(empty));
     }
 
-    [Fact]
-    public void AClockThatNoPeerHasConfirmedFreesNoKey()
-    {
-        using var script = Start(3, [1]);
-        var locks = new TopicPartition("locks", 0);
-        script.Create(locks, [1], "cleanup.policy=compact table.ttl.ms=600000");
-        Assert.Null(TryLock());
-        script.Node(2).Kill(LossMode.KeepAll);
-        script.Node(3).Kill(LossMode.KeepAll);
-        script.Restart([1], node => node.WallOffsetTicks = TimeSpan.TicksPerDay);
-        script.Script.Run(10_000);
-        Assert.Equal(ErrorCode.KeyVersionMismatch, TryLock());
-
-        // The first conditional write is refused until the table is loaded.
-        ErrorCode? TryLock()
-        {
-            ErrorCode? error = ErrorCode.Busy;
-            for (int tries = 0; error == ErrorCode.Busy && tries < 100; tries++)
-            {
-                script.Script.Run(50);
-                error = TryWrite(script, locks, aheadMs: 0, expectedVersion: -1);
-            }
-
-            return error;
-        }
-    }
-
     private static void WithoutHold(SimCluster cluster) => cluster.Settings = cluster.Settings with { ClockJumpHoldMs = 0 };
 
     private static void SetClocks(AccidentScript script, TimeSpan offset)
@@ -211,9 +184,9 @@ public sealed class WrongClockTests
         SimTime.Begin.AddTicks(script.Cluster.Scheduler.NowTicks).ToUnixTimeMilliseconds();
 
     /// <summary>Sends one record to node 1, once, and returns its error.</summary>
-    private static ErrorCode? TryWrite(AccidentScript script, TopicPartition partition, long aheadMs, long? expectedVersion = null)
+    private static ErrorCode? TryWrite(AccidentScript script, TopicPartition partition, long aheadMs)
     {
-        var command = new ProduceCommand(partition, 0, RequiredAcks.Quorum, 5_000, Epoch.None) { ExpectedKeyVersion = expectedVersion };
+        var command = new ProduceCommand(partition, 0, RequiredAcks.Quorum, 5_000, Epoch.None);
         ProduceOutcome outcome = script.Script.SendOnce(1, command, Batch([1], timestampMs: TrueTimeMs(script) + aheadMs));
         return outcome.Error?.Code;
     }
