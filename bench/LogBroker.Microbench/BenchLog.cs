@@ -54,7 +54,7 @@ internal sealed class BenchLog : IDisposable, IFlushListener
     public Offset Append(byte[] batch)
     {
         _group[0] = batch;
-        return Log.Append(_group, Epoch, nowMs: 0).BaseOffset;
+        return Log.Append(_group, Epoch, now: 0).BaseOffset;
     }
 
     /// <summary>Makes all of it durable and visible.</summary>
