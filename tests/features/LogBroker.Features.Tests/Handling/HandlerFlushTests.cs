@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using LogBroker.Client;
 using static LogBroker.Features.Tests.Handling.RunningHandler;
 
 namespace LogBroker.Features.Tests.Handling;
