@@ -134,7 +134,7 @@ internal sealed class LogRetention(
         }
 
         dropCount = log.Env.Deletions?.AdmitSegments(dropCount) ?? dropCount;
-        if (dropCount == 0)
+        if (dropCount == 0 || !TrySyncName(old.Segments[dropCount]))
         {
             return;
         }
@@ -148,5 +148,26 @@ internal sealed class LogRetention(
         }
 
         checkpoint.OnSegmentsChanged();
+    }
+
+    /// <summary>
+    /// Syncs the directory entry of the segment that becomes the first, unless a flush has covered it. Otherwise a power failure could keep
+    /// only a later segment, and recovery would report this one as lost (R57). False if the process has no descriptor for that now.
+    /// </summary>
+    private bool TrySyncName(Segment first)
+    {
+        try
+        {
+            if (first.Base > flush.LastMark.TailBase)
+            {
+                log.Env.Disk.SyncDirectory(log.Directory);
+            }
+
+            return true;
+        }
+        catch (DiskBusyException)
+        {
+            return false;
+        }
     }
 }

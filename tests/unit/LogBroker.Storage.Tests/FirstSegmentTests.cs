@@ -24,6 +24,24 @@ public sealed class FirstSegmentTests
     }
 
     [Fact]
+    public void A_log_that_rolls_between_the_deletion_of_all_records_and_its_next_flush_misses_no_segment()
+    {
+        for (int seed = 0; seed < 8 * Seeds; seed++)
+        {
+            LogWorld world = Rolled();
+            world.Flush();
+            Offset start = world.Log.Bounds.End;
+            world.Log.RaiseHighWatermark(start);
+            world.Log.AdvanceLogStart(start);
+            world.Append(TestBatches.Of(5, 100), TestBatches.Of(5, 100));
+            Assert.Equal(2, world.Log.SegmentCount);
+            world.Restart(LossMode.Reordered, seed);
+            Assert.Null(world.Opening.Damage);
+            Assert.Equal(start, world.Log.Bounds.LogStart);
+        }
+    }
+
+    [Fact]
     public void A_crash_inside_a_reset_invents_no_log_start()
     {
         var start = new LogPosition(new Epoch(4), new Offset(1_000));
