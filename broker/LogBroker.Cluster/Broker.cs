@@ -453,7 +453,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
 
         foreach (PartitionReplica replica in replicas)
         {
-            replica.Scheduler.PollIfClosed(); // completes requests that arrived during the close; later ones run on their caller
+            replica.Scheduler.Poll(); // completes requests that arrived during the close; later ones run on their caller
         }
 
         WriteOrFail("marker of a clean shutdown", _directory.MarkCleanShutdown);

@@ -29,7 +29,7 @@ public sealed record BrokerSettings : NodeSettings
     /// <summary>The time for which a stalled reader may hold a deleted segment, counted from its read.</summary>
     public int StalledReadMsMax { get; init; } = DeletedSegments.SliceAgeMsDefault;
 
-    /// <summary>Threads that run partitions; 0 means one per core.</summary>
+    /// <summary>Groups of threads that run partitions; 0 means one per core.</summary>
     public int PartitionLoops { get; init; }
 
     public GroupSettings Groups { get; init; } = new();

@@ -128,7 +128,7 @@ internal sealed class PartitionWriter(
     private async ValueTask CheckAgain(ProduceCommand command, BatchBuffer batch, IProduceCallback callback)
     {
         BrokerError? notCurrent = await schemas.CatchUp(CancellationToken.None);
-        ProduceCommand again = command with { RecordCheck = null, CheckAgain = null, IsAfterCatchUp = true, IsOnlyInFlight = false };
+        ProduceCommand again = command with { RecordCheck = null, CheckAgain = null, IsAfterCatchUp = true };
         await Route(again, batch, callback, notCurrent);
     }
 

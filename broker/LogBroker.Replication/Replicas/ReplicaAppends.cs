@@ -13,9 +13,6 @@ namespace LogBroker.Replication;
 internal sealed class ReplicaAppends(
     ReplicaContext replica, ReplicaProducers producers, ReplicaReads reads, PendingAcks acks, ReplicaOutbox outbox)
 {
-    /// <summary>A larger batch is written by the loop, while its caller receives and checks the next one.</summary>
-    private const int InlineBytesMax = 16 * 1024;
-
     private readonly ProduceQueue _queue = new(
         replica.Self.Settings.ProduceQueueBytesMax, replica.Self.Settings.ProduceQueueBatchesMax, replica.Env.Budget);
 
@@ -61,15 +58,7 @@ internal sealed class ReplicaAppends(
         entry.IsFromKafkaClient = command.IsFromKafka && !entry.Producer.Id.IsForDeadLetters;
         replica.Scheduler.OnBytesWaiting(_queue.Bytes);
         _queue.Put(entry);
-        if (command.IsOnlyInFlight && entry.Buffer.Length <= InlineBytesMax)
-        {
-            replica.Scheduler.PollOrSchedule();
-        }
-        else
-        {
-            replica.Scheduler.ScheduleSubmitted();
-        }
-
+        replica.Scheduler.ScheduleSubmitted();
         return _queue.WhenCapacity();
     }
 

@@ -70,9 +70,6 @@ public readonly record struct ProduceCommand(
     /// <summary>True if a producer without state in the partition need not start at sequence 0, as in Kafka.</summary>
     public bool MayStartAtAnySequence { get; init; }
 
-    /// <summary>True if the caller has no other batch in flight and holds no lock, so the batch may be written on its thread.</summary>
-    public bool IsOnlyInFlight { get; init; }
-
     /// <summary>True while nodes of version 0.1.0 must be able to decompress the batch.</summary>
     internal bool IsForFirstRelease { get; init; }
 

@@ -53,7 +53,7 @@ internal interface IBrokerThreads
     void StopLoops();
 }
 
-/// <summary>The threads of a real broker: three loops per core, those of the flush lanes, and some for cold reads.</summary>
+/// <summary>The threads of a real broker: up to three loops per core, those of the flush lanes, and some for cold reads.</summary>
 internal sealed class BrokerThreads : IBrokerThreads
 {
     private readonly LoopGroup[] _groups;
@@ -121,7 +121,12 @@ internal sealed class BrokerThreads : IBrokerThreads
 
     public IDisposable StartTicks(TimeProvider time, TimeSpan interval, Action tick) => new TickThread(interval, tick, _fatal);
 
-    public IPartitionScheduler SchedulerOf(int number) => _groups[number % _groups.Length];
+    public IPartitionScheduler SchedulerOf(int number)
+    {
+        LoopGroup group = _groups[number % _groups.Length];
+        group.StartSmallLoop();
+        return group;
+    }
 
     public Task Until(Task task) => task;
 
@@ -254,8 +259,7 @@ internal sealed class PumpedThreads(LogEnvironment env, bool isClusterNode) : IB
             return false;
         }
 
-        replica.ClearScheduled();
-        replica.Poll();
+        replica.PollScheduled();
         StepsDone++;
         return true;
     }

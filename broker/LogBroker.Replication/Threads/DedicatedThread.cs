@@ -14,7 +14,7 @@ internal sealed class DedicatedThread(string name, Action? onStarted = null) : T
     private readonly Lock _gate = new();
     private Thread? _thread;
 
-    /// <summary>Queues an action that throws nothing. Returns false after disposal.</summary>
+    /// <summary>Queues an action that throws nothing. Async methods that it calls do not continue here. False after disposal.</summary>
     public bool TryRun(Action work)
     {
         lock (_gate)
@@ -24,7 +24,7 @@ internal sealed class DedicatedThread(string name, Action? onStarted = null) : T
                 return false;
             }
 
-            new Task(work).Start(this);
+            new Task(work, TaskCreationOptions.HideScheduler).Start(this);
             return true;
         }
     }

@@ -21,7 +21,7 @@ internal sealed class InlinePolls(IFatalFailure fatal) : IWorker
 
     public long StepsDone => Volatile.Read(ref _steps);
 
-    /// <summary>Polls a replica once. False if another inline poll runs or the replica is busy; its loop must poll it then.</summary>
+    /// <summary>Polls a replica that was taken from its loop's queue. False if another inline poll runs; the loop must poll it.</summary>
     public bool TryPoll(ReplicaScheduler replica)
     {
         if (!_gate.TryEnter())
@@ -33,7 +33,13 @@ internal sealed class InlinePolls(IFatalFailure fatal) : IWorker
         Wakeups.Defer();
         try
         {
-            return !_isClosed && replica.TryPollOnce();
+            if (_isClosed)
+            {
+                return false;
+            }
+
+            replica.PollScheduled();
+            return true;
         }
         catch (Exception e)
         {

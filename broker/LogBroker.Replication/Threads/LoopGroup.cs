@@ -4,7 +4,8 @@ namespace LogBroker.Replication;
 
 /// <summary>
 /// The loops for a share of the partitions. Large appends and maintenance each have their own, so that small writes wait neither while
-/// megabytes are copied nor while retention syncs. A <see cref="ReplicaScheduler"/> lets only one thread poll at a time. Thread-safe.
+/// megabytes are copied nor while retention syncs. A <see cref="ReplicaScheduler"/> lets only one thread poll at a time. A loop gets its
+/// thread with its first replica, large append or maintenance. Thread-safe.
 /// </summary>
 internal sealed class LoopGroup(int number, IFatalFailure fatal, InlinePolls inlinePolls) : IPartitionScheduler, IDisposable
 {
@@ -18,7 +19,9 @@ internal sealed class LoopGroup(int number, IFatalFailure fatal, InlinePolls inl
 
     public void PostMaintenance(ReplicaScheduler replica, Action action) => _maintenance.Post(replica, action);
 
-    public bool TryPollHere(ReplicaScheduler replica) => inlinePolls.TryPoll(replica);
+    public void StartSmallLoop() => _small.Start();
+
+    public void StartBulkLoop() => _bulk.Start();
 
     public void Dispose()
     {

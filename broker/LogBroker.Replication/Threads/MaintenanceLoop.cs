@@ -6,22 +6,12 @@ namespace LogBroker.Replication;
 /// A thread for the actions of replicas that may wait for the disk. It runs each in a poll of its replica, which the other loops go on
 /// polling until then. An exception terminates the process, as on those. Thread-safe.
 /// </summary>
-internal sealed class MaintenanceLoop : IWorker, IDisposable
+internal sealed class MaintenanceLoop(string name, IFatalFailure fatal) : IWorker, IDisposable
 {
-    private readonly IFatalFailure _fatal;
-    private readonly Thread _thread;
-    private readonly WakeSignal _wake = new();
-    private readonly LockedQueue<(ReplicaScheduler Replica, Action Action)> _queue = new();
+    private readonly DedicatedThread _thread = new(name);
     private volatile bool _isStopping;
     private long _posted;
     private long _done;
-
-    public MaintenanceLoop(string name, IFatalFailure fatal)
-    {
-        _fatal = fatal;
-        _thread = new Thread(Run) { IsBackground = true, Name = name };
-        _thread.Start();
-    }
 
     public bool HasWork => StepsDone < Volatile.Read(ref _posted);
 
@@ -30,38 +20,32 @@ internal sealed class MaintenanceLoop : IWorker, IDisposable
     public void Post(ReplicaScheduler replica, Action action)
     {
         Interlocked.Increment(ref _posted);
-        _queue.Enqueue((replica, action));
-        _wake.Set();
+        _ = _thread.TryRun(() => Run(replica, action));
     }
 
     /// <summary>Stops the thread without running the actions that still wait.</summary>
     public void Dispose()
     {
         _isStopping = true;
-        _wake.Set();
-        _thread.Join();
+        _thread.Dispose();
     }
 
-    private void Run()
+    private void Run(ReplicaScheduler replica, Action action)
     {
+        if (_isStopping)
+        {
+            return;
+        }
+
         try
         {
-            while (!_isStopping)
-            {
-                if (_queue.TryDequeue(out (ReplicaScheduler Replica, Action Action) next))
-                {
-                    next.Replica.PollWith(next.Action);
-                    Volatile.Write(ref _done, _done + 1);
-                }
-                else
-                {
-                    _wake.Wait();
-                }
-            }
+            replica.PollWith(action);
+            Interlocked.Increment(ref _done);
         }
         catch (Exception e)
         {
-            _fatal.Fail($"{Thread.CurrentThread.Name} loop", e);
+            _isStopping = true;
+            fatal.Fail($"{name} loop", e);
         }
     }
 }

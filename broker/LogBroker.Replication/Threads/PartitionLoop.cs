@@ -6,14 +6,16 @@ namespace LogBroker.Replication;
 /// <summary>Schedules polls of partitions. A poll does all of a replica's pending work. Thread-safe.</summary>
 internal interface IPartitionScheduler
 {
-    /// <summary>Schedules a call of <see cref="ReplicaScheduler.Poll"/>, after those scheduled earlier.</summary>
+    /// <summary>Schedules a call of <see cref="ReplicaScheduler.PollScheduled"/>, after those scheduled earlier.</summary>
     void Schedule(ReplicaScheduler replica);
 
     /// <summary>See <see cref="ReplicaScheduler.PostMaintenance"/>.</summary>
     void PostMaintenance(ReplicaScheduler replica, Action action) => replica.Post(action);
 
-    /// <summary>Polls on the caller's thread, if that is possible now; see <see cref="InlinePolls"/>.</summary>
-    bool TryPollHere(ReplicaScheduler replica) => false;
+    /// <summary>Called before a replica is scheduled with a large append.</summary>
+    void StartBulkLoop()
+    {
+    }
 }
 
 /// <summary>
@@ -31,6 +33,7 @@ internal sealed class PartitionLoop : IWorker, IWakeable, IDisposable
     private readonly WakeSignal _wake = new();
     private List<ReplicaScheduler> _scheduled = [];
     private List<ReplicaScheduler> _polling = [];
+    private bool _isStarted;
     private volatile bool _isStopping;
     private long _polls;
 
@@ -42,7 +45,6 @@ internal sealed class PartitionLoop : IWorker, IWakeable, IDisposable
         _fatal = fatal;
         _inlinePolls = inlinePolls;
         _thread = new Thread(Run) { IsBackground = true, Name = name };
-        _thread.Start();
     }
 
     public bool MayBlock => true;
@@ -60,14 +62,26 @@ internal sealed class PartitionLoop : IWorker, IWakeable, IDisposable
 
     public long StepsDone => Volatile.Read(ref _polls);
 
+    /// <summary>
+    /// Starts the thread, once. <see cref="Schedule"/> cannot, because the cleaner calls it, whose low priority would be inherited.
+    /// </summary>
+    public void Start()
+    {
+        lock (_lock)
+        {
+            if (!_isStarted && !_isStopping)
+            {
+                _thread.UnsafeStart();
+                _isStarted = true;
+            }
+        }
+    }
+
     public void Schedule(ReplicaScheduler replica)
     {
         if (replica.TryMarkScheduled())
         {
-            lock (_lock)
-            {
-                _scheduled.Add(replica);
-            }
+            Enqueue(replica);
         }
         else if (!_wake.IsSleeping)
         {
@@ -87,25 +101,40 @@ internal sealed class PartitionLoop : IWorker, IWakeable, IDisposable
     /// <summary>Wakes the thread, unless the caller can poll the only scheduled replica itself.</summary>
     public void Wake(bool mayRunInline)
     {
-        if (!mayRunInline || TakeLoneReplica() is not { } replica)
+        if (mayRunInline && TakeLoneReplica() is { } replica)
         {
-            _wake.Set();
-            return;
+            if (_inlinePolls!.TryPoll(replica))
+            {
+                return;
+            }
+
+            Enqueue(replica);
         }
 
-        replica.ClearScheduled();
-        if (!_inlinePolls!.TryPoll(replica))
-        {
-            replica.ScheduleSubmitted();
-        }
+        _wake.Set();
     }
 
     /// <summary>Stops the thread without polling the replicas that are still scheduled.</summary>
     public void Dispose()
     {
-        _isStopping = true;
-        _wake.Set();
-        _thread.Join();
+        lock (_lock)
+        {
+            _isStopping = true;
+        }
+
+        if (_isStarted)
+        {
+            _wake.Set();
+            _thread.Join();
+        }
+    }
+
+    private void Enqueue(ReplicaScheduler replica)
+    {
+        lock (_lock)
+        {
+            _scheduled.Add(replica);
+        }
     }
 
     /// <summary>Posted actions stay on the loop, because they may take long.</summary>
@@ -160,8 +189,7 @@ internal sealed class PartitionLoop : IWorker, IWakeable, IDisposable
                 Wakeups.Defer();
             }
 
-            replica.ClearScheduled();
-            replica.Poll();
+            replica.PollScheduled();
             Volatile.Write(ref _polls, _polls + 1);
             if (Stopwatch.GetElapsedTime(deliveredAt) > WakeupDelayMax)
             {

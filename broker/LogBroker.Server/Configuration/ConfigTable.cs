@@ -142,7 +142,7 @@ internal static class ConfigTable
     { Min = 1, Max = int.MaxValue, Sets = (s, n) => s with { RetentionCheckMs = (int)n } };
 
     public static readonly ConfigKey PartitionLoops = new("Storage:PartitionLoops", ConfigType.Integer, "0",
-        "Threads that run partitions; 0 means one per core.")
+        "Groups of threads that run partitions; 0 means one per core. A group starts up to three threads as it needs them.")
     { Max = 1024, Sets = (s, n) => s with { PartitionLoops = (int)n } };
 
     public static readonly ConfigKey FailureBackoff = new("Storage:FailureBackoff", ConfigType.Duration, "10s",

@@ -6,6 +6,7 @@ using LogBroker.Replication;
 using LogBroker.Rpc;
 using LogBroker.Server.Errors;
 using LogBroker.Server.Traffic;
+using LogBroker.Storage;
 using RequiredAcks = LogBroker.Replication.RequiredAcks;
 
 namespace LogBroker.Server.Services;
@@ -97,7 +98,6 @@ internal sealed class ProduceStream : IProduceCallback, IDisposable
             ExpectedKeyVersion = head.ExpectedKeyVersion,
             Transactional = Transactional,
             Import = IsImport ? new ImportedRange(head.MirrorSource ?? "", new Offset(head.EndOffset)) : null,
-            IsOnlyInFlight = _inFlight.Count == 1,
         };
         await Produce(command, message.Records);
     }
@@ -164,6 +164,7 @@ internal sealed class ProduceStream : IProduceCallback, IDisposable
     private ValueTask Produce(in ProduceCommand command, BatchBuffer batch)
     {
         _submittingThread = Environment.CurrentManagedThreadId;
+        Wakeups.Defer();
         try
         {
             using var timed = _call.Throttle.TimeRequest();
@@ -171,6 +172,7 @@ internal sealed class ProduceStream : IProduceCallback, IDisposable
         }
         finally
         {
+            Wakeups.Deliver(mayBlock: _inFlight.Count == 1);
             _submittingThread = 0;
             if (!_responses.IsEmpty)
             {

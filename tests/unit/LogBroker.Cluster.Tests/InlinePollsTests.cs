@@ -8,50 +8,42 @@ public sealed class InlinePollsTests
     private readonly CountingLoop _loop = new();
 
     [Fact]
-    public void What_is_handed_in_during_its_poll_is_left_to_the_loop()
+    public void Work_that_is_submitted_during_a_poll_is_left_to_the_loop()
     {
         int polls = 0;
-        ReplicaScheduler? turns = null;
-        turns = new ReplicaScheduler(_loop, () =>
+        ReplicaScheduler? replica = null;
+        replica = new ReplicaScheduler(_loop, () =>
         {
             polls++;
-            turns!.Poll(); // as the loop does when it finds a guest at work
+            replica!.PollScheduled(); // as the loop does during an inline poll
         });
 
-        Assert.True(turns.TryPollOnce());
+        replica.PollScheduled();
         Assert.Equal((1, 1), (polls, _loop.Scheduled));
     }
 
     [Fact]
-    public void A_replica_that_waits_for_its_loop_is_not_polled()
+    public async Task No_inline_poll_starts_while_another_waits_for_the_disk_or_after_closing()
     {
-        var turns = new ReplicaScheduler(_loop, () => Assert.Fail("polled"));
-        turns.Schedule();
-        Assert.False(turns.TryPollOnce());
-    }
-
-    [Fact]
-    public async Task While_one_guest_waits_for_the_disk_no_other_is_let_in_and_none_after_the_end()
-    {
-        Assert.SkipWhen(Environment.ProcessorCount == 1, "With one core there are no guests.");
-        var guests = new InlinePolls(new RecordedFailure());
+        Assert.SkipWhen(Environment.ProcessorCount == 1, "With one core there are no inline polls.");
+        var inlinePolls = new InlinePolls(new RecordedFailure());
         var other = new ReplicaScheduler(_loop, () => { });
         var entered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var disk = new ManualResetEventSlim();
-        Task<bool> first = Task.Run(() => guests.TryPoll(new ReplicaScheduler(_loop, () =>
+        Task<bool> first = Task.Run(() => inlinePolls.TryPoll(new ReplicaScheduler(_loop, () =>
         {
             entered.SetResult();
             disk.Wait(TestContext.Current.CancellationToken);
         })));
         await entered.Task;
-        bool isLetIn = guests.TryPoll(other);
+        bool hasPolled = inlinePolls.TryPoll(other);
         disk.Set();
 
         Assert.True(await first);
-        Assert.False(isLetIn);
-        Assert.True(guests.TryPoll(other));
-        guests.Close();
-        Assert.False(guests.TryPoll(other));
+        Assert.False(hasPolled);
+        Assert.True(inlinePolls.TryPoll(other));
+        inlinePolls.Close();
+        Assert.False(inlinePolls.TryPoll(other));
     }
 
     private sealed class CountingLoop : IPartitionScheduler

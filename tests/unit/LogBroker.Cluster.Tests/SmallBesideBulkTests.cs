@@ -107,6 +107,7 @@ public sealed class SmallBesideBulkTests
     {
         var failure = new RecordedFailure();
         using var loops = new LoopGroup(0, failure, new InlinePolls(failure));
+        loops.StartSmallLoop();
         var polling = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var maintainedOn = new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously);
         ReplicaScheduler replica = null!;
@@ -116,7 +117,7 @@ public sealed class SmallBesideBulkTests
             replica.RunPosted();
             if (!maintainedOn.Task.IsCompleted)
             {
-                replica.Poll(); // makes the running poll repeat
+                replica.Poll(); // is skipped, so another poll follows
             }
         });
 
