@@ -34,6 +34,7 @@ internal sealed class NodeGauges(
             () => self.ClockOffsetMs / 1000);
         Gauge("logbroker_disk_free_bytes", "By", "Free space on the data disk.", () => logs.Space.Space.FreeBytes);
         Gauge("logbroker_disk_total_bytes", "By", "Size of the data disk.", () => logs.Space.Space.TotalBytes);
+        Gauge("logbroker_pacer_window_bytes", "By", "Bulk I/O that may be at the disk beside small commits.", () => logs.Pacer.WindowBytes);
         Gauge("logbroker_segments", null, "Segments of all logs.", () => cluster.Hosted.Replicas.Sum(r => r.Log.SegmentCount));
         Gauge("logbroker_fetches_parked", null, "Fetches that wait for data.", () => reader.FetchesParked);
         Gauge("logbroker_produce_queue_bytes", "By", "Batches that wait to be appended.", () => budget.Bytes);

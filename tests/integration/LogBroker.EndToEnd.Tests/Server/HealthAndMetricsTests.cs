@@ -18,6 +18,7 @@ public sealed class HealthAndMetricsTests(ServerFixture fixture) : IClassFixture
         "logbroker_fetch_records_total", "logbroker_fetch_bytes_total", "logbroker_request_duration_seconds",
         "logbroker_requests_in_flight",
         "logbroker_leader_elections_total", "logbroker_fsync_duration_seconds", "logbroker_append_duration_seconds", "logbroker_segments",
+        "logbroker_pacer_window_bytes",
         "logbroker_disk_free_bytes", "logbroker_disk_total_bytes", "logbroker_corrupt_batches_total",
         "logbroker_recovery_duration_seconds", "logbroker_consumer_group_commits_total",
         "logbroker_consumer_group_members", "logbroker_consumer_group_rebalances_total", "logbroker_consumer_group_lag",
