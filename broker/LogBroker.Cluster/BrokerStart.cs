@@ -150,11 +150,6 @@ internal sealed class BrokerStart
         }
 
         logs.Mappings.SetLimit(deps.Disk.MappingLimitOf(directory.Path).AtMost(settings.MappingsMax));
-        if (!isPumped && HostSystem.UsesLinuxCalls && RunQueue.TryOpen() is { } runQueue)
-        {
-            logs.Pacer.AreCoresBusy = Own(runQueue).AreCoresBusy;
-        }
-
         IBrokerThreads threads = isPumped
             ? new PumpedThreads(logs, isClusterNode: settings.Cluster is not null)
             : new BrokerThreads(logs, settings.PartitionLoops);

@@ -17,8 +17,6 @@ public sealed class DiskPacer(TimeProvider time, int windowBytesMin)
     /// <summary>After this long a piece begins in any case, so that one hung file does not stop all others.</summary>
     private const int WaitMsMax = 250;
 
-    private const int CoreWaitMsMax = 5;
-    private const int CoreWaitLatencies = 4;
     private const int PageBytes = 4096;
 
     private static readonly TimeSpan IdleAfter = TimeSpan.FromSeconds(1);
@@ -43,9 +41,6 @@ public sealed class DiskPacer(TimeProvider time, int windowBytesMin)
 
     /// <summary>The bytes that may be at the disk beside small commits.</summary>
     public int WindowBytes => _window.Bytes;
-
-    /// <summary>See <see cref="RunQueue.AreCoresBusy"/>; null if nothing tells. Set before the first piece.</summary>
-    public Func<bool>? AreCoresBusy { get; set; }
 
     /// <summary>True if a small commit has run recently.</summary>
     internal bool HasSmallCommits => time.GetTimestamp() < Volatile.Read(ref _activeUntil);
@@ -74,46 +69,6 @@ public sealed class DiskPacer(TimeProvider time, int windowBytesMin)
 
     /// <summary>Waits until the next piece of some bytes may go to the disk. Dispose of the permit when the disk has done it.</summary>
     internal DiskPermit Acquire(long wantedBytes)
-    {
-        DiskPermit permit = WaitForWindow(wantedBytes);
-        if (permit.WasLimited && HasSmallCommits)
-        {
-            WaitForCores();
-            return permit with { StartedAt = time.GetTimestamp() };
-        }
-
-        return permit;
-    }
-
-    /// <summary>Writes a range of a file to the disk, piece by piece. See <see cref="IDiskFile.WriteBack"/>.</summary>
-    internal void WriteBack(IDiskFile file, long at, long end)
-    {
-        while (at < end)
-        {
-            using DiskPermit permit = Acquire(end - at);
-            file.WriteBack(at, permit.Bytes);
-            at += permit.Bytes;
-        }
-    }
-
-    internal void Release(in DiskPermit permit)
-    {
-        long now = time.GetTimestamp();
-        lock (_gate)
-        {
-            _bytesAtDisk -= permit.Bytes;
-            _pieceEndedAt = now;
-            _window.OnPiece(permit.Bytes, time.GetElapsedTime(permit.StartedAt, now), permit.Scale, permit.WasLimited);
-            while (_waiters.Count > 0 && Fits(_waiters[0].Bytes))
-            {
-                _bytesAtDisk += _waiters[0].Bytes;
-                _waiters[0].Admitted.Set();
-                _waiters.RemoveAt(0);
-            }
-        }
-    }
-
-    private DiskPermit WaitForWindow(long wantedBytes)
     {
         int scale = Scale;
         int bytes = (int)Math.Min(wantedBytes, PieceBytesOf(scale));
@@ -146,21 +101,31 @@ public sealed class DiskPacer(TimeProvider time, int windowBytesMin)
         return new DiskPermit(this, bytes, scale, WasLimited: true, time.GetTimestamp());
     }
 
-    /// <summary>
-    /// Each piece that becomes durable lets producers send more, and small commits wait behind that work if the cores are busy. The wait
-    /// is limited by the disk's latency, so a fast disk has none.
-    /// </summary>
-    private void WaitForCores()
+    /// <summary>Writes a range of a file to the disk, piece by piece. See <see cref="IDiskFile.WriteBack"/>.</summary>
+    internal void WriteBack(IDiskFile file, long at, long end)
     {
-        int waitMs;
+        while (at < end)
+        {
+            using DiskPermit permit = Acquire(end - at);
+            file.WriteBack(at, permit.Bytes);
+            at += permit.Bytes;
+        }
+    }
+
+    internal void Release(in DiskPermit permit)
+    {
+        long now = time.GetTimestamp();
         lock (_gate)
         {
-            waitMs = (int)Math.Min(CoreWaitMsMax, CoreWaitLatencies * _window.Latency.TotalMilliseconds);
-        }
-
-        for (; waitMs > 0 && AreCoresBusy?.Invoke() == true; waitMs--)
-        {
-            Thread.Sleep(1);
+            _bytesAtDisk -= permit.Bytes;
+            _pieceEndedAt = now;
+            _window.OnPiece(permit.Bytes, time.GetElapsedTime(permit.StartedAt, now), permit.Scale, permit.WasLimited);
+            while (_waiters.Count > 0 && Fits(_waiters[0].Bytes))
+            {
+                _bytesAtDisk += _waiters[0].Bytes;
+                _waiters[0].Admitted.Set();
+                _waiters.RemoveAt(0);
+            }
         }
     }
 

@@ -19,8 +19,6 @@ internal sealed class PacingWindow(int bytesMin)
 
     public int Bytes => (int)_bytes;
 
-    public TimeSpan Latency => _latency ?? TimeSpan.Zero;
-
     /// <summary>Learns the disk's latency. A sync beside bulk I/O may have waited for it, so it can only lower the estimate.</summary>
     public void OnSmallSync(TimeSpan duration, bool wasAlone)
     {

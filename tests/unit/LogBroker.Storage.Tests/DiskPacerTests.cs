@@ -51,34 +51,6 @@ public sealed class DiskPacerTests
         Assert.Equal((false, false, true), (first.WasLimited, second.WasLimited, third.WasLimited));
     }
 
-    [Theory]
-    [InlineData(1, 0, true, 4)]
-    [InlineData(1, 0, false, 1)]
-    [InlineData(50, 0, true, 5)]
-    [InlineData(0.1, 0, true, 0)]
-    [InlineData(1, 2, true, 0)]
-    public void A_piece_waits_briefly_for_busy_cores_beside_small_commits_on_a_slow_disk(
-        double latencyMs, int secondsAfterCommit, bool areCoresBusy, int expectedChecks)
-    {
-        var time = new FakeTimeProvider();
-        int checks = 0;
-        var pacer = new DiskPacer(time, BytesMin)
-        {
-            AreCoresBusy = () =>
-            {
-                checks++;
-                return areCoresBusy;
-            },
-        };
-        long started = time.GetTimestamp();
-        time.Advance(TimeSpan.FromMilliseconds(latencyMs));
-        pacer.OnSmallCommit(started);
-        time.Advance(TimeSpan.FromSeconds(secondsAfterCommit));
-
-        using DiskPermit permit = pacer.Acquire(long.MaxValue);
-        Assert.Equal(expectedChecks, checks);
-    }
-
     /// <summary>Keeps a whole window at a modelled disk, with small syncs beside it. Returns the milliseconds of work there.</summary>
     private static double Saturate(PacingWindow window, double latencyMs, int megabytesPerSecond)
     {
