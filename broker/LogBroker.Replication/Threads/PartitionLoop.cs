@@ -39,7 +39,7 @@ internal sealed class PartitionLoop : IWorker, IWakeable, IDisposable
 
     /// <param name="name">The thread's name.</param>
     /// <param name="fatal">Ends the process.</param>
-    /// <param name="inlinePolls">Null for a loop of bulk appends, which writes at a low priority and leaves no poll to others.</param>
+    /// <param name="inlinePolls">Null for a loop of bulk appends, which leaves no poll to others.</param>
     public PartitionLoop(string name, IFatalFailure fatal, InlinePolls? inlinePolls)
     {
         _fatal = fatal;
@@ -154,7 +154,6 @@ internal sealed class PartitionLoop : IWorker, IWakeable, IDisposable
 
     private void Run()
     {
-        using LowPriorityWriter? writer = _inlinePolls is null ? new LowPriorityWriter() : null;
         try
         {
             while (true)

@@ -46,14 +46,7 @@ internal sealed class TailWriter(PublishedLog log)
     {
         try
         {
-            if (LowPriorityWriter.Current is { } writer && log.Env.Pacer.HasSmallCommits)
-            {
-                writer.Write(tail.File, tail.Bytes, batches.ToArray());
-            }
-            else
-            {
-                tail.File.Write(tail.Bytes, batches);
-            }
+            tail.File.Write(tail.Bytes, batches);
         }
         catch (DiskFullException)
         {
