@@ -7,7 +7,7 @@ namespace LogBroker.Storage;
 public sealed class BulkLane : IWorker, IDisposable
 {
     /// <summary>Enough for some to keep the disk busy while the others wait for a commit of the file system, which they share.</summary>
-    private const int ThreadCount = 8;
+    internal const int ThreadCount = 8;
 
     /// <summary>A log that grows as fast as it is written is synced after this many windows of further bytes.</summary>
     private const int FurtherWindowsMax = 128;

@@ -93,17 +93,19 @@ public sealed class FlushQueue : IDisposable
 
     private void Route(PartitionLog log)
     {
-        FlushRequest request = log.Flush.Request;
-        request.QueuedAt = _env.Time.GetTimestamp();
-        bool isLarge = log.Flush.UnflushedBytes > _env.SmallFlushBytesMax;
-        if (isLarge)
-        {
-            request.LargeFlushAt = request.QueuedAt;
-        }
-
-        if (!isLarge || !Bulk.TryAdd(log))
+        log.Flush.Request.QueuedAt = _env.Time.GetTimestamp();
+        log.Flush.DetectBulkLoad();
+        if (!BelongsInBulkLane(log.Flush) || !Bulk.TryAdd(log))
         {
             Small.Add(log);
         }
     }
+
+    /// <summary>
+    /// Under a bulk load on many logs, a flush is small when it is requested, and grows while it waits. The journal would write most of
+    /// that load twice.
+    /// </summary>
+    private bool BelongsInBulkLane(LogFlush flush) =>
+        flush.UnflushedBytes > _env.SmallFlushBytesMax
+        || (flush.IsUnderBulkLoad && Small.WaitingLogs + Bulk.LogCount > BulkLane.ThreadCount);
 }

@@ -15,9 +15,6 @@ internal sealed class FlushRequest
     /// <summary>The timestamp at which the log entered its lane.</summary>
     public long QueuedAt { get; set; }
 
-    /// <summary>The timestamp at which the log last had too many new bytes for the small lane; null before the first.</summary>
-    public long? LargeFlushAt { get; set; }
-
     /// <summary>Notes a request. True if the log is in no lane, so that the caller must add it to one.</summary>
     public bool TryBegin() => Interlocked.Exchange(ref _state, Waiting) == None;
 

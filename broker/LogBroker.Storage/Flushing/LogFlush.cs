@@ -8,6 +8,10 @@ namespace LogBroker.Storage;
 /// </summary>
 internal sealed class LogFlush(PublishedLog log)
 {
+    /// <summary>For this long after a large flush, a log's small flushes count as part of its bulk load.</summary>
+    private static readonly TimeSpan BulkLoadTime = TimeSpan.FromMilliseconds(500);
+
+    private long? _largeFlushAt; // belongs to the lane that has the log
     private int _truncations; // changed by the writer; read by the lanes under the gate
     private FlushMark? _flushed; // the last flush's mark; guarded by the gate
 
@@ -74,6 +78,18 @@ internal sealed class LogFlush(PublishedLog log)
     /// <summary>True if the active segment's file has never been synced. That takes several syncs, and may be slow on ext4.</summary>
     public bool HasNewFile => log.Map.Tail is { IsDirectoryUnsynced: true };
 
+    /// <summary>True if the log had a large flush recently. For the thread that routes or flushes the log.</summary>
+    public bool IsUnderBulkLoad => _largeFlushAt is { } at && log.Env.Time.GetElapsedTime(at) <= BulkLoadTime;
+
+    /// <summary>Updates <see cref="IsUnderBulkLoad"/> from the bytes that wait for a flush now.</summary>
+    public void DetectBulkLoad()
+    {
+        if (UnflushedBytes > log.Env.BulkLoadBytesMin)
+        {
+            _largeFlushAt = log.Env.Time.GetTimestamp();
+        }
+    }
+
     /// <summary>Takes the flush gate. Truncation and closing wait until <see cref="Exit"/>.</summary>
     public void Enter() => log.FlushGate.Enter();
 
@@ -114,7 +130,7 @@ internal sealed class LogFlush(PublishedLog log)
     /// <summary>As <see cref="SyncFiles"/>, but returns null at a system limit, such as that of open files.</summary>
     public FlushMark? TrySyncFiles()
     {
-        Request.OnSyncing();
+        BeginSync();
         try
         {
             return SyncFiles();
@@ -161,7 +177,7 @@ internal sealed class LogFlush(PublishedLog log)
     /// </summary>
     public UnsyncedRange? FindUnsyncedRange()
     {
-        Request.OnSyncing();
+        BeginSync();
         LogBounds bounds = log.Bounds;
         SegmentMap map = log.Map;
         if (_flushed is not { } flushed || flushed.Truncations != _truncations || flushed.TailBase != bounds.TailBase)
@@ -219,6 +235,12 @@ internal sealed class LogFlush(PublishedLog log)
     /// <summary>Sets the mark after a truncation, which does its own sync.</summary>
     public void MarkTruncated(LogPosition position, Offset tailBase, long tailBytes) =>
         LastMark = new FlushMark(position, _truncations, tailBase, tailBytes);
+
+    private void BeginSync()
+    {
+        Request.OnSyncing();
+        DetectBulkLoad();
+    }
 
     private bool IsLargeRoll(Segment segment) => segment.IsClosed && segment.IsDirty && segment.Bytes > log.Env.SmallFlushBytesMax;
 

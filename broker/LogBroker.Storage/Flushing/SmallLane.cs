@@ -17,9 +17,6 @@ public sealed class SmallLane : IWorker, IDisposable
     /// <summary>New files go to the bulk lane until it has this many logs. Thousands are synced several times faster in a group.</summary>
     private const int BulkLogsMax = 256;
 
-    /// <summary>For this long after a large flush, a log's small flushes count as part of its bulk load.</summary>
-    private static readonly TimeSpan BulkLoadTime = TimeSpan.FromMilliseconds(500);
-
     private readonly LogEnvironment _env;
     private readonly FlushQueue _queue;
     private readonly CheckpointWriter _checkpointWriter;
@@ -30,7 +27,6 @@ public sealed class SmallLane : IWorker, IDisposable
     private readonly JournalFlush? _journalFlush;
     private readonly DeferredCheckpoints _deferred;
     private readonly Action<int> _syncOne;
-    private readonly Predicate<PartitionLog> _hasOnlySmallFlushes;
 
     // Guarded by _gate.
     private readonly List<PartitionLog> _requested = [];
@@ -53,7 +49,6 @@ public sealed class SmallLane : IWorker, IDisposable
         _queue = queue;
         _checkpointWriter = checkpoints;
         _syncOne = SyncOne;
-        _hasOnlySmallFlushes = HasOnlySmallFlushes;
         _deferred = new DeferredCheckpoints(env, checkpoints, env.Journal?.RecoveryCheckpointDelay ?? TimeSpan.Zero);
         _pool = new FsyncPool(withThread ? SyncThreads : 0);
         if (env.Journal is { } journal)
@@ -80,6 +75,17 @@ public sealed class SmallLane : IWorker, IDisposable
     }
 
     public long StepsDone => GroupCommits + Volatile.Read(ref _syncs);
+
+    internal int WaitingLogs
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _requested.Count;
+            }
+        }
+    }
 
     internal long GroupCommits => Volatile.Read(ref _groupCommits);
 
@@ -187,7 +193,7 @@ public sealed class SmallLane : IWorker, IDisposable
         {
             EnterGroup();
             bool isJournaled = _journalFlush?.TryCommit(_group, _marks) == true;
-            if (isJournaled && _group.Exists(_hasOnlySmallFlushes))
+            if (isJournaled && _group.Exists(HasOnlySmallFlushes))
             {
                 _env.Pacer.OnSmallCommit(started);
             }
@@ -309,8 +315,7 @@ public sealed class SmallLane : IWorker, IDisposable
     }
 
     /// <summary>A bulk load has some small flushes too. If the pacer protected those, the load would only slow itself.</summary>
-    private bool HasOnlySmallFlushes(PartitionLog log) =>
-        log.Flush.Request.LargeFlushAt is not { } at || _env.Time.GetElapsedTime(at) > BulkLoadTime;
+    private static bool HasOnlySmallFlushes(PartitionLog log) => !log.Flush.IsUnderBulkLoad;
 
     private void StoreCheckpoints()
     {

@@ -6,8 +6,8 @@ public sealed record JournalSettings
     /// <summary>The default of <see cref="BytesMax"/>.</summary>
     public const long BytesMaxDefault = 256L << 20;
 
-    /// <summary>The default of <see cref="EntryBytesMax"/>.</summary>
-    public const int EntryBytesMaxDefault = 64 << 10;
+    /// <summary>The default of <see cref="EntryBytesMax"/>: more than the five batches that Java's producer has in flight.</summary>
+    public const int EntryBytesMaxDefault = 128 << 10;
 
     /// <summary>The most that all its files may take. It also takes at most a thirty-second of the disk, and needs two files.</summary>
     public long BytesMax { get; init; } = BytesMaxDefault;

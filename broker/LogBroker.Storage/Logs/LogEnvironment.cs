@@ -27,7 +27,7 @@ public sealed class LogEnvironment
         Metrics = metrics;
         Time = time;
         Journal = journal;
-        Pacer = new DiskPacer(time, windowBytesMin: 8 * SmallFlushBytesMax);
+        Pacer = new DiskPacer(time, windowBytesMin: 8 * BulkLoadBytesMin);
         DeletedSegments = new DeletedSegments(time);
         Files = new OpenFiles(disk, fatal, openFilesMax);
         Mappings = new MappingCache(this, MappingCache.CountMaxDefault);
@@ -82,6 +82,9 @@ public sealed class LogEnvironment
 
     /// <summary>A flush of more bytes belongs to the bulk lane.</summary>
     internal int SmallFlushBytesMax => Journal?.EntryBytesMax ?? JournalSettings.EntryBytesMaxDefault;
+
+    /// <summary>A flush of more bytes shows that its log is under a bulk load, even if the small lane can take it.</summary>
+    internal int BulkLoadBytesMin => SmallFlushBytesMax / 2;
 
     /// <summary>Where recovery and damage are reported.</summary>
     public ILogger Log { get; init; } = NullLogger.Instance;

@@ -137,6 +137,31 @@ public sealed class FlushLaneTests
         }
     }
 
+    [Theory]
+    [InlineData(100_000, 0, 9, 1)]
+    [InlineData(100_000, 0, 8, 0)]
+    [InlineData(100_000, 1, 9, 0)]
+    [InlineData(60_000, 0, 9, 0)]
+    public void A_small_flush_takes_the_bulk_lane_only_under_a_bulk_load_while_many_logs_wait(
+        int earlierBytes, int secondsLater, int waitingLogs, int expectedBulkLogs)
+    {
+        JournalNode node = Start(hasJournal: false, logs: waitingLogs + 1);
+        node.Append(waitingLogs);
+        node.Flushes.Request(node.Logs[waitingLogs]);
+        node.Append(waitingLogs, earlierBytes); // the flush grows after its request
+        node.Flush();
+        node.Time.Advance(TimeSpan.FromSeconds(secondsLater));
+
+        for (int log = 0; log <= waitingLogs; log++)
+        {
+            node.Append(log);
+            node.Flushes.Request(node.Logs[log]);
+        }
+
+        Assert.Equal(expectedBulkLogs, node.Flushes.Bulk.LogCount);
+        Assert.Equal(waitingLogs + 1, node.Flushes.RunFlush());
+    }
+
     [Fact]
     public void A_log_that_never_stops_growing_is_still_synced()
     {
@@ -154,7 +179,7 @@ public sealed class FlushLaneTests
 
     [Theory]
     [InlineData(60_000, 90)]
-    [InlineData(1_000_000, 100_000)]
+    [InlineData(1_000_000, 150_000)]
     public void The_smallest_flush_of_a_lane_does_not_wait_for_all_others(int otherBytes, int ownBytes)
     {
         JournalNode node = Start(hasJournal: false, logs: 20);

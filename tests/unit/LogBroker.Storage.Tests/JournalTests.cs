@@ -39,6 +39,21 @@ public sealed class JournalTests
     }
 
     [Fact]
+    public void The_five_batches_that_a_Java_producer_has_in_flight_go_through_the_journal_together()
+    {
+        JournalNode node = Start();
+        byte[] before = node.Disk.ReadAll(FirstFile);
+        for (int batch = 0; batch < 5; batch++)
+        {
+            node.Append(0, valueBytes: 16 * 1024);
+        }
+
+        Assert.Equal(1, SyncsOf(node, node.Flush));
+        Assert.NotEqual(before, node.Disk.ReadAll(FirstFile));
+        RestartAndCheck(node);
+    }
+
+    [Fact]
     public void A_large_append_is_not_written_twice()
     {
         JournalNode node = Start();
