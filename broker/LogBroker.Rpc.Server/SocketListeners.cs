@@ -25,9 +25,6 @@ public sealed class SocketListeners(
     /// <summary>See <see cref="GrpcServerOptions.HasInlineTransport"/>.</summary>
     public bool IsInline { get; init; }
 
-    /// <summary>The memory pool for high-throughput connections: see <see cref="TransportMemoryPool"/>.</summary>
-    public static IMemoryPoolFactory<byte> LargeBlocks() => new TransportMemoryPool.Factory();
-
     /// <exception cref="AddressInUseException">The address is in use.</exception>
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {

@@ -17,6 +17,7 @@ public sealed class AcceptedConnection : ConnectionContext
     private readonly CancellationTokenSource _closed = new();
     private readonly Lock _lock = new();
     private volatile ConnectionContext? _piped;
+    private volatile IDuplexPipe? _transport;
     private bool _isAborted;
 
     internal AcceptedConnection(Socket socket, Func<Socket, ConnectionContext> startPipes)
@@ -32,7 +33,7 @@ public sealed class AcceptedConnection : ConnectionContext
     public Socket Socket { get; }
 
     /// <summary>True once <see cref="Transport"/> was used, as TLS does.</summary>
-    public bool HasPipes => _piped is not null;
+    public bool HasPipes => _transport is not null;
 
     public override string ConnectionId { get; set; } = Guid.NewGuid().ToString("N");
 
@@ -42,9 +43,12 @@ public sealed class AcceptedConnection : ConnectionContext
 
     public override IDuplexPipe Transport
     {
-        get => (_piped ?? StartPipes()).Transport;
-        set => (_piped ?? StartPipes()).Transport = value;
+        get => _transport ??= StartPipes().Transport;
+        set => _transport = value;
     }
+
+    /// <summary>Makes <see cref="Transport"/> work without Kestrel's loops. Only a read or a write then notices a disconnect.</summary>
+    public void UseSocketPipes() => _transport = new SocketPipes(new NetworkStream(Socket));
 
     public override void Abort(ConnectionAbortedException abortReason)
     {

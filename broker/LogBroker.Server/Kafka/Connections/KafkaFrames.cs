@@ -21,7 +21,7 @@ internal sealed class KafkaFrames : IDisposable
     private const int ChunkBytes = 1024 * 1024;
 
     /// <summary>Smaller with TLS, so that the client decrypts one chunk while the next is encrypted.</summary>
-    private const int TlsChunkBytes = 128 * 1024;
+    private const int TlsChunkBytes = 256 * 1024;
 
     private readonly KafkaTransport _transport;
     private readonly KafkaAuthentication _auth;

@@ -38,13 +38,7 @@ internal sealed class KafkaServer : IAsyncDisposable
             });
         }
 
-        // Kestrel's TLS works on its pipes.
-        bool hasTls = options.Listener.Security.UsesTls;
-        var transport =
-            new SocketListeners(DescriptorBudget.ForClients, hasTls ? SocketListeners.LargeBlocks() : null, options.Time, loggers)
-            {
-                DefersPipes = !hasTls,
-            };
+        var transport = new SocketListeners(DescriptorBudget.ForClients, memory: null, options.Time, loggers) { DefersPipes = true };
         _kestrel = new KestrelServer(Options.Create(kestrel), transport, loggers);
     }
 

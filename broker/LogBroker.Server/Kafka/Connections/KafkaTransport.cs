@@ -16,7 +16,7 @@ internal abstract class KafkaTransport
     public abstract SafeHandle? PlainSocket { get; }
 
     /// <summary>The transport of a connection that Kestrel has accepted.</summary>
-    public static KafkaTransport Of(ConnectionContext connection) => connection is AcceptedConnection plain
+    public static KafkaTransport Of(ConnectionContext connection) => connection is AcceptedConnection { HasPipes: false } plain
         ? new Plain(plain.Socket)
         : new Encrypted(connection, connection.Features.GetRequiredFeature<ISslStreamFeature>().SslStream);
 

@@ -116,6 +116,11 @@ internal sealed class TlsPort(ListenerKind listener, TlsCertificates certificate
 
     private async Task ServeAsync(ConnectionContext connection, ConnectionDelegate tls, ConnectionDelegate plain)
     {
+        if (listener == ListenerKind.Kafka && connection is AcceptedConnection accepted)
+        {
+            accepted.UseSocketPipes(); // the other ports keep Kestrel's pipes, which its HTTP needs to notice a disconnect
+        }
+
         switch (await PeekAsync(connection.Transport.Input, timeLimit))
         {
             case null:
@@ -141,8 +146,20 @@ internal sealed class TlsPort(ListenerKind listener, TlsCertificates certificate
             default:
                 LogClosed(_plaintext, connection, $"it speaks plaintext, and this port needs TLS: {listener.TlsHint}");
                 bool isHttp = listener == ListenerKind.Http || listener == ListenerKind.Registry;
-                await connection.Transport.Output.WriteAsync(isHttp ? HttpHint : Alert);
+                await SendRefusalAsync(connection.Transport.Output, isHttp ? HttpHint : Alert);
                 break;
+        }
+    }
+
+    private static async Task SendRefusalAsync(PipeWriter output, byte[] refusal)
+    {
+        try
+        {
+            await output.WriteAsync(refusal);
+        }
+        catch (IOException)
+        {
+            // The client has disconnected.
         }
     }
 
