@@ -15,9 +15,6 @@ internal sealed class JournalWriter(Guid id, int fileBytes, StorageMetrics metri
     /// <summary>A log's acknowledgements wait while its rolled segment is synced. So little may be left to write.</summary>
     private const long UnsyncedBytesPerSegmentMax = 512 * 1024;
 
-    /// <summary>Each checkpoint ends with a commit of its own, which delays the others. So one busy log must not cause many.</summary>
-    private const long CheckpointBytesMin = 4 << 20;
-
     private readonly Lock _gate = new();
 
     // Guarded by _gate.
@@ -223,7 +220,8 @@ internal sealed class JournalWriter(Guid id, int fileBytes, StorageMetrics metri
 
     private void Publish()
     {
-        bool hasMuchUnsynced = _unsyncedBytes > Math.Max(CheckpointBytesMin, _unsynced.Count * UnsyncedBytesPerSegmentMax);
+        // Each checkpoint ends with a commit that delays the others, so one busy log causes at most two for each file.
+        bool hasMuchUnsynced = _unsyncedBytes > Math.Max(fileBytes / 2, _unsynced.Count * UnsyncedBytesPerSegmentMax);
         bool hasNewWork = _filled.Count > _filledFiles
             || (_unsynced.Count > 0 && _unsyncedSegments == 0)
             || (hasMuchUnsynced && !_hasMuchUnsynced);
