@@ -14,6 +14,7 @@ internal static class DefaultsScenarios
             Kind = LoadKind.Tail,
             RecordsPerSecond = 0,
             Linger = TimeSpan.FromMilliseconds(5),
+            Duration = TimeSpan.FromSeconds(4),
         };
 
     /// <summary>The rate is one that Kafka holds on two cores. It needs the long warm-up to create the logs.</summary>
@@ -40,6 +41,8 @@ internal static class DefaultsScenarios
         Spread("BACKLOG", "100-partitions", "10,000 records/s while a backlog is read from disk") with
         {
             PreloadBytes = 1_500_000_000,
+            Warmup = TimeSpan.FromSeconds(4),
+            Duration = TimeSpan.FromSeconds(4),
             RunsOnAnyCluster = false,
         };
 
@@ -52,7 +55,7 @@ internal static class DefaultsScenarios
         Linger = TimeSpan.Zero,
         BackfillPartitions = 12,
         BytesWrittenMax = 6_000_000_000,
-        Duration = TimeSpan.FromSeconds(6),
+        Duration = TimeSpan.FromSeconds(4),
     };
 
     public static Scenario Write { get; } = New("BULK", "write", "One producer at full speed, one partition");
@@ -83,6 +86,8 @@ internal static class DefaultsScenarios
     {
         HasToolDefaults = true,
         BytesWrittenMax = 400_000 * 1024,
+        Warmup = TimeSpan.Zero,
+        Duration = TimeSpan.FromSeconds(6),
     };
 
     /// <summary>A load that three Kafka nodes hold on two cores.</summary>
@@ -91,8 +96,8 @@ internal static class DefaultsScenarios
         Title = "500 records/s over 100 partitions",
         Producers = 1,
         RecordsPerSecond = 500,
-        Warmup = TimeSpan.FromSeconds(6),
-        Duration = TimeSpan.FromSeconds(6),
+        Warmup = TimeSpan.FromSeconds(5),
+        Duration = TimeSpan.FromSeconds(5),
     };
 
     public static Scenario OneAtATimeOnThreeNodes { get; } = OnThreeNodes(OneAtATime);
@@ -121,7 +126,8 @@ internal static class DefaultsScenarios
         Consumers = 1,
         RecordsPerSecond = 10_000,
         Linger = TimeSpan.FromMilliseconds(1),
-        Warmup = TimeSpan.FromSeconds(4),
+        Warmup = TimeSpan.FromSeconds(3),
+        Duration = TimeSpan.FromSeconds(3),
     };
 
     private static Scenario New(string workload, string shape, string title) => new()
@@ -134,8 +140,8 @@ internal static class DefaultsScenarios
         IsSameClient = true,
         RunsOnAnyCluster = true,
         BrokerWarmup = BrokerSetup.WarmupOfOneNode,
-        Warmup = TimeSpan.FromSeconds(2),
-        Duration = TimeSpan.FromSeconds(4),
+        Warmup = TimeSpan.FromSeconds(1),
+        Duration = TimeSpan.FromSeconds(2),
         BytesWrittenMax = 1_200_000_000, // so little that the kernel writes nothing back by itself
     };
 
@@ -144,6 +150,7 @@ internal static class DefaultsScenarios
         Name = scenario.Name + "-3-nodes",
         Nodes = 3,
         BrokerWarmup = BrokerSetup.WarmupOfThreeNodes,
+        Duration = TimeSpan.FromSeconds(3),
         RunsOnAnyCluster = false,
     };
 
@@ -156,7 +163,7 @@ internal static class DefaultsScenarios
         RecordsPerSecond = 500,
         InFlightBytesMax = 64 * Mebibyte, // a client that waits for a leader is not to block
         NodeEnd = end,
-        Warmup = TimeSpan.FromSeconds(5),
+        Warmup = TimeSpan.FromSeconds(3),
         Duration = TimeSpan.FromSeconds(3),
     };
 }

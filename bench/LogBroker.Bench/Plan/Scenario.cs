@@ -84,7 +84,7 @@ public sealed record Scenario
     /// <summary>True if it needs only topics of its own, and no control of the broker's processes, settings or page cache.</summary>
     public bool RunsOnAnyCluster { get; init; }
 
-    /// <summary>True runs <c>kafka-producer-perf-test.sh</c> with no setting, for <see cref="BytesWrittenMax"/> bytes.</summary>
+    /// <summary>True runs <c>kafka-producer-perf-test.sh</c> with no setting of the producer, and counts from its first record.</summary>
     public bool HasToolDefaults { get; init; }
 
     /// <summary>True keeps the broker's data on the model of a cloud volume.</summary>

@@ -84,7 +84,7 @@ public sealed record DiskWrites(long Count, long Bytes)
     public DiskWrites Since(DiskWrites before) => new(Count - before.Count, Bytes - before.Bytes);
 }
 
-/// <summary>Two seconds of 4 KiB append + fdatasync on the data disk, microseconds.</summary>
+/// <summary>Appends of 4 KiB with fdatasync on the data disk, microseconds.</summary>
 public sealed record FsyncProbeResult(int Count, double P50, double P99);
 
 /// <summary>How fast the disk takes one large file from the page cache; MB/s of 10^6 bytes.</summary>

@@ -16,7 +16,7 @@ internal sealed class Forecast(IReadOnlyList<PlannedRun> runs)
 {
     private const double PreloadBytesPerSecond = 250e6;
     private const int LadderSteps = 8;
-    private const int CleanupSeconds = 4;
+    private const int CleanupSeconds = 3;
 
     /// <summary>Counted as if it had taken exactly as long as expected, so that one slow run does not dominate.</summary>
     private const double PriorSeconds = 60;

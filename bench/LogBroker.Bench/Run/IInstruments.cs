@@ -8,7 +8,7 @@ internal interface IInstruments
     /// <summary>The machine, with the file system of the directory.</summary>
     MachineInfo ReadMachine(string directory);
 
-    /// <summary>Measures the latency of a small fsynced append in this directory. Takes about a second.</summary>
+    /// <summary>Measures the latency of a small fsynced append in this directory.</summary>
     Task<FsyncProbeResult> ProbeFsyncAsync(string directory, CancellationToken cancellationToken);
 
     /// <summary>Measures the raw write throughput of the disk. Takes a few seconds.</summary>

@@ -7,7 +7,7 @@ namespace LogBroker.Bench.Run;
 internal sealed class MachineInstruments : IInstruments
 {
     private const long DiskProbeBytes = 500_000_000;
-    private static readonly TimeSpan FsyncProbeDuration = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FsyncProbeDuration = TimeSpan.FromMilliseconds(150);
     private static readonly TimeSpan UsageInterval = TimeSpan.FromMilliseconds(200);
 
     public MachineInfo ReadMachine(string directory) => MachineReader.Read(directory);

@@ -16,6 +16,9 @@ internal sealed record RunPlan(IReadOnlyList<Scenario> Scenarios, IReadOnlyList<
     public const int FullRounds = 3;
     private const int UsualRounds = 2;
 
+    /// <summary>The cloud volume takes five seconds for this much, and each run waits until its burst is on disk.</summary>
+    private const long CloudBurstBytesMax = 600_000_000;
+
     // Of several load programs the one that is known to get most out of its system; otherwise the first.
     private const string QuickClient = "franz-go";
 
@@ -98,8 +101,13 @@ internal sealed record RunPlan(IReadOnlyList<Scenario> Scenarios, IReadOnlyList<
         };
     }
 
-    private static Scenario OnCloudVolume(Scenario scenario) =>
-        scenario with { Name = scenario.Name + "-cloud", IsOnCloudVolume = true, RunsOnAnyCluster = false };
+    private static Scenario OnCloudVolume(Scenario scenario) => scenario with
+    {
+        Name = scenario.Name + "-cloud",
+        IsOnCloudVolume = true,
+        RunsOnAnyCluster = false,
+        BytesWrittenMax = scenario.RecordsPerSecond > 0 ? scenario.BytesWrittenMax : Math.Min(scenario.BytesWrittenMax, CloudBurstBytesMax),
+    };
 
     private static Scenario Shortened(Scenario scenario) => scenario with
     {

@@ -56,7 +56,7 @@ internal static class JavaCommands
         return arguments;
     }
 
-    /// <summary>Only what the tool insists on.</summary>
+    /// <summary>Only what the tool insists on, and frequent reports.</summary>
     public static IReadOnlyList<string> ProduceWithDefaults(string address, string topic, long records, int valueBytes) =>
     [
         "--bootstrap-server", address,
@@ -64,6 +64,7 @@ internal static class JavaCommands
         "--num-records", Text(records),
         "--record-size", Text(valueBytes),
         "--throughput", "-1",
+        "--reporting-interval", "250",
     ];
 
     /// <summary>A reader of a group. It gives up after the timeout without a record, the time to join included.</summary>

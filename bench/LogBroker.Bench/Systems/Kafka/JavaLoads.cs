@@ -64,12 +64,25 @@ internal sealed class JavaLoads(KafkaBroker broker, JavaTools tools)
         };
     }
 
-    public Task<ClientResult> WithToolDefaultsAsync(string topic, Scenario scenario, CancellationToken cancellationToken)
+    /// <summary>The tool takes a count and not a time, so it is stopped when the duration is over.</summary>
+    public async Task<ClientResult> WithToolDefaultsAsync(string topic, Scenario scenario, CancellationToken cancellationToken)
     {
-        long records = scenario.BytesWrittenMax / scenario.ValueBytes;
-        IReadOnlyList<string> arguments = JavaCommands.ProduceWithDefaults(broker.Address, topic, records, scenario.ValueBytes);
-        return WriteBack.TimeAfterAsync(
-            broker, scenario, async () => Summarized(arguments, await tools.ProduceAsync(arguments, cancellationToken), records, scenario));
+        long recordsMax = scenario.BytesWrittenMax / scenario.ValueBytes;
+        IReadOnlyList<string> arguments = JavaCommands.ProduceWithDefaults(broker.Address, topic, recordsMax, scenario.ValueBytes);
+        WindowedTool producer = tools.StartProducer(arguments);
+        await using (producer)
+        {
+            await RunAsync([producer], TimeSpan.Zero, scenario.Duration, cancellationToken);
+        }
+
+        long records = producer.RecordsReported;
+        return new ClientResult
+        {
+            Client = Client,
+            Produced = new Throughput(records, records * scenario.ValueBytes, producer.SecondsReported),
+            RecordsAcknowledged = records,
+            CommandLine = tools.CommandLine("kafka-producer-perf-test", arguments),
+        };
     }
 
     public async Task<ClientResult> FixedRateAsync(string topic, Scenario scenario, CancellationToken cancellationToken)

@@ -48,7 +48,7 @@ internal static class KafkaProperties
             $"share.coordinator.state.topic.min.isr={majority}",
             "auto.create.topics.enable=false",
             "log.initial.task.delay.ms=1000",
-            "log.segment.delete.delay.ms=500",
+            "log.segment.delete.delay.ms=100",
             $"log.retention.check.interval.ms={(long)SteadyScenarios.RetentionCheckInterval.TotalMilliseconds}",
             .. Own(scenario),
             "",

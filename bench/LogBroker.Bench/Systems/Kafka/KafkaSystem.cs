@@ -59,7 +59,7 @@ internal sealed class KafkaSystem(string? kafkaHome, string? kgoBenchFile) : IBe
             : $"{scenario.Nodes} combined nodes, heap {KafkaBroker.HeapMegabytes(scenario)} MiB each, "
                 + $"replication factor {scenario.Replicas}, min.insync.replicas {(scenario.Replicas / 2) + 1}";
         string configuration = $"KRaft, {nodes}, {durability}, acks=all, no compression, one partition of committed offsets"
-            + ", retention checked once a minute, deleted files removed after 0.5 s";
+            + ", retention checked once a minute, deleted files removed after 0.1 s";
         return _clients.Attach(broker, VersionIn(home), configuration, data, processes);
     }
 

@@ -82,7 +82,8 @@ internal sealed class RunningKafka(
 
         return scenario.Kind switch
         {
-            LoadKind.Ingest when scenario.HasToolDefaults => await _java.WithToolDefaultsAsync(_topic, scenario, cancellationToken),
+            LoadKind.Ingest when scenario.HasToolDefaults =>
+                await WriteBack.TimeAfterAsync(broker, scenario, () => _java.WithToolDefaultsAsync(_topic, scenario, cancellationToken)),
             LoadKind.Ingest => await _java.IngestAsync(_topic, scenario, cancellationToken),
             LoadKind.FixedRate => await _java.FixedRateAsync(_topic, scenario, cancellationToken),
             LoadKind.Singles => await _java.SinglesAsync(_topic, scenario, cancellationToken),

@@ -42,6 +42,9 @@ internal sealed class WindowedTool : IAsyncDisposable
         }
     }
 
+    /// <summary>The time in which <see cref="RecordsReported"/> were acknowledged.</summary>
+    public double SecondsReported => Windows().Sum(w => w.Seconds);
+
     public bool HasExited => Process.HasExited;
 
     public string OutputTail => Process.OutputTail;

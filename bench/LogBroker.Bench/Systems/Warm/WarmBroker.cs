@@ -14,7 +14,7 @@ internal sealed class WarmBroker : IAsyncDisposable
 {
     private const string TopicPrefix = "bench";
 
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly ProcessStarter _processes = new();
     private readonly WorkDirectory _work;

@@ -12,12 +12,17 @@ namespace LogBroker.Bench.Systems.Warm;
 internal static class WarmupLoad
 {
     /// <summary>Light enough to leave CPU time to three JIT compilers. Under a load that fills the cores, Kafka stays cold.</summary>
-    private static readonly Scenario ClusterWindow =
-        DefaultsScenarios.KeyedOnThreeNodes with { Partitions = 12, RecordsPerSecond = 300, Duration = TimeSpan.FromSeconds(14) };
+    private static readonly Scenario ClusterWindow = DefaultsScenarios.KeyedOnThreeNodes with
+    {
+        Partitions = 12,
+        RecordsPerSecond = 300,
+        Warmup = TimeSpan.FromSeconds(6),
+        Duration = TimeSpan.FromSeconds(13),
+    };
 
     /// <summary>LogBroker is precompiled, and reaches its speed in a fifth of Kafka's time.</summary>
     public static TimeSpan TimeOf(string system, Scenario scenario) =>
-        system == Contender.Ours ? scenario.BrokerWarmup / 3 : scenario.BrokerWarmup;
+        system == Contender.Ours ? scenario.BrokerWarmup / 5 : scenario.BrokerWarmup;
 
     /// <summary>Offers windows of load until the time is over. Returns each window's median latency in microseconds.</summary>
     public static async Task<IReadOnlyList<double>> RunAsync(
