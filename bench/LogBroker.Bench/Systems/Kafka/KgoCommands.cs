@@ -6,7 +6,7 @@ namespace LogBroker.Bench.Systems.Kafka;
 /// <summary>The arguments of <c>kgo-bench</c>. It makes a topic of its own in each run, which is kept to be verified.</summary>
 internal static class KgoCommands
 {
-    private const int RoundRobinRate = 2_000_000;
+    public const int RoundRobinRate = 2_000_000;
 
     /// <summary>A millisecond's worth, the unit of the duration.</summary>
     private const int RoundRobinRecordsMin = RoundRobinRate / 1_000;

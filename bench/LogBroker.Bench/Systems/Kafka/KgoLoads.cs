@@ -80,13 +80,18 @@ internal sealed class KgoLoads(KafkaBroker broker, string program, IProcessStart
     public async Task<ClientResult> RoundRobinAsync(Scenario scenario, long records, CancellationToken cancellationToken)
     {
         IReadOnlyList<string> arguments = KgoCommands.RoundRobin(broker.Target, scenario, records);
-        return await FixedRateAsync(scenario, arguments, cancellationToken) with
-        {
-            PublishDelay = null,
-            Ack = null,
-            EndToEnd = null,
-            Remark = "the time ends when the last record is handed to its producer",
-        };
+        return UntilLastAck(await FixedRateAsync(scenario, arguments, cancellationToken));
+    }
+
+    /// <summary>
+    /// kgo-bench stops its clock when the last record is handed to a producer, so its rate counts the buffered records as written. The
+    /// last records wait longest, which gives the time of the last acknowledgement.
+    /// </summary>
+    internal static ClientResult UntilLastAck(ClientResult roundRobin)
+    {
+        double lastDueSeconds = (double)roundRobin.Produced!.Records / KgoCommands.RoundRobinRate;
+        Throughput all = roundRobin.Produced with { Seconds = lastDueSeconds + (roundRobin.Ack!.Max / 1e6) };
+        return roundRobin with { Produced = all, Consumed = all, PublishDelay = null, Ack = null, EndToEnd = null, Remark = null };
     }
 
     private async Task<ClientResult> FixedRateAsync(
