@@ -66,7 +66,7 @@ internal static class CatchUpLoad
         };
     }
 
-    private static LoadTarget WarmupOf(LoadTarget target) => target with
+    public static LoadTarget WarmupOf(LoadTarget target) => target with
     {
         Topic = target.Topic + "-warmup",
         Scenario = target.Scenario with { PreloadBytes = Math.Min(WarmupBytes, target.Scenario.PreloadBytes) },

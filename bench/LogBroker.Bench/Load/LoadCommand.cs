@@ -20,9 +20,11 @@ public static class LoadCommand
         var scenario = new Option<FileInfo>("--scenario-file") { Description = "A scenario as JSON", Required = true };
         var phase = new Option<LoadPhase>("--phase") { Description = "prepare, run or verify", Required = true };
         var expected = new Option<FileInfo?>("--expect-file") { Description = "What was acknowledged, the JSON of a result; for verify" };
+        var confluent = new Option<bool>("--confluent") { Description = "Runs the load with Confluent.Kafka, and not with the SDK" };
+        var authority = new Option<string?>("--tls-ca") { Description = "The CA of the brokers' certificates; for --confluent" };
         var command = new Command("load", "Runs one load against a broker and prints one line of JSON; used by compare.")
         {
-            servers, topic, scenario, phase, expected,
+            servers, topic, scenario, phase, expected, confluent, authority,
         };
         command.SetAction(async (parsed, cancellationToken) =>
         {
@@ -32,8 +34,9 @@ public static class LoadCommand
                 var read = LoadJson.Read<Scenario>(await File.ReadAllTextAsync(scenarioFile, cancellationToken));
                 var target = new LoadTarget(parsed.GetValue(servers)!, parsed.GetValue(topic)!, read);
                 FileInfo? expectedFile = parsed.GetValue(expected);
+                ConfluentLoad? other = parsed.GetValue(confluent) ? new ConfluentLoad(target, parsed.GetValue(authority)) : null;
 
-                Console.WriteLine(await RunAsync(target, parsed.GetValue(phase), expectedFile, cancellationToken));
+                Console.WriteLine(await RunAsync(target, parsed.GetValue(phase), expectedFile, other, cancellationToken));
                 return 0;
             }
             catch (Exception e) when (e is BenchException or LogBrokerException or IOException or OperationCanceledException)
@@ -46,7 +49,7 @@ public static class LoadCommand
     }
 
     private static async Task<string> RunAsync(
-        LoadTarget target, LoadPhase phase, FileInfo? expectedFile, CancellationToken cancellationToken)
+        LoadTarget target, LoadPhase phase, FileInfo? expectedFile, ConfluentLoad? confluent, CancellationToken cancellationToken)
     {
         // Loops that never wait would otherwise leave no thread to the SDK at the start.
         ThreadPool.GetMinThreads(out int workers, out int ports);
@@ -61,7 +64,16 @@ public static class LoadCommand
                     : LoadJson.Read<ClientResult>(await File.ReadAllTextAsync(expectedFile.FullName, cancellationToken));
                 return LoadJson.Write(await VerifyLoad.RunAsync(target, written, cancellationToken));
             default:
-                return LoadJson.Write(await LoadProgram.RunAsync(target, cancellationToken));
+                long allocatedBefore = GC.GetTotalAllocatedBytes(precise: true);
+                ClientResult result = confluent?.Run(cancellationToken) ?? await LoadProgram.RunAsync(target, cancellationToken);
+                long allocated = GC.GetTotalAllocatedBytes(precise: true) - allocatedBefore;
+                return LoadJson.Write(target.Scenario.ComparesClients ? WithAllocations(result, allocated, target.Scenario) : result);
         }
+    }
+
+    private static ClientResult WithAllocations(ClientResult result, long allocatedBytes, Scenario scenario)
+    {
+        long? recordsRead = result.Consumed?.Records + (result.WarmupBytesConsumed / scenario.ValueBytes);
+        return result with { AllocatedBytesPerRecord = (double)allocatedBytes / (result.RecordsAcknowledged ?? recordsRead) };
     }
 }

@@ -27,6 +27,8 @@ internal static class LoadProgram
     /// <summary>Its name among the clients.</summary>
     public const string ClientName = "sdk";
 
+    public static string Executable { get; } = Path.Combine(AppContext.BaseDirectory, "LogBroker.Bench");
+
     /// <summary>Writes the preload; nothing without one.</summary>
     public static async Task<ClientResult> PrepareAsync(LoadTarget target, CancellationToken cancellationToken)
     {

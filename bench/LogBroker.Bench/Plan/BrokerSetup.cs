@@ -8,9 +8,16 @@ internal sealed record BrokerSetup(int Nodes, bool IsOnCloudVolume)
 
     public static readonly TimeSpan WarmupOfThreeNodes = TimeSpan.FromSeconds(180);
 
+    public BrokerSetup(Scenario scenario)
+        : this(scenario.Nodes, scenario.IsOnCloudVolume)
+    {
+    }
+
     public string Title => (Nodes == 1 ? "one node" : $"{Nodes} nodes") + (IsOnCloudVolume ? ", cloud volume" : "");
 
+    /// <summary>Both brokers get it. It is short where <see cref="SteadyScenarios.Short"/> runs, and else LogBroker's default.</summary>
+    public int RetentionCheckSeconds => Nodes == 1 && !IsOnCloudVolume ? 2 : 60;
+
     /// <summary>Null if each run of the scenario starts a broker of its own.</summary>
-    public static BrokerSetup? Of(Scenario scenario) =>
-        scenario.BrokerWarmup > TimeSpan.Zero ? new BrokerSetup(scenario.Nodes, scenario.IsOnCloudVolume) : null;
+    public static BrokerSetup? Of(Scenario scenario) => scenario.BrokerWarmup > TimeSpan.Zero ? new BrokerSetup(scenario) : null;
 }

@@ -1,6 +1,6 @@
 namespace LogBroker.Bench.Plan;
 
-/// <summary>The main comparison: each broker at its defaults. The same client of Kafka loads both.</summary>
+/// <summary>The main comparison: each broker at its defaults, and with the other's durability. The same client loads both.</summary>
 internal static class DefaultsScenarios
 {
     private const int Mebibyte = 1024 * 1024;
@@ -31,6 +31,7 @@ internal static class DefaultsScenarios
         Spread("LADDER", "100-partitions", "A growing rate over 100 partitions") with
         {
             Kind = LoadKind.Ladder,
+            ComparesDurability = false,
             RecordsPerSecond = 0,
             Warmup = TimeSpan.FromSeconds(2),
             Duration = TimeSpan.FromSeconds(2),
@@ -67,11 +68,12 @@ internal static class DefaultsScenarios
         ValueBytes = 100,
     };
 
-    public static Scenario Read { get; } = New("BULK", "read", "One consumer reads 2 GB from the page cache") with
+    public static Scenario Read { get; } = New("BULK", "read", "One consumer reads 1 GB from the page cache") with
     {
         Kind = LoadKind.CatchUp,
+        ComparesDurability = false,
         Consumers = 1,
-        PreloadBytes = 2_000_000_000,
+        PreloadBytes = 1_000_000_000,
         Warmup = TimeSpan.Zero,
     };
 
@@ -109,6 +111,13 @@ internal static class DefaultsScenarios
         BytesWrittenMax = 700_000_000,
     };
 
+    public static Scenario WriteWithTls { get; } = WriteOnThreeNodes with
+    {
+        Name = WriteOnThreeNodes.Name + "-tls",
+        Title = "One producer at full speed with TLS, 12 partitions",
+        HasTls = true,
+    };
+
     public static Scenario LeaderKilled { get; } = Failover("kill", "A node that leads partitions is killed", RestartKind.Kill);
 
     public static Scenario LeaderStopped { get; } = Failover("term", "A node that leads partitions is shut down", RestartKind.Clean);
@@ -138,6 +147,7 @@ internal static class DefaultsScenarios
         Class = DurabilityClass.Defaults,
         Kind = LoadKind.Ingest,
         IsSameClient = true,
+        ComparesDurability = true,
         RunsOnAnyCluster = true,
         BrokerWarmup = BrokerSetup.WarmupOfOneNode,
         Warmup = TimeSpan.FromSeconds(1),
@@ -158,6 +168,7 @@ internal static class DefaultsScenarios
     {
         Name = $"W11-{shape}",
         Kind = LoadKind.Failover,
+        ComparesDurability = false,
         Partitions = 6,
         IsRoundRobin = true,
         RecordsPerSecond = 500,

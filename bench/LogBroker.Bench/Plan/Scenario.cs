@@ -1,6 +1,6 @@
 namespace LogBroker.Bench.Plan;
 
-/// <summary>What an acknowledgement means. Scenarios of different classes are never compared with each other.</summary>
+/// <summary>What an acknowledgement means. It is a setting of the topic, so one broker serves all classes.</summary>
 public enum DurabilityClass
 {
     /// <summary>Acknowledged = in the page cache (Kafka's default; our topics with <c>durability=memory</c>).</summary>
@@ -80,6 +80,15 @@ public sealed record Scenario
 
     /// <summary>True runs Kafka's clients against our broker too, and compares client by client.</summary>
     public bool IsSameClient { get; init; }
+
+    /// <summary>True also runs Kafka with <c>flush.messages=1</c>, and LogBroker with <c>durability=memory</c>.</summary>
+    public bool ComparesDurability { get; init; }
+
+    /// <summary>True runs the SDK and Confluent.Kafka against LogBroker, and nothing against Kafka.</summary>
+    public bool ComparesClients { get; init; }
+
+    /// <summary>True encrypts the load's connections to a cluster. Those between its nodes stay in plaintext.</summary>
+    public bool HasTls { get; init; }
 
     /// <summary>True if it needs only topics of its own, and no control of the broker's processes, settings or page cache.</summary>
     public bool RunsOnAnyCluster { get; init; }

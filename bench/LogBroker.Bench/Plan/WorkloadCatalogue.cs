@@ -7,7 +7,7 @@ namespace LogBroker.Bench.Plan;
 /// <param name="Scenarios">In the order in which they are run.</param>
 public sealed record Workload(string Id, string Question, string Why, IReadOnlyList<Scenario> Scenarios);
 
-/// <summary>The workloads that can be run: first those with each broker at its defaults, then those at equal durability.</summary>
+/// <summary>The workloads that can be run: first those with one client for both brokers, then those that tune the SDK.</summary>
 public static class WorkloadCatalogue
 {
     public static IReadOnlyList<Workload> All { get; } =
@@ -24,18 +24,20 @@ public static class WorkloadCatalogue
             "The ceiling of one log, and the cost per record rather than per byte.",
             [
                 DefaultsScenarios.Write, DefaultsScenarios.WriteOnThreeNodes, DefaultsScenarios.WriteSmall, DefaultsScenarios.PerfTest,
-                DefaultsScenarios.Read,
+                DefaultsScenarios.Read, DefaultsScenarios.WriteWithTls,
             ]),
         new("SINGLE", "What does waiting for each acknowledgement cost?",
-            "LogBroker waits for an fsync each time, and Kafka does not.",
+            "At the defaults LogBroker waits for an fsync each time, and Kafka does not.",
             [DefaultsScenarios.OneAtATime, DefaultsScenarios.OneAtATimeOnThreeNodes]),
         new("BACKLOG", "How long does a record take while a consumer drains a backlog from the disk?",
             "The backlog is not in the page cache, and is read at 150 MB/s.", [DefaultsScenarios.Backlog]),
         new("BACKFILL", "How long does a small record take while another topic is filled?",
             "Two producers write to 12 other partitions at full speed, up to 6 GB.", [DefaultsScenarios.Backfill]),
         new(SteadyScenarios.Id, "How long does a record take while retention deletes as much as is written?",
-            "A steady rate for 150 s, beside a baseline that keeps all records. Both brokers check retention once a minute.",
-            SteadyScenarios.All),
+            "A steady rate for 10 s with small segments, or for 150 s beside a baseline that keeps all records.",
+            [SteadyScenarios.Short, .. SteadyScenarios.Long]),
+        new(ClientScenarios.Id, "What does the SDK give over Confluent.Kafka?",
+            "Both against LogBroker: throughput, and the client's CPU and allocations.", [ClientScenarios.Write, ClientScenarios.Read]),
         new("W1", "How much can one producer write to one partition?",
             "The ceiling of one log: one batch stream, one file.", [OneProducer(DurabilityClass.A), OneProducer(DurabilityClass.B)]),
         new("W2", "What do many dirty files cost?",
@@ -72,13 +74,13 @@ public static class WorkloadCatalogue
 
     /// <summary>The scenarios of <c>--quick</c>.</summary>
     public static IReadOnlyList<string> Quick { get; } =
-        [DefaultsScenarios.Keyed.Name, DefaultsScenarios.Ladder.Name, DefaultsScenarios.Write.Name, "W1-B"];
+        [DefaultsScenarios.Keyed.Name, DefaultsScenarios.Ladder.Name, DefaultsScenarios.Write.Name];
 
     /// <summary>The scenarios that run when none is chosen.</summary>
     public static IReadOnlyList<string> Usual { get; } =
     [
         .. Quick, DefaultsScenarios.KeyedAtFullSpeed.Name, DefaultsScenarios.OneAtATime.Name, DefaultsScenarios.Backfill.Name,
-        DefaultsScenarios.PerfTest.Name, "W1-A", "W5-B-5000",
+        DefaultsScenarios.PerfTest.Name,
     ];
 
     /// <summary>The scenarios of one node whose figures depend on the disk. With a cloud volume they run there too.</summary>
@@ -92,7 +94,8 @@ public static class WorkloadCatalogue
     public static IReadOnlyList<string> Published { get; } =
     [
         DefaultsScenarios.KeyedOnThreeNodes.Name, DefaultsScenarios.OneAtATimeOnThreeNodes.Name, DefaultsScenarios.WriteOnThreeNodes.Name,
-        DefaultsScenarios.LeaderKilled.Name, .. BoundByDisk, DefaultsScenarios.Read.Name, "W1-B", "W8-warm-1",
+        DefaultsScenarios.WriteWithTls.Name, DefaultsScenarios.LeaderKilled.Name, .. BoundByDisk, SteadyScenarios.Short.Name,
+        DefaultsScenarios.Read.Name, ClientScenarios.Write.Name, ClientScenarios.Read.Name,
     ];
 
     private static Scenario New(string name, DurabilityClass durability, string title) => new()

@@ -5,7 +5,10 @@ using LogBroker.Bench.Systems;
 
 namespace LogBroker.Bench.Publish;
 
-/// <summary>The rows of the README's chart: three nodes, defaults against defaults. They are chosen before any run.</summary>
+/// <summary>One figure of a workload in the README's chart, with a cell for each column that ran.</summary>
+internal sealed record Headline(string Title, Figure Figure, IReadOnlyList<Cell> Cells);
+
+/// <summary>The rows of the README's chart, all of three nodes. They are chosen before any run.</summary>
 internal static class Headlines
 {
     public static IReadOnlyList<(Scenario Scenario, Figure Figure)> All { get; } =
@@ -19,21 +22,20 @@ internal static class Headlines
     ];
 
     /// <exception cref="BenchException">A row lacks rounds.</exception>
-    public static IReadOnlyList<Comparison> Of(RunSet runs)
+    public static IReadOnlyList<Headline> Of(RunSet runs)
     {
-        var rows = new List<Comparison>();
+        var rows = new List<Headline>();
         foreach ((Scenario scenario, Figure figure) in All)
         {
-            Comparison? row = runs.File.Scenarios.Where(s => s.Name == scenario.Name).SelectMany(s => Comparison.Of(runs, s, figure))
-                .FirstOrDefault(c => c.Theirs?.Contender.System == Contender.Kafka);
-            if (row?.Ratio is not { Count: >= RunPlan.FullRounds })
+            IReadOnlyList<Cell> cells = Cell.RowOf(runs, scenario, figure);
+            if (cells.Count(cell => cell.Contender.HasDefaults && cell.Rounds >= RunPlan.FullRounds) < 2)
             {
                 throw new BenchException(
-                    $"{scenario.Name} has '{figure.Title}' of both brokers in {row?.Ratio?.Count ?? 0} rounds, and the README needs "
-                    + $"{RunPlan.FullRounds}; run with Kafka and kgo-bench, and repeat failed runs with --resume");
+                    $"the README needs '{figure.Title}' of both brokers in {RunPlan.FullRounds} rounds of {scenario.Name}; "
+                    + "run with Kafka and kgo-bench, and repeat failed runs with --resume");
             }
 
-            rows.Add(row);
+            rows.Add(new Headline(scenario.Title, figure, cells));
         }
 
         return rows;

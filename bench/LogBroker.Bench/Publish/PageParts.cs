@@ -14,9 +14,9 @@ internal static class PageParts
         return new Dictionary<string, string>
         {
             ["machine"] = Machine(runs),
-            ["defaults"] = Tables(runs, sections, SectionKind.Defaults),
+            ["brokers"] = Tables(runs, sections, SectionKind.Brokers),
             ["costs"] = Tables(runs, sections, SectionKind.Costs),
-            ["equal"] = Tables(runs, sections, SectionKind.EqualDurability),
+            ["clients"] = Tables(runs, sections, SectionKind.Clients),
         };
     }
 
@@ -30,40 +30,61 @@ internal static class PageParts
         foreach (Section section in sections.Where(s => s.Kind == kind))
         {
             text.Append($"### {section.Title}\n\n{section.Text}\n\n");
-            AppendTables(text, section.Comparisons, row => WorkloadOf(row.Scenario));
+            text.Append(kind == SectionKind.Clients ? ClientsTable(section) : BrokersTable(runs, section));
         }
 
         return text.ToString();
-
-        string WorkloadOf(Scenario scenario) =>
-            runs.TitleOf(scenario) + (kind == SectionKind.Costs && scenario.Nodes > 1 ? ", three nodes" : "");
     }
 
-    /// <summary>One table for each other system, and one for what LogBroker ran alone.</summary>
-    private static void AppendTables(StringBuilder text, IEnumerable<Comparison> rows, Func<Comparison, string> workloadOf)
+    private static MarkdownTable BrokersTable(RunSet runs, Section section)
     {
-        foreach (IGrouping<string, Comparison> rival in rows.GroupBy(row => row.Theirs?.Contender.SystemTitle ?? ""))
+        string[] headers =
+        [
+            "workload", "figure", "client", .. Contender.ColumnsOf("").Select(column => column.SystemTitle),
+            .. Comparison.Classes.Select(durability => $"ratio, {Promise.WordsOf(durability)}"),
+        ];
+        var table = new MarkdownTable(headers) { WordColumns = 3 };
+        Scenario? above = null;
+        foreach (var row in section.Comparisons.GroupBy(pair => (pair.Scenario, pair.Figure)))
         {
-            var table = new MarkdownTable("workload", "figure", "clients", "LogBroker", rival.Key, $"LogBroker / {rival.Key}")
-            {
-                WordColumns = 3,
-            };
-            string? above = null;
-            foreach (Comparison row in rival)
-            {
-                Score[] scores = [.. new[] { row.Ours, row.Theirs }.OfType<Score>()];
-                string workload = workloadOf(row);
-                string ratio = row.RatioText();
-                table.Add(
-                    workload == above ? "" : workload, row.Figure.Title,
-                    string.Join(" / ", scores.Select(s => s.Contender.ClientTitle).Distinct()),
-                    Cell(row, row.Ours), Cell(row, row.Theirs), row.IsLoss && ratio.Length > 0 ? $"**{ratio}**" : ratio);
-                above = workload;
-            }
-
-            text.Append(table);
+            (Scenario scenario, Figure figure) = row.Key;
+            string workload = runs.TitleOf(scenario) + (section.Kind == SectionKind.Costs && scenario.Nodes > 1 ? ", three nodes" : "");
+            Contender first = runs.ContendersOf(scenario.Name)[0];
+            table.Add(
+            [
+                scenario == above ? "" : workload, figure.Title, first.ClientTitle,
+                .. Contender.ColumnsOf(first.Client).Select(column => CellText(Cell.Of(runs, scenario, figure, column))),
+                .. Comparison.Classes.Select(durability => RatioText(row.FirstOrDefault(pair => pair.Class == durability))),
+            ]);
+            above = scenario;
         }
+
+        return table;
     }
 
-    private static string Cell(Comparison row, Score? score) => score is null ? "" : row.Figure.Text(score.Spread.Median);
+    private static MarkdownTable ClientsTable(Section section)
+    {
+        var table = new MarkdownTable("workload", "figure", "SDK", "Confluent.Kafka", "ratio") { WordColumns = 2 };
+        Scenario? above = null;
+        foreach (Comparison row in section.Comparisons)
+        {
+            string workload = row.Scenario == above ? "" : row.Scenario.Title;
+            table.Add(workload, row.Figure.Title, ScoreText(row, row.Ours), ScoreText(row, row.Theirs), RatioText(row));
+            above = row.Scenario;
+        }
+
+        return table;
+    }
+
+    private static string ScoreText(Comparison row, Score? score) => score is null ? "" : row.Figure.Text(score.Spread.Median);
+
+    /// <summary>A round whose rate LogBroker did not hold has no ratio, so the cell itself marks the loss.</summary>
+    private static string CellText(Cell cell) => cell.Contender.IsOurs && cell.RoundsNotHeld > 0 ? $"**{cell.Text}**" : cell.Text;
+
+    private static string RatioText(Comparison? pair) => pair switch
+    {
+        null or { Ratio: null } => "",
+        { IsLoss: true } => $"**{pair.RatioText()}**",
+        _ => pair.RatioText(),
+    };
 }

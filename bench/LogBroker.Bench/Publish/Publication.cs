@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using LogBroker.Bench.Load;
 using LogBroker.Bench.Plan;
 using LogBroker.Bench.Report;
 using LogBroker.Bench.Results;
@@ -17,8 +18,6 @@ internal static partial class Publication
     public const string Template = "bench/benchmarks.template";
     public const string Page = "docs/reference/benchmarks.md";
     public const string Chart = "docs/reference/benchmarks.svg";
-
-    private const double OverloadedMicroseconds = 50_000;
 
     /// <summary>The text that each file must have, by its path below <paramref name="root"/>.</summary>
     /// <exception cref="BenchException">The run is not fit to be published, or the template has the wrong markers.</exception>
@@ -62,24 +61,33 @@ internal static partial class Publication
 
     private static string? WhyUnfit(RunSet runs, Scenario scenario)
     {
-        foreach (string system in (string[])[Contender.Ours, Contender.Kafka])
+        foreach ((string name, Func<Contender, bool> isColumn) in ColumnsOf(scenario))
         {
-            RunResult[] rounds = [.. runs.Of(scenario.Name).Where(r => r.System == system)];
-            if (rounds.Length < RunPlan.FullRounds)
+            int rounds = runs.Of(scenario.Name).Select(Contender.Of).Count(isColumn);
+            if (rounds < RunPlan.FullRounds)
             {
-                return $"{scenario.Name} measured {system} in {rounds.Length} rounds, and needs {RunPlan.FullRounds}; "
+                return $"{scenario.Name} measured {name} in {rounds} rounds, and needs {RunPlan.FullRounds}; "
                     + "repeat failed runs with --resume";
-            }
-
-            double? p50 = Spread.Of(rounds.Select(Figures.EndToEndP50.Read))?.Median;
-            if (scenario.BackfillPartitions == 0 && p50 > OverloadedMicroseconds)
-            {
-                return $"{system} was cold or overloaded in {scenario.Name}, with a p50 of {Figures.EndToEndP50.Text(p50.Value)}, "
-                    + $"above {Figures.EndToEndP50.Text(OverloadedMicroseconds)}; use a faster or quieter machine";
             }
         }
 
         return null;
+    }
+
+    private static IEnumerable<(string Name, Func<Contender, bool> IsColumn)> ColumnsOf(Scenario scenario)
+    {
+        if (scenario.ComparesClients)
+        {
+            yield return ("the SDK", contender => contender.Client == LoadProgram.ClientName);
+            yield return ("Confluent.Kafka", contender => contender.Client == ConfluentLoad.ClientName);
+        }
+        else if (scenario.IsSameClient)
+        {
+            foreach (Contender column in Contender.ColumnsOf("").Where(column => column.HasDefaults || scenario.ComparesDurability))
+            {
+                yield return (column.SystemTitle, contender => contender.SystemTitle == column.SystemTitle);
+            }
+        }
     }
 
     private static string FillTemplate(string root, IReadOnlyDictionary<string, string> parts)

@@ -9,6 +9,7 @@ internal static class Circumstances
     public const string WarmupHeading = "median latency in each window of the warm-up, ms";
 
     private const int DisturbedFactor = 5;
+    private const double StrainedMicroseconds = 50_000;
 
     /// <summary>The machine, the commit, the versions and the date.</summary>
     public static string Machine(ResultFile file)
@@ -55,7 +56,7 @@ internal static class Circumstances
         .Where(r => r.Configuration is not null && file.Scenarios.Any(s => s.Name == r.Scenario && s.Feature == Feature.None))
         .DistinctBy(r => (r.System, r.Class))
         .OrderByDescending(r => r.Class).ThenBy(r => r.System != Contender.Ours)
-        .Select(r => (Contender.TitleOf(r.System), Promise.Of(r.Class).Words, r.Configuration!));
+        .Select(r => (Contender.TitleOf(r.System), Promise.WordsOf(r.Class), r.Configuration!));
 
     /// <summary>How the latency of each broker changed during its warm-up.</summary>
     public static IEnumerable<(string System, string Setup, string Medians)> Warmups(ResultFile file) => (
@@ -68,7 +69,7 @@ internal static class Circumstances
 
     /// <summary>What tells scenarios with the same title apart.</summary>
     public static string Setup(Scenario scenario) =>
-        $"{new BrokerSetup(scenario.Nodes, scenario.IsOnCloudVolume).Title}, {Promise.Of(scenario.Class).Words}";
+        $"{new BrokerSetup(scenario).Title}, {Promise.WordsOf(scenario.Class)}";
 
     public static bool IsColdKafka(ResultFile file, RunResult run) =>
         !file.IsOfGivenClusters && run is { System: Contender.Kafka, IsWarm: false, Failure: null };
@@ -108,6 +109,11 @@ internal static class Circumstances
                 + $"usual value: {string.Join("; ", disturbed)}.";
         }
 
+        foreach (string line in Strained(new RunSet(file)))
+        {
+            yield return line;
+        }
+
         foreach (RunResult run in file.Runs.Where(r => r.Failure is not null))
         {
             Scenario scenario = file.Scenarios.First(s => s.Name == run.Scenario);
@@ -119,6 +125,15 @@ internal static class Circumstances
             yield return $"Left out: {PlainLine.Of(line)}.";
         }
     }
+
+    /// <summary>The fixed rates are meant to be easy for both brokers at their defaults, except beside a backfill.</summary>
+    private static IEnumerable<string> Strained(RunSet runs) =>
+        from scenario in runs.File.Scenarios
+        where scenario is { IsSameClient: true, Kind: LoadKind.FixedRate, BackfillPartitions: 0 }
+        from cell in Cell.RowOf(runs, scenario, Figures.EndToEndP50)
+        where cell.Contender.HasDefaults && (cell.RoundsNotHeld > 0 || cell.Spread?.Median > StrainedMicroseconds)
+        select $"{cell.Contender.SystemTitle} was cold or overloaded, and may do much better on a faster machine: "
+            + $"{scenario.Title} ({Setup(scenario)}).";
 
     /// <summary>The titles of the scenarios in which the disk's probe was unusually slow both before and after a run.</summary>
     private static string[] Disturbed(ResultFile file)

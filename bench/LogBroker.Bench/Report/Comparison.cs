@@ -1,9 +1,10 @@
+using LogBroker.Bench.Load;
 using LogBroker.Bench.Plan;
 using LogBroker.Bench.Results;
 
 namespace LogBroker.Bench.Report;
 
-/// <summary>One figure of one scenario: LogBroker beside one other system. Either may be missing.</summary>
+/// <summary>One figure of one scenario: LogBroker beside one other system or client. Either may be missing.</summary>
 /// <param name="Scenario">The load.</param>
 /// <param name="Figure">What is compared.</param>
 /// <param name="Ours">LogBroker's figure.</param>
@@ -14,38 +15,55 @@ internal sealed record Comparison(Scenario Scenario, Figure Figure, Score? Ours,
     /// <summary>The maximum ratio between fsync probe medians within one performance mode of a disk.</summary>
     private const double ModeFactor = 5;
 
+    /// <summary>The ratios of a row with four columns.</summary>
+    public static IReadOnlyList<DurabilityClass> Classes { get; } = [DurabilityClass.Defaults, DurabilityClass.B, DurabilityClass.A];
+
+    /// <summary>The durability at which the two are compared.</summary>
+    public DurabilityClass Class { get; init; } = Scenario.Class;
+
+    /// <summary>The name of the other side; empty if LogBroker ran alone.</summary>
+    public string Rival => Scenario switch
+    {
+        { ComparesClients: true } => Theirs?.Contender.ClientTitle ?? "",
+        { IsSameClient: true } => Contender.TitleOf(Contender.Kafka),
+        _ => Contender.TitleOf(Theirs?.Contender.System ?? ""),
+    };
+
     /// <summary>True if LogBroker is worse by the medians or by the ratio. They can disagree when the rounds are close.</summary>
     public bool IsLoss => Ours is not null && Theirs is not null
         && (Figure.IsWorse(Ours.Spread.Median, Theirs.Spread.Median) || (Ratio is not null && Figure.IsWorse(Ratio.Median, than: 1)));
 
-    /// <summary>
-    /// One comparison for each other system. Each side counts with the client that has its best median. If the other's client loaded
-    /// LogBroker too, that pair is compared as well.
-    /// </summary>
     public static IEnumerable<Comparison> Of(RunSet runs, Scenario scenario, Figure figure)
     {
-        foreach (var scores in runs.ScoresOf(scenario.Name, figure).GroupBy(s => scenario.IsSameClient ? s.Contender.Client : ""))
+        IReadOnlyList<Cell> cells = Cell.RowOf(runs, scenario, figure);
+        if (cells.Count == 0)
         {
-            Score[] best = [.. scores.GroupBy(s => s.Contender.System).Select(system => Best(system, figure))];
-            Score? ours = best.FirstOrDefault(s => s.Contender.IsOurs);
-            if (best is [{ Contender.IsOurs: true }])
-            {
-                yield return new Comparison(scenario, figure, ours, null, null);
-            }
-
-            foreach (Score theirs in best.Where(s => !s.Contender.IsOurs))
-            {
-                yield return Pair(ours, theirs);
-                Score? sameClient = scores.FirstOrDefault(s => s.Contender.IsOurs && s.Contender.Client == theirs.Contender.Client);
-                if (sameClient is not null && sameClient != ours)
-                {
-                    yield return Pair(sameClient, theirs);
-                }
-            }
+            return [];
         }
 
-        Comparison Pair(Score? ours, Score theirs) =>
-            new(scenario, figure, ours, theirs, ours is null ? null : RatioOf(runs, scenario, figure, ours.Contender, theirs.Contender));
+        IReadOnlyList<Score> scores = runs.ScoresOf(scenario.Name, figure);
+        if (scenario.ComparesClients)
+        {
+            Score? sdk = ScoreOf(Contender.Ours, LoadProgram.ClientName, scenario.Class);
+            return [Pair(runs, scenario, figure, sdk, ScoreOf(Contender.Ours, ConfluentLoad.ClientName, scenario.Class))];
+        }
+
+        if (scenario.IsSameClient)
+        {
+            return scenario.ComparesDurability ? Classes.Select(InClass) : [InClass(scenario.Class)];
+        }
+
+        return OfBestClients(runs, scenario, figure, scores);
+
+        Comparison InClass(DurabilityClass durability)
+        {
+            string client = cells[0].Contender.Client;
+            Score? ours = ScoreOf(Contender.Ours, client, durability);
+            return Pair(runs, scenario, figure, ours, ScoreOf(Contender.Kafka, client, durability)) with { Class = durability };
+        }
+
+        Score? ScoreOf(string system, string client, DurabilityClass durability) =>
+            scores.FirstOrDefault(score => score.Contender == Contender.Of(system, client, durability));
     }
 
     /// <summary>Such as <c>0.50× (0.41–0.62)</c>; empty without a ratio.</summary>
@@ -58,6 +76,36 @@ internal sealed record Comparison(Scenario Scenario, Figure Figure, Score? Ours,
 
         string range = Quantity.Range(Ratio, Unit.Ratio);
         return Quantity.Text(Ratio.Median, Unit.Ratio) + (range.Length == 0 ? "" : $" ({range})");
+    }
+
+    /// <summary>
+    /// One comparison for each other system. Each side counts with the client that has its best median. If the other's client loaded
+    /// LogBroker too, that pair is compared as well.
+    /// </summary>
+    private static IEnumerable<Comparison> OfBestClients(RunSet runs, Scenario scenario, Figure figure, IReadOnlyList<Score> scores)
+    {
+        Score[] best = [.. scores.GroupBy(s => s.Contender.System).Select(system => Best(system, figure))];
+        Score? ours = best.FirstOrDefault(s => s.Contender.IsOurs);
+        if (best is [{ Contender.IsOurs: true }])
+        {
+            yield return Pair(runs, scenario, figure, ours, null);
+        }
+
+        foreach (Score theirs in best.Where(s => !s.Contender.IsOurs))
+        {
+            yield return Pair(runs, scenario, figure, ours, theirs);
+            Score? sameClient = scores.FirstOrDefault(s => s.Contender.IsOurs && s.Contender.Client == theirs.Contender.Client);
+            if (sameClient is not null && sameClient != ours)
+            {
+                yield return Pair(runs, scenario, figure, sameClient, theirs);
+            }
+        }
+    }
+
+    private static Comparison Pair(RunSet runs, Scenario scenario, Figure figure, Score? ours, Score? theirs)
+    {
+        Spread? ratio = ours is null || theirs is null ? null : RatioOf(runs, scenario, figure, ours.Contender, theirs.Contender);
+        return new Comparison(scenario, figure, ours, theirs, ratio);
     }
 
     private static Score Best(IEnumerable<Score> scores, Figure figure) =>

@@ -18,7 +18,7 @@ public static class ConsoleSummary
 
         foreach (Section section in Section.AllOf(new RunSet(result)).Where(s => s.Kind != SectionKind.Costs))
         {
-            foreach (var rival in section.Comparisons.GroupBy(c => c.Theirs?.Contender.SystemTitle ?? ""))
+            foreach (var rival in section.Comparisons.GroupBy(c => c.Rival))
             {
                 var table = new Table { Border = TableBorder.Simple };
                 table.AddColumn(Markup.Escape(section.Title));
@@ -31,7 +31,8 @@ public static class ConsoleSummary
                 {
                     string ratio = row.Ratio is null ? "" : Quantity.Text(row.Ratio.Median, Unit.Ratio);
                     table.AddRow(
-                        Markup.Escape($"{row.Scenario.Title}: {row.Figure.Title}"), Cell(row, row.Ours), Cell(row, row.Theirs),
+                        Markup.Escape($"{row.Scenario.Title}: {row.Figure.Title} ({Promise.WordsOf(row.Class)})"),
+                        Cell(row, row.Ours), Cell(row, row.Theirs),
                         row.IsLoss ? $"[red]{ratio}[/]" : ratio);
                 }
 

@@ -34,6 +34,11 @@ internal static class Figures
     public static readonly Figure Memory = new("broker's memory", Unit.Bytes, false, r => r.Broker?.RssAnonBytesPeak);
     public static readonly Figure DiskWrites = new("writes to the disk", Unit.Count, false, r => r.Broker?.DiskWrites?.Count);
 
+    public static readonly Figure ClientCpu =
+        new("client's CPU", Unit.Plain, false, r => r.Load?.CpuSeconds / r.Load?.CpuBytes * 1e9) { Suffix = "s/GB" };
+
+    public static readonly Figure Allocated = new("allocated per record", Unit.Bytes, false, r => r.Load?.AllocatedBytesPerRecord);
+
     /// <summary>What a scenario measures: the figures of its kind of load, then the measurements that its runs name.</summary>
     public static IReadOnlyList<Figure> Of(Scenario scenario, IReadOnlyList<RunResult> runs)
     {
@@ -52,18 +57,21 @@ internal static class Figures
 
     /// <summary>Whether every system has an end-to-end latency. Kafka's own tools measure only to the acknowledgement.</summary>
     public static bool IsEndToEnd(IEnumerable<RunResult> runs) =>
-        runs.GroupBy(r => r.System).All(system => system.Any(r => r.Load?.EndToEnd is not null));
+        runs.Where(r => !r.IsOverloaded).GroupBy(r => r.System).All(system => system.Any(r => r.Load?.EndToEnd is not null));
 
     private static Figure[] OfLoad(Scenario scenario, IReadOnlyList<RunResult> runs) => scenario.Kind switch
     {
         // These name their own rates: transactions and jobs, not records.
         _ when scenario is { Feature: Feature.Transactions } or { Feature: Feature.Queues, Kind: LoadKind.Tail } => [],
 
-        // Only these are long enough for the p99.9, and a deletion is rare enough to hide below the p99.
+        LoadKind.Ingest when scenario.ComparesClients => [InMegabytes, ClientCpu, Allocated],
+        LoadKind.CatchUp when scenario.ComparesClients => [OutMegabytes, ClientCpu, Allocated],
+
+        // Only these have enough records for the p99.9, and a deletion is rare enough to hide below the p99.
         LoadKind.FixedRate when scenario.Workload == SteadyScenarios.Id =>
             IsEndToEnd(runs) ? [EndToEndP50, EndToEndP99, EndToEndP999] : [AckP50, AckP99, AckP999],
         LoadKind.FixedRate => IsEndToEnd(runs) ? [EndToEndP50, EndToEndP99] : [AckP50, AckP99],
-        LoadKind.Ingest or LoadKind.Tail when scenario.Class == DurabilityClass.Defaults => [Burst, UntilOnDisk],
+        LoadKind.Ingest or LoadKind.Tail when scenario.IsSameClient => [Burst, UntilOnDisk],
         LoadKind.Ingest or LoadKind.Tail => scenario.ValueBytes < 512 ? [InRecords] : [InMegabytes],
         LoadKind.Singles => [InRecords],
         LoadKind.CatchUp => [OutMegabytes],

@@ -40,7 +40,7 @@ internal sealed class HtmlReport
             <main>
             <h1>LogBroker and Kafka</h1>
             <p>{Escape(Circumstances.Machine(_runs.File))}</p>
-            <p>At their defaults, {Escape(Promise.Of(DurabilityClass.Defaults).Text)}</p>
+            <p>{Escape(Promise.OfDefaults)}</p>
             <p class="small">A bar is the median of the rounds, and its whisker their range. It names the broker and the client that gave
             the figure. A ratio is LogBroker's figure divided by the other's, within each round. Records have 1 KiB unless stated.</p>
 
@@ -102,20 +102,22 @@ internal sealed class HtmlReport
         Figure figure = comparisons.Key;
         IEnumerable<string> ratios = comparisons.Where(c => c.Ratio is not null).Select(c =>
         {
-            string client = comparisons.Count() > 1 ? $"{c.Ours!.Contender.ClientTitle}: " : "";
-            string text = $"{client}{c.RatioText()} of {c.Theirs!.Contender.SystemTitle}";
+            string pair = scenario.IsSameClient ? Promise.WordsOf(c.Class) : c.Ours!.Contender.ClientTitle;
+            string text = (comparisons.Count() > 1 ? $"{pair}: " : "") + $"{c.RatioText()} of {c.Rival}";
             return $"<span class=\"ratio{(c.IsLoss ? " loss" : "")}\">{Escape(text)}</span>";
         });
         _html.Append($"<h4>{Escape(figure.Title)} <small>{figure.Direction}</small> {string.Concat(ratios)}</h4>\n<div class=\"bars\">\n");
-        IReadOnlyList<Score> scores = _runs.ScoresOf(scenario.Name, figure);
-        double top = scores.Max(s => s.Spread.Max);
-        foreach ((Contender contender, Spread spread) in scores)
+        IReadOnlyList<Cell> cells = Cell.RowOf(_runs, scenario, figure);
+        double top = cells.Max(cell => cell.Spread?.Max ?? 0);
+        foreach (Cell cell in cells)
         {
+            Contender contender = cell.Contender;
+            Spread spread = cell.Spread ?? new Spread(0, 0, 0, 0);
             string range = Quantity.Range(spread, figure.Unit);
             string whisker = range.Length == 0 ? "" : $"<b style=\"left:{Share(spread.Min)};width:{Share(spread.Max - spread.Min)}\"></b>";
             _html.Append($"<span>{Escape(contender.ToString())}</span>")
                 .Append($"<span class=\"track\"><i style=\"width:{Share(spread.Median)};background:{Palette.ColourOf(contender)}\"></i>")
-                .Append($"{whisker}</span><span>{Escape(figure.Text(spread.Median))} <small>{range}</small></span>\n");
+                .Append($"{whisker}</span><span>{Escape(cell.Text)} <small>{range}</small></span>\n");
         }
 
         _html.Append("</div>\n");
@@ -150,9 +152,9 @@ internal sealed class HtmlReport
 
         AppendTable(["workload", "figure", "LogBroker", "the other", "ratio"], losses.Select(loss => (string[])
         [
-            $"{_runs.TitleOf(loss.Scenario)} ({Circumstances.Setup(loss.Scenario)})", loss.Figure.Title,
+            $"{_runs.TitleOf(loss.Scenario)} ({Circumstances.Setup(loss.Scenario with { Class = loss.Class })})", loss.Figure.Title,
             loss.Figure.Text(loss.Ours!.Spread.Median),
-            $"{loss.Theirs!.Contender.SystemTitle}: {loss.Figure.Text(loss.Theirs.Spread.Median)}", loss.RatioText(),
+            $"{loss.Rival}: {loss.Figure.Text(loss.Theirs!.Spread.Median)}", loss.RatioText(),
         ]));
     }
 

@@ -19,11 +19,11 @@ internal sealed class RunSet(ResultFile file)
     public string TitleOf(Scenario scenario) =>
         _runs[scenario.Name].Any(run => Circumstances.IsColdKafka(file, run)) ? $"{scenario.Title} †" : scenario.Title;
 
-    /// <summary>Ours, then Kafka, then the others by name.</summary>
+    /// <summary>Those that fsync first; among equals ours, then Kafka, then the others by name.</summary>
     public IReadOnlyList<Contender> ContendersOf(string scenario) =>
     [
         .. _runs[scenario].Select(Contender.Of).Distinct()
-            .OrderBy(c => !c.IsOurs).ThenBy(c => c.System != Contender.Kafka)
+            .OrderBy(c => !c.Fsyncs).ThenBy(c => !c.IsOurs).ThenBy(c => c.System != Contender.Kafka)
             .ThenBy(c => c.System, StringComparer.Ordinal).ThenBy(c => c.Client, StringComparer.Ordinal),
     ];
 

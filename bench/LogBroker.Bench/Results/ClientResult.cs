@@ -30,6 +30,12 @@ public sealed record ClientResult
     /// <summary>Bytes of values that <see cref="CpuSeconds"/> stands for.</summary>
     public long? CpuBytes { get; init; }
 
+    /// <summary>What a .NET client allocated on the managed heap for each record, its start and warm-up included.</summary>
+    public double? AllocatedBytesPerRecord { get; init; }
+
+    /// <summary>Why a fixed rate counts as not held; the run then has no latencies. Null if it was held.</summary>
+    public string? Overload { get; init; }
+
     /// <summary>Bytes of values that a catch-up read before the measured part, of another topic; null for none.</summary>
     public long? WarmupBytesConsumed { get; init; }
 

@@ -30,6 +30,8 @@ public sealed record RunResult
 
     public bool IsWarm => WarmupMedians is { Count: > 0 };
 
+    public bool IsOverloaded => Load?.Overload is not null;
+
     /// <summary>Null when nothing was there to verify.</summary>
     public VerifyResult? Verify { get; init; }
 

@@ -104,7 +104,8 @@ internal sealed class BenchRunner(
 
     private async Task ProbeDiskAsync(PlannedRun run, CancellationToken cancellationToken)
     {
-        bool isOfUse = run.Scenario is { Kind: LoadKind.Ingest, Class: not DurabilityClass.A, HasToolDefaults: false };
+        bool isOfUse =
+            run.Scenario is { Kind: LoadKind.Ingest, Class: not DurabilityClass.A, HasToolDefaults: false, ComparesClients: false };
         if (isOfUse && !log.File.IsOfGivenClusters && !log.File.DiskProbes.ContainsKey(run.RoundKey))
         {
             log.AddDiskProbe(run.RoundKey, await instruments.ProbeDiskAsync(WorkOf(run.Scenario).FullName, cancellationToken));

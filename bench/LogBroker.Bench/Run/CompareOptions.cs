@@ -10,7 +10,7 @@ internal sealed class CompareOptions
     private const int RoundsMax = 100;
     private const int SecondsMax = 3600;
 
-    private readonly Option<bool> _quick = Switch("--quick", "Four scenarios, one short round: about 3 minutes.");
+    private readonly Option<bool> _quick = Switch("--quick", "Three scenarios, one short round: about 3 minutes.");
     private readonly Option<bool> _full = Switch("--full", "The published workloads, in three rounds.");
     private readonly Option<string?> _resume = new("--resume")
     {

@@ -5,7 +5,7 @@ using LogBroker.Bench.Systems;
 namespace LogBroker.Bench.Run;
 
 /// <summary>One run of the matrix.</summary>
-/// <param name="Scenario">What is run.</param>
+/// <param name="Scenario">What is run, with the durability class of this run.</param>
 /// <param name="Round">From 1.</param>
 /// <param name="System">On which system.</param>
 /// <param name="Client">With which of its load programs.</param>
@@ -19,9 +19,9 @@ internal sealed record PlannedRun(Scenario Scenario, int Round, IBenchedSystem S
     public string RoundKey => $"{Scenario.Name}#{Round}";
 
     /// <summary>A name for its data directory.</summary>
-    public string DirectoryName => $"{Scenario.Name}-{Round}-{System.Name}-{Client}";
+    public string DirectoryName => $"{Scenario.Name}-{Scenario.Class}-{Round}-{System.Name}-{Client}";
 
     /// <summary>Whether a result belongs to this cell of the matrix.</summary>
     public bool IsSameAs(RunResult result) => result.Scenario == Scenario.Name && result.Round == Round
-        && result.System == System.Name && result.Client == Client;
+        && result.System == System.Name && result.Client == Client && result.Class == Scenario.Class;
 }

@@ -15,6 +15,11 @@ internal static class RunLine
         }
 
         var parts = new List<string>();
+        if (result.IsOverloaded)
+        {
+            parts.Add($"{Cell.NotHeld}: {result.Load!.Overload}");
+        }
+
         foreach (Figure figure in Figures.Of(scenario, [result]))
         {
             if (figure.Read(result) is { } value)

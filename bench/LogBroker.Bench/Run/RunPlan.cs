@@ -71,10 +71,19 @@ internal sealed record RunPlan(IReadOnlyList<Scenario> Scenarios, IReadOnlyList<
 
     private static IEnumerable<PlannedRun> RunsOf(Scenario scenario, int rounds, IReadOnlyList<IBenchedSystem> systems, bool isQuick)
     {
-        (IBenchedSystem System, string Client)[] forwards =
-            [.. systems.SelectMany(s => Clients(s.ClientsFor(scenario)).Select(c => (s, c)))];
+        PlannedRun[] forwards =
+            [.. systems.SelectMany(s => Clients(s.ClientsFor(scenario)).Select(c => new PlannedRun(scenario, Round: 0, s, c, Turn: 0)))];
+        if (scenario.ComparesDurability)
+        {
+            // In this order, the two runs of each ratio are adjacent.
+            forwards = [.. InClass(Contender.Kafka, DurabilityClass.B), .. forwards, .. InClass(Contender.Ours, DurabilityClass.A)];
+        }
+
         return Enumerable.Range(1, rounds).SelectMany(round => (round % 2 == 1 ? forwards : forwards.Reverse())
-            .Select((p, turn) => new PlannedRun(scenario, round, p.System, p.Client, turn)));
+            .Select((run, turn) => run with { Round = round, Turn = turn }));
+
+        IEnumerable<PlannedRun> InClass(string system, DurabilityClass durability) =>
+            forwards.Where(run => run.System.Name == system).Select(run => run with { Scenario = scenario with { Class = durability } });
 
         IEnumerable<string> Clients(IReadOnlyList<string> all) =>
             !isQuick ? all : all.Contains(QuickClient) ? [QuickClient] : all.Take(1);

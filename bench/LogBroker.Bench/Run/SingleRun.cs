@@ -53,8 +53,8 @@ internal sealed class SingleRun(PlannedRun run, IProcessStarter processes, IInst
         {
             Failure = isComplete ? null : Incomplete(verify!),
             Load = isComplete ? load : null,
-            // When processes change, the usage of the initial processes is meaningless.
-            Broker = isComplete && scenario.Kind != LoadKind.Failover ? usage : null,
+            // When processes change, the usage of the initial processes is meaningless. So is that of an overloaded broker.
+            Broker = isComplete && scenario.Kind != LoadKind.Failover && load.Overload is null ? usage : null,
             Verify = verify,
             StartSeconds = usage is null ? null : system.StartTime.TotalSeconds,
             RestartSeconds = restart?.TotalSeconds,

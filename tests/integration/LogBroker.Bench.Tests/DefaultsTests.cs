@@ -44,9 +44,48 @@ public sealed class DefaultsTests
     {
         var clients = new KafkaClients("k", null);
         Scenario[] defaults = [.. WorkloadCatalogue.All.SelectMany(w => w.Scenarios).Where(s => s.IsRoundRobin || s.Workload == "BULK")];
-        Assert.All(defaults, s => Assert.Equal(["java"], clients.For(s)));
+        Assert.All(defaults.Where(s => !s.HasTls), s => Assert.Equal(["java"], clients.For(s)));
         Assert.Contains(clients.NoticesFor(defaults), line => line.Contains("--kgo-bench", StringComparison.Ordinal));
         Assert.Empty(new KafkaClients("k", "kgo-bench").NoticesFor(defaults));
+    }
+
+    [Theory]
+    [InlineData(10_000, 900_000, null)]
+    [InlineData(10_000, 1_500_000, "10000 records/s were sent, with a p50 of 1500 ms")]
+    [InlineData(9_000, 2_000, "9000 records/s were sent, with a p50 of 2 ms")]
+    public async Task A_rate_that_is_not_held_has_no_latencies_and_is_still_verified(int rate, double p50, string? overload)
+    {
+        Scenario keyed = DefaultsScenarios.Keyed;
+        ClientResult result = await FixedRateLimit.RunAsync(
+            keyed, Timeout.InfiniteTimeSpan, _ => Offered(keyed with { RecordsPerSecond = rate }, p50), CancellationToken.None);
+
+        Assert.Equal(overload, result.Overload);
+        Assert.Equal(overload is null, result.EndToEnd is not null);
+        Assert.Equal(rate, result.RecordsAcknowledged);
+    }
+
+    [Fact]
+    public async Task A_load_that_outlasts_its_limit_is_a_result_and_an_interrupted_one_is_not()
+    {
+        ClientResult result = await FixedRateLimit.RunAsync(DefaultsScenarios.Keyed, TimeSpan.Zero, Endless, CancellationToken.None);
+        Assert.Equal("stopped after 0 s", result.Overload);
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(
+            () => FixedRateLimit.RunAsync(DefaultsScenarios.Keyed, TimeSpan.Zero, Endless, new CancellationToken(canceled: true)));
+
+        static Task<ClientResult> Endless(CancellationToken token) => new TaskCompletionSource<ClientResult>().Task.WaitAsync(token);
+    }
+
+    [Fact]
+    public void A_burst_over_many_partitions_ends_with_its_last_acknowledgement()
+    {
+        var handedOver = new ClientResult
+        {
+            Client = KgoLoads.Client,
+            Produced = new Throughput(1_000_000, 1_000_000_000, Seconds: 3),
+            Ack = new Latency { Count = 1, P50 = 1, P99 = 1, Max = 3_500_000 },
+        };
+        Assert.Equal(250, KgoLoads.UntilLastAck(handedOver).Produced!.MegabytesPerSecond);
     }
 
     private static Task<ClientResult> Offered(Scenario step, double p50) => Task.FromResult(EndToEnd(p50, 2 * p50) with

@@ -13,7 +13,7 @@ namespace LogBroker.Bench.Tests;
 /// <summary>The workload in which retention deletes as much as is written.</summary>
 public sealed class SteadyTests : IAsyncDisposable
 {
-    private static readonly Scenario[] WithRetention = [.. SteadyScenarios.All.Where(s => s.RetentionBytes is not null)];
+    private static readonly Scenario[] WithRetention = [.. SteadyScenarios.Long.Where(s => s.RetentionBytes is not null)];
 
     /// <summary>Writes 2 MB a second to segments of 64 KiB.</summary>
     private static readonly Scenario Small = WithRetention[0] with
@@ -36,31 +36,36 @@ public sealed class SteadyTests : IAsyncDisposable
         Assert.Equal([1, 3], WithRetention.Select(s => s.Nodes));
         Assert.All(WithRetention, scenario =>
         {
-            Scenario baseline = SteadyScenarios.All.Single(s => s.Nodes == scenario.Nodes && s.RetentionBytes is null);
+            Scenario baseline = SteadyScenarios.Long.Single(s => s.Nodes == scenario.Nodes && s.RetentionBytes is null);
             Assert.Equal(baseline, scenario with { Name = baseline.Name, Title = baseline.Title, RetentionBytes = null });
         });
     }
 
     /// <summary>At its default of five minutes, Kafka would delete nothing in a run.</summary>
-    [Fact]
-    public void Kafka_deletes_measured_records_even_if_its_last_check_is_a_whole_interval_old() => Assert.All(WithRetention, scenario =>
+    [Theory]
+    [InlineData("STEADY-retention-short", 2)]
+    [InlineData("STEADY-retention", 2)]
+    [InlineData("STEADY-retention-3-nodes", 60)]
+    public void Kafka_deletes_measured_records_even_if_its_last_check_is_a_whole_interval_old(string name, int checkSeconds)
     {
-        Assert.Contains("log.retention.check.interval.ms=60000\n", KafkaProperties.Broker(new KafkaMembers([1], [2]), 0, "d", scenario));
+        Scenario scenario = Report.SampleResults.Scenario(name);
+        string properties = KafkaProperties.Broker(new KafkaMembers([1], [2]), 0, "d", scenario);
+        Assert.Contains($"log.retention.check.interval.ms={checkSeconds}000\n", properties);
         double bytesPerSecond = (double)scenario.RecordsPerSecond * scenario.ValueBytes;
         long keptByCheck = scenario.Partitions * (scenario.RetentionBytes!.Value + scenario.SegmentBytes!.Value);
-        Assert.InRange(keptByCheck + (60 * bytesPerSecond), 0, scenario.Duration.TotalSeconds * bytesPerSecond);
-    });
+        Assert.InRange(keptByCheck + (checkSeconds * bytesPerSecond), 0, scenario.Duration.TotalSeconds * bytesPerSecond);
+    }
 
     [Fact]
     public void Kgo_creates_its_topic_with_the_scenarios_settings()
     {
         var target = new KafkaTarget("127.0.0.1:9", "bench", new Dictionary<string, string>());
-        Assert.Contains("segment.bytes=134217728", KgoCommands.FixedRate(target, SteadyScenarios.All[0]));
+        Assert.Contains("segment.bytes=134217728", KgoCommands.FixedRate(target, SteadyScenarios.Long[0]));
         Assert.Contains("segment.bytes=134217728,retention.bytes=134217728", KgoCommands.FixedRate(target, WithRetention[0]));
     }
 
     [Fact]
-    public void The_report_has_the_rare_waits_and_the_disk_has_room_for_the_baseline() => Assert.All(SteadyScenarios.All, scenario =>
+    public void The_report_has_the_rare_waits_and_the_disk_has_room_for_the_baseline() => Assert.All(SteadyScenarios.Long, scenario =>
     {
         Assert.Contains(Figures.EndToEndP999, Figures.Of(scenario, []));
         Assert.InRange(SingleRun.BytesNeeded(scenario), 14_000_000_000, 15_000_000_000);

@@ -93,6 +93,15 @@ public sealed class WarmBrokersTests : IAsyncDisposable
         Assert.Empty(Directory.EnumerateFileSystemEntries(_directory));
     }
 
+    [Theory]
+    [InlineData("kafka", 74, 2_000, false)]
+    [InlineData("kafka", 75, 2_000, true)]
+    [InlineData("kafka", 112, 30_000, false)]
+    [InlineData("kafka", 113, 30_000, true)]
+    [InlineData("logbroker", 15, 30_000, true)]
+    public void A_Kafka_that_is_still_slow_warms_up_half_as_long_again(string system, int seconds, double lastButOne, bool isOver) =>
+        Assert.Equal(isOver, WarmupLoad.IsOver(system, Shared, TimeSpan.FromSeconds(seconds), [90_000, lastButOne, 2_000]));
+
     private async Task<KafkaBroker> BorrowAsync()
     {
         await _brokers.KeepOnlyForAsync(Shared);

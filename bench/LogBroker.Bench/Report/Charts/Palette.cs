@@ -5,8 +5,8 @@ internal static class Palette
 {
     public static string ColourOf(Contender contender) => contender.System switch
     {
-        Contender.Ours => "#0072b2",
-        Contender.Kafka => "#d55e00",
+        Contender.Ours => contender.HasDefaults ? "#0072b2" : "#56b4e9",
+        Contender.Kafka => contender.HasDefaults ? "#d55e00" : "#e69f00",
         _ => "#009e73",
     };
 }

@@ -11,7 +11,7 @@ internal sealed class DefaultsLoads(KafkaBroker broker, IDefaultsClient client, 
     private string BacklogTopic => broker.Target.TopicPrefix + "-backlog";
 
     public static bool IsFor(Scenario scenario) =>
-        scenario is { Class: DurabilityClass.Defaults, IsSameClient: true, HasToolDefaults: false, Kind: not LoadKind.Failover };
+        scenario is { IsSameClient: true, HasTls: false, HasToolDefaults: false, Kind: not LoadKind.Failover };
 
     public static bool HasBacklog(Scenario scenario) => scenario is { Kind: LoadKind.FixedRate, IsPreloaded: true };
 
@@ -67,13 +67,18 @@ internal sealed class DefaultsLoads(KafkaBroker broker, IDefaultsClient client, 
     private async Task<ClientResult> BesideRetentionAsync(Scenario scenario, CancellationToken cancellationToken)
     {
         ClientResult load = await client.RunAsync(scenario, cancellationToken);
+        if (load.Overload is not null)
+        {
+            return load;
+        }
+
         long left = await broker.CountRecordsAsync(cancellationToken);
         long measured = (long)(scenario.RecordsPerSecond * scenario.Duration.TotalSeconds);
         if (left >= measured)
         {
             throw new BenchException(
                 $"retention deleted none of the {measured} measured records, and {left} records are left; it is checked every "
-                + $"{SteadyScenarios.RetentionCheckInterval.TotalSeconds:0} s, so let --seconds cover two checks");
+                + $"{new BrokerSetup(scenario).RetentionCheckSeconds} s, so let --seconds cover two checks");
         }
 
         return load;

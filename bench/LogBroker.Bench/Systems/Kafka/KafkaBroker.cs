@@ -36,6 +36,9 @@ internal sealed class KafkaBroker : IAsyncDisposable, INodes
     /// <summary>LogBroker's addresses for the SDK; empty for Kafka.</summary>
     public string GrpcServers { get; set; } = "";
 
+    /// <summary>Null for a single node, and for a cluster that the user started.</summary>
+    public TlsListeners? Tls { get; set; }
+
     /// <summary>The directory of a borrowed broker, which outlives the run. Null if the run owns the broker.</summary>
     public string? SharedDirectory { get; private init; }
 
@@ -50,8 +53,8 @@ internal sealed class KafkaBroker : IAsyncDisposable, INodes
     public static async Task<KafkaBroker> StartAsync(
         string home, string dataDirectory, Scenario scenario, IProcessStarter processes, CancellationToken cancellationToken)
     {
-        int[] ports = FreePorts.Take(2 * scenario.Nodes);
-        var members = new KafkaMembers([.. ports.Take(scenario.Nodes)], [.. ports.Skip(scenario.Nodes)]);
+        int[][] ports = [.. FreePorts.Take(3 * scenario.Nodes).Chunk(scenario.Nodes)];
+        var members = new KafkaMembers(ports[0], ports[1], scenario.Nodes > 1 ? TlsListeners.Create(dataDirectory, ports[2]) : null);
         string clusterId = Convert.ToBase64String(Guid.NewGuid().ToByteArray()).TrimEnd('=').Replace('+', 'A').Replace('/', 'B');
         var nodes = new KafkaNode[scenario.Nodes];
         for (int i = 0; i < nodes.Length; i++)
@@ -63,7 +66,9 @@ internal sealed class KafkaBroker : IAsyncDisposable, INodes
                 await directory.PrepareAsync(properties, clusterId, scenario, cancellationToken), members.Ports[i], processes);
         }
 
-        return await StartAsync(nodes, KafkaProperties.Topic(scenario.Class), cancellationToken);
+        KafkaBroker broker = await StartAsync(nodes, KafkaProperties.Topic(scenario.Class), cancellationToken);
+        broker.Tls = members.Tls;
+        return broker;
     }
 
     /// <summary>Starts nodes that speak the protocol.</summary>
@@ -98,6 +103,7 @@ internal sealed class KafkaBroker : IAsyncDisposable, INodes
         {
             StartTime = StartTime,
             GrpcServers = GrpcServers,
+            Tls = Tls,
             SharedDirectory = directory,
         };
 

@@ -1,8 +1,9 @@
+using LogBroker.Bench.Load;
 using LogBroker.Bench.Plan;
 
 namespace LogBroker.Bench.Systems.Kafka;
 
-/// <summary>The load programs that speak Kafka's protocol: <c>java</c>, Kafka's own tools, and <c>franz-go</c> in kgo-bench.</summary>
+/// <summary>The load programs that speak Kafka's protocol: Kafka's own tools, franz-go in kgo-bench, and Confluent.Kafka.</summary>
 /// <param name="kafkaHome">An unpacked distribution of 4.2 or later (<c>--kafka-home</c>); null when none was given.</param>
 /// <param name="kgoBenchFile">The kgo-bench program (<c>--kgo-bench</c>); null when none was given.</param>
 internal sealed class KafkaClients(string? kafkaHome, string? kgoBenchFile)
@@ -10,6 +11,11 @@ internal sealed class KafkaClients(string? kafkaHome, string? kgoBenchFile)
     /// <summary>The one that runs a scenario, if any: franz-go where it can, because it gets more out of either broker.</summary>
     public IReadOnlyList<string> For(Scenario scenario)
     {
+        if (scenario.HasTls)
+        {
+            return [ConfluentLoad.ClientName]; // kgo-bench has no TLS
+        }
+
         bool isDefaults = DefaultsLoads.IsFor(scenario);
         if (kafkaHome == null && isDefaults && DefaultsLoads.HasBacklog(scenario))
         {
@@ -49,6 +55,7 @@ internal sealed class KafkaClients(string? kafkaHome, string? kgoBenchFile)
         return new RunningKafka(version, configuration, broker, tools, kgo)
         {
             Defaults = new DefaultsLoads(broker, client, tools, dataDirectory),
+            Confluent = new ConfluentProcess(broker, dataDirectory, processes),
         };
     }
 }

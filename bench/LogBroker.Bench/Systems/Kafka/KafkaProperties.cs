@@ -1,9 +1,10 @@
 using LogBroker.Bench.Plan;
+using LogBroker.Bench.Systems.Nodes;
 
 namespace LogBroker.Bench.Systems.Kafka;
 
 /// <summary>The nodes of a cluster: the ports of clients and of controllers, by index.</summary>
-internal sealed record KafkaMembers(IReadOnlyList<int> Ports, IReadOnlyList<int> ControllerPorts);
+internal sealed record KafkaMembers(IReadOnlyList<int> Ports, IReadOnlyList<int> ControllerPorts, TlsListeners? Tls = null);
 
 /// <summary>The property file of a node that is broker and controller, and what its topics are set to.</summary>
 internal static class KafkaProperties
@@ -28,15 +29,21 @@ internal static class KafkaProperties
         int controller = members.ControllerPorts[index];
         int majority = (scenario.Replicas / 2) + 1;
         string voters = string.Join(',', members.ControllerPorts.Select((port, i) => $"{i + 1}@127.0.0.1:{port}"));
+        string listeners = $"PLAINTEXT://127.0.0.1:{own},CONTROLLER://127.0.0.1:{controller}";
+        if (members.Tls is not null)
+        {
+            listeners += "," + members.Tls.ListenerOf(index);
+        }
+
         return string.Join('\n',
         [
             "process.roles=broker,controller",
             $"node.id={index + 1}",
             nodes == 1 ? $"controller.quorum.bootstrap.servers=127.0.0.1:{controller}" : $"controller.quorum.voters={voters}",
             "controller.listener.names=CONTROLLER",
-            $"listeners=PLAINTEXT://127.0.0.1:{own},CONTROLLER://127.0.0.1:{controller}",
-            $"advertised.listeners=PLAINTEXT://127.0.0.1:{own},CONTROLLER://127.0.0.1:{controller}",
-            "listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT",
+            $"listeners={listeners}",
+            $"advertised.listeners={listeners}",
+            .. Security(members.Tls, index),
             $"log.dirs={logDirectory}",
             $"message.max.bytes={MessageBytesMax(scenario)}",
             $"min.insync.replicas={majority}",
@@ -49,7 +56,7 @@ internal static class KafkaProperties
             "auto.create.topics.enable=false",
             "log.initial.task.delay.ms=1000",
             "log.segment.delete.delay.ms=100",
-            $"log.retention.check.interval.ms={(long)SteadyScenarios.RetentionCheckInterval.TotalMilliseconds}",
+            $"log.retention.check.interval.ms={new BrokerSetup(scenario).RetentionCheckSeconds * 1_000}",
             .. Own(scenario),
             "",
         ]);
@@ -58,6 +65,21 @@ internal static class KafkaProperties
     /// <summary>Kafka reads its properties as ISO 8859-1, so a path that is not ASCII would name another directory.</summary>
     public static string Escape(string properties) =>
         string.Concat(properties.Select(c => char.IsAscii(c) ? c.ToString() : FormattableString.Invariant($"\\u{(int)c:x4}")));
+
+    private static IEnumerable<string> Security(TlsListeners? tls, int index)
+    {
+        if (tls is null)
+        {
+            return ["listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT"];
+        }
+
+        return
+        [
+            "listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL",
+            "ssl.keystore.type=PEM",
+            $"ssl.keystore.location={tls.KeyStoreOf(index)}",
+        ];
+    }
 
     /// <summary>A feature has topics of Kafka's own, which in class B must be fsynced too.</summary>
     private static IEnumerable<string> Own(Scenario scenario) =>

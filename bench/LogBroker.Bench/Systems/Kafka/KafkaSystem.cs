@@ -37,7 +37,7 @@ internal sealed class KafkaSystem(string? kafkaHome, string? kgoBenchFile) : IBe
         return HasJava() ? null : "Kafka needs Java, and there is none in JAVA_HOME or PATH; install a JDK, version 17 or later";
     }
 
-    public IReadOnlyList<string> ClientsFor(Scenario scenario) => _clients.For(scenario);
+    public IReadOnlyList<string> ClientsFor(Scenario scenario) => scenario.ComparesClients ? [] : _clients.For(scenario);
 
     public IEnumerable<string> NoticesFor(IReadOnlyList<Scenario> scenarios) => _clients.NoticesFor(scenarios);
 
@@ -59,7 +59,7 @@ internal sealed class KafkaSystem(string? kafkaHome, string? kgoBenchFile) : IBe
             : $"{scenario.Nodes} combined nodes, heap {KafkaBroker.HeapMegabytes(scenario)} MiB each, "
                 + $"replication factor {scenario.Replicas}, min.insync.replicas {(scenario.Replicas / 2) + 1}";
         string configuration = $"KRaft, {nodes}, {durability}, acks=all, no compression, one partition of committed offsets"
-            + ", retention checked once a minute, deleted files removed after 0.1 s";
+            + $", retention checked every {new BrokerSetup(scenario).RetentionCheckSeconds} s, deleted files removed after 0.1 s";
         return _clients.Attach(broker, VersionIn(home), configuration, data, processes);
     }
 

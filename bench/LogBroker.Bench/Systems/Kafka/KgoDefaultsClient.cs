@@ -15,7 +15,7 @@ internal sealed class KgoDefaultsClient(KafkaBroker broker, KgoLoads kgo) : IDef
 
     public Task<ClientResult> RunAsync(Scenario scenario, CancellationToken cancellationToken) => scenario.Kind switch
     {
-        LoadKind.FixedRate => kgo.FixedRateAsync(scenario, cancellationToken),
+        LoadKind.FixedRate => FixedRateAsync(scenario, cancellationToken),
         LoadKind.Tail => UnthrottledAsync(scenario, cancellationToken),
         LoadKind.CatchUp => kgo.CatchUpAsync(scenario, cancellationToken),
         _ => kgo.ProduceAsync(scenario, cancellationToken),
@@ -29,15 +29,37 @@ internal sealed class KgoDefaultsClient(KafkaBroker broker, KgoLoads kgo) : IDef
 
     public TimeSpan TimeOf(Scenario scenario) => LoadStart + scenario.Warmup + scenario.Duration;
 
-    /// <summary>The load program takes a count and not a time, so a first run finds the count.</summary>
+    private async Task<ClientResult> FixedRateAsync(Scenario scenario, CancellationToken cancellationToken)
+    {
+        ClientResult result = await FixedRateLimit.RunAsync(
+            scenario, FixedRateLimit.TimeOf(scenario), limited => kgo.AnyRateAsync(scenario, limited), cancellationToken);
+        if (broker.ProcessIds.Count < broker.Count)
+        {
+            throw new BenchException("a node exited under the load");
+        }
+
+        return result;
+    }
+
+    /// <summary>The load program takes a count and not a time, so a first run finds the count, unless it is long enough.</summary>
     private async Task<ClientResult> UnthrottledAsync(Scenario scenario, CancellationToken cancellationToken)
     {
         long recordsInFlight = scenario.Producers * KgoCommands.RecordsBuffered(scenario);
-        ClientResult first = await kgo.RoundRobinAsync(scenario, 5 * recordsInFlight, cancellationToken);
-        long wanted = (long)(first.Produced!.RecordsPerSecond * scenario.Duration.TotalSeconds);
+
+        // With an fsync for each batch, Kafka writes only a few MB a second to a cloud volume.
+        int fills = scenario is { Class: DurabilityClass.B, IsOnCloudVolume: true } ? 2 : 5;
+        ClientResult first = await WriteAsync(fills * recordsInFlight);
+        if (first.Produced!.Seconds >= scenario.Duration.TotalSeconds)
+        {
+            return first;
+        }
+
+        long wanted = (long)(first.Produced.RecordsPerSecond * scenario.Duration.TotalSeconds);
         long most = scenario.BytesWrittenMax / scenario.Nodes / scenario.ValueBytes;
-        ClientResult result = await WriteBack.TimeAfterAsync(
-            broker, scenario, () => kgo.RoundRobinAsync(scenario, Math.Min(wanted, most), cancellationToken));
+        ClientResult result = await WriteAsync(Math.Min(wanted, most));
         return result with { RecordsAcknowledged = first.RecordsAcknowledged + result.RecordsAcknowledged };
+
+        Task<ClientResult> WriteAsync(long records) =>
+            WriteBack.TimeAfterAsync(broker, scenario, () => kgo.RoundRobinAsync(scenario, records, cancellationToken));
     }
 }

@@ -1,3 +1,4 @@
+using LogBroker.Bench.Load;
 using LogBroker.Bench.Plan;
 using LogBroker.Bench.Results;
 using LogBroker.Bench.Systems.Nodes;
@@ -18,6 +19,8 @@ internal sealed class RunningKafka(
 
     public required DefaultsLoads Defaults { get; init; }
 
+    public required ConfluentProcess Confluent { get; init; }
+
     public IReadOnlyList<int> ProcessIds => broker.ProcessIds;
 
     public TimeSpan StartTime => broker.StartTime;
@@ -36,6 +39,12 @@ internal sealed class RunningKafka(
         if (client == KgoLoads.Client)
         {
             return null; // it makes a topic of its own in each run
+        }
+
+        if (client == ConfluentLoad.ClientName)
+        {
+            await broker.CreateTopicAsync(_topic, scenario, cancellationToken);
+            return null;
         }
 
         await tools.WritePayloadAsync(scenario, cancellationToken);
@@ -69,6 +78,11 @@ internal sealed class RunningKafka(
             return await Defaults.RunAsync(scenario, cancellationToken);
         }
 
+        if (client == ConfluentLoad.ClientName)
+        {
+            return await Confluent.RunAsync(scenario, cancellationToken);
+        }
+
         if (client == KgoLoads.Client)
         {
             KgoLoads loads = kgo ?? throw new BenchException("kgo-bench was not given");
@@ -97,7 +111,8 @@ internal sealed class RunningKafka(
     public async Task<VerifyResult?> VerifyAsync(
         string client, Scenario scenario, ClientResult written, CancellationToken cancellationToken)
     {
-        if (written.RecordsAcknowledged is not { } expected)
+        // A load that was stopped has not reported what was acknowledged.
+        if (written.RecordsAcknowledged is not { } expected || written is { Overload: not null, Produced: null })
         {
             return null;
         }

@@ -10,19 +10,23 @@ namespace LogBroker.Bench.Systems.LogBroker;
 /// <summary>Our own broker, one node or several.</summary>
 internal static class LogBrokerNodes
 {
-    private static readonly Dictionary<string, string> NoEnvironment = [];
-
     public static string Configuration(Scenario scenario)
     {
         string shown = LoadTarget.TopicConfigText(scenario);
         string nodes = scenario.Nodes == 1 ? "one node" : $"{scenario.Nodes} nodes";
-        return $"{nodes}, through the listener for Kafka's clients; topic: {shown}; all else default";
+        return $"{nodes}, through the listener for Kafka's clients; topic: {shown}; "
+            + $"retention checked every {new BrokerSetup(scenario).RetentionCheckSeconds} s; all else default";
     }
 
     public static async Task<KafkaBroker> StartAsync(
         string serverFile, string dataDirectory, Scenario scenario, IProcessStarter processes, CancellationToken cancellationToken)
     {
-        int[] ports = FreePorts.Take(4 * scenario.Nodes);
+        int[] ports = FreePorts.Take(5 * scenario.Nodes);
+        TlsListeners? tls = scenario.Nodes > 1 ? TlsListeners.Create(dataDirectory, ports[^scenario.Nodes..]) : null;
+        var environment = new Dictionary<string, string>
+        {
+            ["LOGBROKER__STORAGE__RETENTIONCHECKINTERVAL"] = $"{new BrokerSetup(scenario).RetentionCheckSeconds}s",
+        };
         IReadOnlyList<IReadOnlyList<string>> arguments = scenario.Nodes == 1
             ? [["--grpc", Loopback(ports[1]), "--http", "127.0.0.1:0"]]
             : ClusterArguments(scenario.Nodes, ports[scenario.Nodes..], SecretFile(dataDirectory));
@@ -32,12 +36,14 @@ internal static class LogBrokerNodes
             {
                 string address = Loopback(ports[i]);
                 string data = Path.Combine(dataDirectory, $"node{i + 1}");
-                var program = new NodeProgram(serverFile, ["--data-dir", data, "--kafka", address, .. own], NoEnvironment);
+                string[] security = tls is null ? [] : TlsArguments(tls, i);
+                var program = new NodeProgram(serverFile, ["--data-dir", data, "--kafka", address, .. own, .. security], environment);
                 return new KafkaNode(program, ports[i], processes);
             }),
         ];
         KafkaBroker broker = await KafkaBroker.StartAsync(nodes, LoadTarget.TopicConfig(scenario.Class), cancellationToken);
         broker.GrpcServers = string.Join(',', ports.Skip(scenario.Nodes).Take(scenario.Nodes).Select(Loopback));
+        broker.Tls = tls;
         return broker;
     }
 
@@ -54,6 +60,13 @@ internal static class LogBrokerNodes
             ]),
         ];
     }
+
+    /// <summary>Only the added listener has TLS. With <c>accept</c>, a node dials its peers in plaintext.</summary>
+    private static string[] TlsArguments(TlsListeners tls, int index) =>
+    [
+        "--tls-dir", tls.DirectoryOf(index), "--auth:methods", "none", "--peer-tls", "accept",
+        "--kafka-listeners", tls.ListenerOf(index), "--listener-security", "default:PLAINTEXT",
+    ];
 
     private static string SecretFile(string directory)
     {

@@ -40,8 +40,12 @@ internal sealed class LogBrokerSystem : IBenchedSystem, IBrokerLender
         _ => null,
     };
 
-    public IReadOnlyList<string> ClientsFor(Scenario scenario) =>
-        scenario.IsSameClient ? _clients.For(scenario) : [LoadProgram.ClientName];
+    public IReadOnlyList<string> ClientsFor(Scenario scenario) => scenario switch
+    {
+        { IsSameClient: true } => _clients.For(scenario),
+        { ComparesClients: true } => [LoadProgram.ClientName, ConfluentLoad.ClientName],
+        _ => [LoadProgram.ClientName],
+    };
 
     public async Task<IRunningSystem> StartAsync(
         string dataDirectory, Scenario scenario, IProcessStarter processes, CancellationToken cancellationToken)
@@ -60,7 +64,7 @@ internal sealed class LogBrokerSystem : IBenchedSystem, IBrokerLender
         }
 
         var loads = new SdkLoads(broker.GrpcServers, broker.Target.TopicPrefix, directory, processes);
-        return new RunningSdk(broker, loads, SdkLoads.Configuration(scenario));
+        return new RunningSdk(broker, loads, new ConfluentProcess(broker, directory, processes), SdkLoads.Configuration(scenario));
     }
 
     public async Task<KafkaBroker?> BorrowAsync(Scenario scenario, CancellationToken cancellationToken)

@@ -5,8 +5,8 @@ using LogBroker.Bench.Systems.Kafka;
 
 namespace LogBroker.Bench.Systems.LogBroker;
 
-/// <summary>One run of the SDK against LogBroker.</summary>
-internal sealed class RunningSdk(KafkaBroker broker, SdkLoads loads, string configuration) : IRunningSystem
+/// <summary>One run of a .NET client against LogBroker. The SDK prepares and verifies it, whichever client is measured.</summary>
+internal sealed class RunningSdk(KafkaBroker broker, SdkLoads loads, ConfluentProcess confluent, string configuration) : IRunningSystem
 {
     public IReadOnlyList<int> ProcessIds => broker.ProcessIds;
 
@@ -20,7 +20,9 @@ internal sealed class RunningSdk(KafkaBroker broker, SdkLoads loads, string conf
         loads.PrepareAsync(scenario, cancellationToken);
 
     public Task<ClientResult> RunAsync(string client, Scenario scenario, CancellationToken cancellationToken) =>
-        loads.RunAsync(LoadPhase.Run, scenario, cancellationToken);
+        client == ConfluentLoad.ClientName
+            ? confluent.RunAsync(scenario, cancellationToken)
+            : loads.RunAsync(LoadPhase.Run, scenario, cancellationToken);
 
     public Task<VerifyResult?> VerifyAsync(string client, Scenario scenario, ClientResult written, CancellationToken cancellationToken) =>
         loads.VerifyAsync(scenario, written, cancellationToken);

@@ -8,8 +8,6 @@ namespace LogBroker.Bench.Systems.LogBroker;
 /// <summary>The loads through the SDK, each a process of its own, with their files in <paramref name="directory"/>.</summary>
 internal sealed class SdkLoads(string servers, string topic, string directory, IProcessStarter processes)
 {
-    private static readonly string LoadFile = Path.Combine(AppContext.BaseDirectory, "LogBroker.Bench");
-
     public static string Configuration(Scenario scenario)
     {
         string shown = LoadTarget.TopicConfigText(scenario);
@@ -78,7 +76,7 @@ internal sealed class SdkLoads(string servers, string topic, string directory, I
             arguments.AddRange(["--expect-file", expectedFile]);
         }
 
-        FinishedProcess finished = await processes.RunAsync(LoadFile, arguments, cancellationToken: cancellationToken);
+        FinishedProcess finished = await processes.RunAsync(LoadProgram.Executable, arguments, cancellationToken: cancellationToken);
         return LoadJson.ReadLastLine<T>(finished.StandardOutput);
     }
 

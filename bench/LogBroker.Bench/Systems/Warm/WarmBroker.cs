@@ -1,8 +1,11 @@
+using System.Diagnostics;
+using LogBroker.Bench.Load;
 using LogBroker.Bench.Machine;
 using LogBroker.Bench.Plan;
 using LogBroker.Bench.Processes;
 using LogBroker.Bench.Run;
 using LogBroker.Bench.Systems.Kafka;
+using Microsoft.Win32.SafeHandles;
 
 namespace LogBroker.Bench.Systems.Warm;
 
@@ -20,6 +23,7 @@ internal sealed class WarmBroker : IAsyncDisposable
     private readonly WorkDirectory _work;
     private KafkaBroker? _broker;
     private int _runs;
+    private bool _isTlsWarm;
 
     public WarmBroker(BrokerSetup setup, RunOptions options)
     {
@@ -48,11 +52,30 @@ internal sealed class WarmBroker : IAsyncDisposable
 
         WarmupMedians = await WarmupLoad.RunAsync(system, scenario, async window =>
         {
-            await DeleteTopicsAsync(cancellationToken);
-            RunningKafka running = clients.Attach(Lend(new Dictionary<string, string>()), "", "", _work.FullName, _processes);
+            RunningKafka running = await WithoutTopicsAsync(clients, cancellationToken);
             return await running.Defaults.OfferAsync(window, cancellationToken);
         });
         await DeleteTopicsAsync(cancellationToken);
+    }
+
+    /// <summary>Before the first run with TLS, repeats its load, because no other load has used that code.</summary>
+    public async Task WarmUpTlsAsync(string system, Scenario scenario, KafkaClients clients, CancellationToken cancellationToken)
+    {
+        if (!scenario.HasTls || _isTlsWarm)
+        {
+            return;
+        }
+
+        var clock = Stopwatch.StartNew();
+        while (clock.Elapsed < WarmupLoad.TlsTimeOf(system, scenario))
+        {
+            RunningKafka running = await WithoutTopicsAsync(clients, cancellationToken);
+            await running.PrepareAsync(ConfluentLoad.ClientName, scenario, cancellationToken);
+            await running.RunAsync(ConfluentLoad.ClientName, scenario, cancellationToken);
+        }
+
+        await DeleteTopicsAsync(cancellationToken);
+        _isTlsWarm = true;
     }
 
     /// <summary>The broker for one run. Its topics get new names, and so do its groups, whose killed members outlive a run.</summary>
@@ -68,6 +91,7 @@ internal sealed class WarmBroker : IAsyncDisposable
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(DeletionLimit);
+        List<SafeFileHandle> segments = OpenSegments();
         try
         {
             await _broker!.DeleteTopicsAsync(limit.Token);
@@ -80,6 +104,13 @@ internal sealed class WarmBroker : IAsyncDisposable
         {
             throw new BenchException($"the broker did not delete its topics within {DeletionLimit.TotalSeconds:0} s");
         }
+        finally
+        {
+            foreach (SafeFileHandle segment in segments)
+            {
+                segment.Dispose();
+            }
+        }
 
         NativeFile.SyncEverything();
     }
@@ -91,11 +122,42 @@ internal sealed class WarmBroker : IAsyncDisposable
         await _processes.DisposeAsync();
     }
 
+    private async Task<RunningKafka> WithoutTopicsAsync(KafkaClients clients, CancellationToken cancellationToken)
+    {
+        await DeleteTopicsAsync(cancellationToken);
+        return clients.Attach(Lend(new Dictionary<string, string>()), "", "", _work.FullName, _processes);
+    }
+
+    /// <summary>
+    /// LogBroker frees a deleted file in paced steps, which takes longer than the run that wrote it. It skips a file that another process
+    /// has open, and the file system frees that one as soon as it is closed.
+    /// </summary>
+    private List<SafeFileHandle> OpenSegments()
+    {
+        var segments = new List<SafeFileHandle>();
+        try
+        {
+            foreach (string path in TopicDirectories().SelectMany(topic => Directory.GetFiles(topic, "*.log", SearchOption.AllDirectories)))
+            {
+                segments.Add(File.OpenHandle(path, share: FileShare.ReadWrite));
+            }
+        }
+        catch (IOException)
+        {
+            // Retention has deleted one meanwhile. The broker frees the rest itself.
+        }
+
+        return segments;
+    }
+
+    private IEnumerable<string> TopicDirectories() =>
+        Directory.EnumerateDirectories(_work.FullName, TopicPrefix + "*", SearchOption.AllDirectories);
+
     private bool HasTopicDirectories()
     {
         try
         {
-            return Directory.EnumerateDirectories(_work.FullName, TopicPrefix + "*", SearchOption.AllDirectories).Any();
+            return TopicDirectories().Any();
         }
         catch (DirectoryNotFoundException)
         {

@@ -24,23 +24,24 @@ internal sealed class WarmBrokers(RunOptions options) : IAsyncDisposable
             return null;
         }
 
-        if (_bySystem.TryGetValue(system, out WarmBroker? running))
+        var clients = new KafkaClients(options.KafkaHome, options.KgoBench);
+        if (!_bySystem.TryGetValue(system, out WarmBroker? broker))
         {
-            return running;
+            broker = new WarmBroker(setup, options) { DeletionLimit = DeletionLimit };
+            try
+            {
+                await broker.StartAsync(system, scenario, start, clients, cancellationToken);
+            }
+            catch
+            {
+                await broker.DisposeAsync();
+                throw;
+            }
+
+            _bySystem.Add(system, broker);
         }
 
-        var broker = new WarmBroker(setup, options) { DeletionLimit = DeletionLimit };
-        try
-        {
-            await broker.StartAsync(system, scenario, start, new KafkaClients(options.KafkaHome, options.KgoBench), cancellationToken);
-        }
-        catch
-        {
-            await broker.DisposeAsync();
-            throw;
-        }
-
-        _bySystem.Add(system, broker);
+        await broker.WarmUpTlsAsync(system, scenario, clients, cancellationToken);
         return broker;
     }
 

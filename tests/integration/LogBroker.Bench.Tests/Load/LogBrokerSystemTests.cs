@@ -1,3 +1,4 @@
+using LogBroker.Bench.Load;
 using LogBroker.Bench.Plan;
 using LogBroker.Bench.Processes;
 using LogBroker.Bench.Results;
@@ -52,6 +53,35 @@ public sealed class LogBrokerSystemTests : IAsyncDisposable
         Assert.NotEqual(firstId, Assert.Single(running.ProcessIds));
         VerifyResult? verified = await running.VerifyAsync(Client, scenario, written, CancellationToken.None);
         Assert.Equal(new VerifyResult(written.RecordsAcknowledged!.Value, written.RecordsAcknowledged.Value, true), verified);
+    }
+
+    [Theory]
+    [InlineData("CLIENTS-write", true)]
+    [HeavyData("BULK-write-3-nodes-tls", null)]
+    public async Task What_Confluent_Kafka_wrote_is_found_again(string name, bool? checksumMatches)
+    {
+        Scenario scenario = Report.SampleResults.Scenario(name) with { BytesWrittenMax = 3_000_000 };
+        await using IRunningSystem running = await StartAsync(scenario);
+        await running.PrepareAsync(ConfluentLoad.ClientName, scenario, CancellationToken.None);
+        ClientResult result = await running.RunAsync(ConfluentLoad.ClientName, scenario, CancellationToken.None);
+
+        long acknowledged = result.RecordsAcknowledged!.Value;
+        Assert.Equal(ConfluentLoad.ClientName, result.Client);
+        Assert.InRange(result.Produced!.Records, 1, acknowledged - 1);
+        VerifyResult? verified = await running.VerifyAsync(ConfluentLoad.ClientName, scenario, result, CancellationToken.None);
+        Assert.Equal(new VerifyResult(acknowledged, acknowledged, checksumMatches), verified);
+    }
+
+    [HeavyFact]
+    public async Task Confluent_Kafka_reads_the_whole_preload_and_allocates_each_value()
+    {
+        Scenario scenario = ClientScenarios.Read with { PreloadBytes = 2_000_000 };
+        await using IRunningSystem running = await StartAsync(scenario);
+        ClientResult written = (await running.PrepareAsync(ConfluentLoad.ClientName, scenario, CancellationToken.None))!;
+        ClientResult result = await running.RunAsync(ConfluentLoad.ClientName, scenario, CancellationToken.None);
+
+        Assert.Equal(written.RecordsAcknowledged * scenario.ValueBytes, result.Consumed!.Bytes);
+        Assert.InRange(result.AllocatedBytesPerRecord!.Value, scenario.ValueBytes, 2 * scenario.ValueBytes);
     }
 
     [HeavyFact]

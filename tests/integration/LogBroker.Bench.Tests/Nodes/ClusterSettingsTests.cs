@@ -21,6 +21,16 @@ public sealed class ClusterSettingsTests
     }
 
     [Fact]
+    public void Kafka_has_TLS_only_on_a_second_listener_for_clients()
+    {
+        var members = new KafkaMembers([1, 2, 3], [4, 5, 6], new TlsListeners("t", [7, 8, 9]));
+        string[] lines = KafkaProperties.Broker(members, 1, "d", DefaultsScenarios.WriteWithTls).Split('\n');
+        Assert.Contains("listeners=PLAINTEXT://127.0.0.1:2,CONTROLLER://127.0.0.1:5,SSL://127.0.0.1:8", lines);
+        Assert.Contains("listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL", lines);
+        Assert.DoesNotContain(lines, line => line.Contains("inter.broker", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void A_kafka_alone_is_as_it_was()
     {
         string[] lines = KafkaProperties.Broker(new KafkaMembers([1], [4]), 0, "d", Named("W1-A")).Split('\n');

@@ -1,6 +1,7 @@
 using System.Xml.Linq;
 using LogBroker.Bench.Plan;
 using LogBroker.Bench.Publish;
+using LogBroker.Bench.Report;
 using LogBroker.Bench.Results;
 using LogBroker.Bench.Systems;
 using LogBroker.Bench.Tests.Report;
@@ -9,7 +10,9 @@ namespace LogBroker.Bench.Tests.Publish;
 
 public sealed class PublicationTests : IDisposable
 {
-    private static readonly string[] PageParts = ["machine", "defaults", "costs", "equal"];
+    private const string LatencyRow = "| latency, p50 | franz-go | 2.0 ms | 20 ms | 1.6 ms | 8.0 ms | 0.25× | 0.10× | 0.20× |";
+
+    private static readonly string[] PageParts = ["machine", "brokers", "costs", "clients"];
 
     private readonly string _root = Directory.CreateTempSubdirectory("bench-publish").FullName;
 
@@ -29,13 +32,21 @@ public sealed class PublicationTests : IDisposable
         string page = files[Publication.Page];
         Assert.StartsWith("By hand.\n<!-- machine -->\n\nSome CPU, 2 cores", page, StringComparison.Ordinal);
         Assert.DoesNotContain("stale", page, StringComparison.Ordinal);
-        Assert.Contains("| latency, p50 | franz-go | 2.0 ms | 8.0 ms | 0.25× |", page, StringComparison.Ordinal);
-        Assert.Contains("| until it is on disk | franz-go | 200 MB/s | 50 MB/s | 4.0× |", page, StringComparison.Ordinal);
+        Assert.Contains(LatencyRow, page, StringComparison.Ordinal);
+        Assert.Contains("disk | franz-go | 200 MB/s | 25 MB/s | 300 MB/s | 50 MB/s | 4.0× | 8.0× | 6.0× |", page, StringComparison.Ordinal);
+        Assert.Contains(
+            "| LogBroker | Kafka with flush.messages=1 | LogBroker with durability=memory | Kafka "
+                + "| ratio, defaults | ratio, both fsync | ratio, neither fsyncs |",
+            page,
+            StringComparison.Ordinal);
         Assert.EndsWith(
-            "is killed | longest wait of a record | franz-go | 2.0 s | 1.0 s | **2.0×** |",
+            "is killed | longest wait of a record | franz-go | 2.0 s |  |  | 1.0 s | **2.0×** |  |  |",
             Assert.Single(page.Split('\n'), line => line.Contains("**", StringComparison.Ordinal)),
             StringComparison.Ordinal);
-        Assert.Contains("400 MB/s", XDocument.Parse(files[Publication.Chart]).Descendants().Select(e => e.Value));
+        Assert.Contains(
+            "LogBroker, fsync|400 MB/s|Kafka, fsync|50 MB/s|LogBroker, no fsync|600 MB/s|Kafka, no fsync|100 MB/s",
+            ChartText(files),
+            StringComparison.Ordinal);
 
         File.WriteAllText(Path.Combine(_root, Publication.Template), page);
         Assert.Equal(page, Publication.Files(ResultFileJson.Parse(files[Publication.Results], "x"), _root)[Publication.Page]);
@@ -45,7 +56,7 @@ public sealed class PublicationTests : IDisposable
     public void The_template_has_a_place_for_every_part()
     {
         string page = Publication.Files(Full(), RepositoryRoot.Path)[Publication.Page];
-        Assert.Contains("| latency, p50 | franz-go | 2.0 ms | 8.0 ms | 0.25× |", page, StringComparison.Ordinal);
+        Assert.Contains(LatencyRow, page, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -57,17 +68,68 @@ public sealed class PublicationTests : IDisposable
         AssertRefused("running clusters", full with { IsOfGivenClusters = true });
         AssertRefused("--resume", full with { RunsPlanned = 100 });
         AssertRefused("in 2 rounds", full with { Runs = [full.Runs[0] with { Failure = "broke" }, .. full.Runs.Skip(1)] });
+        AssertRefused("flush.messages=1 in 0 rounds", Changed(r => r.Class == DurabilityClass.B, r => r with { Failure = "broke" }));
     }
 
     /// <summary>apache/kafka#17340: without a warm-up, a benchmark does not show Kafka's steady state.</summary>
     [Fact]
-    public void A_cold_or_overloaded_Kafka_is_refused()
+    public void A_Kafka_without_its_warm_up_is_refused_and_a_strained_one_is_named()
     {
-        AssertRefused("measured a broker without its warm-up", WithKafka(r => r with { WarmupMedians = null }));
-        AssertRefused("kafka was cold or overloaded", WithKafka(r => r with { Load = Load(100, 272_000, pauseSeconds: 1) }));
+        AssertRefused("measured a broker without its warm-up", Changed(r => r.System == "kafka", r => r with { WarmupMedians = null }));
 
-        static ResultFile WithKafka(Func<RunResult, RunResult> change) =>
-            Full() with { Runs = [.. Full().Runs.Select(r => r.System == "kafka" ? change(r) : r)] };
+        ResultFile strained = Changed(r => r.System == "kafka", r => r with { Load = Load(100, 272_000, pauseSeconds: 1) });
+        Assert.Contains("- Kafka was cold or overloaded", Publication.Files(strained, _root)[Publication.Page], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_column_that_did_not_hold_its_rate_is_published_as_such_without_a_ratio()
+    {
+        IReadOnlyDictionary<string, string> files = Publication.Files(NotHeld(r => r.Class == DurabilityClass.B), _root);
+
+        string page = files[Publication.Page];
+        Assert.Contains("| 2.0 ms | rate not held | 1.6 ms | 8.0 ms | 0.25× |  | 0.20× |", page, StringComparison.Ordinal);
+        Assert.DoesNotContain("cold or overloaded", page, StringComparison.Ordinal);
+        Assert.Contains("Kafka, fsync|rate not held", ChartText(files), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_round_that_LogBroker_did_not_hold_is_marked_as_a_loss()
+    {
+        string page = Publication.Files(NotHeld(r => r is { System: "logbroker", Round: 2 }), _root)[Publication.Page];
+        Assert.Contains("| **2.0 ms (held 2 of 3)** | 20 ms |", page, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_row_stays_if_no_column_held_its_rate()
+    {
+        ResultFile results = NotHeld(_ => true);
+        string page = Publication.Files(results, _root)[Publication.Page];
+        Assert.Contains("| latency, p50 | franz-go | **rate not held** | rate not held |", page, StringComparison.Ordinal);
+        Assert.Contains("rate not held", HtmlReport.Of(results), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_SDK_stands_beside_Confluent_Kafka_and_needs_no_run_of_Kafka()
+    {
+        RunResult[] withSdk = [.. Full().Runs, .. Rounds("sdk", cpuSeconds: 3, allocatedBytes: 20)];
+        AssertRefused("Confluent.Kafka in 0 rounds", SampleResults.File(withSdk) with { Arguments = "--full" });
+
+        ResultFile both = SampleResults.File([.. withSdk, .. Rounds("confluent", cpuSeconds: 2, allocatedBytes: 200)]);
+        string page = Publication.Files(both with { Arguments = "--full" }, _root)[Publication.Page];
+        Assert.Contains("| client's CPU | 3.0 s/GB | 2.0 s/GB | **1.5×** |", page, StringComparison.Ordinal);
+        Assert.Contains("| allocated per record | 20 B | 200 B | 0.10× |", page, StringComparison.Ordinal);
+
+        static IEnumerable<RunResult> Rounds(string client, double cpuSeconds, double allocatedBytes)
+        {
+            var load = new ClientResult
+            {
+                Client = client,
+                CpuSeconds = cpuSeconds,
+                CpuBytes = 1_000_000_000,
+                AllocatedBytesPerRecord = allocatedBytes,
+            };
+            return Enumerable.Range(1, 3).Select(round => SampleResults.Made(ClientScenarios.Write.Name, "logbroker", client, round, load));
+        }
     }
 
     [Fact]
@@ -88,10 +150,10 @@ public sealed class PublicationTests : IDisposable
         Write(Publication.Template, [.. PageParts, "goals"]);
         AssertRefused("there is no part 'goals'", Full());
         Write(Publication.Template, PageParts[..^1]);
-        AssertRefused("<!-- equal -->", Full());
+        AssertRefused("<!-- clients -->", Full());
     }
 
-    /// <summary>LogBroker is four times as good in every figure, but pauses twice as long.</summary>
+    /// <summary>At the defaults LogBroker is four times as good in every figure, but pauses twice as long.</summary>
     private static ResultFile Full()
     {
         var runs = new List<RunResult>();
@@ -99,13 +161,29 @@ public sealed class PublicationTests : IDisposable
         {
             for (int round = 1; round <= 3; round++)
             {
-                runs.Add(SampleResults.Made(scenario.Name, "logbroker", "franz-go", round, Load(400, 2_000, pauseSeconds: 2)));
-                runs.Add(SampleResults.Made(scenario.Name, "kafka", "franz-go", round, Load(100, 8_000, pauseSeconds: 1)));
+                RunResult ours = SampleResults.Made(scenario.Name, "logbroker", "franz-go", round, Load(400, 2_000, pauseSeconds: 2));
+                RunResult kafka = SampleResults.Made(scenario.Name, "kafka", "franz-go", round, Load(100, 8_000, pauseSeconds: 1));
+                runs.AddRange(ours, kafka);
+                if (scenario.ComparesDurability)
+                {
+                    runs.Add(ours with { Class = DurabilityClass.A, Load = Load(600, 1_600, pauseSeconds: 2) });
+                    runs.Add(kafka with { Class = DurabilityClass.B, Load = Load(50, 20_000, pauseSeconds: 1) });
+                }
             }
         }
 
         return SampleResults.File([.. runs]) with { Arguments = "--full", RunsPlanned = runs.Count };
     }
+
+    private static ResultFile Changed(Func<RunResult, bool> isChosen, Func<RunResult, RunResult> change) =>
+        Full() with { Runs = [.. Full().Runs.Select(run => isChosen(run) ? change(run) : run)] };
+
+    private static ResultFile NotHeld(Func<RunResult, bool> isChosen) => Changed(
+        run => run.Scenario == DefaultsScenarios.KeyedOnThreeNodes.Name && isChosen(run),
+        run => run with { Load = new ClientResult { Client = run.Client, Overload = "stopped" } });
+
+    private static string ChartText(IReadOnlyDictionary<string, string> files) =>
+        string.Join('|', XDocument.Parse(files[Publication.Chart]).Root!.Elements().Select(e => e.Value).Where(text => text.Length > 0));
 
     private static ClientResult Load(double rate, double p50, double pauseSeconds) => SampleResults.EndToEnd(p50, 2 * p50) with
     {

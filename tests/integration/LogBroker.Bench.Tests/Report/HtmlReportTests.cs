@@ -18,7 +18,8 @@ public sealed class HtmlReportTests
         AssertInOrder(
             html, "commit abc1234, Kafka 4.3.1", "power failure", "<h2 id=\"section-0\">One node",
             "10,000 records/s over 100 partitions <small>KEYED-100-partitions", "Kafka &#183; franz-go", "Latency by percentile",
-            "Equal durability: both fsync", "fsync took 250 ", "LogBroker &#183; SDK", "410 MB/s <small>400–420", "Kafka &#183; Java",
+            "How much can one producer", "fsync took 250 ", "LogBroker &#183; SDK", "410 MB/s <small>400–420",
+            "Kafka with flush.messages=1 &#183; Java",
             "<h2 id=\"losses\">", "<td>latency, p99</td><td>30 ms</td><td>Kafka: 20 ms</td>");
         Assert.DoesNotMatch("<script|<link|src=|url\\(", html);
     }

@@ -29,6 +29,29 @@ public sealed class RunPlanTests
     }
 
     [Fact]
+    public void A_write_workload_has_four_columns_on_the_same_brokers_with_each_pair_adjacent()
+    {
+        IReadOnlyList<PlannedRun> runs = FourColumns();
+        Assert.Equal(
+            ["kafka B", "logbroker Defaults", "kafka Defaults", "logbroker A"], runs.Select(r => $"{r.System.Name} {r.Scenario.Class}"));
+        Assert.Single(runs.DistinctBy(r => BrokerSetup.Of(r.Scenario)));
+        Assert.Distinct(runs.Select(r => r.DirectoryName));
+    }
+
+    [Fact]
+    public void A_resumed_run_tells_the_two_columns_of_a_broker_apart()
+    {
+        IReadOnlyList<PlannedRun> runs = FourColumns();
+        var log = new ResultLog(Report.SampleResults.File(), _ => { });
+        foreach (PlannedRun run in runs.Take(3))
+        {
+            log.Add(run, SingleRun.Empty(run, DateTimeOffset.UnixEpoch));
+        }
+
+        Assert.Equal([true, true, true, false], runs.Select(log.Has));
+    }
+
+    [Fact]
     public void The_full_plan_begins_with_three_nodes_and_has_three_rounds_of_at_most_15_scenarios()
     {
         RunPlan plan = RunPlan.Create(new RunOptions { Full = true }, Systems);
@@ -68,7 +91,7 @@ public sealed class RunPlanTests
     {
         RunPlan plan = RunPlan.Create(new RunOptions { Quick = true }, Systems);
         Assert.Equal(WorkloadCatalogue.Quick, plan.Scenarios.Select(s => s.Name));
-        Assert.Equal(["logbroker/sdk", "kafka/franz-go"], plan.Runs.Select(r => $"{r.System.Name}/{r.Client}").Distinct());
+        Assert.Equal(["kafka/franz-go", "logbroker/sdk"], plan.Runs.Select(r => $"{r.System.Name}/{r.Client}").Distinct());
         Assert.All(plan.Runs, r => Assert.Equal(1, r.Round));
         Assert.True(plan.Runs.Sum(r => (r.Scenario.Warmup + r.Scenario.Duration).TotalSeconds) <= 80);
     }
@@ -90,4 +113,8 @@ public sealed class RunPlanTests
         Assert.Equal(["BULK-write", "BULK-read", "BULK-write-cloud"], scenarios.Select(s => s.Name));
         Assert.NotEqual(BrokerSetup.Of(scenarios[0]), BrokerSetup.Of(scenarios[2]));
     }
+
+    private static IReadOnlyList<PlannedRun> FourColumns() => RunPlan.Create(
+        new RunOptions { Scenarios = ["BULK-write"], Rounds = 1 },
+        [new FakeSystem("logbroker", "franz-go"), new FakeSystem("kafka", "franz-go")]).Runs;
 }
