@@ -1,3 +1,4 @@
+using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
@@ -91,7 +92,9 @@ public sealed class StoreTests : IDisposable
 
     public void Dispose() => _directory.Delete(recursive: true);
 
-    private static ScriptedBroker BrokerWith(X509Certificate2 certificate) => new() { Tls = new() { ServerCertificate = certificate } };
+    /// <summary>Builds the chain now, so that loading the system's CAs does not count against the client's connect timeout.</summary>
+    private static ScriptedBroker BrokerWith(X509Certificate2 certificate) =>
+        new() { Tls = new() { ServerCertificateContext = SslStreamCertificateContext.Create(certificate, null, offline: true) } };
 
     private static byte[] Pkcs12(X509Certificate2 certificate) => certificate.Export(X509ContentType.Pkcs12, SourceAssert.Password);
 
