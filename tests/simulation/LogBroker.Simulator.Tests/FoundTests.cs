@@ -333,6 +333,7 @@ public sealed class FoundTests
     [InlineData("every-factor", 191088020UL)] // the stored index had a transaction whose marker was compacted away
     [InlineData("every-factor", 191087367UL)] // with lost messages, changes waited for a round trip for each part of a snapshot
     [InlineData("every-factor", 20270828UL)] // a group coordinator ended the process when its node was no longer ready
+    [InlineData("every-factor", 82000321UL)] // the checker expected a recovery to know the trim of a replica that had moved away
     public void SeedsThatBrokeSomethingBefore(string mixture, ulong seed)
     {
         Swarm swarm = mixture switch

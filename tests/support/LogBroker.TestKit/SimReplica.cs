@@ -36,7 +36,8 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
 
     public Offset DurableEnd => _durable.Offset;
 
-    public Offset LogStart => _bounds?.LogStart ?? Offset.Zero;
+    /// <summary>Zero if the replica was never opened, or was deleted.</summary>
+    public Offset LogStart => _log is null ? Offset.Zero : _bounds!.LogStart;
 
     /// <summary>True while it leads and does not know yet what earlier leaders committed.</summary>
     public bool IsLeaderInWaiting => Live is { } live && live.Core.Role == RaftRole.Leader && !live.View.Serves;
