@@ -30,7 +30,7 @@ public sealed class InjectedWalkTests
     [InlineData(21)]
     [InlineData(22)]
     [InlineData(23)]
-    public void IsCaughtWithinSoManyLives(int bug)
+    public void ARandomWalkFindsTheBugWithinItsSeedLimit(int bug)
     {
         InjectedBugs.Present = bug;
         try

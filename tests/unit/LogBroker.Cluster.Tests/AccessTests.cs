@@ -10,7 +10,7 @@ public sealed class AccessTests
     private static readonly AccessChange Allow = new AccessChange.OfRule(Rule, true);
 
     [Fact]
-    public void NamesPrefixesHostsAndDenials()
+    public void AclsMatchByNamePrefixAndHostAndADenyWins()
     {
         Assert.False(Reads());
         Assert.True(Reads(Rule));
@@ -24,7 +24,7 @@ public sealed class AccessTests
     }
 
     [Fact]
-    public async Task TenThousandRulesAreOneChangeAndOutlastARestart()
+    public async Task TenThousandAclsAreOneChangeAndSurviveARestart()
     {
         await using TestBroker node = await TestBroker.Open(with: settings => settings with { MetadataSegmentBytes = 4 << 20 });
         AccessChange[] many = [.. Enumerable.Range(0, 10_000).Select(i => new AccessChange.OfRule(Rule with { Name = $"t{i}" }, true))];
@@ -41,7 +41,7 @@ public sealed class AccessTests
     }
 
     [Fact]
-    public async Task ABadChangeChangesNothingAndKeepsTheWayBack()
+    public async Task AnInvalidChangeIsRefusedAndStillAllowsADowngrade()
     {
         await using TestBroker node = await TestBroker.Open();
         (AccessChange Change, string Said)[] bad =
@@ -69,7 +69,7 @@ public sealed class AccessTests
     }
 
     [Fact]
-    public async Task ANodeJudgesNobodyUntilItHasWhatChangedWhileItWasAway()
+    public async Task ARestartedNodeAuthorizesNoClientUntilItHasCaughtUp()
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
 
@@ -109,7 +109,7 @@ public sealed class AccessTests
     }
 
     [Fact]
-    public void TheStoredFormStaysAsItIs()
+    public void TheStoredFormatIsUnchanged()
     {
         string file = Path.Combine(RepositoryRoot.Path, "tests", "golden", "access-record.hex");
         byte[] stored = Convert.FromHexString(string.Concat(File.ReadLines(file).Select(line => line.Split('#')[0].Replace(" ", ""))));

@@ -23,7 +23,7 @@ public sealed class BadRecordTests
     }
 
     [Fact]
-    public async Task Each_of_five_batches_on_their_way_is_told_its_bad_records_and_the_sequence_goes_on_from_the_first()
+    public async Task Five_batches_in_flight_each_report_their_bad_records_and_the_sequence_resumes_at_the_first()
     {
         await using TestBroker broker = await TestBroker.Open();
         await broker.Create("a", 1, ("cleanup.policy", "compact"));
@@ -41,7 +41,7 @@ public sealed class BadRecordTests
     }
 
     [Fact]
-    public async Task A_producer_that_was_replaced_hears_that_first()
+    public async Task A_fenced_producer_gets_the_fencing_error_before_any_record_error()
     {
         await using TestBroker broker = await TestBroker.Open();
         await broker.Create("a", 1, ("cleanup.policy", "compact"));

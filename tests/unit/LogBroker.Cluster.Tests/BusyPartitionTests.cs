@@ -87,7 +87,7 @@ public sealed class BusyPartitionTests
 
     /// <summary>It became ready only in a step during which nothing was committed.</summary>
     [Fact]
-    public async Task A_table_becomes_ready_although_each_of_its_steps_ends_behind_the_log()
+    public async Task A_table_becomes_ready_although_it_lags_the_log_after_each_step()
     {
         await using TestBroker broker = TestBroker.New();
         RefusingTables tables = null!;

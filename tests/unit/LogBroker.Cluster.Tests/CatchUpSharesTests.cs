@@ -24,7 +24,7 @@ public sealed class CatchUpSharesTests
     }
 
     [Fact]
-    public void Neither_other_nodes_count_nor_partitions_that_have_caught_up()
+    public void Other_nodes_and_caught_up_partitions_do_not_reduce_a_share()
     {
         AskAll(100, nowMs: 0);
         Assert.Equal(4 * MiB, Ask(node: 3, partition: 0, nowMs: 0));
@@ -33,7 +33,7 @@ public sealed class CatchUpSharesTests
 
     /// <summary>Only records were counted: gigabytes of large ones were read on the loop that other partitions wait for.</summary>
     [HeavyFact]
-    public async Task A_follower_that_lacks_few_records_of_many_bytes_catches_up_beside_the_loop()
+    public async Task A_follower_that_lacks_a_few_large_records_is_served_off_the_partition_loop()
     {
         var orders = new TopicPartition("orders", 0);
         await using ThreeNodes cluster = await ThreeNodes.Start();

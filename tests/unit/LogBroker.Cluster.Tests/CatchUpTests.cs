@@ -17,7 +17,7 @@ public sealed class CatchUpTests
     [Theory]
     [InlineData(0, true)]
     [InlineData(1, false)]
-    public async Task Items_read_in_an_earlier_leadership_are_not_sent_in_a_later_one(int epochsAgo, bool isSent)
+    public async Task Entries_read_in_an_earlier_leadership_are_not_sent_in_a_later_one(int epochsAgo, bool isSent)
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create("orders", 1);

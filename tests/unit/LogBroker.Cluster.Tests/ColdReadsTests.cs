@@ -3,7 +3,7 @@ namespace LogBroker.Cluster.Tests;
 public sealed class ColdReadsTests
 {
     [Fact]
-    public async Task A_read_runs_on_a_thread_of_its_own_kind_and_its_failure_comes_back()
+    public async Task A_cold_read_runs_on_a_dedicated_thread_and_its_failure_reaches_the_caller()
     {
         using var reads = new ColdReads();
         string? name = await reads.Run(() => Thread.CurrentThread.Name);
@@ -12,7 +12,7 @@ public sealed class ColdReadsTests
     }
 
     [Fact]
-    public async Task What_was_handed_in_is_read_before_the_threads_end_and_later_reads_run_at_the_caller()
+    public async Task Queued_reads_finish_before_the_threads_stop_and_later_reads_run_on_the_calling_thread()
     {
         var reads = new ColdReads();
         using var gate = new ManualResetEventSlim();

@@ -37,7 +37,7 @@ public sealed class CompactedTopicTests
 
     /// <summary>With an interval no longer than a tick each tick only looked, and nothing was ever compacted.</summary>
     [Fact]
-    public async Task ACleanerThatLooksAtEveryTickCompactsToo()
+    public async Task ACleanerThatChecksAtEveryTickStillCompacts()
     {
         await using TestBroker broker = await TestBroker.Open(with: s => s with { CleanerIntervalMs = 1 });
         await broker.Create("table", 1, Compacted);
@@ -107,7 +107,7 @@ public sealed class CompactedTopicTests
     }
 
     [Fact]
-    public async Task RecordsInFrontAreDeletedOnlyWhereThePolicySaysSo()
+    public async Task OldRecordsAreDeletedOnlyIfTheCleanupPolicyIncludesDelete()
     {
         await using TestBroker broker = await TestBroker.Open();
         await broker.Create("table", 1, Compacted);
@@ -125,7 +125,7 @@ public sealed class CompactedTopicTests
 
     /// <summary>It was tried again at each look, every 15 seconds, and read and wrote much for nothing.</summary>
     [Fact]
-    public async Task ACompactionWithoutRoomIsTriedAgainEverLater()
+    public async Task ACompactionWithoutFreeSpaceIsRetriedWithGrowingBackoff()
     {
         var lines = new RecordingLoggers();
         await using TestBroker broker = TestBroker.New();
@@ -203,7 +203,7 @@ public sealed class CompactedTopicTests
     }
 
     [HeavyFact]
-    public async Task ReplicasCompactOnTheirOwnAndOneThatWasAwayCatchesUpOverWhatIsGone()
+    public async Task ReplicasCompactIndependentlyAndARestartedOneCatchesUpAcrossTheGaps()
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create("table", 1, Compacted);

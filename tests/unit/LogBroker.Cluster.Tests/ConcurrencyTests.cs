@@ -37,7 +37,7 @@ public sealed class ConcurrencyTests
     }
 
     [Fact]
-    public async Task TopicsComeAndGoUnderLoad()
+    public async Task TopicsAreCreatedAndDeletedUnderLoad()
     {
         await using TestBroker broker = await TestBroker.Open(isThreaded: true);
         await broker.Create("stays");

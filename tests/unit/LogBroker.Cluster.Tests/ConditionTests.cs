@@ -22,7 +22,7 @@ public sealed class ConditionTests
     }
 
     [Fact]
-    public async Task ConditionsAreJudgedInOrderWithWhatIsQueuedInFrontOfThem()
+    public async Task AConditionIsCheckedAgainstTheBatchesQueuedBeforeIt()
     {
         await using TestBroker broker = await TestBroker.Open();
         await broker.Create("a");
@@ -40,7 +40,7 @@ public sealed class ConditionTests
 
     /// <summary>A writer that was told "somebody was first" would wait for a record that is not there.</summary>
     [Fact]
-    public async Task WhatTheDiskDidNotTakeIsNoReasonToRefuseWhatCameBehindIt()
+    public async Task ABatchRefusedByAFullDiskCausesNoMismatchForTheNextBatch()
     {
         await using TestBroker broker = await TestBroker.Open();
         await broker.Create("a");
@@ -61,7 +61,7 @@ public sealed class ConditionTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task ARetryOfAConditionThatHadHeldIsADuplicate(bool isCrashed)
+    public async Task ARetryOfASuccessfulConditionalAppendIsADuplicate(bool isCrashed)
     {
         await using TestBroker broker = await TestBroker.Open();
         await broker.Create("a");
@@ -100,7 +100,7 @@ public sealed class ConditionTests
     }
 
     [Fact]
-    public async Task WhatADuplicateOfAProducerIsComesBeforeItsCondition()
+    public async Task TheProducerSequenceIsCheckedBeforeTheCondition()
     {
         await using TestBroker broker = await TestBroker.Open();
         await broker.Create("a");

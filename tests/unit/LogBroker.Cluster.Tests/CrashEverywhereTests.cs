@@ -18,7 +18,7 @@ public sealed class CrashEverywhereTests
         CrashableLife.CrashEverywhere(() => new BrokerLife(), mode, operationsMin: 100, operationsMax: 2_000);
 
     [Fact]
-    public async Task TheSameLifeTwiceHasTheSameOperations()
+    public async Task TwoRunsOfTheScenarioHaveTheSameDiskOperations()
     {
         var first = new BrokerLife();
         await first.Run(crashAt: null);

@@ -8,7 +8,7 @@ public sealed class DeletionClockTests
     private readonly List<(long ByMs, long HeldMs)> _told = [];
 
     [Fact]
-    public void ItFollowsAClockThatRunsWithTheTime()
+    public void ItFollowsAWallClockThatKeepsPaceWithMonotonicTime()
     {
         DeletionClock clock = New();
         Assert.Equal(1_000_000 + HourMs, clock.At(1_000_000 + HourMs, HourMs));
@@ -17,7 +17,7 @@ public sealed class DeletionClockTests
     }
 
     [Fact]
-    public void AJumpCountsWhenItHasStayedAndIsToldOnce()
+    public void AForwardJumpAppliesAfterTheHoldTimeAndIsReportedOnce()
     {
         DeletionClock clock = New();
         Assert.Equal(1_000_001, clock.At(1_000_001 + DayMs, 1));
@@ -27,7 +27,7 @@ public sealed class DeletionClockTests
     }
 
     [Fact]
-    public void AJumpThatIsTakenBackNeverCounted()
+    public void AJumpThatIsRevertedNeverApplies()
     {
         DeletionClock clock = New();
         clock.At(1_000_001 + DayMs, 1);
@@ -37,7 +37,7 @@ public sealed class DeletionClockTests
     }
 
     [Fact]
-    public void BackIsBelievedAtOnceAndSoIsAJumpWithoutAHold()
+    public void ABackwardJumpOrAJumpWithoutAHoldTimeAppliesAtOnce()
     {
         Assert.Equal(500, New().At(500, 10_000));
         Assert.Equal(1_000_001 + DayMs, New(holdMs: 0).At(1_000_001 + DayMs, 1));

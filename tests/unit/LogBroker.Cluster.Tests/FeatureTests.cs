@@ -6,7 +6,7 @@ namespace LogBroker.Cluster.Tests;
 public sealed class FeatureTests
 {
     [Fact]
-    public async Task ANodeAloneUsesAFeatureAndKnowsItAfterARestart()
+    public async Task ASingleNodeUsesAFeatureAndRemembersItAfterARestart()
     {
         await using TestBroker node = await TestBroker.Open();
         Assert.True(node.Broker.Supports(ClusterFeature.Codecs));
@@ -18,7 +18,7 @@ public sealed class FeatureTests
     }
 
     [Fact]
-    public async Task FeaturesSwitchOnWhenTheLastNodeIsReplacedAndOffOnTheWayBack()
+    public async Task FeaturesAreEnabledWhenTheLastNodeIsUpgradedAndDisabledOnADowngrade()
     {
         await using var cluster = new ThreeNodes();
         cluster.Reads[2] = [];
@@ -36,7 +36,7 @@ public sealed class FeatureTests
     }
 
     [Fact]
-    public async Task WhatANodeReadsIsKnownWhileItIsDownAndAfterTheOthersRestarted()
+    public async Task TheFeaturesOfAStoppedNodeAreStillKnownAfterTheOthersRestart()
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Stop(2);
@@ -50,7 +50,7 @@ public sealed class FeatureTests
     }
 
     [Fact]
-    public async Task OnceAFeatureIsInUseANodeThatDoesNotReadItIsRefusedByName()
+    public async Task OnceAFeatureIsInUseANodeWithoutItIsRefusedByName()
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
         Assert.Null(await cluster.Use(0, ClusterFeature.Codecs));
@@ -67,7 +67,7 @@ public sealed class FeatureTests
     }
 
     [Fact]
-    public async Task NamesWithTwoUnderscoresAreTheBrokersWhileAnOldNodeIsThere()
+    public async Task TopicNamesWithTwoLeadingUnderscoresAreReservedUntilAllNodesAreUpgraded()
     {
         await using var cluster = new ThreeNodes();
         cluster.Reads[2] = [];
@@ -84,7 +84,7 @@ public sealed class FeatureTests
     }
 
     [Fact]
-    public async Task EveryNodeKnowsTheKafkaAddressesOfThoseThatAreHeard()
+    public async Task EveryNodeKnowsTheKafkaAddressesOfTheReachableNodes()
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Until(() => cluster.Brokers.All(b => Addresses(b!) == "127.0.0.1:9001 127.0.0.1:9002 127.0.0.1:9003"));
@@ -103,7 +103,7 @@ public sealed class FeatureTests
     [InlineData(" reads=later,codecs new=1", "", "", true)]
     [InlineData("0.2.0 reads=codecs-of-mars", "0.2.0", "", false)]
     [InlineData("", "", "", false)]
-    public void ANodesTextIsRead(string about, string version, string kafka, bool readsCodecs)
+    public void VersionAddressAndFeaturesAreParsedFromANodeRecord(string about, string version, string kafka, bool readsCodecs)
     {
         var record = new NodeRecord(new NodeId(1), default, "", "", "", about);
         Assert.Equal((version, kafka, readsCodecs), (record.Version, record.KafkaAddress, record.Supports(ClusterFeature.Codecs)));

@@ -42,7 +42,7 @@ public sealed class FetchTests
     }
 
     [Fact]
-    public async Task AFetchAnswersAtOnceWhenItsMinimumIsMissedBecauseASegmentEnds()
+    public async Task AFetchReturnsBelowItsMinimumAtOnceWhenASegmentEnds()
     {
         await using TestBroker broker = await TestBroker.Open();
         await broker.Create("a");
@@ -60,7 +60,7 @@ public sealed class FetchTests
     }
 
     [Fact]
-    public async Task AFetchAnswersAtOnceWhenItsMinimumIsMissedBecauseAnEpochEnds()
+    public async Task AFetchReturnsBelowItsMinimumAtOnceWhenAnEpochEnds()
     {
         await using TestBroker broker = await TestBroker.Open();
         await broker.Create("a");
@@ -74,7 +74,7 @@ public sealed class FetchTests
     }
 
     [Fact]
-    public async Task AFetchAnswersAtOnceWhenItsMinimumIsMissedBecauseTheNextBatchDoesNotFit()
+    public async Task AFetchReturnsBelowItsMinimumAtOnceWhenTheNextBatchDoesNotFit()
     {
         await using TestBroker broker = await TestBroker.Open();
         await broker.Create("a", 2);
@@ -168,7 +168,7 @@ public sealed class FetchTests
     }
 
     [Fact]
-    public async Task Rows33And34_OffsetsOutsideTheLogAreRefusedWithBothEnds()
+    public async Task Input33_34_OffsetsOutsideTheLogAreRefusedWithBothEnds()
     {
         await using TestBroker broker = await TestBroker.Open();
         await broker.Create("a");
@@ -189,7 +189,7 @@ public sealed class FetchTests
     }
 
     [Fact]
-    public async Task Rows35And36_LimitsOfAFetch()
+    public async Task Input35_36_TheLimitsOfAFetchAreEnforced()
     {
         await using TestBroker broker = await TestBroker.Open(with: s => s with { FetchWaitersMax = 1 });
         await broker.Create("a");

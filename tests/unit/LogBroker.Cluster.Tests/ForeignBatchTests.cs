@@ -13,7 +13,7 @@ public sealed class ForeignBatchTests
     [Theory]
     [InlineData(CompressionCodec.None)]
     [InlineData(CompressionCodec.Zstd)]
-    public async Task ALargestTimestampIsSetRightAndTheSameBatchIsKnownAgain(CompressionCodec codec)
+    public async Task AWrongMaxTimestampIsCorrectedAndARetryIsStillADuplicate(CompressionCodec codec)
     {
         await using TestBroker broker = await TestBroker.Open();
         await broker.Create("a");
@@ -49,7 +49,7 @@ public sealed class ForeignBatchTests
     [InlineData("nothing")]
     [InlineData("restart")]
     [InlineData("wiped state")]
-    public async Task ABatchThatWasMadeAnewIsKnownByItsSequences(string between)
+    public async Task ARebuiltBatchIsRecognisedAsADuplicateByItsSequences(string between)
     {
         await using TestBroker broker = await TestBroker.Open();
         await broker.Create("a");

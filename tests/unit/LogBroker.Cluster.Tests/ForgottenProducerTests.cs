@@ -49,7 +49,7 @@ public sealed class ForgottenProducerTests
     }
 
     [Fact]
-    public async Task ARefusalUnderTheTopicsIdCountsToo()
+    public async Task ARefusalByTopicIdAlsoBlocksLaterBatches()
     {
         await using TestBroker node = await Open();
         var connection = new Outcomes();
@@ -61,7 +61,7 @@ public sealed class ForgottenProducerTests
     }
 
     [Fact]
-    public async Task AnEvictedRefusalCountsToo()
+    public async Task AnEvictedRefusalStillBlocksLaterBatches()
     {
         await using TestBroker node = await Open();
         var connection = new Outcomes();
@@ -90,7 +90,7 @@ public sealed class ForgottenProducerTests
     [InlineData("restart")]
     [InlineData("crash")]
     [InlineData("lost state")]
-    public async Task ASkippedBatchIsNeverADuplicateAfter(string what)
+    public async Task ASkippedBatchIsNeverReportedAsADuplicate(string what)
     {
         await using TestBroker node = await Open();
         Assert.Null(Produce(node, new Outcomes(), 0));
@@ -131,7 +131,7 @@ public sealed class ForgottenProducerTests
     /// <summary>A replica that has not forgotten the producer sees its sequences jump, in either direction.</summary>
     [Fact]
     [Trait(TestTraits.Category, TestTraits.Sampled)]
-    public void OnlyWhatWasWrittenIsADuplicateWhateverJumpsAndSnapshotsThereAre()
+    public void OnlyWrittenBatchesAreDuplicatesAcrossSequenceJumpsAndSnapshots()
     {
         int duplicates = 0;
         for (int seed = 0; seed < TestEffort.Sample(200); seed++)

@@ -26,7 +26,7 @@ public sealed class IdempotenceTests
     }
 
     [Fact]
-    public async Task AKnownProducerGetsItsNextEpochAndAnInventedOneNothing()
+    public async Task AKnownProducerGetsItsNextEpochAndAnUnknownIdIsRefused()
     {
         await using TestBroker broker = await TestBroker.Open();
         ProducerIdentity producer = (await broker.Broker.InitProducer(null, CancellationToken.None)).Value;
@@ -48,7 +48,7 @@ public sealed class IdempotenceTests
     [InlineData("restart")]
     [InlineData("crash")]
     [InlineData("lost state")]
-    public async Task Input28_DuplicatesAreKnownAfter(string what)
+    public async Task Input28_DuplicatesAreStillDetectedAfterADisruption(string what)
     {
         await using TestBroker broker = await TestBroker.Open();
         await broker.Create("a");
@@ -173,7 +173,7 @@ public sealed class IdempotenceTests
     }
 
     [Fact]
-    public async Task ABatchRefusedInFrontOfTheQueueExplainsTheGapBehindIt()
+    public async Task ABatchRefusedBeforeItIsQueuedMakesTheFollowingGapRetriable()
     {
         await using TestBroker broker = await TestBroker.Open();
         var stream = new Outcomes();
@@ -222,7 +222,7 @@ public sealed class IdempotenceTests
     }
 
     [Fact]
-    public async Task RefusalsOfOtherEpochsAreForgottenAndTheOldestMakesRoom()
+    public async Task RefusalsOfOtherEpochsAreForgottenAndTheOldestIsEvicted()
     {
         await using TestBroker broker = await TestBroker.Open();
         await broker.Create("a");
@@ -331,7 +331,7 @@ public sealed class IdempotenceTests
     }
 
     [Fact]
-    public async Task AppendTimeTopicsKnowTheirDuplicatesThoughTheBrokerStampedThem()
+    public async Task LogAppendTimeTopicsDetectDuplicatesDespiteTheNewTimestamp()
     {
         await using TestBroker broker = await TestBroker.Open();
         await broker.Create("a", 1, ("message.timestamp.type", "LogAppendTime"));

@@ -9,7 +9,7 @@ public sealed class IdleReplicaTests
     private static readonly TopicPartition Orders = new("orders", 0);
 
     [Fact]
-    public void Who_asks_during_a_poll_is_told_of_that_poll_and_of_no_other()
+    public void A_caller_during_a_poll_is_notified_of_that_poll_only()
     {
         int told = 0;
         int polls = 0;
@@ -46,7 +46,7 @@ public sealed class IdleReplicaTests
     }
 
     [Fact]
-    public async Task An_idle_leader_says_that_a_follower_is_gone_and_that_it_is_back()
+    public async Task An_idle_leader_reports_when_a_follower_goes_down_and_when_it_returns()
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create("orders", 1);
@@ -61,7 +61,7 @@ public sealed class IdleReplicaTests
 
     /// <summary>Where idle groups stop their timers, a dead leader may go unnoticed until somebody writes (nats-server#7195).</summary>
     [Fact]
-    public async Task An_idle_partition_gets_another_leader_without_anybody_asking_for_it()
+    public async Task An_idle_partition_elects_a_new_leader_without_any_client_request()
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create("orders", 1);
@@ -72,7 +72,7 @@ public sealed class IdleReplicaTests
 
     /// <summary>A follower began its table of producers only after a minute, or as leader, by reading its whole log on the loop.</summary>
     [Fact]
-    public async Task A_follower_knows_the_producers_of_what_it_copies_without_being_asked()
+    public async Task A_follower_builds_its_producer_state_while_it_replicates()
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create("orders", 1);

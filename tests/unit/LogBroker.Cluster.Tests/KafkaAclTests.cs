@@ -16,7 +16,7 @@ public sealed class KafkaAclTests
     [InlineData("ann", "*", 2, "orders", 3, false, false)]
     [InlineData("User:ann", "*", 2, "", 3, false, false)]
     [InlineData("User:ann", "*", 4, "orders", 3, false, false)]
-    public void ARuleThatMatchesNothingIsAcceptedUnlessItPromisesProtection(
+    public void AKafkaAclThatMatchesNothingIsAcceptedUnlessItIsAMisleadingDeny(
         string principal, string host, int resource, string name, int operation, bool mayAllow, bool mayDeny)
     {
         var rule = new AccessRule(principal, (AccessOperation)operation, (AccessResource)resource, name) { Host = host };

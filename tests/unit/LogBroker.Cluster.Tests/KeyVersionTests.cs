@@ -58,7 +58,7 @@ public sealed class KeyVersionTests
     }
 
     [Fact]
-    public async Task AClockThatJumpedMakesNoKeyFree()
+    public async Task AClockJumpDoesNotExpireAKeyForConditions()
     {
         await using TestBroker broker = await TableTests.Open(("table.ttl.ms", "60000"));
         await Set(broker, "a", "1", -1);
@@ -72,7 +72,7 @@ public sealed class KeyVersionTests
     }
 
     [Fact]
-    public void TheKeysOfATailAreBoundedInBytes()
+    public void TheKeyIndexOfTheLogTailIsBoundedInBytes()
     {
         var tail = new TailKeys(Offset.Zero);
         int keys = 0;
@@ -89,7 +89,7 @@ public sealed class KeyVersionTests
     }
 
     [Fact]
-    public async Task ConditionsGoOnBehindMoreKeysThanATailMayHold()
+    public async Task ConditionsStillWorkAfterTheKeyIndexOfTheTailOverflows()
     {
         await using TestBroker broker = await TableTests.Open(("segment.bytes", "16777216"));
         await Set(broker, "a", "1", -1);
@@ -103,7 +103,7 @@ public sealed class KeyVersionTests
     }
 
     [Fact]
-    public async Task ConditionsSeeWhatIsInFrontOfThemInTheQueueCommittedOrNot()
+    public async Task ConditionsSeeEarlierQueuedRecordsWhetherCommittedOrNot()
     {
         await using TestBroker broker = await TableTests.Open();
         await Set(broker, "x", "0", -1);
@@ -127,7 +127,7 @@ public sealed class KeyVersionTests
     }
 
     [Fact]
-    public async Task ARetryOfAConditionThatHadHeldIsADuplicate()
+    public async Task ARetryOfASuccessfulConditionalAppendIsADuplicate()
     {
         await using TestBroker broker = await TableTests.Open();
         await Set(broker, "a", "1", -1);
@@ -141,7 +141,7 @@ public sealed class KeyVersionTests
     }
 
     [Fact]
-    public async Task WhatCannotBeAConditionOnAKeyIsRefused()
+    public async Task AnInvalidKeyConditionIsRefused()
     {
         await using TestBroker broker = await TableTests.Open();
         Assert.Equal(ErrorCode.InvalidArgument, (await Send(broker, Keyed.Of(("a", "1"), ("b", "1")), -1)).Error!.Code);

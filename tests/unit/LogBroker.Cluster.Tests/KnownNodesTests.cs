@@ -10,7 +10,7 @@ public sealed class KnownNodesTests
 
     /// <summary>Node 1 slept while 4 and 5 took the places of 2 and 3. Its log names neither, and one of them asks for its vote.</summary>
     [Fact]
-    public void A_stranger_with_a_newer_roster_becomes_a_peer_and_brings_the_others()
+    public void An_unknown_node_with_a_newer_member_list_becomes_a_peer_along_with_its_members()
     {
         KnownNodes one = Node(1, KnownNodes.OfBootstrap(Ours, Founders), configured: [1, 2, 3]);
         Assert.Null(one.OnHandshake(Peer(4), new HandshakeData("", RosterOf(20, [1, 4, 5], removed: [2, 3]))));
@@ -18,7 +18,7 @@ public sealed class KnownNodesTests
     }
 
     [Fact]
-    public void An_older_roster_changes_nothing_and_its_removed_bearer_is_told_the_way_out()
+    public void An_older_member_list_is_ignored_and_its_removed_sender_learns_how_to_rejoin()
     {
         KnownNodes one = Node(1, RosterOf(20, [1, 2, 4], removed: [3]));
         PeerList before = one.Peers;
@@ -40,7 +40,7 @@ public sealed class KnownNodesTests
     }
 
     [Fact]
-    public void A_removed_node_has_no_peers_and_no_later_roster_brings_it_back()
+    public void A_removed_node_has_no_peers_even_after_a_later_member_list()
     {
         KnownNodes three = Node(3, RosterOf(10, [1, 2, 3]), configured: [1, 2, 3]);
         Assert.NotNull(three.OnHandshake(Peer(1), new HandshakeData("", RosterOf(20, [1, 2], removed: [3]).ForNonMember(new NodeId(3)))));
@@ -50,7 +50,7 @@ public sealed class KnownNodesTests
     }
 
     [Fact]
-    public void The_configured_address_wins_then_the_one_that_a_node_says_then_the_logged_one()
+    public void The_configured_address_wins_then_the_announced_one_then_the_logged_one()
     {
         KnownNodes one = Node(1, RosterOf(20, [1, 2, 4, 5]), configured: [1, 2]);
         Assert.Null(one.OnHandshake(Peer(2), new HandshakeData("said-2", null)));
@@ -74,7 +74,7 @@ public sealed class KnownNodesTests
     }
 
     [Fact]
-    public void An_empty_node_joins_by_a_roster_that_names_it_and_not_by_a_stale_one()
+    public void An_empty_node_joins_by_a_member_list_that_names_it_and_not_by_a_stale_one()
     {
         KnownNodes four = Node(4, null);
         _ = four.OnHandshake(
@@ -91,7 +91,7 @@ public sealed class KnownNodesTests
     }
 
     [Fact]
-    public void A_wiped_founder_that_has_met_the_living_cluster_forms_no_other()
+    public void A_wiped_bootstrap_node_that_has_met_the_running_cluster_bootstraps_no_second_one()
     {
         KnownNodes one = Node(1, null, configured: [1, 2, 3]);
         _ = one.OnHandshake(Peer(2), new HandshakeData("", RosterOf(20, [2, 4, 5], removed: [1, 3])));
@@ -99,7 +99,7 @@ public sealed class KnownNodesTests
     }
 
     [Fact]
-    public void Nodes_from_before_and_after_a_restore_refuse_each_other_and_take_no_roster()
+    public void Nodes_from_before_and_after_a_restore_refuse_each_other_and_exchange_no_member_list()
     {
         KnownNodes one = Node(1, RosterOf(1, [1, 2, 3]) with { Restores = 1 });
         KnownNodes four = Node(4, null);
@@ -116,7 +116,7 @@ public sealed class KnownNodesTests
     }
 
     [Fact]
-    public void A_node_that_has_lost_its_roster_or_its_disk_learns_of_the_restore()
+    public void A_node_that_has_lost_its_member_list_or_its_data_directory_learns_of_the_restore()
     {
         var card = new HandshakeData("", KnownNodes.OfBootstrap(Ours, Founders) with { Restores = 2 });
         KnownNodes withoutRoster = Node(1, KnownNodes.OfBootstrap(Ours, Founders), configured: [1, 2, 3]);

@@ -15,7 +15,7 @@ public sealed class LogStartTests
     /// woke the partition up before its next maintenance.
     /// </summary>
     [Fact]
-    public async Task ADeletionBehindASnapshotThatWasOnItsWayIsAnsweredAtOnce()
+    public async Task ADeletionBeyondAProducerSnapshotInFlightCompletesAtOnce()
     {
         await using TestBroker broker = await TestBroker.Open(with: s => s with { SnapshotIntervalBytes = 1 });
         await broker.Create("t", 1, ("durability", "memory"));
@@ -28,7 +28,7 @@ public sealed class LogStartTests
 
     /// <summary>Whoever gave up on a deletion waited for it all the same.</summary>
     [Fact]
-    public async Task ADeletionIsNotWaitedForBehindItsCancellation()
+    public async Task ACallerStopsWaitingForADeletionWhenItCancels()
     {
         using var disk = new ManualResetEventSlim();
         await using TestBroker broker = await TestBroker.Open(isThreaded: true);
@@ -58,7 +58,7 @@ public sealed class LogStartTests
 
     /// <summary>A search by time found nothing in a log that was closed while it looked, and answered with the end.</summary>
     [Fact]
-    public async Task ASearchByTimeInALogThatClosesIsNoAnswer()
+    public async Task ATimestampLookupFailsWhenTheLogClosesDuringIt()
     {
         await using TestBroker broker = TestBroker.New();
         await broker.Open();
@@ -97,7 +97,7 @@ public sealed class LogStartTests
     /// every start.
     /// </summary>
     [Fact]
-    public async Task AReplicaOfAMemoryTopicThatKeptWhatTheOthersLostBeginsAnew()
+    public async Task AReplicaOfAMemoryTopicIsResetWhenItHasRecordsThatTheOthersLost()
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create("t", 1, ("durability", "memory"));

@@ -32,7 +32,7 @@ public sealed class MembersFileTests : IDisposable
     }
 
     [Fact]
-    public void The_roster_counts_once_the_directory_belongs_to_its_cluster()
+    public void The_member_list_applies_once_the_directory_belongs_to_its_cluster()
     {
         Assert.Null(Load());
         _directory.Join(_roster.Cluster, _roster.FormedWith);
@@ -55,7 +55,7 @@ public sealed class MembersFileTests : IDisposable
     }
 
     [Fact]
-    public void With_any_byte_changed_it_is_the_same_or_that_of_the_forming()
+    public void A_file_with_any_byte_changed_loads_the_stored_members_or_the_bootstrap_members()
     {
         _directory.Join(_roster.Cluster, _roster.FormedWith);
         using IDiskFile file = _disk.Open(MembersFile.PathOf(_directory), DiskAccess.ReadWrite);
@@ -72,7 +72,7 @@ public sealed class MembersFileTests : IDisposable
     }
 
     [Fact]
-    public void After_a_restore_of_the_whole_cluster_any_roster_of_the_metadata_log_is_newer()
+    public void After_a_cluster_restore_any_member_list_in_the_metadata_log_is_newer()
     {
         _directory.Join(_roster.Cluster, _roster.FormedWith);
         Restore();

@@ -29,7 +29,7 @@ public sealed class MetadataRecordTests
     ];
 
     [Fact]
-    public void TheBytesAreThese()
+    public void RecordsEncodeToTheExpectedBytes()
     {
         for (int i = 0; i < All.Length; i++)
         {
@@ -38,7 +38,7 @@ public sealed class MetadataRecordTests
     }
 
     [Fact]
-    public void EveryRecordIsReadBackAndEveryCutOneIsRefused()
+    public void EveryRecordRoundTripsAndEveryTruncatedOneIsRefused()
     {
         foreach (MetadataRecord record in All)
         {
@@ -61,7 +61,7 @@ public sealed class MetadataRecordTests
     }
 
     [Fact]
-    public void TheStoredFormOfGapsStaysAsItIs()
+    public void TheStoredFormatOfGapsIsUnchanged()
     {
         string file = Path.Combine(RepositoryRoot.Path, "tests", "golden", "gaps-record.hex");
         byte[] stored = Convert.FromHexString(string.Concat(File.ReadLines(file).Select(line => line.Split('#')[0].Replace(" ", ""))));
@@ -73,7 +73,7 @@ public sealed class MetadataRecordTests
     }
 
     [Fact]
-    public void RecordsAddUpToTopics()
+    public void ApplyingRecordsBuildsTheTopics()
     {
         var state = new MetadataState(
             new TopicConfig(), MetadataPartition.TopicWith(Limits.SegmentBytesMin, [new FormedVoter(new NodeId(1), default)]));
@@ -104,7 +104,7 @@ public sealed class MetadataRecordTests
     [InlineData("-1", -1)]
     [InlineData("2m", 2L << 20)]
     [InlineData("1_000", 1000)]
-    public void SizesAreReadAsPeopleWriteThem(string text, long bytes)
+    public void SizesWithUnitsAreParsed(string text, long bytes)
     {
         Assert.True(HumanUnits.TryParseBytes(text, out long parsed));
         Assert.Equal(bytes, parsed);
@@ -116,7 +116,7 @@ public sealed class MetadataRecordTests
     [InlineData("250ms", 250)]
     [InlineData("2m", 120_000)]
     [InlineData("2min", 120_000)]
-    public void DurationsAreReadAsPeopleWriteThem(string text, long milliseconds)
+    public void DurationsWithUnitsAreParsed(string text, long milliseconds)
     {
         Assert.True(HumanUnits.TryParseMilliseconds(text, out long parsed));
         Assert.Equal(milliseconds, parsed);
@@ -130,10 +130,10 @@ public sealed class MetadataRecordTests
     [InlineData("99999999999999999999d")]
     [InlineData("1e3")]
     [InlineData("--1")]
-    public void OtherTextIsNoDuration(string text) => Assert.False(HumanUnits.TryParseMilliseconds(text, out _));
+    public void InvalidDurationsAreRefused(string text) => Assert.False(HumanUnits.TryParseMilliseconds(text, out _));
 
     [Fact]
-    public void EveryKeyShowsWhatItTakes()
+    public void EveryConfigKeyIsDocumentedAndAcceptsTheValueThatItShows()
     {
         foreach (TopicConfigKey key in TopicConfigKeys.All)
         {

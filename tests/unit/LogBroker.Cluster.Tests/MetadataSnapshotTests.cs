@@ -49,7 +49,7 @@ public sealed class MetadataSnapshotTests
 
     /// <summary>With LOGBROKER_RECORD_SNAPSHOT=1 it writes the file instead; do that only for a new file.</summary>
     [Fact]
-    public void TheStoredFormOfASnapshotStaysAsItIs()
+    public void TheStoredFormatOfASnapshotIsUnchanged()
     {
         string file = Path.Combine(RepositoryRoot.Path, "tests", "golden", "metadata-snapshot.hex");
         if (Environment.GetEnvironmentVariable("LOGBROKER_RECORD_SNAPSHOT") == "1")
@@ -101,7 +101,7 @@ public sealed class MetadataSnapshotTests
     }
 
     [Fact]
-    public void R51_ThePartsOfADeposedControllerAreNoSnapshot()
+    public void R51_SnapshotPartsFromADeposedControllerAreIgnored()
     {
         MetadataRecord[] parts = PartsOf(RandomState(1), start: 5);
         MetadataRecord[][] logs =

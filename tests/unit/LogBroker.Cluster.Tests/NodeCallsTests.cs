@@ -8,7 +8,7 @@ public sealed class NodeCallsTests
     private static readonly NodeId Second = new(2);
 
     [Fact]
-    public async Task A_door_answers_that_of_another_node()
+    public async Task A_listener_responds_to_a_call_from_another_node()
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
         INodeCalls calls = cluster.Brokers[0]!.NodeCalls;
@@ -30,7 +30,7 @@ public sealed class NodeCallsTests
     }
 
     [Fact]
-    public async Task Every_node_knows_the_leader_its_epoch_and_who_is_in_sync()
+    public async Task Every_node_knows_the_leader_its_epoch_and_the_in_sync_replicas()
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create("orders", 1);

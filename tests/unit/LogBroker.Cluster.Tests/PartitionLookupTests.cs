@@ -71,7 +71,7 @@ public sealed class PartitionLookupTests
     }
 
     [Fact]
-    public async Task WhatCompactionHasEmptiedIsPassedOverWhenAsked()
+    public async Task AFetchCanSkipBatchesThatCompactionHasEmptied()
     {
         await using TestBroker broker = await TestBroker.Open();
         await broker.Create(
@@ -94,7 +94,7 @@ public sealed class PartitionLookupTests
     }
 
     [Fact]
-    public async Task WhereNothingFollowsWhatWasEmptiedTheAnswerReachesTheEnd()
+    public async Task AFetchReachesTheHighWatermarkWhenOnlyEmptiedBatchesRemain()
     {
         await using TestBroker broker = await TestBroker.Open();
         await broker.Create(
@@ -114,7 +114,7 @@ public sealed class PartitionLookupTests
     }
 
     [Fact]
-    public async Task AFullAnswerBeginsWithTheItemThatIsAskedFor()
+    public async Task ASizeLimitedFetchStartsWithTheRequestedPartition()
     {
         await using TestBroker broker = await TestBroker.Open();
         await broker.Create("orders", 3);
@@ -135,7 +135,7 @@ public sealed class PartitionLookupTests
     }
 
     [Fact]
-    public async Task WhoAsksDuringAnElectionCanWaitForItsEnd()
+    public async Task ACallerCanWaitForAnElectionToEnd()
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create("orders", 1);

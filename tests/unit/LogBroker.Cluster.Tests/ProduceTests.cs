@@ -8,7 +8,7 @@ namespace LogBroker.Cluster.Tests;
 public sealed class ProduceTests
 {
     [Fact]
-    public async Task AcksSayWhatWasReached()
+    public async Task AnAckReportsTheDurabilityThatWasReached()
     {
         await using TestBroker broker = await TestBroker.Open();
         await broker.Create("disk");
@@ -56,7 +56,7 @@ public sealed class ProduceTests
     }
 
     [Fact]
-    public async Task OneFlushAnswersEverybodyWhoWaits()
+    public async Task OneFlushAcknowledgesAllWaitingBatches()
     {
         await using TestBroker broker = await TestBroker.Open();
         await broker.Create("a", 2);
@@ -68,7 +68,7 @@ public sealed class ProduceTests
     }
 
     [Fact]
-    public async Task AnswersOfAPartitionComeInTheOrderOfTheBatches()
+    public async Task AcksOfAPartitionArriveInBatchOrder()
     {
         await using TestBroker broker = await TestBroker.Open();
         await broker.Create("a");
@@ -98,7 +98,7 @@ public sealed class ProduceTests
     }
 
     [Fact]
-    public async Task ACallerThatWaitsForRoomNeverMeetsBusy()
+    public async Task ACallerThatWaitsForQueueCapacityNeverGetsBusy()
     {
         await using TestBroker broker = await TestBroker.Open(isThreaded: true, with: s => s with { ProduceQueueBatchesMax = 4 });
         await broker.Create("a");
@@ -218,7 +218,7 @@ public sealed class ProduceTests
     }
 
     [Fact]
-    public async Task Rows12To19_BadBatchesAreRefusedAndNothingIsWritten()
+    public async Task Input12To19_BadBatchesAreRefusedAndNothingIsWritten()
     {
         await using TestBroker broker = await TestBroker.Open();
         await broker.Create("a", 1, ("max.message.bytes", "1000"));
@@ -273,7 +273,7 @@ public sealed class ProduceTests
     }
 
     [Fact]
-    public async Task AStoppedBrokerRefusesAndWhatWasInFlightIsAnswered()
+    public async Task AStoppedBrokerRefusesNewBatchesAndCompletesThoseInFlight()
     {
         TestBroker broker = await TestBroker.Open(isThreaded: true);
         await broker.Create("a");
@@ -300,7 +300,7 @@ public sealed class ProduceTests
     }
 
     [Fact]
-    public async Task A_topic_says_how_far_from_the_clock_timestamps_may_be()
+    public async Task A_topic_limits_how_far_timestamps_may_differ_from_the_clock()
     {
         await using TestBroker broker = await TestBroker.Open();
         await broker.Create("t", 1, ("message.timestamp.after.max.ms", "2h"), ("message.timestamp.before.max.ms", "1h"));

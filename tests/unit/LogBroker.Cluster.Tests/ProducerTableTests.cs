@@ -23,7 +23,7 @@ public sealed class ProducerTableTests
     }
 
     [Fact]
-    public void Input28_ADuplicateIsAnsweredWithItsFirstOffset()
+    public void Input28_ADuplicateReturnsItsOriginalOffset()
     {
         for (int i = 0; i < 5; i++)
         {
@@ -93,7 +93,7 @@ public sealed class ProducerTableTests
     }
 
     [Fact]
-    public void SilentProducersExpireByRunningTimeAndTheOldestMakesRoom()
+    public void IdleProducersExpireByMonotonicTimeAndTheOldestIsEvicted()
     {
         for (int i = 0; i < 101; i++)
         {
@@ -111,7 +111,7 @@ public sealed class ProducerTableTests
     }
 
     [Fact]
-    public void ARefusedGroupIsTakenBackWhole()
+    public void ARefusedGroupOfBatchesIsRolledBackCompletely()
     {
         Append(0, 2);
         _table.Append(Batch(2, 2), new Offset(2), new Offset(4), new Epoch(1), -1, 0);
@@ -127,7 +127,7 @@ public sealed class ProducerTableTests
     }
 
     [Fact]
-    public void ASnapshotKeepsWhatLiesInFrontOfItsOffset()
+    public void ASnapshotHoldsTheStateBeforeItsOffset()
     {
         Append(0, 2);
         Append(2, 2);
@@ -144,7 +144,7 @@ public sealed class ProducerTableTests
     }
 
     [Fact]
-    public void AShortenedSnapshotKeepsWhoAppendedLast()
+    public void AShortenedSnapshotKeepsTheMostRecentProducers()
     {
         for (int i = 0; i < 10; i++)
         {

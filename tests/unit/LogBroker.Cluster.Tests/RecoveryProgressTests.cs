@@ -7,7 +7,7 @@ namespace LogBroker.Cluster.Tests;
 public sealed class RecoveryProgressTests
 {
     [Fact]
-    public async Task OneLargePartitionShowsHowFarItIs()
+    public async Task RecoveryReportsProgressWithinOneLargePartition()
     {
         TestBroker before = await TestBroker.Open();
         await before.Create("a", 1, ("segment.bytes", "4MiB"), ("max.message.bytes", "1MiB"));

@@ -7,7 +7,7 @@ namespace LogBroker.Cluster.Tests;
 public sealed class RecoveryTests
 {
     [Fact]
-    public async Task WithoutItsStateStoreALoneNodeGoesOnFromItsSegmentsInHigherEpochs()
+    public async Task ASingleNodeWithoutItsStateStoreRecoversFromItsSegmentsInHigherEpochs()
     {
         await using TestBroker broker = await TestBroker.Open();
         await broker.Create("a", 2);

@@ -58,7 +58,7 @@ public sealed class StopTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task ACallerThatReachesADeletedTopicAfterTheBrokerStoppedIsAnswered(bool isThreaded)
+    public async Task ARequestForADeletedTopicCompletesAfterTheBrokerStopped(bool isThreaded)
     {
         TestBroker broker = await TestBroker.Open(isThreaded);
         await broker.Create("a");
@@ -75,7 +75,7 @@ public sealed class StopTests
     }
 
     [Fact]
-    public async Task CallersThatRaceTheStopAreAllAnswered()
+    public async Task AllRequestsThatRaceTheStopComplete()
     {
         // As a connection limits its calls. Without a limit, the callers outran a broker on a busy machine until the test timed out.
         const int InFlightMax = 100;

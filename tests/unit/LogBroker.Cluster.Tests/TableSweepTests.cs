@@ -6,7 +6,7 @@ namespace LogBroker.Cluster.Tests;
 public sealed class TableSweepTests
 {
     [Fact]
-    public async Task RecordsOlderThanTheTtlAreNotFoundAndLeaveTheView()
+    public async Task RecordsOlderThanTheTtlAreNotFoundAndLeaveTheTableStore()
     {
         await using TestBroker broker = await TableTests.Open(("table.ttl.ms", "200000"));
         await broker.ProduceOk("t", 0, Keyed.At(broker.NowMs, ("a", "1"), ("b", "2")));
@@ -30,7 +30,7 @@ public sealed class TableSweepTests
     }
 
     [Fact]
-    public async Task WhatAClockThatJumpedHidIsThereAgainWhenItIsSetRight()
+    public async Task RecordsHiddenByAClockJumpReappearWhenTheClockIsCorrected()
     {
         await using TestBroker broker = await TableTests.Open(("table.ttl.ms", "600000"));
         await broker.ProduceOk("t", 0, Keyed.At(broker.NowMs, ("a", "1")));
@@ -45,7 +45,7 @@ public sealed class TableSweepTests
 
     /// <summary>Keys that are written once and never read again must not stay for ever.</summary>
     [Fact]
-    public async Task WhatIsInFrontOfTheLogStartLeavesTheViewThoughNobodyReadsIt()
+    public async Task RecordsBeforeTheLogStartLeaveTheTableStoreWithoutBeingRead()
     {
         await using TestBroker broker = await TableTests.Open(("cleanup.policy", "compact,delete"));
         for (int i = 0; i < 30; i++)
@@ -68,7 +68,7 @@ public sealed class TableSweepTests
     [InlineData("-1", false)]
     [InlineData("86400000", false)]
     [InlineData("-1", true)]
-    public async Task ALongerTtlShowsAgainWhatTheLogStillHas(string ttlMs, bool isWhileItIsDown)
+    public async Task ALongerTtlRestoresTheRecordsThatAreStillInTheLog(string ttlMs, bool isWhileItIsDown)
     {
         await using TestBroker broker = await TableTests.Open(("table.ttl.ms", "1000"));
         await broker.ProduceOk("t", 0, Keyed.At(broker.NowMs, ("a", "1"), ("b", "2")));
@@ -89,7 +89,7 @@ public sealed class TableSweepTests
     }
 
     [Fact]
-    public async Task AShorterTtlAndOneThatShowsNothingAgainMakeNoViewAnew()
+    public async Task ATtlChangeThatRestoresNoRecordDoesNotRebuildTheTable()
     {
         var log = new RecordingLoggers();
         await using TestBroker broker = TestBroker.New();

@@ -26,7 +26,7 @@ public sealed class TableTests
     }
 
     [Fact]
-    public async Task AScanGivesKeysInOrderWithAPrefixBehindAKeyAndInPages()
+    public async Task AScanReturnsKeysInOrderByPrefixAfterAKeyAndInPages()
     {
         await using TestBroker broker = await Open();
         (string, string?)[] records = [.. Enumerable.Range(0, 2_500).Select(i => ($"k{i:0000}", (string?)"v"))];
@@ -38,7 +38,7 @@ public sealed class TableTests
     }
 
     [Fact]
-    public async Task ATopicThatIsNotCompactedIsNoTable()
+    public async Task ATopicThatIsNotCompactedCannotBeReadAsATable()
     {
         await using TestBroker broker = await TestBroker.Open();
         await broker.Create("t");
@@ -49,7 +49,7 @@ public sealed class TableTests
     }
 
     [Fact]
-    public async Task BadQuestionsAreRefused()
+    public async Task InvalidRequestsAreRefused()
     {
         await using TestBroker broker = await Open();
         async Task<ErrorCode> CodeOf(TableGet ask) => (await broker.Broker.GetTable(ask, CancellationToken.None)).Error!.Code;
@@ -63,7 +63,7 @@ public sealed class TableTests
     }
 
     [Fact]
-    public async Task AnAnswerIsBoundedInBytes()
+    public async Task AResponseIsBoundedInBytes()
     {
         await using TestBroker broker = await Open(("segment.bytes", "16777216"), ("max.message.bytes", "8388608"));
         string large = new('x', 7_000_000);
@@ -79,7 +79,7 @@ public sealed class TableTests
     }
 
     [Fact]
-    public async Task WhatIsInFrontOfTheLogStartIsGone()
+    public async Task RecordsBeforeTheLogStartAreNotFound()
     {
         await using TestBroker broker = await Open(("cleanup.policy", "compact,delete"));
         await broker.ProduceOk("t", 0, Keyed.Of(("a", "1"), ("b", "2"), ("c", "3")));
@@ -92,7 +92,7 @@ public sealed class TableTests
     }
 
     [Fact]
-    public async Task ADeletedTopicLeavesNothingAndItsNameBeginsAnew()
+    public async Task ADeletedTopicLeavesNoTableAndARecreatedOneStartsEmpty()
     {
         await using TestBroker broker = await Open();
         await broker.ProduceOk("t", 0, Keyed.Of(("a", "1")));
@@ -105,7 +105,7 @@ public sealed class TableTests
     }
 
     [Fact]
-    public async Task ARestartGoesOnFromTheStoredOffset()
+    public async Task ARestartResumesFromTheStoredOffset()
     {
         var log = new RecordingLoggers();
         await using TestBroker broker = TestBroker.New();
@@ -128,7 +128,7 @@ public sealed class TableTests
     [Theory]
     [InlineData(1)]
     [InlineData(4)]
-    public async Task AViewOfALogThatLostItsTailIsMadeAnew(int recordsAfter)
+    public async Task TheTableIsRebuiltWhenItsLogLostItsTail(int recordsAfter)
     {
         await using TestBroker broker = await Open(("durability", "memory"));
         await broker.ProduceOk("t", 0, Keyed.Of(("a", "1")));
@@ -147,7 +147,7 @@ public sealed class TableTests
 
     /// <summary>The view stood still until the tombstone was gone, and would have kept the key for ever.</summary>
     [Fact]
-    public async Task AKeyThatWasDeletedWhileTheViewWasAwayIsGoneThoughItsTombstoneIs()
+    public async Task AKeyDeletedWhileTheTableWasOfflineStaysDeletedAfterItsTombstoneIsRemoved()
     {
         await using TestBroker broker = await Open(Compacting);
         await broker.ProduceOk("t", 0, Keyed.Of(("gone", "1"), ("kept", "1")));
@@ -183,7 +183,7 @@ public sealed class TableTests
     /// The view had lagged, and written its position a moment ago: that said nothing of the tombstone in front of it, which went.
     /// </summary>
     [Fact]
-    public async Task AViewThatLaggedBehindATombstoneThatWentIsMadeAnew()
+    public async Task ALaggingTableIsRebuiltWhenItMissedARemovedTombstone()
     {
         await using TestBroker broker = await Open(Compacting);
         await broker.ProduceOk("t", 0, Keyed.Of(("gone", "1"), ("kept", "1")));
@@ -198,7 +198,7 @@ public sealed class TableTests
     }
 
     [Fact]
-    public async Task NoTombstoneGoesThatAViewHasNotSeen()
+    public async Task CompactionKeepsTombstonesThatTheTableHasNotApplied()
     {
         RefusingTables? tables = null;
         await using TestBroker broker = TestBroker.New();
@@ -223,7 +223,7 @@ public sealed class TableTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
-    public async Task TheViewEqualsAFoldOfTheLog(int seed)
+    public async Task TheTableEqualsAReplayOfTheLog(int seed)
     {
         var random = new Random(seed);
         await using TestBroker broker = await Open(Compacting);
@@ -264,7 +264,7 @@ public sealed class TableTests
 
     /// <summary>Each call waited for its whole time, left something behind, and was told that the view is being brought up.</summary>
     [Fact]
-    public async Task WhoWaitsForAViewThatCannotFollowIsToldWhy()
+    public async Task AReadOfATableThatCannotCatchUpFailsWithTheReason()
     {
         RefusingTables? tables = null;
         await using TestBroker broker = TestBroker.New();
@@ -301,7 +301,7 @@ public sealed class TableTests
 
     /// <summary>It had nothing, or was far behind, and said that it was not behind: its own high watermark was all it knew.</summary>
     [Fact]
-    public async Task AFollowerAnswersOnlyWhenItHasReachedItsLeaderAndSaysSinceWhenItHasNotHeardOfIt()
+    public async Task AFollowerServesReadsOnlyAfterCatchingUpAndReportsHowLongItsLeaderWasUnreachable()
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create("t", 1, ("cleanup.policy", "compact"));

@@ -3,7 +3,7 @@ namespace LogBroker.Cluster.Tests;
 public sealed class TakeoverSummaryTests
 {
     [Fact]
-    public void Forty_coordinators_that_begin_together_are_one_line()
+    public void Forty_coordinators_that_start_together_log_one_line()
     {
         var log = new RecordingLoggers();
         var line = new TakeoverSummary(log);

@@ -7,7 +7,7 @@ namespace LogBroker.Cluster.Tests;
 public sealed class ThinThreadTests
 {
     [Fact]
-    public async Task AnAcknowledgedRecordSurvivesAPowerCut()
+    public async Task AnAcknowledgedRecordSurvivesAPowerLoss()
     {
         await using TestBroker broker = await TestBroker.Open();
         await broker.Create("orders", 2);
@@ -44,7 +44,7 @@ public sealed class ThinThreadTests
     }
 
     [Fact]
-    public async Task AThreadedBrokerDoesTheSame()
+    public async Task ABrokerWithThreadsAlsoKeepsItsAcknowledgedRecords()
     {
         await using TestBroker broker = await TestBroker.Open(isThreaded: true);
         await broker.Create("a", 4);

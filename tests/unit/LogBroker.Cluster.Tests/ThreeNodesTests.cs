@@ -61,7 +61,7 @@ public sealed class ThreeNodesTests
     }
 
     [HeavyFact]
-    public async Task What_a_stopping_node_hands_over_is_not_given_back_to_it_because_it_is_preferred()
+    public async Task Leadership_does_not_return_to_a_preferred_leader_that_is_stopping()
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create("orders", 3);
@@ -178,7 +178,7 @@ public sealed class ThreeNodesTests
 
     /// <summary>It was answered with success, and with no node or the one that had asked.</summary>
     [Fact]
-    public async Task A_transfer_after_which_nobody_leads_is_an_error()
+    public async Task A_transfer_that_leaves_no_leader_is_an_error()
     {
         using var votes = new ManualResetEventSlim();
         await using ThreeNodes cluster = await ThreeNodes.Start();
@@ -209,7 +209,7 @@ public sealed class ThreeNodesTests
     }
 
     [Fact]
-    public async Task What_is_deleted_behind_a_change_of_leader_takes_no_room_on_any_node()
+    public async Task Records_deleted_after_a_leader_change_free_their_space_on_every_node()
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create("orders", 1);
@@ -275,7 +275,7 @@ public sealed class ThreeNodesTests
     }
 
     [Fact]
-    public async Task A_node_that_does_not_lead_says_who_does()
+    public async Task A_node_that_is_not_the_leader_names_the_leader()
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create("orders", 1);

@@ -19,7 +19,7 @@ public sealed class TopicTests
     [InlineData("a\nb", "\\u000A")]
     [InlineData("tоpic", "\\u043E")]
     [InlineData("a\u202Eb", "\\u202E")]
-    public async Task Rows1To5_BadNames(string name, string says)
+    public async Task Input1To5_InvalidNamesAreRefused(string name, string says)
     {
         await using TestBroker broker = await TestBroker.Open();
         BrokerError error = (await broker.TryCreate(name)).Error!;
@@ -72,7 +72,7 @@ public sealed class TopicTests
     [InlineData(1, -1, ErrorCode.InvalidReplicationFactor)]
     [InlineData(1, 2, ErrorCode.InvalidReplicationFactor)]
     [InlineData(1, 4, ErrorCode.InvalidReplicationFactor)]
-    public async Task Rows8And9_CountsOutOfRange(int partitions, int replicas, ErrorCode code)
+    public async Task Input8_9_CountsOutOfRangeAreRefused(int partitions, int replicas, ErrorCode code)
     {
         await using TestBroker broker = await TestBroker.Open();
         var command = new CreateTopicCommand("a", partitions, replicas, new Dictionary<string, string>(), "", false);
@@ -274,7 +274,7 @@ public sealed class TopicTests
     }
 
     [Fact]
-    public async Task AClockThatJumpsForwardDeletesNothingUntilItHasStayedThere()
+    public async Task AForwardClockJumpDeletesNothingUntilTheHoldTimeHasPassed()
     {
         await using TestBroker broker = await TestBroker.Open(with: s => s with { RetentionCheckMs = 1_000 });
         await broker.Create("a", 1, ("retention.ms", "1d"));

@@ -14,7 +14,7 @@ public sealed class ChangingPeersTests
     private readonly ClusterNode[] _nodes = TestNode.Nodes(3);
 
     [Fact]
-    public async Task A_stranger_gets_both_links_when_its_card_makes_it_a_peer_and_loses_them_when_it_is_dropped()
+    public async Task An_unknown_node_is_linked_when_its_handshake_makes_it_a_peer_and_unlinked_when_it_is_removed()
     {
         await using var one = await TestNode.StartAsync(_nodes, 1, s => s with { Nodes = [] });
         one.Receiver.OnMeet = (peer, card) =>
@@ -38,7 +38,7 @@ public sealed class ChangingPeersTests
     }
 
     [Fact]
-    public async Task A_node_that_is_refused_has_seen_the_card_and_is_told_why()
+    public async Task A_refused_node_receives_the_handshake_data_and_the_reason()
     {
         await using var one = await TestNode.StartAsync(_nodes, 1, s => s with { Nodes = [] });
         one.Receiver.Handshake = new HandshakeData("", PeerSamples.Roster);
@@ -54,7 +54,7 @@ public sealed class ChangingPeersTests
     }
 
     [Fact]
-    public async Task A_visitor_learns_a_large_roster_and_then_listens_where_it_is_told_as_soon_as_it_can()
+    public async Task A_probing_node_learns_a_large_member_list_and_listens_on_its_assigned_address_as_soon_as_it_can()
     {
         ClusterNode[] members = [.. Enumerable.Range(1, 500).Select(n => new ClusterNode(new NodeId(n), $"node-{n}.rack.example:7071"))];
         await using var one = await TestNode.StartAsync(_nodes[..2], 1);
@@ -88,7 +88,7 @@ public sealed class ChangingPeersTests
     [InlineData("another secret", "another peer secret")]
     [InlineData("an older version", "upgrade the cluster first")]
     [InlineData("the id of a living node", "node id 2 is used twice")]
-    public async Task A_visit_that_must_fail_shows_no_card_and_says_why(string what, string said)
+    public async Task A_failed_probe_reveals_no_handshake_data_and_logs_the_reason(string what, string said)
     {
         await using var one = await TestNode.StartAsync(_nodes, 1, s => what == "an older version" ? s with { Features = [] } : s);
         await using var living = new RawPeer(one, node: 2);
@@ -111,7 +111,7 @@ public sealed class ChangingPeersTests
     }
 
     [Fact]
-    public async Task A_node_without_cards_is_sent_none_and_is_refused_once_nodes_may_change()
+    public async Task An_old_node_gets_no_handshake_data_and_is_refused_once_membership_changes_are_in_use()
     {
         await using var one = await TestNode.StartAsync(_nodes, 1);
         one.Receiver.Handshake = new HandshakeData("", PeerSamples.Roster);

@@ -13,7 +13,7 @@ public sealed class CutLinkTests
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public async Task What_is_being_written_is_written_to_its_end()
+    public async Task Closing_a_link_finishes_the_frame_that_is_being_written()
     {
         var output = new SlowWriter();
         var link = LinkWith(probeTime: Patience * 2);

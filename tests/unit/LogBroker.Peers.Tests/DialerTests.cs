@@ -25,7 +25,7 @@ public sealed class DialerTests
     [InlineData("a wrong proof", "another peer secret")]
     [InlineData("the proof of the other role", "another peer secret")]
     [InlineData("an answer instead", "nothing is accepted before a proof")]
-    public async Task Who_is_not_the_one_that_was_dialed_is_left_alone(string what, string said)
+    public async Task A_dialed_peer_with_the_wrong_identity_is_disconnected(string what, string said)
     {
         var nodes = TestNode.Nodes(2);
         await using var impostor = await ImpostorAsync(nodes[1], async (stream, cancellationToken) =>
@@ -47,7 +47,7 @@ public sealed class DialerTests
     }
 
     [Fact]
-    public async Task More_than_4_KiB_before_the_proof_is_nonsense()
+    public async Task More_than_4_KiB_before_authentication_is_a_protocol_violation()
     {
         var nodes = TestNode.Nodes(2);
         await using var impostor = await ImpostorAsync(nodes[1], async (stream, cancellationToken) =>
@@ -63,7 +63,7 @@ public sealed class DialerTests
     }
 
     [Fact]
-    public async Task What_an_impostor_writes_cannot_forge_lines()
+    public async Task Text_from_an_impostor_cannot_forge_log_lines()
     {
         var nodes = TestNode.Nodes(2);
         await using var impostor = await ImpostorAsync(nodes[1], (_, _) =>
@@ -112,7 +112,7 @@ public sealed class DialerTests
     }
 
     [Fact]
-    public async Task Nonsense_on_a_dialed_link_cuts_it_and_is_said_once()
+    public async Task A_protocol_violation_closes_a_dialed_link_and_is_logged_once()
     {
         var nodes = TestNode.Nodes(2);
         int links = 0;

@@ -29,7 +29,7 @@ public sealed class FrameTests
 
     /// <summary>A frame of an unknown kind breaks the link, and nodes of one cluster are not upgraded at the same moment.</summary>
     [Fact]
-    public void How_far_partitions_are_is_asked_in_a_frame_that_older_nodes_know()
+    public void Partition_offsets_are_requested_in_a_frame_that_older_nodes_support()
     {
         var asked = new PartitionEndsQuery(1, [new LagPosition(PeerSamples.Partition, Offset.None)]);
         byte[] bytes = Write(PeerFrame.Of(asked));
@@ -49,7 +49,7 @@ public sealed class FrameTests
     }
 
     [Fact]
-    public void A_reset_and_a_readmission_bring_bytes_and_other_answers_without_items_do_not()
+    public void Only_fetch_responses_with_entries_or_a_reset_may_carry_bytes()
     {
         foreach (var response in PeerSamples.Answers.OfType<PartitionMessage>().Where(a => a.Message is FetchResult))
         {
@@ -120,7 +120,7 @@ public sealed class FrameTests
     }
 
     [Fact]
-    public void Votes_do_not_wait_behind_items()
+    public void Votes_overtake_queued_log_entries()
     {
         var outbox = new PeerOutbox(10);
         var slice = FakeSlice.Random(100);
@@ -137,7 +137,7 @@ public sealed class FrameTests
     }
 
     [Fact]
-    public void A_closed_outbox_gives_back_what_waits_and_what_comes()
+    public void A_closed_outbox_releases_queued_and_new_messages()
     {
         var outbox = new PeerOutbox(10);
         var waiting = FakeSlice.Random(100);
@@ -150,7 +150,7 @@ public sealed class FrameTests
     }
 
     [Fact]
-    public void A_full_outbox_gives_back_what_it_does_not_take()
+    public void A_full_outbox_releases_the_messages_that_it_refuses()
     {
         var outbox = new PeerOutbox(1);
         var slice = FakeSlice.Random(100);

@@ -61,7 +61,7 @@ public sealed class HandshakeTests : IAsyncLifetime
 
     [Theory]
     [MemberData(nameof(Nonsense))]
-    public async Task A_hello_that_makes_no_sense_is_refused(string what, Action<Wire.Hello> change)
+    public async Task An_invalid_hello_is_refused(string what, Action<Wire.Hello> change)
     {
         Assert.NotEmpty(what);
         await using var raw = new RawPeer(Node, node: 2);
@@ -87,7 +87,7 @@ public sealed class HandshakeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_peer_that_does_not_read_what_the_cluster_uses_is_cut_off_and_refused_by_name()
+    public async Task A_peer_without_a_required_feature_is_disconnected_and_refused_by_name()
     {
         await using var old = new RawPeer(Node, node: 2) { Reads = [] };
         await old.ProveAsync();
@@ -106,7 +106,7 @@ public sealed class HandshakeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_same_directory_takes_the_place_of_its_older_link()
+    public async Task A_new_link_from_the_same_directory_replaces_the_older_link()
     {
         await using var first = new RawPeer(Node, node: 2);
         await first.ProveAsync();
@@ -119,7 +119,7 @@ public sealed class HandshakeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Input44_what_comes_without_a_hello_goes_nowhere()
+    public async Task Input44_frames_without_a_hello_are_not_delivered()
     {
         foreach (var message in (PeerMessage[])[PeerSamples.Vote, PeerSamples.Fetch, new LedPartitionsQuery()])
         {
@@ -174,7 +174,7 @@ public sealed class HandshakeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Input44_another_secret_is_refused_by_the_one_that_dials()
+    public async Task Input44_the_dialer_refuses_a_peer_with_another_secret()
     {
         await using var raw = new RawPeer(Node, node: 2, PeerSecret.Of("another secret, as long"u8));
         var refused = await Assert.ThrowsAsync<RpcException>(() => raw.ProveAsync());
@@ -191,7 +191,7 @@ public sealed class HandshakeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_says_nothing_is_sent_away_in_time()
+    public async Task A_peer_that_sends_nothing_is_disconnected_at_the_handshake_timeout()
     {
         var patience = TimeSpan.FromMinutes(1); // Also that for the connection, which passes on the real clock.
         var time = new FakeTimeProvider();
@@ -210,7 +210,7 @@ public sealed class HandshakeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Before_the_start_peers_are_told_to_come_again()
+    public async Task Peers_that_connect_before_the_start_get_a_retriable_error()
     {
         var nodes = TestNode.Nodes(2);
         await using var transport = new GrpcPeerTransport(TestNode.Settings(nodes, 1), new RecordingLog());
@@ -222,7 +222,7 @@ public sealed class HandshakeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Without_a_secret_both_ends_still_say_who_they_are()
+    public async Task Without_a_secret_both_ends_still_identify_themselves()
     {
         var (one, two) = await TestNode.PairAsync(s => s with { Secret = null });
         await using var oneEnd = one;
@@ -231,7 +231,7 @@ public sealed class HandshakeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task One_secret_and_none_do_not_meet()
+    public async Task A_node_with_a_secret_and_a_node_without_one_do_not_link()
     {
         var nodes = TestNode.Nodes(2);
         await using var one = await TestNode.StartAsync(nodes, 1);
@@ -246,7 +246,7 @@ public sealed class HandshakeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Nodes_that_join_different_clusters_part()
+    public async Task Nodes_that_join_different_clusters_disconnect()
     {
         var (one, two) = await TestNode.PairAsync();
         await using var oneEnd = one;

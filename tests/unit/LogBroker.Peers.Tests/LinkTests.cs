@@ -43,7 +43,7 @@ public sealed class LinkTests
     [InlineData(64 * 1024)]
     [InlineData((3 * 1024 * 1024) + 17)]
     [InlineData(Limits.BatchBytesMax)]
-    public async Task Items_arrive_byte_for_byte_and_their_lease_is_given_back_once(int length)
+    public async Task Entries_arrive_byte_for_byte_and_their_slice_is_released_once(int length)
     {
         var (one, two) = await TestNode.PairAsync();
         await using var oneEnd = one;
@@ -60,7 +60,7 @@ public sealed class LinkTests
     }
 
     [Fact]
-    public async Task A_lease_that_cannot_be_read_costs_its_answer_and_not_the_link()
+    public async Task An_unreadable_slice_drops_its_response_and_keeps_the_link()
     {
         var (one, two) = await TestNode.PairAsync();
         await using var oneEnd = one;
@@ -78,7 +78,7 @@ public sealed class LinkTests
     }
 
     [Fact]
-    public async Task What_has_no_link_is_dropped_and_its_lease_given_back()
+    public async Task A_message_without_a_link_is_dropped_and_its_slice_released()
     {
         var nodes = TestNode.Nodes(3);
         await using var one = await TestNode.StartAsync(nodes, 1);
@@ -95,7 +95,7 @@ public sealed class LinkTests
     }
 
     [Fact]
-    public async Task Leases_are_given_back_when_the_link_breaks_and_there_is_room_again()
+    public async Task A_broken_link_releases_its_slices_and_frees_its_capacity()
     {
         var nodes = TestNode.Nodes(2);
         await using var one = await TestNode.StartAsync(nodes, 1);
@@ -125,7 +125,7 @@ public sealed class LinkTests
     }
 
     [Fact]
-    public async Task Room_is_told_when_half_of_the_bytes_are_written()
+    public async Task Free_capacity_is_reported_when_half_of_the_bytes_are_written()
     {
         var nodes = TestNode.Nodes(2);
         await using var one = await TestNode.StartAsync(nodes, 1, s => s with { EntryBytesMax = 8 * 1024 * 1024 });
@@ -145,7 +145,7 @@ public sealed class LinkTests
     }
 
     [Fact]
-    public async Task Too_many_messages_cut_the_link()
+    public async Task Too_many_messages_close_the_link()
     {
         var nodes = TestNode.Nodes(2);
         await using var one = await TestNode.StartAsync(nodes, 1, s => s with { MessagesMax = 1000 });
@@ -169,7 +169,7 @@ public sealed class LinkTests
     }
 
     [Fact]
-    public async Task A_peer_that_comes_back_is_linked_anew_with_its_new_boot()
+    public async Task A_restarted_peer_is_linked_again_with_its_new_boot_id()
     {
         var nodes = TestNode.Nodes(2);
         await using var one = await TestNode.StartAsync(nodes, 1);
@@ -189,7 +189,7 @@ public sealed class LinkTests
     }
 
     [Fact]
-    public async Task The_end_of_a_process_is_told_from_the_end_of_a_link()
+    public async Task A_killed_peer_process_is_reported_as_gone()
     {
         var nodes = TestNode.Nodes(2);
         await using var one = await TestNode.StartAsync(nodes, 1, Patient);
@@ -202,7 +202,7 @@ public sealed class LinkTests
     }
 
     [Fact]
-    public async Task A_link_that_breaks_while_its_process_lives_is_not_the_end_of_the_process()
+    public async Task A_broken_link_to_a_running_peer_does_not_report_it_as_gone()
     {
         var nodes = TestNode.Nodes(2);
         await using var one = await TestNode.StartAsync(nodes, 1);
@@ -216,7 +216,7 @@ public sealed class LinkTests
     }
 
     [Fact]
-    public async Task An_accepted_link_that_breaks_is_looked_into_by_dialing()
+    public async Task When_an_accepted_link_breaks_the_node_dials_to_check_the_peer()
     {
         var nodes = TestNode.Nodes(2);
         await using var one = await TestNode.StartAsync(nodes, 1, Patient);

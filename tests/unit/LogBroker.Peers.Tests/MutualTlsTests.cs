@@ -24,7 +24,7 @@ public sealed class MutualTlsTests : IDisposable
     [InlineData("Accept", "Prefer")]
     [InlineData("Prefer", "Require")]
     [InlineData("Require", "Require")]
-    public async Task Neighbouring_steps_of_the_change_over_link(string? first, string second)
+    public async Task Nodes_at_adjacent_steps_of_the_TLS_migration_can_link(string? first, string second)
     {
         await using TestNode one = await StartAsync(1, _authority.Issue("one", Here, node: 1), first);
         await using TestNode two = await StartAsync(2, _authority.Issue("two", Here), second);
@@ -72,7 +72,7 @@ public sealed class MutualTlsTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Only_a_certificate_that_names_the_node_proves_a_stranger(bool namesNode)
+    public async Task An_unknown_node_is_authenticated_only_by_a_certificate_that_names_it(bool namesNode)
     {
         await using TestNode one = await StartAsync(1, _authority.Issue("one", Here, node: 1), knowsPeers: false);
         await using TestNode two = await StartAsync(2, _authority.Issue("two", Here, node: namesNode ? 2 : null), knowsPeers: false);

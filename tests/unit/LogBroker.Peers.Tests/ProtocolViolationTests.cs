@@ -27,7 +27,7 @@ public sealed class ProtocolViolationTests : IAsyncLifetime
 
     [Theory]
     [MemberData(nameof(Frames))]
-    public Task Bytes_that_are_no_frame_cut_the_link(string what, byte[] bytes, StatusCode status)
+    public Task A_malformed_frame_closes_the_link(string what, byte[] bytes, StatusCode status)
     {
         Assert.NotEmpty(what);
         return CutsTheLinkAsync(bytes, status);
@@ -35,10 +35,10 @@ public sealed class ProtocolViolationTests : IAsyncLifetime
 
     // Not one of the theory's: millions of bytes in the name of a test take half a minute.
     [Fact]
-    public Task More_than_16_MiB_cut_the_link() => CutsTheLinkAsync(new byte[(16 * 1024 * 1024) + 1], StatusCode.ResourceExhausted);
+    public Task A_frame_over_16_MiB_closes_the_link() => CutsTheLinkAsync(new byte[(16 * 1024 * 1024) + 1], StatusCode.ResourceExhausted);
 
     [Fact]
-    public async Task A_large_answer_that_goes_up_cuts_the_link_and_its_buffer_is_given_back()
+    public async Task A_large_response_in_the_wrong_direction_closes_the_link_and_releases_its_buffer()
     {
         await using var raw = new RawPeer(Node, node: 2);
         await raw.ProveAsync();
@@ -50,7 +50,7 @@ public sealed class ProtocolViolationTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_came_before_the_nonsense_is_taken()
+    public async Task Messages_before_a_protocol_violation_are_delivered()
     {
         await using var raw = new RawPeer(Node, node: 2);
         await raw.ProveAsync();
@@ -61,7 +61,7 @@ public sealed class ProtocolViolationTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_peer_port_has_nothing_but_links()
+    public async Task The_peer_port_serves_only_peer_links()
     {
         await using var channel = GrpcChannel.ForAddress("http://" + Node.Address);
         var refused = await Assert.ThrowsAsync<RpcException>(

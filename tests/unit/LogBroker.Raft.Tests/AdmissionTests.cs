@@ -36,7 +36,7 @@ public sealed class AdmissionTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public void R1_AVoterMovesTheEpochButForPreVotes(string kind)
+    public void R1_AnyMessageFromAVoterRaisesTheEpochExceptAPreVote(string kind)
     {
         RaftCore core = Core(A);
         core.Receive(From(B), Message(kind, new Epoch(5)));
@@ -45,7 +45,7 @@ public sealed class AdmissionTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public void R35_AStrangerMovesTheEpochOnlyAsCandidateOrLeader(string kind)
+    public void R35_AnUnknownNodeRaisesTheEpochOnlyAsCandidateOrLeader(string kind)
     {
         RaftCore core = Core(A);
         core.Receive(From(Stranger), Message(kind, new Epoch(5)));
@@ -54,7 +54,7 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public void R35_WhoLeadsIsBelievedFromAnyNode()
+    public void R35_ALeaderClaimIsAcceptedFromAnyNode()
     {
         RaftCore core = Core(A);
         core.OnLeaderClaim(Stranger, new Epoch(5));
@@ -62,7 +62,7 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public void TheOwnEchoIsNotHeard()
+    public void AReplicaIgnoresItsOwnMessages()
     {
         RaftCore core = Core(A);
         core.Receive(From(A), Message("begin", new Epoch(5)));
@@ -71,7 +71,7 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public void ASecondLeaderOfAnEpochIsABreachAndIgnored()
+    public void ASecondLeaderOfAnEpochIsAViolationAndIsIgnored()
     {
         RaftCore core = Core(A);
         core.Receive(From(B), new BeginEpoch(new Epoch(2)));
@@ -82,7 +82,7 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public void AFetchThatContradictsItselfIsABreach()
+    public void AnInconsistentFetchIsAViolation()
     {
         World world = World.Of(new Epoch(1), "1", "1", "1");
         new Verbs(world).Do(["elect", "A", "with", "B"]);
@@ -112,7 +112,7 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public void R18_TheSuccessorGivenIsNamedFirstThenTheBest()
+    public void R18_AResigningLeaderListsTheChosenSuccessorFirstThenTheMostCaughtUp()
     {
         World world = World.Of(new Epoch(1), "1", "1", "1", "1");
         var verbs = new Verbs(world);

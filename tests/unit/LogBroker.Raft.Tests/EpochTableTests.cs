@@ -6,7 +6,7 @@ namespace LogBroker.Raft.Tests;
 public sealed class EpochTableTests
 {
     [Fact]
-    public void AnswersAsTheListOfItemsDoes()
+    public void LookupsMatchAPlainListOfEntries()
     {
         foreach (List<Item> log in Logs())
         {
@@ -33,7 +33,7 @@ public sealed class EpochTableTests
     }
 
     [Fact]
-    public void R17_S9_S10_CutsAtTheFirstItemThatIsTooNew()
+    public void R17_S9_S10_TruncatesAtTheFirstEntryThatIsTooNew()
     {
         foreach (List<Item> log in Logs())
         {
@@ -55,7 +55,7 @@ public sealed class EpochTableTests
     }
 
     [Fact]
-    public void R26_AFrontThatGoesLeavesItsRestatedRow()
+    public void R26_DroppingAPrefixRepeatsTheEpochMarkerAtTheNewStart()
     {
         var table = new EpochTable(
             [
@@ -71,7 +71,7 @@ public sealed class EpochTableTests
     }
 
     [Fact]
-    public void RowsOutOfOrderAreABug()
+    public void EpochMarkersOutOfOrderAreABug()
     {
         var table = new EpochTable([new(new Epoch(2), new Offset(5))]);
         Assert.Throws<InvariantViolationException>(() => table.Append(new EpochRow(new Epoch(2), new Offset(6))));

@@ -23,7 +23,7 @@ public sealed class KnownBugTests
     }
 
     [Fact]
-    public void TheEpochNeverFallsAndAnUncommittedTailGoes()
+    public void TheEpochNeverDecreasesAndAnUncommittedTailIsTruncated()
     {
         var core = Core(A, new Epoch(7));
         core.Receive(From(B), new BeginEpoch(new Epoch(5)));
@@ -49,7 +49,7 @@ public sealed class KnownBugTests
 
     /// <summary>A flush that a cut overtook is not reported by a driver; if it were, it would be found out.</summary>
     [Fact]
-    public void AFlushOfWhatWasCutIsABreach()
+    public void AFlushOfTruncatedEntriesIsAViolation()
     {
         World world = World.Of(new Epoch(2), "1 1", "2", "2");
         LogPosition cut = world["A"].Core.AppendedPosition;
@@ -64,7 +64,7 @@ public sealed class KnownBugTests
 
     /// <summary>A stale report must not move a follower's progress back (etcd-io/etcd#1207), or replication stalls.</summary>
     [Fact]
-    public void AReportThatWasOvertakenKeepsTheLaterRequestForEntries()
+    public void AStaleProgressReportDoesNotReplaceALaterFetch()
     {
         var epoch = new Epoch(1);
         var earlier = new LogPosition(epoch, new Offset(5));

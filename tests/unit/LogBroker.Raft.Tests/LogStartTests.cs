@@ -45,7 +45,7 @@ public sealed class LogStartTests
     /// was not there learns it from a fetch.
     /// </summary>
     [Fact]
-    public void R26_ALogStartThatMovesIsSaidToWhoWaitsAndCountedWhenItIsStored()
+    public void R26_ANewLogStartIsSentToParkedFetchesAndCountedWhenItIsStored()
     {
         World world = World.Of(new Epoch(1), "1 1 1 1", "1 1 1 1", "1 1 1 1");
         var verbs = new Verbs(world);
@@ -80,7 +80,7 @@ public sealed class LogStartTests
     /// start, and deleted all that was committed from then on up to there.
     /// </summary>
     [Fact]
-    public void R26_TheLogStartOfALogThatDoesNotMatchIsNotBelieved()
+    public void R26_TheLogStartOfADivergingLogIsIgnored()
     {
         World world = World.Of(new Epoch(1), "1", "1", "1 1 1 1");
         var verbs = new Verbs(world);
@@ -106,7 +106,7 @@ public sealed class LogStartTests
     [InlineData(FetchOutcome.Diverging, 1, 1)]
     [InlineData(FetchOutcome.Diverging, 1, 3)]
     [InlineData(FetchOutcome.Reset, 2, 2)]
-    public void R17_ALogOfAMemoryTopicThatHoldsWhatOthersLostIsGivenUp(FetchOutcome outcome, int epoch, int offset)
+    public void R17_ALogOfAMemoryTopicIsDiscardedWhenItHasRecordsThatTheOthersLost(FetchOutcome outcome, int epoch, int offset)
     {
         foreach (bool commitsBeforeFsync in new[] { true, false })
         {

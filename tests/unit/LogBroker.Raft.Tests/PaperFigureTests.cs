@@ -18,7 +18,7 @@ public sealed class PaperFigureTests
     [InlineData("d", "1 1 1 4 4 5 5 6 6 6 7 7")]
     [InlineData("e", "1 1 1 4 4 4 4")]
     [InlineData("f", "1 1 1 2 2 2 3 3 3 3 3")]
-    public void Figure7_AFollowerBecomesAsItsLeader(string follower, string log)
+    public void Figure7_AFollowerLogConvergesToTheLeaderLog(string follower, string log)
     {
         World world = World.Of(new Epoch(7), LeaderOfEpoch8, log, LeaderOfEpoch8);
         var verbs = new Verbs(world);
@@ -42,7 +42,7 @@ public sealed class PaperFigureTests
     [InlineData("1 1 1 4 4 5 5 6 6 6 7 7", false)]
     [InlineData("1 1 1 4 4 4 4", true)]
     [InlineData("1 1 1 2 2 2 3 3 3 3 3", true)]
-    public void Figure7_WhoVotesForTheLeader(string log, bool votes)
+    public void Figure7_OnlyReplicasWithAnOlderLogVoteForTheLeader(string log, bool votes)
     {
         World world = World.Of(new Epoch(7), LeaderOfEpoch8, log, log);
         var verbs = new Verbs(world);
@@ -58,5 +58,5 @@ public sealed class PaperFigureTests
 
     /// <summary>Figure 8 (e): when the leader's own epoch is on a majority, all before it is committed, and server 5 cannot win.</summary>
     [Fact]
-    public void Figure8_WithARecordOfTheOwnEpochItIs() => Script.Passes("Figure8e");
+    public void Figure8_AnOldRecordIsCommittedWithARecordOfTheCurrentEpoch() => Script.Passes("Figure8e");
 }

@@ -12,14 +12,14 @@ public sealed class QuorumTests
     [InlineData(4, 3)]
     [InlineData(5, 3)]
     [InlineData(7, 4)]
-    public void AnyTwoMajoritiesMeet(int voters, int majority)
+    public void AnyTwoMajoritiesIntersect(int voters, int majority)
     {
         Assert.Equal(majority, Quorum.Majority(voters));
         Assert.True(2 * Quorum.Majority(voters) > voters);
     }
 
     [Fact]
-    public void R12_ReachedIsTheMajorityThLargestCount()
+    public void R12_TheReachedOffsetIsTheHighestThatAMajorityHas()
     {
         const int Values = 4; // none, 0, 1, 2
         for (int voters = 1; voters <= 5; voters++)
@@ -47,7 +47,7 @@ public sealed class QuorumTests
     }
 
     [Fact]
-    public void R22_ConfirmedIsTheMajorityThLargestEcho()
+    public void R22_TheConfirmedLeadershipCheckIsTheHighestThatAMajorityHasEchoed()
     {
         const int Values = 4; // wiped, or rounds 0 to 2
         const long Round = 2;

@@ -57,7 +57,7 @@ public sealed class RandomWalkTests
     }
 
     [Fact]
-    public void TheSameSeedGivesTheSameLife()
+    public void TheSameSeedGivesTheSameRun()
     {
         Assert.Equal(Live(7, 3, 1).Trace.ToHashCode(), Live(7, 3, 1).Trace.ToHashCode());
         Assert.NotEqual(Live(7, 3, 1).Trace.ToHashCode(), Live(8, 3, 1).Trace.ToHashCode());

@@ -8,7 +8,7 @@ namespace LogBroker.Raft.Tests;
 public sealed class SingleVoterTests
 {
     [Fact]
-    public void R2_HardStateIsDurableBeforeTheRowIsGivenOut()
+    public void R2_HardStateIsDurableBeforeTheEpochMarkerIsAppended()
     {
         var voter = new SingleVoter();
         voter.Core.Tick();
@@ -23,7 +23,7 @@ public sealed class SingleVoterTests
     }
 
     [Fact]
-    public void R2_AnOlderHardStateThatBecomesDurableElectsNobody()
+    public void R2_AnOlderHardStateThatBecomesDurableElectsNoLeader()
     {
         var voter = new SingleVoter();
         voter.Core.Tick();
@@ -58,7 +58,7 @@ public sealed class SingleVoterTests
     }
 
     [Fact]
-    public void R8_R30_ServesOnlyWhenItsRowIsDurable()
+    public void R8_R30_ServesOnlyWhenItsEpochMarkerIsDurable()
     {
         var voter = new SingleVoter();
         voter.Lead();
@@ -112,7 +112,7 @@ public sealed class SingleVoterTests
     }
 
     [Fact]
-    public void MemoryTopicsCountTheEndButTheRowMustBeDurable()
+    public void MemoryTopicsCommitUnflushedRecordsButTheEpochMarkerMustBeDurable()
     {
         var voter = new SingleVoter();
         voter.Core.CommitBeforeFsync(true);
@@ -128,7 +128,7 @@ public sealed class SingleVoterTests
     }
 
     [Fact]
-    public void R18_ResigningTellsTheDriverAndEndsAppends()
+    public void R18_ResigningNotifiesTheDriverAndEndsAppends()
     {
         var voter = new SingleVoter();
         voter.Lead();
@@ -153,7 +153,7 @@ public sealed class SingleVoterTests
     }
 
     [Fact]
-    public void R20_ARowAboveTheStoredEpochIsABreach()
+    public void R20_AnEpochMarkerAboveTheStoredEpochIsAViolation()
     {
         var recovered = new RecoveredReplica(
             new HardState(new Epoch(1), NodeId.None, default),
@@ -180,7 +180,7 @@ public sealed class SingleVoterTests
     }
 
     [Fact]
-    public void R26_TheEpochOfALogStartIsThatOfTheRecordInFrontOfIt()
+    public void R26_TheEpochOfALogStartIsThatOfTheRecordBeforeIt()
     {
         var table = new EpochTable(
             [new EpochRow(Epoch.None, Offset.Zero), new EpochRow(new Epoch(1), Offset.Zero), new EpochRow(new Epoch(2), new Offset(1))]);
@@ -206,7 +206,7 @@ public sealed class SingleVoterTests
     }
 
     [Fact]
-    public void R30_S28_WithoutItsStateItTakesAnEpochAboveEveryRow()
+    public void R30_S28_WithoutItsStateItTakesAnEpochAboveEveryMarker()
     {
         var voter = new SingleVoter();
         voter.Lead();

@@ -118,7 +118,7 @@ public sealed class BadInputTests
     [Theory]
     [InlineData("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n")]
     [InlineData("POST /grpc.testing.TestService/EmptyCall HTTP/1.1\r\nHost: localhost\r\n\r\n")]
-    public async Task Input47_Http1IsToldWhatThePortSpeaks(string request)
+    public async Task Input47_AnHttp1RequestGetsAResponseThatNamesTheExpectedProtocol(string request)
     {
         await using var server = await TestServer.StartAsync();
         using var raw = await RawHttp2.ConnectAsync(server.Port);
@@ -148,7 +148,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public async Task Input49_SilenceIsClosedAtTheHandshakeTimeout()
+    public async Task Input49_AConnectionThatSendsNothingIsClosedAtTheHandshakeTimeout()
     {
         await using var server = await TestServer.StartAsync(QuickHandshake);
         using var raw = await RawHttp2.ConnectAsync(server.Port);
@@ -156,7 +156,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public async Task Input49_AByteNowAndThenIsClosedAtTheHandshakeTimeout()
+    public async Task Input49_ASlowlySentPrefaceIsClosedAtTheHandshakeTimeout()
     {
         await using var server = await TestServer.StartAsync(QuickHandshake);
         using var raw = await RawHttp2.ConnectAsync(server.Port);
@@ -175,7 +175,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public async Task Input49_AMessageByteNowAndThenEndsWithTheReadTimeout()
+    public async Task Input49_ASlowlySentMessageEndsWithTheReadTimeout()
     {
         var time = new FakeTimeProvider();
         await using var server = await TestServer.StartAsync(QuickMessages(time));

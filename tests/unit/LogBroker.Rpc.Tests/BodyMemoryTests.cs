@@ -16,7 +16,7 @@ public sealed class BodyMemoryTests
     [InlineData(MethodType.DuplexStreaming, 8 * 1024)]
     [InlineData(MethodType.DuplexStreaming, 8 * 1024 + 1)]
     [InlineData(MethodType.DuplexStreaming, 700_000)]
-    public async Task A_tail_of_any_size_arrives_behind_its_head_and_is_returned_whole(MethodType type, int tailBytes)
+    public async Task A_tail_of_any_size_arrives_after_its_head_and_is_returned_whole(MethodType type, int tailBytes)
     {
         await using TestServer server = await StartEchoAsync(type);
         byte[] tail = new byte[tailBytes];
@@ -28,7 +28,7 @@ public sealed class BodyMemoryTests
 
     /// <summary>What was taken must not change when later responses arrive, though they come over the same stream.</summary>
     [Fact]
-    public async Task Responses_that_keep_their_array_stay_as_they_were_while_others_follow()
+    public async Task Responses_that_keep_their_array_are_not_overwritten_by_later_ones()
     {
         await using TestServer server = await StartEchoAsync(MethodType.DuplexStreaming);
         using AsyncDuplexStreamingCall<ReadOnlyMemory<byte>, Taken> call = server.Channel.Duplex(ClientMethod(MethodType.DuplexStreaming));

@@ -60,7 +60,7 @@ public sealed class CallTypesTests
     }
 
     [Fact]
-    public async Task DuplexAnswersEachRequestBeforeTheNext()
+    public async Task DuplexRespondsToEachRequestBeforeTheNext()
     {
         await using var server = await TestServer.StartAsync();
         using var call = server.Channel.Duplex(TestServiceMethods.FullDuplexCall);

@@ -15,7 +15,7 @@ public sealed class CancellationTests
     [InlineData("token")]
     [InlineData("read")]
     [InlineData("deadline")]
-    public async Task TheClientEndsTheCallAndTheHandlerHearsIt(string how)
+    public async Task EndingACallOnTheClientCancelsTheHandler(string how)
     {
         var begun = new TaskCompletionSource();
         var ended = new TaskCompletionSource<Exception>();
@@ -72,7 +72,7 @@ public sealed class CancellationTests
     }
 
     [Fact]
-    public async Task AHandlerThatIgnoresItsDeadlineIsCutOff()
+    public async Task AHandlerThatIgnoresItsDeadlineIsAborted()
     {
         var release = new TaskCompletionSource();
         await using var server = await TestServer.StartAsync(services: s => s.Unary(TestServiceMethods.EmptyCall, async (_, _) =>
@@ -114,7 +114,7 @@ public sealed class CancellationTests
     }
 
     [Fact]
-    public async Task AClientThatDoesNotReadIsCutOffAtTheWriteTimeout()
+    public async Task AClientThatDoesNotReadIsAbortedAtTheWriteTimeout()
     {
         var ended = new TaskCompletionSource<Exception>();
         await using var server = await TestServer.StartAsync(
@@ -158,7 +158,7 @@ public sealed class CancellationTests
     }
 
     [Fact]
-    public async Task AServerThatEndsEarlyTellsItsStatusToTheWriter()
+    public async Task AWriterReceivesTheStatusOfAServerThatEndsEarly()
     {
         await using var server = await TestServer.StartAsync(services: s => s.ClientStreaming(
             TestServiceMethods.StreamingInputCall,

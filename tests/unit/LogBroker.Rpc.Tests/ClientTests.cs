@@ -83,7 +83,7 @@ public sealed class ClientTests
     }
 
     [Fact]
-    public async Task ALargeDeclaredLengthIsOnlyTrustedSoFar()
+    public async Task AllocationForALargeDeclaredLengthIsBounded()
     {
         var options = new GrpcChannelOptions { ReceiveBytesMax = int.MaxValue };
         await using var server = await FakeServer.StartAsync(FakeServer.Answer([0, 0x7f, 0xff, 0xff, 0x00, 1], "0"), options);
@@ -91,7 +91,7 @@ public sealed class ClientTests
     }
 
     [Fact]
-    public async Task NobodyThereIsUnavailable()
+    public async Task ACallToAClosedPortIsUnavailable()
     {
         using var ports = new HeldPorts(1);
         await using var channel = GrpcChannel.ForAddress($"http://127.0.0.1:{ports.Numbers[0]}");
@@ -109,7 +109,7 @@ public sealed class ClientTests
     }
 
     [Fact]
-    public async Task ASilentServerEndsWithTheDeadline()
+    public async Task ACallToAnUnresponsiveServerEndsAtTheDeadline()
     {
         await using var server = await FakeServer.StartAsync(static context =>
             new TaskCompletionSource().Task.WaitAsync(context.RequestAborted));

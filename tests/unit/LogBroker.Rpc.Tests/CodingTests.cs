@@ -42,7 +42,7 @@ public sealed class CodingTests
     public void BrokenEscapesStayAsTheyAre(string encoded, string text) => Assert.Equal(text, PercentCoding.Decode(encoded));
 
     [Fact]
-    public void LongStatusMessagesAreCut()
+    public void LongStatusMessagesAreTruncated()
     {
         var encoded = PercentCoding.Encode(new string('x', 100_000));
         Assert.Equal(new string('x', PercentCoding.CharactersMax) + "…", PercentCoding.Decode(encoded));
@@ -79,7 +79,7 @@ public sealed class CodingTests
         Assert.Throws<ArgumentException>(() => new Metadata { { "key", value } });
 
     [Fact]
-    public void BytesNeedABinaryKeyAndTextAnother()
+    public void BytesNeedABinaryKeyAndTextNeedsATextKey()
     {
         Assert.Throws<ArgumentException>(() => new Metadata { { "key", [1] } });
         Assert.Throws<ArgumentException>(() => new Metadata { { "key-bin", "text" } });
@@ -111,7 +111,7 @@ public sealed class CodingTests
     [InlineData("grpc-timeout")]
     [InlineData("content-type")]
     [InlineData("te")]
-    public void WhatGrpcSetsItselfIsNoMetadata(string key)
+    public void ReservedGrpcHeadersAreNotMetadata(string key)
     {
         Assert.Throws<ArgumentException>(() => MetadataCoding.Encode(new Metadata.Entry(key, "v")));
         var metadata = new Metadata();
@@ -133,7 +133,7 @@ public sealed class CodingTests
     }
 
     [Fact]
-    public void ForeignTextIsCutAndEscaped()
+    public void UntrustedTextIsTruncatedAndEscaped()
     {
         Assert.Equal("a\\u0000b", Escaped.Truncate("a\0b"));
         var cut = Escaped.Truncate(new string('ä', 1000));
@@ -141,7 +141,7 @@ public sealed class CodingTests
     }
 
     [Fact]
-    public void ContentTypesOfGrpc()
+    public void GrpcContentTypesAreRecognised()
     {
         Assert.True(GrpcProtocol.IsGrpcContentType("application/grpc"));
         Assert.True(GrpcProtocol.IsGrpcContentType("application/grpc+proto"));

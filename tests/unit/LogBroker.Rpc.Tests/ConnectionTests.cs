@@ -18,7 +18,7 @@ public sealed class ConnectionTests
     }
 
     [Fact]
-    public async Task APeerThatDoesNotAnswerPingsIsCutOff()
+    public async Task APeerThatIgnoresPingsIsDisconnected()
     {
         var options = new GrpcServerOptions
         {
@@ -34,7 +34,7 @@ public sealed class ConnectionTests
     }
 
     [Fact]
-    public async Task AChannelConnectsAnewAfterTheServerWasRestarted()
+    public async Task AChannelReconnectsAfterAServerRestart()
     {
         using var ports = new HeldPorts(1);
         GrpcServerOptions options = new() { EndPoints = [new System.Net.IPEndPoint(System.Net.IPAddress.Loopback, ports.Numbers[0])] };

@@ -33,7 +33,7 @@ public sealed class FloodTests
         : RawHttp2.Frame(RawHttp2.Continuation, 0, 1, RawHttp2.RequestHeaders(UnaryPath, ("x-more", new string('x', 1000)))));
 
     [Fact]
-    public async Task Input48_EmptyContinuationsAreCutOffAtTheHeadersTimeout()
+    public async Task Input48_EmptyContinuationsAreAbortedAtTheHeadersTimeout()
     {
         await using var server = await TestServer.StartAsync(new GrpcServerOptions { HeadersTimeout = TimeSpan.FromMilliseconds(200) });
         using var raw = await RawHttp2.OpenAsync(server.Port);

@@ -11,7 +11,7 @@ public sealed class FramingTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public async Task TheClientPutsResponsesTogether(int seed)
+    public async Task TheClientReassemblesFragmentedResponses(int seed)
     {
         var random = new Random(seed);
         var messages = RandomMessages(random, count: 40, bytesMax: 1_500_000, totalMax: 6_000_000);
@@ -43,7 +43,7 @@ public sealed class FramingTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public async Task TheServerPutsRequestsTogether(int seed)
+    public async Task TheServerReassemblesFragmentedRequests(int seed)
     {
         var random = new Random(seed);
         // Within the stream's window, which the raw client does not follow.

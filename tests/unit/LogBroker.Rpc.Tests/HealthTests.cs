@@ -17,7 +17,7 @@ public sealed class HealthTests
         TestServer.StartAsync(offered: new GrpcServices { Health = health });
 
     [Fact]
-    public async Task CheckTellsTheStatusOfServerAndService()
+    public async Task CheckReturnsTheStatusOfServerAndService()
     {
         var health = new HealthServiceImpl();
         await using var server = await StartAsync(health);
@@ -32,7 +32,7 @@ public sealed class HealthTests
     }
 
     [Fact]
-    public async Task WatchTellsEveryChangeAndTheStop()
+    public async Task WatchReportsEveryChangeAndTheStop()
     {
         var health = new HealthServiceImpl();
         await using var server = await StartAsync(health);

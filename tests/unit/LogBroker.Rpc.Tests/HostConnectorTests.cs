@@ -7,7 +7,7 @@ public sealed class HostConnectorTests
 {
     /// <summary>On Linux a listener with a full backlog is as silent as a machine that is switched off.</summary>
     [Fact]
-    public async Task AnAddressThatDoesNotRespondIsPassedOver()
+    public async Task AnAddressThatDoesNotRespondIsSkipped()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "other systems refuse a connection when the backlog is full");
         using var silent = new TcpListener(IPAddress.Loopback, 0);

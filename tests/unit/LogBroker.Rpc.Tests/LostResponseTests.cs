@@ -11,7 +11,7 @@ namespace LogBroker.Rpc.Tests;
 public sealed class LostResponseTests
 {
     [Fact]
-    public async Task AStreamThatKestrelLeftMarkedAnswersItsNextCall()
+    public async Task APooledStreamWithAStaleKestrelFlagServesItsNextCall()
     {
         Assert.True(KestrelFlagWorkaround.IsSupported);
         var streams = new List<IFeatureCollection>();

@@ -52,7 +52,7 @@ public sealed class MarshallerTests
     [Theory]
     [InlineData(1)]
     [InlineData(300_000)]
-    public async Task AResponseThatCannotBeWrittenCutsTheCallOff(int size)
+    public async Task AResponseThatCannotBeWrittenAbortsTheCall(int size)
     {
         var method = TrackedMarshaller.Method(MethodType.ServerStreaming);
         var bad = new byte[size];

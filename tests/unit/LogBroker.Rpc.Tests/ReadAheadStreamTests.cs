@@ -22,7 +22,7 @@ public sealed class ReadAheadStreamTests
     }
 
     [Fact]
-    public async Task A_read_without_memory_waits_below_only_when_nothing_is_there()
+    public async Task A_zero_byte_read_reaches_the_inner_stream_only_when_the_buffer_is_empty()
     {
         var source = new CountingStream(new MemoryStream([1, 2, 3]));
         await using var stream = new ReadAheadStream(source);
@@ -36,7 +36,7 @@ public sealed class ReadAheadStreamTests
     }
 
     [Fact]
-    public async Task A_failed_read_leaves_nothing_behind_and_writes_pass_through()
+    public async Task A_failed_read_buffers_nothing_and_writes_pass_through()
     {
         var source = new CountingStream(new MemoryStream()) { Failure = new IOException("gone") };
         await using var stream = new ReadAheadStream(source);

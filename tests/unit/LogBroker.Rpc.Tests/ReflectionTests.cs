@@ -41,7 +41,7 @@ public sealed class ReflectionTests
     }
 
     [Fact]
-    public async Task AnswersUnknownNamesInTheStream()
+    public async Task UnknownNamesGetAnErrorResponseInTheStream()
     {
         await using var server = await StartAsync();
         using var call = server.Channel.Duplex(Info);

@@ -11,7 +11,7 @@ namespace LogBroker.Rpc.Tests;
 public sealed class ServerTests
 {
     [Fact]
-    public async Task StatusDetailsTravel()
+    public async Task StatusDetailsReachTheClient()
     {
         var details = StatusDetails.Create(
             StatusCode.FailedPrecondition,
@@ -40,7 +40,7 @@ public sealed class ServerTests
     }
 
     [Fact]
-    public async Task AFailingHandlerTellsNothingToTheClientAndAllToTheLog()
+    public async Task AHandlerExceptionIsLoggedAndHiddenFromTheClient()
     {
         var log = new RecordingLog();
         await using var server = await TestServer.StartAsync(
@@ -127,7 +127,7 @@ public sealed class ServerTests
     }
 
     [Fact]
-    public async Task TheObserverHearsEveryEnd()
+    public async Task TheObserverIsNotifiedOfEveryCompletedCall()
     {
         var observer = new RecordingObserver();
         await using var server = await TestServer.StartAsync(new GrpcServerOptions { Observer = observer });
@@ -191,7 +191,7 @@ public sealed class ServerTests
     }
 
     [Fact]
-    public async Task StoppingTellsHandlersAndCancelsThoseThatStay()
+    public async Task StoppingNotifiesHandlersAndCancelsThoseThatKeepRunning()
     {
         var told = new TaskCompletionSource();
         var options = new GrpcServerOptions { CancelledCallGrace = TimeSpan.FromHours(1) };
@@ -232,7 +232,7 @@ public sealed class ServerTests
     }
 
     [Fact]
-    public void AMethodIsOfferedOnce()
+    public void AMethodCannotBeRegisteredTwice()
     {
         var services = TestService.AddTo(new GrpcServices());
         Assert.Throws<ArgumentException>(() => TestService.AddTo(services));

@@ -20,7 +20,7 @@ public sealed class SocketListenerTests
     private readonly RecordingLog _log = new();
 
     [Fact]
-    public async Task Without_descriptors_the_next_try_is_a_moment_later_and_said_once()
+    public async Task Without_descriptors_accept_is_retried_after_a_backoff_and_logged_once()
     {
         var failures = new Queue<SocketError>([.. Enumerable.Repeat(SocketError.TooManyOpenSockets, 30)]);
         int tries = 0;
@@ -52,7 +52,7 @@ public sealed class SocketListenerTests
     [Theory]
     [InlineData(SocketError.ConnectionReset)]
     [InlineData(SocketError.ConnectionAborted)]
-    public async Task A_connection_that_went_away_while_it_waited_costs_no_time(SocketError failure)
+    public async Task A_connection_reset_in_the_backlog_causes_no_backoff(SocketError failure)
     {
         bool hasFailed = false;
         await using var listener = Listener(DescriptorBudget.ForClients, (socket, token) =>
@@ -67,7 +67,7 @@ public sealed class SocketListenerTests
     }
 
     [Fact]
-    public async Task A_connection_that_takes_a_descriptor_kept_for_files_is_closed_at_once_and_that_is_said_once()
+    public async Task A_connection_that_takes_a_reserved_descriptor_is_closed_at_once_and_logged_once()
     {
         long limit = 2;
         await using var listener = Listener(new DescriptorBudget(1, () => limit));
@@ -90,7 +90,7 @@ public sealed class SocketListenerTests
     }
 
     [Fact]
-    public async Task Unbinding_ends_it_while_it_waits_for_a_connection_and_while_it_waits_for_descriptors()
+    public async Task Unbinding_ends_an_accept_that_waits_for_a_connection_or_for_descriptors()
     {
         await using var idle = Listener(DescriptorBudget.ForClients);
         var accepting = idle.AcceptAsync().AsTask();
@@ -109,7 +109,7 @@ public sealed class SocketListenerTests
     [InlineData(2, 1024, 64)]
     [InlineData(1, 1_048_576, 4096)]
     [InlineData(1, 40, 20)]
-    public void What_is_kept_for_files_grows_with_the_limit(int divisor, long limit, long reserve)
+    public void The_descriptor_reserve_grows_with_the_limit(int divisor, long limit, long reserve)
     {
         Assert.Equal(reserve, new DescriptorBudget(divisor, () => limit).Reserve);
     }
@@ -123,7 +123,7 @@ public sealed class SocketListenerTests
 
     /// <summary>The way to set it is not public: another version of ASP.NET may have lost it.</summary>
     [Fact]
-    public async Task The_connections_take_the_memory_that_they_are_given()
+    public async Task Connections_use_the_given_memory_pool()
     {
         var memory = new CountingMemory();
         await using var listener = await new SocketListeners(DescriptorBudget.ForClients, memory, _time, _log)

@@ -18,7 +18,7 @@ public sealed class TransportMemoryPoolTests
 
     /// <summary>Two connections on one block would read each other's bytes.</summary>
     [Fact]
-    public void A_block_that_is_given_back_twice_is_handed_out_once()
+    public void A_block_that_is_returned_twice_is_rented_once()
     {
         using var blocks = new TransportMemoryPool();
         IMemoryOwner<byte> block = blocks.Rent();

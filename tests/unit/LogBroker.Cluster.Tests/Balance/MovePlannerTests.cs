@@ -63,7 +63,7 @@ public sealed class MovePlannerTests
     }
 
     [Fact]
-    public void Fewer_replicas_drop_the_silent_node_first_and_copy_nothing()
+    public void Lowering_the_replication_factor_drops_the_unreachable_node_first_and_copies_nothing()
     {
         ClusterLayout layout = new([.. Nodes("", ""), new LayoutNode(new NodeId(3), "", false, true)], OnFirstThree(6, Gigabyte));
 
@@ -74,7 +74,7 @@ public sealed class MovePlannerTests
     }
 
     [Fact]
-    public void A_silent_node_gets_nothing_and_a_draining_one_leads_nothing()
+    public void An_unreachable_node_gets_no_replica_and_a_draining_node_no_leader()
     {
         LayoutNode[] nodes = [.. Nodes("", ""), new(new NodeId(3), "", true, MayLead: false), new(new NodeId(4), "", false, true)];
 
@@ -104,7 +104,7 @@ public sealed class MovePlannerTests
 
     /// <summary>redpanda-data/redpanda#15270: two goals sent a replica back and forth.</summary>
     [Fact]
-    public void No_plan_follows_a_plan_and_single_steps_come_to_an_end()
+    public void An_applied_plan_needs_no_second_plan_and_single_steps_converge()
     {
         for (int seed = 0; seed < 100; seed++)
         {

@@ -58,7 +58,7 @@ public sealed class ClassicCoordinatorTests
     }
 
     [Fact]
-    public async Task CommitsWithoutMembersMakeAGroupAndNeedOneWithout()
+    public async Task ACommitWithoutAMemberCreatesTheGroupAndIsRefusedOnceItHasMembers()
     {
         await using TestBroker broker = await ClassicTester.Open(Group);
         var nobody = new ClassicClient(broker.Broker.Groups, Group, "c");
@@ -72,7 +72,7 @@ public sealed class ClassicCoordinatorTests
     }
 
     [Fact]
-    public async Task ToolsAreToldWhatKafkaTellsThem()
+    public async Task AdminToolsGetTheSameGroupDescriptionsAsFromKafka()
     {
         await using TestBroker broker = await ClassicTester.Open(Group);
         ClassicClient a = await Join(broker);
@@ -107,7 +107,7 @@ public sealed class ClassicCoordinatorTests
     }
 
     [Fact]
-    public async Task AnEmptyGroupBecomesWhatJoinsAndItsGenerationsGoOn()
+    public async Task AnEmptyGroupTakesTheProtocolOfTheNextMemberAndItsGenerationsContinue()
     {
         await using TestBroker broker = await ClassicTester.Open(Group);
         ClassicClient a = await Join(broker);

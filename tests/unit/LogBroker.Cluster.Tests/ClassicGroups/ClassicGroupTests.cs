@@ -20,7 +20,7 @@ public sealed class ClassicGroupTests
     }
 
     [Fact]
-    public void AnIdThatNobodyUsesIsForgotten()
+    public void AnUnusedMemberIdExpires()
     {
         var group = new ClassicScript();
         ClassicJoinResponse given = group.Joined(group.Join(with: j => j with { RequiresMemberId = true }));
@@ -30,7 +30,7 @@ public sealed class ClassicGroupTests
     }
 
     [Fact]
-    public void AnEmptyGroupWaitsForThoseWhoComeTogether()
+    public void AnEmptyGroupDelaysItsFirstRebalanceForMoreMembers()
     {
         var group = new ClassicScript(new GroupLimits { InitialDelayMs = 3_000 });
         long first = group.Join();
@@ -43,7 +43,7 @@ public sealed class ClassicGroupTests
     }
 
     [Fact]
-    public void OnlyTheLeaderIsToldTheMembers()
+    public void OnlyTheLeaderReceivesTheMemberList()
     {
         var group = new ClassicScript();
         ClassicJoinResponse first = group.Settled(1)[0];
@@ -59,7 +59,7 @@ public sealed class ClassicGroupTests
     }
 
     [Fact]
-    public void TheProtocolIsTheOneThatMostLikeBestOfThoseThatAllKnow()
+    public void TheGroupPicksTheMostPreferredProtocolThatAllMembersSupport()
     {
         var group = new ClassicScript(new GroupLimits { InitialDelayMs = 100 });
         long[] asks =
@@ -72,7 +72,7 @@ public sealed class ClassicGroupTests
     }
 
     [Fact]
-    public void FollowersWaitForTheLeaderAndWhoWasForgottenReadsNothing()
+    public void FollowersWaitForTheLeadersSyncAndAnOmittedMemberGetsAnEmptyAssignment()
     {
         var group = new ClassicScript(new GroupLimits { InitialDelayMs = 100 });
         long[] asks = [group.Join(), group.Join(), group.Join()];
@@ -122,7 +122,7 @@ public sealed class ClassicGroupTests
     }
 
     [Fact]
-    public void AFullGroupTakesNobodyElse()
+    public void AFullGroupRefusesNewMembers()
     {
         var group = new ClassicScript(new GroupLimits { InitialDelayMs = 0, MembersMax = 1 });
         ClassicJoinResponse member = group.Settled(1)[0];
@@ -131,7 +131,7 @@ public sealed class ClassicGroupTests
     }
 
     [Fact]
-    public void WhoLeavesDuringAJoinCompletesIt()
+    public void ARebalanceCompletesWhenTheAwaitedMemberLeaves()
     {
         var group = new ClassicScript();
         ClassicJoinResponse[] members = group.Settled(2);
@@ -142,7 +142,7 @@ public sealed class ClassicGroupTests
     }
 
     [Fact]
-    public void WhoDoesNotJoinAgainInTimeIsOut()
+    public void AMemberThatDoesNotRejoinInTimeIsRemoved()
     {
         var group = new ClassicScript();
         ClassicJoinResponse[] members = group.Settled(2);
@@ -160,7 +160,7 @@ public sealed class ClassicGroupTests
     }
 
     [Fact]
-    public void SilenceEndsASession()
+    public void ASessionExpiresWithoutHeartbeats()
     {
         var group = new ClassicScript();
         ClassicJoinResponse[] members = group.Settled(2);
@@ -175,7 +175,7 @@ public sealed class ClassicGroupTests
     }
 
     [Fact]
-    public void ALeaderThatNeverAssignsIsOut()
+    public void ALeaderThatNeverAssignsIsRemoved()
     {
         var group = new ClassicScript();
         ClassicJoinResponse leader = group.Joined(group.Join());
@@ -194,7 +194,7 @@ public sealed class ClassicGroupTests
     }
 
     [Fact]
-    public void AJoinThatWasLostIsAnsweredAgainWithoutDisturbingAnybody()
+    public void ARepeatedJoinGetsTheSameResponseWithoutARebalance()
     {
         var group = new ClassicScript();
         ClassicJoinResponse[] members = group.Settled(2);
@@ -208,7 +208,7 @@ public sealed class ClassicGroupTests
     }
 
     [Fact]
-    public void TheLastOneWhoLeavesLeavesAnEmptyGroupForAnyType()
+    public void AfterTheLastMemberLeavesTheGroupAcceptsAnyProtocolType()
     {
         var group = new ClassicScript();
         ClassicJoinResponse member = group.Settled(1)[0];

@@ -21,7 +21,7 @@ public sealed class ClassicInstanceTests
     }
 
     [Fact]
-    public void ARestartedMemberHasItsPlaceAgainAndNobodyElseNotices()
+    public void ARestartedStaticMemberKeepsItsAssignmentWithoutARebalance()
     {
         (ClassicScript group, ClassicJoinResponse leader, ClassicJoinResponse other) = Begin();
         ClassicJoinResponse again = group.Joined(group.Join(Instance, j => j with
@@ -48,7 +48,7 @@ public sealed class ClassicInstanceTests
     }
 
     [Fact]
-    public void AnOlderClientIsToldThatItDoesNotLead()
+    public void ARestartedLeaderWithAnOlderClientRejoinsAsAFollower()
     {
         (ClassicScript group, ClassicJoinResponse leader, _) = Begin();
         ClassicJoinResponse again = group.Joined(group.Join(Instance));
@@ -66,7 +66,7 @@ public sealed class ClassicInstanceTests
     }
 
     [Fact]
-    public void AStaticMemberKeepsItsPlaceThroughARebalanceThatItMisses()
+    public void AStaticMemberStaysInTheGroupThroughARebalanceThatItMisses()
     {
         (ClassicScript group, ClassicJoinResponse leader, ClassicJoinResponse other) = Begin();
         long ask = group.Join(new ClassicIdentity(leader.MemberId, "i1"));

@@ -92,7 +92,7 @@ public sealed class MixedGroupTests
     }
 
     [Fact]
-    public async Task AnotherCoordinatorGoesOnWithoutARebalance()
+    public async Task ANewCoordinatorContinuesWithoutARebalance()
     {
         await using TestBroker broker = await ClassicTester.Open(Group);
         TestMember b = JoinOther(broker, "b");
@@ -109,7 +109,7 @@ public sealed class MixedGroupTests
     }
 
     [Fact]
-    public async Task AClassicMemberThatDoesNotJoinAgainLosesItsPlace()
+    public async Task AClassicMemberThatDoesNotRejoinIsRemoved()
     {
         await using TestBroker broker = await ClassicTester.Open(Group);
         ClassicClient a = await Join(broker);
@@ -128,7 +128,7 @@ public sealed class MixedGroupTests
     }
 
     [Fact]
-    public async Task MembersOfAnotherTypeKeepTheirGroupToThemselves()
+    public async Task AGroupOfAnotherProtocolTypeIsNotConverted()
     {
         await using TestBroker broker = await ClassicTester.Open(Group);
         var join = new ClassicJoin(

@@ -11,7 +11,7 @@ public sealed class ThreeNodesClassicTests
     private static readonly TopicPartition Place = new(OffsetsTopic.Name, CoordinatorKeys.PartitionOf(Group, 3));
 
     [Fact]
-    public async Task TheNextCoordinatorGoesOnWithTheSameGenerationAndMembers()
+    public async Task TheNextCoordinatorKeepsTheGenerationAndTheMembers()
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create("t", 4);

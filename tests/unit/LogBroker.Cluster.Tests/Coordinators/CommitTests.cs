@@ -18,7 +18,7 @@ public sealed class CommitTests
     }
 
     [Fact]
-    public async Task FirstQuestionCreatesTheTopicOnce()
+    public async Task TheFirstRequestCreatesTheOffsetsTopicOnce()
     {
         await using TestBroker broker = await Open();
         TopicInfo topic = broker.Broker.Topics.Find(OffsetsTopic.Name)!;
@@ -30,7 +30,7 @@ public sealed class CommitTests
     }
 
     [Fact]
-    public async Task ClientsDoNotWriteToIt()
+    public async Task ClientsCannotWriteToTheOffsetsTopic()
     {
         await using TestBroker broker = await Open();
         ProduceOutcome outcome = await broker.Produce(OffsetsTopic.Name, 0, GroupTester.Records(1));
@@ -39,7 +39,7 @@ public sealed class CommitTests
     }
 
     [Fact]
-    public async Task WhatWasCommittedIsFound()
+    public async Task CommittedOffsetsCanBeFetched()
     {
         await using TestBroker broker = await Open();
         IGroups groups = broker.Broker.Groups;
@@ -60,7 +60,7 @@ public sealed class CommitTests
     [Theory]
     [InlineData(LossMode.LoseUnsynced)]
     [InlineData(LossMode.KeepAll)]
-    public async Task WhatWasAnsweredSurvivesACrash(LossMode mode)
+    public async Task AcknowledgedCommitsSurviveACrash(LossMode mode)
     {
         await using TestBroker broker = await Open();
         await broker.Broker.Groups.CommitOk(Group, "t", 0, 9);
@@ -98,7 +98,7 @@ public sealed class CommitTests
     }
 
     [Fact]
-    public async Task WhatWaitsAtACoordinatorIsBounded()
+    public async Task PendingRequestsAtACoordinatorAreBounded()
     {
         await using TestBroker broker = await Open(s => s with { Groups = s.Groups with { WaitingBytesMax = 1_000 } });
         GroupCoordinator here = broker.Broker.Coordinators.ElementAt(CoordinatorKeys.PartitionOf(Group, 2));
@@ -166,7 +166,7 @@ public sealed class CommitTests
     }
 
     [Fact]
-    public async Task MemberOfNoGroupStoresNothing()
+    public async Task ACommitByAMemberOfAnUnknownGroupStoresNothing()
     {
         await using TestBroker broker = await Open();
         var member = new TestMember(broker.Broker.Groups, Group, "m");
@@ -175,7 +175,7 @@ public sealed class CommitTests
     }
 
     [Fact]
-    public async Task AlterSaysWhatItDoesAndDoesIt()
+    public async Task AlterReportsItsChangesAndAppliesThemUnlessItOnlyValidates()
     {
         await using TestBroker broker = await Open();
         IGroups groups = broker.Broker.Groups;
@@ -250,7 +250,7 @@ public sealed class CommitTests
     }
 
     [Fact]
-    public async Task CommitsOfADeletedTopicSayNothingOfItsSuccessor()
+    public async Task CommitsOfADeletedTopicDoNotApplyToANewTopicOfTheSameName()
     {
         await using TestBroker broker = await Open();
         IGroups groups = broker.Broker.Groups;
@@ -266,7 +266,7 @@ public sealed class CommitTests
     }
 
     [Fact]
-    public void PartitionsAreKafkas()
+    public void AGroupMapsToTheSameOffsetsPartitionAsInKafka()
     {
         Assert.Equal(0, CoordinatorKeys.PartitionOf("polygenelubricants", 50)); // Java's hash of it is Int32.MinValue
         Assert.Equal(Math.Abs("hello".Aggregate(0, (h, c) => (31 * h) + c)) % 50, CoordinatorKeys.PartitionOf("hello", 50));

@@ -9,7 +9,7 @@ public sealed class CoordinatorStoreTests
     private const string Group = "readers";
 
     [Fact]
-    public async Task StartReadsOnlyWhatIsBehindTheView()
+    public async Task StartupReplaysOnlyTheRecordsAfterTheCheckpoint()
     {
         await using TestBroker broker = await OpenWithRecords();
         for (int i = 0; i < 10; i++)
@@ -29,7 +29,7 @@ public sealed class CoordinatorStoreTests
     }
 
     [Fact]
-    public async Task CoordinatorThatReadsSaysSo()
+    public async Task ACoordinatorReportsThatItIsStillLoading()
     {
         await using TestBroker broker = await OpenWithRecords();
         for (int i = 0; i < 60; i++)
@@ -48,7 +48,7 @@ public sealed class CoordinatorStoreTests
     }
 
     [Fact]
-    public async Task ViewOfLongAgoIsReadAnew()
+    public async Task AStaleStateStoreIsRebuiltFromTheLog()
     {
         await using TestBroker broker = await OpenWithRecords();
         await broker.Broker.Groups.CommitOk(Group, "t", 0, 5);
@@ -62,7 +62,7 @@ public sealed class CoordinatorStoreTests
     }
 
     [Fact]
-    public async Task ViewOfAQuietPartitionIsNotReadAnew()
+    public async Task TheStateStoreOfAnIdlePartitionIsNotRebuilt()
     {
         await using TestBroker broker = await OpenWithRecords();
         await broker.Broker.Groups.CommitOk(Group, "t", 0, 5);
@@ -99,7 +99,7 @@ public sealed class CoordinatorStoreTests
     [InlineData(LossMode.Torn)]
     [InlineData(LossMode.Reordered)]
     [Trait(TestTraits.Category, TestTraits.CrashPoints)]
-    public Task NoCrashLosesWhatWasAnswered(LossMode mode) =>
+    public Task NoCrashLosesAnAcknowledgedChange(LossMode mode) =>
         CrashableLife.CrashEverywhere(() => new Life(), mode, operationsMin: 50, operationsMax: 2_000);
 
     private static async Task<TestBroker> OpenWithRecords()

@@ -9,7 +9,7 @@ public sealed class GroupLagTests
 
     /// <summary>A group whose handler fails at the first record has committed nothing, and is behind by everything.</summary>
     [Fact]
-    public async Task AGroupThatHoldsPartitionsAndHasCommittedNothingIsBehindFromTheLogStart()
+    public async Task AGroupWithPartitionsAndNoCommitsLagsFromTheLogStart()
     {
         await using TestBroker broker = await TestBroker.Open(with: GroupTester.FewPartitions);
         await broker.Create("t", 2);
@@ -79,7 +79,7 @@ public sealed class GroupLagTests
     [Theory]
     [InlineData(-200_000_000_000)]
     [InlineData(3_000_000)]
-    public async Task TheAgeIsTheTimeInThePartitionWhateverTimeTheRecordSays(long aheadMs)
+    public async Task TheLagAgeUsesTheAppendTimeAndNotTheRecordTimestamp(long aheadMs)
     {
         await using TestBroker broker = await TestBroker.Open(with: GroupTester.FewPartitions);
         await broker.Create("t", 1);

@@ -101,7 +101,7 @@ public sealed class HeartbeatTests
     }
 
     [Fact]
-    public async Task TheAnswerToAJoinHasTheAssignment()
+    public async Task TheJoinResponseCarriesTheAssignment()
     {
         await using TestBroker broker = await Open();
         Asker a = new Asker(broker, "rL/3+x==").Join("t");
@@ -113,7 +113,7 @@ public sealed class HeartbeatTests
     }
 
     [Fact]
-    public async Task AJoinIsAnsweredWhenTheTargetIsThere()
+    public async Task AJoinCompletesWhenTheTargetAssignmentIsReady()
     {
         await using TestBroker broker = await Open();
         Asker a = new Asker(broker, "a").Join("t");
@@ -128,7 +128,7 @@ public sealed class HeartbeatTests
 
     /// <summary>A member that was moved to an epoch between two requests could not commit until the next one.</summary>
     [Fact]
-    public async Task TheEpochOfAMemberStaysUntilItAsks()
+    public async Task AMemberKeepsItsEpochUntilItsNextHeartbeat()
     {
         await using TestBroker broker = await Open();
         Asker a = new Asker(broker, "a").Join("t");
@@ -146,7 +146,7 @@ public sealed class HeartbeatTests
     }
 
     [Fact]
-    public async Task AMemberOfEachKindShareOneGroup()
+    public async Task StreamingAndHeartbeatingMembersShareOneGroup()
     {
         await using TestBroker broker = await Open();
         Asker a = new Asker(broker, "a").Join("t");
@@ -167,7 +167,7 @@ public sealed class HeartbeatTests
 
     /// <summary>The next coordinator has no stream of the member, and the member sees no reason to say everything again.</summary>
     [Fact]
-    public async Task APartOfARequestIsEnoughForTheNextCoordinator()
+    public async Task ANewCoordinatorAcceptsAHeartbeatThatOmitsUnchangedFields()
     {
         await using TestBroker broker = await Open();
         Asker a = new Asker(broker, "a").Join("t");
@@ -186,7 +186,7 @@ public sealed class HeartbeatTests
     }
 
     [Fact]
-    public async Task AnAnswerThatWasLostIsSaidAgain()
+    public async Task ALostResponseIsSentAgain()
     {
         await using TestBroker broker = await Open();
         Asker a = new Asker(broker, "a").Join("t");
@@ -208,7 +208,7 @@ public sealed class HeartbeatTests
     }
 
     [Fact]
-    public async Task ASilentMemberLosesItsPlace()
+    public async Task AMemberWithoutHeartbeatsIsRemoved()
     {
         await using TestBroker broker = await Open();
         Asker a = new Asker(broker, "a").Join("t");
@@ -245,7 +245,7 @@ public sealed class HeartbeatTests
     }
 
     [Fact]
-    public async Task AFullGroupTakesNobody()
+    public async Task AFullGroupRefusesNewMembers()
     {
         await using TestBroker broker = await Open(membersMax: 1);
         Assert.Null(new Asker(broker, "a").Join("t").Refusal);

@@ -13,7 +13,7 @@ public sealed class LargeChangeTests
     private const int Partitions = 60;
 
     [Fact]
-    public async Task WhatFitsNoBatchIsRefusedOnceAndItsGroupAndItsNeighboursGoOn()
+    public async Task AChangeTooLargeForABatchIsRefusedOnceAndAllGroupsKeepWorking()
     {
         await using TestBroker broker = await Open();
         (TestMember a, TestMember b, TestMember c) = JoinThree(broker);
@@ -42,7 +42,7 @@ public sealed class LargeChangeTests
 
     /// <summary>Who leaves has left, though it is not yet known who is to have what it held.</summary>
     [Fact]
-    public async Task AMemberLeavesThoughTheTargetThatFollowsFitsNoBatch()
+    public async Task AMemberCanLeaveAlthoughTheNextTargetAssignmentIsTooLargeForABatch()
     {
         await using TestBroker broker = await Open();
         (TestMember a, TestMember b, TestMember c) = JoinThree(broker);
@@ -66,7 +66,7 @@ public sealed class LargeChangeTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task AMemberThatDiesIsFencedThoughNoTargetFitsABatch(bool hasAnotherLeft)
+    public async Task ADeadMemberIsFencedAlthoughTheTargetAssignmentIsTooLargeForABatch(bool hasAnotherLeft)
     {
         await using TestBroker broker = await Open();
         (TestMember a, TestMember b, TestMember c) = JoinThree(broker);

@@ -85,7 +85,7 @@ public sealed class MemberTests
     }
 
     [Fact]
-    public async Task EachHeartbeatIsAnswered()
+    public async Task EachHeartbeatGetsAResponse()
     {
         await using TestBroker broker = await Open();
         TestMember a = Join(broker, "a");
@@ -96,7 +96,7 @@ public sealed class MemberTests
     }
 
     [Fact]
-    public async Task SilentMemberLosesItsPlaceAfterItsSession()
+    public async Task AMemberWithoutHeartbeatsIsRemovedAfterItsSessionTimeout()
     {
         await using TestBroker broker = await Open();
         (TestMember a, TestMember b) = JoinTwo(broker);
@@ -114,7 +114,7 @@ public sealed class MemberTests
     }
 
     [Fact]
-    public async Task BrokenStreamKeepsThePlace()
+    public async Task AMemberStaysInTheGroupWhenItsStreamBreaks()
     {
         await using TestBroker broker = await Open();
         (TestMember a, TestMember b) = JoinTwo(broker);
@@ -144,7 +144,7 @@ public sealed class MemberTests
     }
 
     [Fact]
-    public async Task PlacesSurviveARestart()
+    public async Task MembershipsSurviveARestart()
     {
         await using TestBroker broker = await Open();
         (TestMember a, TestMember b) = JoinTwo(broker);
@@ -170,7 +170,7 @@ public sealed class MemberTests
     /// taken for dead, and everything given out anew.
     /// </summary>
     [Fact]
-    public async Task NoSessionEndsBeforeAnybodyCanConnect()
+    public async Task NoSessionExpiresBeforeClientsCanConnect()
     {
         await using TestBroker broker = await Open();
         (_, TestMember b) = JoinTwo(broker);
@@ -232,7 +232,7 @@ public sealed class MemberTests
     }
 
     [Fact]
-    public async Task FullGroupTakesNobody()
+    public async Task AFullGroupRefusesNewMembers()
     {
         await using TestBroker broker = await TestBroker.Open(
             with: s => s with { Groups = new GroupSettings { OffsetsPartitions = 1, MembersMax = 1 } });
@@ -273,7 +273,7 @@ public sealed class MemberTests
         Pass(broker, seconds, TimeSpan.FromSeconds(1), alive);
 
     [Fact]
-    public async Task NewPartitionsAreGivenOut()
+    public async Task NewPartitionsAreAssigned()
     {
         await using TestBroker broker = await Open();
         TestMember a = Join(broker, "a");
@@ -283,7 +283,7 @@ public sealed class MemberTests
     }
 
     [Fact]
-    public async Task DescriptionNamesHoldersAndLag()
+    public async Task ADescriptionListsPartitionOwnersAndLag()
     {
         await using TestBroker broker = await Open();
         TestMember a = Join(broker, "a");
@@ -306,7 +306,7 @@ public sealed class MemberTests
     /// one made another of the same epoch.
     /// </summary>
     [Fact]
-    public async Task WhatIsDescribedOutlivesAPowerCut()
+    public async Task ADescribedAssignmentSurvivesAPowerLoss()
     {
         await using TestBroker broker = await TestBroker.Open(
             with: s => s with { Groups = new GroupSettings { OffsetsPartitions = 1 } });
@@ -337,7 +337,7 @@ public sealed class MemberTests
     private static int Partition(TestMember member) => member.Ear.Last!.Topics[0].Partitions[0];
 
     [Fact]
-    public async Task AChangeThatFitsIntoNoBatchHurtsNobodyForLong()
+    public async Task TheCoordinatorRecoversFromAChangeTooLargeForABatch()
     {
         await using TestBroker broker = await TestBroker.Open(
             with: s => s with { Groups = new GroupSettings { OffsetsPartitions = 1 } });

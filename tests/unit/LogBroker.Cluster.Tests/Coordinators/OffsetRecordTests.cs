@@ -8,7 +8,7 @@ public sealed class OffsetRecordTests
     private static readonly TopicId Topic = new(Guid.ParseExact("000102030405060708090a0b0c0d0e0f", "N"));
 
     [Fact]
-    public void LayoutIsKafkas()
+    public void TheLayoutMatchesKafka()
     {
         byte[] key = OffsetRecord.Key("g", new TopicPartition("tp", 3));
         Assert.Equal("0001" + "000167" + "00027470" + "00000003", Convert.ToHexStringLower(key));
@@ -43,7 +43,7 @@ public sealed class OffsetRecordTests
     [InlineData("")]
     [InlineData("why")]
     [InlineData("größer")]
-    public void WhatIsWrittenIsRead(string metadata)
+    public void RecordsRoundTrip(string metadata)
     {
         var partition = new TopicPartition("topic", 70_000);
         Assert.Equal(partition, OffsetRecord.PartitionOf(OffsetRecord.Key("grüppe", partition)));
@@ -56,7 +56,7 @@ public sealed class OffsetRecordTests
     }
 
     [Fact]
-    public void BytesThatAreCutAreNotRead()
+    public void TruncatedRecordsAreRefused()
     {
         byte[] key = OffsetRecord.Key("g", new TopicPartition("t", 0));
         byte[] value = OffsetRecord.Value(new CommittedEntry(1, 2, "m", 3, Topic));

@@ -106,7 +106,7 @@ public sealed class ThreeNodesGroupTests
     /// now: once more like that, and a deletion was missed for good.
     /// </summary>
     [Fact]
-    public async Task AViewSaysThatItMissedNothingOnlyWhenItKnows()
+    public async Task TheCheckpointTimeAdvancesOnlyWhenTheReplicaIsKnownToBeCaughtUp()
     {
         var time = new LaterTime();
         await using ThreeNodes cluster = await Start(time);

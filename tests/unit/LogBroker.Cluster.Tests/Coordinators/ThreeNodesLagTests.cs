@@ -16,7 +16,7 @@ public sealed class ThreeNodesLagTests
     [HeavyTheory]
     [InlineData(1)]
     [InlineData(3)]
-    public async Task TheLagOfPartitionsThatOthersLeadIsAskedForAndNeverZeroUntilThen(int replicas)
+    public async Task TheLagOfRemotePartitionsIsRequestedFromTheirLeadersAndIsNotZeroMeanwhile(int replicas)
     {
         var time = Stopwatch.StartNew();
         await using ThreeNodes cluster = await Start(replicas);
@@ -71,7 +71,7 @@ public sealed class ThreeNodesLagTests
 
     /// <summary>A replica that copies said its own end, so that a group looked as if it had read everything.</summary>
     [Fact]
-    public async Task AGroupIsToldTheEndOfAPartitionOnlyByItsLeader()
+    public async Task OnlyTheLeaderReportsTheEndOffsetForGroupLag()
     {
         await using ThreeNodes cluster = await Start(3);
         Broker coordinator = cluster.Brokers[await cluster.WaitForLeader(Place)]!;

@@ -48,7 +48,7 @@ public sealed class TransactionMachineTests
 
     /// <summary>KAFKA-20716: in Kafka such a partition hangs.</summary>
     [Fact]
-    public void A_partition_that_lost_its_marker_in_a_recovery_is_told_to_abort()
+    public void A_partition_that_lost_its_marker_in_a_recovery_receives_an_abort()
     {
         var request = new OutcomeRequest(LastEpoch.Producer, Partition, 1, LastEpoch.Name.Epoch);
         Assert.Null(TransactionMachine.Outcome(LastEpoch, request).Marker);
@@ -58,7 +58,7 @@ public sealed class TransactionMachineTests
     }
 
     [Fact]
-    public void Numbers_wrap()
+    public void Transaction_numbers_wrap_around()
     {
         var last = new TransactionName(3, int.MaxValue);
         Assert.Equal(new TransactionName(3, 0), last.NextNumber);

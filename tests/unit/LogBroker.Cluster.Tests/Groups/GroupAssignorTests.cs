@@ -20,7 +20,7 @@ public sealed class GroupAssignorTests
     }
 
     [Fact]
-    public void AJoinMovesAtMostAShareAndOnlyToTheOneWhoJoins()
+    public void AJoinMovesAtMostOneShareAndOnlyToTheNewMember()
     {
         var random = new SimRandom(2);
         for (int round = 0; round < 300; round++)
@@ -38,7 +38,7 @@ public sealed class GroupAssignorTests
     }
 
     [Fact]
-    public void ALeaveMovesOnlyThePartitionsOfTheOneWhoLeaves()
+    public void ALeaveMovesOnlyThePartitionsOfTheLeavingMember()
     {
         var random = new SimRandom(3);
         for (int round = 0; round < 300; round++)
@@ -66,7 +66,7 @@ public sealed class GroupAssignorTests
     }
 
     [Fact]
-    public void TheSameAgainMovesNothing()
+    public void AnUnchangedGroupMovesNoPartition()
     {
         var random = new SimRandom(4);
         for (int round = 0; round < 300; round++)
@@ -109,7 +109,7 @@ public sealed class GroupAssignorTests
     }
 
     [Fact]
-    public void BalanceGoesBeforeRacks()
+    public void BalanceTakesPriorityOverRacks()
     {
         string[][] racks = [["a"], ["a"], ["a"], ["a"]];
         GroupAssignorInput input = Input([GroupScript.Topic("orders", 4, racks)], ["a", "b"]);
@@ -117,7 +117,7 @@ public sealed class GroupAssignorTests
     }
 
     [Fact]
-    public void WhatIsFarGoesFirstWhenAnotherRackJoins()
+    public void CrossRackPartitionsMoveFirstWhenAMemberOfAnotherRackJoins()
     {
         string[][] racks = [["b"], ["a"], ["b"], ["a"]];
         GroupAssignorInput input = Input([GroupScript.Topic("orders", 4, racks)], ["a"]);
@@ -128,7 +128,7 @@ public sealed class GroupAssignorTests
     }
 
     [Fact]
-    public void TopicsTakeTurns()
+    public void EachMemberGetsPartitionsOfSeveralTopics()
     {
         GroupAssignorInput input = Input([GroupScript.Topic("a", 2), GroupScript.Topic("b", 2), GroupScript.Topic("c", 2)], ["", ""]);
         GroupPartitionSet[] assigned = GroupAssignors.Assign(GroupAssignors.Uniform, input);
@@ -137,7 +137,7 @@ public sealed class GroupAssignorTests
     }
 
     [Fact]
-    public void TheAssignorIsWhatMostOfThoseWhoNameOneWishFor()
+    public void TheGroupUsesTheAssignorThatMostMembersRequest()
     {
         var script = new GroupScript(GroupScript.Topic("orders", 4));
         script.Join("a");

@@ -24,7 +24,7 @@ public sealed class GroupCommitTests
     }
 
     [Fact]
-    public void ACommitForWhatTheMemberDoesNotHoldIsNotAssigned()
+    public void ACommitForAPartitionThatTheMemberDoesNotOwnIsRefused()
     {
         _script.Join("a");
         _script.Join("b");
@@ -37,7 +37,7 @@ public sealed class GroupCommitTests
     }
 
     [Fact]
-    public void WhatIsBeingRevokedIsCommittedInTheOldEpochUntilItIsLetGoOf()
+    public void ARevokedPartitionAcceptsCommitsInTheOldEpochUntilItIsReleased()
     {
         _script.Join("a");
         _script.Join("b");
@@ -59,7 +59,7 @@ public sealed class GroupCommitTests
     }
 
     [Fact]
-    public void OnlyAGroupWithoutMembersTakesCommitsWithoutOne()
+    public void OnlyAnEmptyGroupAcceptsCommitsWithoutAMember()
     {
         Assert.Null(_script.Machine.ValidateCommit("", -1));
         Assert.Null(_script.Machine.ValidateCommit("", new PartitionId(Orders.Id, 0)));
@@ -90,7 +90,7 @@ public sealed class GroupCommitTests
     }
 
     [Fact]
-    public void ADescriptionSaysWhoIsWaitedForAndSinceWhen()
+    public void ADescriptionShowsWhichMemberDelaysTheRebalanceAndSinceWhen()
     {
         _script.Join("a");
         _script.Join("b");
@@ -115,7 +115,7 @@ public sealed class GroupCommitTests
     }
 
     [Fact]
-    public void ADescriptionSaysWhoHasNoConnection()
+    public void ADescriptionShowsWhichMembersAreDisconnected()
     {
         _script.Join("a");
         _script.Break("a");

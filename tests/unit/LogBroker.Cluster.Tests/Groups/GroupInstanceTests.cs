@@ -11,7 +11,7 @@ public sealed class GroupInstanceTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void AMemberThatWasKilledHasItsPlaceBackAtOnce(bool isFailedOver)
+    public void AKilledStaticMemberGetsItsPartitionsBackAtOnce(bool isFailedOver)
     {
         var script = new GroupScript(Orders);
         script.Join("a1", j => j with { InstanceId = "a" });
@@ -31,7 +31,7 @@ public sealed class GroupInstanceTests
     }
 
     [Fact]
-    public void OfTwoThatLiveTheOneThatWasStartedLastHasThePlaceAndTheOtherDoesNotFightForIt()
+    public void TheNewerOfTwoMembersWithOneInstanceIdWinsAndTheOlderStaysFenced()
     {
         var script = new GroupScript(Orders);
         script.Join("a1", j => j with { InstanceId = "a" });
@@ -73,7 +73,7 @@ public sealed class GroupInstanceTests
 
     /// <summary>It will never let go of them.</summary>
     [Fact]
-    public void WhatTheOneBeforeWasToLetGoOfIsFree()
+    public void PartitionsBeingRevokedFromAReplacedMemberAreReleased()
     {
         var script = new GroupScript(Orders);
         script.Join("a1", j => j with { InstanceId = "a" });

@@ -8,7 +8,7 @@ public sealed class GroupMembershipTests
     private static readonly GroupTopic Orders = GroupScript.Topic("orders", 4);
 
     [Fact]
-    public void ASilentMembersSessionEndsToTheMillisecond()
+    public void ASessionWithoutHeartbeatsExpiresExactlyAtItsTimeout()
     {
         var script = new GroupScript(Orders);
         script.Join("a", j => j with { SessionTimeoutMs = 6_000 });
@@ -42,7 +42,7 @@ public sealed class GroupMembershipTests
     }
 
     [Fact]
-    public void ACoordinatorThatWasAwayFencesNobodyForIt()
+    public void AStalledCoordinatorFencesNoMemberForItsOwnPause()
     {
         var script = new GroupScript(Orders);
         script.Join("a");
@@ -75,7 +75,7 @@ public sealed class GroupMembershipTests
     }
 
     [Fact]
-    public void AnEpochAboveTheMembersIsFenced()
+    public void AMemberThatSendsAFutureEpochIsFenced()
     {
         var script = new GroupScript(Orders);
         script.Join("a");
@@ -85,7 +85,7 @@ public sealed class GroupMembershipTests
     }
 
     [Fact]
-    public void AMemberThatHoldsWhatIsNotItsOwnIsFenced()
+    public void AMemberThatClaimsUnassignedPartitionsIsFenced()
     {
         var script = new GroupScript(Orders);
         script.Join("a");
@@ -99,7 +99,7 @@ public sealed class GroupMembershipTests
     }
 
     [Fact]
-    public void AMemberThatBeginsAnewKeepsItsPlaceAndHoldsNothing()
+    public void AMemberThatRejoinsFromScratchStaysInTheGroupAndOwnsNothing()
     {
         var script = new GroupScript(Orders);
         script.Join("a");
@@ -127,7 +127,7 @@ public sealed class GroupMembershipTests
     }
 
     [Fact]
-    public void AnOpenIsRecordedWhateverItChanges()
+    public void OpeningAStreamIsAlwaysRecorded()
     {
         var script = new GroupScript(Orders);
         script.Join("a");
@@ -136,7 +136,7 @@ public sealed class GroupMembershipTests
     }
 
     [Fact]
-    public void AStaticMemberThatLeavesForAWhileKeepsItsPlaceUntilItsSessionEnds()
+    public void AStaticMemberThatLeavesTemporarilyStaysInTheGroupUntilItsSessionEnds()
     {
         var script = new GroupScript(Orders);
         script.Join("a1", j => j with { InstanceId = "a" });
@@ -162,7 +162,7 @@ public sealed class GroupMembershipTests
     }
 
     [Fact]
-    public void WhatAMemberThatIsAwayIsNotToHaveGoesOnAtOnce()
+    public void PartitionsRevokedFromAnAbsentStaticMemberAreReassignedAtOnce()
     {
         var script = new GroupScript(Orders);
         script.Join("a1", j => j with { InstanceId = "a" });
@@ -173,7 +173,7 @@ public sealed class GroupMembershipTests
     }
 
     [Fact]
-    public void AMemberWithoutAnInstanceIdLeavesForGood()
+    public void AMemberWithoutAnInstanceIdLeavesPermanently()
     {
         var script = new GroupScript(Orders);
         script.Join("a");
@@ -183,7 +183,7 @@ public sealed class GroupMembershipTests
     }
 
     [Fact]
-    public void AFullGroupTakesNobodyElse()
+    public void AFullGroupRefusesNewMembers()
     {
         var script = new GroupScript(new GroupLimits { MembersMax = 2 }, Orders);
         script.Join("a1", j => j with { InstanceId = "a" });
@@ -197,7 +197,7 @@ public sealed class GroupMembershipTests
     }
 
     [Fact]
-    public void AMemberIdHasAForm()
+    public void MemberIdsAreValidated()
     {
         var script = new GroupScript(Orders);
         foreach (string bad in (string[])["", "with space", "ünïcode", new string('x', 65)])
@@ -209,7 +209,7 @@ public sealed class GroupMembershipTests
     }
 
     [Fact]
-    public void AGroupIdHasAForm()
+    public void GroupIdsAreValidated()
     {
         Assert.Null(GroupChecks.GroupId("billing of März"));
         Assert.Null(GroupChecks.GroupId(new string('x', 1024)));

@@ -17,7 +17,7 @@ public sealed class GroupPartitionSetTests
         select partitions[..count];
 
     [Fact]
-    public void TheyAgreeWithHashSets() => Prop.ForAll((from a in Lists from b in Lists select (a, b)).ToArbitrary(), pair =>
+    public void PartitionSetsBehaveLikeHashSets() => Prop.ForAll((from a in Lists from b in Lists select (a, b)).ToArbitrary(), pair =>
     {
         (GroupPartitionSet a, GroupPartitionSet b) = (GroupPartitionSet.Of(pair.a), GroupPartitionSet.Of(pair.b));
         return a.ToHashSet().SetEquals(pair.a)

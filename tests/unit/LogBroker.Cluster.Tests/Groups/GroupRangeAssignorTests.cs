@@ -10,7 +10,7 @@ namespace LogBroker.Cluster.Tests;
 public sealed class GroupRangeAssignorTests
 {
     [Fact]
-    public void RangesOfTopicsWithAsManyPartitionsMeet()
+    public void TopicsWithEqualPartitionCountsGetTheSameRanges()
     {
         GroupAssignorInput input = Input([GroupScript.Topic("a", 7), GroupScript.Topic("b", 7)], ["", "", ""]);
         GroupPartitionSet[] assigned = GroupAssignors.Assign(GroupAssignors.Range, input);
@@ -23,7 +23,7 @@ public sealed class GroupRangeAssignorTests
     }
 
     [Fact]
-    public void PartitionsOfOneNumberMeetAndEachTopicIsBalanced()
+    public void PartitionsWithTheSameNumberShareAMemberAndEachTopicIsBalanced()
     {
         var random = new SimRandom(11);
         for (int round = 0; round < 300; round++)
@@ -49,7 +49,7 @@ public sealed class GroupRangeAssignorTests
     }
 
     [Fact]
-    public void AJoinMovesAShareOfEachTopicAndOnlyToTheOneWhoJoins()
+    public void AJoinMovesAShareOfEachTopicAndOnlyToTheNewMember()
     {
         var random = new SimRandom(12);
         for (int round = 0; round < 300; round++)
@@ -67,7 +67,7 @@ public sealed class GroupRangeAssignorTests
     }
 
     [Fact]
-    public void ALeaveMovesOnlyThePartitionsOfTheOneWhoLeaves()
+    public void ALeaveMovesOnlyThePartitionsOfTheLeavingMember()
     {
         var random = new SimRandom(13);
         for (int round = 0; round < 300; round++)
@@ -85,7 +85,7 @@ public sealed class GroupRangeAssignorTests
     }
 
     [Fact]
-    public void TheSameAgainMovesNothing()
+    public void AnUnchangedGroupMovesNoPartition()
     {
         var random = new SimRandom(14);
         for (int round = 0; round < 300; round++)
@@ -98,7 +98,7 @@ public sealed class GroupRangeAssignorTests
 
     /// <summary>What belongs together comes together, with whoever had more of it.</summary>
     [Fact]
-    public void PartitionsOfOneNumberThatWerePartedMeetWhereMostOfThemWere()
+    public void PartitionsWithTheSameNumberGoToTheMemberThatOwnedMostOfThem()
     {
         GroupTopic[] topics = [GroupScript.Topic("a", 2), GroupScript.Topic("b", 2), GroupScript.Topic("c", 2)];
         GroupPartitionSet Of(params (int Topic, int Number)[] held) =>
@@ -123,7 +123,7 @@ public sealed class GroupRangeAssignorTests
     }
 
     [Fact]
-    public void WhatIsFarGoesFirstWhenAnotherRackJoins()
+    public void CrossRackPartitionsMoveFirstWhenAMemberOfAnotherRackJoins()
     {
         GroupAssignorInput input = Input([GroupScript.Topic("orders", 4, ["b"], ["a"], ["b"], ["a"])], ["a"]);
         GroupPartitionSet[] before = GroupAssignors.Assign(GroupAssignors.Range, input);

@@ -19,7 +19,7 @@ public sealed class GroupReconcileTests
     }
 
     [Fact]
-    public void AMemberThatIsToLetGoKeepsItsEpochAndWhatItKeeps()
+    public void DuringARevocationAMemberKeepsItsEpochAndItsOtherPartitions()
     {
         var script = new GroupScript(Orders);
         script.Join("a");
@@ -31,7 +31,7 @@ public sealed class GroupReconcileTests
     }
 
     [Fact]
-    public void ARevokedPartitionGoesOnWhenTheOldOwnerHasLetGoOfIt()
+    public void ARevokedPartitionIsReassignedWhenTheOldOwnerHasReleasedIt()
     {
         var script = new GroupScript(Orders);
         script.Join("a");
@@ -48,7 +48,7 @@ public sealed class GroupReconcileTests
     }
 
     [Fact]
-    public void NobodyStopsWhoKeepsHisPartitions()
+    public void AMemberThatKeepsItsPartitionsIsNotInterrupted()
     {
         var script = new GroupScript(Orders);
         script.Join("a");
@@ -67,7 +67,7 @@ public sealed class GroupReconcileTests
     }
 
     [Fact]
-    public void AHeartbeatThatCrossedWithAnAssignmentLetsGoOfNothing()
+    public void AHeartbeatSentBeforeAnAssignmentArrivedReleasesNothing()
     {
         var script = new GroupScript(Orders);
         script.Join("a");
@@ -84,7 +84,7 @@ public sealed class GroupReconcileTests
     }
 
     [Fact]
-    public void AHeartbeatWithoutHeldLetsGoOfNothing()
+    public void AHeartbeatThatOmitsTheOwnedPartitionsReleasesNothing()
     {
         var script = new GroupScript(Orders);
         script.Join("a");
@@ -95,7 +95,7 @@ public sealed class GroupReconcileTests
     }
 
     [Fact]
-    public void AMemberThatDoesNotLetGoInTimeIsFencedAndItsPartitionsGoOn()
+    public void AMemberThatDoesNotReleaseInTimeIsFencedAndItsPartitionsAreReassigned()
     {
         var script = new GroupScript(Orders);
         script.Join("a", j => j with { RebalanceTimeoutMs = 10_000, SessionTimeoutMs = 60_000 });
@@ -126,7 +126,7 @@ public sealed class GroupReconcileTests
     }
 
     [Fact]
-    public void TheRecordsOfAnEventAreInOneOrder()
+    public void TheRecordsOfAnEventHaveAFixedOrder()
     {
         var script = new GroupScript(Orders);
         script.Join("a");
@@ -139,7 +139,7 @@ public sealed class GroupReconcileTests
     }
 
     [Fact]
-    public void ATopicThatIsMadeGrownOrDeletedLaterIsPickedUp()
+    public void ATopicThatIsCreatedExpandedOrDeletedLaterIsPickedUp()
     {
         var script = new GroupScript();
         script.Join("a");
@@ -162,7 +162,7 @@ public sealed class GroupReconcileTests
     }
 
     [Fact]
-    public void ATopicThatNobodyAsksForChangesNothing()
+    public void ATopicWithoutSubscribersChangesNothing()
     {
         var script = new GroupScript(Orders);
         script.Join("a");
@@ -172,7 +172,7 @@ public sealed class GroupReconcileTests
     }
 
     [Fact]
-    public void ManyWhoJoinAtOnceCostFewComputations()
+    public void ManySimultaneousJoinsComputeFewAssignments()
     {
         var script = new GroupScript(new GroupLimits { AssignmentIntervalMs = 25 }, GroupScript.Topic("orders", 100));
         for (int member = 0; member < 50; member++)
@@ -190,7 +190,7 @@ public sealed class GroupReconcileTests
     }
 
     [Fact]
-    public void AfterAFailoverSessionsBeginAnewAndNobodyStops()
+    public void AFailoverRestartsSessionTimeoutsAndInterruptsNoMember()
     {
         var script = new GroupScript(Orders);
         script.Join("a");
@@ -208,7 +208,7 @@ public sealed class GroupReconcileTests
     }
 
     [Fact]
-    public void ARevocationGoesOnAfterAFailover()
+    public void ARevocationContinuesAfterAFailover()
     {
         var script = new GroupScript(Orders);
         script.Join("a");
@@ -223,7 +223,7 @@ public sealed class GroupReconcileTests
     }
 
     [Fact]
-    public void AMemberThatCameBackWithoutWhatItIsToLetGoOfHasLetGoOfIt()
+    public void ReconnectingWithoutTheRevokedPartitionsReleasesThem()
     {
         var script = new GroupScript(Orders);
         script.Join("a");
@@ -236,7 +236,7 @@ public sealed class GroupReconcileTests
     }
 
     [Fact]
-    public void AMemberThatLostItsAssignmentOnItsSideIsToldAgain()
+    public void AMemberThatLostItsAssignmentReceivesItAgain()
     {
         var script = new GroupScript(Orders);
         script.Join("a");

@@ -88,7 +88,7 @@ public sealed class GroupRecordTests
         select record;
 
     [Fact]
-    public void TheBytesAreThese()
+    public void RecordsEncodeToTheExpectedBytes()
     {
         foreach ((GroupRecord record, string key, string value) in Golden)
         {
@@ -114,7 +114,7 @@ public sealed class GroupRecordTests
     }).Check(Config.QuickThrowOnFailure.WithMaxTest(500).WithQuietOnSuccess(true));
 
     [Fact]
-    public void ACutOrLengthenedRecordIsRefusedAndADamagedOneNeverThrows()
+    public void ATruncatedOrExtendedRecordIsRefusedAndADamagedOneNeverThrows()
     {
         foreach ((GroupRecord record, _, _) in Golden)
         {

@@ -69,7 +69,7 @@ public sealed class GroupSubscriptionTests
     [InlineData("[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}", "9b2f1c1e-03c4-4d57-8f0a-d1a2b3c4d5e6")]
     [InlineData(@"(?:eu|us)-[a-z]{1,100}-\p{Nd}{1,100}", "eu-orders-2024")]
     [InlineData(@"[\w{}]{1,200}[]]{0,1}", "orders")]
-    public void CountsSideBySideAddUp(string pattern, string topic)
+    public void ConsecutiveRepetitionCountsAreAddedAndNotMultiplied(string pattern, string topic)
     {
         var script = new GroupScript(GroupScript.Topic(topic, 1), GroupScript.Topic("-", 1));
         Assert.Null(script.Join("a", j => j with { Topics = [], TopicRegex = pattern }));
@@ -96,7 +96,7 @@ public sealed class GroupSubscriptionTests
     }
 
     [Fact]
-    public void NamesAndExpressionAddUp()
+    public void ASubscriptionIsTheUnionOfItsNamesAndItsExpression()
     {
         _script.Join("a", j => j with { Topics = ["orders", "__consumer_offsets", "later", "orders"], TopicRegex = "orders-.*" });
         Assert.Equal(3, _script.Told["a"].Partitions.Count);
@@ -117,7 +117,7 @@ public sealed class GroupSubscriptionTests
     }
 
     [Fact]
-    public void ASubscriptionNamesSomethingAndNotTooMuch()
+    public void AnEmptyOrOversizedSubscriptionIsRefused()
     {
         Assert.Equal(ErrorCode.InvalidSubscription, Ask("")!.Code);
         string[] many = [.. Enumerable.Range(0, 10_001).Select(i => $"t{i}")];
@@ -128,7 +128,7 @@ public sealed class GroupSubscriptionTests
     }
 
     [Fact]
-    public void AGroupHasSoManyExpressions()
+    public void TheNumberOfExpressionsInAGroupIsLimited()
     {
         var script = new GroupScript(new GroupLimits { RegexesPerGroupMax = 2, AssignmentIntervalMs = 0 });
         Assert.Null(script.Join("a", j => j with { TopicRegex = "x" }));
@@ -138,7 +138,7 @@ public sealed class GroupSubscriptionTests
     }
 
     [Fact]
-    public void AMemberThatComesBackMayAskForSomethingElse()
+    public void AReconnectingMemberMayChangeItsSubscription()
     {
         Ask("orders.*");
         int epoch = _script.Machine.Epoch;

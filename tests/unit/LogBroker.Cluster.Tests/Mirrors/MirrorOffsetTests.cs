@@ -35,7 +35,7 @@ public sealed class MirrorOffsetTests
     }
 
     [Fact]
-    public async Task APromotionEndsTheCopyAndTheWayBackReplacesOldCommits()
+    public async Task APromotionEndsTheCopyAndAFailbackReplacesOldCommits()
     {
         await using TestBroker node = await OpenWithRecords();
         await node.SetSource("");

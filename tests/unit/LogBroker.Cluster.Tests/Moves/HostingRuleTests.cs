@@ -13,7 +13,7 @@ public sealed class HostingRuleTests
     public HostingRuleTests() => _script.Create("t", [1]);
 
     [Fact]
-    public void S45_ACancelDeletesNothingBeforeItsOutcome()
+    public void S45_ACancelDeletesNoReplicaBeforeItCompletes()
     {
         long target = _script.SetTarget("t", 2);
         Assert.Equal((None, target), (WantedFor(1), WantedFor(2)));
@@ -26,7 +26,7 @@ public sealed class HostingRuleTests
     }
 
     [Fact]
-    public void S46_AnOutcomeThatIsNotNewerThanTheReplicaDeletesNothing()
+    public void S46_ACurrentAssignmentThatIsNotNewerThanTheReplicaDeletesNothing()
     {
         Assert.False(Deletes(2, None));
         long change = _script.SetTarget("t", 3);
@@ -37,7 +37,7 @@ public sealed class HostingRuleTests
     }
 
     [Fact]
-    public void ALaterWishKeepsAReplicaThatAnOutcomeLeavesOut()
+    public void ALaterTargetAssignmentKeepsAReplicaThatTheCurrentAssignmentOmits()
     {
         _script.SetTarget("t", 2);
         _script.EndMoves();
@@ -49,7 +49,7 @@ public sealed class HostingRuleTests
 
     /// <summary>A node that lost its state store has forgotten its change numbers, and reads the metadata from the start.</summary>
     [Fact]
-    public void ALogThatKnowsOfALaterChangeIsKept()
+    public void ALogWithALaterReassignmentIdIsKept()
     {
         long change = _script.SetTarget("t", 2);
         _script.EndMoves();

@@ -9,7 +9,7 @@ public sealed class MoveRecordTests
     private const string IdHex = "00112233445566778899AABBCCDDEEFF";
 
     [Fact]
-    public void TheBytesAreTheseAndEveryCutRecordIsRefused()
+    public void RecordsEncodeToTheExpectedBytesAndTruncatedOnesAreRefused()
     {
         var id = new Guid(IdHex);
         var partition = new PartitionId(new TopicId(id), 7);
@@ -33,7 +33,7 @@ public sealed class MoveRecordTests
     }
 
     [Fact]
-    public void AnOutcomeClosesTheWishesUpToItsOwnAndLeavesTheForming()
+    public void ACompletedReassignmentClosesTargetsUpToItsIdAndKeepsTheInitialVoters()
     {
         var script = new MetadataScript(3);
         script.Create("t", [1]);
@@ -57,7 +57,7 @@ public sealed class MoveRecordTests
     }
 
     [Fact]
-    public void OnlyAnOpenWishWithTheSameNodesGetsAnOutcome()
+    public void OnlyAPendingReassignmentWithTheSameNodesCanComplete()
     {
         var script = new MetadataScript(3);
         script.Create("t", [1]);
@@ -73,7 +73,7 @@ public sealed class MoveRecordTests
     }
 
     [Fact]
-    public void WhatANodeMadeAloneIsFormedWithThatNode()
+    public void PartitionsCreatedOnASingleNodeHaveThatNodeAsTheirInitialVoter()
     {
         var script = new MetadataScript(1);
         var id = new TopicId(Guid.NewGuid());
@@ -90,7 +90,7 @@ public sealed class MoveRecordTests
     }
 
     [Fact]
-    public void ARemovedNodeIsForgottenButForItsDirectory()
+    public void OnlyTheDirectoryIdOfARemovedNodeIsRemembered()
     {
         var script = new MetadataScript(3);
         script.Join(4);
@@ -109,7 +109,7 @@ public sealed class MoveRecordTests
 
     /// <summary>Kafka and Redpanda users know removals that never end, because new topics keep landing on the node.</summary>
     [Fact]
-    public void NewPartitionsAvoidALeavingNodeAndCountMovesWhereTheyGo()
+    public void NewPartitionsAvoidALeavingNodeAndCountMovingReplicasAtTheirTargets()
     {
         var script = new MetadataScript(3);
         script.Create("t", [3], [1]);

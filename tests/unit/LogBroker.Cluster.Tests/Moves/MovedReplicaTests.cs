@@ -39,7 +39,7 @@ public sealed class MovedReplicaTests
     }
 
     [Fact]
-    public void S39_AReplicaThatOldMetadataMakesAgainHasNoVote()
+    public void S39_AReplicaRecreatedFromOldMetadataHasNoVote()
     {
         using ScriptedHost host = Prepared();
         Offset beforeMove = host.Broker.Cluster.AppliedOffset;
@@ -51,7 +51,7 @@ public sealed class MovedReplicaTests
     }
 
     [Fact]
-    public void S46_AnOldAssignmentLeavesTheReplicaOfALaterWishOpen()
+    public void S46_AnOldAssignmentLeavesTheReplicaOfALaterReassignmentOpen()
     {
         using ScriptedHost host = Prepared();
         Move(host, to: 2);
@@ -68,7 +68,7 @@ public sealed class MovedReplicaTests
     }
 
     [Fact]
-    public void AWishThatTakesThePlaceOfAnotherKeepsTheLearner()
+    public void AReassignmentThatReplacesAnotherKeepsTheLearner()
     {
         using ScriptedHost host = Prepared();
         Move(host, to: 2);
@@ -84,7 +84,7 @@ public sealed class MovedReplicaTests
     }
 
     [Fact]
-    public void TheOnlyVoterLosesItsStateStoreWhileItIsWantedAgain()
+    public void TheOnlyVoterServesAfterLosingItsStateStoreDuringAReassignmentBackToIt()
     {
         using ScriptedHost host = Prepared();
         SetTarget(host, 2);
@@ -98,7 +98,7 @@ public sealed class MovedReplicaTests
     }
 
     [Fact]
-    public void ALearnerWaitsForRoomToRaiseTheFormat()
+    public void ALearnerWaitsForFreeSpaceToRaiseTheFormat()
     {
         using ScriptedHost host = Prepared();
         Move(host, to: 2);
@@ -152,7 +152,7 @@ public sealed class MovedReplicaTests
     }
 
     [Fact]
-    public async Task ANodeAloneSaysHowItBecomesACluster()
+    public async Task ASingleNodeExplainsHowToExpandItToACluster()
     {
         await using TestBroker node = await TestBroker.Open();
         await node.Create(Name.Topic);

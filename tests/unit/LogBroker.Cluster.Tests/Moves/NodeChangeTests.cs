@@ -18,11 +18,11 @@ public sealed class NodeChangeTests
     [InlineData(4, "::1:7071", "not a HOST:PORT")]
     [InlineData(4, "node-2:7071", "used by node 2")]
     [InlineData(3, "elsewhere:7071", "replace-node 3")]
-    public void ANodeIsNotAdded(int node, string address, string words) =>
+    public void AnInvalidNodeAdditionIsRefused(int node, string address, string words) =>
         Refused(ErrorCode.InvalidArgument, words, new MetadataScript(3).Add(node, address));
 
     [Fact]
-    public void AnAddressIsCorrectedUntilTheNodeComesAndMayBeThatOfADeadOne()
+    public void AnAddedNodeCanChangeItsAddressBeforeItJoinsAndReuseThatOfADeadNode()
     {
         var script = new MetadataScript(3);
         script.Silent.Add(3);
@@ -33,7 +33,7 @@ public sealed class NodeChangeTests
     }
 
     [Fact]
-    public void ANodeIsNotRemoved()
+    public void AnInvalidNodeRemovalIsRefused()
     {
         var script = new MetadataScript(3);
         script.Create("wide", [1, 2, 3], [3, 1, 2]);
@@ -54,7 +54,7 @@ public sealed class NodeChangeTests
     }
 
     [Fact]
-    public void ADeadNodeIsReplacedInEveryListAndRemovedWhenNothingNamesIt()
+    public void ADeadNodeIsReplacedInEveryVoterSetAndThenRemoved()
     {
         var script = new MetadataScript(3);
         script.Create("t", [3, 1, 2], [1, 2, 3]);
@@ -76,7 +76,7 @@ public sealed class NodeChangeTests
     }
 
     [Fact]
-    public void WhereTheNewNodeHasAReplicaAlreadyAnotherTakesThePlace()
+    public void AnotherNodeIsChosenWhereTheReplacementAlreadyHasAReplica()
     {
         var script = new MetadataScript(3);
         script.Join(4);
@@ -86,7 +86,7 @@ public sealed class NodeChangeTests
     }
 
     [Fact]
-    public void TheBrokersOwnPartitionsFollowAClusterFromOneNodeToSixAndBack()
+    public void InternalPartitionsFollowAClusterFromOneNodeToSixAndBack()
     {
         var script = new MetadataScript(1);
         script.Create(OffsetsTopic.Name, [1], [1], [1]);
@@ -115,7 +115,7 @@ public sealed class NodeChangeTests
     }
 
     [Fact]
-    public void VotersOfTheMetadataAreHeardNodesInOtherRacks()
+    public void MetadataVotersAreReachableNodesInDifferentRacks()
     {
         var script = new MetadataScript(1);
         script.Register(1, "a");
@@ -132,7 +132,7 @@ public sealed class NodeChangeTests
 
     /// <summary>A dead node was chosen while there was no other, and the move waited for it although new nodes had come.</summary>
     [Fact]
-    public void ADeadNodeThatWasOnlyWantedMakesRoomForLivingOnes()
+    public void ADeadNodeInATargetAssignmentIsReplacedWhenLiveNodesJoin()
     {
         var script = new MetadataScript(3);
         script.Silent.Add(3);
@@ -144,7 +144,7 @@ public sealed class NodeChangeTests
     }
 
     [Fact]
-    public void AWishOfTheOperatorStandsUntilTheNodesChangeAgain()
+    public void AManualMetadataAssignmentStaysUntilTheNodesChangeAgain()
     {
         var script = new MetadataScript(3);
         script.Join(4);

@@ -12,7 +12,7 @@ public sealed class PartitionChangeTests
     public PartitionChangeTests() => _script.Create("t", [1], [2]);
 
     [Fact]
-    public void AWishIsRefused()
+    public void AnInvalidReassignmentIsRefused()
     {
         Refused(ErrorCode.UnknownTopicOrPartition, "does not exist", _script.Reassign("other", 0, 1));
         Refused(ErrorCode.UnknownTopicOrPartition, "no partition -1", _script.Reassign("t", -1, 1));
@@ -34,7 +34,7 @@ public sealed class PartitionChangeTests
     }
 
     [Fact]
-    public void ARepeatedWishOrCancelDecidesNothing()
+    public void ARepeatedReassignmentOrCancelWritesNoRecord()
     {
         Assert.Equal(0, _script.Commit(_script.Reassign("t", 0, 1)));
         Assert.Equal(1, _script.Commit(_script.Reassign("t", 0, 2, 3)));
@@ -51,7 +51,7 @@ public sealed class PartitionChangeTests
     [InlineData("all")]
     [InlineData("partition")]
     [InlineData("add-node")]
-    public void ARemovalIsTakenBack(string by)
+    public void ANodeRemovalCanBeCancelled(string by)
     {
         _script.Commit(_script.Remove(2));
         Assert.Single(_script.Metadata.FinalNodes);
@@ -66,7 +66,7 @@ public sealed class PartitionChangeTests
 
     /// <summary>A cancel that came while a new node restarted left a cluster of three with one copy of its metadata, for good.</summary>
     [Fact]
-    public void CancellingAllLetsTheMetadataGrowAlsoWhileANewNodeIsSilent()
+    public void CancellingAllMovesLetsTheMetadataVotersGrowEvenWhileANewNodeIsUnreachable()
     {
         _script.Join(4, 5);
         Assert.Equal(0, _script.Commit(PartitionChanges.Cancel(_script.Map, null)));

@@ -29,7 +29,7 @@ public sealed class LearnerTrafficTests
     }
 
     [Fact]
-    public void AnotherRateHoldsAlsoForThoseThatWait()
+    public void ANewRateAlsoAppliesToWaitingStreams()
     {
         var throttle = new MoveThrottle();
         long ticket = throttle.Charge(1_000_000, 1, 0);
@@ -40,14 +40,14 @@ public sealed class LearnerTrafficTests
     }
 
     [Fact]
-    public void AnIdleHourBuysNoBurst()
+    public void AnIdleHourAllowsNoBurst()
     {
         var throttle = new MoveThrottle();
         Assert.False(throttle.IsPaid(throttle.Charge(200_000, Rate, 3_600_000), Rate, 3_600_000));
     }
 
     [Fact]
-    public void TheEightLowestChangeNumbersHaveTheirTurn()
+    public void TheEightLowestReassignmentIdsGetTheCopySlots()
     {
         var turns = new CopySlots();
         var woken = new List<long>();
