@@ -61,7 +61,7 @@ public sealed class AdminTests
     }
 
     [Fact]
-    public async Task ABadNameIsRefusedWithoutAskingAnybody()
+    public async Task AnInvalidNameIsRefusedWithoutARequest()
     {
         await using var client = new LogBrokerClient("localhost:1");
         var e = await Assert.ThrowsAsync<LogBrokerException>(() => client.Topics.CreateAsync("a/b"));

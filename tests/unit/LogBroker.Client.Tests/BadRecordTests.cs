@@ -16,7 +16,7 @@ public sealed class BadRecordTests
     [InlineData(ErrorCode.InvalidTimestamp, false)]
     [InlineData(ErrorCode.RecordWithoutKey, false)]
     [InlineData(ErrorCode.InvalidTimestamp, true)]
-    public async Task BadRecordsFailAloneAtABrokerThatNamesNone(ErrorCode fault, bool isIdempotent)
+    public async Task OnlyTheBadRecordsFailWhenTheBrokerDoesNotIdentifyThem(ErrorCode fault, bool isIdempotent)
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         broker.RecordCheck = batch => Check(batch, requiresKeys: fault == ErrorCode.RecordWithoutKey, isNaming: false);
@@ -27,7 +27,7 @@ public sealed class BadRecordTests
     }
 
     [Fact]
-    public async Task BadRecordsFailAloneThoughStreamsBreak()
+    public async Task OnlyTheBadRecordsFailEvenWhenStreamsBreak()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         broker.RecordCheck = batch => Check(batch, requiresKeys: false, isNaming: true);
@@ -39,7 +39,7 @@ public sealed class BadRecordTests
     }
 
     [Fact]
-    public async Task AnOldBrokersLowerLimitDividesBatches()
+    public async Task BatchesAreSplitForAnOldBrokerWithALowerLimit()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);

@@ -8,7 +8,7 @@ public sealed class ChangingClusterTests
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public async Task ANewEpochOfTheSameLeaderCostsNoWait()
+    public async Task ANewEpochOfTheSameLeaderCausesNoBackoff()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
         await using LogBrokerClient client = cluster.Client(new LogBrokerClientOptions { TimeProvider = new FakeTimeProvider() });
@@ -21,7 +21,7 @@ public sealed class ChangingClusterTests
     }
 
     [Fact]
-    public async Task ALeaderThatNoMetadataNamedIsReachedByTheRefusal()
+    public async Task ALeaderMissingFromMetadataIsReachedThroughTheLeaderHint()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
         await using LogBrokerClient client = OfFirstNodeAlone(cluster, new FakeTimeProvider());
@@ -53,7 +53,7 @@ public sealed class ChangingClusterTests
     [Theory]
     [InlineData(3)]
     [InlineData(99)]
-    public async Task ANextLeaderThatIsDeadOrUnknownHoldsNothingUp(int nodeId)
+    public async Task ADeadOrUnknownNextLeaderDoesNotDelayTheProducer(int nodeId)
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
         await using LogBrokerClient client = OfFirstNodeAlone(cluster, new FakeTimeProvider());
@@ -71,7 +71,7 @@ public sealed class ChangingClusterTests
 
     /// <summary>Closing a producer took a minute while it connected to a server that did not answer (vertx-kafka-client#271).</summary>
     [Fact]
-    public async Task AProducerClosesAtOnceWhileTheNextLeaderDoesNotAnswer()
+    public async Task AProducerClosesAtOnceWhileTheNextLeaderDoesNotRespond()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
         await using LogBrokerClient client = cluster.Client(new LogBrokerClientOptions { TimeProvider = new FakeTimeProvider() });
@@ -105,7 +105,7 @@ public sealed class ChangingClusterTests
     }
 
     [Fact]
-    public async Task ANodeThatOneAnswerLacksIsNotForgotten()
+    public async Task ANodeMissingFromOneMetadataResponseIsNotForgotten()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
         await using LogBrokerClient client = cluster.Client();

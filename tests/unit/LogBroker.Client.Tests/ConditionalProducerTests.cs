@@ -8,7 +8,7 @@ public sealed class ConditionalProducerTests
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public async Task ARecordIsWrittenAtTheOffsetItNamesOrNotAtAll()
+    public async Task ARecordIsWrittenAtItsExpectedOffsetOrNotAtAll()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -24,7 +24,7 @@ public sealed class ConditionalProducerTests
     }
 
     [Fact]
-    public async Task AConditionalRecordTravelsAloneAndThoseAroundItKeepTheirOrder()
+    public async Task AConditionalRecordGetsItsOwnBatchAndOrderIsPreserved()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -59,7 +59,7 @@ public sealed class ConditionalProducerTests
     [Theory]
     [InlineData("cut")]
     [InlineData("unknown")]
-    public async Task ARetryOfAConditionThatHadHeldSucceeds(string fault)
+    public async Task ARetryOfASuccessfulConditionalWriteSucceeds(string fault)
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         broker.Judge = (n, _) => n != 2 ? Verdict.Serve : fault == "cut" ? Verdict.WriteAndCut : Verdict.WriteAndSayUnknown;
@@ -74,7 +74,7 @@ public sealed class ConditionalProducerTests
     }
 
     [Fact]
-    public async Task AConditionThatFailsAfterALostAttemptIsKnownToHaveFailed()
+    public async Task AConditionThatFailsAfterALostAttemptIsADefiniteFailure()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         broker.Judge = (n, partition) =>
@@ -100,7 +100,7 @@ public sealed class ConditionalProducerTests
     }
 
     [Fact]
-    public async Task ConditionsThatCannotBeAreRefusedAtOnce()
+    public async Task InvalidConditionsAreRefusedAtOnce()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);

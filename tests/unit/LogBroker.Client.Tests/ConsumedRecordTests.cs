@@ -21,7 +21,7 @@ public sealed class ConsumedRecordTests
     }
 
     [Fact]
-    public void A_copy_keeps_null_apart_from_empty_and_stands_on_memory_of_its_own()
+    public void A_copy_distinguishes_null_from_empty_and_owns_its_memory()
     {
         using var builder = new BatchBuilder(Limits.BatchBytesDefault);
         RecordHeader[] headers = [new("none", null), new("empty", ReadOnlyMemory<byte>.Empty), new("some", "v"u8.ToArray())];

@@ -15,7 +15,7 @@ public sealed class ConsumerBatchTests
     /// were never handed out.
     /// </summary>
     [Fact]
-    public async Task WhatIsInFrontOfABadRecordIsHandedOutFirst()
+    public async Task RecordsBeforeABadRecordAreDeliveredFirst()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -68,7 +68,7 @@ public sealed class ConsumerBatchTests
 
     /// <summary>While others have records, batches could end in front of the bad one for ever, and nobody would hear of it.</summary>
     [Fact]
-    public async Task ABadRecordIsToldAlthoughOtherPartitionsGoOn()
+    public async Task ABadRecordIsReportedAlthoughOtherPartitionsHaveRecords()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 2));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -88,7 +88,7 @@ public sealed class ConsumerBatchTests
     }
 
     [Fact]
-    public async Task WhatIsInFrontOfADamagedBatchIsHandedOutFirst()
+    public async Task RecordsBeforeADamagedBatchAreDeliveredFirst()
     {
         await using FakeBroker broker = await DamagedAsync();
         await using LogBrokerClient client = Clients.Of(broker);
@@ -108,7 +108,7 @@ public sealed class ConsumerBatchTests
     }
 
     [Fact]
-    public async Task APartitionThatIsRefusedEndsTheBatchAndFailsTheNextAsk()
+    public async Task AFetchErrorEndsTheBatchAndFailsTheNextPoll()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 2));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -127,7 +127,7 @@ public sealed class ConsumerBatchTests
 
     /// <summary>As what a callback throws: it was told at once, and what had been gathered came again.</summary>
     [Fact]
-    public async Task AFaultOfTheMembershipWaitsForTheBatchToo()
+    public async Task AMembershipErrorIsThrownOnlyAfterTheCurrentBatchIsDelivered()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -143,7 +143,7 @@ public sealed class ConsumerBatchTests
     }
 
     [Fact]
-    public async Task ABatchThatIsCancelledBeforeItIsCompleteComesAgain()
+    public async Task ABatchCancelledBeforeItIsCompleteIsRedelivered()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -165,7 +165,7 @@ public sealed class ConsumerBatchTests
     }
 
     [Fact]
-    public async Task TheCommandLineWritesWhatIsInFrontOfADamagedBatch()
+    public async Task TheCommandLinePrintsTheRecordsBeforeADamagedBatch()
     {
         await using FakeBroker broker = await DamagedAsync();
         CliCall run = await CliCall.RunAsync(broker, ["consume", "t", "-g", "g"]).WaitAsync(Patience);

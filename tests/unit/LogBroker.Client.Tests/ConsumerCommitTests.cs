@@ -16,7 +16,7 @@ public sealed class ConsumerCommitTests
 
     /// <summary>A rebalance took one partition while the handler was busy with another; OnRevoking committed what it had.</summary>
     [Fact]
-    public async Task ACommitInOnRevokingDoesNotProveTheRecordOfAnotherPartitionInHand()
+    public async Task ACommitInOnRevokingExcludesTheCurrentRecordOfAnotherPartition()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 2));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -37,7 +37,7 @@ public sealed class ConsumerCommitTests
 
     /// <summary>The handler was slower than MaxPollInterval: OnRevoking committed the record that it was still in.</summary>
     [Fact]
-    public async Task ACommitInOnRevokingDoesNotProveTheRecordOfASlowHandler()
+    public async Task ACommitInOnRevokingExcludesTheCurrentRecordOfASlowHandler()
     {
         var clock = new FakeTimeProvider();
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
@@ -55,7 +55,7 @@ public sealed class ConsumerCommitTests
 
     /// <summary>A timer committed while a batch was being gathered, and with it records that had not been handed out.</summary>
     [Fact]
-    public async Task ACommitWhileABatchIsGatheredDoesNotProveIt()
+    public async Task ACommitExcludesABatchThatIsStillBeingCollected()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -77,7 +77,7 @@ public sealed class ConsumerCommitTests
 
     /// <summary>With more partitions than a coordinator takes in one request nothing could be begun, committed or reset.</summary>
     [Fact]
-    public async Task MoreOffsetsThanARequestTakesAreSplit()
+    public async Task TooManyOffsetsForOneRequestAreSplitAcrossRequests()
     {
         const int count = 10_001;
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", count));
@@ -113,7 +113,7 @@ public sealed class ConsumerCommitTests
     /// A commit was under way when the membership was lost; repeated under the new one, for the same partition, it set the offset back.
     /// </summary>
     [Fact]
-    public async Task ACommitOfALostMembershipIsNotRepeatedUnderTheNext()
+    public async Task ACommitOfALostMembershipIsNotRetriedAfterRejoining()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         var clock = new FakeTimeProvider();
@@ -142,7 +142,7 @@ public sealed class ConsumerCommitTests
 
     /// <summary>A rebalance within six seconds waited for as long as a commit before its own was given, which was 30.</summary>
     [Fact]
-    public async Task TheWaitForAnEarlierCommitCountsAgainstTheTimeOfTheNext()
+    public async Task WaitingForAnEarlierCommitCountsTowardTheTimeoutOfTheNext()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);

@@ -7,7 +7,7 @@ public sealed class ConsumerEndTests
 
     /// <summary>DisposeAsync waited until OnAssigned was done, and did not tell it to be.</summary>
     [Fact]
-    public async Task DisposingTellsACallbackThatIsBusyToEnd()
+    public async Task DisposingCancelsARunningCallback()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -30,7 +30,7 @@ public sealed class ConsumerEndTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task DisposingLeavesACallbackBehindThatDoesNotEnd(bool blocksItsThread)
+    public async Task DisposingAbandonsACallbackThatHangs(bool blocksItsThread)
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -55,7 +55,7 @@ public sealed class ConsumerEndTests
 
     /// <summary>What is proven is committed although OnRevoking does not end.</summary>
     [Fact]
-    public async Task ACallbackThatDoesNotEndDoesNotKeepTheLastCommit()
+    public async Task ACallbackThatHangsDoesNotBlockTheFinalCommit()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -70,7 +70,7 @@ public sealed class ConsumerEndTests
 
     /// <summary>The memory of the part that was being read stayed taken.</summary>
     [Fact]
-    public async Task AConsumerThatIsDisposedOfWithinItsOwnLoopGivesItsMemoryBackBehindIt()
+    public async Task AConsumerDisposedInsideItsOwnLoopReleasesItsMemoryAfterTheLoop()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);

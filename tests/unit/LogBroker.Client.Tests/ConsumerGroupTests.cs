@@ -7,7 +7,7 @@ namespace LogBroker.Client.Tests;
 public sealed class ConsumerGroupTests
 {
     [Fact]
-    public async Task TwoShareAndTheRestOfOneThatLeavesGoesToTheOther()
+    public async Task TwoMembersSharePartitionsAndOneTakesOverWhenTheOtherLeaves()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 4));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -29,7 +29,7 @@ public sealed class ConsumerGroupTests
     }
 
     [Fact]
-    public async Task ARevokedPartitionIsCommittedBeforeItIsLetGoAndTheKeptOneGoesOn()
+    public async Task ARevokedPartitionIsCommittedBeforeItsReleaseAndTheRetainedOneContinues()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 2));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -48,7 +48,7 @@ public sealed class ConsumerGroupTests
     }
 
     [Fact]
-    public async Task ARecordInHandIsFinishedBeforeItsPartitionIsLetGo()
+    public async Task TheCurrentRecordIsFinishedBeforeItsPartitionIsReleased()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 2));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -79,7 +79,7 @@ public sealed class ConsumerGroupTests
 
     /// <summary>The rebalance waited for a batch that waited for more records, until the one or the other gave up.</summary>
     [Fact]
-    public async Task ABatchThatIsBeingGatheredIsHandedOutWhenAPartitionOfItIsTakenAway()
+    public async Task AnIncompleteBatchIsDeliveredWhenOneOfItsPartitionsIsRevoked()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 2));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -129,7 +129,7 @@ public sealed class ConsumerGroupTests
     [Theory]
     [InlineData(ErrorCode.FencedMemberEpoch)]
     [InlineData(ErrorCode.UnknownMember)]
-    public async Task AFencedMemberLosesWhatItHoldsAndJoinsAnew(ErrorCode code)
+    public async Task AFencedMemberLosesItsPartitionsAndRejoins(ErrorCode code)
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -156,7 +156,7 @@ public sealed class ConsumerGroupTests
 
     /// <summary>Found by the rebalance storm: a commit of what was lost in hand looked answered, and nobody had made it.</summary>
     [Fact]
-    public async Task ACommitOfWhatWasLostInHandFailsAndSaysSo()
+    public async Task CommittingARecordOfALostPartitionFails()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -179,7 +179,7 @@ public sealed class ConsumerGroupTests
     }
 
     [Fact]
-    public async Task AStreamThatBreaksIsOpenedAnewAndNothingIsLost()
+    public async Task ABrokenStreamIsReopenedAndNothingIsLost()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 2));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -244,7 +244,7 @@ public sealed class ConsumerGroupTests
 
     /// <summary>Found by the rebalance storm: whoever began in that moment was told that a server cannot be reached.</summary>
     [Fact]
-    public async Task AMemberThatBeginsWhileTheCoordinatorIsReplacedWaitsForTheNextOne()
+    public async Task AMemberThatStartsDuringCoordinatorFailoverWaitsForTheNewCoordinator()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync(1);
         await using LogBrokerClient client = cluster.Client();
@@ -261,7 +261,7 @@ public sealed class ConsumerGroupTests
     }
 
     [Fact]
-    public async Task RandomChangesSkipNothing()
+    public async Task RandomGroupChangesSkipNoRecord()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync(3);
         await using LogBrokerClient client = cluster.Client();
@@ -321,7 +321,7 @@ public sealed class ConsumerGroupTests
     }
 
     [Fact]
-    public async Task ACommitInAnOldEpochIsRepeatedAndOneThatIsNotHeldFails()
+    public async Task ACommitWithAStaleEpochIsRetriedAndOneForAnUnassignedPartitionFails()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -360,7 +360,7 @@ public sealed class ConsumerGroupTests
     [InlineData(ErrorCode.InvalidSubscription)]
     [InlineData(ErrorCode.UnreleasedInstanceId)]
     [InlineData(ErrorCode.GroupFull)]
-    public async Task ARefusalIsToldAtTheAskAndTheNextAskTriesAgain(ErrorCode code)
+    public async Task ARefusalFailsThePollAndTheNextPollRetries(ErrorCode code)
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -374,7 +374,7 @@ public sealed class ConsumerGroupTests
     }
 
     [Fact]
-    public async Task WhatACallbackThrowsIsToldAtTheAsk()
+    public async Task AnExceptionFromACallbackIsThrownByThePoll()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -386,7 +386,7 @@ public sealed class ConsumerGroupTests
     }
 
     [Fact]
-    public async Task TopicsAreTakenByExpressionToo()
+    public async Task TopicsCanBeSubscribedToByRegularExpression()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1), ("orders-a", 1), ("orders-b", 1));
         await using LogBrokerClient client = Clients.Of(broker);

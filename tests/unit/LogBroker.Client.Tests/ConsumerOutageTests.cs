@@ -10,7 +10,7 @@ public sealed class ConsumerOutageTests
 
     /// <summary>A service ended itself, with exit code 0, because its broker was started a little later.</summary>
     [Fact]
-    public async Task AConsumerWaitsForItsBrokerAndSaysSo()
+    public async Task AConsumerWaitsForItsBrokerAndReportsTheOutage()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using (LogBrokerClient first = Clients.Of(broker))
@@ -33,7 +33,7 @@ public sealed class ConsumerOutageTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task TheLimitOfAnOutageIsAnOption(bool hadJoined)
+    public async Task TheOutageTimeoutIsConfigurable(bool hadJoined)
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Impatient(broker, new LogLines());
@@ -59,7 +59,7 @@ public sealed class ConsumerOutageTests
 
     /// <summary>A host gives all its services together 30 s.</summary>
     [Fact]
-    public async Task DisposingWithADeadBrokerTakesTenSecondsAndSaysWhatWasNotCommitted()
+    public async Task DisposingWithADeadBrokerTakesTenSecondsAndReportsUncommittedOffsets()
     {
         var clock = new FakeTimeProvider();
         var lines = new LogLines();
@@ -91,7 +91,7 @@ public sealed class ConsumerOutageTests
 
     /// <summary>Two processes with one instance id by mistake took the place from each other for ever.</summary>
     [Fact]
-    public async Task AConsumerWhosePlaceANewerOneHasSaysSoAtEachAskAndDoesNotTakeItBack()
+    public async Task AConsumerReplacedByANewerInstanceFailsEachPollAndDoesNotRejoin()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);

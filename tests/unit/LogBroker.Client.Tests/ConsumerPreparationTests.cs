@@ -7,7 +7,7 @@ public sealed class ConsumerPreparationTests
 {
     /// <summary>The first ask failed, the second waited for ever, also after a seek.</summary>
     [Fact]
-    public async Task WithoutAPlaceToBeginEachAskFailsUntilASeekSaysWhere()
+    public async Task WithoutAStartPositionEachPollFailsUntilASeek()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -25,7 +25,7 @@ public sealed class ConsumerPreparationTests
 
     /// <summary>A partition whose preparation had failed once for good was held and never read.</summary>
     [Fact]
-    public async Task APreparationThatFailedIsTriedAgainAtTheNextAsk()
+    public async Task AFailedStartPositionLookupIsRetriedAtTheNextPoll()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -40,7 +40,7 @@ public sealed class ConsumerPreparationTests
 
     /// <summary>A seek in OnAssigned is where it begins, and what is committed is known all the same.</summary>
     [Fact]
-    public async Task ASeekInOnAssignedDoesNotHideWhatIsCommitted()
+    public async Task ASeekInOnAssignedDoesNotHideTheCommittedOffset()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);

@@ -10,7 +10,7 @@ public sealed class ConsumerTests
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public async Task AHandlerThatThrowsOnRecord7SeesItAgainAndTheOneBehindItIsNotCommitted()
+    public async Task ARecordWhoseHandlerThrowsIsRedeliveredAndLaterRecordsAreNotCommitted()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -39,7 +39,7 @@ public sealed class ConsumerTests
     }
 
     [Fact]
-    public async Task BreakingOutHandsTheSameRecordOutAgain()
+    public async Task BreakingOutOfTheLoopRedeliversTheCurrentRecord()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -54,7 +54,7 @@ public sealed class ConsumerTests
     }
 
     [Fact]
-    public async Task WhatIsProvenIsCommittedInTheBackground()
+    public async Task ProcessedRecordsAreCommittedInTheBackground()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -71,7 +71,7 @@ public sealed class ConsumerTests
     }
 
     [Fact]
-    public async Task CancellingProvesWhatWasHandled()
+    public async Task CancellingMarksHandledRecordsAsProcessed()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -95,7 +95,7 @@ public sealed class ConsumerTests
     }
 
     [Fact]
-    public async Task ManualCommitsWhatWasHandedOutAndNothingByItself()
+    public async Task ManualModeCommitsDeliveredRecordsOnlyOnRequest()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -130,7 +130,7 @@ public sealed class ConsumerTests
     [Theory]
     [InlineData(AutoOffsetReset.Earliest, "0")]
     [InlineData(AutoOffsetReset.Latest, "5")]
-    public async Task WithoutACommitTheOptionsSayWhereToBegin(AutoOffsetReset reset, string first)
+    public async Task WithoutACommittedOffsetTheOptionsSetTheStartPosition(AutoOffsetReset reset, string first)
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -143,7 +143,7 @@ public sealed class ConsumerTests
     }
 
     [Fact]
-    public async Task WithoutACommitAndWithoutAResetTheAskFails()
+    public async Task WithoutACommittedOffsetOrAResetPolicyThePollFails()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -161,7 +161,7 @@ public sealed class ConsumerTests
     }
 
     [Fact]
-    public async Task BatchesAreProvenAsAWhole()
+    public async Task BatchesAreMarkedAsProcessedAsAWhole()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -203,7 +203,7 @@ public sealed class ConsumerTests
     }
 
     [Fact]
-    public async Task PausedPartitionsRestAndGoOnWithoutAGap()
+    public async Task PausedPartitionsDeliverNothingAndResumeWithoutAGap()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 2));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -223,7 +223,7 @@ public sealed class ConsumerTests
     }
 
     [Fact]
-    public async Task ASeekGoesOnElsewhereAndIsCommitted()
+    public async Task ASeekContinuesAtTheNewOffsetAndIsCommitted()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -241,7 +241,7 @@ public sealed class ConsumerTests
     }
 
     [Fact]
-    public async Task ACallerThatDoesNotAskForTooLongHasLeftAndIsTold()
+    public async Task AConsumerThatExceedsTheMaxPollIntervalLeavesTheGroupAndGetsAnError()
     {
         var clock = new FakeTimeProvider();
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
@@ -276,7 +276,7 @@ public sealed class ConsumerTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task AnAskThatFailsIsAnAsk(bool isBatch)
+    public async Task AFailedPollRestartsTheMaxPollInterval(bool isBatch)
     {
         var clock = new FakeTimeProvider();
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
@@ -300,7 +300,7 @@ public sealed class ConsumerTests
     /// late.
     /// </summary>
     [Fact]
-    public async Task AnAskWhileTheGoodbyeIsUnderWayIsToldAndTheNextOneJoinsBehindIt()
+    public async Task APollWhileTheMemberIsLeavingFailsAndTheNextOneRejoinsAfterwards()
     {
         var clock = new FakeTimeProvider();
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
@@ -335,7 +335,7 @@ public sealed class ConsumerTests
     }
 
     [Fact]
-    public async Task OneEnumerationAtATime()
+    public async Task ASecondConcurrentEnumerationIsRefused()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -350,7 +350,7 @@ public sealed class ConsumerTests
     }
 
     [Fact]
-    public void OptionsThatMakeNoSenseAreRefused()
+    public void InvalidOptionsAreRefused()
     {
         var good = ConsumerRun.Options();
         good.Validate();

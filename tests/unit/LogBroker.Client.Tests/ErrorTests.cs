@@ -45,7 +45,7 @@ public sealed class ErrorTests
     }
 
     [Fact]
-    public void AReasonOfANewerBrokerIsJudgedByItsStatus()
+    public void AnUnknownReasonFromANewerBrokerIsClassifiedByItsStatus()
     {
         var status = new Google.Rpc.Status { Code = (int)StatusCode.ResourceExhausted, Message = "m" };
         status.Details.Add(Any.Pack(new ErrorInfo { Domain = ErrorCatalogue.Domain, Reason = "THROTTLED" }));
@@ -67,7 +67,7 @@ public sealed class ErrorTests
     }
 
     [Fact]
-    public async Task OneServerOfSeveralIsEnough()
+    public async Task OneReachableBootstrapServerIsEnough()
     {
         await using FakeBroker dead = await FakeBroker.StartAsync();
         await dead.KillAsync();

@@ -9,7 +9,7 @@ public sealed class FailoverCallTests
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public async Task ChangesGoToTheControllerByTheWordOfWhoeverIsAsked()
+    public async Task ChangesFollowTheControllerHintOfAnyNode()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
         cluster.Controller = 3;
@@ -36,7 +36,7 @@ public sealed class FailoverCallTests
     }
 
     [Fact]
-    public async Task WithoutAControllerUntilTheDeadlineTheErrorSaysSo()
+    public async Task WithoutAControllerAChangeFailsAtTheDeadlineWithThatReason()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
         cluster.Controller = 0;
@@ -54,7 +54,7 @@ public sealed class FailoverCallTests
     }
 
     [Fact]
-    public async Task ACreationWhoseAnswerIsLostIsNotMadeTwice()
+    public async Task ATopicIsNotCreatedTwiceWhenTheResponseIsLost()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
         cluster.Node(1).LosesAnswer = true;
@@ -121,7 +121,7 @@ public sealed class FailoverCallTests
     }
 
     [Fact]
-    public async Task ATopicThatOneNodeHasNotHeardOfIsFoundAtAnother()
+    public async Task ATopicUnknownToOneNodeIsFoundAtAnother()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
         cluster.Node(3).AddTopic("late", 1);
@@ -143,7 +143,7 @@ public sealed class FailoverCallTests
     }
 
     [Fact]
-    public async Task ANodeThatHangsDoesNotHoldUpAQuestion()
+    public async Task ANodeThatHangsDoesNotBlockARequest()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
         await using LogBrokerClient client = cluster.Client();
@@ -154,7 +154,7 @@ public sealed class FailoverCallTests
     }
 
     [Fact]
-    public void AServerThatFailedIsLeftAloneLongerEachTimeAndAskedLast()
+    public void AFailedServerGetsAGrowingBackoffAndIsTriedLast()
     {
         var clock = new FakeTimeProvider();
         var book = new KnownServers(["a:1", "b:1", "c:1"], clock);
@@ -183,7 +183,7 @@ public sealed class FailoverCallTests
     }
 
     [Fact]
-    public void NodesComeBeforeBootstrapServersAndAnotherOneEachTimeWhenAnAnswerDidNotHelp()
+    public void NodesAreTriedBeforeBootstrapServersAndRotatedAfterAnUnhelpfulResponse()
     {
         var book = new KnownServers(["boot:1"], new FakeTimeProvider());
         book.Learn(1, "boot:1", [new BrokerNode(1, "n1:1", ""), new BrokerNode(2, "n2:1", "east"), new BrokerNode(3, "no address", "")]);
@@ -208,7 +208,7 @@ public sealed class FailoverCallTests
     [InlineData(1, 5, 1, 6, true)]
     [InlineData(0, 5, 2, 4, true)]
     [InlineData(1, 5, 2, 0, false)]
-    public async Task AHintCountsOnlyWhenItIsLater(int knownNode, int knownEpoch, int node, int epoch, bool counts)
+    public async Task ALeaderHintIsUsedOnlyWhenItIsNewer(int knownNode, int knownEpoch, int node, int epoch, bool counts)
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
         cluster.Belief = (_, _) => (knownNode, knownEpoch);
@@ -233,7 +233,7 @@ public sealed class FailoverCallTests
     }
 
     [Fact]
-    public async Task MetadataOfALaggingNodeBringNoOldLeaderBack()
+    public async Task MetadataFromALaggingNodeDoesNotRestoreAnOldLeader()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
         cluster.Elect(0, 2);

@@ -10,7 +10,7 @@ public sealed class FailoverProducerTests
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public async Task ARefusalThatNamesTheLeaderMovesThePartitionWithoutAQuestion()
+    public async Task ALeaderHintRedirectsTheProducerWithoutAMetadataRequest()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
         await using LogBrokerClient client = cluster.Client(new LogBrokerClientOptions { TimeProvider = new FakeTimeProvider() });
@@ -24,7 +24,7 @@ public sealed class FailoverProducerTests
     }
 
     [Fact]
-    public async Task WithoutAHintTheOtherNodesAreAsked()
+    public async Task WithoutALeaderHintMetadataIsRequestedFromOtherNodes()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
         cluster.GivesHints = false;
@@ -88,7 +88,7 @@ public sealed class FailoverProducerTests
     }
 
     [Fact]
-    public async Task ALeaderThatHangsIsLeftAndWhatItSaysLaterCountsForNothing()
+    public async Task ALeaderThatHangsIsAbandonedAndItsLateResponsesAreIgnored()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync(2);
         await using LogBrokerClient client = cluster.Client();
@@ -115,7 +115,7 @@ public sealed class FailoverProducerTests
     }
 
     [Fact]
-    public async Task AnAnswerThatComesAfterTheBatchWasSentAgainIsNotTakenForItsAnswer()
+    public async Task ALateResponseIsNotMistakenForTheResponseToTheRetry()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
         await using LogBrokerClient client = cluster.Client();
@@ -143,7 +143,7 @@ public sealed class FailoverProducerTests
     }
 
     [Fact]
-    public async Task NothingOvertakesWhatTheOldLeaderHasNotAnsweredYet()
+    public async Task NoBatchOvertakesThoseInFlightToTheOldLeader()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync(2);
         cluster.Elect(1, 2);
@@ -171,7 +171,7 @@ public sealed class FailoverProducerTests
     }
 
     [Fact]
-    public async Task WithoutIdempotenceARefusalIsRetriedAndALostAnswerIsUnknown()
+    public async Task WithoutIdempotenceARefusalIsRetriedAndALostResponseIsAnUnknownOutcome()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
 
@@ -201,7 +201,7 @@ public sealed class FailoverProducerTests
     }
 
     [Fact]
-    public async Task AnElectionOfTheControllerHoldsUpOnlyPartitionsThatNeedAnIdentity()
+    public async Task AControllerElectionDelaysOnlyPartitionsThatNeedAProducerId()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync(2);
         await using LogBrokerClient client = cluster.Client();

@@ -39,7 +39,7 @@ public sealed class FailoverReaderTests
     }
 
     [Fact]
-    public async Task ALeaderThatHangsIsLeftByItsReaders()
+    public async Task ReadersAbandonALeaderThatHangs()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
         await using LogBrokerClient client = cluster.Client();
@@ -54,7 +54,7 @@ public sealed class FailoverReaderTests
     }
 
     [Fact]
-    public async Task ARefusalThatNamesTheLeaderMovesTheReaderWithoutAQuestion()
+    public async Task ALeaderHintRedirectsTheReaderWithoutAMetadataRequest()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
         await using LogBrokerClient client = cluster.Client(new LogBrokerClientOptions { TimeProvider = new FakeTimeProvider() });
@@ -68,7 +68,7 @@ public sealed class FailoverReaderTests
     }
 
     [Fact]
-    public async Task AnOffsetThatANewLeaderDoesNotKnowYetIsAskedForAgain()
+    public async Task AFetchIsRetriedWhileTheNewLeaderDoesNotKnowTheOffsetYet()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
         await using LogBrokerClient client = cluster.Client();
@@ -84,7 +84,7 @@ public sealed class FailoverReaderTests
     }
 
     [Fact]
-    public async Task AnOffsetOutOfRangeAfterAChangeOfLeadersIsBelievedOnlyTheSecondTime()
+    public async Task OffsetOutOfRangeAfterALeaderChangeIsRetriedOnce()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
         await using LogBrokerClient client = cluster.Client();
@@ -132,7 +132,7 @@ public sealed class FailoverReaderTests
     }
 
     [Fact]
-    public async Task AFollowerThatLagsGivesWhatItKnowsAndLaterTheRest()
+    public async Task ALaggingFollowerServesItsRecordsAndTheRestAfterCatchingUp()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
 

@@ -12,7 +12,7 @@ public sealed class FetcherTests
     [InlineData(ErrorCode.PartitionQuarantined)]
     [InlineData(ErrorCode.Internal)]
     [InlineData(ErrorCode.UnknownTopicOrPartition)]
-    public async Task ALogStartThatCannotBeAskedForFailsItsPartitionAndTheNextAskReadsOn(ErrorCode code)
+    public async Task AFailedLogStartLookupFailsItsPartitionAndTheNextPollResumes(ErrorCode code)
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 2));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -41,7 +41,7 @@ public sealed class FetcherTests
 
     /// <summary>The same, of an answer that ended the loop; and what had been handed over of it was given back under its reader.</summary>
     [Fact]
-    public async Task AnAnswerForAnotherPartitionFailsWhatIsReadFromThatServerAndTheNextAskReadsOn()
+    public async Task AResponseForTheWrongPartitionFailsReadsFromThatServerAndTheNextPollResumes()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 2));
         await using LogBrokerClient client = Clients.Of(broker);

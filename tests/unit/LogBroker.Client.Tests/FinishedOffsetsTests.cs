@@ -6,14 +6,14 @@ public sealed class FinishedOffsetsTests
     private static readonly string Metadata = new FinishedOffsets(7, [(11, 13), (14, 5_000_000_000)]).ToMetadata("id", 10);
 
     [Fact]
-    public void ExactlyTheFinishedOffsetsComeBack()
+    public void FinishedOffsetsRoundTripExactly()
     {
         long[] offsets = [10, 11, 12, 13, 14, 4_999_999_999, 5_000_000_000];
         Assert.Equal([11, 12, 14, 4_999_999_999], offsets.Where(FinishedOffsets.Parse(Metadata, "id", 10).Contains));
     }
 
     [Fact]
-    public void AnotherTopicOffsetOrWriterVoidsTheList()
+    public void FinishedOffsetsFromAnotherTopicOffsetOrWriterAreIgnored()
     {
         Assert.Empty(FinishedOffsets.Parse(Metadata, "other", 10).Ranges);
         Assert.Empty(FinishedOffsets.Parse(Metadata, FinishedOffsets.SourceOf("id", "key = a"), 10).Ranges);

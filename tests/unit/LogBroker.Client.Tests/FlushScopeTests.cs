@@ -59,7 +59,7 @@ public sealed class FlushScopeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task ARecordOfAnInnerScopeIsAlsoTheOuterOnes()
+    public async Task ARecordOfAnInnerScopeAlsoBelongsToTheOuterScope()
     {
         Producer outer = _producer.CreateFlushScope();
         await outer.CreateFlushScope().EnqueueAsync(Refusing, Order);

@@ -47,7 +47,7 @@ public sealed class GroupsAdminTests
     /// furthest behind.
     /// </summary>
     [Fact]
-    public async Task WhereRetentionHasOvertakenAGroupItsLagBeginsAtTheLogStart()
+    public async Task LagCountsFromTheLogStartWhenRetentionHasPassedTheCommittedOffset()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -63,7 +63,7 @@ public sealed class GroupsAdminTests
 
     /// <summary>It was what the record itself says: years for imported history, nothing for a clock that is ahead.</summary>
     [Fact]
-    public async Task TheLagInTimeIsHowLongTheBrokerHasHadTheRecord()
+    public async Task TimeLagCountsFromTheAppendTime()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -76,7 +76,7 @@ public sealed class GroupsAdminTests
 
     /// <summary>Each eight partitions were given the whole time of a request, one after the other.</summary>
     [Fact]
-    public async Task TheAgesOfManyPartitionsHaveOneDeadline()
+    public async Task TimeLagLookupsForManyPartitionsShareOneDeadline()
     {
         var clock = new FakeTimeProvider();
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 20));
@@ -100,7 +100,7 @@ public sealed class GroupsAdminTests
     /// Through a port-forward: the broker advertises where it is within its cluster, and the first call of a client was for a group.
     /// </summary>
     [Fact]
-    public async Task ACoordinatorIsReachedWhereItAnswersAndNotWhereItAdvertises()
+    public async Task ACoordinatorIsReachedAtItsWorkingAddressInsteadOfItsAdvertisedOne()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         broker.Groups.Advertised = "unreachable.invalid:1";

@@ -5,5 +5,5 @@ public sealed class NotLeaderWarmUpTests
 {
     /// <summary>Anything else means that it ended early, and the rest of the code was not run.</summary>
     [Fact]
-    public void TheRefusalIsReadToItsLeader() => Assert.Equal(new LeaderHint(2, null, 3), NotLeaderWarmUp.Run());
+    public void TheWarmUpParsesANotLeaderErrorUpToItsLeaderHint() => Assert.Equal(new LeaderHint(2, null, 3), NotLeaderWarmUp.Run());
 }

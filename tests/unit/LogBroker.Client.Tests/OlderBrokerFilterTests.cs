@@ -5,7 +5,7 @@ namespace LogBroker.Client.Tests;
 public sealed class OlderBrokerFilterTests
 {
     [Fact]
-    public async Task A_broker_without_filters_is_named_and_sends_no_record_to_a_reader_or_a_member()
+    public async Task A_broker_without_filters_causes_an_error_and_no_unfiltered_record_is_delivered()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);

@@ -5,7 +5,7 @@ namespace LogBroker.Client.Tests;
 public sealed class OlderBrokerSearchTests
 {
     [Fact]
-    public async Task A_broker_without_search_is_named_and_not_taken_for_one_without_matches()
+    public async Task A_broker_without_search_causes_an_error_instead_of_an_empty_result()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("orders", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -45,7 +45,7 @@ public sealed class OlderBrokerSearchTests
     [Theory]
     [InlineData("a or not value.level in (error, warn)")]
     [InlineData("value.total between 1 and 2")]
-    public async Task A_broker_that_would_take_an_operator_for_a_word_is_refused(string query)
+    public async Task A_broker_that_would_parse_an_operator_as_a_search_term_is_refused(string query)
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("orders", 1));
         broker.HasQuery = true;

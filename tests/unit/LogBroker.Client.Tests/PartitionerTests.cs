@@ -12,13 +12,13 @@ public sealed class PartitionerTests
     [InlineData("a-little-bit-longer-string", -1486304829)]
     [InlineData("lkjh234lh9fiuh90y23oiuhsafujhadof229phr9h19h89h8", -58897971)]
     [InlineData("abc", 479470107)]
-    public void Murmur2IsKafkas(string key, int hash) => Assert.Equal(hash, (int)Murmur2.Hash(Encoding.UTF8.GetBytes(key)));
+    public void Murmur2MatchesKafka(string key, int hash) => Assert.Equal(hash, (int)Murmur2.Hash(Encoding.UTF8.GetBytes(key)));
 
     [Theory]
     [InlineData("foobar", 6)]
     [InlineData("", 1)]
     [InlineData("21", 1000)]
-    public void TheChoiceIsThePositiveHashModuloTheCount(string key, int partitions)
+    public void ThePartitionIsThePositiveHashModuloThePartitionCount(string key, int partitions)
     {
         byte[] bytes = Encoding.UTF8.GetBytes(key);
         int expected = (int)((Murmur2.Hash(bytes) & 0x7fff_ffff) % partitions);

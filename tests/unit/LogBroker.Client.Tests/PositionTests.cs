@@ -72,7 +72,7 @@ public sealed class PositionTests
     [InlineData("@2026-02-14T08")]
     [InlineData("99999999999999999999")]
     [InlineData("1e3")]
-    public void WhatIsNoPositionIsRefusedWithAMessage(string text)
+    public void AnInvalidPositionIsRefusedWithAMessage(string text)
     {
         Assert.False(Position.TryParse(text, out _));
         var e = Assert.Throws<FormatException>(() => Position.Parse(text));
@@ -91,7 +91,7 @@ public sealed class PositionTests
                 == new PositionRange(pair.Item1, pair.Item2)).QuickCheckThrowOnFailure();
 
     [Fact]
-    public void AnyTextIsEitherAPositionOrRefusedButNeverAnythingElse() =>
+    public void RandomTextIsEitherParsedOrRefused() =>
         Prop.ForAll<string>(text => Position.TryParse(text, out Position p) ? Position.Parse(p.ToString()) == p : true)
             .QuickCheckThrowOnFailure();
 
@@ -118,7 +118,7 @@ public sealed class PositionTests
     [InlineData(":")]
     [InlineData("a:b")]
     [InlineData("1:2:3")]
-    public void WhatIsNoRangeIsRefused(string text) => Assert.Throws<FormatException>(() => PositionRange.Parse(text));
+    public void AnInvalidRangeIsRefused(string text) => Assert.Throws<FormatException>(() => PositionRange.Parse(text));
 
     private static long Ms(int year, int month, int day, int hour = 0, int minute = 0, int second = 0) =>
         new DateTimeOffset(year, month, day, hour, minute, second, TimeSpan.Zero).ToUnixTimeMilliseconds();

@@ -9,7 +9,7 @@ public sealed class ProducerDeadlineTests
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public async Task RecordsForATopicThatNobodyTellsOfEndInTheirTimeAndAreNotWritten()
+    public async Task RecordsWaitingForMetadataTimeOutAndAreNotWritten()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = ClientOf(broker, TimeProvider.System);
@@ -40,7 +40,7 @@ public sealed class ProducerDeadlineTests
     }
 
     [Fact]
-    public async Task WhatTheTopicWasWaitedForIsMissingWhenTheRecordIsSent()
+    public async Task WaitingForMetadataCountsTowardTheDeliveryTimeout()
     {
         var clock = new SkippingClock();
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));

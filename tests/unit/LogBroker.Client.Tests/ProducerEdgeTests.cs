@@ -13,7 +13,7 @@ public sealed class ProducerEdgeTests
     [InlineData("many")]
     [InlineData("null key")]
     [InlineData("changes")]
-    public async Task ARecordWithBadHeadersIsRefusedAndHoldsUpNothing(string kind)
+    public async Task ARecordWithBadHeadersIsRefusedAndBlocksNoOtherRecord(string kind)
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -53,7 +53,7 @@ public sealed class ProducerEdgeTests
     }
 
     [Fact]
-    public async Task ATopicMadeAnewWithFewerPartitionsIsWrittenAsItIsNow()
+    public async Task ATopicRecreatedWithFewerPartitionsIsWrittenWithTheNewCount()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 4));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -90,7 +90,7 @@ public sealed class ProducerEdgeTests
 
     /// <summary>Its partition went while it waited for memory, which was given to it and never came back.</summary>
     [Fact]
-    public async Task ARecordWhosePartitionGoesWhileItWaitsForMemoryGivesTheMemoryBack()
+    public async Task ARecordWhosePartitionIsDeletedWhileItWaitsForMemoryReleasesTheMemory()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 4));
         await using LogBrokerClient client = Clients.Of(broker);

@@ -56,7 +56,7 @@ public sealed class ProducerFaultTests
     }
 
     [Fact]
-    public async Task ABrokerKilledInMidFlightEndsWithEveryRecordOnce()
+    public async Task EachRecordIsWrittenOnceWhenTheBrokerIsKilledWithBatchesInFlight()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 2));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -108,7 +108,7 @@ public sealed class ProducerFaultTests
     }
 
     [Fact]
-    public async Task ABatchThatFailsForGoodTakesNothingElseWithIt()
+    public async Task APermanentFailureOfOneBatchFailsNoOtherBatch()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         broker.Refusal = ErrorCode.UnsupportedCompression;
@@ -139,7 +139,7 @@ public sealed class ProducerFaultTests
     }
 
     [Fact]
-    public async Task AnExpiredProducerGoesOnWithTheNextEpoch()
+    public async Task AnExpiredProducerContinuesWithTheNextEpoch()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -249,7 +249,7 @@ public sealed class ProducerFaultTests
     }
 
     [Fact]
-    public async Task ALateAnswerForAnExpiredBatchIsNotTakenForTheAnswerOfAnother()
+    public async Task ALateResponseForAnExpiredBatchIsNotMatchedToAnotherBatch()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         broker.Refusal = ErrorCode.InvalidTimestamp;
@@ -322,7 +322,7 @@ public sealed class ProducerFaultTests
     }
 
     [Fact]
-    public async Task AFencedProducerWithALostAnswerReportsAnUnknownOutcomeAndEnds()
+    public async Task AFencedProducerWithALostResponseReportsAnUnknownOutcomeAndStops()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         broker.Refusal = ErrorCode.ProducerFenced;
@@ -335,7 +335,7 @@ public sealed class ProducerFaultTests
     }
 
     [Fact]
-    public async Task AGapThatOnlyTheBrokerSeesIsClosedByTheNextEpoch()
+    public async Task ASequenceGapAtTheBrokerIsResolvedByTheNextProducerEpoch()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         broker.Refusal = ErrorCode.OutOfOrderSequence;

@@ -8,7 +8,7 @@ namespace LogBroker.Client.Tests;
 public sealed class ProducerTests
 {
     [Fact]
-    public async Task AReceiptSaysWhereAndHowSafe()
+    public async Task AReceiptHasThePositionAndDurabilityOfTheRecord()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 2));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -42,7 +42,7 @@ public sealed class ProducerTests
     }
 
     [Fact]
-    public async Task RecordsHandedOverBeforeTheMetadataAreKnownKeepTheirOrder()
+    public async Task RecordsProducedBeforeMetadataArrivesKeepTheirOrder()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -126,7 +126,7 @@ public sealed class ProducerTests
     }
 
     [Fact]
-    public async Task CancellationEndsTheWaitAndTheRecordIsWrittenAllTheSame()
+    public async Task CancellationEndsTheWaitButTheRecordIsStillWritten()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         var gate = new TaskCompletionSource();

@@ -10,7 +10,7 @@ public sealed class QuarantinedPartitionTests
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public async Task ReadersAndProducersHearWhatIsWrong()
+    public async Task ReadersAndProducersFailWithTheQuarantineReason()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         broker.HasLeaders = false;
@@ -27,7 +27,7 @@ public sealed class QuarantinedPartitionTests
     }
 
     [Fact]
-    public async Task WhereOtherNodesMayLeadItIsWaitedForThemAndTheReasonIsTold()
+    public async Task InAClusterAReaderWaitsForAnotherLeaderAndThenReportsTheQuarantine()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
         foreach (FakeBroker node in cluster.Nodes)

@@ -33,7 +33,7 @@ public sealed class ReaderTests
     [InlineData("99:100", 99, 100)]
     [InlineData("end:end", 100, 100)]
     [InlineData("50:20", 50, 50)]
-    public async Task PositionsCutInsideOfBatches(string range, int from, int until)
+    public async Task AReadCanStartAndEndInsideABatch(string range, int from, int until)
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -76,7 +76,7 @@ public sealed class ReaderTests
     }
 
     [Fact]
-    public async Task EventsTellOfCatchingUpAndOfTheEnd()
+    public async Task EventsReportCatchingUpAndReachingTheEnd()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -246,7 +246,7 @@ public sealed class ReaderTests
     }
 
     [Fact]
-    public async Task UnknownTopicsAndPartitionsAreNamed()
+    public async Task UnknownTopicsAndPartitionsAreReportedByName()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);

@@ -9,7 +9,7 @@ public sealed class RebalancerTests
 {
     /// <summary>What was assigned on a stream that had broken was taken after the next one had been opened without it.</summary>
     [Fact]
-    public async Task WhatAnEarlierStreamAssignedIsNotTakenAfterTheNextOneWasOpened()
+    public async Task AnAssignmentFromAnEarlierStreamIsIgnoredOnceTheNextStreamIsOpen()
     {
         await using var held = await Held.StartAsync();
         bool acted = false;
@@ -24,7 +24,7 @@ public sealed class RebalancerTests
 
     /// <summary>A loss took what had been assigned after it, so that the coordinator counted on a member that read nothing.</summary>
     [Fact]
-    public async Task ALossTakesWhatWasHeldAndAssignedBeforeItAndNothingElse()
+    public async Task ALostMembershipDropsOnlyPartitionsAssignedBeforeTheLoss()
     {
         await using var held = await Held.StartAsync();
         bool acted = false;
@@ -43,7 +43,7 @@ public sealed class RebalancerTests
 
     /// <summary>Without a word for a whole session everything is lost, once, and had again by the next stream.</summary>
     [Fact]
-    public async Task ASessionThatEndsWithoutAWordIsFollowedByAnotherStream()
+    public async Task ASessionTimeoutOpensANewStream()
     {
         var clock = new FakeTimeProvider();
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
@@ -83,7 +83,7 @@ public sealed class RebalancerTests
     /// A topic was deleted and made again: the member took the new one's partition for the old one's, said that it held it, and was fenced.
     /// </summary>
     [Fact]
-    public async Task ATopicThatIsMadeAgainHasOtherPartitions()
+    public async Task PartitionsOfARecreatedTopicAreTreatedAsNew()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -124,7 +124,7 @@ public sealed class RebalancerTests
 
     /// <summary>The new topic had no such offset as the consumer wanted next, and that ended it before the group told it.</summary>
     [Fact]
-    public async Task ATopicThatIsMadeAgainEndsNobodyWhoIsNotToldYet()
+    public async Task ARecreatedTopicDoesNotFailAConsumerThatAwaitsItsNewAssignment()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);

@@ -54,7 +54,7 @@ public sealed partial class SerdeTests
     }
 
     [Fact]
-    public void JsonGoesThroughItsTypeDescription()
+    public void JsonIsSerializedWithItsTypeInfo()
     {
         ISerde<Order?> serde = Serde.Json(Json.Default.Order);
         var order = new Order("x", 3);
@@ -67,7 +67,7 @@ public sealed partial class SerdeTests
     }
 
     [Fact]
-    public void AMissingDefaultNamesTheWayOut()
+    public void AMissingDefaultSerdeIsReportedWithARemedy()
     {
         var e = Assert.Throws<NotSupportedException>(() => Serde.Default<Order>());
         Assert.Contains("Serde.Json", e.Message, StringComparison.Ordinal);

@@ -27,7 +27,7 @@ public sealed class SharedLookupsTests
     }
 
     [Fact]
-    public async Task A_cancelled_caller_leaves_the_others_alone()
+    public async Task A_cancelled_caller_does_not_affect_the_others()
     {
         using var cancel = new CancellationTokenSource();
         Task<TableLookup>[] found = [Get(1), Get(2, cancel.Token), Get(3)];

@@ -3,7 +3,7 @@ namespace LogBroker.Client.Tests;
 public sealed class SmallPartsTests
 {
     [Fact]
-    public void WaitsDoubleUpToTheirBoundWithJitter()
+    public void BackoffDoublesUpToItsLimitWithJitter()
     {
         var low = new RetryPolicy(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(1), () => 0);
         var high = new RetryPolicy(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(1), () => 0.999999);
@@ -29,10 +29,10 @@ public sealed class SmallPartsTests
     [InlineData("h:65536")]
     [InlineData("h:x")]
     [InlineData("a b:1")]
-    public void WhatIsNoServerIsRefused(string text) => Assert.Throws<FormatException>(() => new LogBrokerClient(text));
+    public void AnInvalidServerAddressIsRefused(string text) => Assert.Throws<FormatException>(() => new LogBrokerClient(text));
 
     [Fact]
-    public void MemoryIsGivenInOrderOfArrivalAndOneBatchAlwaysGetsIn()
+    public void MemoryIsGrantedInArrivalOrderAndOneBatchIsAlwaysAdmitted()
     {
         long reported = 0;
         var gate = new BufferMemoryLimiter(100, change => reported += change);
@@ -53,7 +53,7 @@ public sealed class SmallPartsTests
     }
 
     [Fact]
-    public async Task WhoeverStopsWaitingForMemoryBlocksNobody()
+    public async Task ACancelledWaitForMemoryBlocksNoOtherCaller()
     {
         var gate = new BufferMemoryLimiter(100);
         Assert.True(gate.TryReserve(90));
@@ -68,7 +68,7 @@ public sealed class SmallPartsTests
     }
 
     [Fact]
-    public void TheLaneIsLeftInOrder()
+    public void TheAppendQueueAdmitsCallersInOrder()
     {
         var lane = new AppendQueue();
         Assert.False(lane.IsBusy);
@@ -94,7 +94,7 @@ public sealed class SmallPartsTests
     }
 
     [Fact]
-    public void OptionsOutOfRangeAreNamed()
+    public void OptionsOutOfRangeAreRefusedByName()
     {
         Assert.Contains("BatchBytes", Refused(new ProducerOptions { BatchBytes = 1 }), StringComparison.Ordinal);
         Assert.Contains("BatchesInFlightMax", Refused(new ProducerOptions { BatchesInFlightMax = 6 }), StringComparison.Ordinal);

@@ -6,7 +6,7 @@ namespace LogBroker.Client.Tests;
 public sealed class TableTests
 {
     [Fact]
-    public async Task WhatWasPutIsFoundAndWhatWasDeletedIsNot()
+    public async Task PutKeysAreFoundAndDeletedKeysAreNot()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("stock", 3));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -28,7 +28,7 @@ public sealed class TableTests
 
     /// <summary>Values may be so large that one answer has no room for them: the call failed, though nobody asked for too much.</summary>
     [Fact]
-    public async Task ManyKeysAreAskedForInPartsWhenAnAnswerHasNoRoom()
+    public async Task KeysAreRequestedInPartsWhenOneResponseCannotHoldAllValues()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("stock", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -47,7 +47,7 @@ public sealed class TableTests
     }
 
     [Fact]
-    public async Task AScanGoesOverAllPartitionsAndGoesOnWhereItWasCut()
+    public async Task AScanCoversAllPartitionsAndResumesWhereItStopped()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("stock", 2));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -69,7 +69,7 @@ public sealed class TableTests
     }
 
     [Fact]
-    public async Task ALeaderThatMovesIsFollowedAndFollowersMayAnswer()
+    public async Task LookupsFollowALeaderChangeAndMayBeServedByFollowers()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
         await using LogBrokerClient client = cluster.Client();
@@ -83,7 +83,7 @@ public sealed class TableTests
     }
 
     [Fact]
-    public async Task ATopicThatIsNotCompactedIsNoTable()
+    public async Task AnUncompactedTopicCannotBeReadAsATable()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("log", 1));
         broker.IsTable = static _ => false;

@@ -13,7 +13,7 @@ public sealed class TimeWindowTests
     [InlineData("@4:@6", new long[] { 4_000, 5_000 })]
     [InlineData("@6:@7", new long[0])]
     [InlineData("0:3", new long[] { 1_000, 2_000, 9_999_000 })]
-    public async Task RecordsCountByTheirOwnTime(string range, long[] times)
+    public async Task ATimeWindowSelectsRecordsByTheirOwnTimestamps(string range, long[] times)
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);

@@ -7,7 +7,7 @@ public sealed class UnansweredChangeTests
 {
     /// <summary>Creating a topic was said to have failed, and it was there the next time.</summary>
     [Fact]
-    public async Task WhatNobodyConfirmedMayBeDone()
+    public async Task AChangeWithoutAResponseHasAnUnknownOutcome()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync();
         await using var client = new LogBrokerClient(new LogBrokerClientOptions

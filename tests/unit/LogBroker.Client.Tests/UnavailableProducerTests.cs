@@ -19,7 +19,7 @@ public sealed class UnavailableProducerTests
     private static readonly string InTime = $"within {Hasty.DeliveryTimeout.TotalSeconds} s";
 
     [Fact]
-    public async Task RefusedEachTimeForWantOfALeaderIsUnavailable()
+    public async Task ARecordAlwaysRefusedForLackOfALeaderFailsAsUnavailable()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
         await using LogBrokerClient client = cluster.Client();
@@ -56,7 +56,7 @@ public sealed class UnavailableProducerTests
     [InlineData(Verdict.WriteAndKeepSilent)]
     [InlineData(Verdict.WriteAndCut)]
     [InlineData(Verdict.WriteAndSayUnknown)]
-    internal async Task BehindARecordWhoseOutcomeIsUnknownOneThatWasNotSentIsUnavailable(Verdict verdict)
+    internal async Task AnUnsentRecordAfterOneWithAnUnknownOutcomeFailsAsUnavailable(Verdict verdict)
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
         await using LogBrokerClient client = cluster.Client();
@@ -100,7 +100,7 @@ public sealed class UnavailableProducerTests
     }
 
     [Fact]
-    public async Task AControllerWithAFullDiskIsTheReasonWhyThereIsNoProducerId()
+    public async Task AFullControllerDiskIsReportedAsTheReasonForAMissingProducerId()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
         cluster.Node(1).ProducerIdRefusal = ErrorCode.DiskFull;
@@ -111,7 +111,7 @@ public sealed class UnavailableProducerTests
     }
 
     [Fact]
-    public async Task ABrokerThatSaysThatItHadNoTimeIsTakenAtItsWord()
+    public async Task ATimeoutErrorFromTheBrokerIsADefiniteFailure()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
         await using LogBrokerClient client = cluster.Client();
@@ -125,7 +125,7 @@ public sealed class UnavailableProducerTests
 
     /// <summary>Its stream ended after it had been chosen for the batch: that counted as an attempt, and the batch as sent.</summary>
     [Fact]
-    public async Task WhatNoStreamTookWasNotSent()
+    public async Task ABatchThatNoStreamAcceptedCountsAsUnsent()
     {
         var clock = new FakeTimeProvider();
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));

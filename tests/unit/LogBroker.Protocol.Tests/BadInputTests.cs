@@ -8,14 +8,14 @@ public sealed class BadInputTests
     private static readonly byte[] Valid = Batches.OfValues("one", "two", "three");
 
     [Fact]
-    public void Input15_an_empty_batch()
+    public void Input15_an_empty_batch_is_refused()
     {
         Expect(ErrorCode.EmptyBatch, [], "is empty");
         Expect(ErrorCode.EmptyBatch, Batches.Around([], recordsCount: 0), "recordsCount: is 0");
     }
 
     [Fact]
-    public void Input16_a_batch_over_the_limit()
+    public void Input16_a_batch_over_the_limit_is_refused()
     {
         BatchRules rules = Batches.Rules with { BatchBytesMax = Valid.Length - 1 };
         BrokerError error = Assert.IsType<BrokerError>(BatchValidator.Check(Valid, rules, out _));
@@ -25,7 +25,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public void Input17_lengths_and_counts_that_do_not_fit()
+    public void Input17_inconsistent_lengths_and_counts_are_refused()
     {
         Expect(ErrorCode.CorruptBatch, Valid[..60], "60 bytes are too few", at: 60);
         Expect(ErrorCode.CorruptBatch, Valid[..^1], "batchLength says", at: BatchHeader.BatchLengthAt);
@@ -40,7 +40,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public void Input17_records_whose_parts_do_not_fit()
+    public void Input17_records_with_inconsistent_fields_are_refused()
     {
         byte[] good = [0, 0, 0, 1, 1, 0];
         ExpectRecord("length", Batches.Varint(-1), at: 0);
@@ -64,7 +64,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public void Input18_a_bad_checksum()
+    public void Input18_a_bad_checksum_is_refused()
     {
         byte[] batch = [.. Valid];
         batch[^1] ^= 1;
@@ -88,7 +88,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public void Input19_an_unknown_version_or_feature()
+    public void Input19_an_unknown_version_or_feature_is_refused()
     {
         byte[] old = [.. Valid];
         old[BatchHeader.MagicAt] = 1;
@@ -106,7 +106,7 @@ public sealed class BadInputTests
     [InlineData(CompressionCodec.Zstd, 20_000_000)]
     [InlineData(CompressionCodec.Lz4, 100_000_000)]
     [InlineData(CompressionCodec.Snappy, 100_000_000)]
-    public void Input20_a_bomb_ends_at_a_bound(CompressionCodec codec, int inflatedBytes)
+    public void Input20_a_decompression_bomb_stops_at_the_limit(CompressionCodec codec, int inflatedBytes)
     {
         using var bomb = new RecordMemory();
         RecordCodecs.Find(codec)!.Compress(new byte[inflatedBytes], null, bomb);
@@ -124,7 +124,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public void Input20_the_absolute_bound_holds_and_a_lying_length_does_not_help()
+    public void Input20_the_absolute_limit_holds_despite_a_false_length()
     {
         byte[] batch = Batches.OfValues(CompressionCodec.Gzip, new string('x', 5_000), new string('y', 5_000));
         BrokerError error = Assert.IsType<BrokerError>(RecordReader.TryOpen(batch, 9_999, out _));
@@ -138,7 +138,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public void Input20_compressed_bytes_that_are_not_gzip()
+    public void Input20_invalid_gzip_is_refused()
     {
         byte[] noise = new byte[500];
         new Random(5).NextBytes(noise);
@@ -151,7 +151,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public void Input25_too_many_headers()
+    public void Input25_too_many_headers_are_refused()
     {
         var header = new RecordHeader("h", null);
         using var builder = new BatchBuilder(Limits.BatchBytesDefault);
@@ -172,7 +172,7 @@ public sealed class BadInputTests
     [InlineData(Batches.Now + Limits.TimestampAheadMsMax + 1)]
     [InlineData(long.MinValue)]
     [InlineData(long.MaxValue)]
-    public void Input26_timestamps_outside_the_window(long timestampMs)
+    public void Input26_timestamps_outside_the_window_are_refused(long timestampMs)
     {
         using var builder = new BatchBuilder(Limits.BatchBytesDefault);
         Assert.True(builder.TryAppend(timestampMs, "k"u8, "v"u8));
@@ -188,7 +188,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public void Input26_the_window_itself_is_accepted_and_the_largest_timestamp_must_be_true()
+    public void Input26_timestamps_within_the_window_are_accepted_and_the_max_timestamp_must_be_correct()
     {
         using var builder = new BatchBuilder(Limits.BatchBytesDefault);
         Assert.True(builder.TryAppend(0, "k"u8, "v"u8));
@@ -201,7 +201,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public void Producer_fields_must_fit_each_other()
+    public void Producer_fields_must_be_consistent()
     {
         Expect(ErrorCode.InvalidArgument, WithProducer(0, 0, 0), "producerId: 0");
         Expect(ErrorCode.InvalidArgument, WithProducer(-2, 0, 0), "producerId: -2");
@@ -222,7 +222,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public void More_records_than_the_limit()
+    public void More_records_than_the_limit_are_refused()
     {
         byte[] batch = Batches.Around(new byte[100], Limits.RecordsPerBatchMax + 1, attributes: (int)CompressionCodec.Gzip);
         Expect(ErrorCode.LimitExceeded, batch, "1000001 > max 1000000");

@@ -64,7 +64,7 @@ public sealed class BatchBuilderTests
     }
 
     [Fact]
-    public void A_single_record_has_the_size_that_was_foretold()
+    public void A_single_record_has_the_predicted_size()
     {
         foreach (int valueBytes in (int[])[0, 1, 63, 64, 8191, 8192, 100_000])
         {

@@ -11,7 +11,7 @@ public sealed class BatchMenderTests
 
     [Theory]
     [MemberData(nameof(Codecs))]
-    public void A_largest_timestamp_that_is_not_known_is_found(CompressionCodec codec)
+    public void A_missing_max_timestamp_is_computed(CompressionCodec codec)
     {
         byte[] right = Of(codec, Batches.Now, Batches.Now + 70, Batches.Now + 5);
         foreach (long stated in (long[])[-1, 0, Batches.Now - 1])
@@ -25,7 +25,7 @@ public sealed class BatchMenderTests
     }
 
     [Fact]
-    public void One_that_is_not_the_largest_is_set_right_where_it_can_be_seen()
+    public void A_wrong_max_timestamp_in_an_uncompressed_batch_is_corrected()
     {
         byte[] right = Of(CompressionCodec.None, Batches.Now, Batches.Now + 70);
         byte[] batch = Batches.Patched(
@@ -36,7 +36,7 @@ public sealed class BatchMenderTests
 
     [Theory]
     [MemberData(nameof(Codecs))]
-    public void Bits_that_mean_nothing_from_a_client_are_cleared(CompressionCodec codec)
+    public void Attribute_bits_that_clients_must_not_set_are_cleared(CompressionCodec codec)
     {
         byte[] right = Of(codec, Batches.Now, Batches.Now + 70);
         foreach (int bits in (int[])[BatchHeader.LogAppendTimeBit, BatchHeader.DeleteHorizonBit, 0x80, 0x8000, 0xFFC8])
@@ -61,7 +61,7 @@ public sealed class BatchMenderTests
     }
 
     [Fact]
-    public void Old_times_and_many_headers_are_taken_as_they_are()
+    public void Old_timestamps_and_many_headers_are_accepted_unchanged()
     {
         byte[] old = Of(CompressionCodec.None, -5, -1);
         Assert.Equal(ErrorCode.InvalidTimestamp, Batches.Validate(old)?.Code);
@@ -76,7 +76,7 @@ public sealed class BatchMenderTests
     }
 
     [Fact]
-    public void What_is_damaged_or_meant_otherwise_stays_refused()
+    public void Damaged_or_invalid_batches_are_still_refused()
     {
         byte[] batch = Of(CompressionCodec.None, Batches.Now, Batches.Now + 70);
         BinaryPrimitives.WriteInt64BigEndian(batch.AsSpan(BatchHeader.MaxTimestampAt), -1);
@@ -112,7 +112,7 @@ public sealed class BatchMenderTests
     [Theory]
     [InlineData(0, 0)]
     [InlineData(-1, 0)]
-    public void Epoch_and_sequence_mean_nothing_without_a_producer_id(short epoch, int sequence)
+    public void Epoch_and_sequence_are_ignored_without_a_producer_id(short epoch, int sequence)
     {
         using var builder = new BatchBuilder(1024);
         builder.TryAppend(0, "key"u8, "value"u8);

@@ -15,7 +15,7 @@ public sealed class CodecTests
 
     [Theory]
     [MemberData(nameof(Segments))]
-    public void What_a_client_compressed_is_read(string segment)
+    public void Batches_compressed_by_other_clients_are_read(string segment)
     {
         byte[] bytes = File.ReadAllBytes(Path.Combine(Folder, segment + ".log"));
         var records = new List<LogRecord>();
@@ -38,7 +38,7 @@ public sealed class CodecTests
 
     [Theory]
     [MemberData(nameof(Segments))]
-    public void Its_damaged_bytes_do_no_harm(string segment)
+    public void Damaged_compressed_bytes_are_handled_safely(string segment)
     {
         byte[] bytes = File.ReadAllBytes(Path.Combine(Folder, segment + ".log"));
         var batch = new RecordBatch(bytes);
@@ -64,7 +64,7 @@ public sealed class CodecTests
     [InlineData(CompressionCodec.Gzip)]
     [InlineData(CompressionCodec.Lz4)]
     [InlineData(CompressionCodec.Zstd)]
-    public void Members_and_frames_may_stand_behind_each_other(CompressionCodec codec)
+    public void Concatenated_members_and_frames_are_read(CompressionCodec codec)
     {
         byte[] text = Encoding.UTF8.GetBytes(string.Join(' ', Enumerable.Range(0, 30_000)));
         byte[][] parts = [text[..10], text[10..100_000], text[100_000..]];
@@ -74,7 +74,7 @@ public sealed class CodecTests
     }
 
     [Fact]
-    public void Snappy_is_read_in_the_blocks_of_xerial()
+    public void Snappy_is_read_in_xerial_framing()
     {
         byte[] text = Encoding.UTF8.GetBytes(string.Join(' ', Enumerable.Range(0, 30_000)));
         byte[] header = [0x82, .. "SNAPPY"u8, 0, 0, 0, 0, 1, 0, 0, 0, 1];
@@ -97,7 +97,7 @@ public sealed class CodecTests
 
     /// <summary>Blocks that refer to earlier ones, checksums, a size, and a frame that is none: no client writes them today.</summary>
     [Fact]
-    public void Lz4_is_read_with_all_that_a_frame_may_have()
+    public void Lz4_is_read_with_all_optional_frame_features()
     {
         byte[] skipped = [0x53, 0x2A, 0x4D, 0x18, 3, 0, 0, 0, 9, 9, 9];
         byte[] header = [0x04, 0x22, 0x4D, 0x18, 0x5C, 0x40, 21, 0, 0, 0, 0, 0, 0, 0, 0];
@@ -116,7 +116,7 @@ public sealed class CodecTests
     [InlineData(CompressionCodec.Gzip)]
     [InlineData(CompressionCodec.Lz4)]
     [InlineData(CompressionCodec.Zstd)]
-    public void A_higher_level_makes_less_of_it(CompressionCodec codec)
+    public void A_higher_compression_level_gives_smaller_output(CompressionCodec codec)
     {
         byte[] text = Encoding.UTF8.GetBytes(string.Join(' ', Enumerable.Range(0, 30_000).Select(i => i * 7919 % 10_007)));
         (int min, int max) = CompressionLevels.Of(codec)!.Value;

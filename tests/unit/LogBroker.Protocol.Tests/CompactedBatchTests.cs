@@ -10,7 +10,7 @@ public sealed class CompactedBatchTests
         + "FFFFFFFFFFFFFFFF" + "FFFFFFFFFFFFFFFF" + "FFFFFFFFFFFFFFFF" + "FFFF" + "FFFFFFFF" + "00000000";
 
     [Fact]
-    public void An_empty_batch_has_the_golden_bytes_and_stands_for_its_range()
+    public void An_empty_batch_has_the_golden_bytes_and_covers_its_offset_range()
     {
         byte[] bytes = Empty(3, 5, 12);
         var batch = new RecordBatch(bytes);
@@ -42,7 +42,7 @@ public sealed class CompactedBatchTests
     }
 
     [Fact]
-    public void Its_front_is_cut_inside_it_only()
+    public void The_start_of_an_empty_batch_can_move_only_within_its_range()
     {
         byte[] bytes = Empty(3, 5, 12);
         Assert.False(EmptyBatch.CanCutFront(new RecordBatch(bytes), new Offset(5)));
@@ -54,7 +54,7 @@ public sealed class CompactedBatchTests
     [Theory]
     [InlineData(CompressionCodec.None)]
     [InlineData(CompressionCodec.Gzip)]
-    public void Records_that_stay_keep_offsets_times_and_headers_and_the_batch_its_producer(CompressionCodec codec)
+    public void Compaction_preserves_offsets_timestamps_headers_and_the_producer(CompressionCodec codec)
     {
         byte[] bytes = Batch(codec, 6);
         var rewriter = new BatchRewriter();
@@ -73,7 +73,7 @@ public sealed class CompactedBatchTests
     [Theory]
     [InlineData(CompressionCodec.None)]
     [InlineData(CompressionCodec.Gzip)]
-    public void A_tombstone_gets_a_horizon_once_and_no_time_changes(CompressionCodec codec)
+    public void A_tombstone_gets_a_delete_horizon_once_and_no_timestamp_changes(CompressionCodec codec)
     {
         byte[] bytes = Batch(codec, 4, tombstone: 2);
         var rewriter = new BatchRewriter();
@@ -88,7 +88,7 @@ public sealed class CompactedBatchTests
     }
 
     [Fact]
-    public void Records_that_do_not_parse_stay_as_they_are_and_records_without_a_key_are_never_asked_for()
+    public void Unparsable_records_are_kept_and_records_without_a_key_are_never_looked_up()
     {
         byte[] bytes = Batch(CompressionCodec.Gzip, 4);
         bytes[BatchHeader.Bytes + 12] ^= 0xFF;

@@ -57,7 +57,7 @@ public sealed class CompressedRecordsTests
     }
 
     [Fact]
-    public void What_inflates_beyond_the_limit_of_readers_is_refused_and_never_built()
+    public void A_batch_that_decompresses_beyond_the_reader_limit_is_refused_and_never_built()
     {
         BatchRules large = Batches.Rules with { BatchBytesMax = Limits.BatchBytesMax };
         using var builder = new BatchBuilder(Limits.BatchBytesMax, CompressionCodec.Zstd);

@@ -27,7 +27,7 @@ public sealed class Crc32CTests
     [InlineData(12_288)]
     [InlineData(12_289)]
     [InlineData(2 * 12_288 + 768 + 9)]
-    public void Lanes_agree_with_the_definition_at_every_alignment(int length)
+    public void The_interleaved_checksum_matches_the_definition_at_every_alignment(int length)
     {
         byte[] bytes = RandomBytes(length + 8, seed: length);
         for (int start = 0; start < 8; start++)
@@ -38,7 +38,7 @@ public sealed class Crc32CTests
     }
 
     [Fact]
-    public void Pieces_give_the_same_as_the_whole()
+    public void An_incremental_checksum_equals_that_of_the_whole_input()
     {
         byte[] bytes = RandomBytes(40_000, seed: 3);
         uint whole = Crc32C.Compute(bytes);

@@ -16,7 +16,7 @@ public sealed class EpochRowTests
     };
 
     [Fact]
-    public void A_row_has_the_golden_bytes()
+    public void An_epoch_marker_has_the_golden_bytes()
     {
         var bytes = new byte[EpochRow.Bytes];
         new EpochRow(new Epoch(3), new Offset(5)).WriteTo(bytes);
@@ -24,7 +24,7 @@ public sealed class EpochRowTests
     }
 
     [Fact]
-    public void A_row_reads_back_and_takes_no_offset()
+    public void An_epoch_marker_round_trips_and_takes_no_offset()
     {
         byte[] bytes = Convert.FromHexString(Golden);
         Assert.Equal(BatchFault.None, EpochRow.TryRead(bytes, out EpochRow row));
@@ -37,7 +37,7 @@ public sealed class EpochRowTests
     }
 
     [Fact]
-    public void Lists_stand_behind_the_header_and_read_back()
+    public void Voter_sets_follow_the_header_and_round_trip()
     {
         byte[] bytes = BytesOf(Joint);
         Assert.Equal(GoldenLists, Convert.ToHexString(bytes.AsSpan(EpochRow.Bytes)));
@@ -50,7 +50,7 @@ public sealed class EpochRowTests
     }
 
     [Fact]
-    public void The_longest_lists_fill_the_longest_row_and_one_node_more_is_not_written()
+    public void The_largest_voter_sets_fill_the_largest_marker_and_one_more_node_is_refused()
     {
         NodeId[] nodes = [.. Enumerable.Range(1, VoterLists.NodesMax + 1).Select(n => new NodeId(n))];
         EpochRow longest = Joint with { Lists = new VoterLists(nodes[1..], nodes[..^1], long.MaxValue) };
@@ -67,7 +67,7 @@ public sealed class EpochRowTests
     [InlineData("01" + "000000000000032C" + "02" + "0000000100000001" + "00")] // a node twice
     [InlineData("01" + "000000000000032C" + "01" + "00000001" + "01")] // the new list is missing
     [InlineData("01" + "000000000000032C" + "01" + "00000001" + "00" + "00000002")] // bytes behind the lists
-    public void Lists_that_make_no_sense_are_damage_although_the_checksum_fits(string lists)
+    public void Invalid_voter_sets_count_as_damage_despite_a_valid_checksum(string lists)
     {
         byte[] bytes = Convert.FromHexString(Golden + lists);
         BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(BatchHeader.BatchLengthAt), bytes.Length - BatchHeader.LengthPrefixBytes);
@@ -103,7 +103,7 @@ public sealed class EpochRowTests
     }
 
     [Fact]
-    public void Short_bytes_are_incomplete()
+    public void A_truncated_marker_is_reported_as_incomplete()
     {
         byte[] bytes = Convert.FromHexString(Golden);
         Assert.Equal(BatchFault.Incomplete, EpochRow.TryRead(bytes.AsSpan(0, 60), out _));

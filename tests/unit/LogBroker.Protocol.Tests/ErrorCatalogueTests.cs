@@ -21,7 +21,7 @@ public sealed class ErrorCatalogueTests
     }
 
     [Fact]
-    public void Every_entry_says_cause_action_and_mappings()
+    public void Every_entry_has_a_cause_an_action_and_mappings()
     {
         Assert.All(ErrorCatalogue.Entries, e =>
         {
@@ -52,7 +52,7 @@ public sealed class ErrorCatalogueTests
     }
 
     [Fact]
-    public void Details_are_what_stock_clients_unpack()
+    public void Standard_clients_can_unpack_the_error_details()
     {
         RpcStatus status = StatusDetails.ToStatus(new BrokerError(ErrorCode.Busy, "queue is full"));
         Assert.True(status.Details[0].TryUnpack(out ErrorInfo info));
@@ -68,13 +68,13 @@ public sealed class ErrorCatalogueTests
     [InlineData(ErrorCode.ShuttingDown, true)]
     [InlineData(ErrorCode.CorruptBatch, false)]
     [InlineData(ErrorCode.NotLeader, false)]
-    public void Only_errors_that_waiting_helps_say_how_long(ErrorCode code, bool hasDelay) =>
+    public void Only_errors_that_waiting_can_resolve_have_a_retry_delay(ErrorCode code, bool hasDelay) =>
         Assert.Equal(hasDelay, StatusDetails.RetryDelayOf(StatusDetails.ToStatus(new BrokerError(code, ""))) is not null);
 
     [Theory]
     [InlineData("types.example/google.rpc.ErrorInfo", true)]
     [InlineData("types.example/my.google.rpc.ErrorInfo", false)]
-    public void A_detail_is_known_by_the_last_segment_of_its_type(string typeUrl, bool isFound)
+    public void A_detail_is_identified_by_the_last_segment_of_its_type(string typeUrl, bool isFound)
     {
         RpcStatus status = StatusDetails.ToStatus(new BrokerError(ErrorCode.NotLeader, ""));
         status.Details[0].TypeUrl = typeUrl;

@@ -64,7 +64,7 @@ public sealed class GoldenKafkaSegmentTests
     }
 
     [Fact]
-    public void An_append_time_of_ours_has_the_bytes_of_theirs()
+    public void A_batch_stamped_with_an_append_time_has_the_same_bytes_as_in_Kafka()
     {
         int at = 0;
         RecordBatch last = default;

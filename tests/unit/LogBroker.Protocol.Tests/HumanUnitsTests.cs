@@ -15,7 +15,7 @@ public sealed class HumanUnitsTests
     [InlineData("00:00:45", 45_000)]
     [InlineData("1.02:00:00", 93_600_000)]
     [InlineData("1500", 1_500)]
-    public void WhatAnyPartPrintsIsALengthOfTime(string text, long milliseconds)
+    public void DurationsPrintedByAnyComponentAreParsed(string text, long milliseconds)
     {
         Assert.True(HumanUnits.TryParseMilliseconds(text, out long parsed));
         Assert.Equal(milliseconds, parsed);
@@ -29,10 +29,10 @@ public sealed class HumanUnitsTests
     [InlineData("5minn")]
     [InlineData("1h,30m")]
     [InlineData("9000000000000000ms 9000000000000000d")]
-    public void OtherTextIsNone(string text) => Assert.False(HumanUnits.TryParseMilliseconds(text, out _));
+    public void InvalidDurationsAreRefused(string text) => Assert.False(HumanUnits.TryParseMilliseconds(text, out _));
 
     [Fact]
-    public void ABareNumberHasTheUnitOfItsPlace()
+    public void ANumberWithoutAUnitGetsTheDefaultUnit()
     {
         Assert.True(HumanUnits.TryParseMilliseconds("10", 1_000, out long seconds));
         Assert.True(HumanUnits.TryParseMilliseconds("10ms", 1_000, out long withUnit));
@@ -40,7 +40,7 @@ public sealed class HumanUnitsTests
     }
 
     [Fact]
-    public void WhatIsWrittenIsReadBack()
+    public void FormattedValuesRoundTrip()
     {
         foreach (long number in (long[])[-1, 0, 1, 999, 1_000, 1_024, 60_000, 86_400_000, 604_800_000, 1L << 30, 5L << 40, long.MaxValue])
         {
@@ -52,7 +52,7 @@ public sealed class HumanUnitsTests
 
     /// <summary>People see 1.4 KiB.</summary>
     [Fact]
-    public void PartsOfAByteAreRoundedWhereTheUnitIsLarger()
+    public void FractionalSizesAreRoundedWithAUnitAndRefusedWithoutOne()
     {
         Assert.True(HumanUnits.TryParseBytes("1.4 KiB", out long bytes));
         Assert.Equal(1434, bytes);

@@ -114,7 +114,7 @@ public sealed class PeerCodecTests
         }).Check(Runs);
 
     [Fact]
-    public void Answers_are_written_and_read_as_the_generated_codec_does() =>
+    public void Fetch_responses_are_written_and_read_as_the_generated_codec_does() =>
         Samples.Holds(Answers.SelectMany(a => Samples.Bytes.Select(b => (Answer: a, Items: b))), sample =>
         {
             (PeerFetchAnswer response, byte[] items) = sample;

@@ -24,7 +24,7 @@ public sealed class RecordPropertyTests
     [InlineData(CompressionCodec.Snappy)]
     [InlineData(CompressionCodec.Lz4)]
     [InlineData(CompressionCodec.Zstd)]
-    public void What_is_built_is_valid_and_reads_back(CompressionCodec codec) => Samples.Holds(Batch, models =>
+    public void Built_batches_are_valid_and_round_trip(CompressionCodec codec) => Samples.Holds(Batch, models =>
     {
         byte[] bytes = Build(models, codec);
         Assert.Null(BatchValidator.Check(bytes, Batches.Rules, out BatchFacts facts));
@@ -72,7 +72,7 @@ public sealed class RecordPropertyTests
 
     [Fact]
     [Trait(TestTraits.Category, TestTraits.Sampled)]
-    public void The_walk_agrees_with_the_reference_parser_on_damaged_records()
+    public void Validation_agrees_with_the_reference_parser_on_damaged_records()
     {
         var random = new Random(23);
         byte[][] seeds = [.. Batch.Sample(40).Select(m => Build(m, CompressionCodec.None))];

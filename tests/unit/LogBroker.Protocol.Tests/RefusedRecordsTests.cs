@@ -42,7 +42,7 @@ public sealed class RefusedRecordsTests
     }
 
     [Fact]
-    public void A_long_list_is_cut_and_a_fault_of_the_whole_batch_names_nobody()
+    public void A_long_list_is_truncated_and_a_batch_level_error_lists_no_records()
     {
         byte[] batch = Of(CompressionCodec.None, 20_000, i => (i % 2 == 0 ? Late : Batches.Now, true));
         string[] names = NamesOf(ErrorCode.InvalidTimestamp, batch, Batches.Rules)!.Split(',');
@@ -62,11 +62,11 @@ public sealed class RefusedRecordsTests
     [InlineData("1,,2")]
     [InlineData("10")]
     [InlineData("5-99999999999")]
-    public void Names_that_fit_no_batch_of_ten_are_not_believed(string names) =>
+    public void Record_indexes_that_are_invalid_for_the_batch_are_ignored(string names) =>
         Assert.False(RefusedRecords.TryRead(new Dictionary<string, string> { [RefusedRecords.MetadataKey] = names }, 10, out _));
 
     [Fact]
-    public void Names_are_read_as_they_are_written()
+    public void Record_indexes_and_ranges_are_parsed()
     {
         var metadata = new Dictionary<string, string> { [RefusedRecords.MetadataKey] = "0,5-7,9" };
         Assert.True(RefusedRecords.TryRead(metadata, 10, out IReadOnlyList<(int, int)>? ranges));

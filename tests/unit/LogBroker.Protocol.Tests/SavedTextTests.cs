@@ -18,10 +18,11 @@ public sealed class SavedTextTests
 
     [Theory]
     [MemberData(nameof(Saved))]
-    public void EveryFormIsTheSameText(byte[] content) => Assert.Equal(Clean, Encoding.UTF8.GetString(SavedText.ToUtf8(content)));
+    public void EveryEncodingDecodesToTheSameText(byte[] content) =>
+        Assert.Equal(Clean, Encoding.UTF8.GetString(SavedText.ToUtf8(content)));
 
     [Fact]
-    public void TwoEncodingsInOneFileAreNamed()
+    public void TwoEncodingsInOneFileAreReported()
     {
         byte[] joined = [.. Encoding.Unicode.GetBytes("\ufeff{}\n"), .. "{}\n"u8];
         Assert.Contains("two encodings", Assert.Throws<FormatException>(() => SavedText.ToUtf8(joined)).Message, StringComparison.Ordinal);
@@ -34,7 +35,7 @@ public sealed class SavedTextTests
     [InlineData("{}", 0, 1, null)]
     [InlineData("{}", 3, 1, null)]
     [InlineData("{}", 0, 9, null)]
-    public void CharactersThatNobodySeesHaveNames(string text, long line, long at, string? named)
+    public void InvisibleCharactersAreDescribedByName(string text, long line, long at, string? named)
     {
         string? disguise = SavedText.Disguise(Encoding.UTF8.GetBytes(text), line, at);
         Assert.Equal(named is null, disguise is null);

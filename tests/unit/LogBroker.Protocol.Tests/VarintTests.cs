@@ -50,7 +50,7 @@ public sealed class VarintTests
     [InlineData("FFFFFFFF")]
     [InlineData("FFFFFFFF10")]
     [InlineData("FFFFFFFF8F00")]
-    public void Cut_off_or_too_long_numbers_of_32_bits_are_refused_and_not_consumed(string hex)
+    public void Truncated_or_overlong_32_bit_numbers_are_refused_and_not_consumed(string hex)
     {
         int at = 0;
         Assert.False(Varint.TryRead(Convert.FromHexString(hex), ref at, out int _));

@@ -48,7 +48,7 @@ public sealed class AvroRecordTests
     [InlineData("['bytes','string']", "'abcd'", "020861626364")]
     [InlineData("['float','double','int']", "0.1", "029a9999999999b93f")]
     [InlineData("['float','double','int']", "1", "0402")]
-    public void G17_values_are_shown_as_people_write_them(string type, string json, string hex)
+    public void G17_values_are_shown_in_human_readable_form(string type, string json, string hex)
     {
         ParsedSchema schema = AvroOf($"{{'type':{type}}}");
         Assert.Equal(Quoted(json), schema.Show(Convert.FromHexString(hex)));
@@ -89,6 +89,6 @@ public sealed class AvroRecordTests
     [InlineData("['null','int']", "04", "a union's index")]
     [InlineData("{'type':'array','items':'null'}", "feffffffffffffff7f", "the decoded record exceeds the limit")]
     [InlineData("{'type':'record','name':'R','fields':[{'name':'r','type':'R'}]}", "", "the record nests deeper than the limit of 64")]
-    public void G18_lengths_counts_and_depth_are_not_believed(string type, string hex, string expected) =>
+    public void G18_lengths_counts_and_depth_are_validated(string type, string hex, string expected) =>
         Assert.StartsWith(expected, AvroOf(type).Show(Convert.FromHexString(hex)));
 }

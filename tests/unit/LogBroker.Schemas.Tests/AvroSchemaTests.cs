@@ -41,7 +41,7 @@ public sealed class AvroSchemaTests
         areEqual, Record($"{{'name':'a','type':{left}}}").LookupKey() == Record($"{{'name':'a','type':{right}}}").LookupKey());
 
     [Fact]
-    public void G20_a_look_up_sees_through_references_at_any_distance()
+    public void G20_a_look_up_resolves_transitive_references()
     {
         const string Money = "{'type':'fixed','name':'m.Money','size':1}";
         static string Line(string money) => $"{{'type':'record','name':'m.Line','fields':[{{'name':'p','type':{money}}}]}}";
@@ -102,7 +102,7 @@ public sealed class AvroSchemaTests
     }
 
     [Fact]
-    public void G11_types_come_from_references_at_any_distance()
+    public void G11_types_come_from_transitive_references()
     {
         ParsedSchema money = AvroOf("{'type':'fixed','name':'m.Money','size':1}");
         ParsedSchema line =

@@ -78,7 +78,7 @@ public sealed class JsonSchemaTests
     }
 
     [Fact]
-    public void G14_what_passed_only_by_assuming_a_failed_branch_is_checked_again()
+    public void G14_a_result_that_relied_on_a_failed_branch_is_checked_again()
     {
         static ParsedSchema Using(string type, string first) => JsonOf(
             $"{{'properties':{{'first':{first},'second':{{'$ref':'#/d/b'}}}},'d':{{'b':{{'items':{{'$ref':'#/d/a'}}}},"

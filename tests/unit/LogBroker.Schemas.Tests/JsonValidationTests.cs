@@ -22,7 +22,7 @@ public sealed class JsonValidationTests
     [InlineData("{'$schema':'http://json-schema.org/draft-07/schema#','$ref':'#/d','maximum':1,'d':{'minimum':0}}", "2", "-1")]
     [InlineData("{'$ref':'http://json-schema.org/draft-07/schema#'}", "{'items':{'type':'null'}}", "{'items':{'type':'text'}}")]
     [InlineData("{'$schema':'http://json-schema.org/draft-07/schema#','items':{'$id':'a','$ref':'#/d','d':{'const':1}}}", "[1]", "[2]")]
-    public void One_value_fits_and_the_other_does_not(string schema, string fits, string other)
+    public void Each_schema_accepts_its_valid_value_and_refuses_its_invalid_one(string schema, string fits, string other)
     {
         Assert.Null(Check(JsonOf(schema), fits));
         Assert.NotNull(Check(JsonOf(schema), other));
@@ -41,7 +41,7 @@ public sealed class JsonValidationTests
     }
 
     [Fact]
-    public void G24_with_a_lookahead_it_ends_at_its_limit() =>
+    public void G24_a_backtracking_pattern_with_a_lookahead_stops_at_its_limit() =>
         Assert.Contains("without lookarounds", Check(JsonOf("{'pattern':'^(?!X)([A-Za-z]+ ?)*$'}"), Company));
 
     private static string? Check(ParsedSchema schema, string json) => schema.Check(Encoding.UTF8.GetBytes(Quoted(json)));

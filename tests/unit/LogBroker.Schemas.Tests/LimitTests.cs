@@ -25,7 +25,7 @@ public sealed class LimitTests
     }
 
     [Fact]
-    public void What_is_far_larger_parsed_than_written_is_refused()
+    public void A_schema_that_expands_greatly_when_parsed_is_refused()
     {
         ParsedSchema many = JsonOf("{'allOf':[" + Times(60_000, _ => "{},") + "{}]}");
         AssertInvalid(

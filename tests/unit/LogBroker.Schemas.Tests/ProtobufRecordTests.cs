@@ -88,7 +88,7 @@ public sealed class ProtobufRecordTests
     [InlineData("0012ffffffff0f", "the payload ends")]
     [InlineData("001001", "a field has another wire type")]
     [InlineData("001201ff", "a string is not UTF-8")]
-    public void G18_unknown_fields_are_skipped_and_lengths_are_not_believed(string hex, string expected) =>
+    public void G18_unknown_fields_are_skipped_and_lengths_are_validated(string hex, string expected) =>
         Assert.StartsWith(expected, Orders.Show(Convert.FromHexString(hex)));
 
     [Fact]

@@ -102,7 +102,7 @@ public sealed class ProtobufSchemaTests
     }
 
     [Fact]
-    public void Text_keeps_its_comments_and_loses_its_mark_and_carriage_returns() => Assert.Equal(
+    public void Text_keeps_its_comments_and_loses_its_byte_order_mark_and_carriage_returns() => Assert.Equal(
         "syntax = \"proto3\";\n// why\n", ParsedSchema.Parse(SchemaFormat.Protobuf, "\ufeffsyntax = \"proto3\";\r\n// why\r\n").Text);
 
     [Fact]

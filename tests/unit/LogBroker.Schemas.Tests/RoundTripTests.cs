@@ -52,7 +52,7 @@ public sealed class RoundTripTests
     }
 
     [Fact]
-    public void Only_a_branch_that_the_JSON_would_not_choose_is_named()
+    public void A_union_branch_is_named_only_when_the_JSON_alone_would_select_another()
     {
         ParsedSchema schema = Samples.AvroOf(Events);
         byte[] payload = schema.Bytes("[{},null,{'Withdrawal':{}}]");

@@ -33,7 +33,7 @@ public sealed class AppendTimesTests
     [InlineData(LossMode.KeepAll, true)]
     [InlineData(LossMode.KeepAll, false)]
     [InlineData(LossMode.LoseUnsynced, false)]
-    public void It_is_known_after_a_restart(LossMode mode, bool isClosed)
+    public void Append_times_survive_a_restart(LossMode mode, bool isClosed)
     {
         var world = new LogWorld(new TopicConfig { SegmentBytesMax = 1 << 20 });
         world.Row(1);
@@ -59,7 +59,7 @@ public sealed class AppendTimesTests
 
     /// <summary>The log was written by a version that knew only of its segments.</summary>
     [Fact]
-    public void In_an_older_log_the_segment_says_it_and_the_record_where_it_fits()
+    public void Without_stored_append_times_the_segment_time_or_a_plausible_record_timestamp_is_used()
     {
         var world = new LogWorld();
         world.Row(1);
@@ -97,7 +97,7 @@ public sealed class AppendTimesTests
     }
 
     [Fact]
-    public void What_is_cut_takes_its_time_with_it()
+    public void Truncation_removes_the_append_times_of_the_truncated_records()
     {
         var world = new LogWorld();
         world.Row(1);
@@ -114,7 +114,7 @@ public sealed class AppendTimesTests
 
     /// <summary>A wiped disk was filled again from the leader's: all of it had just been appended.</summary>
     [Fact]
-    public void A_copy_has_the_times_of_the_log_that_it_was_made_of()
+    public void A_replica_gets_the_append_times_of_its_source_log()
     {
         var leader = new LogWorld();
         leader.Row(1);
@@ -142,7 +142,7 @@ public sealed class AppendTimesTests
 
     /// <summary>A month of records in a kilobyte, each age to a quarter.</summary>
     [Fact]
-    public void Marks_are_few_and_what_they_say_is_roughly_right()
+    public void Append_times_are_stored_compactly_and_stay_approximately_right()
     {
         var times = new AppendTimes();
         const int Seconds = 30 * 24 * 3_600;

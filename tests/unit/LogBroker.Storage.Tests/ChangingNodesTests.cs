@@ -15,7 +15,7 @@ public sealed class ChangingNodesTests
     private static readonly PartitionId Moved = new(Topic, 1);
 
     [Fact]
-    public void R44_the_format_rises_once_and_only_when_asked()
+    public void R44_the_format_version_rises_once_and_only_on_request()
     {
         var node = new Node();
         Assert.Equal(1, node.Start(Alone).Meta.FormatVersion);
@@ -30,7 +30,7 @@ public sealed class ChangingNodesTests
     }
 
     [Fact]
-    public void A_node_that_joined_later_starts_with_any_nodes_but_never_alone()
+    public void A_node_that_joined_later_starts_with_any_member_list_but_not_as_a_single_node()
     {
         var node = new Node();
         DataDirectory directory = node.Start(Joining);
@@ -46,7 +46,7 @@ public sealed class ChangingNodesTests
     }
 
     [Fact]
-    public void A_node_alone_becomes_no_part_of_another_cluster()
+    public void A_single_node_cannot_join_another_cluster()
     {
         var node = new Node();
         MetaFile before = node.Start(Alone).Meta;
@@ -59,7 +59,7 @@ public sealed class ChangingNodesTests
     [InlineData(LossMode.KeepAll)]
     [InlineData(LossMode.Torn)]
     [InlineData(LossMode.Reordered)]
-    public void A_node_alone_becomes_a_cluster_of_one_wherever_it_crashes(LossMode mode)
+    public void Converting_a_single_node_to_a_cluster_of_one_survives_a_crash_at_any_operation(LossMode mode)
     {
         int crashes = 0;
         for (bool isDone = false; !isDone;)
@@ -81,7 +81,7 @@ public sealed class ChangingNodesTests
     [InlineData(LossMode.KeepAll)]
     [InlineData(LossMode.LoseUnsynced)]
     [InlineData(LossMode.Reordered)]
-    public void R39_state_of_a_deleted_replica_never_meets_the_one_that_is_made_anew(LossMode mode)
+    public void R39_a_recreated_replica_inherits_no_state_from_the_deleted_one(LossMode mode)
     {
         int crashes = 0;
         for (bool isDone = false; !isDone;)

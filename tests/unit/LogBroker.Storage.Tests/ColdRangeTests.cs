@@ -6,7 +6,7 @@ namespace LogBroker.Storage.Tests;
 public sealed class ColdRangeTests
 {
     [Fact]
-    public void A_closed_segment_that_nobody_has_read_counts_as_cold_until_a_reader_has_passed()
+    public void A_closed_segment_counts_as_cold_until_it_is_read()
     {
         var world = new LogWorld();
         world.Row(1);
@@ -26,7 +26,7 @@ public sealed class ColdRangeTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Who_reads_a_cold_segment_has_the_disk_asked_ahead(bool isFollower)
+    public void Reading_a_cold_segment_triggers_read_ahead(bool isFollower)
     {
         var world = new LogWorld();
         world.Row(1);
@@ -52,7 +52,7 @@ public sealed class ColdRangeTests
 
     /// <summary>A filter of system calls made each range look as if it were in memory: readers of cold ones held everybody up.</summary>
     [Fact]
-    public void Where_the_disk_does_not_say_what_was_read_and_the_open_segment_count_as_in_memory()
+    public void Without_residency_information_read_ranges_and_the_active_segment_count_as_cached()
     {
         var world = new LogWorld();
         world.Disk.IsInMemory = null;
@@ -75,7 +75,7 @@ public sealed class ColdRangeTests
     }
 
     [Fact]
-    public void The_open_segment_in_memory_and_the_end_of_the_log_are_not_cold()
+    public void A_cached_active_segment_and_the_log_end_are_not_cold()
     {
         var world = new LogWorld();
         world.Row(1);
@@ -86,7 +86,7 @@ public sealed class ColdRangeTests
     }
 
     [Fact]
-    public void What_was_just_written_is_resident_on_a_real_disk_and_hints_change_nothing()
+    public void Newly_written_bytes_are_resident_on_a_real_disk_and_hints_change_nothing()
     {
         string directory = System.IO.Directory.CreateTempSubdirectory("logbroker-cold-").FullName;
         try

@@ -7,7 +7,7 @@ namespace LogBroker.Storage.Tests;
 public sealed class CompactedReplicationTests
 {
     [Fact]
-    public void A_follower_whose_end_lies_inside_an_empty_batch_of_the_leader_takes_the_rest_of_it()
+    public void A_follower_whose_log_ends_inside_an_empty_batch_of_the_leader_appends_the_remainder()
     {
         KeyedLog leader = Led(out List<KeyedRecord> appended);
         var follower = new KeyedLog { Appended = appended };
@@ -28,7 +28,7 @@ public sealed class CompactedReplicationTests
     }
 
     [Fact]
-    public void A_part_of_a_producers_kept_batch_or_of_one_with_records_is_not_taken()
+    public void An_overlapping_batch_is_refused_if_it_has_records_or_producer_state()
     {
         var world = new LogWorld();
         world.Row(1);
@@ -45,7 +45,7 @@ public sealed class CompactedReplicationTests
     }
 
     [Fact]
-    public void What_is_read_beyond_a_watermark_that_lies_in_an_empty_batch_is_the_batch_alone()
+    public void A_read_returns_only_the_empty_batch_that_contains_the_high_watermark()
     {
         KeyedLog leader = Led(out List<KeyedRecord> appended);
         leader.Compact();
@@ -64,7 +64,7 @@ public sealed class CompactedReplicationTests
     [InlineData(4)]
     [InlineData(5)]
     [InlineData(6)]
-    public void Replicas_that_compact_at_different_times_stand_for_the_same_table_whoever_leads(int seed)
+    public void Replicas_that_compact_at_different_times_hold_the_same_table_under_any_leader(int seed)
     {
         var random = new Random(seed);
         List<KeyedRecord> appended = [];

@@ -21,7 +21,7 @@ public sealed class CompactionCrashTests
     [InlineData(LossMode.LoseUnsynced)]
     [InlineData(LossMode.Torn)]
     [InlineData(LossMode.Reordered)]
-    public void Every_operation_may_be_the_last(LossMode mode)
+    public void The_log_recovers_from_a_crash_at_any_operation(LossMode mode)
     {
         Assert.InRange(Points.Value.Count, 200, 3_000);
         foreach (long at in Points.Value.Sample(TestEffort.Stride(4), mode))
@@ -49,7 +49,7 @@ public sealed class CompactionCrashTests
     [HeavyTheory]
     [InlineData(LossMode.Torn)]
     [InlineData(LossMode.Reordered)]
-    public void Recovery_may_crash_at_every_operation_too(LossMode mode)
+    public void The_log_recovers_from_a_crash_during_recovery(LossMode mode)
     {
         foreach (long at in Points.Value.Sample(TestEffort.Stride(20), mode))
         {

@@ -11,7 +11,7 @@ public sealed class CompactionStateTests
     /// them again: the log opened with a wrong epoch table.
     /// </summary>
     [Fact]
-    public void A_compaction_between_a_flush_turn_and_its_word_leaves_no_old_epoch_rows()
+    public void A_compaction_between_a_group_commit_and_its_notification_leaves_no_stale_epoch_markers()
     {
         KeyedLog log = Filled();
         log.World.Commit();
@@ -35,7 +35,7 @@ public sealed class CompactionStateTests
     }
 
     [Fact]
-    public void A_copy_of_the_rows_that_ends_in_front_of_its_checkpoint_is_not_believed()
+    public void Stored_epoch_markers_that_end_before_their_checkpoint_are_ignored()
     {
         KeyedLog log = Filled();
         LogEpochs first = log.Log.Epochs;
@@ -58,7 +58,7 @@ public sealed class CompactionStateTests
     /// tombstone behind it went, and the key that it had deleted came back.
     /// </summary>
     [Fact]
-    public void A_tombstone_stays_while_what_it_deletes_is_left_in_a_group_that_was_not_put_in_place()
+    public void A_tombstone_stays_while_the_deleted_value_remains_in_segments_that_were_not_replaced()
     {
         KeyedLog log = TwoSmallSegmentsAndOneBehind();
         CompactionResult result = Run(log);
@@ -84,7 +84,7 @@ public sealed class CompactionStateTests
     [Theory]
     [InlineData(LossMode.KeepAll)]
     [InlineData(LossMode.LoseUnsynced)]
-    public void A_cut_behind_a_flush_turn_that_was_not_told_lowers_its_checkpoint(LossMode mode)
+    public void A_truncation_after_an_unreported_group_commit_lowers_the_checkpoint(LossMode mode)
     {
         var world = new LogWorld();
         world.Row(1);
@@ -102,7 +102,7 @@ public sealed class CompactionStateTests
     }
 
     [Fact]
-    public void What_comes_behind_a_cut_does_not_count_as_compacted()
+    public void Records_appended_after_a_truncation_do_not_count_as_compacted()
     {
         KeyedLog log = Filled();
         CompactionResult result = log.Compact()!;
@@ -116,7 +116,7 @@ public sealed class CompactionStateTests
     }
 
     [Fact]
-    public void A_log_that_opens_shorter_than_it_was_compacted_forgets_that()
+    public void A_log_that_opens_shorter_than_its_compacted_range_resets_its_compaction_progress()
     {
         var world = new LogWorld(KeyedLog.Compacted);
         world.Row(1);

@@ -26,7 +26,7 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public void A_second_compaction_with_nothing_new_finds_nothing_and_one_with_news_goes_on_where_the_first_ended()
+    public void A_second_compaction_runs_only_with_new_records_and_resumes_where_the_first_ended()
     {
         KeyedLog log = Filled(keys: 5, batches: 60);
         CompactionResult first = log.Compact()!;
@@ -83,7 +83,7 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public void The_dirty_ratio_counts_closed_segments_and_falls_to_nothing_behind_a_compaction()
+    public void The_dirty_ratio_counts_closed_segments_and_is_zero_after_a_compaction()
     {
         KeyedLog log = Filled(keys: 200, batches: 100, with: KeyedLog.Compacted with { DirtyRatioMin = 0.5 });
         log.World.Commit();
@@ -100,7 +100,7 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public void A_tombstone_gets_its_horizon_at_the_first_compaction_and_goes_at_one_behind_it()
+    public void A_tombstone_gets_its_delete_horizon_at_the_first_compaction_and_is_removed_after_it_expires()
     {
         var log = new KeyedLog();
         log.World.Row(1);
@@ -130,7 +130,7 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public void Empty_neighbours_become_one_batch_per_epoch_and_every_row_stays()
+    public void Adjacent_empty_batches_merge_into_one_per_epoch_and_every_epoch_marker_stays()
     {
         var log = new KeyedLog();
         for (int epoch = 1; epoch <= 4; epoch++)
@@ -173,7 +173,7 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public void A_small_map_compacts_a_prefix_and_the_next_goes_on_behind_it()
+    public void A_small_offset_map_compacts_a_prefix_and_the_next_compaction_continues_after_it()
     {
         KeyedLog log = Filled(keys: 100, batches: 120);
         log.MapBytes = 40 * 24;
@@ -200,7 +200,7 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public void A_producers_last_batch_is_kept_without_its_records_until_it_is_no_longer_alive()
+    public void A_producers_last_batch_is_kept_without_its_records_until_the_producer_expires()
     {
         var log = new KeyedLog();
         log.World.Row(1);
@@ -223,7 +223,7 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public void A_lease_on_a_replaced_segment_stays_good()
+    public void A_slice_of_a_replaced_segment_stays_readable()
     {
         KeyedLog log = Filled(keys: 2, batches: 60);
         log.World.Commit();
@@ -256,7 +256,7 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public void An_idle_log_is_compacted_in_time_though_an_epoch_row_stands_at_its_end()
+    public void An_idle_log_that_ends_with_an_epoch_marker_is_compacted_in_time()
     {
         var log = new KeyedLog(KeyedLog.Compacted with { SegmentBytesMax = 1 << 20, CompactionLagMsMax = KeyedLog.DayMs });
         log.World.Row(1);
@@ -299,7 +299,7 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public void A_compaction_without_room_is_given_up_and_the_log_goes_on()
+    public void A_compaction_without_free_space_is_aborted_and_the_log_keeps_working()
     {
         KeyedLog log = Filled(keys: 200, batches: 80);
         log.World.Commit();
@@ -316,7 +316,7 @@ public sealed class CompactionTests
 
     /// <summary>All was written aside before anything was put in place: a table of more than half a disk was never compacted.</summary>
     [Fact]
-    public void What_was_compacted_until_the_disk_was_full_makes_room_for_the_rest()
+    public void A_partial_compaction_on_a_full_disk_frees_space_for_the_rest()
     {
         KeyedLog log = Filled(keys: 200, batches: 400);
         log.World.Commit();
@@ -351,7 +351,7 @@ public sealed class CompactionTests
 
     /// <summary>It filled the disk up to the last byte, and the next flush of the state store ended the node.</summary>
     [Fact]
-    public void A_compaction_leaves_half_of_the_headroom_alone()
+    public void A_compaction_leaves_half_of_the_headroom_free()
     {
         KeyedLog log = Filled(keys: 200, batches: 80);
         log.World.HeadroomBytes = 64 * 1024;
@@ -377,7 +377,7 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public void A_tombstone_that_is_needed_stays_and_the_log_knows_the_last_that_went()
+    public void A_needed_tombstone_stays_and_the_log_stores_how_far_tombstones_were_removed()
     {
         var log = new KeyedLog();
         log.World.Row(1);
@@ -401,7 +401,7 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public void A_compaction_that_is_stopped_or_whose_log_is_closed_leaves_nothing()
+    public void A_compaction_that_is_stopped_or_whose_log_is_closed_leaves_no_temporary_files()
     {
         KeyedLog log = Filled(keys: 2, batches: 80);
         log.World.Commit();
@@ -419,7 +419,7 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public void Records_without_a_key_from_before_the_policy_stay()
+    public void Records_without_a_key_from_before_compaction_was_enabled_are_kept()
     {
         var log = new KeyedLog();
         log.World.Row(1);
@@ -435,7 +435,7 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public void Damage_that_a_compaction_meets_quarantines_the_partition_and_replaces_nothing()
+    public void Damage_found_by_a_compaction_quarantines_the_partition_and_replaces_nothing()
     {
         KeyedLog log = Filled(keys: 2, batches: 80);
         log.World.Commit();
@@ -453,7 +453,7 @@ public sealed class CompactionTests
     /// record for an older one (found by the simulator, compaction seed 100).
     /// </summary>
     [Fact]
-    public void A_base_offset_that_no_checksum_covers_is_damage_to_a_compaction_too()
+    public void A_compaction_detects_a_corrupt_base_offset_that_no_checksum_covers()
     {
         KeyedLog log = Filled(keys: 2, batches: 80);
         log.World.Commit();

@@ -12,7 +12,7 @@ public sealed class CrashAtEveryOperationTests
 
     [Theory]
     [MemberData(nameof(LossesAndHoles))]
-    public void Fault2_every_operation_may_be_the_last(LossMode mode, bool hasHoles)
+    public void Fault2_the_log_recovers_from_a_crash_at_any_operation(LossMode mode, bool hasHoles)
     {
         SimCrashPoints points = PointsOf(hasHoles);
         Assert.InRange(points.Count, 200, 2_000);
@@ -39,7 +39,7 @@ public sealed class CrashAtEveryOperationTests
     [Theory]
     [InlineData(LossMode.Torn)]
     [InlineData(LossMode.Reordered)]
-    public void Fault2_recovery_may_crash_at_every_operation_too(LossMode mode)
+    public void Fault2_the_log_recovers_from_a_crash_during_recovery(LossMode mode)
     {
         foreach (int at in Points.Value.Sample(TestEffort.Stride(44), mode))
         {

@@ -81,7 +81,7 @@ public sealed class DamageTests
     }
 
     [Fact]
-    public void Fault13_a_flip_above_the_checkpoint_cuts_and_keeps_the_bytes_when_valid_batches_stand_behind()
+    public void Fault13_a_flip_above_the_checkpoint_truncates_and_saves_the_bytes_when_valid_batches_follow()
     {
         var world = new LogWorld();
         world.Row(1);
@@ -248,7 +248,7 @@ public sealed class DamageTests
     }
 
     [Fact]
-    public void Fault15_a_chunk_that_went_back_in_time_is_not_served()
+    public void Fault15_a_stale_chunk_is_not_served()
     {
         var world = new LogWorld(new TopicConfig { SegmentBytesMax = 64 * 1024, IndexIntervalBytes = 1024 });
         world.Row(1);
@@ -276,7 +276,7 @@ public sealed class DamageTests
     }
 
     [Fact]
-    public void The_state_store_lost_the_log_is_rebuilt_from_its_segments()
+    public void The_log_is_rebuilt_from_its_segments_when_the_state_store_is_lost()
     {
         LogWorld world = Rolled();
         List<(long, int, byte[])> before = world.ReadAll();

@@ -89,7 +89,7 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void A_state_store_that_is_not_its_own_is_told()
+    public void A_foreign_state_store_is_reported_as_lost_state()
     {
         DataDirectory first = Open(Node1).Value;
         first.Attach(_state);
@@ -98,7 +98,7 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void Topics_live_under_their_name_and_id_and_go_with_their_state()
+    public void Topics_are_stored_under_their_name_and_id_and_deleted_with_their_state()
     {
         using DataDirectory directory = Open(Node1).Value;
         directory.Attach(_state);
@@ -118,7 +118,7 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void A_damaged_rocksdb_is_moved_aside_and_its_loss_is_told()
+    public void A_damaged_rocksdb_is_moved_aside_and_its_loss_is_reported()
     {
         string root = Directory.CreateTempSubdirectory("logbroker-data-").FullName;
         try

@@ -32,7 +32,7 @@ public abstract class DiskContractTests : IDisposable
     [InlineData(3_000, 100)]
     [InlineData(5, 100_000)]
     [InlineData(2, 600_000)]
-    public void Parts_are_written_one_behind_the_other(int count, int bytes)
+    public void The_parts_of_a_gather_write_are_written_consecutively(int count, int bytes)
     {
         using IDiskFile file = Disk.Open(Root + "/a", DiskAccess.CreateNew);
         var parts = new ReadOnlyMemory<byte>[count];
@@ -75,7 +75,7 @@ public abstract class DiskContractTests : IDisposable
     }
 
     [Fact]
-    public void A_longer_file_is_zeros_without_data_and_a_cut_one_forgets()
+    public void Extending_a_file_adds_zeros_and_truncating_it_discards_data()
     {
         using IDiskFile file = Disk.Open(Root + "/a", DiskAccess.CreateNew);
         file.SetLength(1 << 20);
@@ -92,7 +92,7 @@ public abstract class DiskContractTests : IDisposable
     }
 
     [Fact]
-    public void A_new_file_must_not_exist_and_an_old_one_must()
+    public void Creating_fails_for_an_existing_file_and_opening_fails_for_a_missing_one()
     {
         Disk.Open(Root + "/a", DiskAccess.CreateNew).Dispose();
         Assert.Throws<DiskFailedException>(() => Disk.Open(Root + "/a", DiskAccess.CreateNew));
@@ -133,7 +133,7 @@ public abstract class DiskContractTests : IDisposable
     }
 
     [Fact]
-    public void A_deleted_file_lives_until_it_is_closed()
+    public void A_deleted_file_stays_usable_until_it_is_closed()
     {
         IDiskFile file = Disk.Open(Root + "/a", DiskAccess.CreateNew);
         file.SetLength(10_000);
@@ -147,7 +147,7 @@ public abstract class DiskContractTests : IDisposable
     }
 
     [Fact]
-    public void An_open_file_is_renamed_over_another_and_both_go_on()
+    public void An_open_file_is_renamed_over_another_and_both_stay_usable()
     {
         using IDiskFile old = Disk.Open(Root + "/a", DiskAccess.CreateNew);
         using IDiskFile next = Disk.Open(Root + "/b", DiskAccess.CreateNew);
@@ -171,7 +171,7 @@ public abstract class DiskContractTests : IDisposable
     }
 
     [Fact]
-    public void A_lock_excludes_until_it_is_given_back()
+    public void A_lock_is_exclusive_until_it_is_released()
     {
         IDisposable? first = Disk.TryLock(Root + "/LOCK");
         Assert.NotNull(first);
@@ -182,7 +182,7 @@ public abstract class DiskContractTests : IDisposable
     }
 
     [Fact]
-    public void A_directory_has_one_birth_and_another_directory_another()
+    public void The_creation_time_of_a_directory_is_stable_and_differs_from_that_of_a_later_one()
     {
         Disk.CreateDirectory(Root + "/one");
         long birth = Disk.CreationTimeOf(Root + "/one");
@@ -199,7 +199,7 @@ public abstract class DiskContractTests : IDisposable
     }
 
     [Fact]
-    public void There_is_room()
+    public void Free_space_is_positive_and_at_most_the_total()
     {
         DiskSpace space = Disk.Space(Root);
         Assert.InRange(space.FreeBytes, 1, space.TotalBytes);

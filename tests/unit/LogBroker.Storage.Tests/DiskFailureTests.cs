@@ -52,7 +52,7 @@ public sealed class DiskFailureTests
     }
 
     [Fact]
-    public void A_failed_write_ends_the_process_and_nothing_is_taken_after_it()
+    public void A_failed_write_ends_the_process_and_nothing_is_accepted_after_it()
     {
         var world = new LogWorld();
         world.Row(1);
@@ -64,7 +64,7 @@ public sealed class DiskFailureTests
     }
 
     [Fact]
-    public void A_failed_state_write_ends_the_process_before_the_turn_is_acknowledged()
+    public void A_failed_state_write_ends_the_process_before_the_group_commit_is_acknowledged()
     {
         var world = new LogWorld();
         world.Row(1);
@@ -105,7 +105,7 @@ public sealed class DiskFailureTests
     }
 
     [Fact]
-    public void Fault11_a_refused_group_is_never_found_again()
+    public void Fault11_refused_batches_never_reappear()
     {
         for (int room = 0; room < 9; room++)
         {
@@ -129,7 +129,7 @@ public sealed class DiskFailureTests
     }
 
     [Fact]
-    public void Headroom_is_kept_for_rows_and_the_brokers_own_partitions()
+    public void Headroom_is_reserved_for_epoch_markers_and_internal_partitions()
     {
         var machine = new SimMachine();
         var disk = new SimDisk(machine) { TotalBytes = 1024 * 1024 };
@@ -144,7 +144,7 @@ public sealed class DiskFailureTests
     }
 
     [Fact]
-    public void Running_out_of_files_is_busy_and_not_the_end()
+    public void Running_out_of_file_descriptors_is_a_busy_error_and_not_fatal()
     {
         var world = new LogWorld();
         world.Row(1);

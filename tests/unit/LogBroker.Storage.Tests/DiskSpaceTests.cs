@@ -15,7 +15,8 @@ public sealed class DiskSpaceTests
     [InlineData(0, 0, 512, Max, Max)] // FUSE without statfs, or tmpfs without a limit
     [InlineData(-1, -1, 4096, Max, Max)]
     [InlineData(10, 100, 0, Max, Max)]
-    public void Any_report_gives_possible_sizes(long freeBlocks, long totalBlocks, long blockBytes, long freeBytes, long totalBytes) =>
+    public void Any_file_system_report_gives_plausible_sizes(
+        long freeBlocks, long totalBlocks, long blockBytes, long freeBytes, long totalBytes) =>
         Assert.Equal(new DiskSpace(freeBytes, totalBytes), DiskSpace.OfBlocks(freeBlocks, totalBlocks, blockBytes));
 
     [Fact]

@@ -42,14 +42,14 @@ public sealed class FirstSegmentTests
     }
 
     [Fact]
-    public void A_crash_inside_a_reset_invents_no_log_start()
+    public void A_crash_during_a_reset_leaves_no_false_log_start()
     {
         var start = new LogPosition(new Epoch(4), new Offset(1_000));
         CrashEverywhere(world => world.Log.Reset(start), start.Offset);
     }
 
     [Fact]
-    public void A_crash_while_a_log_is_given_up_invents_no_log_start() => CrashEverywhere(
+    public void A_crash_while_a_log_is_deleted_leaves_no_false_log_start() => CrashEverywhere(
         world =>
         {
             world.Log.Dispose();

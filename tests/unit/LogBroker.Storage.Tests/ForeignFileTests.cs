@@ -41,7 +41,7 @@ public sealed class ForeignFileTests : IDisposable
     }
 
     [Fact]
-    public void A_mount_point_is_told_from_a_directory()
+    public void A_mount_point_is_distinguished_from_a_directory()
     {
         Assert.True(new OsDisk().IsLinkOrMountPoint("/proc"));
         Assert.False(new OsDisk().IsLinkOrMountPoint(Target));
@@ -49,7 +49,7 @@ public sealed class ForeignFileTests : IDisposable
     }
 
     [Fact]
-    public void Deleting_a_topic_takes_only_its_own_files_from_a_linked_directory()
+    public void Deleting_a_topic_removes_only_its_own_files_from_a_linked_directory()
     {
         var state = new MemoryStateStore();
         using DataDirectory directory = Open(state);
@@ -61,7 +61,7 @@ public sealed class ForeignFileTests : IDisposable
     }
 
     [Fact]
-    public void Emptying_the_tables_takes_only_their_files_from_a_linked_directory()
+    public void Emptying_the_tables_removes_only_their_files_from_a_linked_directory()
     {
         using (DataDirectory directory = Open(new MemoryStateStore()))
         {

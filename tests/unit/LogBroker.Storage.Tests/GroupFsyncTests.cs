@@ -7,7 +7,7 @@ public sealed class GroupFsyncTests
 {
     /// <summary>A topic deleted between its append and the flush turn once ended the whole broker.</summary>
     [Fact]
-    public void ATurnWhoseLogsWereAllClosedSyncsNothingAndTheNextOneGoesOn()
+    public void AGroupCommitOfOnlyClosedLogsSyncsNothingAndTheNextOneWorks()
     {
         var world = new LogWorld();
         world.Row(1);
@@ -26,7 +26,7 @@ public sealed class GroupFsyncTests
     [Theory]
     [InlineData(0)]
     [InlineData(3)]
-    public void ACrewRunsAsOftenAsAskedAndNoMore(int threads)
+    public void TheFsyncPoolRunsExactlyAsOftenAsRequested(int threads)
     {
         using var crew = new FsyncPool(threads);
         foreach (int count in (int[])[0, 1, 0, 2, 7, 0, 3])

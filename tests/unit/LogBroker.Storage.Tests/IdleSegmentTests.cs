@@ -16,7 +16,7 @@ public sealed class IdleSegmentTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public void What_has_expired_goes_though_rows_stand_behind_it(int rows)
+    public void Expired_records_are_removed_although_epoch_markers_follow_them(int rows)
     {
         LogWorld world = Idle(rows);
         LogPosition position = world.Log.Bounds.Appended;
@@ -32,7 +32,7 @@ public sealed class IdleSegmentTests
     }
 
     [Fact]
-    public void What_was_deleted_goes_at_once()
+    public void Deleting_all_records_frees_the_segment_at_once()
     {
         LogWorld world = Idle(rows: 1);
         world.Log.AdvanceLogStart(world.Log.Bounds.End);
@@ -41,7 +41,7 @@ public sealed class IdleSegmentTests
     }
 
     [Fact]
-    public void A_lease_keeps_it_until_it_is_back()
+    public void A_slice_keeps_the_segment_until_it_is_released()
     {
         LogWorld world = Idle(rows: 1);
         LogSlice lease = world.Log.Read(Offset.Zero, new Offset(Records), 1_000).Value;
@@ -54,7 +54,7 @@ public sealed class IdleSegmentTests
     }
 
     [Fact]
-    public void A_row_that_is_not_durable_yet_is_not_moved()
+    public void An_epoch_marker_that_is_not_durable_yet_is_not_moved()
     {
         LogWorld world = Idle(rows: 1);
         world.Row(9);
@@ -67,7 +67,7 @@ public sealed class IdleSegmentTests
     }
 
     [Fact]
-    public void Without_room_it_stays_until_there_is()
+    public void On_a_full_disk_the_segment_stays_until_there_is_free_space()
     {
         LogWorld world = Idle(rows: 1);
         world.NowMs += HourMs + 1;
@@ -84,7 +84,7 @@ public sealed class IdleSegmentTests
     [InlineData(LossMode.LoseUnsynced)]
     [InlineData(LossMode.Torn)]
     [InlineData(LossMode.Reordered)]
-    public void Every_operation_of_it_may_be_the_last(LossMode mode)
+    public void Removing_an_idle_segment_survives_a_crash_at_any_operation(LossMode mode)
     {
         foreach (long ageMs in (long[])[HourMs + 1, 1]) // all has expired; the segment is only old enough to be closed
         {

@@ -12,7 +12,7 @@ public sealed class JournalCrashTests
 
     [Theory]
     [MemberData(nameof(KindsAndLosses))]
-    public void Every_operation_may_be_the_last(string kind, LossMode mode)
+    public void The_node_recovers_from_a_crash_at_any_operation(string kind, LossMode mode)
     {
         SimCrashPoints points = JournalScript.CrashPointsOf(kind);
         Assert.InRange(points.Count, 200, 2_000);
@@ -27,7 +27,7 @@ public sealed class JournalCrashTests
     [InlineData(LossMode.LoseUnsynced)]
     [InlineData(LossMode.Torn)]
     [InlineData(LossMode.Reordered)]
-    public void The_replay_may_crash_at_every_operation_too(LossMode mode)
+    public void The_node_recovers_from_a_crash_during_journal_replay(LossMode mode)
     {
         foreach (long at in JournalScript.CrashPointsOf(JournalScript.Lazy).Sample(TestEffort.Stride(100), mode))
         {

@@ -102,7 +102,7 @@ public sealed class JournalTests
     }
 
     [Fact]
-    public void Its_files_are_reused_and_stay_within_the_limit()
+    public void Journal_files_are_reused_and_stay_within_the_limit()
     {
         JournalNode node = new JournalNode { Config = OneSegment }.Start();
         Assert.InRange(SyncsOf(node, () => node.AppendToAll(times: 300)), 300, 800);
@@ -187,7 +187,7 @@ public sealed class JournalTests
     }
 
     [Fact]
-    public void J2_a_truncation_needs_no_room_in_the_journal()
+    public void J2_a_truncation_needs_no_free_space_in_the_journal()
     {
         // With so many logs, commits fill the journal before a checkpoint is through. The truncations use up what is left.
         JournalNode node = new JournalNode(logs: 12) { Config = OneSegment }.Start();
@@ -259,7 +259,7 @@ public sealed class JournalTests
     [InlineData("no journal", true)]
     [InlineData("no journal", false)]
     [InlineData("another segment", true)]
-    public void J6_damage_takes_the_votes_of_a_cluster_node_and_a_single_node_goes_on(string damage, bool isInCluster)
+    public void J6_after_damage_a_cluster_node_loses_its_votes_and_a_single_node_continues(string damage, bool isInCluster)
     {
         JournalNode node = Start(isInCluster: isInCluster);
         DirectoryId before = node.Directory.Meta.DirectoryId;
@@ -330,7 +330,7 @@ public sealed class JournalTests
     }
 
     [Fact]
-    public void J6_a_crash_while_damage_is_handled_does_not_give_the_votes_back()
+    public void J6_a_crash_while_damage_is_handled_does_not_restore_the_votes()
     {
         for (int operation = 1; ; operation++)
         {

@@ -21,7 +21,7 @@ public sealed class KeyOffsetsTests
     }
 
     [Fact]
-    public void It_holds_nine_tenths_of_its_entries_and_goes_on_noting_the_keys_it_has()
+    public void The_map_fills_to_nine_tenths_and_still_updates_existing_keys()
     {
         var map = new KeyOffsets(1_000 * KeyOffsets.EntryBytes, new KeyHash());
         int taken = 0;

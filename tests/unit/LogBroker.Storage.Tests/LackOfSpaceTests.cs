@@ -10,7 +10,7 @@ namespace LogBroker.Storage.Tests;
 public sealed class LackOfSpaceTests
 {
     [Fact]
-    public void Fault11_what_cannot_be_taken_back_has_an_unknown_outcome_and_is_gone_before_anything_else_is_written()
+    public void Fault11_a_write_that_cannot_be_rolled_back_has_an_unknown_outcome_and_is_removed_before_the_next_write()
     {
         LogWorld world = WithOneRecord(out byte[][] group);
         bool mayCut = false;
@@ -33,7 +33,7 @@ public sealed class LackOfSpaceTests
     }
 
     [Fact]
-    public void Fault11_a_file_that_cannot_get_its_length_back_grows_as_it_is_written()
+    public void Fault11_a_file_that_cannot_be_extended_again_grows_as_it_is_written()
     {
         LogWorld world = WithOneRecord(out byte[][] group);
         int cuts = 0;
@@ -49,7 +49,7 @@ public sealed class LackOfSpaceTests
     }
 
     [Fact]
-    public void Fault11_segments_are_rolled_and_closed_on_a_disk_that_cannot_cut_them()
+    public void Fault11_segments_are_rolled_and_closed_on_a_disk_that_cannot_truncate_them()
     {
         var world = new LogWorld();
         world.Row(1);
@@ -70,7 +70,7 @@ public sealed class LackOfSpaceTests
     }
 
     [Fact]
-    public void Fault11_a_cut_that_a_leader_asks_for_waits_for_room()
+    public void Fault11_a_truncation_required_by_the_leader_waits_for_free_space()
     {
         LogWorld world = WithOneRecord(out _);
         world.Append(TestBatches.Of(3, 10));

@@ -5,7 +5,7 @@ namespace LogBroker.Storage.Tests;
 public sealed class LogVerifierTests
 {
     [Fact]
-    public void A_sound_log_has_no_findings_and_its_segments_add_up()
+    public void An_intact_log_has_no_findings_and_its_segments_add_up()
     {
         LogWorld world = RolledLog();
         world.Log.Close();
@@ -46,7 +46,7 @@ public sealed class LogVerifierTests
     }
 
     [Fact]
-    public void A_torn_end_of_the_last_segment_is_a_note_and_a_bad_batch_in_front_of_good_ones_is_damage()
+    public void A_torn_end_of_the_last_segment_is_a_note_and_a_bad_batch_before_good_ones_is_damage()
     {
         var world = new LogWorld();
         world.Row(1);
@@ -92,7 +92,7 @@ public sealed class LogVerifierTests
     }
 
     [Fact]
-    public void Partitions_are_found_from_any_level()
+    public void Partitions_are_found_from_any_directory_level()
     {
         LogWorld world = RolledLog();
         Assert.Equal([LogWorld.Directory], LogVerifier.PartitionsUnder(world.Disk, LogWorld.Directory));

@@ -38,7 +38,7 @@ public sealed class MappingCacheTests
     }
 
     [Fact]
-    public void Old_mappings_expire_and_one_that_is_in_use_goes_with_its_slice()
+    public void Old_mappings_expire_and_one_in_use_is_released_with_its_slice()
     {
         _world.ReadAll();
         _world.Env.Mappings.DropExpired();

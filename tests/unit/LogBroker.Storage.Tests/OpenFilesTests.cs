@@ -39,7 +39,7 @@ public sealed class OpenFilesTests
 
     /// <summary>The kernel tells of a failed write-back whoever has the file open; nobody may have.</summary>
     [Fact]
-    public void What_was_written_is_synced_before_its_file_is_closed_and_a_failure_ends_the_process()
+    public void A_file_is_synced_before_it_is_closed_and_a_failed_sync_ends_the_process()
     {
         var world = new LogWorld(openFilesMax: FilesMax);
         using SegmentFile written = world.Env.Files.Open(LogWorld.Directory + "/a", DiskAccess.CreateNew);
@@ -80,7 +80,7 @@ public sealed class OpenFilesTests
     }
 
     [Fact]
-    public void A_lease_outlives_its_file_by_retention_compaction_and_cuts_though_nothing_stays_open()
+    public void A_slice_survives_retention_compaction_and_truncation_although_no_file_is_kept_open()
     {
         var log = new KeyedLog(openFilesMax: 1);
         log.World.Row(1);
@@ -108,7 +108,7 @@ public sealed class OpenFilesTests
     }
 
     [Fact]
-    public void Without_descriptors_reads_and_appends_are_refused_and_nothing_is_taken_for_damage()
+    public void Without_descriptors_reads_and_appends_are_refused_and_no_damage_is_reported()
     {
         LogWorld world = Filled(FilesMax);
         world.Disk.Fault = (operation, path) =>
@@ -143,7 +143,7 @@ public sealed class OpenFilesTests
 
     /// <summary>What existed before must start again, whatever the limit is.</summary>
     [Fact]
-    public void A_start_without_descriptors_leaves_the_partition_for_later()
+    public void A_start_without_descriptors_defers_opening_the_partition()
     {
         LogWorld world = Filled(FilesMax);
         world.Disk.Fault = (operation, path) => operation == "open" && path.EndsWith(".log", StringComparison.Ordinal)
@@ -157,7 +157,7 @@ public sealed class OpenFilesTests
     }
 
     [Fact]
-    public void A_segment_that_somebody_removed_quarantines_its_partition_and_ends_nothing()
+    public void An_externally_deleted_segment_quarantines_its_partition_and_is_not_fatal()
     {
         LogWorld world = Filled(FilesMax);
         world.ReadAll();
@@ -171,7 +171,7 @@ public sealed class OpenFilesTests
     [InlineData(LossMode.LoseUnsynced)]
     [InlineData(LossMode.Reordered)]
     [Trait(TestTraits.Category, TestTraits.CrashPoints)]
-    public void Fault2_any_operation_may_be_the_last_with_one_open_file_too(LossMode mode)
+    public void Fault2_a_log_with_one_open_file_recovers_from_a_crash_at_any_operation(LossMode mode)
     {
         var whole = new CrashScript(openFilesMax: 1);
         foreach (int at in SimCrashPoints.Of(whole.Machine, whole.Run).Sample(TestEffort.Stride(7), mode))

@@ -22,7 +22,7 @@ public sealed class OsLogTests : IDisposable, IFlushListener
         new OsDisk(), _state, _failure, new DiskSpaceGuard(new OsDisk(), _root, 0), new StorageMetrics(), TimeProvider.System);
 
     [Fact]
-    public void Flush_turns_of_the_thread_make_appends_durable_and_readers_see_them_beside_the_writer()
+    public void Group_commits_on_the_flush_thread_make_appends_durable_and_concurrent_readers_see_them()
     {
         using var flushes = new FlushQueue(_env, withThread: true);
         PartitionLog log = Open(new TopicConfig { SegmentBytesMax = 128 * 1024 });
@@ -57,7 +57,7 @@ public sealed class OsLogTests : IDisposable, IFlushListener
     }
 
     [Fact]
-    public void A_closed_segment_takes_only_its_bytes_and_an_open_one_is_sparse()
+    public void A_closed_segment_takes_only_its_bytes_and_the_active_one_is_sparse()
     {
         PartitionLog log = Open(new TopicConfig { SegmentBytesMax = 1 << 20 });
         Assert.Null(log.AppendMarker(new Epoch(1), 1));
@@ -70,7 +70,7 @@ public sealed class OsLogTests : IDisposable, IFlushListener
     }
 
     [Fact]
-    public void A_segment_larger_than_its_room_is_read_whole()
+    public void A_segment_that_exceeds_its_size_limit_is_read_whole()
     {
         PartitionLog log = Open(new TopicConfig { SegmentBytesMax = 64 * 1024 });
         Assert.Null(log.AppendMarker(new Epoch(1), 1));

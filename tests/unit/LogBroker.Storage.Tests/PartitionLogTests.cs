@@ -19,7 +19,7 @@ public sealed class PartitionLogTests
     }
 
     [Fact]
-    public void A_slice_ends_in_front_of_a_row_and_the_next_begins_behind_it()
+    public void A_slice_ends_before_an_epoch_marker_and_the_next_begins_after_it()
     {
         var world = new LogWorld();
         world.Row(1);
@@ -36,7 +36,7 @@ public sealed class PartitionLogTests
     }
 
     [Fact]
-    public void A_read_gives_whole_batches_within_the_bytes_but_at_least_one_and_never_past_the_high_watermark()
+    public void A_read_returns_whole_batches_within_the_byte_limit_but_at_least_one_and_never_past_the_high_watermark()
     {
         var world = new LogWorld();
         world.Row(1);
@@ -54,7 +54,7 @@ public sealed class PartitionLogTests
     }
 
     [Fact]
-    public void Segments_are_rolled_by_bytes_and_each_later_one_begins_with_a_restated_row()
+    public void Segments_are_rolled_by_size_and_each_later_one_begins_with_a_restated_epoch_marker()
     {
         var world = new LogWorld();
         world.Row(1);
@@ -79,7 +79,7 @@ public sealed class PartitionLogTests
     [InlineData(LossMode.LoseUnsynced)]
     [InlineData(LossMode.Torn)]
     [InlineData(LossMode.Reordered)]
-    public void What_was_flushed_is_there_after_a_crash(LossMode mode)
+    public void Flushed_records_survive_a_crash(LossMode mode)
     {
         var world = new LogWorld();
         world.Row(1);
@@ -128,7 +128,7 @@ public sealed class PartitionLogTests
     [InlineData(LossMode.LoseUnsynced)]
     [InlineData(LossMode.Torn)]
     [InlineData(LossMode.Reordered)]
-    public void After_a_crash_only_the_open_segment_is_scanned_however_many_are_closed(LossMode mode)
+    public void After_a_crash_only_the_active_segment_is_scanned_however_many_are_closed(LossMode mode)
     {
         foreach (int batches in new[] { 60, 240 })
         {

@@ -45,7 +45,7 @@ public sealed class PortableDiskTests : IDisposable
     }
 
     [Fact]
-    public void No_room_is_a_full_disk()
+    public void A_write_without_free_space_throws_a_disk_full_error()
     {
         using IDiskFile full = new PortableDisk().Open("/dev/full", DiskAccess.ReadWrite);
         Assert.Throws<DiskFullException>(() => full.Write(0, "x"u8));
@@ -57,7 +57,7 @@ public sealed class PortableDiskTests : IDisposable
     [InlineData(0x8007_0091, typeof(DiskFailedException), LinuxErrno.Enotempty)]
     [InlineData(0x8007_045D, typeof(DiskFailedException), LinuxErrno.Eio)]
     [InlineData(0x8013_1620, typeof(DiskFailedException), 0)]
-    public void Errors_of_Windows_mean_what_those_of_Linux_do(uint result, Type expected, int errno)
+    public void Windows_errors_map_to_their_Linux_equivalents(uint result, Type expected, int errno)
     {
         DiskException failure = PortableErrors.Failure("pwrite", "a", new IOException("refused", unchecked((int)result)));
         Assert.Equal((expected, errno), (failure.GetType(), failure.Errno));
@@ -75,7 +75,7 @@ public sealed class PortableDiskTests : IDisposable
     [InlineData(@"C:\data\..\other", @"C:\data\..\other")]
     [InlineData(@"C:\", @"C:\")]
     [InlineData("data/topics", "data/topics")]
-    public void Full_paths_are_given_to_Windows_as_they_stand(string path, string literal) =>
+    public void Only_plain_full_paths_become_extended_length_paths_on_Windows(string path, string literal) =>
         Assert.Equal(literal, WindowsNames.ToExtendedLengthPath(path));
 
     [Fact]

@@ -50,7 +50,7 @@ public sealed class ProvisionalTimeTests
     [InlineData(false, NowMs + 500, NowMs + 500)]
     [InlineData(true, BehindMs, NowMs)]
     [InlineData(false, BehindMs, NowMs)]
-    public void That_also_holds_after_a_restart(bool isClosed, long agreedMs, long expectedMs)
+    public void The_agreed_time_replaces_an_uncertain_one_after_a_restart_too(bool isClosed, long agreedMs, long expectedMs)
     {
         Append(NowMs - 100, TimeCertainty.Final);
         Append(NowMs, TimeCertainty.Final);

@@ -22,7 +22,7 @@ public sealed class QuietLogTests
     [InlineData(null)]
     [InlineData(LossMode.KeepAll)]
     [InlineData(LossMode.LoseUnsynced)]
-    public void Tombstones_go_when_their_time_is_over_whatever_restarts_in_between(LossMode? restart)
+    public void Tombstones_are_removed_when_they_expire_despite_restarts(LossMode? restart)
     {
         KeyedLog log = Written();
         Assert.False(LookAndFlush(log).IsDue);
@@ -51,7 +51,7 @@ public sealed class QuietLogTests
 
     /// <summary>Compacted by a version that did not note when its tombstones end.</summary>
     [Fact]
-    public void What_is_not_known_of_an_older_log_is_looked_at_once()
+    public void An_older_log_without_a_stored_tombstone_expiry_is_compacted_once_to_find_it()
     {
         KeyedLog log = Written();
         log.World.NowMs += RetentionMs;
@@ -73,7 +73,7 @@ public sealed class QuietLogTests
 
     /// <summary>A view of the keys that has not read it yet would keep its key for ever.</summary>
     [Fact]
-    public void A_tombstone_that_somebody_still_needs_is_looked_at_again_a_minute_later()
+    public void A_tombstone_that_is_still_needed_is_checked_again_a_minute_later()
     {
         KeyedLog log = Written();
         log.World.NowMs += RetentionMs;
@@ -90,7 +90,7 @@ public sealed class QuietLogTests
     }
 
     [Fact]
-    public void A_log_that_is_written_to_now_and_then_is_not_rolled_or_compacted_for_it()
+    public void A_log_with_occasional_writes_is_not_rolled_or_compacted_as_idle()
     {
         KeyedLog log = Written();
         for (int i = 0; i < 10; i++)

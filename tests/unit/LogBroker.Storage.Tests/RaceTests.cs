@@ -19,7 +19,7 @@ public sealed class RaceTests
     }
 
     [Fact]
-    public void A_reader_that_meets_new_rows_with_an_old_segment_asks_again()
+    public void A_reader_that_sees_new_epoch_markers_with_an_old_segment_retries()
     {
         var clock = new CallingClock();
         LogWorld world = Rolled(clock);
@@ -36,7 +36,7 @@ public sealed class RaceTests
     }
 
     [Fact]
-    public void A_lease_that_is_being_filled_is_not_revoked()
+    public void A_slice_that_is_being_filled_is_not_revoked()
     {
         LogWorld world = Rolled(new CallingClock());
         bool swept = false;
@@ -69,7 +69,7 @@ public sealed class RaceTests
     }
 
     [Fact]
-    public void A_flush_turn_that_runs_out_of_files_is_tried_again_and_acknowledges_nothing()
+    public void A_group_commit_that_runs_out_of_descriptors_is_retried_and_acknowledges_nothing()
     {
         var world = new LogWorld();
         world.Row(1);
@@ -109,7 +109,7 @@ public sealed class RaceTests
     }
 
     [Fact]
-    public void A_rebuilt_index_of_a_segment_that_went_meanwhile_leaves_no_files()
+    public void Rebuilding_the_index_of_a_concurrently_deleted_segment_leaves_no_files()
     {
         LogWorld world = Rolled(new CallingClock());
         world.Restart(LossMode.KeepAll);
@@ -134,7 +134,7 @@ public sealed class RaceTests
 
     /// <summary>Catching up read a deleted partition for ever: a closed log has no segment to lease, and was asked over and over.</summary>
     [Fact]
-    public async Task A_log_that_was_closed_has_no_items()
+    public async Task A_closed_log_returns_no_entries()
     {
         LogWorld world = Rolled(new CallingClock());
         world.Log.Dispose();
@@ -145,7 +145,7 @@ public sealed class RaceTests
 
     /// <summary>A look-up by time took segments that compaction had replaced for deleted ones, and answered a later offset.</summary>
     [Fact]
-    public void A_search_by_time_goes_on_in_what_compaction_put_in_place()
+    public void A_search_by_time_continues_in_the_segments_that_compaction_swapped_in()
     {
         var log = new KeyedLog();
         log.World.Row(1);
@@ -179,7 +179,7 @@ public sealed class RaceTests
     }
 
     [Fact]
-    public void A_log_let_go_with_leases_counts_as_held_until_they_are_back()
+    public void A_closed_log_counts_as_in_use_until_its_slices_are_released()
     {
         LogWorld world = Rolled(new CallingClock());
         LogSlice lease = world.Log.Read(Offset.Zero, new Offset(1_000), 500).Value;

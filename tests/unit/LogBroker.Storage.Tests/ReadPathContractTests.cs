@@ -57,7 +57,7 @@ public abstract class ReadPathContractTests : IDisposable, IFlushListener
     }
 
     [Fact]
-    public void A_send_to_a_full_or_ended_socket_takes_nothing()
+    public void A_send_to_a_full_or_closed_socket_transfers_nothing()
     {
         Commit(3, 300_000);
         using LogSlice slice = ReadFirst().Value;

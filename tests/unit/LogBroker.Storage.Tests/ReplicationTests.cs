@@ -7,7 +7,7 @@ namespace LogBroker.Storage.Tests;
 public sealed class ReplicationTests
 {
     [Fact]
-    public void A_follower_that_takes_over_everything_has_the_same_items_although_it_rolls_elsewhere()
+    public void A_follower_that_replicates_everything_has_the_same_entries_although_it_rolls_at_other_offsets()
     {
         LogWorld leader = Led();
         var follower = new LogWorld(new TopicConfig { SegmentBytesMax = 1_500, IndexIntervalBytes = 100 });
@@ -25,7 +25,7 @@ public sealed class ReplicationTests
     }
 
     [Fact]
-    public void An_item_that_does_not_fit_is_refused_and_those_in_front_are_taken()
+    public void A_mismatched_entry_is_refused_and_those_before_it_are_appended()
     {
         var world = new LogWorld();
         Assert.Null(Take(world, Row(1, 0), maxEpoch: 1).Error);
@@ -46,7 +46,7 @@ public sealed class ReplicationTests
     }
 
     [Fact]
-    public void R31_a_row_without_lists_is_refused_behind_one_with_lists()
+    public void R31_an_epoch_marker_without_voter_sets_is_refused_after_one_with_voter_sets()
     {
         var world = new LogWorld();
         world.Row(3, TestLists.Of(3));
@@ -61,7 +61,7 @@ public sealed class ReplicationTests
     [InlineData(0.9, 0)]
     [InlineData(1.1, 1)]
     [InlineData(1e9, 1)]
-    public void Only_items_far_below_the_high_watermark_are_evicted_after_their_sync(double behind, int evictions)
+    public void Only_entries_far_below_the_high_watermark_are_evicted_after_their_sync(double behind, int evictions)
     {
         var world = new LogWorld();
         byte[] batch = Batch(1, 0);

@@ -8,7 +8,7 @@ public sealed class RetentionTests
     private const long HourMs = 3_600_000;
 
     [Fact]
-    public void Size_takes_the_oldest_segments_and_the_start_moves_to_a_segment_begin()
+    public void Size_retention_deletes_the_oldest_segments_and_moves_the_log_start_to_a_segment_boundary()
     {
         var config = new TopicConfig { SegmentBytesMax = 4096, IndexIntervalBytes = 256, RetentionBytes = 4_500, RetentionMs = -1 };
         LogWorld world = Filled(config);
@@ -46,7 +46,7 @@ public sealed class RetentionTests
     }
 
     [Fact]
-    public void An_idle_partition_whose_records_all_expired_gives_up_its_open_segment_too()
+    public void An_idle_partition_whose_records_all_expired_deletes_its_active_segment_too()
     {
         LogWorld world = Filled(new TopicConfig { SegmentBytesMax = 1 << 20, RetentionMs = HourMs });
         world.NowMs += HourMs + 1;
@@ -69,7 +69,7 @@ public sealed class RetentionTests
     }
 
     [Fact]
-    public void Nothing_uncommitted_or_unflushed_goes()
+    public void Uncommitted_or_unflushed_records_are_not_deleted()
     {
         var world = new LogWorld(new TopicConfig { SegmentBytesMax = 4096, RetentionBytes = 0 });
         world.Row(1);
@@ -89,7 +89,7 @@ public sealed class RetentionTests
     }
 
     [Fact]
-    public void Records_are_deleted_inside_a_segment_without_a_file_going()
+    public void Deleting_records_inside_a_segment_removes_no_file()
     {
         LogWorld world = Filled(new TopicConfig { SegmentBytesMax = 1 << 20 });
         world.Log.AdvanceLogStart(new Offset(7));
@@ -114,7 +114,7 @@ public sealed class RetentionTests
     }
 
     [Fact]
-    public void A_deleted_segment_that_is_leased_counts_as_used_until_the_lease_is_too_old()
+    public void A_deleted_segment_held_by_a_slice_counts_as_used_until_the_slice_is_too_old()
     {
         LogWorld world = Filled(new TopicConfig { SegmentBytesMax = 4096, RetentionBytes = 5_000 });
         LogSlice lease = world.Log.Read(Offset.Zero, new Offset(1_000), 600).Value;

@@ -25,7 +25,7 @@ public sealed class RocksDatabaseTests : IDisposable
     }
 
     [Fact]
-    public void It_closes_when_its_last_iterator_is_disposed()
+    public void The_database_closes_when_its_last_iterator_is_disposed()
     {
         RocksDatabase database = Open();
         Put(database, [], [1]);

@@ -85,7 +85,7 @@ public sealed class SmallFileDamageTests
     }
 
     [Fact]
-    public void A_log_start_inside_a_segment_outlives_the_state_store_and_its_own_damage_takes_nothing()
+    public void A_log_start_inside_a_segment_survives_a_lost_state_store_or_a_damaged_log_start_file()
     {
         LogWorld world = Rolled();
         world.Log.AdvanceLogStart(new Offset(72));

@@ -26,7 +26,7 @@ public abstract class StateStoreContractTests : IDisposable
     }
 
     [Fact]
-    public void A_scan_gives_what_begins_so_in_order_of_bytes()
+    public void A_scan_returns_the_keys_with_a_prefix_in_byte_order()
     {
         Store.Write(new StateBatch().Put([5, 200], [1]).Put([5, 1], [2]).Put([5], [3]).Put([4, 255], [4]).Put([6], [5]), sync: false);
         Assert.Equal([[5], [5, 1], [5, 200]], Store.Scan([5]).Select(e => e.Key));
@@ -88,7 +88,7 @@ public sealed class RocksStateStoreContractTests : StateStoreContractTests
     protected override IStateStore Store { get; }
 
     [Fact]
-    public void What_was_written_is_there_when_it_is_opened_again()
+    public void Written_values_survive_reopening()
     {
         Store.Write(new StateBatch().Put([1], [7]), sync: false);
         Store.Dispose();
@@ -97,7 +97,7 @@ public sealed class RocksStateStoreContractTests : StateStoreContractTests
     }
 
     [Fact]
-    public void A_damaged_store_is_told_from_one_that_cannot_be_opened()
+    public void A_damaged_store_is_distinguished_from_one_that_cannot_be_opened()
     {
         Store.Write(new StateBatch().Put([1], [7]), sync: true);
         Store.Dispose();

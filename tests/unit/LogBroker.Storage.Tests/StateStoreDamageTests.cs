@@ -56,7 +56,7 @@ public sealed class StateStoreDamageTests : IDisposable
     [InlineData("CURRENT")]
     [InlineData("OPTIONS-*")]
     [InlineData("SYNCED")]
-    public void Fault14_a_file_that_was_cut_loses_nothing_synced_in_silence(string files)
+    public void Fault14_a_truncated_file_never_loses_synced_state_unreported(string files)
     {
         foreach (string file in Directory.GetFiles(_killed, files))
         {
@@ -71,7 +71,7 @@ public sealed class StateStoreDamageTests : IDisposable
     }
 
     [Fact]
-    public void Fault7_holes_in_what_was_not_synced_are_dropped_with_all_behind_them()
+    public void Fault7_unsynced_writes_are_dropped_from_the_first_hole_on()
     {
         using RocksStateStore store = RocksStateStore.Open(_killed);
         string log = Directory.GetFiles(_killed, "*.log").MaxBy(File.GetLastWriteTimeUtc)!;

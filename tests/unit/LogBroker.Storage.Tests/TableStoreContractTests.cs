@@ -21,7 +21,7 @@ public abstract class TableStoreContractTests : IDisposable
     }
 
     [Fact]
-    public void A_scan_goes_on_behind_a_key_and_ends_with_the_prefix()
+    public void A_scan_resumes_after_a_key_and_stays_within_the_prefix()
     {
         Store.Write(new StateBatch().Put([5, 200], [1]).Put([5, 1], [2]).Put([5], [3]).Put([4, 255], [4]));
         Store.Write(new StateBatch().Put([6], [5]).Put([5, 1, 0], [6]));
@@ -36,7 +36,7 @@ public abstract class TableStoreContractTests : IDisposable
     }
 
     [Fact]
-    public void A_page_ends_when_it_has_its_bytes()
+    public void A_page_ends_at_its_byte_limit()
     {
         Store.Write(new StateBatch().Put([1, 1], new byte[100]).Put([1, 2], new byte[100]).Put([1, 3], new byte[100]));
         Assert.Single(Store.Scan([1], [], 10, bytesMax: 1));
@@ -46,7 +46,7 @@ public abstract class TableStoreContractTests : IDisposable
     [Theory]
     [InlineData(5)]
     [InlineData(255)]
-    public void Clearing_takes_a_prefix_and_nothing_else(byte first)
+    public void Clearing_removes_only_the_keys_with_the_prefix(byte first)
     {
         Store.Write(new StateBatch().Put([first, 7], [1]).Put([first, 7, 255], [2]).Put([first, 8], [3]).Put([first, 6, 255], [4]));
         Store.Clear([first, 7]);
@@ -90,7 +90,7 @@ public sealed class RocksTableStoreContractTests : TableStoreContractTests
     protected override ITableStore Store { get; }
 
     [Fact]
-    public void What_was_written_is_there_when_it_was_closed_and_opened_again()
+    public void Written_values_survive_closing_and_reopening()
     {
         Store.Write(new StateBatch().Put([1], [7]));
         Store.Dispose();
@@ -99,7 +99,7 @@ public sealed class RocksTableStoreContractTests : TableStoreContractTests
     }
 
     [Fact]
-    public void A_damaged_store_gives_way_to_an_empty_one()
+    public void A_damaged_store_is_replaced_by_an_empty_one()
     {
         Result<DataDirectory> directory = DataDirectory.Open(new OsDisk(), _root + "/data", new DataDirectoryOptions(new NodeId(1)));
         using DataDirectory opened = directory.Value;
@@ -120,7 +120,7 @@ public sealed class RocksTableStoreContractTests : TableStoreContractTests
     }
 
     [Fact]
-    public void Fault13_damage_that_a_read_meets_has_the_next_start_begin_an_empty_store()
+    public void Fault13_after_a_read_finds_damage_the_next_start_creates_an_empty_store()
     {
         using DataDirectory directory = DataDirectory.Open(new OsDisk(), _root + "/data", new DataDirectoryOptions(new NodeId(1))).Value;
         using (ITableStore store = directory.OpenTableStore())

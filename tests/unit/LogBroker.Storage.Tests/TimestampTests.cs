@@ -6,7 +6,7 @@ namespace LogBroker.Storage.Tests;
 public sealed class TimestampTests
 {
     [Fact]
-    public void The_first_record_at_or_behind_a_time_is_found_whatever_the_order_of_times()
+    public void The_first_record_at_or_after_a_time_is_found_in_any_order_of_timestamps()
     {
         var random = new Random(11);
         var world = new LogWorld();

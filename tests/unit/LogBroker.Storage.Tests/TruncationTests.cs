@@ -7,7 +7,7 @@ namespace LogBroker.Storage.Tests;
 public sealed class TruncationTests
 {
     [Fact]
-    public void S9_rows_that_start_at_the_cut_and_are_not_of_a_higher_epoch_stay()
+    public void S9_epoch_markers_at_the_truncation_offset_stay_unless_their_epoch_is_higher()
     {
         var world = new LogWorld();
         world.Row(1);
@@ -19,7 +19,7 @@ public sealed class TruncationTests
     }
 
     [Fact]
-    public void S10_a_row_of_a_higher_epoch_goes_even_if_it_starts_at_the_cut()
+    public void S10_a_marker_of_a_higher_epoch_is_removed_even_at_the_truncation_offset()
     {
         var world = new LogWorld();
         world.Row(1);
@@ -35,7 +35,7 @@ public sealed class TruncationTests
     /// A bit had flipped in what a cut keeps, and the process ended itself over it (found by the simulator, compaction seed 1106).
     /// </summary>
     [Fact]
-    public void Damage_in_front_of_a_cut_quarantines_the_partition_and_nothing_is_cut()
+    public void Damage_before_the_truncation_offset_quarantines_the_partition_and_nothing_is_truncated()
     {
         var world = new LogWorld();
         world.Row(1);
@@ -70,7 +70,7 @@ public sealed class TruncationTests
     [InlineData(LossMode.LoseUnsynced)]
     [InlineData(LossMode.Torn)]
     [InlineData(LossMode.Reordered)]
-    public void S11_what_was_cut_does_not_come_back_behind_new_items(LossMode mode)
+    public void S11_truncated_entries_do_not_reappear_after_new_ones(LossMode mode)
     {
         for (int seed = 0; seed < 20; seed++)
         {
@@ -88,7 +88,7 @@ public sealed class TruncationTests
     }
 
     [Fact]
-    public void A_cut_below_the_checkpoint_lowers_it_first_so_that_recovery_finds_no_damage()
+    public void A_truncation_below_the_checkpoint_lowers_it_first_so_that_recovery_finds_no_damage()
     {
         var world = new LogWorld();
         world.Row(1);
@@ -115,7 +115,7 @@ public sealed class TruncationTests
     }
 
     [Fact]
-    public void A_flush_that_began_before_a_cut_proves_nothing_after_it()
+    public void A_flush_that_began_before_a_truncation_marks_nothing_durable_after_it()
     {
         var world = new LogWorld();
         world.Row(1);
@@ -131,7 +131,7 @@ public sealed class TruncationTests
     }
 
     [Fact]
-    public void A_cut_below_the_high_watermark_is_a_breach()
+    public void A_truncation_below_the_high_watermark_is_an_invariant_violation()
     {
         var world = new LogWorld();
         world.Row(1);
@@ -141,7 +141,7 @@ public sealed class TruncationTests
     }
 
     [Fact]
-    public void A_lease_over_cut_bytes_stays_readable()
+    public void A_slice_of_truncated_bytes_stays_readable()
     {
         var world = new LogWorld();
         world.Row(1);
@@ -161,7 +161,7 @@ public sealed class TruncationTests
     }
 
     [Fact]
-    public void S17_S18_a_reset_begins_at_the_leaders_log_start_with_a_restated_row()
+    public void S17_S18_a_reset_begins_at_the_leaders_log_start_with_a_restated_epoch_marker()
     {
         var world = new LogWorld();
         world.Row(1);
@@ -182,7 +182,7 @@ public sealed class TruncationTests
     }
 
     [Fact]
-    public void Reset_may_crash_at_every_operation()
+    public void A_reset_survives_a_crash_at_any_operation()
     {
         for (int at = 1; at < 30; at++)
         {

@@ -20,7 +20,7 @@ public sealed class VolumeTests
 
     [Theory]
     [MemberData(nameof(NamesOfVolumes))]
-    public void A_directory_begins_and_lives_beside_what_the_volume_has(string name)
+    public void A_data_directory_is_created_and_used_beside_the_system_files_of_a_volume(string name)
     {
         _disk.CreateDirectory("/data");
         _disk.CreateDirectory($"/data/{name}");
@@ -44,7 +44,7 @@ public sealed class VolumeTests
     }
 
     [Fact]
-    public void An_interrupted_first_start_on_a_volume_is_taken_up()
+    public void An_interrupted_first_start_on_a_volume_is_resumed()
     {
         _disk.CreateDirectory("/data");
         _disk.CreateDirectory("/data/topics");
@@ -68,7 +68,7 @@ public sealed class VolumeTests
     }
 
     [Fact]
-    public void The_copied_directory_of_another_node_is_refused_without_a_trace()
+    public void The_copied_directory_of_another_node_is_refused_and_left_unchanged()
     {
         using (DataDirectory first = Open().Value)
         {
@@ -86,7 +86,7 @@ public sealed class VolumeTests
     [InlineData(30, true)]
     [InlineData(95, true)]
     [InlineData(5, false)]
-    public void A_directory_above_that_cannot_be_synced_refuses_no_start_unless_the_disk_fails(int errno, bool starts)
+    public void A_parent_directory_that_cannot_be_synced_prevents_a_start_only_on_a_disk_failure(int errno, bool starts)
     {
         _disk.CreateDirectory("/mnt");
         _disk.Fault = (call, path) => call == "fsync" && path == "/mnt" ? new DiskFailedException(call, path, errno, "no") : null;

@@ -23,7 +23,7 @@ public sealed class VoterListsTests
     [InlineData(Loss.OrderlyEnd)]
     [InlineData(Loss.StoredLists)]
     [InlineData(Loss.StateStore)]
-    public void A_start_finds_the_lists_in_the_checkpoint_or_in_the_files(Loss loss)
+    public void A_start_finds_the_voter_sets_in_the_checkpoint_or_in_the_files(Loss loss)
     {
         LogWorld world = Moved();
         EpochRow[] rows = [.. world.Log.Epochs.Markers];
@@ -49,7 +49,7 @@ public sealed class VoterListsTests
     }
 
     [Fact]
-    public void R29_readers_get_every_record_and_no_row()
+    public void R29_readers_get_every_record_and_no_epoch_marker()
     {
         LogWorld world = Moved();
         Assert.Equal(world.Log.Bounds.End.Value, world.ReadAll(bytesMax: 1 << 20).Count);
@@ -58,7 +58,7 @@ public sealed class VoterListsTests
     }
 
     [Fact]
-    public void S42_the_lists_stay_when_the_file_with_their_row_goes()
+    public void S42_voter_sets_survive_the_deletion_of_the_file_with_their_epoch_marker()
     {
         var world = new LogWorld();
         world.Row(3, TestLists.Of(3));
@@ -76,7 +76,7 @@ public sealed class VoterListsTests
     }
 
     [Fact]
-    public void A_cut_that_takes_a_row_takes_its_lists()
+    public void Truncating_an_epoch_marker_removes_its_voter_sets()
     {
         var world = new LogWorld();
         world.Row(2);
@@ -97,7 +97,7 @@ public sealed class VoterListsTests
     }
 
     [Fact]
-    public void Compaction_keeps_the_rows_with_their_lists()
+    public void Compaction_keeps_epoch_markers_with_their_voter_sets()
     {
         var log = new KeyedLog();
         for (int epoch = 2; epoch <= 6; epoch++)
@@ -118,7 +118,7 @@ public sealed class VoterListsTests
 
     /// <summary>Another Raft library kept voters that were never committed when a snapshot took the place of their entry.</summary>
     [Fact]
-    public void A_reset_takes_lists_that_the_leader_never_had()
+    public void A_reset_discards_voter_sets_that_the_leader_never_had()
     {
         var world = new LogWorld();
         world.Row(3, TestLists.Of(3));
@@ -137,7 +137,7 @@ public sealed class VoterListsTests
     [InlineData(LossMode.KeepAll)]
     [InlineData(LossMode.LoseUnsynced)]
     [InlineData(LossMode.Reordered)]
-    public void A_crash_inside_a_reset_leaves_the_whole_old_log_or_the_new_start_with_its_lists(LossMode mode)
+    public void A_crash_during_a_reset_leaves_the_whole_old_log_or_the_new_start_with_its_voter_sets(LossMode mode)
     {
         int crashes = 0;
         for (bool isDone = false; !isDone;)
@@ -166,7 +166,7 @@ public sealed class VoterListsTests
     }
 
     [Fact]
-    public void A_damaged_list_is_found_and_the_intact_front_keeps_the_lists_of_the_log_start()
+    public void A_damaged_voter_set_is_detected_and_the_intact_prefix_keeps_the_voter_sets_of_the_log_start()
     {
         LogWorld world = Moved();
         Offset start = world.Log.Epochs.Markers.Single(r => r.Epoch.Value == 7).Start + 1;
@@ -180,7 +180,7 @@ public sealed class VoterListsTests
     }
 
     [Fact]
-    public void The_verifier_finds_a_restated_row_with_other_lists()
+    public void The_verifier_finds_a_restated_epoch_marker_with_different_voter_sets()
     {
         LogWorld world = Moved();
         RequireSound(world);
@@ -193,7 +193,7 @@ public sealed class VoterListsTests
     }
 
     [Fact]
-    public void R44_no_lists_are_written_while_the_format_cannot_be_raised()
+    public void R44_no_voter_sets_are_written_while_the_format_cannot_be_raised()
     {
         bool isFull = true;
         var world = new LogWorld();

@@ -18,7 +18,7 @@ public sealed class AccessCommandTests
     }
 
     [Fact]
-    public async Task TheWordsThatMakeRulesDeleteThem()
+    public async Task AclsAreDeletedWithTheArgumentsThatCreatedThem()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync();
         (await RunAsync(broker, "acl allow shop --producer -t orders")).MustSucceed();

@@ -11,7 +11,7 @@ public sealed class CertsCommandTests : IDisposable
     public void Dispose() => _home.Dispose();
 
     [Fact]
-    public async Task WhatItMakesConnects()
+    public async Task CreatedCertificatesWorkInATlsConnection()
     {
         CliCall call = (await CertsAsync("create --nodes a.test,[::1]:7081 --alias 2@B.test")).MustSucceed();
         Assert.Contains("logbrokerd --node-id 1 --cluster '1@a.test,2@[::1]:7081' --host a.test --tls-dir ", call.Error);
@@ -28,7 +28,7 @@ public sealed class CertsCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task CreateAddsWhatIsMissingAndRenewWhatIsNamed()
+    public async Task CreateAddsMissingCertificatesAndRenewReplacesOnlyTheNamedOnes()
     {
         (await CertsAsync("create --nodes a.test")).MustSucceed();
         X509Certificate2 admin = Pair("admin");
@@ -82,7 +82,7 @@ public sealed class CertsCommandTests : IDisposable
     [InlineData("--nodes a --alias 2@b")]
     [InlineData("--nodes a --clients ../x")]
     [InlineData("--nodes a --clients node-1")]
-    public async Task BadInputMakesNothing(string options)
+    public async Task BadInputCreatesNoFiles(string options)
     {
         Assert.Equal(2, (await CertsAsync("create " + options)).ExitCode);
         Assert.False(Path.Exists(_home["certs"]));

@@ -7,7 +7,7 @@ namespace LogBroker.Client.Tests;
 public sealed class GroupCommandTests
 {
     [Fact]
-    public async Task ConsumingWithAGroupGoesOnWhereItWas()
+    public async Task ConsumingWithAGroupResumesAtTheCommittedOffset()
     {
         await using FakeBroker broker = await BrokerAsync();
         CliCall first = (await RunAsync(broker, "consume", "t", "-g", "g", "-n", "3")).MustSucceed();
@@ -19,7 +19,7 @@ public sealed class GroupCommandTests
     }
 
     [Fact]
-    public async Task CtrlCSaysHowToGoOn()
+    public async Task CtrlCPrintsHowToResume()
     {
         await using FakeBroker broker = await BrokerAsync();
         using var interrupted = new CancellationTokenSource();
@@ -67,7 +67,7 @@ public sealed class GroupCommandTests
     [InlineData("FetchCommitted", "interrupted: nothing was changed\n")]
     [InlineData(
         "AlterOffsets", "interrupted: the offsets of group g may or may not have been set; check with: logbroker group export g\n")]
-    public async Task CtrlCInAResetSaysWhatWasDone(string silent, string said)
+    public async Task CtrlCDuringAResetReportsWhatWasApplied(string silent, string said)
     {
         await using FakeBroker broker = await BrokerAsync();
         await using LogBrokerClient client = Clients.Of(broker);
@@ -110,7 +110,7 @@ public sealed class GroupCommandTests
     [InlineData("tsv")]
     [InlineData("json")]
     [InlineData("jsonl")]
-    public async Task WhatWasExportedIsReadBack(string format)
+    public async Task ExportedOffsetsCanBeImported(string format)
     {
         await using FakeBroker broker = await BrokerAsync();
         await using LogBrokerClient client = Clients.Of(broker);
@@ -149,7 +149,7 @@ public sealed class GroupCommandTests
 
     /// <summary>A misspelled group was an empty plan that succeeded, or the advice to name topics.</summary>
     [Fact]
-    public async Task AResetToNothingIsRefused()
+    public async Task AResetFromASourceWithoutOffsetsIsRefused()
     {
         await using FakeBroker broker = await BrokerAsync();
         CliCall all = await RunAsync(broker, "group", "reset", "g", "--to-group", "nobody", "--apply");
@@ -165,7 +165,7 @@ public sealed class GroupCommandTests
 
     /// <summary>Lag in records and lag in time stood under the same heading.</summary>
     [Fact]
-    public async Task NoTwoColumnsHaveOneHeading()
+    public async Task ColumnHeadingsAreUnique()
     {
         await using FakeBroker broker = await BrokerAsync();
         (await RunAsync(broker, "group", "reset", "g", "t", "--to", "start", "--apply")).MustSucceed();
@@ -200,12 +200,12 @@ public sealed class GroupCommandTests
     [InlineData("member a to revoke t/0; it is fenced in 4000 ms", "member a to revoke t/0; it is fenced in 3000 ms", true)]
     [InlineData("member a to revoke t/0; it is fenced in 4000 ms", "member b to revoke t/0; it is fenced in 4000 ms", false)]
     [InlineData("members to receive their assignments", "", false)]
-    public void ACountdownIsNoChange(string before, string after, bool isSame) =>
+    public void WatchingDoesNotReprintWhenOnlyACountdownChanges(string before, string after, bool isSame) =>
         Assert.Equal(isSame, GroupRecords.Fingerprint(Waiting(before)) == GroupRecords.Fingerprint(Waiting(after)));
 
     /// <summary>The whole plan was refused for one offset whose records retention had deleted since the export.</summary>
     [Fact]
-    public async Task AnOlderExportIsRestoredAsFarAsItsRecordsAreThere()
+    public async Task AnOldExportIsRestoredAlthoughSomeOfItsRecordsWereDeleted()
     {
         await using FakeBroker broker = await BrokerAsync();
         broker.Partition("t").Trim(4);
@@ -224,7 +224,7 @@ public sealed class GroupCommandTests
     }
 
     [Fact]
-    public async Task ATableIsReadByKeyAndWalkedOver()
+    public async Task ATableIsReadByKeyAndScanned()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("stock", 2));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -251,7 +251,7 @@ public sealed class GroupCommandTests
 
     /// <summary>A key that is no text was shown as 0xff006b, and nobody could ask for it.</summary>
     [Fact]
-    public async Task AKeyThatIsNoTextIsAskedForAsItIsShown()
+    public async Task ABinaryKeyCanBeLookedUpInItsPrintedForm()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("stock", 2));
         await using LogBrokerClient client = Clients.Of(broker);

@@ -8,7 +8,7 @@ public sealed class GroupOutputTests
 {
     /// <summary>The count ended within a batch: its records were committed although stdout had refused them.</summary>
     [Fact]
-    public async Task WhatStdoutRefusesIsNotCommitted()
+    public async Task RecordsThatCannotBeWrittenToStdoutAreNotCommitted()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -20,7 +20,7 @@ public sealed class GroupOutputTests
 
     /// <summary>The count ended within a batch of a partition that had just been taken away; the run failed for that.</summary>
     [Fact]
-    public async Task APartitionThatIsTakenAwayAtTheEndIsNoFailure()
+    public async Task APartitionRevokedDuringTheLastBatchDoesNotFailTheCommand()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -52,7 +52,7 @@ public sealed class GroupOutputTests
     [InlineData("{\"topic\":\"t\",\"partition\":0,\"offset\":null}", "line 1: \"offset\" is null, not a whole number")]
     [InlineData("{\"topic\":\"t\",\"partition\":0}", "line 1 has no \"offset\"")]
     [InlineData("{\"topic\":\"t\",", "line 1 is not JSON")]
-    public async Task AFileThatSaysSomethingElseIsNamedWithItsPlace(string input, string message)
+    public async Task AnInvalidOffsetsFileIsReportedWithTheLocationOfTheError(string input, string message)
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         CliCall refused = await CliCall.RunAsync(broker, ["group", "reset", "g", "--to-file", "-"], input: input);

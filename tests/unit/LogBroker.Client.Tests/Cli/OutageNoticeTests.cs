@@ -12,7 +12,7 @@ public sealed class OutageNoticeTests
 
     /// <summary>A broker was stopped, and who produced or consumed saw nothing at all for two minutes.</summary>
     [Fact]
-    public void ALongOutageIsNamedOnce()
+    public void ALongOutageIsReportedOnce()
     {
         OutageNotice notice = Create("consume", "t", "--follow");
         Retry(notice, OutageNotice.ReportDelay - TimeSpan.FromSeconds(1));
@@ -22,7 +22,7 @@ public sealed class OutageNoticeTests
     }
 
     [Fact]
-    public void ANewOutageIsNamedAnewAndShortOnesNever()
+    public void EachLongOutageIsReportedAndShortOnesAreNot()
     {
         OutageNotice notice = Create("consume", "t", "--follow");
         for (int i = 0; i < 5; i++)
@@ -39,14 +39,14 @@ public sealed class OutageNoticeTests
     }
 
     [Fact]
-    public void TheReasonOfAWaitingMemberIsPassedOn()
+    public void TheReasonWhyAMemberWaitsIsReported()
     {
         LogEvents.MemberWaits(Create("consume", "t", "-g", "g"), LogLevel.Warning, "g", "topic t does not exist");
         Assert.Equal("group g: this member is waiting: topic t does not exist\n", _stderr.ToString());
     }
 
     [Fact]
-    public void QuietRunsSayNothing()
+    public void QuietModeReportsNoOutage()
     {
         Retry(Create("consume", "t", "--follow", "-q"), TimeSpan.FromMinutes(1));
         Assert.Empty(_stderr.ToString());

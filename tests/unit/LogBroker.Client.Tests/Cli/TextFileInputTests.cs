@@ -18,7 +18,7 @@ public sealed class TextFileInputTests
     /// <summary>The first key had a byte-order mark in front, and nobody saw why it was not found.</summary>
     [Theory]
     [MemberData(nameof(Texts))]
-    public async Task TextWithAMarkIsReadLikeCleanText(byte[] saved)
+    public async Task TextWithAByteOrderMarkIsReadLikePlainText(byte[] saved)
     {
         // In pieces of any length, for a pipe gives what it has.
         foreach (int piece in (int[])[1, 2, 3, 1000])
@@ -38,7 +38,7 @@ public sealed class TextFileInputTests
 
     [Theory]
     [MemberData(nameof(Binaries))]
-    public async Task AnythingElseIsReadByteForByte(byte[] saved)
+    public async Task InputWithoutAByteOrderMarkIsReadByteForByte(byte[] saved)
     {
         foreach (int piece in (int[])[1, 3, 1000])
         {
@@ -47,7 +47,7 @@ public sealed class TextFileInputTests
     }
 
     [Fact]
-    public async Task BytesOfAllKindsStayThemselves()
+    public async Task BinaryInputIsUnchanged()
     {
         var random = new Random(7);
         for (int i = 0; i < 2_000; i++)
@@ -81,14 +81,14 @@ public sealed class TextFileInputTests
     [InlineData("{\"value\":1}\ufeff{\"value\":2}", "byte-order mark")]
     [InlineData("{\"value\":1}\r{\"value\":2}\r", "not in \\r alone")]
     [InlineData("{\"records\":[", "the document of consume -o json")]
-    public async Task WhatCannotBeReadIsNamed(string line, string said)
+    public async Task UnreadableInputIsReported(string line, string said)
     {
         var e = await Assert.ThrowsAsync<CliException>(async () => await Json(Encoding.UTF8.GetBytes(line)).ReadAsync(default));
         Assert.Contains(said, e.Message + e.Hint, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task TwoEncodingsInOneInputAreNamed()
+    public async Task TwoEncodingsInOneInputAreReported()
     {
         byte[] joined = [.. Encoding.Unicode.GetBytes("\ufeff{\"value\":1}\n"), .. "{\"value\":2}"u8, .. "\n\n"u8];
         JsonlRecordSource source = Json(joined);
@@ -98,7 +98,7 @@ public sealed class TextFileInputTests
 
     /// <summary>The return is the user's, who may not know of it.</summary>
     [Fact]
-    public async Task ReturnsThatStayAreSaid()
+    public async Task CarriageReturnsLeftInValuesCauseAWarning()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         CliCall plain = (await CliCall.RunAsync(broker, ["produce", "t"], input: "a\r\nb\r\n")).MustSucceed();

@@ -8,7 +8,7 @@ public sealed class WrongPortTests
 {
     /// <summary>The advice was to upgrade the older side.</summary>
     [Fact]
-    public async Task ThePortOfNodesIsNamed()
+    public async Task ConnectingToThePeerPortIsReportedAsTheWrongPort()
     {
         // Nodes offer each other services of their own, and none of those for clients.
         await using var peers = new GrpcServer(

@@ -11,7 +11,7 @@ namespace LogBroker.Client.Tests;
 public sealed class RegistrationTests
 {
     [Fact]
-    public async Task SettingsAreBoundAndTheClientIsOneForAll()
+    public async Task SettingsAreBoundAndTheClientIsASingleton()
     {
         var services = new ServiceCollection();
         services.AddLogBroker(Section(("Servers", "a:1,b:2"), ("RequestTimeout", "00:00:07"), ("rack", "r1")), s => s.ClientId = "billing");
@@ -45,7 +45,7 @@ public sealed class RegistrationTests
     }
 
     [Fact]
-    public async Task SeveralClustersHaveKeys()
+    public async Task SeveralClustersAreRegisteredAsKeyedServices()
     {
         var services = new ServiceCollection();
         services.AddLogBroker(s => s.Servers = "main:1");
@@ -98,7 +98,7 @@ public sealed class RegistrationTests
     [InlineData("Handlers:h", typeof(HandlerOptions), "IsRetriable,Control")]
     [InlineData("Producers:p", typeof(ProducerOptions), "")]
     [InlineData("Health", typeof(LogBrokerHealthOptions), "")]
-    public void EveryOptionThatTextCanSayIsASetting(string section, Type options, string others)
+    public void EveryOptionWithATextFormCanBeSetInConfiguration(string section, Type options, string others)
     {
         var services = new ServiceCollection();
         services.AddLogBroker(Section((section + ":Nonsense", "1")));
@@ -111,7 +111,7 @@ public sealed class RegistrationTests
     }
 
     [Fact]
-    public async Task TheHealthCheckIsBoundToo()
+    public async Task HealthCheckOptionsAreBoundFromConfiguration()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -128,7 +128,7 @@ public sealed class RegistrationTests
     }
 
     [Fact]
-    public async Task AHealthCheckWithABoundThatIsNoneIsRefusedWhenTheHostStarts()
+    public async Task AHealthCheckWithAnInvalidLimitIsRefusedWhenTheHostStarts()
     {
         var services = new ServiceCollection();
         services.AddLogBroker(static s => s.Servers = "a:1");
@@ -155,7 +155,7 @@ public sealed class RegistrationTests
     [InlineData("RequestTimeout", "02:00:00", "RequestTimeout is 02:00:00; it must be from")]
     [InlineData("Servers", "", "the list of servers is empty")]
     [InlineData("ClientId", "", "ClientId \"\" has 0 bytes")]
-    public async Task WhatIsWrongIsRefusedByName(string key, string value, string words)
+    public async Task InvalidSettingsAreRefusedByName(string key, string value, string words)
     {
         var services = new ServiceCollection();
         services.AddLogBroker(Section((key, value)));
@@ -167,7 +167,7 @@ public sealed class RegistrationTests
     }
 
     [Fact]
-    public async Task TheHealthCheckKnowsTheClusterAndLag()
+    public async Task TheHealthCheckReportsClusterStateAndLag()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -203,7 +203,7 @@ public sealed class RegistrationTests
 
     /// <summary>Its handler threw on the first record, so that nothing was ever committed; that was no lag, and healthy.</summary>
     [Fact]
-    public async Task AGroupThatHasCommittedNothingIsBehindByAllThatThereIs()
+    public async Task AGroupWithoutCommitsLagsByAllRecords()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -228,7 +228,7 @@ public sealed class RegistrationTests
 
     /// <summary>A partition whose end could not be asked for was no lag either.</summary>
     [Fact]
-    public async Task ALagThatIsNotKnownIsDegradedAndNamed()
+    public async Task AnUnknownLagIsReportedAsDegraded()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 2));
         await using LogBrokerClient client = Clients.Of(broker);

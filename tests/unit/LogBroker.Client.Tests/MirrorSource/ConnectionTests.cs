@@ -32,7 +32,7 @@ public sealed class ConnectionTests
     }
 
     [Fact]
-    public async Task A_closed_port_is_named_with_the_origin_of_its_address()
+    public async Task A_closed_port_is_reported_with_the_origin_of_its_address()
     {
         using var closed = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         closed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
@@ -52,7 +52,7 @@ public sealed class ConnectionTests
     [InlineData("\u0015\u0003\u0003\0\u0002\u0002P", "expects TLS")]
     [InlineData("~~~~\0\0\0\u0001", "the limit is")]
     [InlineData("\0\0\0\u0005\0\0\0\u0001\0", "invalid ApiVersions response")]
-    public async Task Another_protocol_is_named(string response, string cause)
+    public async Task A_server_with_another_protocol_is_reported(string response, string cause)
     {
         using var broker = new ScriptedBroker { RawResponse = Encoding.ASCII.GetBytes(response) };
         await SourceAssert.CannotConnectAsync(SourceFailure.Protocol, cause, broker.Open());
@@ -87,7 +87,7 @@ public sealed class ConnectionTests
     }
 
     [Fact]
-    public async Task SASL_failures_are_named_without_the_text_of_the_broker()
+    public async Task SASL_failures_are_reported_without_the_text_of_the_broker()
     {
         using var broker = new ScriptedBroker();
         var handshake = new SaslHandshakeResponse { Mechanisms = ["GSSAPI"] };

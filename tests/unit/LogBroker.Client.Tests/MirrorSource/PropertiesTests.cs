@@ -65,7 +65,8 @@ public sealed class PropertiesTests
     [InlineData(@"ssl.key.password=\uhunter2", @"line 1: \u needs four")]
     [InlineData("request.timeout.ms=5s", "is \"5s\"; use a number")]
     [InlineData("ab\0\0", "not a text file")]
-    public void Names_the_mistake(string text, string cause) => SourceAssert.IsRefused(cause, () => ScriptedBroker.OptionsOf(text));
+    public void An_invalid_properties_file_is_refused_with_the_reason(string text, string cause) =>
+        SourceAssert.IsRefused(cause, () => ScriptedBroker.OptionsOf(text));
 
     [Fact]
     public void Reads_the_spelling_of_librdkafka()

@@ -70,7 +70,7 @@ public sealed class StoreTests : IDisposable
     }
 
     [Fact]
-    public async Task An_expired_certificate_and_a_port_without_TLS_are_named()
+    public async Task An_expired_certificate_and_a_port_without_TLS_are_reported()
     {
         using ScriptedBroker expired = BrokerWith(Authority.Issue("kafka", ["127.0.0.1"], fromDay: -9, untilDay: -1)), plain = new();
         await SourceAssert.CannotConnectAsync(SourceFailure.Authentication, "expired at", expired.Open(Ssl, Trust));
@@ -78,7 +78,7 @@ public sealed class StoreTests : IDisposable
     }
 
     [Fact]
-    public void An_unusable_store_is_named_with_the_way_out()
+    public void An_unusable_store_is_reported_with_a_remedy()
     {
         void IsRefused(string cause, byte[] content, string password = "") =>
             SourceAssert.IsRefused(cause, () => ScriptedBroker.OptionsOf(Ssl, Store("keystore", content), password));

@@ -6,7 +6,7 @@ namespace LogBroker.Client.Tests;
 public sealed class DeliverAtTests
 {
     [Fact]
-    public void It_is_one_header_rounded_up_in_any_order_of_initializers()
+    public void DeliverAt_is_one_header_rounded_up_in_any_order_of_initializers()
     {
         DateTimeOffset at = DateTimeOffset.FromUnixTimeMilliseconds(1_800_000_000_000).AddTicks(1);
         RecordHeader[] own = [new("deliver-at", "5"u8.ToArray()), new("a", "b"u8.ToArray())];

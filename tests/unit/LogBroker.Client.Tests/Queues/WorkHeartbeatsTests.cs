@@ -26,7 +26,7 @@ public sealed class WorkHeartbeatsTests
     }
 
     [Fact]
-    public void A_response_is_overdue_only_from_the_heartbeat_on()
+    public void The_response_timeout_starts_when_the_heartbeat_is_sent()
     {
         Run(seconds: 15);
         Assert.Equal(TimeSpan.FromSeconds(-1), _heartbeats.Overdue(_now + TimeSpan.FromSeconds(8)));

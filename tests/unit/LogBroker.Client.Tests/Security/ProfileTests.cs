@@ -19,7 +19,7 @@ public sealed class ProfileTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task TheFirstIsCurrentUntilAnotherIsChosen()
+    public async Task TheFirstProfileIsCurrentUntilAnotherIsChosen()
     {
         (await _home.RunAsync("profile set plain -s c.test")).MustSucceed();
         Assert.True(_home.IsPrivate(Profiles));
@@ -33,7 +33,7 @@ public sealed class ProfileTests : IAsyncLifetime
     }
 
     [Fact]
-    public void APasswordIsForItsUserAndServersAlone()
+    public void AStoredPasswordIsUsedOnlyForItsUserAndServers()
     {
         Assert.Equal("secret ", Complete(new() { Servers = "B.test:7070" }).Password);
         Assert.NotNull(Complete(new()).ToOptions().Tls);

@@ -12,7 +12,7 @@ public sealed class RefusedCallerTests
     [InlineData("GetMetadata", ErrorCode.NotAuthorized)]
     [InlineData("InitProducer", ErrorCode.NotAuthorized)]
     [InlineData("Produce", ErrorCode.Unauthenticated)]
-    public async Task AProducerFailsAtOnceAndGoesOnWhenItIsLetIn(string method, ErrorCode code)
+    public async Task ARefusedProducerFailsAtOnceAndResumesWhenAccessIsGranted(string method, ErrorCode code)
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -35,7 +35,7 @@ public sealed class RefusedCallerTests
     [InlineData("ListOffsets", "consume t -g g")]
     [InlineData("Produce", "produce t")]
     [InlineData("CreateTopic", "topic create missing --if-not-exists")]
-    public async Task TheCommandLineEndsWith5(string method, string line)
+    public async Task ARefusedCommandExitsWithCode5(string method, string line)
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         broker.Forbidden[method] = ErrorCode.NotAuthorized;
@@ -43,7 +43,7 @@ public sealed class RefusedCallerTests
     }
 
     [Fact]
-    public void ARefusalIsAboutTheTopicThatItNames()
+    public void AnAuthorizationErrorCarriesTheTopicFromTheErrorDetails()
     {
         var details = new Dictionary<string, string> { ["resource"] = "Topic", ["name"] = "second" };
         var error = new BrokerError(ErrorCode.NotAuthorized, "no") { Metadata = details };
@@ -51,7 +51,7 @@ public sealed class RefusedCallerTests
     }
 
     [Fact]
-    public async Task AnApplicationStartsWithoutRightsToCreateAndOnTheCluster()
+    public async Task AnApplicationStartsWithoutCreateOrClusterPermissions()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         broker.Forbidden["CreateTopic"] = broker.Forbidden["GetStatus"] = ErrorCode.NotAuthorized;

@@ -14,7 +14,7 @@ public sealed class TlsClientTests : IDisposable
     public void Dispose() => _home.Dispose();
 
     [Fact]
-    public async Task EachConnectionTakesTheNewestWholePair()
+    public async Task EachConnectionUsesTheNewestCompleteCertificateAndKeyPair()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         using TlsFront front = FrontOf(broker);
@@ -32,7 +32,7 @@ public sealed class TlsClientTests : IDisposable
     [InlineData("127.0.0.1", 1, true, "is self-signed")]
     [InlineData("127.0.0.1", -1, false, "expired at")]
     [InlineData("other.test", 1, false, "is for other hosts: other.test")]
-    public async Task AnUntrustedServerIsAskedOnceAndAnotherIsEnough(string host, int untilDay, bool isSelfSigned, string words)
+    public async Task AnUntrustedServerIsTriedOnceAndATrustedOneIsUsedInstead(string host, int untilDay, bool isSelfSigned, string words)
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         using var bad = new TlsFront(broker, _authority.Issue("node", [host], null, -2, untilDay, isSelfSigned));
@@ -47,7 +47,7 @@ public sealed class TlsClientTests : IDisposable
     }
 
     [Fact]
-    public async Task TlsAtOneEndOnlyIsNamed()
+    public async Task TlsOnOnlyOneSideIsReported()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         using TlsFront front = FrontOf(broker);
@@ -110,7 +110,7 @@ public sealed class TlsClientTests : IDisposable
     }
 
     [Fact]
-    public async Task TheCommandLineAsksForAPasswordOnce()
+    public async Task TheCommandLinePromptsForAPasswordOnce()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync();
         using TlsFront front = FrontOf(broker);

@@ -21,7 +21,7 @@ public sealed class MessageTests
 
     [Theory]
     [MemberData(nameof(Messages))]
-    public void What_is_written_is_read_again(Type type)
+    public void Every_message_round_trips(Type type)
     {
         Reading read = ReaderOf(type);
         foreach (short version in VersionsOf(type))
@@ -75,7 +75,7 @@ public sealed class MessageTests
     }
 
     [Fact]
-    public void A_message_in_pieces_is_read_as_a_whole_one_is()
+    public void A_fragmented_message_is_read_like_a_contiguous_one()
     {
         var request = (FetchRequest)MessageFiller.Fill(typeof(FetchRequest), new Random(3));
         byte[] bytes = Write(request, FetchRequest.VersionMax);

@@ -97,7 +97,7 @@ public sealed class DirectoryFaultTests
     [InlineData("../meta.json")]
     [InlineData("c//a")]
     [InlineData("c/.upload-1-a")]
-    public async Task A_key_cannot_leave_the_directory_or_hide(string key)
+    public async Task A_key_cannot_escape_the_directory_or_name_a_hidden_file(string key)
     {
         using var store = new DirectoryObjectStore(_disk, Default, _time);
         await AssertFailsAsync(store.Put(key, new byte[1], Cancellation), "has an empty part, or one that begins with '.'");
@@ -105,7 +105,7 @@ public sealed class DirectoryFaultTests
     }
 
     [Fact]
-    public async Task Calls_into_a_hanging_mount_end_at_the_deadline_and_leave_the_callers_memory_alone()
+    public async Task Calls_into_a_hanging_mount_end_at_the_deadline_and_do_not_touch_the_callers_memory()
     {
         using var store = new DirectoryObjectStore(_disk, Default, _time);
         await store.Put("c/a", "text"u8.ToArray(), Cancellation);

@@ -45,7 +45,7 @@ public abstract class ObjectStoreContractTests : IDisposable
     }
 
     [Fact]
-    public async Task A_missing_object_is_named()
+    public async Task A_missing_object_is_reported_by_name()
     {
         await Store.Put("c/there", new byte[1], Cancellation);
         foreach (string key in (string[])["c/missing", "other/t/missing"])
@@ -71,7 +71,7 @@ public abstract class ObjectStoreContractTests : IDisposable
     }
 
     [Fact]
-    public async Task A_listing_keeps_to_its_range_and_stops_when_it_is_told_to()
+    public async Task A_listing_keeps_to_its_range_and_stops_on_request()
     {
         string[] keys = ["c/a", "c/t-1/b", "c/t/0/a", "c/t/0/b", "c/t/0/c", "c/t/0/d", "c/t/1/a", "c/t0", "c/u"];
         foreach (string key in keys)

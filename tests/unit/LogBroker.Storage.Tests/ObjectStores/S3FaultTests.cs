@@ -52,7 +52,7 @@ public sealed class S3FaultTests
     [InlineData(403, "AccessDenied", "allow s3:GetObject and s3:ListBucket")]
     [InlineData(400, "KMS.DisabledException", "check Archive:KmsKey")]
     [InlineData(404, "NoSuchBucket", "the bucket bucket does not exist")]
-    public async Task A_refusal_names_the_way_out(int status, string code, string expected)
+    public async Task A_refusal_is_reported_with_a_remedy(int status, string code, string expected)
     {
         using var mock = new MockS3(request => request.RefuseAsync(status, code, "its own words"));
         using S3ObjectStore store = Open(mock);
@@ -119,7 +119,7 @@ public sealed class S3FaultTests
     }
 
     [Fact]
-    public async Task A_stopped_server_is_named()
+    public async Task A_stopped_server_is_reported_by_name()
     {
         using var ports = new HeldPorts(1);
         string endpoint = $"http://127.0.0.1:{ports.Numbers[0]}";
@@ -150,7 +150,7 @@ public sealed class S3FaultTests
     }
 
     [Fact]
-    public async Task Every_call_to_a_silent_server_ends_at_the_deadline_or_when_it_is_cancelled()
+    public async Task Every_call_to_an_unresponsive_server_ends_at_the_deadline_or_when_it_is_cancelled()
     {
         using var mock = new MockS3(_ => Never);
         using S3ObjectStore store = Open(mock);
