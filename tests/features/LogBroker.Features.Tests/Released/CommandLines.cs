@@ -2,24 +2,30 @@ using System.CommandLine;
 
 namespace LogBroker.Features.Tests.Released;
 
-/// <summary>What can be typed: commands, options under each of their names, arguments. What each allows is an entry of its own.</summary>
+/// <summary>Lists a program's commands, options, aliases and arguments, and how many values each option and argument takes.</summary>
 internal static class CommandLines
 {
+    /// <summary>Lists each option once, at the command that declares it.</summary>
     public static IEnumerable<string> Of(string program, Command root) =>
+        AllCommands(program, root).SelectMany(c => OfSymbols(c.Path, c.Command));
+
+    /// <summary>Lists the global options at each subcommand, so that making a released option global does not count as a removal.</summary>
+    public static IEnumerable<string> InheritedOptions(string program, Command root) =>
+        AllCommands(program, root).SelectMany(c => Inherited(c.Command).SelectMany(o => OfArity($"{c.Path} {o.Name}", o.Arity)));
+
+    private static IEnumerable<(string Path, Command Command)> AllCommands(string path, Command command) =>
     [
-        .. OfSymbols(program, root),
-        .. root.Subcommands.SelectMany(c => new[] { c.Name }.Concat(c.Aliases).SelectMany(name => Of($"{program} {name}", c))),
+        (path, command),
+        .. command.Subcommands.SelectMany(c => new[] { c.Name }.Concat(c.Aliases).SelectMany(name => AllCommands($"{path} {name}", c))),
     ];
 
     private static IEnumerable<string> OfSymbols(string path, Command command) =>
     [
         path,
         .. command.Options.SelectMany(o => new[] { o.Name }.Concat(o.Aliases).SelectMany(name => OfOption($"{path} {name}", o))),
-        .. Inherited(command).SelectMany(o => OfArity($"{path} {o.Name}", o.Arity)),
         .. command.Arguments.SelectMany((a, index) => OfArity($"{path} argument {index + 1}", a.Arity)),
     ];
 
-    /// <summary>An option that moves from one command to all of them can still be typed there.</summary>
     private static IEnumerable<Option> Inherited(Command command) =>
         command.Parents.OfType<Command>().SelectMany(parent => parent.Options.Where(o => o.Recursive).Concat(Inherited(parent)));
 

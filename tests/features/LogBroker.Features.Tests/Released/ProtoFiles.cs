@@ -3,17 +3,49 @@ using Google.Protobuf.Reflection;
 
 namespace LogBroker.Features.Tests.Released;
 
-/// <summary>What is on the wire: services with their methods, messages with names, numbers and types of fields, and enums.</summary>
+/// <summary>
+/// Lists the files, packages, methods, messages, fields and enums of an assembly's protos. They determine both the wire format and the C#
+/// that protoc generates.
+/// </summary>
 internal static class ProtoFiles
 {
-    public static IEnumerable<string> Of(Assembly assembly) => assembly.GetTypes()
-        .Where(t => t.Name.EndsWith("Reflection", StringComparison.Ordinal))
-        .Select(t => t.GetProperty("Descriptor", BindingFlags.Public | BindingFlags.Static)?.GetValue(null))
-        .OfType<FileDescriptor>()
-        .SelectMany(Of);
+    public static IEnumerable<string> Of(Assembly assembly)
+    {
+        FileDescriptor[] files = [.. assembly.GetTypes().Select(DescriptorOf).OfType<FileDescriptor>()];
+        return files.SelectMany(OfFile).Concat(files.GroupBy(f => f.Package).Select(OfPackage));
+    }
 
-    private static IEnumerable<string> Of(FileDescriptor file) =>
+    /// <summary>Returns the top-level types that protoc generated: each file's reflection class, messages and enums.</summary>
+    public static Type[] GeneratedTypes(Assembly assembly)
+    {
+        var generated = new List<Type>();
+        foreach (Type type in assembly.GetTypes())
+        {
+            if (DescriptorOf(type) is { } file)
+            {
+                generated.Add(type);
+                generated.AddRange(file.MessageTypes.Select(m => m.ClrType));
+                generated.AddRange(file.EnumTypes.Select(e => e.ClrType));
+            }
+        }
+
+        return [.. generated];
+    }
+
+    private static FileDescriptor? DescriptorOf(Type type) => type.Name.EndsWith("Reflection", StringComparison.Ordinal)
+        ? type.GetProperty("Descriptor", BindingFlags.Public | BindingFlags.Static)?.GetValue(null) as FileDescriptor
+        : null;
+
+    /// <summary>One entry has the namespaces of all the package's files, so it changes if any message moves to another namespace.</summary>
+    private static string OfPackage(IGrouping<string, FileDescriptor> files)
+    {
+        string namespaces = string.Join(", ", files.Select(f => f.GetOptions()?.CsharpNamespace).Distinct());
+        return $"package {files.Key}: csharp_namespace {namespaces}";
+    }
+
+    private static IEnumerable<string> OfFile(FileDescriptor file) =>
     [
+        $"file {file.Name}",
         .. file.Services.SelectMany(s => s.Methods.Select(OfMethod)),
         .. file.MessageTypes.SelectMany(OfMessage),
         .. file.EnumTypes.SelectMany(OfEnum),

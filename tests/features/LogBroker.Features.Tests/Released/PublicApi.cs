@@ -6,15 +6,20 @@ namespace LogBroker.Features.Tests.Released;
 
 /// <summary>
 /// The public API of an assembly as entries that can be compared one by one: each type, each of its bases and interfaces, and each member
-/// with its signature, default values, constants and numbers of enums.
+/// with its signature, default values, constants and numbers of enums. Types that protoc generated are left out, because
+/// <see cref="ProtoFiles"/> covers them.
 /// </summary>
 internal static partial class PublicApi
 {
-    private static readonly ApiGeneratorOptions Everything = new() { IncludeAssemblyAttributes = false, DenyNamespacePrefixes = [] };
-
     public static IEnumerable<string> Of(Assembly assembly)
     {
-        string[] lines = [.. assembly.GeneratePublicApi(Everything).Split('\n').Select(l => l.Trim()).Where(l => l.Length > 0)];
+        var options = new ApiGeneratorOptions
+        {
+            IncludeAssemblyAttributes = false,
+            DenyNamespacePrefixes = [],
+            ExcludeTypes = ProtoFiles.GeneratedTypes(assembly),
+        };
+        string[] lines = [.. assembly.GeneratePublicApi(options).Split('\n').Select(l => l.Trim()).Where(l => l.Length > 0)];
         var around = new Stack<string>();
         for (int i = 0; i < lines.Length; i++)
         {
@@ -40,7 +45,7 @@ internal static partial class PublicApi
         }
     }
 
-    /// <summary>A type may get interfaces and keeps those it has: each is an entry.</summary>
+    /// <summary>Each base type and interface is a separate entry, so a type can gain interfaces but not lose them.</summary>
     private static IEnumerable<string> OfHeader(string type, string line)
     {
         Match parts = TypeHeader().Match(line);

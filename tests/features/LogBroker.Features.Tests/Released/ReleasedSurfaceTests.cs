@@ -16,7 +16,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LogBroker.Features.Tests.Released;
 
-/// <summary>What programs, scripts and dashboards hold on to stays as it was released; see <see cref="ReleasedList"/>.</summary>
+/// <summary>Released names that programs, scripts and dashboards depend on do not change; see <see cref="ReleasedList"/>.</summary>
 public sealed class ReleasedSurfaceTests
 {
     private static readonly Dictionary<string, Assembly> Packages = new()
@@ -46,8 +46,15 @@ public sealed class ReleasedSurfaceTests
     public void Messages_and_services_of_the_wire() => ReleasedList.IsKept("protos", ProtoFiles.Of(typeof(Offset).Assembly));
 
     [Fact]
-    public void Commands_and_options() => ReleasedList.IsKept(
-        "commands", CommandLines.Of("logbroker", new CommandTree().Root).Concat(CommandLines.Of("logbrokerd", CommandLine.Tree())));
+    public void Commands_and_options()
+    {
+        var cli = new CommandTree().Root;
+        var daemon = CommandLine.Tree();
+        ReleasedList.IsKept(
+            "commands",
+            CommandLines.Of("logbroker", cli).Concat(CommandLines.Of("logbrokerd", daemon)),
+            implied: CommandLines.InheritedOptions("logbroker", cli).Concat(CommandLines.InheritedOptions("logbrokerd", daemon)));
+    }
 
     [Fact]
     public void Configuration_keys_and_their_defaults() => ReleasedList.IsKept("configuration", ConfigurationKeys.All());
