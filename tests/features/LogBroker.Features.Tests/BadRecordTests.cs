@@ -61,7 +61,7 @@ public sealed class BadRecordTests
     }
 
     [Fact]
-    public async Task Other_callers_of_the_producer_do_not_notice()
+    public async Task A_bad_record_does_not_fail_other_callers_of_the_same_producer()
     {
         await using LogBrokerTestServer broker = await ServerTests.StartAsync();
         await using LogBrokerClient client = broker.CreateClient();
@@ -78,7 +78,7 @@ public sealed class BadRecordTests
     }
 
     [Fact]
-    public async Task Records_nobody_listens_to_are_counted_by_the_next_flush()
+    public async Task Failed_records_without_a_callback_are_counted_by_the_next_flush()
     {
         await using LogBrokerTestServer broker = await ServerTests.StartAsync();
         await using LogBrokerClient client = broker.CreateClient();
@@ -100,7 +100,7 @@ public sealed class BadRecordTests
     [Theory]
     [InlineData(Compression.None)]
     [InlineData(Compression.Gzip)]
-    public async Task A_limit_that_was_lowered_meanwhile_refuses_only_what_is_larger(Compression compression)
+    public async Task After_the_size_limit_is_lowered_only_larger_records_are_refused(Compression compression)
     {
         await using LogBrokerTestServer broker = await ServerTests.StartAsync();
         await using LogBrokerClient client = broker.CreateClient();
@@ -126,7 +126,7 @@ public sealed class BadRecordTests
 
     /// <summary>It ended the stream, each time it was sent again, and took everything on its way there with it.</summary>
     [Fact]
-    public async Task A_record_that_no_request_has_room_for_fails_alone_though_its_topic_would_take_it()
+    public async Task A_record_within_the_topic_limit_but_above_the_request_limit_is_the_only_one_to_fail()
     {
         await using LogBrokerTestServer broker = await ServerTests.StartAsync(new LogBrokerTestServerOptions
         {
@@ -142,7 +142,7 @@ public sealed class BadRecordTests
     }
 
     [Fact]
-    public async Task A_limit_that_was_raised_meanwhile_is_learned_by_the_first_record_that_needs_it()
+    public async Task After_the_size_limit_is_raised_the_first_larger_record_is_accepted()
     {
         await using LogBrokerTestServer broker = await ServerTests.StartAsync();
         await using LogBrokerClient client = broker.CreateClient();

@@ -10,7 +10,7 @@ public sealed class ConditionalAppendTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public async Task Of_writers_that_expect_the_same_offset_one_wins(int nodes)
+    public async Task Only_one_of_several_writers_that_expect_the_same_offset_succeeds(int nodes)
     {
         await using LogBrokerTestServer broker = await ServerTests.StartAsync(new LogBrokerTestServerOptions { Nodes = nodes });
         await using LogBrokerClient client = broker.CreateClient();

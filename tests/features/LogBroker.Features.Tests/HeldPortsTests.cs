@@ -7,7 +7,7 @@ namespace LogBroker.Features.Tests;
 public sealed class HeldPortsTests
 {
     [Fact]
-    public async Task AServerMayListenOnAHeldPortAgainAndAgain()
+    public async Task AServerCanListenOnAHeldPortRepeatedly()
     {
         using var ports = new HeldPorts(1);
         for (int i = 0; i < 3; i++)
@@ -27,7 +27,7 @@ public sealed class HeldPortsTests
     }
 
     [Fact]
-    public async Task NobodyElseIsGivenAHeldPort()
+    public async Task AHeldPortIsNeverAssignedAsAnEphemeralPort()
     {
         using var ports = new HeldPorts(500);
         var held = ports.Numbers.ToHashSet();

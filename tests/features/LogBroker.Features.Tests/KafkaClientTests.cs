@@ -7,7 +7,7 @@ namespace LogBroker.Features.Tests;
 public sealed class KafkaClientTests
 {
     [Fact]
-    public async Task They_are_served_when_asked_for_and_find_the_node_again_after_a_restart()
+    public async Task Kafka_clients_are_served_when_enabled_and_find_the_node_again_after_a_restart()
     {
         var options = new LogBrokerTestServerOptions { ServesKafka = true };
         await using LogBrokerTestServer broker = await LogBrokerTestServer.StartAsync(options);
@@ -19,7 +19,7 @@ public sealed class KafkaClientTests
     }
 
     [Fact]
-    public async Task Nobody_serves_them_otherwise()
+    public async Task Kafka_clients_are_not_served_by_default()
     {
         await using LogBrokerTestServer broker = await LogBrokerTestServer.StartAsync();
         Assert.Equal("", broker.KafkaServers);

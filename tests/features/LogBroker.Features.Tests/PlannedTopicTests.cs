@@ -8,7 +8,7 @@ public sealed class PlannedTopicTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public async Task It_has_the_partitions_that_would_be_and_does_not_exist(int nodes)
+    public async Task Validate_only_returns_the_planned_partitions_and_creates_no_topic(int nodes)
     {
         await using LogBrokerTestServer broker = await ServerTests.StartAsync(new LogBrokerTestServerOptions { Nodes = nodes });
         await using LogBrokerClient client = broker.CreateClient();

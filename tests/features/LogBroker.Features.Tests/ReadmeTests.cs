@@ -6,7 +6,7 @@ public sealed class ReadmeTests
     [Theory]
     [InlineData("OrderTests")]
     [InlineData("TakeoverTests")]
-    public void The_test_of_the_readme_is_the_test_that_runs(string test)
+    public void The_example_in_the_readme_matches_the_test_source(string test)
     {
         string[] readme = File.ReadAllLines(Path.Combine(RepositoryRoot.Path, "client", "LogBroker.Testing", "README.md"));
         string[] code = File.ReadAllLines(

@@ -38,7 +38,7 @@ public sealed class ServerTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task What_was_acknowledged_is_there_after_a_kill_and_after_a_stop(bool inMemory)
+    public async Task Acknowledged_records_survive_a_kill_and_a_clean_stop(bool inMemory)
     {
         await using LogBrokerTestServer broker = await StartAsync(new LogBrokerTestServerOptions { InMemory = inMemory });
         await using LogBrokerClient client = broker.CreateClient();
@@ -86,7 +86,7 @@ public sealed class ServerTests
 
     /// <summary>Each kill left a dead broker behind: its meters were not disposed, and the runtime keeps such a one for ever.</summary>
     [Fact]
-    public async Task Nothing_measures_a_node_that_was_killed()
+    public async Task A_killed_node_publishes_no_metrics()
     {
         await using LogBrokerTestServer broker = await StartAsync();
         await using LogBrokerClient client = broker.CreateClient();
@@ -113,7 +113,7 @@ public sealed class ServerTests
     }
 
     [Fact]
-    public async Task Two_servers_know_nothing_of_each_other()
+    public async Task Two_test_servers_share_no_state()
     {
         await using LogBrokerTestServer one = await StartAsync();
         await using LogBrokerTestServer other = await StartAsync();
@@ -125,7 +125,7 @@ public sealed class ServerTests
     }
 
     [Fact]
-    public async Task Refused_connections_are_waited_out()
+    public async Task A_client_retries_until_the_node_accepts_connections_again()
     {
         await using LogBrokerTestServer broker = await StartAsync();
         await using LogBrokerClient client = broker.CreateClient();
@@ -142,7 +142,7 @@ public sealed class ServerTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_paused_disk_acknowledges_nothing_until_it_goes_on(bool inMemory)
+    public async Task A_node_with_a_paused_disk_acknowledges_nothing_until_the_disk_resumes(bool inMemory)
     {
         await using LogBrokerTestServer broker = await StartAsync(new LogBrokerTestServerOptions { InMemory = inMemory });
         await using LogBrokerClient client = broker.CreateClient();
@@ -159,7 +159,7 @@ public sealed class ServerTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_failed_fsync_ends_the_node_and_the_record_is_there_once(bool inMemory)
+    public async Task A_failed_fsync_stops_the_node_and_the_record_is_stored_once(bool inMemory)
     {
         await using LogBrokerTestServer broker = await StartAsync(new LogBrokerTestServerOptions { InMemory = inMemory });
         await using LogBrokerClient client = broker.CreateClient();
@@ -181,7 +181,7 @@ public sealed class ServerTests
 
     /// <summary>The end that a failed fsync asks for came when the node had been stopped and started, and ended the new life.</summary>
     [Fact]
-    public async Task A_late_end_of_one_life_does_not_touch_the_next()
+    public async Task An_fsync_failure_during_shutdown_does_not_stop_the_restarted_node()
     {
         await using LogBrokerTestServer broker = await StartAsync();
         await using LogBrokerClient client = broker.CreateClient();
@@ -205,7 +205,7 @@ public sealed class ServerTests
     }
 
     [HeavyFact]
-    public async Task A_full_disk_refuses_producers_until_there_is_room()
+    public async Task A_full_disk_refuses_producers_until_space_is_free()
     {
         await using LogBrokerTestServer broker = await StartAsync();
         await using LogBrokerClient client = broker.CreateClient();
@@ -230,7 +230,7 @@ public sealed class ServerTests
     }
 
     [Fact]
-    public async Task The_time_of_day_is_the_tests()
+    public async Task Append_timestamps_come_from_the_time_provider_of_the_test()
     {
         var time = new FakeTimeProvider(new DateTimeOffset(2031, 5, 6, 7, 8, 9, TimeSpan.Zero));
         await using LogBrokerTestServer broker = await LogBrokerTestServer.StartAsync(time, Cancellation);
@@ -263,7 +263,7 @@ public sealed class ServerTests
     }
 
     [Fact]
-    public async Task What_cannot_start_says_why()
+    public async Task A_server_that_cannot_start_reports_the_reason()
     {
         LogBrokerException refused = await Assert.ThrowsAsync<LogBrokerException>(() => StartAsync(
             new LogBrokerTestServerOptions { Configuration = new Dictionary<string, string> { ["TopicDefaults:Partitons"] = "1" } }));

@@ -11,7 +11,7 @@ public sealed class SmallSegmentTests
     /// pause was refused as one batch that is too large, though each record was small.
     /// </summary>
     [HeavyFact]
-    public async Task WhatGathersDuringAPauseIsSentInBatchesThatFitIntoASegment()
+    public async Task RecordsBufferedDuringAPauseAreSentInBatchesThatFitIntoASegment()
     {
         await using LogBrokerTestServer broker = await LogBrokerTestServer.StartAsync();
         await using LogBrokerClient client = broker.CreateClient();

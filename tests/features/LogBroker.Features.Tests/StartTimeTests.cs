@@ -9,7 +9,7 @@ namespace LogBroker.Features.Tests;
 public sealed class StartTimeTests
 {
     [Fact]
-    public async Task It_is_ready_in_under_200_ms()
+    public async Task The_test_server_is_ready_in_under_200_ms()
     {
         // The first one compiles the code; the machine of a test is busy now and then, which one quick start sees through.
         double best = double.MaxValue;

@@ -6,7 +6,7 @@ namespace LogBroker.Features.Tests;
 public sealed class TakeoverTests
 {
     [Fact]
-    public async Task Another_consumer_goes_on_where_one_has_died()
+    public async Task Another_consumer_resumes_where_a_crashed_one_stopped()
     {
         await using LogBrokerTestServer broker = await LogBrokerTestServer.StartAsync();
         await using LogBrokerClient client = broker.CreateClient();

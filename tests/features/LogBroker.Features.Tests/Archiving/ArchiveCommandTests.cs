@@ -31,7 +31,7 @@ public sealed class ArchiveCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Verify_tells_unknown_objects_from_damage_and_holes()
+    public async Task Verify_distinguishes_unknown_objects_from_damage_and_holes()
     {
         await using LogBrokerTestServer server = await StartAsync(nodes: 1, _store.FullName);
         string topicId = await FillAsync(server);
@@ -59,7 +59,7 @@ public sealed class ArchiveCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task A_restore_stores_offsets_with_their_metadata_and_a_repeat_leaves_newer_ones_alone()
+    public async Task A_restore_stores_offsets_with_their_metadata_and_a_second_restore_keeps_newer_offsets()
     {
         await using (LogBrokerTestServer source = await StartAsync(nodes: 1, _store.FullName))
         {

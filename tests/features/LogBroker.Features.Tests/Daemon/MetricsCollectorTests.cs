@@ -7,7 +7,7 @@ namespace LogBroker.Features.Tests.Daemon;
 public sealed class MetricsCollectorTests
 {
     [Fact]
-    public void An_instrument_that_fails_takes_no_other_with_it()
+    public void A_failing_instrument_does_not_affect_the_other_instruments()
     {
         using var collector = new MetricsCollector();
         using var meter = new Meter("LogBroker.MetricsCollectorTests");
@@ -26,7 +26,7 @@ public sealed class MetricsCollectorTests
     [Theory]
     [InlineData("topic")]
     [InlineData("queue")]
-    public void Deleted_topics_and_queues_take_no_room_from_later_ones(string label)
+    public void Deleted_topics_and_queues_do_not_count_towards_the_series_limit(string label)
     {
         using var collector = new MetricsCollector();
         using var meter = new Meter("LogBroker.MetricsCollectorTests");

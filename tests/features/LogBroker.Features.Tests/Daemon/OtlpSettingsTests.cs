@@ -9,7 +9,7 @@ namespace LogBroker.Features.Tests.Daemon;
 public sealed class OtlpSettingsTests
 {
     [Fact]
-    public void Nothing_is_sent_when_nobody_says_where()
+    public void Nothing_is_exported_without_an_endpoint()
     {
         OtlpSettings otlp = Read(["OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf", "OTEL_SERVICE_NAME=a", "OTEL_EXPORTER_OTLP_ENDPOINT="]);
         Assert.Null(otlp.Traces);
@@ -23,7 +23,7 @@ public sealed class OtlpSettingsTests
     [InlineData("http://c:4318", "http/protobuf", "http://c:4318/v1/traces", true)]
     [InlineData("https://c/otlp/", "http/protobuf", "https://c/otlp/v1/traces", true)]
     [InlineData("c:4317", "grpc", "https://c:4317/", false)]
-    public void One_address_serves_both_signals(string address, string? protocol, string traces, bool isHttp)
+    public void One_endpoint_serves_traces_and_metrics(string address, string? protocol, string traces, bool isHttp)
     {
         OtlpSettings otlp = Read([$"OTEL_EXPORTER_OTLP_ENDPOINT={address}", $"OTEL_EXPORTER_OTLP_PROTOCOL={protocol}"]);
         Assert.Equal((traces, isHttp), (otlp.Traces!.Endpoint.ToString(), otlp.Traces.IsHttp));
@@ -32,7 +32,7 @@ public sealed class OtlpSettingsTests
     }
 
     [Fact]
-    public void A_signal_has_variables_of_its_own()
+    public void Traces_and_metrics_each_have_their_own_variables()
     {
         OtlpSettings otlp = Read(
         [
@@ -47,7 +47,7 @@ public sealed class OtlpSettingsTests
     }
 
     [Fact]
-    public void The_brokers_own_keys_come_first()
+    public void The_broker_configuration_overrides_the_OTEL_variables()
     {
         string[] variables =
         [
@@ -65,7 +65,7 @@ public sealed class OtlpSettingsTests
     [InlineData("OTEL_TRACES_EXPORTER=none", false, true)]
     [InlineData("OTEL_METRICS_EXPORTER=none", true, false)]
     [InlineData("OTEL_TRACES_EXPORTER=otlp", true, true)]
-    public void Signals_are_switched_off_one_by_one(string variable, bool traces, bool metrics)
+    public void Traces_and_metrics_can_be_disabled_separately(string variable, bool traces, bool metrics)
     {
         OtlpSettings otlp = Read(["OTEL_EXPORTER_OTLP_ENDPOINT=http://c:4317", variable]);
         Assert.Equal((traces, metrics), (otlp.Traces is not null, otlp.Metrics is not null));
@@ -73,7 +73,7 @@ public sealed class OtlpSettingsTests
     }
 
     [Fact]
-    public void An_exporter_that_is_asked_for_has_the_standard_address()
+    public void An_exporter_enabled_without_an_endpoint_uses_the_default_endpoint()
     {
         OtlpSettings otlp = Read(["OTEL_TRACES_EXPORTER=otlp"]);
         Assert.Equal("http://localhost:4317/", otlp.Traces!.Endpoint.ToString());
@@ -87,7 +87,7 @@ public sealed class OtlpSettingsTests
     [InlineData("OTEL_EXPORTER_OTLP_TIMEOUT=soon", "OTEL_EXPORTER_OTLP_TIMEOUT")]
     [InlineData("OTEL_EXPORTER_OTLP_COMPRESSION=zstd", "zstd")]
     [InlineData("OTEL_EXPORTER_OTLP_METRICS_ENDPOINT=ftp://c", "OTEL_EXPORTER_OTLP_METRICS_ENDPOINT")]
-    public void What_is_not_possible_here_is_noted_and_refuses_no_start(string variable, string part)
+    public void An_unsupported_setting_is_reported_and_does_not_prevent_startup(string variable, string part)
     {
         OtlpSettings otlp = Read(["OTEL_EXPORTER_OTLP_ENDPOINT=http://c:4317", variable]);
         Assert.Contains(otlp.Warnings, note => note.Contains(part, StringComparison.Ordinal));

@@ -17,7 +17,7 @@ public sealed class SystemdTests
 
     /// <summary>One large partition took longer than the time-out of the unit, and nothing was said until it was open.</summary>
     [Fact]
-    public async Task A_long_start_asks_for_time_at_once_and_until_it_is_over()
+    public async Task A_slow_startup_extends_the_systemd_timeout_until_the_broker_is_ready()
     {
         string path = Path.Combine(Directory.CreateTempSubdirectory("logbroker-notify-").FullName, "socket");
         using var socket = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
@@ -70,7 +70,7 @@ public sealed class SystemdTests
     }
 
     [Fact]
-    public void What_has_no_effect_is_known_with_its_place()
+    public void An_overridden_value_is_reported_with_its_source()
     {
         var environment = new Dictionary<string, string>
         {

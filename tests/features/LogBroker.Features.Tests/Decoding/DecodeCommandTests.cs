@@ -43,7 +43,7 @@ public sealed class DecodeCommandTests(DecodingBroker broker) : IClassFixture<De
     }
 
     [Fact]
-    public async Task G17_what_cannot_be_decoded_stays_bytes_with_the_reason()
+    public async Task G17_an_undecodable_record_is_shown_as_bytes_with_the_reason()
     {
         int id = await CreateAsync("mixed", Avro);
         await using Producer producer = broker.Client.CreateProducer();
@@ -161,7 +161,7 @@ public sealed class DecodeCommandTests(DecodingBroker broker) : IClassFixture<De
     }
 
     [Fact]
-    public async Task An_unknown_id_is_asked_for_again_later_and_a_known_one_never()
+    public async Task An_unknown_schema_id_is_requested_again_later_and_a_known_one_is_cached()
     {
         var time = new FakeTimeProvider();
         var decoder = new RecordDecoder(time);

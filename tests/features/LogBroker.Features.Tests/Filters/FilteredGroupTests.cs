@@ -99,7 +99,7 @@ public sealed class FilteredGroupTests(HandlerBroker broker)
     }
 
     [Fact]
-    public async Task No_commit_passes_a_match_that_the_caller_still_has()
+    public async Task No_commit_passes_a_match_that_the_caller_has_not_finished()
     {
         string topic = await broker.PaymentsAsync(20);
         await using (Consumer consumer = Client.CreateConsumer(Member(topic, Refunds)))

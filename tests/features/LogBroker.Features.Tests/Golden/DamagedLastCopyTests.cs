@@ -12,7 +12,7 @@ public sealed class DamagedLastCopyTests
     [InlineData(false)]
     [InlineData(true)]
     [Trait(TestTraits.Category, TestTraits.Long)]
-    public async Task It_stays_as_it_is_until_the_operator_repairs_it_or_moves_it_away(bool isMovedAway)
+    public async Task A_damaged_last_copy_is_unchanged_until_the_operator_repairs_it_or_moves_it_away(bool isMovedAway)
     {
         using var directory = GoldenDirectory.Copy(DataDirectoryV2Tests.Name);
         string data = directory.File("data");

@@ -30,7 +30,7 @@ public sealed class DataDirectoryV1Tests
     }
 
     [Fact]
-    public async Task Without_its_state_store_every_record_is_read_and_the_log_says_what_was_rebuilt()
+    public async Task Without_its_state_store_every_record_is_read_and_the_rebuild_is_logged()
     {
         using var directory = GoldenDirectory.Copy(Name);
         Directory.Delete(directory.File("data/state"), recursive: true);

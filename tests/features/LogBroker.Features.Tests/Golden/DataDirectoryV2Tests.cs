@@ -34,7 +34,7 @@ public sealed class DataDirectoryV2Tests
     }
 
     [HeavyFact]
-    public async Task A_node_alone_of_the_past_is_replaced_by_a_new_one_and_nothing_is_lost()
+    public async Task A_single_node_with_a_version_1_directory_is_replaced_without_losing_records()
     {
         using var directory = GoldenDirectory.Copy(DataDirectoryV1Tests.Name);
         await ReplaceAsync(directory.File("data"), directory.File("new"));

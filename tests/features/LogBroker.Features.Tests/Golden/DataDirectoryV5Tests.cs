@@ -68,7 +68,7 @@ public sealed class DataDirectoryV5Tests
     }
 
     [Fact]
-    public async Task A_cluster_of_one_goes_on_without_its_journal_although_no_leader_can_restore_its_vote()
+    public async Task A_single_node_cluster_continues_without_its_journal_although_no_leader_can_restore_its_vote()
     {
         using TestDirectory directory = Unpack();
         string data = directory.File("data");

@@ -16,7 +16,7 @@ public sealed class PartitionResetTests(HandlerBroker broker)
     [InlineData("--to 1=x", 2, "1 1")]
     [InlineData("TOPIC OTHER --to 0=0", 2, "1 1")]
     [InlineData("TOPIC OTHER -p 0 --to 0", 2, "1 1")]
-    public async Task Only_the_named_partitions_move(string line, int exit, string offsets)
+    public async Task Only_the_named_partitions_are_reset(string line, int exit, string offsets)
     {
         (string topic, string other) = (await broker.TopicAsync(2), await broker.TopicAsync(1));
         for (int i = 0; i < 6; i++)

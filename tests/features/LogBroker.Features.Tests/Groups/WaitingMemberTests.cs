@@ -19,7 +19,7 @@ public sealed class WaitingMemberTests(HandlerBroker broker) : IClassFixture<Han
     }
 
     [HeavyFact]
-    public async Task A_standby_is_told_apart_from_a_member_that_waits_for_a_dead_one()
+    public async Task A_standby_member_is_distinguished_from_one_that_waits_for_a_dead_member()
     {
         string topic = await broker.TopicAsync(1, "a0");
         LogBrokerClient doomed = broker.Server.CreateClient();

@@ -22,7 +22,7 @@ public sealed class BatchHandlerTests(HandlerBroker broker) : IClassFixture<Hand
     [InlineData(0)]
     [InlineData(37)]
     [InlineData(99)]
-    public async Task A_bad_record_alone_is_retried_and_becomes_a_dead_letter(int bad)
+    public async Task Only_the_bad_record_of_a_batch_is_retried_and_dead_lettered(int bad)
     {
         string topic = await NumbersAsync(100);
         await HandleAsync(topic, 100, FullBatches, batch => RunningHandler.FailIf(batch.Contains(bad)));

@@ -66,7 +66,7 @@ public sealed class DeadLetterTests(HandlerBroker broker)
     }
 
     [Fact]
-    public async Task A_record_that_cannot_be_deserialized_goes_there_at_once_as_it_is()
+    public async Task A_record_that_cannot_be_deserialized_is_dead_lettered_unchanged_without_retries()
     {
         string topic = await broker.TopicAsync(1);
         byte[] noText = [0xFF, 0xFE];
@@ -83,7 +83,7 @@ public sealed class DeadLetterTests(HandlerBroker broker)
 
     // Elsewhere the reason has made a dead letter too large to be written.
     [Fact]
-    public async Task The_largest_record_with_the_longest_reason_fits()
+    public async Task The_largest_record_with_the_longest_reason_fits_in_a_dead_letter()
     {
         string topic = await broker.TopicAsync(1, new string('a', Limits.BatchBytesDefault - 100));
         await using var handler = new RunningHandler(
@@ -93,7 +93,7 @@ public sealed class DeadLetterTests(HandlerBroker broker)
     }
 
     [Fact]
-    public async Task A_call_that_takes_too_long_has_failed()
+    public async Task A_call_that_exceeds_the_attempt_timeout_fails()
     {
         string topic = await broker.TopicAsync(1, "a0");
         HandlerOptions options = Quick with { AttemptTimeout = TimeSpan.FromMilliseconds(5), DeadLetterTopic = topic + "-late" };

@@ -10,7 +10,7 @@ public sealed class ExactlyOnceTests(HandlerBroker broker)
     private static readonly HandlerOptions Once = RunningHandler.Quick with { ExactlyOnce = true };
 
     [Fact]
-    public async Task Results_come_once_and_in_order_through_retries_and_a_restart()
+    public async Task Results_are_written_once_and_in_order_across_retries_and_a_restart()
     {
         string[] inputs = [.. Enumerable.Range(0, 2_500).Select(i => $"{i}")];
         (string from, string to) = (await broker.TopicAsync(1), await broker.TopicAsync(1));
@@ -35,7 +35,7 @@ public sealed class ExactlyOnceTests(HandlerBroker broker)
     }
 
     [Fact]
-    public async Task Members_that_come_and_go_repeat_no_result()
+    public async Task No_result_is_duplicated_while_members_join_and_leave()
     {
         string[] inputs = [.. Enumerable.Range(0, 3_000).Select(i => $"{i % 10}-{i}")];
         (string from, string to) = (await broker.TopicAsync(4), await broker.TopicAsync(3));
@@ -100,7 +100,7 @@ public sealed class ExactlyOnceTests(HandlerBroker broker)
     }
 
     [Fact]
-    public async Task A_handler_goes_on_after_another_producer_has_fenced_it()
+    public async Task A_handler_continues_after_another_producer_has_fenced_it()
     {
         (string from, string to) = (await broker.TopicAsync(1, "a"), await broker.TopicAsync(1));
         await using Run run = Start(from, Once, (r, _) => WriteAsync(to, r.Value));
@@ -140,7 +140,7 @@ public sealed class ExactlyOnceTests(HandlerBroker broker)
     }
 
     [Fact]
-    public async Task A_handler_goes_on_when_one_of_its_topics_is_deleted()
+    public async Task A_handler_continues_when_one_of_its_topics_is_deleted()
     {
         (string from, string gone, string to) = (await broker.TopicAsync(1), await broker.TopicAsync(1, "x"), await broker.TopicAsync(1));
         var deleted = new TaskCompletionSource();

@@ -10,7 +10,7 @@ public sealed class FinishedRecordsTests(HandlerBroker broker)
     private static readonly HandlerOptions Patient = Quick with { OnFailure = FailurePolicy.KeepTrying };
 
     [Fact]
-    public async Task They_stay_finished_through_an_owner_that_does_not_reach_them()
+    public async Task Finished_records_stay_finished_after_an_owner_that_never_reaches_them()
     {
         string topic = await TopicWithStuckKeyAsync();
         await using (var second = new RunningHandler(broker, topic, (v, _) => FailIf(v == "a2"), Patient with { PendingRecordsMax = 1 }))
@@ -23,7 +23,7 @@ public sealed class FinishedRecordsTests(HandlerBroker broker)
     }
 
     [Fact]
-    public async Task A_reset_to_the_same_offset_delivers_them_again()
+    public async Task A_reset_to_the_same_offset_redelivers_finished_records()
     {
         string topic = await TopicWithStuckKeyAsync();
         await (await broker.Client.Groups.PlanResetAsync(topic, Position.Start)).ApplyAsync();
@@ -31,7 +31,7 @@ public sealed class FinishedRecordsTests(HandlerBroker broker)
     }
 
     [Fact]
-    public async Task A_new_topic_of_that_name_is_handled_whole()
+    public async Task All_records_of_a_recreated_topic_are_handled()
     {
         string topic = await TopicWithStuckKeyAsync();
         (await broker.CliAsync("topic", "delete", topic, "--yes")).MustSucceed();

@@ -9,7 +9,7 @@ namespace LogBroker.Features.Tests.Handling;
 public sealed class HandlerHandOverTests(HandlerBroker broker)
 {
     [Fact]
-    public async Task A_stop_finishes_all_before_the_last_begun_record_and_nothing_after_it()
+    public async Task A_stop_finishes_all_records_up_to_the_last_started_one_and_starts_no_later_one()
     {
         string topic = await broker.TopicAsync(1, "a0", "a1", "b2", "a3");
         var gate = new TaskCompletionSource();
@@ -40,7 +40,7 @@ public sealed class HandlerHandOverTests(HandlerBroker broker)
     }
 
     [Fact]
-    public async Task A_call_that_ignores_its_token_is_left_behind_and_named()
+    public async Task A_call_that_ignores_cancellation_is_abandoned_and_logged()
     {
         string topic = await broker.TopicAsync(1, "a0");
         await using var handler = new RunningHandler(
@@ -52,7 +52,7 @@ public sealed class HandlerHandOverTests(HandlerBroker broker)
     }
 
     [Fact]
-    public async Task A_full_member_gives_up_a_partition_with_a_failing_record()
+    public async Task A_member_at_its_pending_limit_releases_a_partition_with_a_failing_record()
     {
         string topic = await broker.TopicAsync(2, [.. "abcdefgh".Select(key => $"{key}0")]);
         await using var first = new RunningHandler(
@@ -67,7 +67,7 @@ public sealed class HandlerHandOverTests(HandlerBroker broker)
 
     // Parallel consumers of other brokers have lost records when members came and went under load.
     [Fact]
-    public async Task Members_that_come_and_go_handle_each_record_once_and_in_order()
+    public async Task Each_record_is_handled_once_and_in_order_while_members_join_and_leave()
     {
         string topic = await broker.TopicAsync(4);
         var written = new List<string>();
@@ -98,7 +98,7 @@ public sealed class HandlerHandOverTests(HandlerBroker broker)
     }
 
     [Fact]
-    public async Task A_lost_membership_cancels_the_calls_and_their_records_come_again()
+    public async Task A_lost_membership_cancels_the_calls_and_their_records_are_redelivered()
     {
         await using var own = new HandlerBroker();
         await own.InitializeAsync();

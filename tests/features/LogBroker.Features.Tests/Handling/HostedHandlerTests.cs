@@ -84,7 +84,7 @@ public sealed class HostedHandlerTests(HandlerBroker broker)
     }
 
     [Fact]
-    public async Task The_trace_of_the_producer_goes_on_in_the_handler()
+    public async Task The_handler_continues_the_trace_of_the_producer()
     {
         string topic = await broker.TopicAsync(1);
         HostApplicationBuilder builder = Builder();
@@ -115,7 +115,7 @@ public sealed class HostedHandlerTests(HandlerBroker broker)
     }
 
     [Fact]
-    public async Task Producers_and_tables_share_one_producer_which_the_end_of_the_host_flushes()
+    public async Task Producers_and_tables_share_one_producer_that_is_flushed_when_the_host_stops()
     {
         (string first, string second) = (await broker.TopicAsync(1), await broker.TopicAsync(1));
         await broker.Client.Topics.CreateAsync(first + "-table", t => t.Config["cleanup.policy"] = "compact");
@@ -159,7 +159,7 @@ public sealed class HostedHandlerTests(HandlerBroker broker)
     [InlineData("log", "Handlers:billing:Concurrency", "Handlers:billing: Concurrency is 0")]
     [InlineData("log", "Handlers:billing:Retries", "LogBrokerClient:log:Handlers:billing:Retries is not a setting")]
     [InlineData("lgo", "Rack", "ConnectionStrings:lgo is missing")]
-    public async Task Mistakes_are_named_at_the_start(string connection, string key, string message)
+    public async Task Configuration_mistakes_are_reported_at_startup(string connection, string key, string message)
     {
         HostApplicationBuilder builder = Builder((key, "0"));
         builder.AddKeyedLogBrokerClient(connection);

@@ -12,7 +12,7 @@ public sealed class ReplayTests(HandlerBroker broker)
 
     /// <summary>Billing read the whole dead-letter topic, and charged again an order that only shipping had failed on.</summary>
     [Fact]
-    public async Task A_replay_takes_the_letters_of_one_group_and_topic_at_their_original_position()
+    public async Task A_replay_delivers_the_dead_letters_of_one_group_and_topic_with_their_original_position()
     {
         string topic = await broker.TopicAsync(1, "piano", "cake", "cake", "tea");
         string other = await broker.TopicAsync(1, "refund");
@@ -29,7 +29,7 @@ public sealed class ReplayTests(HandlerBroker broker)
     }
 
     [Fact]
-    public async Task Only_what_failed_again_comes_in_the_next_replay_even_after_the_offsets_expired()
+    public async Task The_next_replay_delivers_only_records_that_failed_again_even_after_the_offsets_expired()
     {
         string topic = await DeadLettersAsync("a0", "a1", "a2");
         Assert.Equal(new(2, 1), await ReplayAsync(topic, v => FailIf(v == "a1")));
@@ -56,7 +56,7 @@ public sealed class ReplayTests(HandlerBroker broker)
     }
 
     [Fact]
-    public async Task The_command_line_lists_and_replays_them()
+    public async Task The_command_line_lists_and_replays_dead_letters()
     {
         string topic = await broker.TopicAsync(1, "piano", "cake", "tea");
         string[] replay = ["dead-letter", "replay", topic, "-g", topic, "-f", "%t %o %v"];

@@ -19,7 +19,7 @@ public sealed class ServiceProcessTests(HandlerBroker broker) : IClassFixture<Ha
     public void Dispose() => Environment.ExitCode = 0;
 
     [Fact]
-    public async Task Calls_that_block_their_threads_all_get_one()
+    public async Task Handler_calls_that_block_each_get_a_thread()
     {
         const int Calls = 200;
         string topic = await broker.TopicAsync(1, [.. Enumerable.Repeat("a", Calls)]);
@@ -105,7 +105,7 @@ public sealed class ServiceProcessTests(HandlerBroker broker) : IClassFixture<Ha
     }
 
     [Fact]
-    public async Task A_handler_that_fails_for_good_sets_the_exit_code()
+    public async Task A_handler_that_fails_permanently_sets_the_exit_code()
     {
         string topic = await broker.TopicAsync(1);
         await broker.Client.Groups.SetFilterAsync(topic, "key = a");
@@ -114,7 +114,7 @@ public sealed class ServiceProcessTests(HandlerBroker broker) : IClassFixture<Ha
     }
 
     [Fact]
-    public async Task A_clock_that_stands_still_dates_records_and_stops_no_commit()
+    public async Task A_frozen_clock_timestamps_records_and_does_not_block_commits()
     {
         string topic = await broker.TopicAsync(1);
         var clock = new FakeTimeProvider();

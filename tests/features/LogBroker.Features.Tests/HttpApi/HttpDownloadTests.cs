@@ -5,7 +5,7 @@ namespace LogBroker.Features.Tests;
 public sealed class HttpDownloadTests(ServerFixture fixture) : HttpScenario(fixture)
 {
     [Fact]
-    public async Task A_range_that_ends_in_the_future_sends_what_it_has()
+    public async Task A_range_that_ends_in_the_future_sends_the_existing_records()
     {
         string topic = await TopicAsync();
         await Http.WriteAsync(topic, "first");

@@ -69,7 +69,7 @@ public sealed class HttpRecordTests(ServerFixture fixture) : HttpScenario(fixtur
     [InlineData("from=2020-01-01 08:30", "a b c d")]
     [InlineData("from=end", "")]
     [InlineData("filter=value = b or value = d&limit=2", "b d")]
-    public async Task A_range_has_the_positions_of_the_command_line(string query, string values)
+    public async Task A_range_accepts_the_same_positions_as_the_command_line(string query, string values)
     {
         string topic = await TopicAsync();
         await Http.WriteAsync(topic, "a b c d");
@@ -95,7 +95,7 @@ public sealed class HttpRecordTests(ServerFixture fixture) : HttpScenario(fixtur
     [InlineData("?message=M", "{}", 400, "need the parameter schema")]
     [InlineData("/raw?header=x", "v", 400, "NAME:VALUE")]
     [InlineData("/raw?keyBase64=*", "v", 400, "must be Base64")]
-    public async Task Bad_input_writes_nothing_and_says_so(string rest, string body, int status, string text)
+    public async Task Bad_input_returns_an_error_and_writes_nothing(string rest, string body, int status, string text)
     {
         string topic = await TopicAsync();
         HttpResult refused = await Http.PostAsync($"topics/{topic}/records{rest}", body);
@@ -120,11 +120,11 @@ public sealed class HttpRecordTests(ServerFixture fixture) : HttpScenario(fixtur
     [InlineData("tables/T", 400, "key is missing")]
     [InlineData("queues/q/jobs", 405, "only POST")]
     [InlineData("topics", 404, "openapi.json")]
-    public async Task A_bad_read_has_its_status(string path, int status, string text) =>
+    public async Task An_invalid_read_returns_the_matching_HTTP_status(string path, int status, string text) =>
         (await Http.GetAsync(path.Replace("/T", "/" + await TopicAsync()))).Fails(status, text);
 
     [Fact]
-    public async Task A_record_that_the_broker_refuses_fails_alone_and_the_error_has_the_offsets_of_the_others()
+    public async Task Only_the_refused_record_fails_and_the_error_has_the_offsets_of_the_others()
     {
         string topic = await TopicAsync(1, "cleanup.policy=compact");
         HttpResult result = await Http.PostAsync(

@@ -58,7 +58,7 @@ public abstract class RecordInterfaceTests(ServerFixture fixture) : HttpScenario
     [InlineData("from=-2", "c d")]
     [InlineData("from=1&until=3", "b c")]
     [InlineData("until=-3", "a")]
-    public async Task A_range_has_its_records(string options, string values)
+    public async Task Reading_a_range_returns_exactly_its_records(string options, string values)
     {
         string topic = await TopicAsync();
         await Http.WriteAsync(topic, "a b c d");

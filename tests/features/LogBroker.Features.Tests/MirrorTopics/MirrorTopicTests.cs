@@ -17,7 +17,7 @@ public sealed class MirrorTopicTests(MirrorTarget target) : IClassFixture<Mirror
     private LogBrokerClient Client => target.Client;
 
     [Fact]
-    public async Task Readers_searches_and_time_lookups_pass_the_gaps()
+    public async Task Readers_searches_and_time_lookups_skip_the_gaps()
     {
         TopicPartition partition = await target.FillAsync("read");
         Assert.Equal(Offsets, await Client.ReadAsync("read", Position.Start, Position.End).Select(r => r.Offset).ToArrayAsync());
@@ -29,7 +29,7 @@ public sealed class MirrorTopicTests(MirrorTarget target) : IClassFixture<Mirror
     }
 
     [Fact]
-    public async Task A_group_continues_at_its_copied_offset_and_is_then_left_alone()
+    public async Task A_group_continues_at_its_copied_offset_and_the_mirror_no_longer_overwrites_it()
     {
         MirroredOffset[] copied = [new(await target.FillAsync("grouped"), Far + 13, "note")];
         Assert.Equal(MirrorCommitResult.Stored, await Client.Mirrors.CommitOffsetsAsync("g", copied));

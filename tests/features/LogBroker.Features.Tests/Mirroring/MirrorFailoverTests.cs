@@ -4,7 +4,7 @@ namespace LogBroker.Features.Tests.Mirroring;
 public sealed class MirrorFailoverTests() : MirrorScenario(nodes: 3)
 {
     [HeavyFact]
-    public async Task Two_mirrors_run_at_once_and_both_and_the_target_s_leader_are_killed_in_turn()
+    public async Task Two_concurrent_mirrors_copy_each_record_once_while_they_and_the_target_leader_are_killed()
     {
         FakeLog log = Source.Create();
         RunningMirror[] mirrors = [Start(), Start()];

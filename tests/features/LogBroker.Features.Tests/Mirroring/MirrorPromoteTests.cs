@@ -23,7 +23,7 @@ public sealed class MirrorPromoteTests : MirrorScenario
     }
 
     [Fact]
-    public async Task The_source_dies_with_one_transaction_open_and_one_aborted_and_neither_is_ever_read()
+    public async Task Open_and_aborted_transactions_of_a_dead_source_are_never_read_after_promotion()
     {
         Source.Create().Append("aborted=1", 1, true).Append("a=1", 2, true).Append("aborted=2", 1, true)
             .EndTransaction(1, commits: false).Append("b=1", 1, true).EndTransaction(2, commits: true).EndTransaction(1, commits: true)
@@ -43,7 +43,7 @@ public sealed class MirrorPromoteTests : MirrorScenario
     }
 
     [Fact]
-    public async Task A_forgotten_producer_writes_to_the_source_during_promote()
+    public async Task A_write_to_the_source_during_promotion_is_reported()
     {
         FakeLog log = Source.Create().Fill(10);
         await CopyAsync();
@@ -71,7 +71,7 @@ public sealed class MirrorPromoteTests : MirrorScenario
     }
 
     [Fact]
-    public async Task A_forgotten_mirror_writes_nothing_after_promote()
+    public async Task A_mirror_that_is_still_running_writes_nothing_after_promotion()
     {
         FakeLog log = Source.Create().Fill(10);
         Source.Groups["billing"] = 5;

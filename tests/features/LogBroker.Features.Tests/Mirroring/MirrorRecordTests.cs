@@ -26,7 +26,7 @@ public sealed class MirrorRecordTests : MirrorScenario
     }
 
     [Fact]
-    public async Task The_source_starts_at_offset_five_billion_inside_a_batch()
+    public async Task A_source_that_starts_inside_a_batch_at_offset_five_billion_is_copied()
     {
         FakeLog log = Source.Create();
         log.End = 4_999_999_995;
@@ -50,7 +50,7 @@ public sealed class MirrorRecordTests : MirrorScenario
     [Theory]
     [InlineData(0, "the source ends at offset 20, but the target at 30")]
     [InlineData(15, "at offset 20, the records have different keys")]
-    public async Task The_source_loses_its_tail_in_an_unclean_election(int rewritten, string cause)
+    public async Task A_partition_stops_when_the_source_loses_its_tail_in_an_unclean_election(int rewritten, string cause)
     {
         FakeLog log = Source.Create("orders", 3).Fill(30);
         await using RunningMirror mirror = Start();
@@ -199,7 +199,7 @@ public sealed class MirrorRecordTests : MirrorScenario
     }
 
     [Fact]
-    public async Task The_rate_limit_holds()
+    public async Task Copying_stays_within_the_rate_limit()
     {
         FakeLog log = Source.Create();
         Enumerable.Range(0, 10).ToList().ForEach(_ => log.Append(Incompressible(10_000)));

@@ -5,7 +5,7 @@ public sealed class StandbyArchiveTests : StandbyScenario
     internal override bool IsEastInMemory => false;
 
     [HeavyFact]
-    public async Task Local_records_are_copied_while_the_sources_store_is_out()
+    public async Task Local_records_are_copied_while_the_archive_of_the_source_is_unavailable()
     {
         await East.RunAsync("topic create t -p 1 -c remote.storage.enable=true -c local.retention.bytes=64KiB -c segment.bytes=64KiB");
         for (int i = 0; i < 12; i++)

@@ -9,7 +9,7 @@ public sealed class StandbyOldCopyTests : StandbyScenario
     internal override bool IsEastInMemory => false;
 
     [HeavyFact]
-    public async Task A_running_mirror_notices_it_although_no_fetch_has_failed()
+    public async Task A_running_mirror_detects_a_source_restarted_from_a_stale_directory_although_no_fetch_failed()
     {
         string data = Path.Combine(East.Server.DirectoryPath!, "node-1");
         string copy = Path.Combine(East.Server.DirectoryPath!, "copy");

@@ -6,7 +6,7 @@ namespace LogBroker.Features.Tests.Mirroring;
 public sealed class StandbyQueueTests : StandbyScenario
 {
     [HeavyFact]
-    public async Task Progress_and_redrives_survive_a_switch_the_way_back_and_a_third_cluster()
+    public async Task Progress_and_redrives_survive_a_switch_a_failback_and_a_move_to_a_third_cluster()
     {
         await East.RunAsync("queue create jobs -p 1");
         await East.ProduceAsync("jobs", "bad0 bad1 bad2 bad3");

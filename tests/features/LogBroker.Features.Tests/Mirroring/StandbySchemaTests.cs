@@ -117,7 +117,7 @@ public sealed class StandbySchemaTests : StandbyScenario
     }
 
     [HeavyFact]
-    public async Task The_way_back_after_a_forced_switch_keeps_the_ids_of_both_clusters_apart()
+    public async Task A_failback_after_a_forced_switch_keeps_the_schema_ids_of_both_clusters_apart()
     {
         await WritePaymentAsync();
         await CopyAsync();
@@ -138,7 +138,7 @@ public sealed class StandbySchemaTests : StandbyScenario
     }
 
     [HeavyFact]
-    public async Task Plan_and_topic_copy_name_the_schemas_that_the_target_lacks_or_knows_as_others()
+    public async Task Plan_and_topic_copy_report_schemas_that_are_missing_or_different_in_the_target()
     {
         await WritePaymentAsync();
         Assert.Contains("have schema 1, which the target lacks; 'mirror run' copies it", await PlanAsync());

@@ -4,7 +4,7 @@ namespace LogBroker.Features.Tests.Mirroring;
 public sealed class StandbyWarningTests : StandbyScenario
 {
     [Fact]
-    public async Task A_check_without_its_schemas_and_a_filter_over_unfinished_jobs_are_named()
+    public async Task Schema_enforcement_without_schemas_and_a_filter_over_unfinished_jobs_cause_warnings()
     {
         Options = Options with { CopiesSchemas = false };
         await East.RunAsync("topic create orders -p 1 -c confluent.value.schema.validation=true");

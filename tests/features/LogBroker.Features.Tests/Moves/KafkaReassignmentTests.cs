@@ -11,7 +11,7 @@ public sealed class KafkaReassignmentTests(FourNodes cluster)
     private const string LeaderRate = "leader.replication.throttled.rate";
 
     [Fact]
-    public async Task Each_partition_has_its_own_answer_and_the_good_ones_move()
+    public async Task Each_partition_gets_its_own_error_code_and_the_valid_ones_are_reassigned()
     {
         await cluster.NewTopicAsync("k-moved", partitions: 4);
         Assert.Equal("0 39 38 85 3", await AlterAsync("k-moved", [4, 2, 3], [1, 2, 77], [4], null, [1, 2, 3]));
@@ -36,7 +36,7 @@ public sealed class KafkaReassignmentTests(FourNodes cluster)
     }
 
     [Fact]
-    public async Task The_rate_of_any_node_is_the_throttle_of_the_cluster()
+    public async Task A_throttle_rate_set_on_any_node_applies_to_the_whole_cluster()
     {
         Assert.Equal(0, await ConfigureAsync(LeaderRate, "5000000"));
         Assert.Equal(40, await ConfigureAsync(LeaderRate, "fast"));

@@ -28,7 +28,7 @@ public sealed class LastCopyTests : IAsyncLifetime
     }
 
     [HeavyFact]
-    public async Task A_consumer_that_had_read_a_lost_tail_is_told_and_reads_every_new_record()
+    public async Task A_consumer_that_had_read_a_lost_tail_is_notified_and_reads_every_new_record()
     {
         ConsumerOptions options = new() { GroupId = "g", Topics = ["t"], SessionTimeout = TimeSpan.FromMinutes(5) };
         await using Consumer consumer = _client.CreateConsumer(options);
@@ -57,7 +57,7 @@ public sealed class LastCopyTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Two_survivors_agree_and_a_commit_in_lost_records_moves_back_and_the_lost_directory_is_fenced()
+    public async Task A_recovery_from_two_survivors_rewinds_a_commit_in_lost_records_and_fences_the_lost_directory()
     {
         await RunAsync("cluster", "reassign", "-t", "t", "--to", "3", "--apply", "--wait");
         await RunAsync("group", "reset", "g", "t", "--to", "end", "--apply");

@@ -29,7 +29,7 @@ public sealed class MoveCommandTests(FourNodes cluster)
     }
 
     [Fact]
-    public async Task A_move_to_a_node_that_never_starts_says_so_and_is_cancelled()
+    public async Task A_move_to_a_node_that_never_starts_reports_why_it_waits_and_can_be_cancelled()
     {
         await cluster.NewTopicAsync("stuck");
         await cluster.WithUnstartedNodeAsync(async added =>
@@ -64,7 +64,7 @@ public sealed class MoveCommandTests(FourNodes cluster)
     }
 
     [Fact]
-    public async Task What_is_refused_says_why_and_changes_nothing()
+    public async Task A_refused_command_reports_the_reason_and_changes_nothing()
     {
         await cluster.NewTopicAsync("kept");
         (string Line, int Exit, string Says)[] rows =

@@ -114,7 +114,7 @@ public sealed class QueueAdminTests(HandlerBroker broker)
     }
 
     [Fact]
-    public async Task A_redrive_does_not_take_a_record_of_a_recreated_topic_for_the_original()
+    public async Task A_redrive_does_not_mistake_a_record_of_a_recreated_topic_for_the_original()
     {
         string queue = await DeadQueueAsync("old");
         await broker.Client.Topics.DeleteAsync(queue);

@@ -12,7 +12,7 @@ public sealed class QueueHandlerTests(HandlerBroker broker)
     private LogBrokerClient Client => broker.Client;
 
     [Fact]
-    public async Task Returning_accepts_throwing_retries_and_the_last_attempt_dead_letters()
+    public async Task A_record_is_accepted_on_return_retried_on_an_exception_and_dead_lettered_after_its_last_attempt()
     {
         string queue = await broker.TopicAsync(1, "a1", "a2", "a3");
         await using RunningHandler worker = Start(queue, (call, _) => FailIf(call == "a1/1" || call[..2] == "a2"));
@@ -114,7 +114,7 @@ public sealed class QueueHandlerTests(HandlerBroker broker)
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_stop_costs_no_record_an_attempt(bool finishesInTime)
+    public async Task Stopping_a_worker_does_not_count_as_a_delivery_attempt(bool finishesInTime)
     {
         string queue = await broker.QueueAsync("a", "b", "c");
         var finish = new TaskCompletionSource();

@@ -10,7 +10,7 @@ public sealed class QueueLockTests(HandlerBroker broker) : IClassFixture<Handler
     private readonly TaskCompletionSource _finish = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     [HeavyFact]
-    public async Task A_delivery_lost_in_an_election_comes_again_to_a_worker_that_lives_on()
+    public async Task A_delivery_lost_in_an_election_is_redelivered_to_the_running_worker()
     {
         await using LogBrokerTestServer cluster = await LogBrokerTestServer.StartAsync(
             new LogBrokerTestServerOptions { Nodes = 3, Configuration = new Dictionary<string, string> { ["Queues:Partitions"] = "1" } });
@@ -37,7 +37,7 @@ public sealed class QueueLockTests(HandlerBroker broker) : IClassFixture<Handler
     }
 
     [HeavyFact]
-    public async Task Prefetched_records_wait_three_lock_times_behind_a_slow_call_and_none_fails_or_runs_twice()
+    public async Task Prefetched_records_wait_three_lock_durations_for_a_slow_call_and_none_fails_or_runs_twice()
     {
         const int LockMs = 2_000;
         string queue = await broker.Client.QueueAsync(await broker.TopicAsync(1, "a", "b"), LockMs);
@@ -73,7 +73,7 @@ public sealed class QueueLockTests(HandlerBroker broker) : IClassFixture<Handler
     }
 
     [HeavyFact]
-    public async Task A_result_from_an_outage_is_settled_afterwards()
+    public async Task A_record_finished_during_an_outage_is_settled_afterwards()
     {
         string queue = await broker.QueueAsync("a", "b");
         await using var worker = new RunningHandler(broker.Server, queue, WaitAsync);
@@ -99,7 +99,7 @@ public sealed class QueueLockTests(HandlerBroker broker) : IClassFixture<Handler
     }
 
     [HeavyFact]
-    public async Task A_worker_whose_calls_become_slow_gives_back_its_grown_window()
+    public async Task A_worker_whose_calls_become_slow_releases_its_extra_prefetched_records()
     {
         string topic = await broker.TopicAsync(1, [.. Enumerable.Repeat("quick", 3_000), .. Enumerable.Repeat("slow", 1_000)]);
         string queue = await broker.Client.QueueAsync(topic, order: "none");

@@ -12,7 +12,7 @@ public sealed class RecreatedTopicTests(HandlerBroker broker)
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_topic_that_is_created_again_is_added_again(bool waitsForWarning)
+    public async Task A_recreated_topic_is_added_to_the_queue_again(bool waitsForWarning)
     {
         string queue = await broker.QueueAsync("first");
         await using var worker = new RunningHandler(broker.Server, queue, RunningHandler.Succeed, readsAllTopics: true);
@@ -31,7 +31,7 @@ public sealed class RecreatedTopicTests(HandlerBroker broker)
     }
 
     [Fact]
-    public async Task A_topic_that_an_operator_has_removed_stays_removed_and_the_worker_says_so()
+    public async Task A_topic_that_an_operator_has_removed_stays_removed_and_the_worker_logs_it()
     {
         string queue = await broker.QueueAsync("first");
         await using var worker = new RunningHandler(broker.Server, queue, RunningHandler.Succeed, readsAllTopics: true);

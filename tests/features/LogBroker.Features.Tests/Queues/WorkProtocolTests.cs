@@ -12,7 +12,7 @@ public sealed class WorkProtocolTests(HandlerBroker broker)
     private const string AcceptFirst = "'settle':[{'topic':'TOPIC','ranges':[{'action':1}";
 
     [Fact]
-    public async Task A_script_receives_and_settles_and_only_the_holder_can()
+    public async Task Only_the_worker_that_received_a_record_can_settle_it()
     {
         string queue = await broker.QueueAsync("a1", "b1", "c1");
         using RawWorker holder = Worker(queue), stranger = Worker(queue, "stranger");
@@ -67,7 +67,7 @@ public sealed class WorkProtocolTests(HandlerBroker broker)
 
     /// <summary>A worker that stops closes its stream after that response, so a later delivery would stay locked (Q10).</summary>
     [Fact]
-    public async Task No_delivery_follows_the_response_to_a_worker_that_takes_back_its_credit_and_gives_back_all()
+    public async Task Nothing_is_delivered_after_a_worker_revokes_its_credit_and_releases_all_records()
     {
         const string GiveBackAll = "'settle':[{'topic':'TOPIC','giveBackOthers':true}]";
         using RawWorker worker = Worker(await broker.QueueAsync("a"));
@@ -90,7 +90,7 @@ public sealed class WorkProtocolTests(HandlerBroker broker)
     }
 
     [Fact]
-    public async Task Many_settlements_are_answered_in_order_before_the_stream_ends()
+    public async Task Many_settlements_are_acknowledged_in_order_before_the_stream_ends()
     {
         using RawWorker worker = Worker(await broker.QueueAsync("a"));
         await worker.OpenAsync(credit: 1);
@@ -164,7 +164,7 @@ public sealed class WorkProtocolTests(HandlerBroker broker)
     [InlineData("{'open':{'queue':'q','workerId':'w'}}", "partitions 0 is out of range")]
     [InlineData("{'open':{'queue':'q','partitions':[{}]}}", "1 to 255 characters")]
     [InlineData("{'open':{'workerId':'w','partitions':[{}]}}", "1 to 1,024 bytes")]
-    public async Task An_invalid_opening_is_refused(string request, string message)
+    public async Task An_invalid_first_request_is_refused(string request, string message)
     {
         using RawWorker worker = Worker("q");
         await worker.SendAsync(request);

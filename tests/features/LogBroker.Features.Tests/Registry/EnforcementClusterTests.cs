@@ -21,7 +21,7 @@ public sealed class EnforcementClusterTests() : EnforcementScenario(nodes: 3)
 
     /// <summary>The leader's disk stands still, so it cannot apply the registration before the records arrive.</summary>
     [HeavyFact]
-    public async Task G25_A_leader_that_is_behind_waits_for_the_schema_and_keeps_the_order()
+    public async Task G25_A_lagging_leader_waits_for_the_schema_and_keeps_the_order()
     {
         await Site.RunAsync($"topic create t -p 3 -c {ValueIds}");
         await Site.RunAsync("cluster health --wait-healthy");

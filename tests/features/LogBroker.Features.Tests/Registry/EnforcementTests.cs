@@ -247,7 +247,7 @@ public sealed class EnforcementTests() : EnforcementScenario(nodes: 1)
 
     /// <summary>confluentinc/schema-registry#1600: fitting JSON was refused, and nothing said that it lacked an id.</summary>
     [Fact]
-    public async Task Fitting_JSON_without_an_id_is_refused_with_both_ways_out()
+    public async Task Valid_JSON_without_a_schema_id_is_refused_and_the_error_suggests_both_fixes()
     {
         await CreateAsync(ValueIds);
         await RegisterAsync("t-value", Definition(SchemaFormat.Json));

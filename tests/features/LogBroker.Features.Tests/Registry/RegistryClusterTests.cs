@@ -72,7 +72,7 @@ public sealed class RegistryClusterTests : IAsyncLifetime
     }
 
     [HeavyFact]
-    public async Task G3_Of_versions_that_exclude_each_other_one_wins_and_equal_ones_share_a_version()
+    public async Task G3_Only_one_of_concurrent_incompatible_versions_is_registered_and_equal_schemas_share_a_version()
     {
         string[] fields = ["f:int=0", "f:boolean=true", "f:string=\"\""];
         for (int round = 0; round < 5; round++)
@@ -88,7 +88,7 @@ public sealed class RegistryClusterTests : IAsyncLifetime
     }
 
     [HeavyFact]
-    public async Task G4_A_node_that_is_behind_never_reports_not_found()
+    public async Task G4_A_lagging_node_never_reports_not_found()
     {
         int controller = await ControllerAsync();
         int paused = (controller + 1) % 3;
@@ -104,7 +104,7 @@ public sealed class RegistryClusterTests : IAsyncLifetime
     }
 
     [HeavyFact]
-    public async Task G4_Without_a_majority_a_node_serves_what_it_has()
+    public async Task G4_Without_a_majority_a_node_serves_the_schemas_that_it_has()
     {
         await _rest[0].RegisterAsync("s", Record("R"));
         await Task.WhenAll(_cluster.Nodes[1].KillAsync(), _cluster.Nodes[2].KillAsync());

@@ -87,7 +87,7 @@ public sealed class ReportedRegistryTests : OneRegistry
 
     /// <summary>confluentinc/schema-registry#1458 and #2927.</summary>
     [Fact]
-    public async Task G14_The_refusal_of_a_new_property_names_the_way_out()
+    public async Task G14_The_error_for_a_new_property_suggests_a_fix()
     {
         await Rest.RegisterAsync("s", """{"type":"object","properties":{"a":{"type":"string"}}}""", "JSON");
         var added =

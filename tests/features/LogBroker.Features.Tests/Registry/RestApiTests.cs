@@ -38,7 +38,7 @@ public sealed class RestApiTests : OneRegistry
     }
 
     [Fact]
-    public async Task A_level_decides_which_versions_are_checked()
+    public async Task The_compatibility_level_decides_which_versions_are_checked()
     {
         await Rest.RegisterAsync("s", First);
         JsonNode refusal = await Rest.SendAsync("POST /subjects/s/versions", new { schema = Breaking });
@@ -117,7 +117,7 @@ public sealed class RestApiTests : OneRegistry
     }
 
     [Fact]
-    public async Task A_mode_limits_the_changes()
+    public async Task The_registry_mode_restricts_which_changes_are_allowed()
     {
         await Rest.RegisterAsync("s", First);
         Assert.Equal(42205, await Rest.CodeAsync("POST /subjects/s/versions", new { schema = Second, id = 9 }));

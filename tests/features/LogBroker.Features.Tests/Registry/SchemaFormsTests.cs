@@ -42,7 +42,7 @@ public sealed class SchemaFormsTests : OneRegistry
     }
 
     [Fact]
-    public async Task G21_A_fault_is_refused_in_a_new_version_at_any_level()
+    public async Task G21_A_defective_schema_is_refused_as_a_new_version_at_any_compatibility_level()
     {
         await Rest.SendAsync("PUT /config", new { compatibility = "NONE" });
         Assert.Matches(
@@ -56,7 +56,7 @@ public sealed class SchemaFormsTests : OneRegistry
     }
 
     [Fact]
-    public async Task G21_A_schema_with_a_fault_is_imported_found_referred_to_and_mended()
+    public async Task G21_A_defective_schema_can_be_imported_found_referenced_and_fixed()
     {
         await Rest.SendAsync("PUT /mode/s", new { mode = "IMPORT" });
         Assert.Equal(200, await Rest.CodeAsync("POST /subjects/s/versions", new { schema = Faulty, id = 7 }));

@@ -63,7 +63,7 @@ public sealed class SchemasAdminTests : OneRegistry
     }
 
     [Fact]
-    public async Task Dependencies_come_once_and_after_those_that_they_need()
+    public async Task Each_dependency_is_returned_once_and_after_its_own_dependencies()
     {
         static SubjectReference To(string name) => new(name, name, 1);
         await Schemas.RegisterAsync("Base", Avro(Record("Base")));

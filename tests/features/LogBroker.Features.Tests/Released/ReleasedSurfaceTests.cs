@@ -32,7 +32,7 @@ public sealed class ReleasedSurfaceTests
     public static TheoryData<string> PackageNames => [.. Packages.Keys];
 
     [Fact]
-    public void What_is_gone_is_named()
+    public void The_failure_names_each_removed_entry()
     {
         var failure = Assert.ThrowsAny<Xunit.Sdk.XunitException>(() => ReleasedList.IsKept("pages", ["GET /"]));
         Assert.Contains("GET /healthz/ready: text/plain", failure.Message, StringComparison.Ordinal);
@@ -40,13 +40,13 @@ public sealed class ReleasedSurfaceTests
 
     [Theory]
     [MemberData(nameof(PackageNames))]
-    public void Public_api_of_each_package(string package) => ReleasedList.IsKept(package, PublicApi.Of(Packages[package]));
+    public void The_released_public_API_of_each_package_is_kept(string package) => ReleasedList.IsKept(package, PublicApi.Of(Packages[package]));
 
     [Fact]
-    public void Messages_and_services_of_the_wire() => ReleasedList.IsKept("protos", ProtoFiles.Of(typeof(Offset).Assembly));
+    public void Released_proto_messages_and_services_are_kept() => ReleasedList.IsKept("protos", ProtoFiles.Of(typeof(Offset).Assembly));
 
     [Fact]
-    public void Commands_and_options()
+    public void Released_commands_and_options_are_kept()
     {
         var cli = new CommandTree().Root;
         var daemon = CommandLine.Tree();
@@ -57,14 +57,14 @@ public sealed class ReleasedSurfaceTests
     }
 
     [Fact]
-    public void Configuration_keys_and_their_defaults() => ReleasedList.IsKept("configuration", ConfigurationKeys.All());
+    public void Released_configuration_keys_and_defaults_are_kept() => ReleasedList.IsKept("configuration", ConfigurationKeys.All());
 
     [Fact]
-    public async Task Metrics_and_their_labels() =>
+    public async Task Released_metrics_and_labels_are_kept() =>
         ReleasedList.IsKept("metrics", await MetricNames.AfterWorkAsync(ServerTests.Cancellation));
 
     [Fact]
-    public void Routes_of_the_schema_registry()
+    public void Released_schema_registry_routes_are_kept()
     {
         Type table = Assembly.Load("LogBroker.Registry").GetType("LogBroker.Registry.RestRoutes", throwOnError: true)!;
         var routes = (object[])table.GetField("All", BindingFlags.NonPublic | BindingFlags.Static)!.GetValue(null)!;
@@ -75,13 +75,13 @@ public sealed class ReleasedSurfaceTests
     }
 
     [Fact]
-    public void Routes_of_the_records_over_http() => ReleasedList.IsKept(
+    public void Released_HTTP_record_routes_are_kept() => ReleasedList.IsKept(
         "http-records",
         HttpApi.HttpApiApplication.Routes.SelectMany(
             route => route.Parameters.Select(name => $"{route.Method} {route.Path}?{name}").Prepend($"{route.Method} {route.Path}")));
 
     [Fact]
-    public async Task Pages_of_the_http_port()
+    public async Task Released_HTTP_pages_are_kept()
     {
         var flags = new[] { new RawConfigValue("Listen:Http", "127.0.0.1:0", Server.Configuration.ConfigOrigin.Flag, "the test") };
         EffectiveConfig config = ConfigLoader.Load(null, new Dictionary<string, string>(), flags, out _)!;

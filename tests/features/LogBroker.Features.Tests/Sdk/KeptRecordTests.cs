@@ -11,7 +11,7 @@ public sealed class KeptRecordTests(HandlerBroker broker) : IClassFixture<Handle
     [Theory]
     [InlineData(Compression.None)]
     [InlineData(Compression.Lz4)]
-    public async Task A_kept_record_has_its_own_bytes_or_names_the_way_out(Compression compression)
+    public async Task A_retained_record_keeps_its_bytes_or_throws_an_error_that_suggests_a_fix(Compression compression)
     {
         string topic = await broker.TopicAsync(1);
         await using (Producer producer = broker.Client.CreateProducer(new() { Compression = compression, BatchBytes = 16 * 1024 }))

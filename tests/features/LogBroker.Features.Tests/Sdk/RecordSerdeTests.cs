@@ -85,7 +85,7 @@ public sealed class RecordSerdeTests(HandlerBroker broker) : IClassFixture<Handl
     [InlineData("group")]
     [InlineData("batches")]
     [InlineData("queue")]
-    public async Task An_outage_costs_a_handler_no_attempt(string kind)
+    public async Task A_registry_outage_does_not_count_as_a_handler_attempt(string kind)
     {
         string topic = await broker.TopicAsync(1, "a1", "a2");
         var handled = new ConcurrentQueue<string>();

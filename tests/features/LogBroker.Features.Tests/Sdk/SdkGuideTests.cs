@@ -165,7 +165,7 @@ public sealed partial class SdkGuideTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Views_write_json_and_numbers()
+    public async Task Typed_producers_write_json_and_numbers()
     {
         var client = _broker.Client;
         await client.Topics.CreateAsync("visits");
@@ -205,7 +205,7 @@ public sealed partial class SdkGuideTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Readers_start_where_they_are_told()
+    public async Task Readers_start_at_the_given_position()
     {
         var client = _broker.Client;
         var orders = _broker.Producer.For<string, string>("orders");
@@ -293,7 +293,7 @@ public sealed partial class SdkGuideTests : IAsyncLifetime
     });
 
     [Fact]
-    public Task Batches_are_committed_by_hand() => RunInGroupAsync(async (client, cancellationToken) =>
+    public Task Batches_are_committed_manually() => RunInGroupAsync(async (client, cancellationToken) =>
     {
         await using var consumer = client.CreateConsumer(new ConsumerOptions
         {

@@ -141,7 +141,7 @@ public sealed class IndexLifecycleTests : IAsyncLifetime
     }
 
     [HeavyFact]
-    public async Task I10_Files_go_with_their_records_with_the_setting_and_with_the_topic()
+    public async Task I10_Index_files_are_deleted_with_their_records_their_setting_or_their_topic()
     {
         string topic = await FillAsync("leaving", "a");
         string first = IndexFiles(topic)[0];
@@ -182,7 +182,7 @@ public sealed class IndexLifecycleTests : IAsyncLifetime
     }
 
     [HeavyFact]
-    public async Task I8_Followers_index_too_so_a_new_leader_skips()
+    public async Task I8_Followers_index_too_so_a_new_leader_skips_blocks()
     {
         await using LogBrokerTestServer cluster = await LogBrokerTestServer.StartAsync(Options with { Nodes = 3 });
         await using LogBrokerClient client = cluster.CreateClient();

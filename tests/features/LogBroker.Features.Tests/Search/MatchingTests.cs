@@ -51,7 +51,7 @@ public sealed class MatchingTests
         Assert.Equal(expected, new Sieve(text, ignoresCase: true).Matches(value));
 
     [Fact]
-    public void The_quick_ways_to_upper_case_agree_with_the_plain_one()
+    public void The_fast_paths_for_upper_case_agree_with_the_simple_implementation()
     {
         Rune[] runes = [.. Enumerable.Range(0, 0x11000).Where(Rune.IsValid).Select(code => new Rune(code))];
         byte[] text = Bytes(string.Concat(runes))!;
@@ -140,7 +140,7 @@ public sealed class MatchingTests
             .Matches(Bytes("{\"id\":\"k1\"}"), null, new("a", Bytes("1")), new("a", Bytes("2")), new("empty", Bytes(null))));
 
     [Fact]
-    public void Every_field_that_the_framework_writes_is_found_and_cut_JSON_does_no_harm()
+    public void Every_serialized_field_is_found_and_truncated_JSON_does_not_throw()
     {
         var random = new Random(1);
         for (int round = 0; round < TestEffort.Seeds(100); round++)
@@ -166,7 +166,7 @@ public sealed class MatchingTests
         Assert.False(new Sieve(where: "value.a[*].b > 1").Matches("{\"a\":" + new string('[', 1_000_000)));
 
     [Fact]
-    public void A_batch_that_inflates_to_many_matches_is_taken_in_parts()
+    public void A_batch_that_decompresses_to_many_matches_is_returned_in_parts()
     {
         using var builder = new BatchBuilder(Limits.BatchBytesMax, CompressionCodec.Lz4);
         byte[] value = new byte[1_000_000];

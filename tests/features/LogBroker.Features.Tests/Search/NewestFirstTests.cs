@@ -87,7 +87,7 @@ public sealed class NewestFirstTests(SearchedBroker broker) : IClassFixture<Sear
     }
 
     [Fact]
-    public async Task Records_that_are_deleted_ahead_of_it_are_counted_once()
+    public async Task Records_deleted_before_the_search_reaches_them_are_counted_once()
     {
         string topic = await Client.CreateAsync("trimmed-back", 1);
         await Client.WriteAsync(topic, Enumerable.Range(0, 3_000).Select(i => Text($"{i,100}")));
@@ -106,7 +106,7 @@ public sealed class NewestFirstTests(SearchedBroker broker) : IClassFixture<Sear
     }
 
     [HeavyFact]
-    public async Task It_continues_when_the_leader_dies()
+    public async Task A_newest_first_search_continues_when_the_leader_dies()
     {
         await using LogBrokerTestServer cluster = await LogBrokerTestServer.StartAsync(new LogBrokerTestServerOptions { Nodes = 3 });
         await using LogBrokerClient client = cluster.CreateClient();
@@ -140,7 +140,7 @@ public sealed class NewestFirstTests(SearchedBroker broker) : IClassFixture<Sear
     [HeavyTheory]
     [InlineData(1)]
     [InlineData(7_000)]
-    public async Task I7_Counts_are_those_of_the_matches(int intervalMs)
+    public async Task I7_Counts_equal_the_number_of_matches(int intervalMs)
     {
         var random = new Random(7);
         string topic = await Client.CreateAsync($"counted-{intervalMs}", 2);

@@ -14,7 +14,7 @@ public sealed class OlderIndexTests : IDisposable
     public void Dispose() => _files.Delete(recursive: true);
 
     [Fact]
-    public async Task I2_Files_with_older_words_hide_no_match_on_disk_or_in_the_archive()
+    public async Task I2_Index_files_of_an_older_tokenizer_hide_no_match_on_disk_or_in_the_archive()
     {
         await using LogBrokerTestServer server = await StartOnGoldenFilesAsync();
         await using LogBrokerClient client = server.CreateClient();

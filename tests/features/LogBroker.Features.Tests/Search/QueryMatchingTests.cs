@@ -69,7 +69,7 @@ public sealed class QueryMatchingTests
         Assert.Equal(matches, new Sieve(query: query).Matches(value));
 
     [Fact]
-    public void I3_Key_value_and_headers_are_cut_apart_and_framing_is_no_text()
+    public void I3_Key_value_and_headers_are_tokenized_separately_and_framing_bytes_do_not_match()
     {
         // A value of 24 bytes has the length byte '0'.
         byte[] value = Bytes("b".PadRight(24))!;

@@ -77,7 +77,7 @@ public sealed class SchemaSearchTests(SearchedBroker broker) : IClassFixture<Sea
     }
 
     [Fact]
-    public async Task A_batch_that_decodes_to_more_than_one_scan_may_is_searched_whole_in_both_directions()
+    public async Task A_batch_that_decodes_beyond_the_scan_limit_is_fully_searched_in_both_directions()
     {
         string topic = await Client.CreateAsync("Expanding", 1, "search.index=true");
         string name = new('n', 500);

@@ -45,7 +45,7 @@ public sealed class SearchIndexTests(SearchedBroker broker) : IClassFixture<Sear
     }
 
     [Fact]
-    public async Task I7_A_search_for_a_part_of_a_word_says_why_it_scanned()
+    public async Task I7_A_search_for_a_part_of_a_word_reports_why_it_scanned()
     {
         string topic = await FillAsync("parts", (5, "a segfaulted b"));
         foreach ((SearchQuery query, string reason) in new (SearchQuery, string)[]
@@ -91,7 +91,7 @@ public sealed class SearchIndexTests(SearchedBroker broker) : IClassFixture<Sear
     }
 
     [Fact]
-    public async Task I9_It_stays_right_when_compaction_removes_records()
+    public async Task I9_Results_stay_correct_when_compaction_removes_records()
     {
         string topic = await Client.CreateAsync("compacted-index", 1, "search.index=true");
         await Client.WriteAsync(

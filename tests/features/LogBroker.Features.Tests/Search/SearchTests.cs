@@ -43,7 +43,7 @@ public sealed class SearchTests(SearchedBroker broker) : IClassFixture<SearchedB
     [InlineData(Compression.Snappy)]
     [InlineData(Compression.Lz4)]
     [InlineData(Compression.Zstd)]
-    public async Task Matches_come_whole_from_all_partitions(Compression compression)
+    public async Task A_search_returns_complete_records_from_all_partitions(Compression compression)
     {
         string topic = await FillAsync(Client, $"codec-{compression}", 3, 3_000, Numbered, compression);
         List<SearchEvent> events = await Client.SearchEventsAsync(topic, new() { Where = ["value.n >= 2997"] }).ToListAsync();
@@ -63,7 +63,7 @@ public sealed class SearchTests(SearchedBroker broker) : IClassFixture<SearchedB
     }
 
     [Fact]
-    public async Task Positions_partitions_and_a_limit_narrow_it()
+    public async Task Positions_partitions_and_a_limit_narrow_a_search()
     {
         // Record 11 has a clock that is behind.
         string topic = await FillAsync(
@@ -93,7 +93,7 @@ public sealed class SearchTests(SearchedBroker broker) : IClassFixture<SearchedB
     }
 
     [Fact]
-    public async Task The_gaps_of_compaction_are_passed()
+    public async Task A_search_skips_the_gaps_left_by_compaction()
     {
         await Client.Topics.EnsureAsync("compacted", t =>
             (t.Partitions, t.Config["cleanup.policy"], t.Config["max.compaction.lag.ms"]) = (1, "compact", "1"));
@@ -107,7 +107,7 @@ public sealed class SearchTests(SearchedBroker broker) : IClassFixture<SearchedB
     }
 
     [Fact]
-    public async Task Records_that_are_deleted_ahead_of_it_are_counted_and_new_ones_are_left_out()
+    public async Task Records_deleted_before_the_search_reaches_them_are_counted_and_new_ones_are_left_out()
     {
         string topic = await FillAsync(Client, "trimmed", 1, 50, Numbered);
         await using IAsyncEnumerator<SearchEvent> events = Client.SearchEventsAsync(topic, new()).GetAsyncEnumerator();
@@ -121,7 +121,7 @@ public sealed class SearchTests(SearchedBroker broker) : IClassFixture<SearchedB
     }
 
     [Fact]
-    public async Task A_topic_that_was_made_anew_is_not_taken_for_the_old_one()
+    public async Task A_recreated_topic_is_not_mistaken_for_the_old_one()
     {
         string topic = await FillAsync(Client, "remade", 1, 5, Numbered);
         await using IAsyncEnumerator<SearchEvent> events = Client.SearchEventsAsync(topic, new()).GetAsyncEnumerator();
@@ -132,7 +132,7 @@ public sealed class SearchTests(SearchedBroker broker) : IClassFixture<SearchedB
     }
 
     [Fact]
-    public async Task Bad_questions_are_refused()
+    public async Task Invalid_search_requests_are_refused()
     {
         string topic = await FillAsync(Client, "asked", 1, 1, Numbered);
         Assert.Throws<SearchSyntaxException>(() => Client.SearchAsync(topic, new() { Where = ["n > 1"] }));
@@ -146,7 +146,7 @@ public sealed class SearchTests(SearchedBroker broker) : IClassFixture<SearchedB
     }
 
     [Fact]
-    public async Task A_search_that_nobody_reads_holds_up_no_other_and_can_be_cancelled()
+    public async Task A_search_whose_results_are_not_read_blocks_no_other_search_and_can_be_cancelled()
     {
         string topic = await FillAsync(Client, "stalled", 2, ManyRecords, Large);
         using var stop = new CancellationTokenSource();
@@ -159,7 +159,7 @@ public sealed class SearchTests(SearchedBroker broker) : IClassFixture<SearchedB
     }
 
     [Fact]
-    public async Task It_goes_on_when_the_leader_hands_over_and_when_it_dies_with_no_match_missed_or_repeated()
+    public async Task A_search_survives_a_leadership_transfer_and_a_leader_crash_with_no_match_missed_or_repeated()
     {
         await using LogBrokerTestServer cluster = await LogBrokerTestServer.StartAsync(new LogBrokerTestServerOptions { Nodes = 3 });
         await using LogBrokerClient client = cluster.CreateClient();

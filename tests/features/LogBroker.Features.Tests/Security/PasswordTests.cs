@@ -22,7 +22,7 @@ public sealed class PasswordTests(SecuredServer secured)
     [InlineData(SaslMechanism.Plain, GroupProtocol.Classic)]
     [InlineData(SaslMechanism.ScramSha256, GroupProtocol.Classic)]
     [InlineData(SaslMechanism.ScramSha512, GroupProtocol.Consumer)]
-    public async Task Confluent_and_the_SDK_are_one_user(SaslMechanism mechanism, GroupProtocol protocol)
+    public async Task The_Confluent_client_and_the_SDK_authenticate_as_the_same_user(SaslMechanism mechanism, GroupProtocol protocol)
     {
         string user = await secured.UserAsync($"by-{mechanism}");
         ClientConfig Config() => new()
@@ -51,7 +51,7 @@ public sealed class PasswordTests(SecuredServer secured)
     [Theory]
     [InlineData("mistyped", "wrong password")]
     [InlineData("nobody", "unknown user")]
-    public async Task Only_the_log_tells_a_wrong_password_from_an_unknown_user(string user, string cause)
+    public async Task Only_the_log_distinguishes_a_wrong_password_from_an_unknown_user(string user, string cause)
     {
         await secured.UserAsync("mistyped");
         await using KafkaConnection kafka = await secured.KafkaAsync();
@@ -68,7 +68,7 @@ public sealed class PasswordTests(SecuredServer secured)
     }
 
     [Fact]
-    public async Task An_accepted_header_does_not_vouch_for_the_next_request_on_its_connection()
+    public async Task An_accepted_header_does_not_authenticate_the_next_request_on_its_connection()
     {
         string user = await secured.UserAsync("behind-proxy");
         using HttpClient http = secured.Http();
@@ -97,7 +97,7 @@ public sealed class PasswordTests(SecuredServer secured)
     }
 
     [Fact]
-    public async Task An_unknown_mechanism_half_an_exchange_and_a_large_request_of_a_stranger_close_the_connection()
+    public async Task An_unknown_mechanism_an_incomplete_exchange_or_a_large_unauthenticated_request_closes_the_connection()
     {
         await using KafkaConnection unknown = await secured.KafkaAsync();
         SaslHandshakeResponse offer = await unknown.AskAsync<SaslHandshakeResponse>(new SaslHandshakeRequest { Mechanism = "GSSAPI" }, 1);
@@ -118,7 +118,7 @@ public sealed class PasswordTests(SecuredServer secured)
     [Theory]
     [InlineData(Protocol.ErrorCode.Unauthenticated)]
     [InlineData(Protocol.ErrorCode.NotAuthorized)]
-    public async Task A_deleted_user_and_a_withdrawn_right_end_what_is_connected(Protocol.ErrorCode expected)
+    public async Task Deleting_a_user_or_revoking_a_permission_ends_access_for_connected_clients(Protocol.ErrorCode expected)
     {
         string user = await secured.UserAsync($"soon-{expected}");
         await using KafkaConnection kafka = await secured.KafkaAsync();
@@ -149,7 +149,7 @@ public sealed class PasswordTests(SecuredServer secured)
 
     [Fact]
     [UnsupportedOSPlatform("windows")]
-    public async Task The_audit_log_says_who_did_what_and_no_secret_is_anywhere()
+    public async Task The_audit_log_records_principals_and_actions_and_no_secret_is_leaked()
     {
         string user = await secured.UserAsync("audited");
         await using LogBrokerClient client = secured.Client(Credentials.Password(user, Password));

@@ -55,7 +55,7 @@ public sealed class TransactionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_producer_goes_on_after_a_timeout()
+    public async Task A_producer_continues_after_a_transaction_timeout()
     {
         await using TransactionalProducer producer =
             _client.CreateTransactionalProducer(
