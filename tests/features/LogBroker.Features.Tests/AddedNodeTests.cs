@@ -3,7 +3,7 @@ using static LogBroker.Features.Tests.ServerTests;
 
 namespace LogBroker.Features.Tests;
 
-/// <summary>Nodes join and leave the test server, over the links that processes use.</summary>
+/// <summary>Nodes join and leave the test server, over the same peer connections that real processes use.</summary>
 public sealed class AddedNodeTests
 {
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(90);
@@ -43,7 +43,7 @@ public sealed class AddedNodeTests
         Assert.Equal(["alone", "without the founder", "alone again"], await ReadAsync(client, "t"));
     }
 
-    /// <summary>Of the nodes that it knows none is left, and the one that lives cannot be elected without its vote (R35).</summary>
+    /// <summary>All peers that the node knows are gone, and the one live node cannot be elected without its vote (R35).</summary>
     [HeavyFact]
     public async Task A_node_that_was_down_while_all_others_were_replaced_votes_for_an_unknown_node_and_catches_up()
     {

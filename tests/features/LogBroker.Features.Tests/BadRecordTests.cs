@@ -5,7 +5,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Features.Tests;
 
-/// <summary>A record that a topic does not take fails alone, whatever travels with it.</summary>
+/// <summary>When a topic refuses a record, the other records of its batch are still written.</summary>
 public sealed class BadRecordTests
 {
     private const int Records = 3000;
@@ -29,9 +29,9 @@ public sealed class BadRecordTests
         var options = new ProducerOptions { BatchBytes = 4096, Compression = compression, EnableIdempotence = isIdempotent };
         await using Producer producer = client.CreateProducer(options);
 
-        // The first, the last, neighbours, a whole batch, and one in each of five batches on their way.
+        // The first, the last, neighbours, a whole batch, and one in each of five batches in flight.
         int[] bad = [0, 700, 701, 702, .. Enumerable.Range(1000, 300), 1500, 1600, 1700, 1800, 1900, 2000, Records - 1];
-        var heard = new List<(int Number, long Offset, ErrorCode? Error)>();
+        var results = new List<(int Number, long Offset, ErrorCode? Error)>();
         for (int i = 0; i < Records; i++)
         {
             ProducerRecord record = Good(i);
@@ -45,17 +45,17 @@ public sealed class BadRecordTests
             await producer.EnqueueAsync(
                 "t",
                 record,
-                (state, in receipt, error) => heard.Add(((int)state!, receipt.Offset, error?.Reason)),
+                (state, in receipt, error) => results.Add(((int)state!, receipt.Offset, error?.Reason)),
                 i,
                 ServerTests.Cancellation);
         }
 
         await producer.FlushAsync(ServerTests.Cancellation).WaitAsync(Patience, ServerTests.Cancellation);
-        Assert.Equal(Enumerable.Range(0, Records), heard.Select(h => h.Number));
-        Assert.Equal(bad, heard.Where(h => h.Error is not null).Select(h => h.Number));
-        Assert.All(heard, h => Assert.True(h.Error is null or ErrorCode.InvalidTimestamp or ErrorCode.RecordWithoutKey));
+        Assert.Equal(Enumerable.Range(0, Records), results.Select(h => h.Number));
+        Assert.Equal(bad, results.Where(h => h.Error is not null).Select(h => h.Number));
+        Assert.All(results, h => Assert.True(h.Error is null or ErrorCode.InvalidTimestamp or ErrorCode.RecordWithoutKey));
         Assert.Equal(
-            Enumerable.Range(0, Records - bad.Length).Select(o => (long)o), heard.Where(h => h.Error is null).Select(h => h.Offset));
+            Enumerable.Range(0, Records - bad.Length).Select(o => (long)o), results.Where(h => h.Error is null).Select(h => h.Offset));
         Assert.Equal(Enumerable.Range(0, Records).Except(bad).Select(Text), await ServerTests.ReadAsync(client, "t"));
         Assert.Equal(0, producer.BufferedBytes);
     }
@@ -124,7 +124,7 @@ public sealed class BadRecordTests
             Enumerable.Range(0, 201).Where(i => i != 100).Select(Text), await ReadAsync(client));
     }
 
-    /// <summary>It ended the stream, each time it was sent again, and took everything on its way there with it.</summary>
+    /// <summary>Regression: each retry of such a record ended the stream, and failed all other records in flight on it.</summary>
     [Fact]
     public async Task A_record_within_the_topic_limit_but_above_the_request_limit_is_the_only_one_to_fail()
     {
@@ -185,8 +185,8 @@ public sealed class BadRecordTests
     }
 
     /// <summary>
-    /// A partition follows a change of its topic a moment after it was answered. Asks as somebody else: the producer under test must not
-    /// learn of it.
+    /// Waits until the partition applies a configuration change, which happens shortly after the response. Probes with another client, so
+    /// that the producer under test does not learn of the change.
     /// </summary>
     private static async Task UntilRefusedAsync(LogBrokerTestServer broker, ProducerRecord probe, ErrorCode refusal)
     {
@@ -206,7 +206,7 @@ public sealed class BadRecordTests
         });
     }
 
-    /// <summary>All values but those of probes that were taken.</summary>
+    /// <summary>Returns all values except those of accepted probes.</summary>
     private static async Task<List<string>> ReadAsync(LogBrokerClient client) =>
         [.. (await ServerTests.ReadAsync(client, "t")).Where(v => v != "probe" && !v.StartsWith('\0'))];
 

@@ -49,7 +49,9 @@ public sealed class ConditionalAppendTests
         Assert.Equal("100", last);
     }
 
-    /// <summary>Adds one so many times, each time on top of the version that it knows, which a refusal corrects.</summary>
+    /// <summary>
+    /// Increments the counter repeatedly by compare-and-set. After a conflict, it retries with the version from the error.
+    /// </summary>
     private static async Task CountAsync(LogBrokerClient client, int times)
     {
         await using Producer producer = client.CreateProducer();

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace LogBroker.Features.Tests;
 
-/// <summary>Nodes found their ports taken: whoever else started meanwhile, or dialed while one was away, could be given them.</summary>
+/// <summary>Regression: while a node was down, the kernel could assign its ports to another listener or an outgoing connection.</summary>
 public sealed class HeldPortsTests
 {
     [Fact]
@@ -20,9 +20,9 @@ public sealed class HeldPortsTests
 
             using var server = new TcpListener(IPAddress.Loopback, ports.Numbers[0]);
             server.Start();
-            using var near = new TcpClient();
-            await near.ConnectAsync(IPAddress.Loopback, ports.Numbers[0]);
-            using TcpClient far = await server.AcceptTcpClientAsync();
+            using var client = new TcpClient();
+            await client.ConnectAsync(IPAddress.Loopback, ports.Numbers[0]);
+            using TcpClient accepted = await server.AcceptTcpClientAsync();
         }
     }
 
@@ -39,10 +39,10 @@ public sealed class HeldPortsTests
             using var any = new TcpListener(IPAddress.Loopback, 0);
             any.Start();
             Assert.DoesNotContain(((IPEndPoint)any.LocalEndpoint).Port, held);
-            using var near = new TcpClient();
-            await near.ConnectAsync((IPEndPoint)server.LocalEndpoint);
-            Assert.DoesNotContain(((IPEndPoint)near.Client.LocalEndPoint!).Port, held);
-            using TcpClient far = await server.AcceptTcpClientAsync();
+            using var client = new TcpClient();
+            await client.ConnectAsync((IPEndPoint)server.LocalEndpoint);
+            Assert.DoesNotContain(((IPEndPoint)client.Client.LocalEndPoint!).Port, held);
+            using TcpClient accepted = await server.AcceptTcpClientAsync();
         }
     }
 }

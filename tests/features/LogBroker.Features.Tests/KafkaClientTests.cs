@@ -12,10 +12,10 @@ public sealed class KafkaClientTests
         var options = new LogBrokerTestServerOptions { ServesKafka = true };
         await using LogBrokerTestServer broker = await LogBrokerTestServer.StartAsync(options);
         string server = broker.KafkaServers;
-        Assert.Equal(server, await ToldByAsync(server));
+        Assert.Equal(server, await AdvertisedAddressAsync(server));
         await broker.Nodes[0].KillAsync();
         await broker.Nodes[0].StartAsync();
-        Assert.Equal(server, await ToldByAsync(server));
+        Assert.Equal(server, await AdvertisedAddressAsync(server));
     }
 
     [Fact]
@@ -25,12 +25,12 @@ public sealed class KafkaClientTests
         Assert.Equal("", broker.KafkaServers);
     }
 
-    /// <summary>The address at which clients go on after their first question.</summary>
-    private static async Task<string> ToldByAsync(string server)
+    /// <summary>Returns the broker address that the Metadata response advertises.</summary>
+    private static async Task<string> AdvertisedAddressAsync(string server)
     {
         await using KafkaConnection client = await KafkaConnection.OpenAsync(server);
         MetadataResponse response = await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = [] }, version: 9);
-        MetadataResponse.MetadataResponseBroker told = Assert.Single(response.Brokers);
-        return $"{told.Host}:{told.Port}";
+        MetadataResponse.MetadataResponseBroker advertised = Assert.Single(response.Brokers);
+        return $"{advertised.Host}:{advertised.Port}";
     }
 }

@@ -3,7 +3,7 @@ using LogBroker.Client;
 
 namespace LogBroker.Features.Tests;
 
-/// <summary>Given the address from bootstrap.servers, the command line asked whether the broker was running.</summary>
+/// <summary>Regression: given the Kafka port by mistake, the command line suggested that the broker was not running.</summary>
 public sealed class KafkaPortTests
 {
     [Fact]

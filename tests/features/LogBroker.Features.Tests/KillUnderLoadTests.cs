@@ -30,7 +30,7 @@ public sealed class KillUnderLoadTests
             await using var client = new TestClient(server);
             if (round == 0)
             {
-                // Small segments, so that kills meet rolls as well.
+                // Small segments, so that some kills happen during a segment roll.
                 await client.CreateTopicAsync("orders", PartitionsCount, ("segment.bytes", "65536"));
                 for (int i = 0; i < PartitionsCount; i++)
                 {

@@ -2,7 +2,7 @@ using LogBroker.Client;
 
 namespace LogBroker.Features.Tests;
 
-/// <summary>A topic that is only validated is told as it would be.</summary>
+/// <summary>Creating a topic with <c>validateOnly</c> describes the topic that would be created.</summary>
 public sealed class PlannedTopicTests
 {
     [Theory]

@@ -1,6 +1,6 @@
 namespace LogBroker.Features.Tests;
 
-/// <summary>The tests that the README of the package shows are some of these tests.</summary>
+/// <summary>The examples in the package's README are copies of tests in this project.</summary>
 public sealed class ReadmeTests
 {
     [Theory]

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace LogBroker.Features.Tests;
 
-/// <summary>The broker in process keeps what it took, and fails as asked.</summary>
+/// <summary>The in-process test server keeps acknowledged records, and injects the requested faults.</summary>
 public sealed class ServerTests
 {
     private static bool IsMeasured(string topic)
@@ -46,10 +46,10 @@ public sealed class ServerTests
         await using Producer producer = client.CreateProducer();
         LogBrokerTestNode node = broker.Nodes[0];
         string server = node.Server;
-        for (int life = 0; life < 4; life++)
+        for (int restarts = 0; restarts < 4; restarts++)
         {
-            Assert.Equal(life, (await ProduceAsync(producer, "t", $"{life}")).Offset);
-            await (life % 2 == 0 ? node.KillAsync() : node.StopAsync());
+            Assert.Equal(restarts, (await ProduceAsync(producer, "t", $"{restarts}")).Offset);
+            await (restarts % 2 == 0 ? node.KillAsync() : node.StopAsync());
             Assert.False(node.IsRunning);
             Assert.True(node.Ended.IsCompleted);
             Assert.Null(node.Failure);
@@ -75,7 +75,7 @@ public sealed class ServerTests
         await using Producer producer = client.CreateProducer();
         await ProduceAsync(producer, "t", "kept");
 
-        // The disk of Linux would have given it the length of a whole segment.
+        // The Linux disk implementation would have preallocated a whole segment.
         string segment = Directory.GetFiles(broker.DirectoryPath!, "*.log", SearchOption.AllDirectories).Single(f => f.Contains("/t~"));
         Assert.InRange(new FileInfo(segment).Length, 1, 1_000);
         await broker.Nodes[0].KillAsync();
@@ -84,7 +84,7 @@ public sealed class ServerTests
         Assert.Equal(["kept"], await ReadAsync(client, "t"));
     }
 
-    /// <summary>Each kill left a dead broker behind: its meters were not disposed, and the runtime keeps such a one for ever.</summary>
+    /// <summary>Regression: each kill leaked a broker, because the runtime keeps meters that are not disposed of.</summary>
     [Fact]
     public async Task A_killed_node_publishes_no_metrics()
     {
@@ -179,7 +179,7 @@ public sealed class ServerTests
         Assert.Equal(["before", "during"], await ReadAsync(client, "t"));
     }
 
-    /// <summary>The end that a failed fsync asks for came when the node had been stopped and started, and ended the new life.</summary>
+    /// <summary>Regression: the shutdown for a failed fsync ran only after the node had restarted, and stopped the new instance.</summary>
     [Fact]
     public async Task An_fsync_failure_during_shutdown_does_not_stop_the_restarted_node()
     {
@@ -198,7 +198,7 @@ public sealed class ServerTests
         Assert.NotNull(await Record.ExceptionAsync(() => stop.WaitAsync(Patience, Cancellation)));
         await start.WaitAsync(Patience, Cancellation);
         Task ended = node.Ended;
-        await node.StartAsync(Cancellation); // behind whatever else was to happen to it
+        await node.StartAsync(Cancellation); // runs after any pending shutdown of the node
         Assert.False(ended.IsCompleted);
         await ProduceAsync(producer, "t", "behind");
         Assert.Equal(["before", "behind"], await ReadAsync(client, "t"));
@@ -211,7 +211,7 @@ public sealed class ServerTests
         await using LogBrokerClient client = broker.CreateClient();
         await CreateAsync(client, "t");
 
-        // Connects the client: the other one has not always time for that.
+        // Connects the client first, because the short timeout of the second producer may not allow for that.
         await using Producer patient = client.CreateProducer();
         await ProduceAsync(patient, "t", "first");
         await using (Producer hasty = client.CreateProducer(new ProducerOptions { DeliveryTimeout = TimeSpan.FromSeconds(5) }))
@@ -289,7 +289,9 @@ public sealed class ServerTests
             },
             cancellationToken: Cancellation);
 
-    /// <summary>The node that leads the only partition of a topic; none does for a while when it moves back to one that returned.</summary>
+    /// <summary>
+    /// Waits for the leader of a topic's only partition. There is briefly none while leadership moves to a restarted node.
+    /// </summary>
     private static async Task<int> LeaderOfAsync(LogBrokerClient client, string topic)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);

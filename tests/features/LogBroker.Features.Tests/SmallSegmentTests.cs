@@ -7,8 +7,8 @@ public sealed class SmallSegmentTests
     private const int Records = 2_000;
 
     /// <summary>
-    /// Segments of 64 KiB hold smaller batches than max.message.bytes says. Producers were told the latter, and what had gathered during a
-    /// pause was refused as one batch that is too large, though each record was small.
+    /// Regression: a 64 KiB segment limits batches to less than max.message.bytes, but producers knew only the latter. Small records that
+    /// were buffered during a pause formed one batch, which was refused as too large.
     /// </summary>
     [HeavyFact]
     public async Task RecordsBufferedDuringAPauseAreSentInBatchesThatFitIntoASegment()

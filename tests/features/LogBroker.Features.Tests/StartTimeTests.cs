@@ -11,7 +11,7 @@ public sealed class StartTimeTests
     [Fact]
     public async Task The_test_server_is_ready_in_under_200_ms()
     {
-        // The first one compiles the code; the machine of a test is busy now and then, which one quick start sees through.
+        // The first start includes JIT compilation, and the machine may be busy, so one fast start is enough.
         double best = double.MaxValue;
         for (long first = Stopwatch.GetTimestamp(); best > 200 && Stopwatch.GetElapsedTime(first) < TimeSpan.FromMinutes(1);)
         {

@@ -62,8 +62,8 @@ public sealed class ArchiveReaderTests : IAsyncLifetime
         await using KafkaConnection kafka = await KafkaConnection.OpenAsync(_server.KafkaServers);
         async Task<long> ListAsync(long timestamp)
         {
-            var asked = new ListOffsetsRequest.ListOffsetsPartition { Timestamp = timestamp, CurrentLeaderEpoch = -1 };
-            var request = new ListOffsetsRequest { ReplicaId = -1, Topics = [new() { Name = Topic, Partitions = [asked] }] };
+            var requested = new ListOffsetsRequest.ListOffsetsPartition { Timestamp = timestamp, CurrentLeaderEpoch = -1 };
+            var request = new ListOffsetsRequest { ReplicaId = -1, Topics = [new() { Name = Topic, Partitions = [requested] }] };
             return (await kafka.AskAsync<ListOffsetsResponse>(request, version: 11)).Topics[0].Partitions[0].Offset;
         }
 

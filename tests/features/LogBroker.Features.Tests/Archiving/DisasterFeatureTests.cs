@@ -4,8 +4,8 @@ using LogBroker.Features.Tests.Mirroring;
 namespace LogBroker.Features.Tests;
 
 /// <summary>
-/// Each feature against a restore, and against a recovery whose survivor was down for the second half. A row uses the feature, and returns
-/// what must hold afterwards.
+/// Tests each feature after a restore, and after a recovery whose survivor missed the second half of the writes. Each case uses the
+/// feature, and returns the checks to run afterwards.
 /// </summary>
 public sealed class DisasterFeatureTests : IAsyncDisposable
 {
@@ -144,7 +144,7 @@ public sealed class DisasterFeatureTests : IAsyncDisposable
         await _site.RunAsync("cluster moves --wait");
     }
 
-    /// <summary>Waits until the store has all of every partition that it gets, up to the first open transaction.</summary>
+    /// <summary>Waits until every archived partition is uploaded, up to its first open transaction.</summary>
     private Task UntilUploadedAsync() => Wait.UntilAsync(async () =>
     {
         IReadOnlyList<ArchivedPartition> stored = (await _site.Client.Archive.GetStatusAsync()).Partitions;
@@ -308,7 +308,7 @@ public sealed class DisasterFeatureTests : IAsyncDisposable
         };
     }
 
-    /// <summary>A record that the topic would refuse by now comes back too.</summary>
+    /// <summary>A record that the topic's current schema would refuse is restored too.</summary>
     private async Task<Func<Task>> EnforcedSchemasAsync(string options)
     {
         await CreateAsync(options, "a:plain", () => _site.RegisterAsync("t-value", "Payment", "cents"));

@@ -3,7 +3,7 @@ using LogBroker.Features.Tests.Mirroring;
 
 namespace LogBroker.Features.Tests;
 
-/// <summary>What must hold of a topic with a gap.</summary>
+/// <summary>Assertions for a topic with a gap in its offsets.</summary>
 internal static class GapChecks
 {
     /// <summary>The topic "t" has the values a, b and c, then its gap, then d. The group "billing" has read the first.</summary>

@@ -5,7 +5,7 @@ using LogBroker.Storage;
 
 namespace LogBroker.Features.Tests.Daemon;
 
-/// <summary>OpenTelemetry's own variables, as its specification has them, behind the keys of the configuration.</summary>
+/// <summary>The standard OTEL variables apply unless the broker's configuration overrides them.</summary>
 public sealed class OtlpSettingsTests
 {
     [Fact]
@@ -94,7 +94,7 @@ public sealed class OtlpSettingsTests
         Assert.DoesNotContain(otlp.Warnings, note => note.Contains("secret", StringComparison.Ordinal));
     }
 
-    /// <summary>OpenTelemetry's own buckets are for milliseconds: the first ends at 5, and every fsync was in it.</summary>
+    /// <summary>OpenTelemetry's default buckets assume milliseconds. The first ends at 5, so it held every fsync.</summary>
     [Fact]
     public void Every_histogram_in_seconds_has_buckets_below_a_millisecond()
     {

@@ -10,12 +10,12 @@ using LogBroker.Server.Stopping;
 
 namespace LogBroker.Features.Tests.Daemon;
 
-/// <summary>What systemd hears of a start, and what its unit tells the broker.</summary>
+/// <summary>Startup notifications to systemd, and the settings that the unit passes to the broker.</summary>
 public sealed class SystemdTests
 {
     private const string DataDirectory = "Storage:DataDirectory";
 
-    /// <summary>One large partition took longer than the time-out of the unit, and nothing was said until it was open.</summary>
+    /// <summary>Regression: opening one large partition exceeded the unit's timeout, and systemd was not notified meanwhile.</summary>
     [Fact]
     public async Task A_slow_startup_extends_the_systemd_timeout_until_the_broker_is_ready()
     {
@@ -29,10 +29,10 @@ public sealed class SystemdTests
             using var progress = new StartProgress(health, TimeSpan.FromMilliseconds(5));
             Assert.Equal("EXTEND_TIMEOUT_USEC=60000000\nSTATUS=starting", await ReceiveAsync(socket));
             progress.Report(new RecoveryProgress(1, 4, 0) { PartsRead = 0.75 });
-            const string Asked = "EXTEND_TIMEOUT_USEC=60000000\nSTATUS=recovering, 43 %";
-            for (int asked = 0; asked < 3;)
+            const string Extension = "EXTEND_TIMEOUT_USEC=60000000\nSTATUS=recovering, 43 %";
+            for (int extensions = 0; extensions < 3;)
             {
-                asked += (await ReceiveAsync(socket)).StartsWith(Asked, StringComparison.Ordinal) ? 1 : 0;
+                extensions += (await ReceiveAsync(socket)).StartsWith(Extension, StringComparison.Ordinal) ? 1 : 0;
             }
 
             Assert.Contains("43%", health.Startup().Text, StringComparison.Ordinal);
@@ -78,10 +78,10 @@ public sealed class SystemdTests
             ["LOGBROKER__Node__Rack"] = "a",
         };
         EffectiveConfig config = Load(environment, (DataDirectory, "/var/lib/logbroker"), ("Node:Rack", "a"));
-        ConfigValue beaten = Assert.Single(config.Overridden);
-        Assert.Equal("/srv/log", beaten.Text);
-        Assert.Equal("environment variable LOGBROKER__Storage__DataDirectory", beaten.Source);
-        Assert.Equal("/var/lib/logbroker", config[beaten.Key].Text);
+        ConfigValue overridden = Assert.Single(config.Overridden);
+        Assert.Equal("/srv/log", overridden.Text);
+        Assert.Equal("environment variable LOGBROKER__Storage__DataDirectory", overridden.Source);
+        Assert.Equal("/var/lib/logbroker", config[overridden.Key].Text);
     }
 
     private static EffectiveConfig Load(Dictionary<string, string> environment, params (string Key, string Value)[] flags)

@@ -3,7 +3,9 @@ using LogBroker.Client;
 
 namespace LogBroker.Features.Tests;
 
-/// <summary>A recovery healed a damaged log as if other replicas had its records, and so cut or deleted the last copy.</summary>
+/// <summary>
+/// Regression: a recovery repaired a damaged log as if other replicas had its records, and so truncated or deleted the last copy.
+/// </summary>
 public sealed class DamagedLastCopyTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);

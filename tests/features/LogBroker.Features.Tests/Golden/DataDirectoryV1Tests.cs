@@ -3,8 +3,8 @@ using LogBroker.Protocol.V1;
 namespace LogBroker.Features.Tests;
 
 /// <summary>
-/// A data directory of format version 1 that a broker wrote and left in good order is committed beside the tests; this and every later
-/// version opens it. tests/golden/data-directory-v1/README.md says what is in it.
+/// Every version must open this data directory of format version 1, which a broker left after a clean shutdown.
+/// tests/golden/data-directory-v1/README.md describes it.
 /// </summary>
 public sealed class DataDirectoryV1Tests
 {
@@ -36,7 +36,7 @@ public sealed class DataDirectoryV1Tests
         Directory.Delete(directory.File("data/state"), recursive: true);
         await using var server = await ServerProcess.StartAsync(directory.File("data"), [GoldenDirectory.NeverForget]);
         await using var client = new TestClient(server);
-        // The log start was in the state store: what it hid comes back unless its segment is gone.
+        // The log start was in the state store, so the records before it reappear unless their segment is deleted.
         await GoldenDirectory.CheckRecordsAsync(client, 0);
         await server.WaitForErrorAsync(
             line => line.Contains("state", StringComparison.OrdinalIgnoreCase)
@@ -46,9 +46,7 @@ public sealed class DataDirectoryV1Tests
         await GoldenDirectory.CheckGoesOnAsync(server, client);
     }
 
-    /// <summary>
-    /// Writes the directory anew; run it by name only when a new format version gets a directory of its own, never over this one.
-    /// </summary>
+    /// <summary>Writes the directory. Run it by name only for a new format version, and never overwrite an existing directory.</summary>
     [Fact(Explicit = true)]
     public async Task Write_the_directory()
     {

@@ -6,8 +6,8 @@ using LogBroker.Rpc;
 namespace LogBroker.Features.Tests;
 
 /// <summary>
-/// A data directory of format version 2 is committed beside the tests: that of a node which took the place of the only other one. This and
-/// every later version opens it. tests/golden/data-directory-v2/README.md says what is in it.
+/// Every version must open this data directory of format version 2, from a node that replaced the only other node.
+/// tests/golden/data-directory-v2/README.md describes it.
 /// </summary>
 public sealed class DataDirectoryV2Tests
 {
@@ -41,7 +41,7 @@ public sealed class DataDirectoryV2Tests
         await CheckAsync(directory.File("new"));
     }
 
-    /// <summary>Writes the directory anew; run it by name only when a new format version gets a directory of its own.</summary>
+    /// <summary>Writes the directory; run it by name only when a new format version gets a directory of its own.</summary>
     [Fact(Explicit = true)]
     public async Task Write_the_directory()
     {
@@ -50,12 +50,12 @@ public sealed class DataDirectoryV2Tests
         GoldenDirectory.Keep(directory.File("new"), Name);
     }
 
-    /// <summary>Makes a node alone a cluster of one, adds node 2, and replaces the first by it. Leaves node 2 in good order.</summary>
-    private static async Task ReplaceAsync(string alone, string fresh)
+    /// <summary>Starts node 1 as a single-node cluster, replaces it with node 2, and shuts node 2 down cleanly.</summary>
+    private static async Task ReplaceAsync(string original, string fresh)
     {
         using var ports = new HeldPorts(2);
         string[] peers = [.. ports.Numbers.Select(port => $"127.0.0.1:{port}")];
-        await using var first = await ServerProcess.StartAsync(alone, [GoldenDirectory.NeverForget, "--cluster", $"1@{peers[0]}"]);
+        await using var first = await ServerProcess.StartAsync(original, [GoldenDirectory.NeverForget, "--cluster", $"1@{peers[0]}"]);
         await using var admin = new LogBrokerClient(first.GrpcAddress);
         await admin.Cluster.AddNodeAsync(2, peers[1]);
         await admin.Cluster.ThrottleMovesAsync(100 << 20);
@@ -73,7 +73,9 @@ public sealed class DataDirectoryV2Tests
         Assert.Equal(0, await second.StopAsync());
     }
 
-    /// <summary>Deletes the segment with the rows of the move: the lists are left in a restated row, and with the log start.</summary>
+    /// <summary>
+    /// Deletes the segment with the move's epoch markers. The voter sets then remain only in a repeated marker and with the log start.
+    /// </summary>
     private static async Task RollAsync(ServerProcess server)
     {
         await using var client = new TestClient(server);
@@ -95,8 +97,8 @@ public sealed class DataDirectoryV2Tests
         }
 
         Assert.EndsWith("no damage\n", (await CliRun.Of("storage", "verify", data)).MustSucceed().Error);
-        Assert.Equal(["[] []", "[1] [2]", "[2] []"], (await ListsAsync(data, "long")).Distinct());
-        Assert.Equal(["[2] []"], await ListsAsync(data, "rolled"));
+        Assert.Equal(["[] []", "[1] [2]", "[2] []"], (await VoterSetsAsync(data, "long")).Distinct());
+        Assert.Equal(["[2] []"], await VoterSetsAsync(data, "rolled"));
 
         using var ports = new HeldPorts(1);
         await using var server = await ServerProcess.StartAsync(
@@ -112,8 +114,8 @@ public sealed class DataDirectoryV2Tests
         await GoldenDirectory.CheckGoesOnAsync(server, client);
     }
 
-    /// <summary>The lists of each epoch row of a topic, as <c>storage dump</c> shows them.</summary>
-    private static async Task<string[]> ListsAsync(string data, string topic)
+    /// <summary>Returns the voter sets of each epoch marker of a topic, as <c>storage dump</c> shows them.</summary>
+    private static async Task<string[]> VoterSetsAsync(string data, string topic)
     {
         static string Nodes(JsonElement row, string field) => $"[{string.Join(',', row.GetProperty(field).EnumerateArray())}]";
         using var dump = JsonDocument.Parse((await CliRun.Of("storage", "dump", data, "-t", topic, "-o", "json")).MustSucceed().Output);

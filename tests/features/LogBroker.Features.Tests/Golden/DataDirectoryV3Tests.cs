@@ -4,8 +4,8 @@ using LogBroker.Client;
 namespace LogBroker.Features.Tests;
 
 /// <summary>
-/// A data directory of format version 3 is committed beside the tests: that of the survivor of a recovery. This and every later version
-/// opens it. tests/golden/data-directory-v3/README.md says what is in it.
+/// Every version must open this data directory of format version 3, from the survivor of a recovery.
+/// tests/golden/data-directory-v3/README.md describes it.
 /// </summary>
 public sealed class DataDirectoryV3Tests
 {

@@ -5,7 +5,7 @@ using static LogBroker.Features.Tests.Handling.RunningHandler;
 
 namespace LogBroker.Features.Tests.Handling;
 
-/// <summary>Records that fail for good.</summary>
+/// <summary>Records that fail permanently go to the dead-letter topic.</summary>
 [Collection(nameof(HandlerBroker))]
 public sealed class DeadLetterTests(HandlerBroker broker)
 {
@@ -81,7 +81,7 @@ public sealed class DeadLetterTests(HandlerBroker broker)
         Assert.Equal(["a1"], handler.Begun);
     }
 
-    // Elsewhere the reason has made a dead letter too large to be written.
+    // In other systems, a long failure reason has made a dead letter too large to be written.
     [Fact]
     public async Task The_largest_record_with_the_longest_reason_fits_in_a_dead_letter()
     {

@@ -3,7 +3,7 @@ using static LogBroker.Features.Tests.Handling.RunningHandler;
 
 namespace LogBroker.Features.Tests.Handling;
 
-/// <summary>Records that were finished after one that was not, when their partition gets another owner.</summary>
+/// <summary>Records that were finished out of order are not handled again when their partition gets another owner.</summary>
 [Collection(nameof(HandlerBroker))]
 public sealed class FinishedRecordsTests(HandlerBroker broker)
 {

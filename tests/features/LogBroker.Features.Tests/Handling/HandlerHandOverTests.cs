@@ -4,7 +4,7 @@ using static LogBroker.Features.Tests.Handling.RunningHandler;
 
 namespace LogBroker.Features.Tests.Handling;
 
-/// <summary>What becomes of pending records at a stop, at a rebalance, and when the membership is lost.</summary>
+/// <summary>Pending records at a stop, at a rebalance, and when the membership is lost.</summary>
 [Collection(nameof(HandlerBroker))]
 public sealed class HandlerHandOverTests(HandlerBroker broker)
 {

@@ -4,7 +4,7 @@ using static LogBroker.Features.Tests.Handling.RunningHandler;
 
 namespace LogBroker.Features.Tests.Handling;
 
-/// <summary>What runs in parallel, what waits, and what is committed meanwhile.</summary>
+/// <summary>The concurrency and ordering of handler calls, and the offsets that are committed meanwhile.</summary>
 [Collection(nameof(HandlerBroker))]
 public sealed class HandlerOrderTests(HandlerBroker broker)
 {

@@ -96,7 +96,7 @@ public sealed class HostedHandlerTests(HandlerBroker broker)
         using var request = new Activity("request") { ActivityTraceFlags = ActivityTraceFlags.Recorded, TraceStateString = "a=1" };
         request.Start();
         await orders.ProduceAsync("a", new Order(1));
-        host.Services.GetRequiredService<TracerProvider>();    // from here on somebody listens
+        host.Services.GetRequiredService<TracerProvider>();    // starts listening to spans
         await orders.ProduceAsync("a", new Order(2));
         await orders.ProduceAsync("a", new Order(3), headers: [new("traceparent", "nonsense"u8.ToArray())]);
         await using (var quiet = broker.Client.CreateProducer(new ProducerOptions { PropagateTraceContext = false }))

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Features.Tests.Handling;
 
-/// <summary>A handler with a client of its own, which notes what was begun, done and logged. Disposing of it stops it.</summary>
+/// <summary>A handler with its own client. It records started calls, finished calls and log messages. Disposing of it stops it.</summary>
 internal sealed class RunningHandler : IAsyncDisposable, ILoggerFactory, ILogger
 {
     public static readonly HandlerOptions Quick = new()

@@ -11,7 +11,9 @@ using static LogBroker.Features.Tests.Handling.RunningHandler;
 
 namespace LogBroker.Features.Tests.Handling;
 
-/// <summary>How a service runs and ends. They run alone, because they change the exit code and the thread pool of the process.</summary>
+/// <summary>
+/// Running and stopping a service. Not run in parallel, because the tests change the process's exit code and thread pool.
+/// </summary>
 [CollectionDefinition(nameof(ServiceProcessTests), DisableParallelization = true)]
 [Collection(nameof(ServiceProcessTests))]
 public sealed class ServiceProcessTests(HandlerBroker broker) : IClassFixture<HandlerBroker>, IDisposable

@@ -2,7 +2,7 @@ using LogBroker.Client;
 
 namespace LogBroker.Features.Tests;
 
-/// <summary>What holds alike for the command line and for the routes. Options are named as the routes name them.</summary>
+/// <summary>Behaviour that the command line and the HTTP routes share. Options have the names that the routes use.</summary>
 public abstract class RecordInterfaceTests(ServerFixture fixture) : HttpScenario(fixture)
 {
     [Theory]

@@ -4,7 +4,7 @@ using static LogBroker.TestKit.SourceBatches;
 
 namespace LogBroker.Features.Tests;
 
-/// <summary>Three nodes in this process. Tests take turns, and each has a mirror topic of its own.</summary>
+/// <summary>Three nodes in this process. Tests run one at a time, and each has its own mirror topic.</summary>
 public sealed class MirrorTarget : IAsyncLifetime
 {
     /// <summary>The end of a filled topic, after a gap.</summary>

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace LogBroker.Features.Tests.Mirroring;
 
-/// <summary>Types the commands of the two guides as they are printed, with the addresses of two brokers.</summary>
+/// <summary>Runs the commands of the two guides as they are printed, with the addresses of two brokers.</summary>
 public sealed class MirrorGuideTests : TwoClusters
 {
     private readonly List<(Task<CliRun> Running, CancellationTokenSource CtrlC)> _mirrors = [];

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace LogBroker.Features.Tests.Mirroring;
 
-/// <summary>What a running mirror shows to its operator.</summary>
+/// <summary>The progress and metrics that a running mirror reports.</summary>
 public sealed class MirrorProgressTests
 {
     [Fact]

@@ -4,7 +4,7 @@ using LogBroker.Mirror.Promoting;
 
 namespace LogBroker.Features.Tests.Mirroring;
 
-/// <summary>The switch loses no record without saying so.</summary>
+/// <summary>A promotion never loses a record without reporting it.</summary>
 public sealed class MirrorPromoteTests : MirrorScenario
 {
     [Fact]

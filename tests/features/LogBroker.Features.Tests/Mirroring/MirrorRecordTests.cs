@@ -6,7 +6,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Features.Tests.Mirroring;
 
-/// <summary>Records keep their offsets, and a partition that cannot continue stops alone.</summary>
+/// <summary>Records keep their offsets, and a partition that cannot continue does not stop the others.</summary>
 public sealed class MirrorRecordTests : MirrorScenario
 {
     [Fact]

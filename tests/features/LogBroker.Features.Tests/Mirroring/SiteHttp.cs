@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LogBroker.Features.Tests.Mirroring;
 
-/// <summary>The HTTP port that a test server lacks, in front of one of its running nodes.</summary>
+/// <summary>Adds an HTTP listener to a running node, because the test server has none.</summary>
 internal sealed class SiteHttp : IAsyncDisposable
 {
     private readonly Authenticator _auth = new(new SecurityOptions(), TimeProvider.System, NullLoggerFactory.Instance);

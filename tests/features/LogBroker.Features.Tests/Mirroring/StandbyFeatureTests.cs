@@ -5,8 +5,8 @@ using LogBroker.Mirror.Schemas;
 namespace LogBroker.Features.Tests.Mirroring;
 
 /// <summary>
-/// Each feature against a planned and a forced switch. A row uses the feature in east before and after a first copy, and returns what must
-/// hold in west after the switch. MirrorPermissionTests has the callers without a permission.
+/// Tests each feature with a planned and a forced switch. Each case uses the feature in east before and after a first copy, and returns the
+/// checks to run in west after the switch. MirrorPermissionTests covers callers without a permission.
 /// </summary>
 public sealed class StandbyFeatureTests : StandbyScenario
 {

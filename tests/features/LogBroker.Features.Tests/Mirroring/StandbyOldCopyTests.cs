@@ -3,7 +3,7 @@ using LogBroker.Mirror.Source;
 
 namespace LogBroker.Features.Tests.Mirroring;
 
-/// <summary>A source that restarts from an old copy of its data gives the same offsets, in the same epoch, to other records.</summary>
+/// <summary>A source that restarts from a stale data directory reuses offsets for other records, in the same epoch.</summary>
 public sealed class StandbyOldCopyTests : StandbyScenario
 {
     internal override bool IsEastInMemory => false;

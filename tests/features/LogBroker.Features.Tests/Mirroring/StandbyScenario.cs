@@ -93,7 +93,7 @@ public abstract class StandbyScenario : IAsyncLifetime
     internal Task PromoteAsync(Site? from = null, Site? to = null) =>
         new Promotion(Clusters(from, to)).RunAsync(_ => Task.CompletedTask, Deadline);
 
-    /// <summary>Promotes west: after east is killed if the switch is forced.</summary>
+    /// <summary>Promotes west. For a forced switch, it kills east first.</summary>
     internal async Task SwitchAsync(bool isForced)
     {
         if (!isForced)

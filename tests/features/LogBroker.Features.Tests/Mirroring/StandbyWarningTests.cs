@@ -1,6 +1,6 @@
 namespace LogBroker.Features.Tests.Mirroring;
 
-/// <summary>What a switch cannot carry over is named.</summary>
+/// <summary>The mirror warns about settings that a switch cannot carry over.</summary>
 public sealed class StandbyWarningTests : StandbyScenario
 {
     [Fact]

@@ -3,7 +3,7 @@ using LogBroker.Client;
 
 namespace LogBroker.Features.Tests.Moves;
 
-/// <summary>Three nodes and one that was added, in this process. Tests take turns, and each has topics of its own.</summary>
+/// <summary>Three nodes and one that was added, in this process. Tests run one at a time, and each has its own topics.</summary>
 public sealed class FourNodes : IAsyncLifetime
 {
     public LogBrokerTestServer Server { get; private set; } = null!;
@@ -44,13 +44,13 @@ public sealed class FourNodes : IAsyncLifetime
     internal async Task<string> PlacesAsync(string topic) =>
         string.Join(' ', (await Client.Cluster.ListPartitionsAsync(topic)).Select(p => string.Join(',', p.ReplicaNodeIds)));
 
-    /// <summary>Runs a command below <c>cluster</c>.</summary>
+    /// <summary>Runs a subcommand of <c>cluster</c>.</summary>
     internal Task<CliRun> RunAsync(string line, CancellationToken interrupted = default) =>
         CliRun.With(["cluster", .. line.Split(' '), "-s", Server.Servers], interrupted: interrupted);
 
     internal async Task<JsonElement> JsonAsync(string line) => JsonElement.Parse((await RunAsync(line + " -o json")).MustSucceed().Output);
 
-    /// <summary>Runs a scenario beside node 9, which is admitted and never started: a move to it never ends.</summary>
+    /// <summary>Runs a scenario with node 9, which is added but never started, so a move to it never completes.</summary>
     internal async Task WithUnstartedNodeAsync(Func<CliRun, Task> scenario)
     {
         using var port = new HeldPorts(1);

@@ -48,13 +48,13 @@ public sealed class KafkaReassignmentTests(FourNodes cluster)
             Resources = [new() { ResourceType = 4, ResourceName = "4", ConfigurationKeys = [LeaderRate] }],
         };
         await Wait.UntilAsync(async () =>
-            (await AskAsync<DescribeConfigsResponse>(describe, 4)).Results[0].Configs is [{ Value: "5000000" }]);
+            (await SendAsync<DescribeConfigsResponse>(describe, 4)).Results[0].Configs is [{ Value: "5000000" }]);
 
         Assert.Equal(0, await ConfigureAsync(LeaderRate, null));
         Assert.Equal(0, (await cluster.Client.Cluster.ListMovesAsync()).ThrottleBytesPerSecond);
     }
 
-    /// <summary>librdkafka took records of an epoch that it had not asked for as a sign of a truncation, and read them again.</summary>
+    /// <summary>librdkafka treated records of an epoch that it had not requested as a truncation, and read them again.</summary>
     [Fact]
     public async Task A_fetch_of_the_epoch_before_a_move_is_fenced_though_the_leader_stays()
     {
@@ -64,7 +64,7 @@ public sealed class KafkaReassignmentTests(FourNodes cluster)
         await cluster.Client.Cluster.ReassignAsync([new WantedNodes("k-fenced", 0, [1, 2, 4])]);
         await cluster.UntilOnAsync("k-fenced", "1,2,4");
 
-        // A late answer, or an election in between, makes it ask again.
+        // Retries after a late response or an election.
         FetchResponse.PartitionData old = null!;
         await Wait.UntilAsync(async () =>
         {
@@ -86,10 +86,10 @@ public sealed class KafkaReassignmentTests(FourNodes cluster)
             MinBytes = 1,
             Topics = [new() { Topic = topic, Partitions = [new() { CurrentLeaderEpoch = epoch, PartitionMaxBytes = 1 << 20 }] }],
         };
-        return (await AskAsync<FetchResponse>(request, 12, node)).Responses[0].Partitions[0];
+        return (await SendAsync<FetchResponse>(request, 12, node)).Responses[0].Partitions[0];
     }
 
-    /// <summary>Asks for the nodes of the partitions from 0, forbids another number of replicas, and returns the codes.</summary>
+    /// <summary>Reassigns partitions 0, 1 and so on without allowing a new replication factor, and returns the error codes.</summary>
     private async Task<string> AlterAsync(string topic, params int[]?[] replicas)
     {
         var request = new AlterPartitionReassignmentsRequest
@@ -108,13 +108,13 @@ public sealed class KafkaReassignmentTests(FourNodes cluster)
                 },
             ],
         };
-        var response = await AskAsync<AlterPartitionReassignmentsResponse>(request, 1);
+        var response = await SendAsync<AlterPartitionReassignmentsResponse>(request, 1);
         return string.Join(' ', response.Responses[0].Partitions.Select(p => p.ErrorCode));
     }
 
     private async Task<string[]> ListAsync()
     {
-        var response = await AskAsync<ListPartitionReassignmentsResponse>(new ListPartitionReassignmentsRequest { Topics = null }, 0);
+        var response = await SendAsync<ListPartitionReassignmentsResponse>(new ListPartitionReassignmentsRequest { Topics = null }, 0);
         Assert.Equal(0, response.ErrorCode);
         return
         [
@@ -124,7 +124,7 @@ public sealed class KafkaReassignmentTests(FourNodes cluster)
     }
 
     private async Task<int[]> ReplicasAsync(string topic) =>
-        (await AskAsync<MetadataResponse>(new MetadataRequest { Topics = [new() { Name = topic }] }, 12))
+        (await SendAsync<MetadataResponse>(new MetadataRequest { Topics = [new() { Name = topic }] }, 12))
             .Topics[0].Partitions[0].ReplicaNodes;
 
     /// <summary>Sets a key of node 4, or with null deletes it; returns the code.</summary>
@@ -140,13 +140,13 @@ public sealed class KafkaReassignmentTests(FourNodes cluster)
         {
             Resources = [new() { ResourceType = 4, ResourceName = "4", Configs = [config] }],
         };
-        return (await AskAsync<IncrementalAlterConfigsResponse>(request, 1)).Responses[0].ErrorCode;
+        return (await SendAsync<IncrementalAlterConfigsResponse>(request, 1)).Responses[0].ErrorCode;
     }
 
-    private async Task<TAnswer> AskAsync<TAnswer>(IKafkaMessage request, short version, int node = 4)
-        where TAnswer : IKafkaMessage<TAnswer>
+    private async Task<TResponse> SendAsync<TResponse>(IKafkaMessage request, short version, int node = 4)
+        where TResponse : IKafkaMessage<TResponse>
     {
         await using KafkaConnection connection = await KafkaConnection.OpenAsync(cluster.Server.Nodes[node - 1].KafkaServer);
-        return await connection.AskAsync<TAnswer>(request, version);
+        return await connection.AskAsync<TResponse>(request, version);
     }
 }

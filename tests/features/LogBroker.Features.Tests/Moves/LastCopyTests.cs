@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Features.Tests;
 
-/// <summary>Recoveries on three nodes with real directories and links, and what clients see of it.</summary>
+/// <summary>Recoveries on three nodes with real directories and connections, as clients see them.</summary>
 public sealed class LastCopyTests : IAsyncLifetime
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
@@ -49,8 +49,8 @@ public sealed class LastCopyTests : IAsyncLifetime
         consumer.Resume([new("t", 0)]);
         foreach (IAsyncEnumerator<string> reader in new[] { plain, values })
         {
-            var told = await Assert.ThrowsAsync<LogBrokerException>(() => ExpectAsync(reader, "nothing", 1));
-            Assert.Equal((ErrorCode.OffsetOutOfRange, "2"), (told.Reason, told.Details["nextOffset"]));
+            var outOfRange = await Assert.ThrowsAsync<LogBrokerException>(() => ExpectAsync(reader, "nothing", 1));
+            Assert.Equal((ErrorCode.OffsetOutOfRange, "2"), (outOfRange.Reason, outOfRange.Details["nextOffset"]));
         }
 
         Assert.Equal(2, await consumer.ConsumeAsync().Select(record => record.Offset).FirstAsync());

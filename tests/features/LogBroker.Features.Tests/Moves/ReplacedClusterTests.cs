@@ -5,7 +5,7 @@ using LogBroker.KafkaWire;
 
 namespace LogBroker.Features.Tests.Moves;
 
-/// <summary>Nodes 1, 2 and 3 are replaced by 4, 5 and 6 under clients that were told of the first three only.</summary>
+/// <summary>Nodes 1, 2 and 3 are replaced by 4, 5 and 6, while clients have only the first three as bootstrap servers.</summary>
 public sealed class ReplacedClusterTests
 {
     [HeavyFact]
@@ -61,9 +61,9 @@ public sealed class ReplacedClusterTests
         Assert.Equal([4, 5, 6], left.Nodes.Select(n => n.NodeId));
         (await CliRun.Of("cluster", "health", "--wait-healthy", "-s", cluster.Servers)).MustSucceed();
         await using KafkaConnection kafka = await KafkaConnection.OpenAsync(cluster.Nodes[5].KafkaServer);
-        MetadataResponse told = await kafka.AskAsync<MetadataResponse>(new MetadataRequest { Topics = [new() { Name = "orders" }] }, 12);
-        Assert.Equal([4, 5, 6], told.Brokers.Select(b => b.NodeId));
-        Assert.Equal([4, 5, 6], told.Topics[0].Partitions[0].ReplicaNodes.Order());
+        var metadata = await kafka.AskAsync<MetadataResponse>(new MetadataRequest { Topics = [new() { Name = "orders" }] }, 12);
+        Assert.Equal([4, 5, 6], metadata.Brokers.Select(b => b.NodeId));
+        Assert.Equal([4, 5, 6], metadata.Topics[0].Partitions[0].ReplicaNodes.Order());
 
         async Task UseAsync()
         {

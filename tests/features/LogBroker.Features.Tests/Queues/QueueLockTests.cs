@@ -4,7 +4,7 @@ using static LogBroker.Features.Tests.Handling.RunningHandler;
 
 namespace LogBroker.Features.Tests.Queues;
 
-/// <summary>What a worker does with its locks as time passes and nodes fail.</summary>
+/// <summary>A worker's record locks as time passes and nodes fail.</summary>
 public sealed class QueueLockTests(HandlerBroker broker) : IClassFixture<HandlerBroker>
 {
     private readonly TaskCompletionSource _finish = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -117,7 +117,7 @@ public sealed class QueueLockTests(HandlerBroker broker) : IClassFixture<Handler
 
     private Task WaitAsync(string call, CancellationToken token) => _finish.Task.WaitAsync(token);
 
-    /// <summary>Stands still between steps, so that a busy machine does not make a call look slow. Timers run in real time.</summary>
+    /// <summary>Advances only in steps, so that a busy machine does not make a call look slow. Timers run in real time.</summary>
     private sealed class SteppedClock : TimeProvider
     {
         private long _ticks;

@@ -10,7 +10,7 @@ public sealed class QueueCollection : ICollectionFixture<HandlerBroker>;
 
 internal static class TestQueues
 {
-    /// <summary>Longer than any test, so that a record that comes again was not freed by its lock.</summary>
+    /// <summary>Longer than any test, so that a redelivery is never caused by an expired lock.</summary>
     public const int LongLockMs = 600_000;
 
     /// <summary>Creates a queue with the settings of <see cref="RunningHandler.Quick"/>.</summary>

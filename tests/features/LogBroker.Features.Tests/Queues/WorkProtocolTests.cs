@@ -5,7 +5,7 @@ using Outcome = LogBroker.Protocol.V1.SettledPartition.Types.Outcome;
 
 namespace LogBroker.Features.Tests.Queues;
 
-/// <summary>Work, Receive and Settle as a client in another language uses them, rightly and wrongly.</summary>
+/// <summary>Valid and invalid Work, Receive and Settle calls, as a client without the SDK sends them.</summary>
 [Collection(nameof(TestQueues))]
 public sealed class WorkProtocolTests(HandlerBroker broker)
 {

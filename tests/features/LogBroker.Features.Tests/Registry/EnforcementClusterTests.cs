@@ -19,7 +19,7 @@ public sealed class EnforcementClusterTests() : EnforcementScenario(nodes: 3)
         }
     }
 
-    /// <summary>The leader's disk stands still, so it cannot apply the registration before the records arrive.</summary>
+    /// <summary>The leader's disk is paused, so it cannot apply the registration before the records arrive.</summary>
     [HeavyFact]
     public async Task G25_A_lagging_leader_waits_for_the_schema_and_keeps_the_order()
     {

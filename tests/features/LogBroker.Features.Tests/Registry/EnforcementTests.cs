@@ -8,7 +8,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Features.Tests.Registry;
 
-/// <summary>What a topic that enforces its schema accepts, and what it says about the rest.</summary>
+/// <summary>The records that a topic with schema enforcement accepts, and its errors for the others.</summary>
 public sealed class EnforcementTests() : EnforcementScenario(nodes: 1)
 {
     public static TheoryData<SchemaFormat> Formats => [SchemaFormat.Avro, SchemaFormat.Protobuf, SchemaFormat.Json];
@@ -116,7 +116,7 @@ public sealed class EnforcementTests() : EnforcementScenario(nodes: 1)
         Assert.Null(await RefusalOfAsync(order));
     }
 
-    /// <summary>More records have a reason of their own than one response lists.</summary>
+    /// <summary>The batch has more bad records than one response can list reasons for.</summary>
     [Theory]
     [InlineData(Compression.None)]
     [InlineData(Compression.Zstd)]
@@ -245,7 +245,7 @@ public sealed class EnforcementTests() : EnforcementScenario(nodes: 1)
         Assert.DoesNotContain((await Site.Client.Topics.GetAsync("t")).Config, entry => entry.Key == key);
     }
 
-    /// <summary>confluentinc/schema-registry#1600: fitting JSON was refused, and nothing said that it lacked an id.</summary>
+    /// <summary>confluentinc/schema-registry#1600: valid JSON was refused, and the error did not mention the missing id.</summary>
     [Fact]
     public async Task Valid_JSON_without_a_schema_id_is_refused_and_the_error_suggests_both_fixes()
     {

@@ -6,8 +6,7 @@ using LogBroker.Storage;
 namespace LogBroker.Features.Tests.Released;
 
 /// <summary>
-/// The keys of the broker and of topics with their defaults, as numbers in the unit of the key where they are numbers: how a default is
-/// written may change.
+/// Lists the broker and topic keys with their defaults. Numeric defaults are normalized to the key's unit, so their notation may change.
 /// </summary>
 internal static class ConfigurationKeys
 {

@@ -13,7 +13,7 @@ namespace LogBroker.Features.Tests.Released;
 /// </summary>
 internal static partial class MetricNames
 {
-    /// <summary>They appear last, a second after a group has its partitions. That can be in the middle of a scrape.</summary>
+    /// <summary>These metrics appear last, a second after a group gets its partitions, possibly in the middle of a scrape.</summary>
     private static readonly string[] LagSeries =
         ["logbroker_consumer_group_lag{", "logbroker_consumer_group_lag_max{", "logbroker_consumer_group_lag_seconds{"];
 

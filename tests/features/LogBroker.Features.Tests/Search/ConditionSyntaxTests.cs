@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Features.Tests;
 
-/// <summary>How conditions are written, and what is said about those that are wrong.</summary>
+/// <summary>The syntax of conditions, and the errors for invalid ones.</summary>
 public sealed class ConditionSyntaxTests
 {
     [Theory]

@@ -164,7 +164,7 @@ public sealed class NewestFirstTests(SearchedBroker broker) : IClassFixture<Sear
         Assert.Throws<SearchSyntaxException>(() => Client.SearchAsync(topic, new() { Query = "a or" }));
     }
 
-    /// <summary>Takes the last match of the partition in which it is latest, again and again.</summary>
+    /// <summary>Merges the partitions by repeatedly taking the newest of their last matches.</summary>
     private static List<(int, long)> Merge(List<ConsumedRecord> matches)
     {
         Stack<ConsumedRecord>[] partitions =

@@ -3,7 +3,7 @@ using static LogBroker.Features.Tests.SearchTopics;
 
 namespace LogBroker.Features.Tests;
 
-/// <summary>What a search says when it finds nothing (I14 in docs/internals/search.md), against a real broker.</summary>
+/// <summary>The hints of a search that finds nothing (I14 in docs/internals/search.md), against a real broker.</summary>
 public sealed class NoMatchNoteTests(SearchedBroker broker) : IClassFixture<SearchedBroker>
 {
     private LogBrokerClient Client => broker.Client;

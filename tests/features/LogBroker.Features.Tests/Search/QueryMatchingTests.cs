@@ -134,7 +134,7 @@ public sealed class QueryMatchingTests
         Assert.InRange(checkedMatches, 3_000, int.MaxValue);
     }
 
-    /// <summary>Users have files with this version of the words. If the entries change, raise the version.</summary>
+    /// <summary>Users have index files of this tokenizer version. If the entries change, raise the version.</summary>
     [Fact]
     public void I2_The_entries_of_a_text_change_only_with_the_version()
     {
@@ -156,7 +156,7 @@ public sealed class QueryMatchingTests
         ReadOnlySpan<byte> batch = builder.Finish().Span;
         var sieve = new Sieve(query: "timeout or value.a:\"müller of\" or not müll* or value.a > 2026-01-15");
 
-        // What a record allocates shows in every pass. What the runtime and the shared pools allocate once does not.
+        // An allocation per record shows in every pass. One-time allocations of the runtime and the shared pools do not.
         long fewestBytes = long.MaxValue;
         for (int pass = 0; pass < 4; pass++)
         {

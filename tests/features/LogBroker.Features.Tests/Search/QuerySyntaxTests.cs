@@ -5,7 +5,7 @@ using LogBroker.Server.Search;
 
 namespace LogBroker.Features.Tests;
 
-/// <summary>How queries are parsed, and what their errors say.</summary>
+/// <summary>The syntax of queries, and the errors for invalid ones.</summary>
 public sealed class QuerySyntaxTests
 {
     [Theory]

@@ -4,7 +4,7 @@ using static LogBroker.Features.Tests.Sieve;
 
 namespace LogBroker.Features.Tests;
 
-/// <summary>What the index lets a search skip, against a real broker. Rules and scenarios: docs/internals/search.md.</summary>
+/// <summary>The index lets a search skip blocks, against a real broker. Rules and scenarios: docs/internals/search.md.</summary>
 public sealed class SearchIndexTests(SearchedBroker broker) : IClassFixture<SearchedBroker>
 {
     /// <summary>The block of a match, and the unindexed end of the log.</summary>

@@ -29,7 +29,7 @@ public sealed class SearchedBroker : IAsyncLifetime
 /// <summary>Search from the SDK, against real brokers.</summary>
 public sealed class SearchTests(SearchedBroker broker) : IClassFixture<SearchedBroker>
 {
-    /// <summary>So many large records are more than the buffers between broker and test hold: their search stands still.</summary>
+    /// <summary>This many large records overflow the buffers between broker and test, so the search stalls until it is read.</summary>
     private const int ManyRecords = 140;
     private const int LargeBytes = 100_000;
 

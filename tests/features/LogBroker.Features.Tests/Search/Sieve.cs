@@ -5,7 +5,7 @@ using LogBroker.Server.Search;
 
 namespace LogBroker.Features.Tests;
 
-/// <summary>The broker's way from a batch to its matches, without a broker.</summary>
+/// <summary>Runs the broker's search filter on record batches, without a broker.</summary>
 internal sealed class Sieve(string text = "", string where = "", bool ignoresCase = false, string query = "")
 {
     private readonly IRecordMatcher _matcher =

@@ -12,7 +12,7 @@ using AutoOffsetReset = Confluent.Kafka.AutoOffsetReset;
 
 namespace LogBroker.Features.Tests;
 
-/// <summary>Users with passwords at every door.</summary>
+/// <summary>Password authentication on every listener.</summary>
 [Collection(SecuredDefinition.Name)]
 public sealed class PasswordTests(SecuredServer secured)
 {

@@ -170,7 +170,7 @@ public sealed class TransactionTests : IAsyncLifetime
         Assert.Equal(0, Assert.Single((await _client.Groups.DescribeAsync("group")).Partitions).Lag);
         Assert.Contains("billing", (await RunAsync("transaction", "list", "--open")).Output);
         Assert.Contains("does not exist", (await RunAsync("transaction", "describe", "biling")).Error);
-        Assert.NotEqual(0, (await RunAsync("transaction", "abort", "billing")).ExitCode); // nobody has confirmed it
+        Assert.NotEqual(0, (await RunAsync("transaction", "abort", "billing")).ExitCode); // the abort was not confirmed
         (await RunAsync("transaction", "abort", "billing", "--yes")).MustSucceed();
         Assert.Contains("an operator", (await Assert.ThrowsAsync<ProducerFencedException>(() => stuck.CommitAsync())).Message);
         Assert.Equal(["plain"], await ValuesAsync("a"));
