@@ -9,6 +9,7 @@ public sealed class HeldPortsTests
     [Fact]
     public async Task AServerCanListenOnAHeldPortRepeatedly()
     {
+        Platform.RequireLinux("it relies on Linux's SO_REUSEADDR");
         using var ports = new HeldPorts(1);
         for (int i = 0; i < 3; i++)
         {
@@ -29,6 +30,7 @@ public sealed class HeldPortsTests
     [Fact]
     public async Task AHeldPortIsNeverAssignedAsAnEphemeralPort()
     {
+        Platform.RequireLinux("it relies on Linux's SO_REUSEADDR");
         using var ports = new HeldPorts(500);
         var held = ports.Numbers.ToHashSet();
         Assert.Equal(500, held.Count);

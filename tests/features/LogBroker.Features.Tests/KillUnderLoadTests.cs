@@ -20,6 +20,7 @@ public sealed class KillUnderLoadTests
 
     private static async Task KillAsync(int roundsCount, params string[] disksInTurn)
     {
+        Platform.RequireLinux("it sends SIGKILL");
         using var directory = new TestDirectory();
         string data = directory.File("data");
         var random = new Random(Seed);

@@ -19,6 +19,7 @@ public sealed class SystemdTests
     [Fact]
     public async Task A_slow_startup_extends_the_systemd_timeout_until_the_broker_is_ready()
     {
+        Platform.RequireLinux("it uses a Unix datagram socket");
         string path = Path.Combine(Directory.CreateTempSubdirectory("logbroker-notify-").FullName, "socket");
         using var socket = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
         socket.Bind(new UnixDomainSocketEndPoint(path));

@@ -16,6 +16,7 @@ public sealed class DamagedLastCopyTests
     [Trait(TestTraits.Category, TestTraits.Long)]
     public async Task A_damaged_last_copy_is_unchanged_until_the_operator_repairs_it_or_moves_it_away(bool isMovedAway)
     {
+        Platform.RequireLinux("it controls a broker process with signals");
         using var directory = GoldenDirectory.Copy(DataDirectoryV2Tests.Name);
         string data = directory.File("data");
         string partition = Path.Combine(Directory.GetDirectories(Path.Combine(data, "topics"), "long~*").Single(), "0");

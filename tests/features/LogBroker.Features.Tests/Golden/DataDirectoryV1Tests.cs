@@ -13,6 +13,7 @@ public sealed class DataDirectoryV1Tests
     [Fact]
     public async Task Every_record_and_the_state_are_read()
     {
+        Platform.RequireLinux("it controls a broker process with signals");
         using var directory = GoldenDirectory.Copy(Name);
         await using var server = await ServerProcess.StartAsync(directory.File("data"), [GoldenDirectory.NeverForget]);
         await using var client = new TestClient(server);
@@ -32,6 +33,7 @@ public sealed class DataDirectoryV1Tests
     [Fact]
     public async Task Without_its_state_store_every_record_is_read_and_the_rebuild_is_logged()
     {
+        Platform.RequireLinux("it controls a broker process with signals");
         using var directory = GoldenDirectory.Copy(Name);
         Directory.Delete(directory.File("data/state"), recursive: true);
         await using var server = await ServerProcess.StartAsync(directory.File("data"), [GoldenDirectory.NeverForget]);
@@ -50,6 +52,7 @@ public sealed class DataDirectoryV1Tests
     [Fact(Explicit = true)]
     public async Task Write_the_directory()
     {
+        Platform.RequireLinux("it controls a broker process with signals");
         using var directory = new TestDirectory();
         await GoldenDirectory.WriteAsync(directory.File("data"));
         GoldenDirectory.Keep(directory.File("data"), Name);

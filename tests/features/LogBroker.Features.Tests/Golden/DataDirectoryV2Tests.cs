@@ -21,6 +21,7 @@ public sealed class DataDirectoryV2Tests
     [Fact]
     public async Task Every_record_the_state_and_the_voters_are_read()
     {
+        Platform.RequireLinux("it controls a broker process with signals");
         using var directory = GoldenDirectory.Copy(Name);
         await CheckAsync(directory.File("data"));
     }
@@ -28,6 +29,7 @@ public sealed class DataDirectoryV2Tests
     [HeavyFact]
     public async Task Without_its_state_store_the_voters_are_read_from_the_files()
     {
+        Platform.RequireLinux("it controls a broker process with signals");
         using var directory = GoldenDirectory.Copy(Name);
         Directory.Delete(directory.File("data/state"), recursive: true);
         await CheckAsync(directory.File("data"));
@@ -36,6 +38,7 @@ public sealed class DataDirectoryV2Tests
     [HeavyFact]
     public async Task A_single_node_with_a_version_1_directory_is_replaced_without_losing_records()
     {
+        Platform.RequireLinux("it controls a broker process with signals");
         using var directory = GoldenDirectory.Copy(DataDirectoryV1Tests.Name);
         await ReplaceAsync(directory.File("data"), directory.File("new"));
         await CheckAsync(directory.File("new"));
@@ -45,6 +48,7 @@ public sealed class DataDirectoryV2Tests
     [Fact(Explicit = true)]
     public async Task Write_the_directory()
     {
+        Platform.RequireLinux("it controls a broker process with signals");
         using var directory = GoldenDirectory.Copy(DataDirectoryV1Tests.Name);
         await ReplaceAsync(directory.File("data"), directory.File("new"));
         GoldenDirectory.Keep(directory.File("new"), Name);

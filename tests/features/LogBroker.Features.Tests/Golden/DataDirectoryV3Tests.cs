@@ -14,6 +14,7 @@ public sealed class DataDirectoryV3Tests
     [Fact]
     public async Task Every_record_is_read_and_the_recovery_is_remembered()
     {
+        Platform.RequireLinux("it controls a broker process with signals");
         using var directory = GoldenDirectory.Copy(Name);
         await CheckAsync(directory.File("data"));
     }
@@ -21,6 +22,7 @@ public sealed class DataDirectoryV3Tests
     [HeavyFact]
     public async Task A_directory_of_version_2_is_recovered_and_nothing_is_lost()
     {
+        Platform.RequireLinux("it controls a broker process with signals");
         using var directory = GoldenDirectory.Copy(DataDirectoryV2Tests.Name);
         await RecoverAsync(directory.File("data"), directory.File("lost"));
         await CheckAsync(directory.File("data"));
@@ -30,6 +32,7 @@ public sealed class DataDirectoryV3Tests
     [Fact(Explicit = true)]
     public async Task Write_the_directory()
     {
+        Platform.RequireLinux("it controls a broker process with signals");
         using var directory = GoldenDirectory.Copy(DataDirectoryV2Tests.Name);
         await RecoverAsync(directory.File("data"), directory.File("lost"));
         GoldenDirectory.Keep(directory.File("data"), Name);

@@ -14,6 +14,7 @@ public sealed class DataDirectoryV4Tests
     [InlineData(true)]
     public async Task Only_committed_records_and_offsets_count(bool losesStateStore)
     {
+        Platform.RequireLinux("it controls a broker process with signals");
         using var directory = GoldenDirectory.Copy(Name);
         string data = directory.File("data");
         Assert.Matches("\"formatVersion\": *4", await File.ReadAllTextAsync(Path.Combine(data, "meta.json")));
@@ -37,6 +38,7 @@ public sealed class DataDirectoryV4Tests
     [Fact(Explicit = true)]
     public async Task Write_the_directory()
     {
+        Platform.RequireLinux("it controls a broker process with signals");
         using var directory = new TestDirectory();
         await using var server = await StartAsync(directory.File("data"));
         await using var client = new LogBrokerClient(server.GrpcAddress);

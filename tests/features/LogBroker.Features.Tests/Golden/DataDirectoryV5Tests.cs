@@ -17,6 +17,7 @@ public sealed class DataDirectoryV5Tests
     [InlineData(true)]
     public async Task The_journal_is_replayed_and_a_clean_stop_returns_to_the_older_format(bool losesStateStore)
     {
+        Platform.RequireLinux("it controls a broker process with signals");
         using TestDirectory directory = Unpack();
         string data = directory.File("data");
         Assert.Matches("\"formatVersion\": *5", await File.ReadAllTextAsync(Path.Combine(data, "meta.json")));
@@ -40,6 +41,7 @@ public sealed class DataDirectoryV5Tests
     [Fact]
     public async Task The_storage_commands_show_the_records_that_only_the_journal_has()
     {
+        Platform.RequireLinux("it controls a broker process with signals");
         using TestDirectory directory = Unpack();
         string data = directory.File("data");
         string segment = Directory.GetFiles(Path.Combine(Directory.GetDirectories(data + "/topics", "orders~*").Single(), "1"), "*.log")[0];
@@ -54,6 +56,7 @@ public sealed class DataDirectoryV5Tests
     [Fact]
     public async Task A_missing_journal_is_reported_by_verify_and_by_a_single_node()
     {
+        Platform.RequireLinux("it controls a broker process with signals");
         using TestDirectory directory = Unpack();
         string data = directory.File("data");
         Directory.Delete(Path.Combine(data, "journal"), recursive: true);
@@ -70,6 +73,7 @@ public sealed class DataDirectoryV5Tests
     [Fact]
     public async Task A_single_node_cluster_continues_without_its_journal_although_no_leader_can_restore_its_vote()
     {
+        Platform.RequireLinux("it controls a broker process with signals");
         using TestDirectory directory = Unpack();
         string data = directory.File("data");
         Directory.Delete(Path.Combine(data, "journal"), recursive: true);
@@ -84,6 +88,7 @@ public sealed class DataDirectoryV5Tests
     [Fact(Explicit = true)]
     public async Task Write_the_directory()
     {
+        Platform.RequireLinux("it controls a broker process with signals");
         using var directory = new TestDirectory();
         string data = directory.File("data");
         string afterPowerCut = directory.File("cut");

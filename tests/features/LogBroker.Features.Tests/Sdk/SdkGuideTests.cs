@@ -422,6 +422,7 @@ public sealed partial class SdkGuideTests : IAsyncLifetime
     [Fact]
     public async Task The_plain_consumer_prints_what_the_plain_producer_wrote()
     {
+        Platform.RequireLinux("it sends SIGINT");
         var built = new DirectoryInfo(AppContext.BaseDirectory);
         string[] Sample(string name) =>
             [$"{RepositoryRoot.Path}/docs/examples/{name}/bin/{built.Parent!.Name}/{built.Name}/{name}.dll", _broker.Server.Servers];

@@ -151,6 +151,7 @@ public sealed class PasswordTests(SecuredServer secured)
     [UnsupportedOSPlatform("windows")]
     public async Task The_audit_log_records_principals_and_actions_and_no_secret_is_leaked()
     {
+        Platform.RequireLinux("it checks Unix file modes");
         string user = await secured.UserAsync("audited");
         await using LogBrokerClient client = secured.Client(Credentials.Password(user, Password));
         await client.Topics.DeleteAsync(user);
