@@ -11,7 +11,7 @@ public sealed partial class GuideTests
     [InlineData("docs/guides/decoding.md")]
     public async Task The_commands_print_what_the_guide_shows(string guide)
     {
-        Assert.SkipWhen(OperatingSystem.IsWindows(), "the guide's commands are for bash");
+        Platform.RequireUnix("the guide's commands are for bash");
         await using LogBrokerTestServer server = await LogBrokerTestServer.StartAsync();
         DirectoryInfo work = Directory.CreateTempSubdirectory("logbroker-guide-");
         try
@@ -36,15 +36,13 @@ public sealed partial class GuideTests
         }
     }
 
-    private static async Task<(int ExitCode, string Output, string Error)> RunAsync(string command, string servers, string directory)
+    private static Task<ProgramResult> RunAsync(string command, string servers, string directory)
     {
         string output = Path.GetRelativePath(Path.Combine(AppContext.BaseDirectory, "../../.."), AppContext.BaseDirectory);
         string programs = Path.Combine(RepositoryRoot.Path, "client/LogBroker.Cli", output);
         var start = new ProcessStartInfo("bash", ["-c", command])
         {
             WorkingDirectory = directory,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
             Environment =
             {
                 ["PATH"] = programs + Path.PathSeparator + Environment.GetEnvironmentVariable("PATH"),
@@ -53,10 +51,7 @@ public sealed partial class GuideTests
                 ["LOGBROKER_TIMEOUT"] = "2m",
             },
         };
-        using Process shell = Process.Start(start)!;
-        string[] streams = await Task.WhenAll(shell.StandardOutput.ReadToEndAsync(), shell.StandardError.ReadToEndAsync());
-        await shell.WaitForExitAsync();
-        return (shell.ExitCode, streams[0], streams[1]);
+        return ProgramRun.CaptureAsync(start);
     }
 
     // A line with a prompt, perhaps with a here-document, and the lines up to the next prompt or the end of the block.

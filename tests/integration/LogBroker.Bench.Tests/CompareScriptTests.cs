@@ -160,16 +160,13 @@ public sealed class CompareScriptTests : IDisposable
         return program;
     }
 
-    private Task<(int Exit, string Output, string Errors)> RunAsync(params string[] arguments) => RunAsync("21.0.1", arguments);
+    private Task<ProgramResult> RunAsync(params string[] arguments) => RunAsync("21.0.1", arguments);
 
-    private async Task<(int Exit, string Output, string Errors)> RunAsync(string javaVersion, string[] arguments)
+    private async Task<ProgramResult> RunAsync(string javaVersion, string[] arguments)
     {
         await WriteProgramAsync("bin/java", $"#!/bin/sh\necho 'openjdk version \"{javaVersion}\"' >&2\n");
         var start = new ProcessStartInfo("bash", [_script, .. arguments])
         {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
             Environment =
             {
                 ["KAFKA_DOWNLOAD_URL"] = $"http://{_server.LocalEndpoint}",
@@ -188,13 +185,10 @@ public sealed class CompareScriptTests : IDisposable
 
         using var stop = new CancellationTokenSource();
         Task serving = ServeAsync(stop.Token);
-        using Process script = Process.Start(start)!;
-        Task<string> output = script.StandardOutput.ReadToEndAsync();
-        string errors = await script.StandardError.ReadToEndAsync();
-        await script.WaitForExitAsync();
+        ProgramResult result = await ProgramRun.CaptureAsync(start);
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => serving);
-        return (script.ExitCode, await output, errors);
+        return result;
     }
 
     private async Task ServeAsync(CancellationToken stop)

@@ -71,8 +71,7 @@ public sealed class WarmBrokersTests : IAsyncDisposable
         };
         var system = new LogBrokerSystem(BuiltSystem.ServerFile) { WarmBrokers = brokers };
         KafkaBroker hung = (await system.BorrowAsync(Shared, _cancel))!;
-        using var signal = Process.Start("sh", ["-c", $"kill -STOP {hung.ProcessIds[0]}"]);
-        await signal.WaitForExitAsync(_cancel);
+        await ProgramRun.RunAsync("sh", ["-c", $"kill -STOP {hung.ProcessIds[0]}"]);
 
         await brokers.DeleteTopicsAsync(system.Name, _cancel);
 

@@ -47,27 +47,18 @@ public sealed class LeashTests
         string place = directory.File("pid");
         var start = new ProcessStartInfo(program, arguments)
         {
-            RedirectStandardOutput = true,
             WorkingDirectory = directory.Path,
             Environment = { [PlaceVariable] = place, ["TMPDIR"] = directory.Path, ["CONFIGURATION"] = Configuration },
         };
 
         // As from a terminal, not from within a test.
         start.Environment.Remove("LOGBROKER_TEST_LEASH");
-        using Process host = Process.Start(start)!;
-        try
-        {
-            using var patience = new CancellationTokenSource(Deadline);
-            await Wait.UntilAsync(() => File.Exists(place) || host.HasExited, Deadline);
-            Assert.True(File.Exists(place), "it ended: " + (host.HasExited ? await host.StandardOutput.ReadToEndAsync() : ""));
-            string broker = "/proc/" + (await File.ReadAllTextAsync(place)).Trim();
-            Assert.True(Directory.Exists(broker));
-            host.Kill();
-            await Wait.UntilAsync(() => !Directory.Exists(broker), Deadline);
-        }
-        finally
-        {
-            host.Kill();
-        }
+        await using var host = ProgramRun.Start(start);
+        await Wait.UntilAsync(() => File.Exists(place) || host.HasExited, Deadline);
+        Assert.True(File.Exists(place), "it ended: " + host.DescribeOutput());
+        string broker = "/proc/" + (await File.ReadAllTextAsync(place)).Trim();
+        Assert.True(Directory.Exists(broker));
+        host.Kill();
+        await Wait.UntilAsync(() => !Directory.Exists(broker), Deadline);
     }
 }

@@ -2,10 +2,10 @@ using System.Diagnostics;
 
 namespace LogBroker.Packaging.Tests;
 
-/// <summary>A command that ran to its end.</summary>
+/// <summary>A finished command. Commands run in a user's environment, without the test host's variables.</summary>
 internal sealed record Command(string Line, int ExitCode, string Output, string Error)
 {
-    /// <summary>How long a command may take that compiles nothing.</summary>
+    /// <summary>The time limit for a command that compiles nothing.</summary>
     internal static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
 
     internal static string InRepository(string path) => Path.Combine(RepositoryRoot.Path, path);
@@ -13,7 +13,7 @@ internal sealed record Command(string Line, int ExitCode, string Output, string 
     /// <summary>Runs a command whose directory does not matter.</summary>
     internal static Task<Command> RunAsync(string file, params string[] args) => RunAsync(file, args, RepositoryRoot.Path, Patience);
 
-    /// <summary>What a command writes that must succeed.</summary>
+    /// <summary>Runs a command that must succeed, and returns its output.</summary>
     internal static async Task<string> OutputAsync(string file, params string[] args) => (await RunAsync(file, args)).MustSucceed().Output;
 
     /// <summary>Runs a command, and kills it with all it started at the deadline.</summary>
@@ -21,32 +21,36 @@ internal sealed record Command(string Line, int ExitCode, string Output, string 
         string file, string[] args, string directory, TimeSpan deadline, params (string Name, string? Value)[] environment)
     {
         var line = file + " " + string.Join(' ', args);
-        var said = Directory.CreateTempSubdirectory("logbroker-command-");
+        var files = Directory.CreateTempSubdirectory("logbroker-command-");
         try
         {
-            // Into files: a compiler server that a build starts goes on when the build has ended, and would keep a pipe open.
-            var (output, error) = (Path.Combine(said.FullName, "stdout"), Path.Combine(said.FullName, "stderr"));
+            // The output goes to files, because a compiler server outlives its build and would keep a pipe open.
+            var (output, error) = (Path.Combine(files.FullName, "stdout"), Path.Combine(files.FullName, "stderr"));
             const string Script = """out=$1 err=$2; shift 2; exec "$@" > "$out" 2> "$err" """;
-            using var process = Start("/bin/sh", ["-c", Script, "sh", output, error, file, .. args], directory, environment);
-            await WaitAsync(process, line, deadline);
-            return new Command(line, process.ExitCode, await File.ReadAllTextAsync(output), await File.ReadAllTextAsync(error));
+            ProcessStartInfo start = StartInfo("/bin/sh", ["-c", Script, "sh", output, error, file, .. args], directory, environment);
+            ProgramResult result = await ProgramRun.CaptureAsync(start, deadline);
+            return new Command(line, result.ExitCode, await File.ReadAllTextAsync(output), await File.ReadAllTextAsync(error));
         }
         finally
         {
-            said.Delete(recursive: true);
+            files.Delete(recursive: true);
         }
     }
 
-    internal static Process Start(string file, string[] args, string directory, params (string Name, string? Value)[] environment)
-    {
-        var start = new ProcessStartInfo(file, args)
-        {
-            WorkingDirectory = directory,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
+    internal static ProgramRun Start(string file, string[] args, string directory, params (string Name, string? Value)[] environment) =>
+        ProgramRun.Start(StartInfo(file, args, directory, environment));
 
-        // Build nodes end with their build; the test host's own settings are not the command's; brokers on a rather full disk are healthy.
+    internal Command MustSucceed()
+    {
+        Assert.True(ExitCode == 0, $"{Line}: exit code {ExitCode}\n{Output}\n{Error}");
+        return this;
+    }
+
+    private static ProcessStartInfo StartInfo(string file, string[] args, string directory, (string Name, string? Value)[] environment)
+    {
+        var start = new ProcessStartInfo(file, args) { WorkingDirectory = directory };
+
+        // MSBuild nodes must exit with their build, and brokers must be healthy on a nearly full disk.
         start.Environment["MSBUILDDISABLENODEREUSE"] = "1";
         start.Environment["DOTNET_CLI_USE_MSBUILD_SERVER"] = "0";
         start.Environment["LOGBROKER__Storage__DiskLowWatermark"] = "1%";
@@ -61,27 +65,7 @@ internal sealed record Command(string Line, int ExitCode, string Output, string 
             start.Environment[name] = value;
         }
 
-        return Process.Start(start) ?? throw new InvalidOperationException($"{file} did not start");
-    }
-
-    internal Command MustSucceed()
-    {
-        Assert.True(ExitCode == 0, $"{Line}: exit code {ExitCode}\n{Output}\n{Error}");
-        return this;
-    }
-
-    private static async Task WaitAsync(Process process, string line, TimeSpan deadline)
-    {
-        using var timer = new CancellationTokenSource(deadline);
-        try
-        {
-            await process.WaitForExitAsync(timer.Token);
-        }
-        catch (OperationCanceledException)
-        {
-            process.Kill(entireProcessTree: true);
-            throw new TimeoutException($"{line} took longer than {deadline}");
-        }
+        return start;
     }
 
     private static bool IsOfTestHost(string name) =>

@@ -1,36 +1,28 @@
-using System.Diagnostics;
-
 namespace LogBroker.Packaging.Tests;
 
 /// <summary>An installed logbrokerd, running on ports of its own.</summary>
 internal sealed class RunningBroker : IAsyncDisposable
 {
-    private readonly Process _process;
-    private readonly Task<string> _errors;
+    private readonly ProgramRun _run;
 
-    private RunningBroker(Process process)
-    {
-        _process = process;
-        _errors = process.StandardError.ReadToEndAsync();
-    }
+    private RunningBroker(ProgramRun run) => _run = run;
 
     /// <summary>The options that give it free ports.</summary>
     internal static string[] FreePorts => ["--grpc", "127.0.0.1:0", "--http", "127.0.0.1:0", "--kafka", "127.0.0.1:0"];
 
-    /// <summary>HOST:PORT of its gRPC.</summary>
+    /// <summary>HOST:PORT of its gRPC listener.</summary>
     internal string Server => Ready.Grpc;
 
     internal ReadyLine Ready { get; private set; } = null!;
 
-    /// <summary>Starts the one in <paramref name="programs"/>, and waits for the line that says it serves.</summary>
+    /// <summary>Starts the logbrokerd in <paramref name="programs"/>, and waits for its ready line.</summary>
     internal static async Task<RunningBroker> StartAsync(
         string programs, string directory, params (string Name, string? Value)[] environment)
     {
         var broker = new RunningBroker(Command.Start(Path.Combine(programs, "logbrokerd"), FreePorts, directory, environment));
         try
         {
-            using var timer = new CancellationTokenSource(Command.Patience);
-            string line = await broker._process.StandardOutput.ReadLineAsync(timer.Token) ?? "it ended: " + await broker._errors;
+            string line = await broker._run.WaitForOutputAsync(_ => true, Command.Patience);
             broker.Ready = ReadyLine.TryParse(line) ?? throw new InvalidOperationException("logbrokerd is not ready: " + line);
             return broker;
         }
@@ -41,19 +33,13 @@ internal sealed class RunningBroker : IAsyncDisposable
         }
     }
 
-    /// <summary>Sends SIGTERM, and waits for an end with exit code 0.</summary>
+    /// <summary>Sends SIGTERM, and waits for exit code 0.</summary>
     internal async Task StopAsync()
     {
-        using var timer = new CancellationTokenSource(Command.Patience);
-        Signals.Send(_process.Id, Signals.Terminate);
-        await _process.WaitForExitAsync(timer.Token);
-        Assert.True(_process.ExitCode == 0, $"exit code {_process.ExitCode}: {await _errors}");
+        Signals.Send(_run.ProcessId, Signals.Terminate);
+        int exitCode = await _run.WaitForExitAsync(Command.Patience);
+        Assert.True(exitCode == 0, $"exit code {exitCode}: {_run.DescribeOutput()}");
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        _process.Kill();
-        await _process.WaitForExitAsync();
-        _process.Dispose();
-    }
+    public ValueTask DisposeAsync() => _run.DisposeAsync();
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using LogBroker.TestTools;
 
 namespace LogBroker.Lint.Tests;
 
@@ -71,11 +72,8 @@ public sealed class CiVerdictTests : IDisposable
         var start = new ProcessStartInfo("awk", ["-f", ".ci/guarantees.awk", "-f", ".ci/" + program, page, results])
         {
             WorkingDirectory = RepositoryRoot.Path,
-            RedirectStandardOutput = true,
         };
-        using Process awk = Process.Start(start)!;
-        string output = awk.StandardOutput.ReadToEnd();
-        awk.WaitForExit();
-        return (awk.ExitCode, output.Split('\n', StringSplitOptions.RemoveEmptyEntries));
+        ProgramResult awk = ProgramRun.Capture(start);
+        return (awk.ExitCode, awk.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries));
     }
 }

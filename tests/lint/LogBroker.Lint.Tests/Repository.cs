@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using LogBroker.TestTools;
 
 namespace LogBroker.Lint.Tests;
 
@@ -18,12 +19,9 @@ internal static class Repository
         var start = new ProcessStartInfo("git", ["ls-files", "-z", "--cached", "--others", "--exclude-standard"])
         {
             WorkingDirectory = RepositoryRoot.Path,
-            RedirectStandardOutput = true,
         };
-        using Process git = Process.Start(start)!;
-        string output = git.StandardOutput.ReadToEnd();
-        git.WaitForExit();
-        Assert.Equal(0, git.ExitCode);
+        var (exitCode, output, _) = ProgramRun.Capture(start);
+        Assert.Equal(0, exitCode);
         return [.. output.Split('\0', StringSplitOptions.RemoveEmptyEntries).Where(f => File.Exists(Path.Combine(RepositoryRoot.Path, f)))];
     }
 }

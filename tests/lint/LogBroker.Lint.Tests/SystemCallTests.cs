@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
+using LogBroker.TestTools;
 
 namespace LogBroker.Lint.Tests;
 
@@ -61,13 +62,10 @@ public sealed partial class SystemCallTests
     /// <summary>The sets as this systemd knows them: a line with the name, then members and a comment, indented.</summary>
     private static Dictionary<string, string[]> Sets()
     {
-        var start = new ProcessStartInfo("/usr/bin/systemd-analyze", ["syscall-filter", "--no-pager"]) { RedirectStandardOutput = true };
-        using Process listing = Process.Start(start)!;
-        string output = listing.StandardOutput.ReadToEnd();
-        listing.WaitForExit();
+        ProgramResult listing = ProgramRun.Capture(new ProcessStartInfo("/usr/bin/systemd-analyze", ["syscall-filter", "--no-pager"]));
         Assert.Equal(0, listing.ExitCode);
         var sets = new Dictionary<string, string[]>(StringComparer.Ordinal);
-        foreach (string block in output.Split("\n@", StringSplitOptions.RemoveEmptyEntries))
+        foreach (string block in listing.Output.Split("\n@", StringSplitOptions.RemoveEmptyEntries))
         {
             string[] lines = [.. block.Split('\n').Select(l => l.Trim()).Where(l => l.Length > 0 && l[0] != '#')];
             sets["@" + lines[0].TrimStart('@')] = lines[1..];

@@ -12,7 +12,7 @@ public sealed class MinioServer(string directory, int port) : IAsyncDisposable
     public const string Missing =
         "needs MinIO: set LOGBROKER_MINIO to a minio program, as install_minio in tests/support/minio.bash does for .ci/run";
 
-    private Process? _process;
+    private ProgramRun? _run;
 
     /// <summary>The program, or null if there is none.</summary>
     public static string? Program => Environment.GetEnvironmentVariable("LOGBROKER_MINIO") is { Length: > 0 } path ? path : null;
@@ -27,8 +27,6 @@ public sealed class MinioServer(string directory, int port) : IAsyncDisposable
         string[] arguments = ["--certs-dir", Path.Combine(directory, "certs"), "server", data, "--address", $"127.0.0.1:{port}"];
         var start = new ProcessStartInfo(Program ?? throw new InvalidOperationException(Missing), arguments)
         {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
             Environment =
             {
                 ["MINIO_UPDATE"] = "off",
@@ -38,12 +36,13 @@ public sealed class MinioServer(string directory, int port) : IAsyncDisposable
                 ["MINIO_ROOT_PASSWORD"] = "dummysecret",
             },
         };
-        Process process = _process = Process.Start(start)!;
-        process.BeginOutputReadLine();
-        Task<string> errors = process.StandardError.ReadToEndAsync();
+        ProgramRun run = ProgramRun.Start(start);
+        _run = run;
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         await Wait.UntilAsync(
-            async () => process.HasExited ? throw new InvalidOperationException("MinIO ended: " + await errors) : await IsReadyAsync(http),
+            async () => run.HasExited
+                ? throw new InvalidOperationException("MinIO exited. " + run.DescribeOutput())
+                : await IsReadyAsync(http),
             TimeSpan.FromMinutes(2),
             () => "MinIO serves");
     }
@@ -51,10 +50,11 @@ public sealed class MinioServer(string directory, int port) : IAsyncDisposable
     /// <summary>kill -9.</summary>
     public async Task KillAsync()
     {
-        using Process? process = _process;
-        _process = null;
-        process?.Kill();
-        await (process?.WaitForExitAsync() ?? Task.CompletedTask);
+        if (_run is { } run)
+        {
+            _run = null;
+            await run.DisposeAsync();
+        }
     }
 
     public async ValueTask DisposeAsync() => await KillAsync();

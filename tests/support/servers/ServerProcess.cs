@@ -89,7 +89,15 @@ public sealed class ServerProcess : IAsyncDisposable
     /// <summary>kill -9, and waits until it is gone.</summary>
     public async Task KillAsync()
     {
-        Signal(Signals.Kill);
+        if (OperatingSystem.IsWindows())
+        {
+            _run.Kill();
+        }
+        else
+        {
+            Signal(Signals.Kill);
+        }
+
         await _run.WaitForExitAsync(TimeSpan.FromSeconds(30));
     }
 
@@ -102,6 +110,8 @@ public sealed class ServerProcess : IAsyncDisposable
 
     public void Signal(int signal)
     {
+        Platform.RequireUnix("it sends a signal to the broker");
+
         // The wrapper, when there is one, runs the server as its child: signals are for the server.
         int target = _run.ChildOf(ProcessId) ?? ProcessId;
         Signals.Send(target, signal);
@@ -109,7 +119,7 @@ public sealed class ServerProcess : IAsyncDisposable
 
     public Task<int> WaitForExitAsync(TimeSpan deadline) => _run.WaitForExitAsync(deadline);
 
-    public Task<string> WaitForErrorAsync(Func<string, bool> isIt, TimeSpan deadline) => _run.WaitForErrorAsync(isIt, deadline);
+    public Task<string> WaitForErrorAsync(Func<string, bool> matches, TimeSpan deadline) => _run.WaitForErrorAsync(matches, deadline);
 
     public async ValueTask DisposeAsync()
     {
@@ -123,7 +133,8 @@ public sealed class ServerProcess : IAsyncDisposable
         string framework = output.Name;
         string configuration = output.Parent!.Name;
         string root = RepositoryRoot.Path;
-        string program = System.IO.Path.Combine(root, "broker", "LogBroker.Server", "bin", configuration, framework, "logbrokerd");
+        string file = OperatingSystem.IsWindows() ? "logbrokerd.exe" : "logbrokerd";
+        string program = System.IO.Path.Combine(root, "broker", "LogBroker.Server", "bin", configuration, framework, file);
         Assert.True(File.Exists(program), $"{program} is not there: build LogBroker.Server first");
         return program;
     }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using LogBroker.Protocol;
 using LogBroker.Replication;
+using LogBroker.TestTools;
 
 namespace LogBroker.Peers.Tests;
 
@@ -9,20 +10,17 @@ namespace LogBroker.Peers.Tests;
 internal static class ChildNode
 {
     /// <summary>Starts node 2 of the given ones; its standard output says when it accepts peers.</summary>
-    public static async Task<Process> StartAsync(ClusterNode[] nodes)
+    public static async Task<ProgramRun> StartAsync(ClusterNode[] nodes)
     {
-        var start = new ProcessStartInfo("dotnet") { RedirectStandardOutput = true, RedirectStandardInput = true };
-        start.ArgumentList.Add(typeof(ChildNode).Assembly.Location);
-        start.ArgumentList.Add("child");
+        var start = new ProcessStartInfo("dotnet", [typeof(ChildNode).Assembly.Location, "child"]);
         foreach (var node in nodes)
         {
             start.ArgumentList.Add($"{node.Node}@{node.PeerAddress}");
         }
 
-        var process = Process.Start(start) ?? throw new InvalidOperationException("dotnet did not start");
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        Assert.Equal("ready", await process.StandardOutput.ReadLineAsync(deadline.Token));
-        return process;
+        var child = ProgramRun.Start(start, keepsInputOpen: true);
+        Assert.Equal("ready", await child.WaitForOutputAsync(_ => true, TimeSpan.FromSeconds(60)));
+        return child;
     }
 
     /// <summary>What the child does: be node 2 until its standard input ends.</summary>

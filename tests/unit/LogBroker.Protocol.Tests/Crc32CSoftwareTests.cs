@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using LogBroker.TestTools;
 
 namespace LogBroker.Protocol.Tests;
 
@@ -11,7 +12,6 @@ public sealed class Crc32CSoftwareTests
         var start = new ProcessStartInfo(
             Environment.ProcessPath!, [typeof(Crc32CTests).Assembly.Location, "-class", typeof(Crc32CTests).FullName!, "-noLogo"])
         {
-            RedirectStandardOutput = true,
             Environment = { ["DOTNET_EnableHWIntrinsic"] = "0" },
         };
         if (!Path.GetFileNameWithoutExtension(start.FileName).Equals("dotnet", StringComparison.OrdinalIgnoreCase))
@@ -19,20 +19,8 @@ public sealed class Crc32CSoftwareTests
             start.ArgumentList.RemoveAt(0);
         }
 
-        using Process process = Process.Start(start)!;
-        try
-        {
-            string output = await process.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
-            await process.WaitForExitAsync(TestContext.Current.CancellationToken);
-            Assert.True(process.ExitCode == 0, output);
-            Assert.Contains("Total: 12, Errors: 0, Failed: 0", output, StringComparison.Ordinal);
-        }
-        finally
-        {
-            if (!process.HasExited)
-            {
-                process.Kill(entireProcessTree: true);
-            }
-        }
+        var (exitCode, output, error) = await ProgramRun.CaptureAsync(start);
+        Assert.True(exitCode == 0, output + error);
+        Assert.Contains("Total: 12, Errors: 0, Failed: 0", output, StringComparison.Ordinal);
     }
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using LogBroker.TestTools;
 
 namespace LogBroker.Protocol.Tests;
 
@@ -11,6 +12,7 @@ public sealed class KafkaDumpTests
     [Fact]
     public async Task Kafka_reads_every_record_and_finds_every_checksum_valid()
     {
+        Platform.RequireUnix("it runs kafka-dump-log.sh");
         string tool = Path.Combine(RepositoryRoot.Peers ?? "", "kafka", "bin", "kafka-dump-log.sh");
         Assert.SkipUnless(File.Exists(tool), $"no Kafka at {tool}: set LOGBROKER_PEERS");
         Assert.SkipUnless(JavaIsThere(), "no java on the PATH");
@@ -73,24 +75,11 @@ public sealed class KafkaDumpTests
     {
         var start = new ProcessStartInfo(tool, ["--deep-iteration", "--print-data-log", "--files", segment])
         {
-            RedirectStandardOutput = true,
             Environment = { ["KAFKA_HEAP_OPTS"] = "-Xmx128m", ["LOG_DIR"] = directory },
         };
-        using Process process = Process.Start(start)!;
-        try
-        {
-            string output = await process.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
-            await process.WaitForExitAsync(TestContext.Current.CancellationToken);
-            Assert.Equal(0, process.ExitCode);
-            return output;
-        }
-        finally
-        {
-            if (!process.HasExited)
-            {
-                process.Kill(entireProcessTree: true);
-            }
-        }
+        ProgramResult dump = await ProgramRun.CaptureAsync(start);
+        Assert.Equal(0, dump.ExitCode);
+        return dump.Output;
     }
 
     private static int Count(string text, string part) => text.Split(part).Length - 1;

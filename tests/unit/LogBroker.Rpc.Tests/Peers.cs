@@ -22,29 +22,11 @@ internal static class Peers
     /// <summary>Runs a program to its end.</summary>
     public static async Task<(int ExitCode, string Output)> RunAsync(string program, params string[] arguments)
     {
-        using var process = Start(program, arguments);
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        var output = process.StandardOutput.ReadToEndAsync(deadline.Token);
-        var error = process.StandardError.ReadToEndAsync(deadline.Token);
-        try
-        {
-            await process.WaitForExitAsync(deadline.Token);
-            return (process.ExitCode, await output + await error);
-        }
-        finally
-        {
-            if (!process.HasExited)
-            {
-                process.Kill();
-            }
-        }
+        ProgramResult result = await ProgramRun.CaptureAsync(new ProcessStartInfo(program, arguments), TimeSpan.FromSeconds(30));
+        return (result.ExitCode, result.Output + result.Error);
     }
 
-    public static Process Start(string program, params string[] arguments)
-    {
-        var start = new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true };
-        return Process.Start(start)!;
-    }
+    public static ProgramRun Start(string program, params string[] arguments) => ProgramRun.Start(program, arguments);
 
     /// <summary>Waits until somebody listens.</summary>
     public static async Task WaitForPortAsync(int port)

@@ -10,12 +10,15 @@ public sealed class FileShorteningTests : IDisposable
     private const int StepBytes = 64 * 1024;
     private const int FileBytes = 4 * StepBytes;
 
-    private readonly string _root = Directory.CreateTempSubdirectory("logbroker-shortening-").FullName;
-    private readonly OsDisk _disk = new();
+    private readonly string _root;
+    private readonly OsDisk _disk;
     private readonly IDiskFile _file;
 
     public FileShorteningTests()
     {
+        Platform.RequireLinux("it uses file leases and sendfile");
+        _root = Directory.CreateTempSubdirectory("logbroker-shortening-").FullName;
+        _disk = new OsDisk();
         _file = _disk.Open(_root + "/segment", DiskAccess.CreateNew);
         _file.Write(0, Enumerable.Range(0, FileBytes).Select(_ => (byte)Random.Shared.Next()).ToArray());
         _file.Sync();
@@ -43,11 +46,7 @@ public sealed class FileShorteningTests : IDisposable
     [Fact]
     public void A_file_with_a_hard_link_in_a_backup_stays_whole()
     {
-        using (var link = Process.Start("ln", [_file.Path, _root + "/backup"]))
-        {
-            link.WaitForExit();
-        }
-
+        ProgramRun.Capture(new ProcessStartInfo("ln", [_file.Path, _root + "/backup"]));
         _disk.DeleteFile(_file.Path);
         RequireUntouched();
         Assert.Equal(FileBytes, new FileInfo(_root + "/backup").Length);

@@ -13,6 +13,7 @@ public sealed class FullDiskTests : IDisposable
     [Fact]
     public void Fault11_a_real_full_disk_refuses_serves_and_resumes()
     {
+        Platform.RequireLinux("it mounts a tmpfs");
         _isMounted = Run("mount", "-t", "tmpfs", "-o", "size=8m", "tmpfs", _root);
         if (!_isMounted)
         {
@@ -96,9 +97,7 @@ public sealed class FullDiskTests : IDisposable
     {
         try
         {
-            using Process process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardError = true })!;
-            process.WaitForExit();
-            return process.ExitCode == 0;
+            return ProgramRun.Capture(new ProcessStartInfo(program, arguments)).ExitCode == 0;
         }
         catch (System.ComponentModel.Win32Exception)
         {

@@ -13,6 +13,7 @@ public sealed class KafkaDumpTests : IDisposable
     [Fact]
     public void Kafkas_dumper_reads_our_segments_and_verifies_our_indexes()
     {
+        Platform.RequireUnix("it runs kafka-dump-log.sh");
         string kafka = Path.Combine(RepositoryRoot.Peers ?? "", "kafka");
         if (!Directory.Exists(kafka))
         {
@@ -41,19 +42,12 @@ public sealed class KafkaDumpTests : IDisposable
 
     private static string Run(string kafka, params string[] arguments)
     {
-        var start = new ProcessStartInfo(Path.Combine(kafka, "bin", "kafka-dump-log.sh"), arguments)
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
+        var start = new ProcessStartInfo(Path.Combine(kafka, "bin", "kafka-dump-log.sh"), arguments);
         start.Environment["KAFKA_HEAP_OPTS"] = "-Xmx128m";
         start.Environment["LOG_DIR"] = Path.GetTempPath();
-        using Process process = Process.Start(start)!;
-        Task<string> errors = process.StandardError.ReadToEndAsync();
-        string output = process.StandardOutput.ReadToEnd();
-        process.WaitForExit();
-        Assert.True(process.ExitCode == 0, output + errors.GetAwaiter().GetResult());
-        return output + errors.GetAwaiter().GetResult();
+        var (exitCode, output, error) = ProgramRun.Capture(start);
+        Assert.True(exitCode == 0, output + error);
+        return output + error;
     }
 
     private void WriteSegments()

@@ -13,11 +13,13 @@ public sealed class StateSpaceTests : IDisposable
     /// </summary>
     private const int Batches = 1000;
 
-    private readonly string _root = Directory.CreateTempSubdirectory("logbroker-room-").FullName;
+    private readonly string _root;
     private readonly bool _isMounted;
 
     public StateSpaceTests()
     {
+        Platform.RequireLinux("it mounts a tmpfs");
+        _root = Directory.CreateTempSubdirectory("logbroker-room-").FullName;
         _isMounted = Environment.IsPrivilegedProcess && Run("mount", "-t", "tmpfs", "-o", "size=32m", "tmpfs", _root);
         if (!_isMounted)
         {
@@ -127,10 +129,6 @@ public sealed class StateSpaceTests : IDisposable
         }
     }
 
-    private static bool Run(string program, params string[] arguments)
-    {
-        using Process process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardError = true })!;
-        process.WaitForExit();
-        return process.ExitCode == 0;
-    }
+    private static bool Run(string program, params string[] arguments) =>
+        ProgramRun.Capture(new ProcessStartInfo(program, arguments)).ExitCode == 0;
 }

@@ -16,26 +16,25 @@ internal sealed class KafkaServer : IAsyncDisposable
     private readonly string _home;
     private readonly string _directory = Directory.CreateTempSubdirectory("logbroker-kafka-").FullName;
     private readonly HeldPorts _ports = new(2);
-    private Process? _process;
+    private ProgramRun? _process;
 
     private KafkaServer(string home) => _home = home;
 
     /// <summary>HOST:PORT for clients.</summary>
     public string Address => $"127.0.0.1:{_ports.Numbers[0]}";
 
-    private string LogPath => Path.Combine(_directory, "output.log");
-
     /// <summary>Starts one, which answers when this returns.</summary>
     /// <param name="home">The distribution, with <c>bin/kafka-server-start.sh</c>.</param>
-    /// <exception cref="InvalidOperationException">It does not start; the message has what it said.</exception>
+    /// <exception cref="InvalidOperationException">It does not start; the message includes its output.</exception>
     public static async Task<KafkaServer> StartAsync(string home)
     {
         var server = new KafkaServer(home);
         try
         {
             await server.FormatAsync();
-            server._process = server.Run("kafka-server-start.sh", "-Xms512m -Xmx512m", server.PropertiesPath);
-            await Wait.UntilAsync(server.IsReadyAsync, StartTime, () => $"Kafka answers; it said: {server.Said}");
+            ProgramRun kafka = server.Run("kafka-server-start.sh", "-Xms512m -Xmx512m", server.PropertiesPath);
+            server._process = kafka;
+            await Wait.UntilAsync(server.IsReadyAsync, StartTime, () => $"Kafka responds. {kafka.DescribeOutput()}");
             return server;
         }
         catch
@@ -49,9 +48,7 @@ internal sealed class KafkaServer : IAsyncDisposable
     {
         if (_process is { } process)
         {
-            process.Kill(entireProcessTree: true);
-            await process.WaitForExitAsync();
-            process.Dispose();
+            await process.DisposeAsync();
         }
 
         _ports.Dispose();
@@ -59,8 +56,6 @@ internal sealed class KafkaServer : IAsyncDisposable
     }
 
     private string PropertiesPath => Path.Combine(_directory, "server.properties");
-
-    private string Said => File.Exists(LogPath) ? File.ReadAllText(LogPath) : "nothing";
 
     private async Task FormatAsync()
     {
@@ -79,29 +74,27 @@ internal sealed class KafkaServer : IAsyncDisposable
             transaction.state.log.min.isr=1
             group.initial.rebalance.delay.ms=0
             """);
-        using var format = Run("kafka-storage.sh", "-Xmx256m", "format", "--standalone", "-t", ClusterId, "-c", PropertiesPath);
+        await using var format = Run("kafka-storage.sh", "-Xmx256m", "format", "--standalone", "-t", ClusterId, "-c", PropertiesPath);
         await format.WaitForExitAsync();
         if (format.ExitCode != 0)
         {
-            throw new InvalidOperationException($"Kafka's directory was not prepared: {Said}");
+            throw new InvalidOperationException($"Kafka's directory was not formatted. {format.DescribeOutput()}");
         }
     }
 
-    private Process Run(string script, string heap, params string[] arguments)
+    private ProgramRun Run(string script, string heap, params string[] arguments)
     {
-        const string Logged = "log=$1; shift; exec \"$@\" >> \"$log\" 2>&1";
-        string[] words = ["-c", Logged, "sh", LogPath, Path.Combine(_home, "bin", script), .. arguments];
-        var start = new ProcessStartInfo("sh", words);
+        var start = new ProcessStartInfo(Path.Combine(_home, "bin", script), arguments);
         start.Environment["KAFKA_HEAP_OPTS"] = heap;
         start.Environment["LOG_DIR"] = Path.Combine(_directory, "logs");
-        return Process.Start(start)!;
+        return ProgramRun.Start(start);
     }
 
     private async Task<bool> IsReadyAsync()
     {
         if (_process!.HasExited)
         {
-            throw new InvalidOperationException($"Kafka ended: {Said}");
+            throw new InvalidOperationException($"Kafka exited. {_process.DescribeOutput()}");
         }
 
         try

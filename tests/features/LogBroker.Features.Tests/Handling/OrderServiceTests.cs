@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using System.Text;
 using LogBroker.Client;
@@ -17,31 +16,19 @@ public sealed class OrderServiceTests(HandlerBroker broker)
     [Fact]
     public async Task It_bills_orders_and_sets_aside_the_one_that_is_declined()
     {
+        Platform.RequireUnix("it stops the service with SIGTERM");
         string own = Path.Combine(RepositoryRoot.Path, "tests", "features", "LogBroker.Features.Tests");
         string program = Path.Combine(Project, Path.GetRelativePath(own, AppContext.BaseDirectory), "OrderService.dll");
         string[] arguments = [program, "--urls", "http://127.0.0.1:0", "--ConnectionStrings:log", broker.Server.Servers];
-        var start = new ProcessStartInfo("dotnet", arguments) { RedirectStandardOutput = true, WorkingDirectory = Project };
-        start.Environment["DOTNET_TieredPGO"] = "0";
-        var address = new TaskCompletionSource<string>();
-        using var service = Process.Start(start)!;
-        try
-        {
-            service.OutputDataReceived += (_, line) =>
-            {
-                _ = line.Data is null ? address.TrySetException(new IOException("the service has ended"))
-                    : line.Data.Split("Now listening on: ") is [_, var url] && address.TrySetResult(url);
-            };
-            service.BeginOutputReadLine();
-            using var http = new HttpClient { BaseAddress = new Uri(await address.Task.WaitAsync(TimeSpan.FromMinutes(2))) };
-            await OrderAsync(http);
-            Signals.Send(service.Id, Signals.Terminate);
-            await service.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(1));
-            Assert.Equal((0, 9), (service.ExitCode, await broker.CommittedAsync("billing")));
-        }
-        finally
-        {
-            service.Kill();
-        }
+        await using var service = ProgramRun.Start("dotnet", arguments, new() { ["DOTNET_TieredPGO"] = "0" }, Project);
+        const string Listening = "Now listening on: ";
+        string ready = await service.WaitForOutputAsync(
+            line => line.Contains(Listening, StringComparison.Ordinal), TimeSpan.FromMinutes(2));
+        using var http = new HttpClient { BaseAddress = new Uri(ready.Split(Listening)[1]) };
+        await OrderAsync(http);
+        Signals.Send(service.ProcessId, Signals.Terminate);
+        await service.WaitForExitAsync(TimeSpan.FromMinutes(1));
+        Assert.Equal((0, 9), (service.ExitCode, await broker.CommittedAsync("billing")));
     }
 
     private async Task OrderAsync(HttpClient http)

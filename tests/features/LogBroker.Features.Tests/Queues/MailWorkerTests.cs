@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using LogBroker.Client;
 using LogBroker.Queues;
 using LogBroker.Features.Tests.Handling;
@@ -19,17 +18,14 @@ public sealed class MailWorkerTests(HandlerBroker broker) : IClassFixture<Handle
     [Fact]
     public async Task It_sends_a_delayed_mail_and_after_a_redrive_the_one_that_failed()
     {
+        Platform.RequireUnix("it stops the worker with SIGTERM");
         DirectoryInfo directory = Directory.CreateTempSubdirectory("logbroker-mail-");
         var built = new DirectoryInfo(AppContext.BaseDirectory);
         string program = Path.Combine(Project, "bin", built.Parent!.Name, built.Name, "MailWorker.dll");
-        using var worker = Process.Start(new ProcessStartInfo("dotnet", [program, "--ConnectionStrings:log", broker.Server.Servers])
-        {
-            RedirectStandardOutput = true,
-            WorkingDirectory = directory.FullName,
-        })!;
         try
         {
-            Task<string> output = worker.StandardOutput.ReadToEndAsync();
+            await using var worker = ProgramRun.Start(
+                "dotnet", [program, "--ConnectionStrings:log", broker.Server.Servers], workingDirectory: directory.FullName);
             await broker.Client.UntilAsync("mailer", SkipWaits);
             await File.WriteAllTextAsync(Path.Combine(directory.FullName, "invoice.txt"), "42 euros\n");
             foreach (string command in Guide.Split('\n').Where(line => line.StartsWith("logbroker ", StringComparison.Ordinal)))
@@ -38,15 +34,14 @@ public sealed class MailWorkerTests(HandlerBroker broker) : IClassFixture<Handle
             }
 
             await broker.Client.UntilAsync("mailer", c => c.Accepted == 3);
-            Signals.Send(worker.Id, Signals.Terminate);
-            await worker.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(1));
-            string[] sent = [.. (await output).Split('\n').Where(line => line.StartsWith("sent ", StringComparison.Ordinal))];
+            Signals.Send(worker.ProcessId, Signals.Terminate);
+            await worker.WaitForExitAsync(TimeSpan.FromMinutes(1));
+            string[] sent = [.. worker.OutputLines.Where(line => line.StartsWith("sent ", StringComparison.Ordinal))];
             Assert.Equal((0, "welcome reminder invoice"), (worker.ExitCode, string.Join(' ', sent.Select(line => line.Split(' ')[1]))));
             Assert.All(sent, line => Assert.Contains(line, Guide, StringComparison.Ordinal));
         }
         finally
         {
-            worker.Kill();
             directory.Delete(recursive: true);
         }
     }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using LogBroker.Rpc;
@@ -57,7 +56,7 @@ internal static class Starvation
                 }
 
                 await Wait.UntilAsync(
-                    async () => process.HasEnded || await AnswersAsync(scenario, node),
+                    async () => process.HasEnded || await RespondsAsync(scenario, node),
                     SettleTime,
                     () => $"node {node} answers with descriptors again, or has ended");
                 if (process.HasEnded)
@@ -72,7 +71,7 @@ internal static class Starvation
             });
     }
 
-    private static async Task<bool> AnswersAsync(ChaosScenario scenario, int node)
+    private static async Task<bool> RespondsAsync(ChaosScenario scenario, int node)
     {
         await using var client = new NodeClient(scenario.Cluster.Network.ClientAddress(node));
         try
@@ -93,7 +92,7 @@ internal static class Starvation
     /// <summary>Pins a node to one core together with busy-looping processes.</summary>
     public static Fault Cpu(ChaosScenario scenario, int node)
     {
-        var burners = new List<Process>();
+        var burners = new List<ProgramRun>();
         return new Fault(
             32,
             $"little CPU for {ProcessFaults.Names(node)}",
@@ -102,16 +101,14 @@ internal static class Starvation
                 await Shell.RunAsync("taskset", "-a", "-c", "-p", "0", $"{scenario.Cluster.Node(node).Process!.Id}");
                 for (int i = 0; i < BurnersCount; i++)
                 {
-                    burners.Add(Process.Start(Shell.Find("taskset"), ["-c", "0", "sh", "-c", "while :; do :; done"])!);
+                    burners.Add(ProgramRun.Start(Shell.Find("taskset"), ["-c", "0", "sh", "-c", "while :; do :; done"]));
                 }
             },
             async () =>
             {
                 foreach (var burner in burners)
                 {
-                    burner.Kill();
-                    await burner.WaitForExitAsync();
-                    burner.Dispose();
+                    await burner.DisposeAsync();
                 }
 
                 var process = scenario.Cluster.Node(node).Process!;

@@ -12,21 +12,28 @@ internal sealed class NodeProcess : IAsyncDisposable
     private static readonly TimeSpan EndTime = TimeSpan.FromSeconds(30);
 
     private readonly Lock _gate = new();
-    private readonly Process _process;
+    private readonly ProgramRun _process;
     private readonly StreamWriter _log;
-    private readonly Action<string>? _heard;
+    private readonly Action<string>? _onLine;
     private readonly Queue<string> _lines = [];
     private readonly TaskCompletionSource<string> _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _isLogClosed;
 
-    private NodeProcess(Process process, StreamWriter log, Action<string>? heard)
+    private NodeProcess(ProcessStartInfo start, StreamWriter log, Action<string>? onLine)
     {
-        _process = process;
         _log = log;
-        _heard = heard;
+        _onLine = onLine;
+
+        // The lock holds back the first lines until the process id, which the log shows, is known.
+        lock (_gate)
+        {
+            _process = ProgramRun.Start(start, keepsInputOpen: onLine is not null, onOutput: OnOutput, onError: Log);
+        }
+
+        _ = FailReadyOnExitAsync();
     }
 
-    public int Id { get; private set; }
+    public int Id => _process.ProcessId;
 
     /// <summary>True while it is stopped by SIGSTOP.</summary>
     public bool IsPaused { get; private set; }
@@ -59,26 +66,18 @@ internal sealed class NodeProcess : IAsyncDisposable
     /// <param name="words">The program and its arguments.</param>
     /// <param name="environment">Extra environment variables.</param>
     /// <param name="logPath">Where its output goes.</param>
-    /// <param name="heard">Optional callback for each output line. If set, stdin stays open as long as the parent lives.</param>
+    /// <param name="onLine">Optional callback for each output line. If set, stdin stays open as long as the parent lives.</param>
     public static NodeProcess Start(
-        string[] words, IReadOnlyDictionary<string, string> environment, string logPath, Action<string>? heard = null)
+        string[] words, IReadOnlyDictionary<string, string> environment, string logPath, Action<string>? onLine = null)
     {
-        var start = new ProcessStartInfo(words[0], words[1..])
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            WorkingDirectory = Path.GetDirectoryName(logPath)!,
-        };
+        var start = new ProcessStartInfo(words[0], words[1..]) { WorkingDirectory = Path.GetDirectoryName(logPath)! };
         foreach (var (name, value) in environment)
         {
             start.Environment[name] = value;
         }
 
         var log = new StreamWriter(new FileStream(logPath, FileMode.Append, FileAccess.Write, FileShare.ReadWrite)) { AutoFlush = true };
-        var node = new NodeProcess(new Process { StartInfo = start, EnableRaisingEvents = true }, log, heard);
-        node.Begin();
-        return node;
+        return new NodeProcess(start, log, onLine);
     }
 
     public void Signal(int signal)
@@ -160,30 +159,25 @@ internal sealed class NodeProcess : IAsyncDisposable
         }
     }
 
-    private void Begin()
+    private async Task FailReadyOnExitAsync()
     {
-        _process.OutputDataReceived += (_, line) =>
+        await _process.WaitForExitAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _ready.TrySetException(new InvalidOperationException($"logbrokerd ended:\n{LastLines}"));
+
+        // Marks the exception as observed, because a group member has no ready line to wait for.
+        _ = _ready.Task.Exception;
+    }
+
+    private void OnOutput(string? line)
+    {
+        Log(line);
+        if (line is not null)
         {
-            Take(line.Data);
-            if (line.Data is not null)
-            {
-                _heard?.Invoke(line.Data);
-            }
-        };
-        _process.ErrorDataReceived += (_, line) => Take(line.Data);
-        _process.Exited += (_, _) => _ready.TrySetException(new InvalidOperationException($"logbrokerd ended:\n{LastLines}"));
-        _ = _ready.Task.ContinueWith(t => _ = t.Exception, TaskScheduler.Default);
-        _process.Start();
-        Id = _process.Id;
-        _process.BeginOutputReadLine();
-        _process.BeginErrorReadLine();
-        if (_heard is null)
-        {
-            _process.StandardInput.Close();
+            _onLine?.Invoke(line);
         }
     }
 
-    private void Take(string? line)
+    private void Log(string? line)
     {
         if (line is null)
         {

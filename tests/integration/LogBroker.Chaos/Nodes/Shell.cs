@@ -27,27 +27,8 @@ internal static class Shell
     /// <summary>The same with a time limit of its own.</summary>
     public static async Task<(int Code, string Output, string Error)> TryRunAsync(string program, TimeSpan limit, string[] arguments)
     {
-        var start = new ProcessStartInfo(Find(program), arguments)
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            RedirectStandardInput = true,
-        };
-        using var process = Process.Start(start)!;
-        process.StandardInput.Close();
-        using var timeout = new CancellationTokenSource(limit);
-        try
-        {
-            var output = process.StandardOutput.ReadToEndAsync(timeout.Token);
-            string error = await process.StandardError.ReadToEndAsync(timeout.Token);
-            await process.WaitForExitAsync(timeout.Token);
-            return (process.ExitCode, await output, error);
-        }
-        catch (OperationCanceledException)
-        {
-            process.Kill(entireProcessTree: true);
-            throw new TimeoutException($"{program} {string.Join(' ', arguments)} did not end within {limit}");
-        }
+        ProgramResult result = await ProgramRun.CaptureAsync(new ProcessStartInfo(Find(program), arguments), limit);
+        return (result.ExitCode, result.Output, result.Error);
     }
 
     /// <summary>The path of a program.</summary>

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace LogBroker.Packaging.Tests;
 
 /// <summary>
@@ -10,20 +8,20 @@ internal sealed class Network : IAsyncDisposable
 {
     private const string Subnet = "10.19.0";
 
-    private readonly Process _holder;
+    private readonly ProgramRun _holder;
     private readonly string _hostsFile;
     private readonly Dictionary<string, string> _names = new() { ["localhost"] = "127.0.0.1" };
     private readonly List<Container> _containers = [];
     private int _hosts;
 
-    private Network(Process holder, string directory)
+    private Network(ProgramRun holder, string directory)
     {
         _holder = holder;
         _hostsFile = Path.Combine(directory, "hosts");
         WriteNames();
     }
 
-    private string[] Inside => ["--target", $"{_holder.Id}", "--net", "--mount"];
+    private string[] Inside => ["--target", $"{_holder.ProcessId}", "--net", "--mount"];
 
     internal static async Task<Network> CreateAsync(string directory)
     {
@@ -35,9 +33,14 @@ internal sealed class Network : IAsyncDisposable
             exec sleep infinity
             """;
         var holder = Command.Start("unshare", ["--net", "--mount", "sh", "-ec", Script], directory);
-        if (await holder.StandardOutput.ReadLineAsync() is null)
+        try
         {
-            Assert.Skip("network namespaces cannot be made here: " + await holder.StandardError.ReadToEndAsync());
+            await holder.WaitForOutputAsync(line => line == "made", Command.Patience);
+        }
+        catch (InvalidOperationException)
+        {
+            await holder.WaitForExitAsync(Command.Patience);
+            Assert.Skip("network namespaces cannot be made here: " + string.Join('\n', holder.ErrorLines));
         }
 
         return new Network(holder, directory);
@@ -83,8 +86,7 @@ internal sealed class Network : IAsyncDisposable
             await container.DisposeAsync();
         }
 
-        _holder.Kill();
-        _holder.Dispose();
+        await _holder.DisposeAsync();
     }
 
     private void WriteNames() => File.WriteAllLines(_hostsFile, _names.Select(name => $"{name.Value} {name.Key}"));

@@ -9,6 +9,7 @@ public sealed class ResumeHintTests
     [Fact]
     public async Task AProducerGoesOnWithItsOptions()
     {
+        Platform.RequireUnix("it parses the command with bash");
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         string directory = Directory.CreateTempSubdirectory("logbroker-hint-").FullName;
         using var removed = new Removal(directory);
@@ -46,6 +47,7 @@ public sealed class ResumeHintTests
     [Fact]
     public async Task AConsumerGoesOnWithItsOptions()
     {
+        Platform.RequireUnix("it parses the command with bash");
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 2));
         (await CliCall.RunAsync(broker, ["produce", "t", "-p", "1"], input: "a\nb\n")).MustSucceed();
         using var interrupted = new CancellationTokenSource();
@@ -89,13 +91,9 @@ public sealed class ResumeHintTests
     private static async Task<string[]> TypedAsync(string error)
     {
         string command = error[error.IndexOf("logbroker ", StringComparison.Ordinal)..].Trim();
-        using Process shell = Process.Start(new ProcessStartInfo("bash", ["-c", "logbroker() { printf '%s\\n' \"$@\"; }; " + command])
-        {
-            RedirectStandardOutput = true,
-        })!;
-        string words = await shell.StandardOutput.ReadToEndAsync();
-        await shell.WaitForExitAsync();
-        return words.Split('\n')[..^1];
+        var start = new ProcessStartInfo("bash", ["-c", "logbroker() { printf '%s\\n' \"$@\"; }; " + command]);
+        ProgramResult shell = await ProgramRun.CaptureAsync(start);
+        return shell.Output.Split('\n')[..^1];
     }
 
     /// <summary>A line a read; somebody presses Ctrl-C while the second one comes.</summary>
