@@ -103,7 +103,7 @@ public sealed class InjectedBugTests
     [InlineData(801, 2, "SnapshotIsReplay")]
     [InlineData(901, 43, "LastCopyIsKept")]
     [InlineData(902, 4, "LastCopyIsKept")]
-    public void ADefaultSeedFindsIt(int script, int first, string invariant)
+    public void ASeedOfTheDefaultMixFindsTheBug(int script, int first, string invariant)
     {
         IEnumerable<int> seeds = Enumerable.Range(1, 1_000).Where(seed => MayFind(script, DefaultMix.Of((ulong)seed)));
         AssertIsFound(script, DefaultMix.Of, first, seeds, name => name == invariant);

@@ -12,7 +12,7 @@ public sealed class InjectedJournalTests
     [InlineData(602, JournalScript.Lazy, "but had only|another record|is damaged")]
     [InlineData(603, JournalScript.Eager, "records were acknowledged|is damaged|journal")]
     [InlineData(608, JournalScript.Lanes, "records were acknowledged|is damaged|journal")]
-    public void ACrashShowsIt(int bug, string kind, string harm)
+    public void CrashingAtEveryOperationFindsTheJournalBug(int bug, string kind, string harm)
     {
         InjectedBugs.Present = bug;
         try

@@ -11,7 +11,7 @@ public sealed class InjectedScenarioTests
 {
     /// <summary>S46: a node restarts and knows an outcome from before the wish that gave it its replica.</summary>
     [Fact]
-    public void AnOldOutcomeDeletesNothing() => AssertIsFound(46, "VotersAreKept", () =>
+    public void AnOutdatedAssignmentDeletesNoReplica() => AssertIsFound(46, "VotersAreKept", () =>
     {
         var scenario = new MoveScript(nodes: 3, spares: 0);
         scenario.Reassign(1, 2);
@@ -31,7 +31,7 @@ public sealed class InjectedScenarioTests
     [Theory]
     [InlineData(903, "AbortedStaysHidden")]
     [InlineData(904, "DeletedStaysDeleted")]
-    public void ARecoveredPartitionForgetsNoDecision(int bug, string invariant) => AssertIsFound(bug, invariant, () =>
+    public void ARecoveredPartitionKeepsItsAbortsAndTrims(int bug, string invariant) => AssertIsFound(bug, invariant, () =>
     {
         for (ulong seed = 1; seed <= 16; seed++)
         {

@@ -4,7 +4,7 @@ namespace LogBroker.Simulator.Tests;
 public sealed class CommandTests
 {
     [Fact]
-    public void ManySeedsAreSummedUp()
+    public void ARunOfSeveralSeedsPrintsEachSeedAndASummary()
     {
         var output = new StringWriter();
         Assert.Equal(0, SimulatorCommand.Run(["--seeds", "2", "--from", "5", "--nodes", "1"], output));
@@ -15,7 +15,7 @@ public sealed class CommandTests
     }
 
     [HeavyFact]
-    public void TheSummaryNamesThePairsThatNeverMetAndThoseThatAreRefused()
+    public void TheSummaryListsUncoveredAndRefusedPairsOfFactors()
     {
         var output = new StringWriter();
         string others = Factors.NamesOf(Factors.All.Except([Factor.Groups, Factor.Tables]));
@@ -26,7 +26,7 @@ public sealed class CommandTests
     }
 
     [Fact]
-    public void OneSeedShowsItsStepsWhenAsked()
+    public void TheTraceOptionPrintsTheStepsOfASeed()
     {
         var output = new StringWriter();
         Assert.Equal(0, SimulatorCommand.Run(["--seed", "5", "--trace", "--nodes", "1"], output));
@@ -43,7 +43,7 @@ public sealed class CommandTests
     [InlineData("--sed", "1")]
     [InlineData("--seeds", "1", "--with", "nothing")]
     [InlineData("--seeds", "1", "--with", "queues", "--wipes")]
-    public void WrongCommandsGetTheUsage(params string[] args)
+    public void InvalidArgumentsPrintTheUsage(params string[] args)
     {
         var output = new StringWriter();
         Assert.Equal(2, SimulatorCommand.Run(args, output));

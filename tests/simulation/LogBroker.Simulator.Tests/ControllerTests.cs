@@ -30,7 +30,7 @@ public sealed class ControllerTests
     }
 
     [Fact]
-    public void AnyNodeSaysWhyAMoveWaitsWhenThereIsNoController()
+    public void AnyNodeReportsWhyAMoveWaitsWhenThereIsNoController()
     {
         var scenario = new MoveScript(nodes: 3, spares: 1);
         scenario.Ask<bool>(async m => await m.AddNode(new NodeId(4), "node-4:7071", CancellationToken.None) is { } e ? e : true);
@@ -68,7 +68,7 @@ public sealed class ControllerTests
 
     /// <summary>The leader leaves, and the only voter that stays is drained: neither may hand the partition back for ever.</summary>
     [Fact]
-    public void ADrainedNodeHoldsUpNoMove()
+    public void ADrainedNodeDoesNotBlockAMove()
     {
         var scenario = new MoveScript(nodes: 3, spares: 1);
         scenario.Add(4);

@@ -7,7 +7,7 @@ namespace LogBroker.Simulator.Tests;
 public sealed class CopyTests
 {
     [Fact]
-    public void TheThrottleSetsThePaceAndTheTimeLeft()
+    public void TheThrottleDeterminesTheCopyRateAndTheTimeLeft()
     {
         var scenario = new MoveScript(nodes: 3, spares: 1);
         scenario.Add(4);
@@ -26,7 +26,7 @@ public sealed class CopyTests
     }
 
     [Fact]
-    public void AThrottleBelowTheWriteRateIsSaidWithBothNumbersAndNeverHoldsBackAVoter()
+    public void AThrottleBelowTheWriteRateIsReportedWithBothRatesAndNeverSlowsAVoter()
     {
         var scenario = new MoveScript(nodes: 3, spares: 1);
         scenario.Add(4);
@@ -42,7 +42,7 @@ public sealed class CopyTests
     }
 
     [Fact]
-    public void ALearnerThatWaitsLongForTheThrottleIsNotTakenForFull()
+    public void ALearnerThatWaitsLongForTheThrottleIsStillReportedAsCopying()
     {
         (MoveScript scenario, TopicPartition large, _) = MoveLargeBatchesSlowly();
         scenario.Script.Run(14_000);
@@ -99,7 +99,7 @@ public sealed class CopyTests
     }
 
     [Fact]
-    public void AChangeWaitsWhileTheWantedNodesHaveNoMajority()
+    public void AMoveWaitsWhileNoMajorityOfTheTargetNodesIsReachable()
     {
         var scenario = new MoveScript(nodes: 3, spares: 0);
         scenario.Node(3).Kill(LossMode.LoseUnsynced);
@@ -113,7 +113,7 @@ public sealed class CopyTests
     }
 
     [Fact]
-    public void AnotherOrderOfTheSameNodesMovesTheLeadership()
+    public void ReorderingTheReplicasMovesTheLeadership()
     {
         var scenario = new MoveScript(nodes: 3, spares: 0);
         int[] order = [.. scenario.Replica(1)!.Voters.Select(v => v.Value).Reverse()];
@@ -125,7 +125,7 @@ public sealed class CopyTests
 
     /// <summary>Without producers, for whose next batch the last step waits.</summary>
     [Fact]
-    public void TheStepsOfAChangeWaitForNoTick()
+    public void TheStepsOfAVoterChangeDoNotWaitForATick()
     {
         var scenario = new MoveScript(nodes: 3, spares: 3);
         scenario.Add(4, 5, 6);
@@ -148,7 +148,7 @@ public sealed class CopyTests
     [InlineData(5, 5, 4, 6)]
     [InlineData(3, 5, 3, 6)]
     [InlineData(0, 5, 1, 6)]
-    public void ReceiptsNameTheNextLeaderWhileAMoveTakesThePartitionAway(int next, params int[] nodes)
+    public void ProduceResponsesNameTheNextLeaderDuringAMove(int next, params int[] nodes)
     {
         var scenario = new MoveScript(nodes: 3, spares: 3);
         scenario.Add(4, 5, 6);
@@ -167,7 +167,7 @@ public sealed class CopyTests
     }
 
     [Fact]
-    public void ANewLeaderAnswersItsProducersBeforeTheLastStep()
+    public void ANewLeaderRespondsToItsProducersBeforeLeavingTheJointConfiguration()
     {
         MoveScript scenario = HandedOverUnderLoad(out PartitionReplica leader);
         Offset first = leader.Core.Epochs.LastStart;
@@ -183,7 +183,7 @@ public sealed class CopyTests
     }
 
     [Fact]
-    public void TheLastStepDoesNotWaitLongForProducersThatHaveGone()
+    public void LeavingTheJointConfigurationDoesNotWaitLongForStoppedProducers()
     {
         MoveScript scenario = HandedOverUnderLoad(out _);
         scenario.Script.Run(ProducersFirst.WaitMsMax + 100);
@@ -196,7 +196,7 @@ public sealed class CopyTests
     [Theory]
     [InlineData(0, true)]
     [InlineData(ProducersFirst.RecentMs, false)]
-    public void TheLastStepWaitsOnlyForProducersThatWroteLately(int idleMs, bool isWaiting)
+    public void LeavingTheJointConfigurationWaitsOnlyForProducersThatWroteRecently(int idleMs, bool isWaiting)
     {
         var scenario = new MoveScript(nodes: 3, spares: 3);
         scenario.Add(4, 5, 6);
@@ -216,7 +216,7 @@ public sealed class CopyTests
     [Theory]
     [InlineData(4)]
     [InlineData(1, 5)]
-    public void TheLastStepIsTakenWhenNodesDieWhileItWaits(params int[] nodes)
+    public void TheJointConfigurationEndsEvenIfNodesDieDuringTheWaitForProducers(params int[] nodes)
     {
         MoveScript scenario = HandedOverUnderLoad(out _);
         scenario.Script.Run(100);

@@ -35,7 +35,7 @@ public sealed class DeletionTests
 
     /// <summary>A new leader that knew the high watermark already served before any follower had told it the log start.</summary>
     [Fact]
-    public void WhatAMajorityDeletedIsNotServedByALeaderThatMissedOnlyTheDeletion()
+    public void RecordsThatAMajorityDeletedAreNotServedByALeaderThatMissedOnlyTheDeletion()
     {
         int electedCount = 0;
         for (ulong seed = 1; seed <= 8; seed++)
@@ -63,7 +63,7 @@ public sealed class DeletionTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void DamageInTheBatchOfTheLogStartStaysWithItsReplica(bool losesStateStore)
+    public void DamageInTheBatchOfTheLogStartDoesNotSpreadToTheLeader(bool losesStateStore)
     {
         Script script = Script.Start(3);
         script.Create("t");
@@ -90,7 +90,7 @@ public sealed class DeletionTests
 
     /// <summary>A deletion that the followers could not store was waited for for ever, and a thousand of them refused all others.</summary>
     [Fact]
-    public void ADeletionThatNoMajorityStoresHasAnUnknownOutcomeInTheEnd()
+    public void ADeletionThatNoMajorityStoresEndsWithAnUnknownOutcome()
     {
         Script script = Script.Start(3);
         script.Create("t", config: Memory);

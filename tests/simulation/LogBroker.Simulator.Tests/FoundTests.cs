@@ -9,7 +9,7 @@ public sealed class FoundTests
 {
     /// <summary>A topic made while one of three nodes had registered got one replica, and was gone with that node's disk.</summary>
     [Fact]
-    public void ATopicMadeEarlyHasAllItsReplicas()
+    public void ATopicCreatedBeforeAllNodesRegisterHasAllItsReplicas()
     {
         Script script = Script.Start(3);
         Assert.Equal(3, script.Create("early").ReplicationFactor);
@@ -17,7 +17,7 @@ public sealed class FoundTests
 
     /// <summary>When all nodes were stopped at once, the last leader waited forever for the majority of a write.</summary>
     [Fact]
-    public void ALeaderStopsThoughItsWriteHasNoMajority()
+    public void ALeaderShutsDownThoughAWriteStillWaitsForAMajority()
     {
         Script script = Script.Start(3);
         script.Create("t");
@@ -39,7 +39,7 @@ public sealed class FoundTests
 
     /// <summary>Trimmed records took with them what they said of their producer: a resent batch was refused after a restart.</summary>
     [Fact]
-    public void ATrimForgetsNoProducer()
+    public void ProducerStateSurvivesATrimAndARestart()
     {
         Script script = Script.Start(1);
         script.Create("t");
@@ -83,7 +83,7 @@ public sealed class FoundTests
     /// with a batch.
     /// </summary>
     [Fact]
-    public void AFollowerBeginsAnewAtTheBatchThatTheLogStartLiesIn()
+    public void AFollowerIsResetToTheBatchThatContainsTheLogStart()
     {
         Script script = Script.Start(3);
         script.Create("t");
@@ -113,7 +113,7 @@ public sealed class FoundTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void AReplicaKnowsTheProducersOfWhatWasTrimmedAtItsLeader(bool losesState)
+    public void AResetReplicaGetsTheProducerStateOfRecordsThatItsLeaderTrimmed(bool losesState)
     {
         Script script = Script.Start(3);
         script.Create("t", config: new Dictionary<string, string> { ["segment.bytes"] = $"{Limits.SegmentBytesMin}" });
@@ -236,7 +236,7 @@ public sealed class FoundTests
     /// leadership and answered a linearizable question with a table from long ago.
     /// </summary>
     [Fact]
-    public void ALeaderAnswersForItsTableOnceItKnowsWhatIsCommitted()
+    public void ALeaderServesLinearizableTableReadsOnlyOnceItKnowsWhatIsCommitted()
     {
         var partition = new TopicPartition("t", 0);
         (Script script, SimReplica waiting) = RestartUntilALeaderWaits(partition);
@@ -269,7 +269,7 @@ public sealed class FoundTests
     /// does, and the wait ended the process of the simulation.
     /// </summary>
     [Fact]
-    public void ALoneNodeWaitsForNoCommitInPlace()
+    public void ASingleNodeDoesNotBlockOnAnOffsetCommitWhileItsDiskIsFull()
     {
         Script script = Script.Start(1);
         script.Create("t");
@@ -334,7 +334,7 @@ public sealed class FoundTests
     [InlineData("every-factor", 191087367UL)] // with lost messages, changes waited for a round trip for each part of a snapshot
     [InlineData("every-factor", 20270828UL)] // a group coordinator ended the process when its node was no longer ready
     [InlineData("every-factor", 82000321UL)] // the checker expected a recovery to know the trim of a replica that had moved away
-    public void SeedsThatBrokeSomethingBefore(string mixture, ulong seed)
+    public void SeedsThatOnceFoundABugNowPass(string mixture, ulong seed)
     {
         Swarm swarm = mixture switch
         {

@@ -178,7 +178,7 @@ public sealed class LagTests
     }
 
     [Fact]
-    public void ALeaderWhoseListIsLostHasNotReported()
+    public void ALeaderWhosePartitionListIsLostDoesNotCountAsHavingReported()
     {
         DirectoryId directory = _follower.Broker!.Self.Directory;
         Network.Withholds = m => m is LedPartitions || (m is PartitionMessage { Message: FetchRequest } p && p.Directory == directory);

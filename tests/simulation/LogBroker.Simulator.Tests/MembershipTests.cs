@@ -24,7 +24,7 @@ public sealed class MembershipTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void OneNodeBecomesThreeAndOneAgain(bool beginsAlone)
+    public void AClusterGrowsFromOneNodeToThreeAndShrinksBack(bool beginsAlone)
     {
         var scenario = new MoveScript(nodes: 1, spares: 2, prepare: cluster => cluster.IsStandalone = beginsAlone);
         if (beginsAlone)
@@ -80,7 +80,7 @@ public sealed class MembershipTests
     [Theory]
     [InlineData(4)]
     [InlineData(3)]
-    public void ANodeSleepsThroughSeveralChanges(int last)
+    public void ANodeThatWasDownDuringSeveralChangesCatchesUp(int last)
     {
         var scenario = new MoveScript(nodes: 3, spares: 3);
         scenario.Node(3).Kill(LossMode.LoseUnsynced);
@@ -156,7 +156,7 @@ public sealed class MembershipTests
 
     /// <summary>R40: nobody else could give it a vote.</summary>
     [Fact]
-    public void TheOnlyVoterAfterAMoveGoesOnWithoutItsStateStore()
+    public void TheOnlyVoterAfterAMoveContinuesWithoutItsStateStore()
     {
         var scenario = new MoveScript(nodes: 3, spares: 1);
         scenario.Add(4);

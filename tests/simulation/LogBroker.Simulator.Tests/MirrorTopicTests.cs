@@ -59,7 +59,7 @@ public sealed class MirrorTopicTests
     }
 
     [Fact]
-    public void ALeaderThatHasNotHeardOfThePromotionImportsNothingAndDoesNotRefuseProducers()
+    public void ALeaderThatHasNotReceivedThePromotionImportsNothingAndDoesNotRefuseProducers()
     {
         Script script = Start();
         SimNode leader = script.Node(2);

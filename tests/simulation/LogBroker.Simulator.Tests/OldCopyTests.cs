@@ -16,7 +16,7 @@ public sealed class OldCopyTests
     [InlineData(false, false)]
     [InlineData(true, true)]
     [InlineData(false, true)]
-    public void ItDoesNotVoteWithOneThatLags(bool isCopiedWhileItRuns, bool isSnapshot)
+    public void AStaleNodeDoesNotElectALeaderWithALaggingNode(bool isCopiedWhileItRuns, bool isSnapshot)
     {
         Script script = Started();
         SimDiskCopy copy = Copy(script, 3, isCopiedWhileItRuns);
@@ -37,7 +37,7 @@ public sealed class OldCopyTests
 
     /// <summary>Who lagged cannot know, and who knows is down: where files were copied, that one is waited for.</summary>
     [Fact]
-    public void ItDoesNotVoteWhileWhoMayKnowIsDown()
+    public void AStaleNodeDoesNotVoteWhileThePeerThatCouldDetectItIsDown()
     {
         Script script = Started();
         script.Node(2).Kill(LossMode.KeepAll);
@@ -57,7 +57,7 @@ public sealed class OldCopyTests
 
     /// <summary>The metadata kept the node's old directory id, so a new partition's only voter had no vote, and never got one.</summary>
     [Fact]
-    public void ATopicThatIsCreatedOnItLaterGetsALeader()
+    public void ATopicCreatedLaterOnAStaleNodeGetsALeader()
     {
         Script script = Started();
         SimDiskCopy copy = Copy(script, 3, isRunning: true);
@@ -88,7 +88,7 @@ public sealed class OldCopyTests
     }
 
     [Fact]
-    public void ItCopiesWhatItLacksAndGetsItsVoteBack()
+    public void AStaleNodeCatchesUpAndRegainsItsVote()
     {
         Script script = Started();
         SimDiskCopy copy = Copy(script, 3, isRunning: true);
@@ -102,7 +102,7 @@ public sealed class OldCopyTests
     }
 
     [Fact]
-    public void ItIsKnownWhenAllHaveRestarted()
+    public void AStaleDirectoryIsDetectedAfterAllNodesRestart()
     {
         Script script = Started();
         SimDiskCopy copy = Copy(script, 3, isRunning: true);
@@ -123,7 +123,7 @@ public sealed class OldCopyTests
     }
 
     [Fact]
-    public void TheSameCopyMayComeBackTwice()
+    public void TheSameStaleDirectoryCanBeRestoredTwice()
     {
         Script script = Started();
         SimDiskCopy copy = Copy(script, 3, isRunning: false);
@@ -139,7 +139,7 @@ public sealed class OldCopyTests
 
     /// <summary>Each start is noted on the disk: an old copy must not come up with the age that the others know.</summary>
     [Fact]
-    public void ItIsKnownHoweverOftenItWasStarted()
+    public void AStaleDirectoryIsDetectedHoweverOftenItsNodeRestarts()
     {
         Script script = Started();
         SimDiskCopy copy = Copy(script, 3, isRunning: true);
@@ -157,7 +157,7 @@ public sealed class OldCopyTests
 
     /// <summary>What was readmitted is a disk like any other: a copy of it is as old as one of the first.</summary>
     [Fact]
-    public void ACopyOfARestoredDiskIsKnownToo()
+    public void AStaleCopyOfAReadmittedDirectoryIsDetectedToo()
     {
         Script script = Started();
         SimDiskCopy first = Copy(script, 3, isRunning: true);
@@ -174,7 +174,7 @@ public sealed class OldCopyTests
     }
 
     [Fact]
-    public void TheLeaderMayComeBackOld()
+    public void TheLeaderCanRejoinWithAStaleDirectory()
     {
         Script script = Started();
         int leader = Leader(script);
@@ -191,7 +191,7 @@ public sealed class OldCopyTests
 
     /// <summary>Topics that were made since are hosted by the old copy without a vote, and are not forgotten by the others.</summary>
     [Fact]
-    public void TopicsThatWereMadeSinceAreKept()
+    public void TopicsCreatedAfterTheCopyWasTakenAreKept()
     {
         Script script = Started();
         SimDiskCopy copy = Copy(script, 3, isRunning: true);
@@ -209,7 +209,7 @@ public sealed class OldCopyTests
 
     /// <summary>An operator replaced a disk, and then put the first one back: what was acknowledged meanwhile is not on it.</summary>
     [Fact]
-    public void ADiskThatWasReplacedIsOldWhenItComesBack()
+    public void AReplacedDirectoryIsDetectedAsStaleWhenItIsPutBack()
     {
         Script script = Started();
         script.Node(3).Kill(LossMode.KeepAll);
@@ -226,7 +226,7 @@ public sealed class OldCopyTests
 
     /// <summary>Copies of one moment need no word of an operator.</summary>
     [Fact]
-    public void AWholeClusterComesBackFromCopiesOfOneMoment()
+    public void AWholeClusterIsRestoredFromCopiesTakenAtTheSameTime()
     {
         Script script = Started();
         Work(script, 500);
@@ -242,7 +242,7 @@ public sealed class OldCopyTests
     /// and everything from before the first copy.
     /// </summary>
     [Fact]
-    public void AWholeClusterComesBackFromCopiesOfDifferentMoments()
+    public void AWholeClusterIsRestoredFromCopiesTakenAtDifferentTimes()
     {
         Script script = Started();
         Work(script, 500);
@@ -289,7 +289,7 @@ public sealed class OldCopyTests
 
     /// <summary>Ordinary restarts take nobody for an old copy, and two of three serve without the third.</summary>
     [Fact]
-    public void RestartsKeepTheirVotes()
+    public void NodesKeepTheirVotesAcrossOrdinaryRestarts()
     {
         Script script = Started();
         for (int turn = 0; turn < 4; turn++)

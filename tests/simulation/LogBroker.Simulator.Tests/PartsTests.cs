@@ -7,7 +7,7 @@ namespace LogBroker.Simulator.Tests;
 public sealed class PartsTests
 {
     [Fact]
-    public void EventsRunInTheOrderOfTheirMomentsAndThenOfTheirPlanning()
+    public void EventsRunInTimeOrderWithTiesInSchedulingOrder()
     {
         var scheduler = new SimScheduler();
         var order = new List<string>();
@@ -64,7 +64,7 @@ public sealed class PartsTests
     }
 
     [Fact]
-    public void TheWallClockJumpsAndRunningTimeDoesNot()
+    public void TheWallClockJumpsAndMonotonicTimeDoesNot()
     {
         var scheduler = new SimScheduler();
         long offset = 0;
@@ -100,7 +100,7 @@ public sealed class PartsTests
     }
 
     [Fact]
-    public void ADirectionThatIsCutSilencesBothNodesToEachOther()
+    public void BlockingOneDirectionMakesBothNodesUnreachableToEachOther()
     {
         Script script = Script.Start(3);
         script.Create("t");
@@ -117,7 +117,7 @@ public sealed class PartsTests
     }
 
     [Fact]
-    public void AKilledProcessIsMissedAtOnceAndASilentMachineAfterAWhile()
+    public void AKilledProcessIsDetectedAtOnceAndAPowerLossAfterATimeout()
     {
         Script script = Script.Start(3);
         script.Create("t");
@@ -136,7 +136,7 @@ public sealed class PartsTests
     }
 
     [Fact]
-    public void TheSameNumbersComeOutOfTheSameSeed()
+    public void TheSameSeedGivesTheSameRandomNumbers()
     {
         var one = new SimRandom(7);
         var other = new SimRandom(7);

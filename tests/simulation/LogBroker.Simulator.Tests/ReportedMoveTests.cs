@@ -10,7 +10,7 @@ public sealed class ReportedMoveTests
 {
     /// <summary>KAFKA-19975: the move waited for a dead replica that was to stay.</summary>
     [Fact]
-    public void S48_ADeadReplicaThatStaysHoldsUpNoMove()
+    public void S48_ADeadReplicaThatStaysAssignedDoesNotBlockAMove()
     {
         var scenario = new MoveScript(nodes: 3, spares: 1);
         scenario.Add(4);
@@ -72,7 +72,7 @@ public sealed class ReportedMoveTests
 
     /// <summary>hashicorp/raft#524, KAFKA-19850: a removed node made leaders step down, or added itself again.</summary>
     [Fact]
-    public void S51_ANodeThatWasRemovedWhileCutOffDeposesNobodyAndStaysOut()
+    public void S51_ANodeThatWasRemovedWhileIsolatedDeposesNoLeaderAndDoesNotRejoin()
     {
         var scenario = new MoveScript(nodes: 3, spares: 1);
         scenario.Add(4);

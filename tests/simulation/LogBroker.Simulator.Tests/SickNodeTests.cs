@@ -90,7 +90,7 @@ public sealed class SickNodeTests
     }
 
     [Fact]
-    public void ACutOffFollowerServesWhatItHasAndThenSendsConsumersAway()
+    public void AnIsolatedFollowerServesItsRecordsAndThenRedirectsConsumers()
     {
         foreach (SimNode other in _script.Cluster.Nodes.Where(n => n != _follower))
         {
@@ -109,7 +109,7 @@ public sealed class SickNodeTests
     }
 
     [Fact]
-    public void ANodeWithANewDiskDeniesNoTopicAtAnyStep()
+    public void ANodeWithANewDiskNeverReportsAnExistingTopicAsUnknown()
     {
         _follower.Kill(LossMode.KeepAll);
         _follower.Wipe(disk: true, store: true);
@@ -126,7 +126,7 @@ public sealed class SickNodeTests
     }
 
     [Fact]
-    public void ADeadLeaderLacksOnlyWhatWasWrittenAfterIt()
+    public void TheLagOfADeadLeaderCountsOnlyRecordsWrittenAfterItDied()
     {
         _leader.Kill(LossMode.KeepAll);
         _script.Send(Orders, _script.Batch(7));

@@ -31,7 +31,7 @@ public sealed class SlowDiskTests
     }
 
     [Fact]
-    public void AFollowerThatWaitsForItsDiskGoesOnWithAnotherLeader()
+    public void AFollowerThatWaitsForItsDiskResumesWithAnotherLeader()
     {
         MoveScript scenario = ReturnedToABacklog(out _);
         scenario.UntilStep(() => scenario.Replica(3)?.Log.Bounds is { } bounds && bounds.End - bounds.Durable.Offset > 2 * BatchRecords);

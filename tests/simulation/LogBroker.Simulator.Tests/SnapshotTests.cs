@@ -14,7 +14,7 @@ public sealed class SnapshotTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public void TheLogAndTheSnapshotStayAsLargeAsWhatExists(int nodes)
+    public void TheMetadataLogAndSnapshotDoNotGrowWithHistory(int nodes)
     {
         using ArchiveScript s = Start(nodes);
         Trim(s, times: 3);

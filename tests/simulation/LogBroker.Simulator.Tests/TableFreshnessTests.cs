@@ -10,7 +10,7 @@ public sealed class TableFreshnessTests
 
     /// <summary>A leader that was cut off said that its table was not behind at all, until it found out.</summary>
     [Fact]
-    public void ALeaderThatIsCutOffSaysSinceWhenItsTableMayBeBehind()
+    public void AnIsolatedLeaderReportsHowStaleItsTableMayBe()
     {
         Script script = Script.Start(3);
         script.Create("t", config: new Dictionary<string, string> { ["cleanup.policy"] = "compact" });

@@ -13,7 +13,7 @@ public sealed class WatermarkTests
     private static readonly TopicPartition Topic = new("t", 0);
 
     [Fact]
-    public void FollowersThatNobodyReadsGetAnAnswerWithoutItemsOnceATickAtMost()
+    public void FollowersWithoutReadersGetAtMostOneEmptyResponsePerTick()
     {
         Script script = Start();
         long fromTicks = script.Cluster.Scheduler.NowTicks;
@@ -37,7 +37,7 @@ public sealed class WatermarkTests
     }
 
     [Fact]
-    public void AFollowerThatWasReadIsToldAtOnce()
+    public void AFollowerWithAReaderGetsTheHighWatermarkAtOnce()
     {
         Script script = Start();
         NodeId follower = Follower(script);
@@ -47,7 +47,7 @@ public sealed class WatermarkTests
     }
 
     [Fact]
-    public void AFollowerOfATableIsToldAtOnce()
+    public void AFollowerOfATableGetsTheHighWatermarkAtOnce()
     {
         Script script = Start(new() { ["cleanup.policy"] = "compact" });
         Assert.InRange(AnswersWithoutItems(script, Follower(script)), Writes * 9 / 10, 2 * Writes);

@@ -24,7 +24,7 @@ public sealed class FileDamageTests
 
     [Theory]
     [MemberData(nameof(OnOneNode))]
-    public void OnOneOfThreeNodesNothingIsLost(Harm harm, string role) => Each(harm, role, damage =>
+    public void DamageOnOneOfThreeNodesLosesNothing(Harm harm, string role) => Each(harm, role, damage =>
     {
         PopulatedCluster data = Replicated.Value;
         int victim = role == "leader" ? 1 : 3;
@@ -56,7 +56,7 @@ public sealed class FileDamageTests
 
     [Theory]
     [MemberData(nameof(OnAllCopies))]
-    public void OnAllCopiesNoIntactRecordIsDestroyedAndALossIsReported(Harm harm, string copies) => Each(harm, copies, damage =>
+    public void DamageOnAllReplicasDestroysNoIntactRecordAndAnyLossIsReported(Harm harm, string copies) => Each(harm, copies, damage =>
     {
         (PopulatedCluster data, int[] victims) = copies switch
         {

@@ -39,7 +39,7 @@ public sealed class LostSegmentTests
     }
 
     [Fact]
-    public void IfAllLackTheFirstSegmentTheyReportItAndKeepItWhenItReturns()
+    public void AFirstSegmentMissingOnAllReplicasIsReportedAndKeptWhenItIsPutBack()
     {
         using var script = Start(3, [1, 2, 3]);
         string first = script.Segments(1)[0];
@@ -56,7 +56,7 @@ public sealed class LostSegmentTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public void AnOnlyCopyServesAFirstSegmentThatReturns(int nodes)
+    public void AnOnlyReplicaServesAFirstSegmentThatIsPutBack(int nodes)
     {
         using var script = Start(nodes, [1]);
         string first = script.Segments(1)[0];
@@ -72,7 +72,7 @@ public sealed class LostSegmentTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void ATrimWithoutItsFileNeedsNoRefetchAndGetsTheFile(bool losesState)
+    public void AMissingLogStartFileIsWrittenWithoutRefetchingTheLog(bool losesState)
     {
         using var script = Start(3, [1, 2, 3]);
         script.Script.Ask(b => b.DeleteRecords(T, new Offset(4), false, default));
@@ -89,7 +89,7 @@ public sealed class LostSegmentTests
     }
 
     [Fact]
-    public void APassingReadErrorCostsNeitherAFileNorTheVote()
+    public void ATransientReadErrorLosesNeitherAFileNorTheVote()
     {
         using var script = Start(3, [1, 2]);
         script.Restart([2], node => node.Disk.Fault = Accidents.ReadErrorOf(script.Segments(2)[^1]));

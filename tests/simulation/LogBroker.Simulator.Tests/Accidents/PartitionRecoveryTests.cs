@@ -25,7 +25,7 @@ public sealed class PartitionRecoveryTests
     }
 
     [Fact]
-    public void ThePlanChangesNothingAndReadersNoticeTheLostEnd()
+    public void PlanningARecoveryChangesNothingAndReadersDetectTheLostTail()
     {
         using var script = Start(3, [3]);
         script.Commit("group", T, 12);
@@ -68,7 +68,7 @@ public sealed class PartitionRecoveryTests
     }
 
     [Fact]
-    public void APassingReadErrorAfterThePlanCutsNoMoreThanThePlanSaid()
+    public void ATransientReadErrorAfterPlanningTruncatesNoMoreThanPlanned()
     {
         using var script = Start(3, [3]);
         script.LoseSegment([3], ^1);

@@ -18,7 +18,7 @@ public sealed class RecoveredAbortTests
     [InlineData("open")]
     [InlineData("committed")]
     [InlineData("not begun")]
-    public void ARecoveredPartitionAbortsWhatIsOpenAndFencesItsProducer(string next)
+    public void ARecoveredPartitionAbortsAnOpenTransactionAndFencesItsProducer(string next)
     {
         using AccidentScript script = Start(3, [3]);
         ForgottenAbort aborted = WriteAndAbort(script);
@@ -38,7 +38,7 @@ public sealed class RecoveredAbortTests
 
     /// <summary>KAFKA-20716: after an unclean election, readers stop at the transaction whose marker was lost.</summary>
     [Fact]
-    public void ReadersGoOnWhileTheCoordinatorIsOfflineAndTheProducerIsFencedWhenItReturns()
+    public void ReadersContinueWhileTheCoordinatorIsOfflineAndTheProducerIsFencedWhenItReturns()
     {
         using AccidentScript script = Start(5, [4]);
         ForgottenAbort aborted = WriteAndAbort(script);
@@ -56,7 +56,7 @@ public sealed class RecoveredAbortTests
     [InlineData(2, "")]
     [InlineData(4, "")]
     [InlineData(2, "durability=memory")]
-    public void WhereNothingIsLostTheOpenTransactionCommits(int replicas, string config)
+    public void AnOpenTransactionCommitsIfTheRecoveryLostNothing(int replicas, string config)
     {
         int[] nodes = [.. Enumerable.Range(6 - replicas, replicas)];
         using AccidentScript script = Start(5, nodes, config);
@@ -110,7 +110,7 @@ public sealed class RecoveredAbortTests
     }
 
     [Fact]
-    public void AnOnlyReplicaFromABackupAbortsWhatIsOpen()
+    public void AnOnlyReplicaFromABackupAbortsOpenTransactions()
     {
         using AccidentScript script = Start(3, [3]);
         var aborted = new ForgottenAbort(script.Script.Clients, T, _withdrawn);
@@ -129,7 +129,7 @@ public sealed class RecoveredAbortTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public void NodesThatAreRestoredFromBackupsAbortWhatIsOpen(int count)
+    public void NodesThatAreRestoredFromBackupsAbortOpenTransactions(int count)
     {
         int[] nodes = [.. Enumerable.Range(1, count)];
         using AccidentScript script = Start(count, nodes);
@@ -149,7 +149,7 @@ public sealed class RecoveredAbortTests
 
     /// <summary>The steps of docs/operations/damaged-data.md.</summary>
     [Fact]
-    public void ASingleNodeThatIsRepairedAbortsWhatIsOpen()
+    public void ASingleNodeThatIsRepairedAbortsOpenTransactions()
     {
         using AccidentScript script = Start(1, [1]);
         ForgottenAbort aborted = WriteAndAbort(script);
@@ -178,7 +178,7 @@ public sealed class RecoveredAbortTests
     }
 
     [Fact]
-    public void AnOnlyReplicaThatLostItsEndWithItsJournalAbortsWhatIsOpen()
+    public void AnOnlyReplicaThatLostItsTailWithItsJournalAbortsOpenTransactions()
     {
         var journal = new JournalSettings { FileBytes = 64 * 1024, BytesMax = 256 * 1024, SyncsBeforeStart = 0 };
         using AccidentScript script = Start(3, [3], journal: journal);
@@ -195,7 +195,7 @@ public sealed class RecoveredAbortTests
     }
 
     [Fact]
-    public void ASurvivorOfALostMajorityAbortsWhatIsOpen()
+    public void ASurvivorOfALostMajorityAbortsOpenTransactions()
     {
         using AccidentScript script = Start(3, [1, 2, 3]);
         var aborted = new ForgottenAbort(script.Script.Clients, T, _withdrawn);

@@ -34,7 +34,7 @@ public sealed class RecoveredTrimTests
     }
 
     [Fact]
-    public void ATrimPastEveryIntactRecordLeavesThePartitionEmptyThere()
+    public void ATrimPastEveryIntactRecordLeavesThePartitionEmptyAtTheTrimOffset()
     {
         using AccidentScript script = Start(3, [1, 2, 3]);
         script.Node(3).Kill(LossMode.KeepAll);
@@ -48,7 +48,7 @@ public sealed class RecoveredTrimTests
 
     /// <summary>A log with an uncommitted epoch marker is more advanced than a start in the epoch before it, however far that is.</summary>
     [Fact]
-    public void ATrimPastTheEndOfTheChosenLogLeavesThePartitionEmptyThere()
+    public void ATrimPastTheEndOfTheChosenLogLeavesThePartitionEmptyAtTheTrimOffset()
     {
         using AccidentScript script = Start(3, [1, 2, 3]);
         PartitionId id = script.Replica(1, T)!.Id;
@@ -79,7 +79,7 @@ public sealed class RecoveredTrimTests
     }
 
     [Fact]
-    public void AStartThatWasStoredForMissingSegmentsIsNoDeletionAndHidesNone()
+    public void ARecoveryPlanDistinguishesATrimFromALogStartCausedByMissingSegments()
     {
         using AccidentScript script = Start(3, [1, 2]);
         script.Trim(2);

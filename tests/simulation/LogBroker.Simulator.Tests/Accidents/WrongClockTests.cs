@@ -31,7 +31,7 @@ public sealed class WrongClockTests
     [InlineData(30, true)]
     [InlineData(-30, false)]
     [InlineData(-30, true)]
-    public void OneClockAgainstOneDeletesNothing(int days, bool bothRestart)
+    public void RetentionDeletesNothingWhenTheOnlyTwoClocksDisagree(int days, bool bothRestart)
     {
         using var script = Start(3, [1]);
         script.Node(3).Kill(LossMode.KeepAll);
@@ -60,7 +60,7 @@ public sealed class WrongClockTests
     [Theory]
     [InlineData("retention.bytes=65536", true)]
     [InlineData("retention.ms=10000", false)]
-    public void RetentionGoesOnWhileClocksDifferAndBesideOlderNodes(string retention, bool clocksDiffer)
+    public void RetentionContinuesWhileClocksDifferAndWithNodesOfAnOlderVersion(string retention, bool clocksDiffer)
     {
         using var script = Start(3, [1], retention);
         script.Node(3).Kill(LossMode.KeepAll);

@@ -25,7 +25,7 @@ public sealed class AgeingTests(ITestOutputHelper output)
 
     [HeavyFact]
     [Trait(TestTraits.Category, TestTraits.Long)]
-    public void ThousandsOfEverythingLeaveNothingBehind() => Age(tenantsPerRound: 168);
+    public void AClusterDoesNotGrowUnderHeavyTenantChurn() => Age(tenantsPerRound: 168);
 
     private static void RunRound(AgeingCluster cluster, IEnumerable<int> numbers)
     {

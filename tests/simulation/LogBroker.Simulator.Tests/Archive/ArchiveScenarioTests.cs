@@ -95,7 +95,7 @@ public sealed class ArchiveScenarioTests
 
     /// <summary>redpanda#24871, #26052: after uploads were switched off and on, the gap in between stopped them.</summary>
     [Fact]
-    public void A16_UploadsGoOnAfterTheyWereOffAndRecordsWereDeletedPastTheArchive()
+    public void A16_UploadsResumeAfterTheyWereOffAndRecordsWereDeletedPastTheArchive()
     {
         using ArchiveScript s = new ArchiveScript().WithArchivedRecords(10);
         Assert.Contains("remote.log.delete.on.disable", s.Alter("remote.storage.enable=false").Error!.Message);
@@ -120,7 +120,7 @@ public sealed class ArchiveScenarioTests
 
     /// <summary>Aiven-Open/tiered-storage-for-apache-kafka#404, #483: fetch.max.wait.ms cancelled each download.</summary>
     [Fact]
-    public void A10_AConsumerThatWaitsHalfASecondGetsOnWithAStoreThatTakesTwo()
+    public void A10_AConsumerProgressesWhenTheStoreIsSlowerThanItsFetchWait()
     {
         using ArchiveScript s = new ArchiveScript().WithArchivedRecords(30);
         s.Store.Faults = new SimStoreFaults { DelayMsMin = 2_000 };
@@ -174,7 +174,7 @@ public sealed class ArchiveScenarioTests
     }
 
     [Fact]
-    public void A7_MondaysDiskChangesNothingInFridaysBucket()
+    public void A7_ANodeOnAStaleDirectoryChangesNothingInTheStore()
     {
         using ArchiveScript friday = new ArchiveScript(nodes: 1).WithArchivedRecords(10);
         SimDiskCopy monday = friday.Script.Node(1).Copy();
@@ -196,7 +196,7 @@ public sealed class ArchiveScenarioTests
     }
 
     [Fact]
-    public void A11_AnObjectThatALifecycleRuleHasRemovedIsNamedAndNeverSkipped()
+    public void A11_AnObjectThatALifecycleRuleHasRemovedIsReportedAndNeverSkipped()
     {
         using ArchiveScript s = new ArchiveScript().WithArchivedRecords(40);
         string key = s.ArchivedKeys()[1];
@@ -241,7 +241,7 @@ public sealed class ArchiveScenarioTests
     }
 
     [Fact]
-    public void A8_AnUnmountedDirectoryGetsNoRecordsAndMakesNoReaderJump()
+    public void A8_AnUnmountedDirectoryGetsNoRecordsAndNoReaderSkipsAny()
     {
         using ArchiveScript s = new ArchiveScript().WithArchivedRecords(10);
         s.Store.IsUnmounted = true;
@@ -275,7 +275,7 @@ public sealed class ArchiveScenarioTests
     }
 
     [Fact]
-    public void A8_ADirectoryThatHasOnlyBackupsIsMissedAfterARestart()
+    public void A8_AnUnmountedDirectoryWithOnlyBackupsIsReportedAfterARestart()
     {
         using var s = new ArchiveScript(nodes: 1);
         s.Script.Create("plain");

@@ -67,7 +67,7 @@ public sealed class BackupTests
     }
 
     [Fact]
-    public void A7_MondaysDiskLeavesFridaysBackupAloneAfterCompactionHasRemovedTheDifference()
+    public void A7_AStaleDirectoryLeavesANewerBackupUnchangedAfterCompactionHasRemovedTheDifference()
     {
         using var friday = new ArchiveScript(nodes: 1);
         friday.Script.Create(Table.Topic, 1, Pairs(Compacted));

@@ -10,7 +10,7 @@ public sealed class LocalReaderTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public void A13_ALocalTimeIsFoundByANewLeaderWhileTheStoreIsOut(int nodes)
+    public void A13_ANewLeaderFindsALocalTimestampDuringAStoreOutage(int nodes)
     {
         using ArchiveScript s = new ArchiveScript(nodes).WithArchivedRecords(10);
         s.Store.IsUnmounted = true;
@@ -43,7 +43,7 @@ public sealed class LocalReaderTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Q12_AQueueWithOneArchivedRecordDeliversTheLocalOnesWhileTheStoreIsOut(bool hangs)
+    public void Q12_AQueueWithOneArchivedRecordDeliversTheLocalOnesDuringAStoreOutage(bool hangs)
     {
         using var s = new QueueScript(topic: Tiered, hasStore: true);
         s.Produce(1);

@@ -76,7 +76,7 @@ public sealed class LongArchiveTests
     }
 
     [Fact]
-    public void A24_UploadsGoOnDuringTheHourlyListing()
+    public void A24_UploadsContinueDuringTheHourlyListing()
     {
         using ArchiveScript s = Filled();
         s.CrashLeader(T);

@@ -17,7 +17,7 @@ public sealed class OldHistoryTests
     [InlineData(false, false)]
     [InlineData(true, false)]
     [InlineData(false, true)]
-    public void A14_AnOldStartDeletesNoNewRecord(bool isOfEarlierRelease, bool isStoreOutAtFirst)
+    public void A14_TheLogStartOfAnOldHistoryDeletesNoNewRecord(bool isOfEarlierRelease, bool isStoreOutAtFirst)
     {
         using ArchiveScript tuesday = WithMonday(out SimDiskCopy monday, T, Kept);
         tuesday.Write(T, 10);
@@ -42,7 +42,7 @@ public sealed class OldHistoryTests
     }
 
     [Fact]
-    public void A14_WhatOnlyTheOtherHistoryHadDeletedFromTheArchiveStaysDeleted()
+    public void A14_RecordsThatOnlyTheOtherHistoryDeletedFromTheArchiveStayDeleted()
     {
         using ArchiveScript tuesday = new ArchiveScript(nodes: 1).WithArchivedRecords(10);
         SimDiskCopy monday = tuesday.Script.Node(1).Copy();
@@ -59,7 +59,7 @@ public sealed class OldHistoryTests
     }
 
     [Fact]
-    public void A14_ALaterDeletionOfRecordsThatTheCopyHasApplies()
+    public void A14_ATrimMadeAfterTheDirectoryWasCopiedAppliesToTheCopy()
     {
         using ArchiveScript tuesday = WithMonday(out SimDiskCopy monday, T, Kept);
         Trim(tuesday, T, 4);
@@ -154,7 +154,7 @@ public sealed class OldHistoryTests
     }
 
     [Fact]
-    public void A22_AnObjectWithRecordsOfBothHistoriesLeavesItsBeginningBehind()
+    public void A22_ResolvingKeepsTheSharedPrefixOfAnObjectWithRecordsOfBothHistories()
     {
         using ArchiveScript other = new ArchiveScript(nodes: 1, with: settings => settings with { ObjectBytesMax = 1_000_000 });
         other.Script.Create(T.Topic, 1, Pairs($"{Kept} segment.bytes=1048576"));

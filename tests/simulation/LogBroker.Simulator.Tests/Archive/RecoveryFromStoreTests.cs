@@ -14,7 +14,7 @@ public sealed class RecoveryFromStoreTests
     private static readonly TopicPartition Later = new("later", 0);
 
     [Fact]
-    public async Task A21_RecordsTablesTopicsAndOffsetsContinueAfterTheStore()
+    public async Task A21_RecordsTablesTopicsAndOffsetsAreRecoveredFromTheStore()
     {
         using ArchiveScript s = LoseMajority();
         using var store = new SimObjectStore { Objects = s.Store.Objects };
@@ -60,7 +60,7 @@ public sealed class RecoveryFromStoreTests
     }
 
     [Fact]
-    public void A21_TwoSurvivorsThatAreBothBehindContinueAfterTheStore()
+    public void A21_TwoLaggingSurvivorsContinueFromTheEndOfTheArchive()
     {
         using ArchiveScript s = LoseMajority(nodes: 5, survivors: 2);
         foreach (int node in new[] { 1, 2 })
@@ -74,7 +74,7 @@ public sealed class RecoveryFromStoreTests
     }
 
     [Fact]
-    public void A21_ARecoveryWaitsForAStoreThatIsOut()
+    public void A21_ARecoveryWaitsForAnUnavailableStore()
     {
         using ArchiveScript s = LoseMajority();
         Request(s);

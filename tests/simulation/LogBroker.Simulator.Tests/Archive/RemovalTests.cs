@@ -12,7 +12,7 @@ public sealed class RemovalTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public void A15_ARemovalIsForgottenAfterItsLastLookAndARestartDoesNotListItAgain(int nodes)
+    public void A15_ARemovalIsForgottenAfterItsFinalListingAndARestartDoesNotListItAgain(int nodes)
     {
         using ArchiveScript s = Start(nodes).WithArchivedRecords(20);
         string late = s.ArchivedKeys()[0];
@@ -49,7 +49,7 @@ public sealed class RemovalTests
     }
 
     [Fact]
-    public void A15_ARemovalIsKeptWhileObjectsRemainOrANodeIsAway()
+    public void A15_ARemovalIsKeptWhileObjectsRemainOrANodeIsDown()
     {
         using ArchiveScript s = Start(nodes: 3).WithArchivedRecords(5);
         string late = s.ArchivedKeys()[0];
@@ -101,7 +101,7 @@ public sealed class RemovalTests
     }
 
     [Fact]
-    public void A25_TheBackupsOfAFormerTableGoAfterADayOnceARestoreWouldNotNeedThem()
+    public void A25_TheBackupsOfAFormerTableAreDeletedAfterADayOnceNoRestoreNeedsThem()
     {
         using ArchiveScript s = WithTable(out Func<string[]> backups);
         s.Store.Refuses = (operation, _) => operation == "put";
@@ -134,7 +134,7 @@ public sealed class RemovalTests
     }
 
     [Fact]
-    public void A25_TheDayCountsFromTheLastChange()
+    public void A25_TheDelayBeforeBackupsAreDeletedCountsFromTheLastChange()
     {
         using ArchiveScript s = WithTable(out Func<string[]> backups);
         Assert.True(s.Alter("cleanup.policy=delete").IsOk);

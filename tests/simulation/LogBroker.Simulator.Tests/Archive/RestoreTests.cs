@@ -19,7 +19,7 @@ public sealed class RestoreTests
     [InlineData(3, 3)]
     [InlineData(3, 1)]
     [InlineData(1, 3)]
-    public void A19_TopicsRecordsTablesOffsetsAndAclsComeBack(int nodesBefore, int nodesAfter)
+    public void A19_TopicsRecordsTablesOffsetsAndAclsAreRestored(int nodesBefore, int nodesAfter)
     {
         using ArchiveScript lost = Filled(nodesBefore);
         using var s = new ArchiveScript(nodesAfter, lost.Store.Objects, seed: 2);
@@ -73,7 +73,7 @@ public sealed class RestoreTests
     }
 
     [Fact]
-    public void A19_AClusterThatWasRestoredAndTakenOverIsRestoredInItsTurnAndDeletesBothOrigins()
+    public void A19_AClusterThatTookOverItsSourceCanItselfBeRestoredAndDeletesFromBothOrigins()
     {
         using ArchiveScript first = Filled(nodes: 1);
         using var second = new ArchiveScript(nodes: 1, first.Store.Objects, seed: 2);
@@ -111,7 +111,7 @@ public sealed class RestoreTests
     }
 
     [Fact]
-    public void A19_ACompactedTopicRefusesProducersUntilItIsLoadedAndAnyLeaderGoesOn()
+    public void A19_ACompactedTopicRefusesProducersUntilItIsLoadedAndAnyLeaderResumesTheLoad()
     {
         using ArchiveScript lost = Filled(nodes: 3);
         using var s = new ArchiveScript(nodes: 3, lost.Store.Objects, seed: 2);
@@ -222,7 +222,7 @@ public sealed class RestoreTests
     }
 
     [Fact]
-    public void ARestoreNamesAWrongUrlAnEmptyStoreAndAClusterThatIsNotEmpty()
+    public void ARestoreReportsAWrongUrlAnEmptyStoreAndAClusterThatIsNotEmpty()
     {
         using ArchiveScript lost = Filled(nodes: 1);
         Assert.Contains("no backup of another cluster", lost.Restore(new()).Error!.Message);

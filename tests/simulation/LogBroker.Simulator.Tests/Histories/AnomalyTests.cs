@@ -19,15 +19,15 @@ public sealed class AnomalyTests
         new Scenario().Wrote(1, 1, 0).Polled(8, (0, 1)).Polled(9, (0, 1)).PolledRecords(7, OpType.Info, At(0, 1)).Shows();
 
     [Fact]
-    public void A_duplicate_is_one_value_at_two_offsets() =>
+    public void One_value_at_two_offsets_is_a_duplicate() =>
         new Scenario().Wrote(1, 1, 0).Polled(9, (0, 1), (1, 1)).Shows(Anomaly.Duplicate);
 
     [Fact]
-    public void A_duplicate_is_found_across_readers_and_in_polls_without_outcome() =>
+    public void A_duplicate_is_found_across_readers_and_in_polls_with_unknown_outcome() =>
         new Scenario().Sends(1, 1).Polled(8, (0, 1)).PolledRecords(9, OpType.Info, At(4, 1)).Shows(Anomaly.Duplicate);
 
     [Fact]
-    public void A_duplicate_of_a_writer_without_idempotence_is_reported_only()
+    public void A_duplicate_of_a_non_idempotent_writer_is_reported_but_allowed()
     {
         var scenario = new Scenario { Options = new CheckOptions { PlainWriters = new HashSet<int> { 1 } } };
         var report = scenario.Wrote(1, 1, 0).Polled(9, (0, 1), (1, 1)).Shows();
@@ -43,27 +43,27 @@ public sealed class AnomalyTests
         new Scenario().Sends(1, 1).Polled(9, (0, 1)).Refused(1, 1).Shows(Anomaly.AbortedRead);
 
     [Fact]
-    public void Reading_what_has_no_outcome_is_no_aborted_read() =>
+    public void Reading_a_send_with_unknown_outcome_is_not_an_aborted_read() =>
         new Scenario().Sends(1, 1).Unknown(1, 1).Polled(9, (0, 1)).Shows();
 
     [Fact]
-    public void A_failed_poll_proves_no_aborted_read() =>
+    public void A_failed_poll_does_not_count_as_an_aborted_read() =>
         new Scenario().Sends(1, 1).Refused(1, 1).PolledRecords(9, OpType.Fail, At(0, 1)).Shows();
 
     [Fact]
-    public void A_lost_write_is_passed_by_a_later_one() =>
+    public void An_unread_write_is_lost_once_a_later_one_is_read() =>
         new Scenario().Wrote(1, 1, 0).Wrote(1, 2, 1).Polled(9, (1, 2)).Shows(Anomaly.LostWrite);
 
     [Fact]
-    public void An_acknowledged_write_that_nobody_has_come_to_yet_is_not_lost() =>
+    public void An_acknowledged_write_that_no_reader_has_reached_yet_is_not_lost() =>
         new Scenario().Wrote(1, 1, 0).Wrote(1, 2, 1).Polled(9, (0, 1)).Shows();
 
     [Fact]
-    public void A_write_without_outcome_that_nobody_saw_is_not_lost() =>
+    public void An_unread_write_with_unknown_outcome_is_not_lost() =>
         new Scenario().Wrote(1, 1, 0).Sends(1, 2).Unknown(1, 2).Wrote(1, 3, 1).Polled(9, (0, 1), (1, 3)).Shows();
 
     [Fact]
-    public void A_write_seen_only_by_a_poll_without_outcome_is_not_lost_but_an_acknowledged_one_is()
+    public void A_write_seen_only_by_a_poll_with_unknown_outcome_is_lost_only_if_acknowledged()
     {
         new Scenario().Sends(1, 1).Unknown(1, 1).PolledRecords(8, OpType.Info, At(0, 1)).Wrote(1, 2, 1).Polled(9, (1, 2)).Shows();
         new Scenario().Wrote(1, 1, 0).PolledRecords(8, OpType.Info, At(0, 1)).Wrote(1, 2, 1).Polled(9, (1, 2)).Shows(Anomaly.LostWrite);
@@ -77,14 +77,14 @@ public sealed class AnomalyTests
     }
 
     [Fact]
-    public void A_poll_that_leaves_a_value_out_skips()
+    public void A_poll_that_omits_a_value_is_reported_as_a_skip()
     {
         var three = new Scenario().Wrote(1, 1, 0).Wrote(1, 2, 1).Wrote(1, 3, 2).Polled(8, (0, 1), (1, 2), (2, 3));
         three.Polled(9, (0, 1)).Polled(9, (2, 3)).Shows(Anomaly.PollSkip);
     }
 
     [Fact]
-    public void A_hole_in_the_offsets_that_nobody_filled_is_no_skip() =>
+    public void A_gap_in_the_offsets_without_a_known_record_is_not_a_skip() =>
         new Scenario().Wrote(1, 1, 0).Wrote(1, 3, 7).Polled(9, (0, 1)).Polled(9, (7, 3)).Shows();
 
     [Fact]
@@ -96,12 +96,12 @@ public sealed class AnomalyTests
         new Scenario().Wrote(1, 1, 0).Polled(9, (0, 1)).Polled(9, (0, 1)).Shows(Anomaly.NonmonotonicPoll);
 
     [Fact]
-    public void A_poll_after_a_poll_without_outcome_goes_on_from_the_last_good_one() =>
+    public void A_poll_after_one_with_unknown_outcome_continues_from_the_last_successful_poll() =>
         new Scenario().Wrote(1, 1, 0).Wrote(1, 2, 1)
             .Polled(9, (0, 1)).PolledRecords(9, OpType.Info, At(1, 2)).Polled(9, (1, 2)).Shows();
 
     [Fact]
-    public void A_seek_is_no_step_back_but_an_assignment_that_goes_on_keeps_its_place()
+    public void A_reader_may_go_back_after_a_seek_but_not_after_an_assignment_without_one()
     {
         var scenario = new Scenario().Wrote(1, 1, 0).Wrote(1, 2, 1).Polled(9, (0, 1), (1, 2));
         scenario.Assigned(9, (0, 0)).Polled(9, (0, 1), (1, 2)).Shows();
@@ -109,16 +109,16 @@ public sealed class AnomalyTests
     }
 
     [Fact]
-    public void A_partition_given_away_and_taken_again_has_no_place() =>
+    public void A_partition_that_is_revoked_and_assigned_again_loses_its_position() =>
         new Scenario().Wrote(1, 1, 0).Assigned(9, (0, -1)).Polled(9, (0, 1))
             .Assigned(9, (1, -1)).Assigned(9, (0, -1)).Polled(9, (0, 1)).Shows();
 
     [Fact]
-    public void A_crashed_process_has_no_place() =>
+    public void A_crashed_process_loses_its_position() =>
         new Scenario().Wrote(1, 1, 0).Polled(9, (0, 1)).Marked(9, OpAction.Crash).Polled(9, (0, 1)).Shows();
 
     [Fact]
-    public void Two_processes_have_places_of_their_own() =>
+    public void Two_processes_have_independent_positions() =>
         new Scenario().Wrote(1, 1, 0).Wrote(1, 2, 1).Polled(8, (0, 1), (1, 2)).Polled(9, (0, 1)).Polled(8).Polled(9, (1, 2)).Shows();
 
     [Fact]
@@ -131,7 +131,7 @@ public sealed class AnomalyTests
     }
 
     [Fact]
-    public void Within_one_poll_moved_partitions_are_left_alone()
+    public void Partitions_that_are_rebalanced_during_a_poll_are_not_checked_within_it()
     {
         var scenario = new Scenario().Wrote(1, 1, 0).Wrote(1, 2, 1).Polled(9, (1, 2), (0, 1));
         scenario.History.SetRebalanced(scenario.History.Count - 1, 0);
@@ -148,14 +148,14 @@ public sealed class AnomalyTests
     }
 
     [Fact]
-    public void A_value_that_nobody_sent_is_unknown()
+    public void A_value_that_was_never_sent_is_an_unknown_record()
     {
         new Scenario().Polled(9, (0, 1)).Shows(Anomaly.UnknownRecord);
         new Scenario().PolledRecords(9, OpType.Ok, new PlacedRecord(0, 0, RecordValue.Unreadable)).Shows(Anomaly.UnknownRecord);
     }
 
     [Fact]
-    public void A_value_in_another_partition_than_sent_to_is_unknown_there() =>
+    public void A_value_in_the_wrong_partition_is_an_unknown_record() =>
         new Scenario().SendsTo(1, 1, 5).Polled(9, (0, 5)).Shows(Anomaly.UnknownRecord);
 
     [Fact]

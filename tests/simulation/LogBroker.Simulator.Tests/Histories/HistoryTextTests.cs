@@ -6,7 +6,7 @@ namespace LogBroker.Simulator.Tests.Histories;
 public sealed class HistoryTextTests
 {
     [Fact]
-    public void What_was_written_is_read_back()
+    public void A_history_round_trips_through_text()
     {
         var scenario = new Scenario().Wrote(1, 1, 0).Sends(1, 2).Unknown(1, 2).Polled(9, (0, 1)).Assigned(9, (0, 5), (1, -1)).Leads(3, 7);
         scenario.History.Mark(History.NoProcess, OpAction.Fault, 1_000_000_000, "kill -9 of node 2");
@@ -26,7 +26,7 @@ public sealed class HistoryTextTests
     [InlineData("Send\tMaybe\t1\t0\t2\t\t")]
     [InlineData("Send\tInvoke\t1\t0\t2\t0@0\t")]
     [InlineData("Send\tInvoke\t1\t0\t2\t0@0=1:x\t")]
-    public void What_is_no_history_is_refused(string line) =>
+    public void A_malformed_line_is_refused(string line) =>
         Assert.Throws<FormatException>(() => HistoryText.Read(new StringReader(line + "\n")));
 
     [Fact]

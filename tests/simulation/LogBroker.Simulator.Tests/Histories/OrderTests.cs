@@ -6,15 +6,15 @@ namespace LogBroker.Simulator.Tests.Histories;
 public sealed class OrderTests
 {
     [Fact]
-    public void A_later_send_in_front_of_an_earlier_one_is_nonmonotonic() =>
+    public void A_later_send_stored_before_an_earlier_one_is_nonmonotonic() =>
         new Scenario().Sends(1, 1).Sends(1, 2).Acked(1, 2, 0).Acked(1, 1, 1).Shows(Anomaly.NonmonotonicSend);
 
     [Fact]
-    public void Sends_without_outcome_count_where_they_were_read() =>
+    public void Sends_with_unknown_outcome_are_ordered_by_the_offsets_at_which_they_were_read() =>
         new Scenario().Sends(1, 1).Sends(1, 2).Unknown(1, 1).Unknown(1, 2).Polled(9, (0, 2), (1, 1)).Shows(Anomaly.NonmonotonicSend);
 
     [Fact]
-    public void A_late_send_without_outcome_of_a_writer_without_idempotence_is_borne()
+    public void A_send_with_unknown_outcome_may_be_stored_late_only_without_idempotence()
     {
         var plain = new CheckOptions { PlainWriters = new HashSet<int> { 1 } };
         new Scenario { Options = plain }.Sends(1, 1).Unknown(1, 1).Wrote(1, 2, 0).Polled(9, (0, 2), (1, 1)).Shows();
@@ -43,7 +43,7 @@ public sealed class OrderTests
         new Scenario().Sends(1, 1).Sends(2, 2).Acked(1, 1, 5).Acked(2, 2, 3).Shows();
 
     [Fact]
-    public void Sends_to_another_partition_are_no_measure() =>
+    public void Acknowledged_offsets_are_not_compared_across_partitions() =>
         new Scenario().Wrote(1, 1, 5).SendsTo(1, 2, 2).Ended(OpType.Ok, 2, new PlacedRecord(1, 3, Scenario.Value(2, 2))).Shows();
 
     [Fact]
@@ -57,7 +57,7 @@ public sealed class OrderTests
             .Shows(Anomaly.RealtimeCycle);
 
     [Fact]
-    public void A_send_in_front_of_what_was_read_before_it_is_a_cycle()
+    public void A_send_stored_before_a_record_that_was_already_read_is_a_cycle()
     {
         var reader = new PlacedRecord(0, 1, Scenario.Value(2));
         var before = new PlacedRecord(0, 0, Scenario.Value(1, 2));
@@ -68,7 +68,7 @@ public sealed class OrderTests
     }
 
     [Fact]
-    public void A_reader_behind_by_more_than_the_bound_after_the_quiet_lags()
+    public void A_reader_that_lags_beyond_the_bound_after_faults_have_healed_is_reported()
     {
         Scenario Lagging(int milliseconds, bool isQuiet)
         {
@@ -83,7 +83,7 @@ public sealed class OrderTests
     }
 
     [Fact]
-    public void A_reader_that_has_read_all_or_just_been_given_it_does_not_lag()
+    public void A_reader_that_has_caught_up_or_was_just_assigned_does_not_lag()
     {
         var scenario = new Scenario { Options = new CheckOptions { RealtimeLagMaxNs = 50_000_000 } };
         scenario.Assigned(9, (0, 0)).Wrote(1, 1, 0).Quiet().Waits(1000).Polled(9, (0, 1)).Waits(1000).Polled(9);
@@ -91,7 +91,7 @@ public sealed class OrderTests
     }
 
     [Fact]
-    public void A_reader_that_goes_back_is_behind_from_then_on()
+    public void The_lag_of_a_reader_that_seeks_back_counts_from_the_seek()
     {
         var scenario = new Scenario().Wrote(1, 1, 0).Wrote(1, 2, 1).Waits(1000).Assigned(9, (0, 0)).Waits(10).Polled(9, (0, 1))
             .Polled(9, (1, 2));

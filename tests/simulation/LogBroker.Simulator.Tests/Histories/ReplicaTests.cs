@@ -6,33 +6,33 @@ namespace LogBroker.Simulator.Tests.Histories;
 public sealed class ReplicaTests
 {
     [Fact]
-    public void Replicas_with_all_that_was_acknowledged_are_good() =>
+    public void Replicas_with_all_acknowledged_records_are_valid() =>
         Two().Sends(1, 3).Unknown(1, 3).Replica(1, 1, 2, 3).Replica(2, 1, 2, 3).Replica(3, 1, 2, 3).Shows();
 
     [Fact]
-    public void Unseen_is_what_no_replica_has_and_no_one_read() =>
+    public void A_record_that_no_replica_has_and_no_client_read_is_unseen() =>
         Two().Replica(1, 1).Replica(2, 1).Shows(Anomaly.Unseen, Anomaly.LostOnReplica);
 
     [Fact]
-    public void Without_whole_reads_nothing_is_unseen() => Two().Polled(9, (0, 1)).Shows();
+    public void Without_full_replica_reads_no_record_is_reported_as_unseen() => Two().Polled(9, (0, 1)).Shows();
 
     [Fact]
-    public void A_loss_at_one_replica_alone_is_found() =>
+    public void A_loss_on_only_one_replica_is_found() =>
         Two().Replica(1, 1, 2).Replica(2, 1).Replica(3, 1, 2).Shows(Anomaly.LostOnReplica, Anomaly.ReplicasDiffer);
 
     [Fact]
-    public void A_record_without_outcome_at_one_replica_alone_is_found() =>
+    public void A_record_with_unknown_outcome_on_only_one_replica_is_found() =>
         Two().Sends(1, 3).Unknown(1, 3).Replica(1, 1, 2, 3).Replica(2, 1, 2).Shows(Anomaly.ReplicasDiffer);
 
     [Fact]
-    public void A_record_elsewhere_than_acknowledged_is_unknown_there()
+    public void A_record_that_is_not_at_its_acknowledged_offset_is_an_unknown_record()
     {
         var scenario = new Scenario().Sends(1, 1).Sends(1, 2).Acked(1, 1, 0).Acked(1, 2, 1).Replica(1, 2, 1);
         scenario.Shows(Anomaly.UnknownRecord, Anomaly.LostOnReplica, Anomaly.InconsistentOffsets, Anomaly.Duplicate);
     }
 
     [Fact]
-    public void A_record_without_outcome_below_what_was_acknowledged_before_it_is_unknown_there()
+    public void An_unacknowledged_record_stored_before_an_earlier_acknowledged_one_is_an_unknown_record()
     {
         var scenario = new Scenario().Wrote(1, 2, 1).Sends(1, 1).Unknown(1, 1).Replica(1, 1, 2);
         scenario.Shows(Anomaly.UnknownRecord, Anomaly.RealtimeCycle, Anomaly.NonmonotonicSend);
@@ -43,7 +43,7 @@ public sealed class ReplicaTests
         Two().Sends(1, 3).Refused(1, 3).Replica(1, 1, 2, 3).Shows(Anomaly.AbortedRead);
 
     [Fact]
-    public void Offsets_of_a_whole_read_rise_without_a_hole_from_the_log_start_to_the_watermark()
+    public void Offsets_of_a_replica_must_rise_without_a_gap_from_the_log_start_to_the_watermark()
     {
         var first = new PlacedRecord(0, 0, Scenario.Value(1));
         var second = new PlacedRecord(0, 1, Scenario.Value(2));
@@ -54,7 +54,7 @@ public sealed class ReplicaTests
     }
 
     [Fact]
-    public void Losses_are_told_apart_by_the_writers_counters()
+    public void Losses_are_classified_by_the_writers_counters()
     {
         var scenario = new Scenario();
         for (int number = 0; number < 6; number++)
@@ -79,14 +79,14 @@ public sealed class ReplicaTests
     public void Records_that_retention_deleted_are_not_lost() => Two().ReplicaAt(1, 1, 0, 2).ReplicaAt(2, 0, 0, 1, 2).Shows();
 
     [Fact]
-    public void The_same_records_in_other_bytes_are_found()
+    public void Replicas_with_the_same_records_but_different_bytes_are_reported()
     {
         Two().ReplicaAt(1, 0, 7, 1, 2).ReplicaAt(2, 0, 8, 1, 2).Shows(Anomaly.ReplicasDiffer);
         Two().ReplicaAt(1, 0, 7, 1, 2).ReplicaAt(2, 0, 0, 1, 2).Shows();
     }
 
     [Fact]
-    public void A_duplicate_in_a_replica_alone_is_found() =>
+    public void A_duplicate_seen_only_in_a_replica_is_found() =>
         Two().Replica(1, 1, 2).Replica(2, 1, 2, 1)
             .Shows(Anomaly.Duplicate, Anomaly.UnknownRecord, Anomaly.ReplicasDiffer);
 

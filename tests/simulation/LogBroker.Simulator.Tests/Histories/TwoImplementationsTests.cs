@@ -8,7 +8,7 @@ public sealed class TwoImplementationsTests
     private const int HistoriesCount = 3000;
 
     [Fact]
-    public void Histories_without_lies_are_valid()
+    public void Histories_without_injected_errors_are_valid()
     {
         for (int seed = 0; seed < HistoriesCount; seed++)
         {
@@ -22,7 +22,7 @@ public sealed class TwoImplementationsTests
     [HeavyData(0.02)]
     [InlineData(0.1)]
     [HeavyData(0.4)]
-    public void Both_find_the_same_kinds(double lies)
+    public void Both_checkers_find_the_same_kinds_of_anomaly(double lies)
     {
         var found = new HashSet<Anomaly>();
         for (int seed = 0; seed < HistoriesCount; seed++)

@@ -28,7 +28,7 @@ public sealed class ArchivedOriginalTests : IDisposable
     public void Dispose() => _script.Dispose();
 
     [Fact]
-    public void Q18_TheirDeadLettersAreWritten()
+    public void Q18_DeadLettersOfArchivedRecordsAreWritten()
     {
         var largeSegments = new AlterTopicCommand(QueueScript.Dead.Topic, QueueScript.Pairs("segment.bytes=1048576")!, [], false);
         _script.Call(broker => broker.AlterTopic(largeSegments, default));
@@ -39,7 +39,7 @@ public sealed class ArchivedOriginalTests : IDisposable
 
     /// <summary>The waits for room in the cache multiplied, until the partition's loop had no time for anything else.</summary>
     [Fact]
-    public void Q12_WaitingForThemTakesLittleWork()
+    public void Q12_WaitingForArchivedRecordsTakesLittleWork()
     {
         _script.Store!.Faults = new SimStoreFaults { DelayMsMin = 1_000, DelayMsMax = 1_000 };
         _worker.Settle(SettleAction.Release, Offsets);
@@ -49,7 +49,7 @@ public sealed class ArchivedOriginalTests : IDisposable
     }
 
     [Fact]
-    public void Q19_TheyAreRedriven()
+    public void Q19_ArchivedRecordsAreRedriven()
     {
         _worker.Settle(SettleAction.Accept, Offsets);
         _script.Redrive(Offsets);

@@ -54,7 +54,7 @@ public sealed class QueueDeliveryTests
     [Theory]
     [InlineData(CompressionCodec.None)]
     [InlineData(CompressionCodec.Gzip)]
-    public void ASmallPartOfABatchTravelsAloneAndALargePartWithItsBatch(CompressionCodec codec)
+    public void AFetchOfASmallPartOfABatchSendsOnlyThatPartAndOfALargePartTheWholeBatch(CompressionCodec codec)
     {
         using var script = new QueueScript();
         script.Produce(100, bytes: 50, codec: codec);
@@ -66,7 +66,7 @@ public sealed class QueueDeliveryTests
     }
 
     [Fact]
-    public void RecordsBeyondTheByteLimitAreGivenBackWithoutAnAttempt()
+    public void RecordsBeyondTheByteLimitAreReleasedWithoutCountingAnAttempt()
     {
         using var script = new QueueScript();
         for (int i = 0; i < 3; i++)
@@ -82,7 +82,7 @@ public sealed class QueueDeliveryTests
     }
 
     [Fact]
-    public void AScheduledRecordComesOnTimeAndAnUnreadableScheduleAtOnce()
+    public void AScheduledRecordIsDeliveredOnTimeAndOneWithAnInvalidScheduleAtOnce()
     {
         using var script = new QueueScript("queue.schedule=true");
         long dueMs = script.NowMs + 2_345;
@@ -99,7 +99,7 @@ public sealed class QueueDeliveryTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public void AScheduledRecordComesOnTimeAfterTheMachinesHaveSlept(int nodes)
+    public void AScheduledRecordIsDeliveredOnTimeAfterTheMachinesWereSuspended(int nodes)
     {
         const long SleepMs = 30 * 60_000;
         using var script = new QueueScript("queue.schedule=true", nodes);
@@ -195,7 +195,7 @@ public sealed class QueueDeliveryTests
     [InlineData(null, "does not exist")]
     [InlineData("max.message.bytes=0", "raise max.message.bytes")]
     [InlineData("max.message.bytes=100", "raise max.message.bytes")]
-    public void ADeadLetterTopicThatTakesNothingLosesNoRecord(string? config, string cause)
+    public void NoRecordIsLostWhileTheDeadLetterTopicRefusesWrites(string? config, string cause)
     {
         using var script = new QueueScript(ToDead, limits: new() { DeadLetteringMax = 3 });
         script.Call(b => b.DeleteTopic(Dead.Topic, null, false, default));
@@ -217,7 +217,7 @@ public sealed class QueueDeliveryTests
     [Theory]
     [InlineData("wait", 0)]
     [InlineData("ignore", 4)]
-    public void RetentionWaitsForAQueueOnlyIfTheTopicSaysSo(string setting, int expired)
+    public void RetentionWaitsForAQueueOnlyIfTheTopicIsConfiguredTo(string setting, int expired)
     {
         using var script = new QueueScript(topic: $"retention.queues={setting} retention.ms=1000 segment.ms=1000");
         script.Produce(6);
@@ -248,7 +248,7 @@ public sealed class QueueDeliveryTests
     }
 
     [Fact]
-    public void DescribeSaysWhyNothingMoves()
+    public void DescribeReportsWhatBlocksDelivery()
     {
         using var script = new QueueScript("queue.order=key");
         script.Produce(3, key: _ => "k");

@@ -25,7 +25,7 @@ public sealed class QueueFullDiskTests
     }
 
     [Fact]
-    public void FullFollowersTakeTheUncommittedBatchBeforeALetter()
+    public void FollowersWithFullDisksAcceptTheUncommittedBatchBeforeADeadLetter()
     {
         using QueueScript script = WithJobs(nodes: 3);
         SimNode leader = script.LeaderOf(Dead);

@@ -9,14 +9,14 @@ namespace LogBroker.Simulator.Tests;
 public sealed class QueueMachineTests
 {
     [Fact]
-    public void ItDeliversExactlyWhatANaiveModelDoes()
+    public void TheStateMachineDeliversTheSameRecordsAsANaiveModel()
     {
         int deliveries = Enumerable.Range(1, TestEffort.Seeds(100)).Sum(seed => new Run(new SimRandom((ulong)seed)).Steps(400));
         Assert.InRange(deliveries, 5_000, int.MaxValue);
     }
 
     [Fact]
-    public void ItAllocatesNothingPerRecord()
+    public void TheStateMachineAllocatesNothingPerRecord()
     {
         var machine = new QueueMachine(new QueueState(new(), new QueueHead(), 50), new QueueConfig { LocksMax = 20_000 });
         var records = new ScannedRecord[8_192];

@@ -207,7 +207,7 @@ public sealed class ReportedQueueTests
 
     /// <summary>KAFKA-17541, pulsar#5881, rabbitmq-website#2207.</summary>
     [Fact]
-    public void Scenario12_ARecordThatKillsWorkersDiesAlone()
+    public void Scenario12_OnlyTheRecordThatCrashesWorkersBecomesADeadLetter()
     {
         using var script = new QueueScript(ToDead);
         script.Produce(500);
@@ -324,7 +324,7 @@ public sealed class ReportedQueueTests
 
     /// <summary>rabbitmq-server#15473.</summary>
     [Fact]
-    public void Scenario17_ADeliveryThatWasLostInAnElectionComesAgain()
+    public void Scenario17_ADeliveryThatWasLostInAnElectionIsRepeated()
     {
         using QueueScript script = Spread("");
         script.Produce(4);
@@ -393,7 +393,7 @@ public sealed class ReportedQueueTests
 
     /// <summary>pulsar#2584: it came after twice the lock time.</summary>
     [Fact]
-    public void AnUnsettledRecordComesAgainAfterOneLockTime()
+    public void AnUnsettledRecordIsRedeliveredAfterOneLockTime()
     {
         using var script = new QueueScript(ShortLock);
         script.Produce(1);

@@ -31,7 +31,7 @@ public sealed class AbortedIndexTests : IDisposable
     }
 
     [Fact]
-    public void AMillionTakeLessThanEightBytesEach()
+    public void AMillionAbortedTransactionsTakeLessThanEightBytesEach()
     {
         TransactionIndex index = IndexOf(Aborts(1_000_000));
         Store(new StoredTransactionIndex(_state, Partition), index);
@@ -65,7 +65,7 @@ public sealed class AbortedIndexTests : IDisposable
     }
 
     [Fact]
-    public void WhatAnEarlierReleaseStoredIsPackedAndBlocksFromBeforeADowngradeAreDropped()
+    public void EntriesOfAnEarlierReleaseArePackedAndBlocksFromBeforeADowngradeAreDropped()
     {
         Store(new StoredTransactionIndex(_state, Partition), IndexOf(Aborts(1_000)));
         Assert.Equal(2, _state.Get(HeadKey)![0]);

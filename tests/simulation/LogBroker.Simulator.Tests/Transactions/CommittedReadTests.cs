@@ -9,7 +9,7 @@ namespace LogBroker.Simulator.Tests;
 public sealed class CommittedReadTests
 {
     [Fact]
-    public void A_deletion_waits_for_an_open_transaction_and_says_so()
+    public void A_deletion_waits_for_an_open_transaction_and_reports_why()
     {
         var s = new TransactionScript();
         s.Script.Run(60_000); // until the preferred replica leads again
@@ -25,7 +25,7 @@ public sealed class CommittedReadTests
 
     /// <summary>KAFKA-5376, kop#1283.</summary>
     [Fact]
-    public void X15_A_waiting_fetch_gets_nothing_of_an_abort()
+    public void X15_A_waiting_fetch_gets_no_aborted_record()
     {
         var s = new TransactionScript();
         TransactionalClient producer = s.Producer(Version2);
@@ -87,7 +87,7 @@ public sealed class CommittedReadTests
 
     /// <summary>KAFKA-13727, KAFKA-8351, KAFKA-14055.</summary>
     [Fact]
-    public void X18_Compaction_that_stops_inside_an_abort_brings_nothing_back()
+    public void X18_Compaction_that_stops_inside_an_aborted_transaction_exposes_none_of_its_records()
     {
         const string KeyOfMarkers = "\0\0\0\u0001";
         var s = new TransactionScript(Compacted);

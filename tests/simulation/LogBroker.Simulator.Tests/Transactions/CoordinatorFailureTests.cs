@@ -59,7 +59,7 @@ public sealed class CoordinatorFailureTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void X9_A_producer_goes_on_after_its_timeout(bool isVersion2)
+    public void X9_A_producer_continues_after_its_transaction_times_out(bool isVersion2)
     {
         TransactionalClient producer = _s.Producer(isVersion2 ? Version2 : Version1, timeoutMs: 1_000);
         _s.Write(producer, A, "first");
@@ -97,7 +97,7 @@ public sealed class CoordinatorFailureTests
 
     /// <summary>redpanda#18120. The script's partitions remember ten producers.</summary>
     [Fact]
-    public void X14_Other_producers_do_not_displace_an_open_one()
+    public void X14_Other_producers_do_not_evict_one_with_an_open_transaction()
     {
         TransactionalClient producer = _s.Producer(Version2);
         _s.Write(producer, A, "first");
@@ -125,7 +125,7 @@ public sealed class CoordinatorFailureTests
     }
 
     [Fact]
-    public void Ids_beyond_the_limit_are_refused_and_known_ones_go_on()
+    public void Ids_beyond_the_limit_are_refused_and_known_ones_keep_working()
     {
         Assert.All(["x", "y", "z"], id => _s.Producer(Sdk, id));
         Assert.Contains("has 3 ids, the limit", _s.Await(new TransactionalClient(_s.Script.Clients, "more", Sdk, 1_000).Init())?.Message);
@@ -145,7 +145,7 @@ public sealed class CoordinatorFailureTests
     }
 
     [Fact]
-    public void A_batch_waits_for_a_silent_coordinator_for_a_second()
+    public void A_batch_waits_one_second_for_an_unreachable_coordinator()
     {
         TransactionalClient producer = _s.Producer(Version2);
         _s.Network.Withholds = message => message is AdmissionRequest;

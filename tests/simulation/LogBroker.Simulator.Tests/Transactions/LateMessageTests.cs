@@ -14,7 +14,7 @@ public sealed class LateMessageTests
     [InlineData(true, false)]
     [InlineData(false, false)]
     [InlineData(true, true)]
-    public void X1_An_end_on_an_old_connection_ends_nothing(bool commits, bool coordinatorMoves)
+    public void X1_A_late_end_request_on_an_old_connection_does_not_end_the_next_transaction(bool commits, bool coordinatorMoves)
     {
         TransactionalClient producer = _s.Producer(Version1);
         _s.Write(producer, A, "first");
@@ -39,7 +39,7 @@ public sealed class LateMessageTests
     [Theory]
     [InlineData(false, ErrorCode.InvalidTransactionState)]
     [InlineData(true, ErrorCode.ProducerFenced)]
-    public void X2_A_batch_after_its_abort_opens_nothing(bool isVersion2, ErrorCode expected)
+    public void X2_A_batch_after_its_abort_opens_no_transaction(bool isVersion2, ErrorCode expected)
     {
         TransactionalClient producer = _s.Producer(isVersion2 ? Version2 : Version1);
         _s.Write(producer, A, "first");
@@ -53,7 +53,7 @@ public sealed class LateMessageTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void X3_An_abort_between_admission_and_append_opens_nothing(bool isVersion2)
+    public void X3_An_abort_between_admission_and_append_leaves_no_open_transaction(bool isVersion2)
     {
         TransactionalClient producer = _s.Producer(isVersion2 ? Version2 : Version1);
         _s.Succeed(producer.Add(A));
@@ -95,7 +95,7 @@ public sealed class LateMessageTests
 
     /// <summary>KAFKA-19999, redpanda#17827.</summary>
     [Fact]
-    public void X5_A_marker_that_is_there_is_done_for_a_new_coordinator()
+    public void X5_A_new_coordinator_does_not_duplicate_a_marker_that_is_already_written()
     {
         TransactionalClient producer = _s.Producer(Version2);
         _s.Write(producer, A, "first");
@@ -129,7 +129,7 @@ public sealed class LateMessageTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void X11_Another_process_commits_in_an_old_version(bool wasCommitted)
+    public void X11_Another_process_can_commit_with_the_old_protocol_version(bool wasCommitted)
     {
         TransactionalClient writer = _s.Producer(Version2);
         _s.End(writer, commits: false); // so that the next epoch holds one transaction
