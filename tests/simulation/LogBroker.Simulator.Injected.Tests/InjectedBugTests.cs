@@ -3,15 +3,17 @@ using LogBroker.TestKit;
 namespace LogBroker.Simulator.Injected.Tests;
 
 /// <summary>
-/// The simulator finds rules that are broken on purpose, by number of the scripts in docs/internals/replication.md, or from 101
-/// on as <see cref="InjectedBugs"/> lists them, each within so many seeds of one of its mixtures. Not here are those that need a chain of
-/// steps which random seeds take too seldom for every run of the tests (S7 takes hundreds of seeds; S24 to S26, S36, S41 and 147: the
-/// tests of the core run their scripts; S46 has a scenario), those that concern files and recovery (S11, S19 to S21) and the lone voter
-/// that loses its state store (S28, S44).
+/// The simulator must find each injected bug within a given number of seeds of one fault mix. A bug has the number of its script in
+/// docs/internals/replication.md; <see cref="InjectedBugs"/> lists those from 101 on.
+/// Bugs that random seeds reach too rarely are left out: S7 takes hundreds of seeds, the Raft core's tests run the scripts of S24 to S26,
+/// S36, S41 and 147, and S46 has a scenario. Also left out are the bugs in files and recovery (S11, S19 to S21), and those of a single
+/// voter that loses its state store (S28, S44).
 /// </summary>
 public sealed class InjectedBugTests
 {
-    /// <summary>Script, mixture, the seed that found it last and is tried first, and how many are tried then.</summary>
+    /// <summary>
+    /// The bug, the fault mix, the seed that last found the bug and is tried first, and the number of seeds to try after it.
+    /// </summary>
     public static TheoryData<int, string, int, int> Bugs => new()
     {
         { 1, "any", 3, 10 },
@@ -92,7 +94,7 @@ public sealed class InjectedBugTests
     public void TheSimulatorFindsTheBug(int script, string mixture, int first, int seedsMax) =>
         AssertIsFound(script, seed => SwarmOf(mixture, seed), first, Enumerable.Range(1, seedsMax), name => name != "SimulatorWorks");
 
-    /// <summary>These need several features or events at once, and must break the invariant that speaks of their harm.</summary>
+    /// <summary>These bugs need several features or events at once. Each must violate the expected invariant.</summary>
     [Theory]
     [InlineData(501, 91, "AckedIsKept")]
     [InlineData(502, 153, "StoredStaysReadable")]
@@ -109,7 +111,7 @@ public sealed class InjectedBugTests
         AssertIsFound(script, DefaultMix.Of, first, seeds, name => name == invariant);
     }
 
-    /// <summary>Saves the time of the seeds that have not drawn what a bug needs.</summary>
+    /// <summary>False for a seed that lacks the factors that a bug needs. Skipping those saves time.</summary>
     private static bool MayFind(int script, Swarm swarm) => script switch
     {
         501 => swarm is { ArchivesTopics: true, RestoresAllNodes: true },
@@ -141,7 +143,7 @@ public sealed class InjectedBugTests
         Assert.True(found is not null, $"S{script} was not found in {seeds.Count()} seeds");
         TestContext.Current.TestOutputHelper?.WriteLine($"S{script}: seed {found.Seed}, {found.Violation!.Name}");
 
-        // The rule is what made the difference.
+        // The same seed must pass without the injected bug.
         Assert.Null(Simulation.Run(found.Seed, mixture(found.Seed)).Violation);
     }
 

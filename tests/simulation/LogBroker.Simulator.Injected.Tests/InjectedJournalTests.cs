@@ -4,7 +4,7 @@ using Xunit.Sdk;
 
 namespace LogBroker.Simulator.Injected.Tests;
 
-/// <summary>A crash at every operation finds each rule of the journal that is broken on purpose.</summary>
+/// <summary>Crashing at every disk operation finds each bug that is injected into the journal.</summary>
 public sealed class InjectedJournalTests
 {
     [Theory]

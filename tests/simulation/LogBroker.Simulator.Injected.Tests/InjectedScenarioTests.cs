@@ -4,12 +4,10 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator.Injected.Tests;
 
-/// <summary>
-/// Broken rules that random seeds meet too seldom, each with a scenario on whole brokers that passes while the rule holds.
-/// </summary>
+/// <summary>Injected bugs that random seeds reach too rarely. Each has a scenario on whole brokers that passes without the bug.</summary>
 public sealed class InjectedScenarioTests
 {
-    /// <summary>S46: a node restarts and knows an outcome from before the wish that gave it its replica.</summary>
+    /// <summary>S46: a node restarts with a current assignment that is older than the target assignment that gave it its replica.</summary>
     [Fact]
     public void AnOutdatedAssignmentDeletesNoReplica() => AssertIsFound(46, "VotersAreKept", () =>
     {
@@ -27,7 +25,9 @@ public sealed class InjectedScenarioTests
         scenario.End("{1,3}");
     });
 
-    /// <summary>The event of the default seeds, alone on a quiet cluster. Each seed draws its replicas, their damage and a trim.</summary>
+    /// <summary>
+    /// Runs this event of the default mix on a cluster without other faults. Each seed draws its replicas, their damage and a trim.
+    /// </summary>
     [Theory]
     [InlineData(903, "AbortedStaysHidden")]
     [InlineData(904, "DeletedStaysDeleted")]

@@ -1,6 +1,6 @@
 namespace LogBroker.Simulator.Tests;
 
-/// <summary>What the command says.</summary>
+/// <summary>The output and exit codes of the simulator's command line.</summary>
 public sealed class CommandTests
 {
     [Fact]

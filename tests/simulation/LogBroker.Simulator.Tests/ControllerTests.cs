@@ -3,7 +3,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator.Tests;
 
-/// <summary>What the controller does around moves, and what is said of them when there is no controller.</summary>
+/// <summary>The controller's part in reassignments, and their reported status when there is no controller.</summary>
 public sealed class ControllerTests
 {
     /// <summary>R44 counts living nodes: a machine that died before its upgrade must be replaceable.</summary>
@@ -66,7 +66,9 @@ public sealed class ControllerTests
         scenario.End("{3}");
     }
 
-    /// <summary>The leader leaves, and the only voter that stays is drained: neither may hand the partition back for ever.</summary>
+    /// <summary>
+    /// The leader is moved away, and the only remaining voter is drained. They must not pass the leadership back and forth forever.
+    /// </summary>
     [Fact]
     public void ADrainedNodeDoesNotBlockAMove()
     {

@@ -3,7 +3,9 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator.Tests;
 
-/// <summary>How a leader copies a partition to learners, and what it says of that: throttle, turns and reasons (R38, R42).</summary>
+/// <summary>
+/// A leader copies a partition to learners: the throttle, the limit on concurrent copies, and the reported status (R38, R42).
+/// </summary>
 public sealed class CopyTests
 {
     [Fact]
@@ -52,7 +54,10 @@ public sealed class CopyTests
         scenario.End("{1,2,3}");
     }
 
-    /// <summary>A batch goes whole and is paid for afterwards. That showed many times the throttle, and an end at once.</summary>
+    /// <summary>
+    /// A batch is sent whole and charged to the throttle afterwards. The status used to show many times the throttle's rate, and no time
+    /// left.
+    /// </summary>
     [Fact]
     public void OneLargeBatchDoesNotShowARateAboveTheThrottle()
     {
@@ -123,7 +128,7 @@ public sealed class CopyTests
         scenario.End("{1,2,3}");
     }
 
-    /// <summary>Without producers, for whose next batch the last step waits.</summary>
+    /// <summary>No producer runs, because the leader would wait for its next batch before leaving the joint configuration.</summary>
     [Fact]
     public void TheStepsOfAVoterChangeDoNotWaitForATick()
     {
@@ -192,7 +197,9 @@ public sealed class CopyTests
         scenario.End("{4,5,6}");
     }
 
-    /// <summary>Producers whose batches all stand before the two lists have none in that epoch. They waited for two elections.</summary>
+    /// <summary>
+    /// A recent producer may have no batch in the epoch of the joint configuration. Such producers used to wait for two elections.
+    /// </summary>
     [Theory]
     [InlineData(0, true)]
     [InlineData(ProducersFirst.RecentMs, false)]
@@ -212,7 +219,9 @@ public sealed class CopyTests
         scenario.End("{4,5,6}");
     }
 
-    /// <summary>In etcd the two lists stayed for ever when the leader went just before the last step (etcd-io/etcd#12136).</summary>
+    /// <summary>
+    /// In etcd the joint configuration stayed forever if the leader was lost just before leaving it (etcd-io/etcd#12136).
+    /// </summary>
     [Theory]
     [InlineData(4)]
     [InlineData(1, 5)]
@@ -227,7 +236,10 @@ public sealed class CopyTests
         scenario.UntilWritten();
     }
 
-    /// <summary>The old leader wrote under two lists, its successor has just begun to serve, and nobody writes any more.</summary>
+    /// <summary>
+    /// Runs a move until the old leader has written in the joint configuration, its successor has just begun to serve, and the producer has
+    /// stopped.
+    /// </summary>
     private static MoveScript HandedOverUnderLoad(out PartitionReplica leader)
     {
         var scenario = new MoveScript(nodes: 3, spares: 3);
@@ -246,7 +258,7 @@ public sealed class CopyTests
     private static void Reassign(MoveScript scenario, TopicPartition[] partitions, params int[] nodes) => scenario.Ask(m => m.Reassign(
         [.. partitions.Select(p => new WantedNodes(p, [.. nodes.Select(n => new NodeId(n))]))], false, CancellationToken.None));
 
-    /// <summary>Sends batches; the answer is how many bytes they have.</summary>
+    /// <summary>Sends batches, and returns their total size in bytes.</summary>
     private static long Fill(MoveScript scenario, TopicPartition partition, int batches)
     {
         long bytes = 0;

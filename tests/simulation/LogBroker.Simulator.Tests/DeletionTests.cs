@@ -3,14 +3,14 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator.Tests;
 
-/// <summary>Deletions of records where disks are slow, each with its scenario.</summary>
+/// <summary>Deletions of records on nodes with slow disks.</summary>
 public sealed class DeletionTests
 {
     private static readonly TopicPartition Topic = new("t", 0);
     private static readonly Dictionary<string, string> Memory = new() { ["durability"] = "memory" };
 
     /// <summary>
-    /// A new leader served while the flush still ran without which it could not move its log start: it handed out records whose deletion
+    /// A new leader served reads while it still waited for the flush that lets it advance its log start. It returned records whose deletion
     /// had been acknowledged.
     /// </summary>
     [Fact]
@@ -33,7 +33,7 @@ public sealed class DeletionTests
         }
     }
 
-    /// <summary>A new leader that knew the high watermark already served before any follower had told it the log start.</summary>
+    /// <summary>A new leader that already knew the high watermark served reads before any follower had reported the log start.</summary>
     [Fact]
     public void RecordsThatAMajorityDeletedAreNotServedByALeaderThatMissedOnlyTheDeletion()
     {
@@ -59,7 +59,7 @@ public sealed class DeletionTests
         Assert.NotEqual(0, electedCount);
     }
 
-    /// <summary>The damaged follower fetched from inside the batch, and the leader took its own log for damaged.</summary>
+    /// <summary>The damaged follower fetched from inside the batch, and the leader concluded that its own log was damaged.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -88,7 +88,10 @@ public sealed class DeletionTests
         Assert.Equal(new Offset(50), damaged.LogStart);
     }
 
-    /// <summary>A deletion that the followers could not store was waited for for ever, and a thousand of them refused all others.</summary>
+    /// <summary>
+    /// The leader waited forever for a deletion that the followers could not store. With a thousand of those pending, it refused all
+    /// further deletions.
+    /// </summary>
     [Fact]
     public void ADeletionThatNoMajorityStoresEndsWithAnUnknownOutcome()
     {
@@ -99,7 +102,7 @@ public sealed class DeletionTests
         script.Converge();
         var stuck = new SimPace { DiskTicksMin = SimScheduler.Ms(200_000), DiskTicksMax = SimScheduler.Ms(200_000) };
         (script.Node(2).Pace, script.Node(3).Pace) = (stuck, stuck);
-        script.Run(100); // turns that were begun at the old pace
+        script.Run(100); // for the group commits that began at the old disk speed
         Result<Offset>? response = null;
         script.Node(1).Call(async b => response = await b.DeleteRecords(Topic, new Offset(100), false, CancellationToken.None));
         script.Run(15_000);

@@ -4,10 +4,15 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator.Tests;
 
-/// <summary>What the simulator found in the broker, each with its scenario: as a script, or as its seed where the way is long.</summary>
+/// <summary>
+/// Regression tests for bugs that the simulator found. Each is a script, or the original seed if a script would be long. A comment such as
+/// "Tables 18" names the fault mix and the seed.
+/// </summary>
 public sealed class FoundTests
 {
-    /// <summary>A topic made while one of three nodes had registered got one replica, and was gone with that node's disk.</summary>
+    /// <summary>
+    /// A topic that was created when only one of three nodes had registered got one replica, and was lost with that node's disk.
+    /// </summary>
     [Fact]
     public void ATopicCreatedBeforeAllNodesRegisterHasAllItsReplicas()
     {
@@ -15,7 +20,7 @@ public sealed class FoundTests
         Assert.Equal(3, script.Create("early").ReplicationFactor);
     }
 
-    /// <summary>When all nodes were stopped at once, the last leader waited forever for the majority of a write.</summary>
+    /// <summary>When all nodes were stopped at once, the last leader waited forever for a majority to acknowledge a write.</summary>
     [Fact]
     public void ALeaderShutsDownThoughAWriteStillWaitsForAMajority()
     {
@@ -37,7 +42,7 @@ public sealed class FoundTests
         Assert.True(script.Cluster.RunUntil(() => stopped is { IsCompletedSuccessfully: true }, SimScheduler.Ms(60_000)));
     }
 
-    /// <summary>Trimmed records took with them what they said of their producer: a resent batch was refused after a restart.</summary>
+    /// <summary>A trim lost the producer state of the deleted records, so a resent batch was refused after a restart.</summary>
     [Fact]
     public void ProducerStateSurvivesATrimAndARestart()
     {
@@ -60,8 +65,8 @@ public sealed class FoundTests
     }
 
     /// <summary>
-    /// A wiped replica never heard who leads it: the list of what its leader leads came before the replica was there, and was not asked
-    /// for again.
+    /// A wiped replica never learned its leader. The leader's list of partitions arrived before the replica existed, and the node did not
+    /// request it again.
     /// </summary>
     [Fact]
     public void AWipedNodeFollowsPartitionsThatItHostsLater()
@@ -79,8 +84,8 @@ public sealed class FoundTests
     }
 
     /// <summary>
-    /// A follower that had fallen behind the log start was told to begin in the middle of a batch, and could never take one: a log begins
-    /// with a batch.
+    /// A follower whose log ended before the leader's log start was reset to the middle of a batch. It could never append, because a log
+    /// must begin at a batch boundary.
     /// </summary>
     [Fact]
     public void AFollowerIsResetToTheBatchThatContainsTheLogStart()
@@ -106,9 +111,9 @@ public sealed class FoundTests
     }
 
     /// <summary>
-    /// Any 759: a follower that had begun anew at its leader's log start knew nothing of the producers of what was trimmed. When it led, it
-    /// wrote a resent batch a second time, and the producer could not go on. And a replica that had lost its state store kept its files
-    /// and, readmitted, knew as little.
+    /// Any 759: a follower that was reset to its leader's log start had no producer state for the trimmed records. As the leader, it wrote
+    /// a resent batch a second time, and the producer was stuck. A replica that had lost its state store but kept its files lacked that
+    /// state too after its readmission.
     /// </summary>
     [Theory]
     [InlineData(false)]
@@ -131,7 +136,7 @@ public sealed class FoundTests
         script.Send(partition, second);
         for (int i = 0; i < 200; i++)
         {
-            script.Send(partition, script.Batch(20)); // files of their own
+            script.Send(partition, script.Batch(20)); // in separate segments
         }
 
         script.Ask(b => b.DeleteRecords(partition, new Offset(3_800), false, CancellationToken.None));
@@ -154,8 +159,8 @@ public sealed class FoundTests
     }
 
     /// <summary>
-    /// Followers of an idle partition never heard that its log start had moved: with the next leader deleted records were back, and who
-    /// had gone quiet kept old segments for ever.
+    /// Followers of an idle partition never learned that its log start had advanced. Deleted records reappeared under the next leader, and
+    /// quiet followers kept old segments forever.
     /// </summary>
     [Fact]
     public void DeletedRecordsStayDeletedUnderTheNextLeader()
@@ -180,9 +185,7 @@ public sealed class FoundTests
         }
     }
 
-    /// <summary>
-    /// A log start that a majority has is taken over by the one that was away and is elected: it is told by the fetches of the others.
-    /// </summary>
+    /// <summary>A node that missed a trim and is then elected learns the majority's log start from its followers' fetches.</summary>
     [Fact]
     public void ALeaderThatWasDownLearnsTheLogStartFromItsFollowers()
     {
@@ -206,7 +209,7 @@ public sealed class FoundTests
         Assert.Equal(new Offset(100), script.Cluster.Checks.Find(new NodeId(3), id)!.LogStart);
     }
 
-    /// <summary>A deletion that waited at a leader was acknowledged by it after it had been deposed, or never answered.</summary>
+    /// <summary>A deposed leader acknowledged a pending deletion, or never responded to it.</summary>
     [Theory]
     [InlineData(100, ErrorCode.OutcomeUnknown)]
     [InlineData(0, null)]
@@ -232,8 +235,8 @@ public sealed class FoundTests
     }
 
     /// <summary>
-    /// Tables 18: a leader that had not reached the start of its epoch yet, and did not know what earlier leaders had committed, proved its
-    /// leadership and answered a linearizable question with a table from long ago.
+    /// Tables 18: a new leader had not committed its epoch marker, so it did not know what earlier leaders had committed. It still passed
+    /// the leadership check, and served a linearizable read from a stale table.
     /// </summary>
     [Fact]
     public void ALeaderServesLinearizableTableReadsOnlyOnceItKnowsWhatIsCommitted()
@@ -247,8 +250,8 @@ public sealed class FoundTests
     }
 
     /// <summary>
-    /// Such a leader of the metadata told a node that it had all metadata. That node did not know that its partition was archived, and
-    /// stored its local start as the start, which deletes the archived records.
+    /// A new metadata leader that had not committed its epoch marker confirmed to a node that its metadata was current. The node did not
+    /// know that its partition was archived, and stored its local start as the log start, which deletes the archived records.
     /// </summary>
     [Fact]
     public void ALeaderIsNotConfirmedBeforeItKnowsWhatIsCommitted()
@@ -265,8 +268,8 @@ public sealed class FoundTests
     }
 
     /// <summary>
-    /// Groups 20150 and 20315: on a lone node a commit that a full disk held up was waited for in place, which a broker with threads never
-    /// does, and the wait ended the process of the simulation.
+    /// Groups 20150 and 20315: a single node waited synchronously for an offset commit that a full disk delayed. A broker with threads
+    /// never does that, and the wait ended the simulated process.
     /// </summary>
     [Fact]
     public void ASingleNodeDoesNotBlockOnAnOffsetCommitWhileItsDiskIsFull()
@@ -282,7 +285,7 @@ public sealed class FoundTests
         int stored = 0;
         while (script.AskOnce(1, b => b.Groups.Commit(commit, CancellationToken.None)) is { IsOk: true })
         {
-            Assert.InRange(++stored, 0, 1_000); // what was preallocated
+            Assert.InRange(++stored, 0, 1_000); // commits succeed until the preallocated space is used up
         }
 
         script.Node(1).Disk.TotalBytes = 1L << 40;
@@ -290,20 +293,22 @@ public sealed class FoundTests
     }
 
     /// <summary>
-    /// Wipes 21: a hand-over that failed left the partition out of what its leader says it leads, so a wiped replica never heard of it.
-    /// Wipes 253 and 305: a late message of a disk that was lost between two others made a leader ignore the newest one; such messages do
-    /// not arrive in the simulation now. Elections 798: the core took a cut across a batch of
-    /// several records for a bug and ended the process.
-    /// Any 153: a bit that flipped at rest in a closed file is found by the first read, and repaired.
-    /// Tables 8 and 13: a replica that had compacted its log, or copied a compacted one, knew of an older high watermark after its start,
-    /// and showed a table without keys whose newest record lay behind that: their older ones were compacted away.
-    /// Groups 20108: a leader of __consumer_offsets that found damage in its log said so in every poll, and each time woke itself up for
-    /// the next one: it span, and here nothing else of its node got a turn, so that it was never healed.
-    /// Memory 53: a producer whose acknowledged batches had gone with the power was told for ever to resend one that was refused before.
-    /// Memory 73 and 346: a replica that had compacted what the others lost took the order to cut it for a bug, and ended its process at
-    /// every start. Memory 568: a high watermark that was stored before the power went was believed of the records that came in the place
-    /// of those it spoke of. Memory 1753: producers were stored as of records that then went with the power, and the replica never knew
-    /// its producers again, nor deleted anything.
+    /// Wipes 21: after a failed leadership transfer, the leader left the partition out of its list of led partitions, so a wiped replica
+    /// never learned its leader.
+    /// Wipes 253 and 305: after two wipes, a late message from the second data directory made a leader ignore the third. The simulation now
+    /// drops such messages.
+    /// Elections 798: the Raft core treated a truncation across a batch of several records as a bug, and ended the process.
+    /// Any 153: the first read must detect a flipped bit in a closed segment, and start the repair.
+    /// Tables 8 and 13: a replica with a compacted log restarted with an older high watermark. Its table lacked the keys whose newest
+    /// record came after that, because compaction had removed their older records.
+    /// Groups 20108: a leader of __consumer_offsets reported its damaged log in every poll, and each report scheduled another poll. That
+    /// starved the rest of the simulated node, so the log was never repaired.
+    /// Memory 53: after a power cut lost acknowledged batches, the broker demanded forever that their producer resend a refused batch.
+    /// Memory 73 and 346: a replica had compacted records that the others lost. It treated their truncation as a bug, and ended its process
+    /// at every start.
+    /// Memory 568: a high watermark that was stored before a power cut was applied to the records that replaced the lost ones.
+    /// Memory 1753: the stored producer state covered records that a power cut then lost. The replica never rebuilt that state, and never
+    /// deleted anything again.
     /// </summary>
     [HeavyTheory]
     [InlineData("wipes", 21UL)]
@@ -343,7 +348,7 @@ public sealed class FoundTests
             "groups" => Swarm.OfGroups(seed),
             "tables" => Swarm.OfTables(seed),
             "memory" => Swarm.OfMemory(seed),
-            "default" => DefaultMix.Of( // as they were found
+            "default" => DefaultMix.Of( // as when the bugs were found
                 seed, new Narrowing { Without = new HashSet<Factor> { Factor.Snapshots, Factor.Quiet } }),
             "every-factor" => DefaultMix.Of(seed, new Narrowing()),
             _ => Swarm.OfLog(seed),

@@ -5,7 +5,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator.Tests;
 
-/// <summary>Lag and in-sync replicas (R61), and the reports on which verdicts rest (R62).</summary>
+/// <summary>Lag and in-sync replicas (R61), and the leaders' progress reports (R62).</summary>
 public sealed class LagTests
 {
     private static readonly TopicPartition Orders = new("orders", 0);
@@ -27,7 +27,10 @@ public sealed class LagTests
 
     private SimNetwork Network => _script.Cluster.Network;
 
-    /// <summary>The lag was the age of the load. Kafka also took followers that never reach the newest end to lag (KAFKA-4485).</summary>
+    /// <summary>
+    /// The reported lag grew for as long as the load lasted. Kafka also counted followers as lagging if they never reached the newest log
+    /// end (KAFKA-4485).
+    /// </summary>
     [Fact]
     public void AFollowerThatAlwaysLacksTheNewestRecordHardlyLags()
     {
@@ -124,7 +127,7 @@ public sealed class LagTests
         _script.RunUntil(() => LocationAt(_leader).InSync.Count == 3);
     }
 
-    /// <summary>The leader went on reporting what the lost data directory had told it, and an operator stopped the next node.</summary>
+    /// <summary>The leader kept reporting the progress of the lost data directory, so an operator stopped the next node.</summary>
     [Fact]
     public void AWipedReplicaIsNotInSyncBeforeItHasItsVote()
     {

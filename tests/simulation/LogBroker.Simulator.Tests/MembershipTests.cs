@@ -3,7 +3,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator.Tests;
 
-/// <summary>What operators do to the nodes of a cluster, on whole brokers and while a producer writes.</summary>
+/// <summary>Operators add, remove and replace nodes while a producer writes.</summary>
 public sealed class MembershipTests
 {
     [Fact]
@@ -76,7 +76,9 @@ public sealed class MembershipTests
         scenario.End(left);
     }
 
-    /// <summary>All nodes that it knew are gone when it wakes up, and so are its replicas; or it has lost one and got it back.</summary>
+    /// <summary>
+    /// When the node returns, all nodes that it knew are gone and its replicas have moved; or a replica has moved away and back.
+    /// </summary>
     [Theory]
     [InlineData(4)]
     [InlineData(3)]
@@ -99,7 +101,7 @@ public sealed class MembershipTests
         scenario.End($"{{{last},5,6}}");
     }
 
-    /// <summary>R34: the old nodes go on by themselves, and the move can be cancelled.</summary>
+    /// <summary>R34: the old voters continue without the new ones, and the move can be cancelled.</summary>
     [Fact]
     public void NewNodesThatDieDuringAMoveDoNotStopThePartition()
     {
@@ -154,7 +156,7 @@ public sealed class MembershipTests
         scenario.End("{1,2,3,4,6}");
     }
 
-    /// <summary>R40: nobody else could give it a vote.</summary>
+    /// <summary>R40: there is no other voter that could readmit it.</summary>
     [Fact]
     public void TheOnlyVoterAfterAMoveContinuesWithoutItsStateStore()
     {
@@ -194,7 +196,7 @@ public sealed class MembershipTests
         scenario.End(scenario.Voters);
     }
 
-    /// <summary>R44: a node of the version before would take a row with lists for damage.</summary>
+    /// <summary>R44: a node of the previous version would treat an epoch marker with voter sets as damage.</summary>
     [Fact]
     public void MovesAreRefusedWhileANodeRunsAnOlderVersion()
     {
@@ -214,7 +216,7 @@ public sealed class MembershipTests
         scenario.End("{1,2}");
     }
 
-    /// <summary>The node that takes a step of the change loses power right behind it, or in one of its next disk operations.</summary>
+    /// <summary>The node that takes a step of the change loses power right after it, or in one of its next disk operations.</summary>
     [Fact]
     [Trait(TestTraits.Category, TestTraits.CrashPoints)]
     public void AMoveCompletesDespiteAPowerCutAtAnyStep()

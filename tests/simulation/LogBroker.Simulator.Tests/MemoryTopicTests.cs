@@ -10,8 +10,8 @@ public sealed class MemoryTopicTests
     private static readonly TopicPartition Partition = new("t", 0);
 
     /// <summary>
-    /// Two of five replicas kept what the others had lost. Each began anew without a vote, and had to wait for the vote of the other one
-    /// before it got its own back: for ever.
+    /// Two of five replicas kept records that the others had lost. Both were reset and lost their votes, and each waited forever for the
+    /// other to regain its vote first.
     /// </summary>
     [Fact]
     public void ReplicasThatKeptWhatOthersLostFollowThemAndKeepTheirVotes()

@@ -11,7 +11,7 @@ internal sealed class MoveScript
 
     private IdempotentProducer _producer;
 
-    /// <summary>Forms a cluster, and makes the partition on its first three nodes at most.</summary>
+    /// <summary>Bootstraps a cluster, and creates the partition on up to three of its first nodes.</summary>
     public MoveScript(int nodes, int spares, ulong seed = 1, Action<SimCluster>? prepare = null)
     {
         Script = Script.Start(nodes, seed, spares, prepare);
@@ -31,7 +31,7 @@ internal sealed class MoveScript
 
     public SimPartition Metadata => Cluster.Checks.Find(new TopicPartition(SimCluster.MetadataTopic, 0))!;
 
-    /// <summary>The lists of the partition's last committed row, such as <c>{1,2,3>4,5,6}</c>, each in order of id.</summary>
+    /// <summary>The voter sets of the partition's last committed epoch marker, such as <c>{1,2,3>4,5,6}</c>, each in order of id.</summary>
     public string Voters => VotersOf(Partition);
 
     public static string VotersOf(SimPartition partition)
@@ -73,37 +73,37 @@ internal sealed class MoveScript
 
     public void UntilRemoved(int node) => Until(() => !Cluster.Members.Contains(new NodeId(node)), $"node {node} is removed");
 
-    /// <summary>The machine stops without a word, and is not started again.</summary>
+    /// <summary>Stops the machine permanently, without notifying its peers.</summary>
     public void Destroy(int node) => Cluster.TakeOutOfService(Node(node), LossMode.LoseUnsynced);
 
-    /// <summary>How the cluster lists the move of the partition.</summary>
+    /// <summary>The progress that the cluster reports for the partition's move.</summary>
     public MoveProgress Listed() => Ask(m => m.List(CancellationToken.None)).Moves.Single(m => m.Partition == Name).Progress;
 
     public T Ask<T>(Func<IMoves, Task<Result<T>>> ask) => Script.Ask(b => new ValueTask<Result<T>>(ask(b.Moves)));
 
     public void Until(Func<bool> holds, string what) => Until(() => holds() ? null : $"it is not so that {what}; the voters are {Voters}");
 
-    /// <summary>Stops at the very step after which something holds.</summary>
+    /// <summary>Runs until the first step after which the condition holds.</summary>
     public void UntilStep(Func<bool> holds) => Assert.True(Cluster.RunUntil(holds, SimScheduler.Ms(WaitMsMax)), $"the voters are {Voters}");
 
-    /// <summary>Waits until the producer was told of one more batch that it is safe.</summary>
+    /// <summary>Waits until one more batch of the producer is acknowledged.</summary>
     public void UntilWritten()
     {
         Offset end = Partition.CommittedEnd;
         Until(() => Partition.AcknowledgedEnd > end, "more is acknowledged");
     }
 
-    /// <summary>The producer ends, and has all its answers.</summary>
+    /// <summary>Stops the producer, and waits for all its acknowledgements.</summary>
     public void EndWriting()
     {
         _producer.End();
         Until(() => _producer.IsDone ? null : _producer.Condition);
     }
 
-    /// <summary>Another producer begins.</summary>
+    /// <summary>Starts a new producer.</summary>
     public void BeginWriting() => _producer = Script.KeepWriting(Name);
 
-    /// <summary>Waits until every wish has its outcome, and the replicas that it leaves out are deleted.</summary>
+    /// <summary>Waits until every target assignment is the current assignment, and the unassigned replicas are deleted.</summary>
     public void UntilMoved() => Until(() => SimAssignmentChecks.WhyNotReached(Cluster));
 
     /// <summary>The end of each scenario: all changes have ended, the partition takes records, and its voters have them all.</summary>

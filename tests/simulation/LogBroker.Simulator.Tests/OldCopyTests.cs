@@ -4,8 +4,8 @@ using LogBroker.TestKit;
 namespace LogBroker.Simulator.Tests;
 
 /// <summary>
-/// A node that came back with a copy of its disk from an earlier moment had forgotten votes and acknowledged records, and elected a leader
-/// without them together with one that lagged. The invariants are looked at after every step.
+/// A stale node is one that restarts on an earlier copy of its data directory, and so has forgotten votes and acknowledged records. Such a
+/// node and a lagging one used to elect a leader that lacked those records. The invariants are checked after every step.
 /// </summary>
 public sealed class OldCopyTests
 {
@@ -35,7 +35,10 @@ public sealed class OldCopyTests
         Work(script, 500);
     }
 
-    /// <summary>Who lagged cannot know, and who knows is down: where files were copied, that one is waited for.</summary>
+    /// <summary>
+    /// Node 2 lagged, so it cannot detect that node 3 is stale. Node 1 could, but is down. Node 3 sees that its files were copied, and
+    /// waits for node 1.
+    /// </summary>
     [Fact]
     public void AStaleNodeDoesNotVoteWhileThePeerThatCouldDetectItIsDown()
     {
@@ -71,7 +74,9 @@ public sealed class OldCopyTests
         Assert.Equal(Offset.Zero, script.Send(new TopicPartition("single", 0), script.Batch(1)).BaseOffset);
     }
 
-    /// <summary>A directory that was moved to another machine as it was at its end is no old copy, and is waited for once only.</summary>
+    /// <summary>
+    /// A directory that was moved to another machine in its final state is not stale. Its node waits for its peers' confirmation only once.
+    /// </summary>
     [Fact]
     public void AMovedDirectoryKeepsItsVote()
     {
@@ -79,11 +84,11 @@ public sealed class OldCopyTests
         script.Node(3).Kill(LossMode.KeepAll);
         Restore(script, 3, script.Node(3).Copy());
         script.Converge();
-        script.Run(100); // a turn of its disk stores that the files are accepted
+        script.Run(100); // a group commit stores that the files are accepted
         script.Node(1).Kill(LossMode.KeepAll);
         script.Node(3).Kill(LossMode.KeepAll);
         script.Node(3).Start();
-        Work(script, 500); // by 2 and 3
+        Work(script, 500); // acknowledged by 2 and 3
         Assert.DoesNotContain(Replicas(script), r => r.WaitsForVote);
     }
 
@@ -98,7 +103,7 @@ public sealed class OldCopyTests
         script.Converge();
 
         script.Node(1).Kill(LossMode.LoseUnsynced);
-        Work(script, 500); // by 2 and 3
+        Work(script, 500); // acknowledged by 2 and 3
     }
 
     [Fact]
@@ -137,7 +142,9 @@ public sealed class OldCopyTests
         }
     }
 
-    /// <summary>Each start is noted on the disk: an old copy must not come up with the age that the others know.</summary>
+    /// <summary>
+    /// Each start is recorded on disk. Restarts must not raise a stale directory's generation to the one that its peers know.
+    /// </summary>
     [Fact]
     public void AStaleDirectoryIsDetectedHoweverOftenItsNodeRestarts()
     {
@@ -155,7 +162,7 @@ public sealed class OldCopyTests
         script.Converge();
     }
 
-    /// <summary>What was readmitted is a disk like any other: a copy of it is as old as one of the first.</summary>
+    /// <summary>A readmitted directory is treated like any other, so an earlier copy of it is stale too.</summary>
     [Fact]
     public void AStaleCopyOfAReadmittedDirectoryIsDetectedToo()
     {
@@ -189,7 +196,7 @@ public sealed class OldCopyTests
         Work(script, 500);
     }
 
-    /// <summary>Topics that were made since are hosted by the old copy without a vote, and are not forgotten by the others.</summary>
+    /// <summary>The stale node hosts the newer topics without a vote, and the other nodes keep them.</summary>
     [Fact]
     public void TopicsCreatedAfterTheCopyWasTakenAreKept()
     {
@@ -207,7 +214,9 @@ public sealed class OldCopyTests
         Assert.Equal(new Offset(3), script.Cluster.Checks.Find(new TopicPartition("later", 0))!.CommittedEnd);
     }
 
-    /// <summary>An operator replaced a disk, and then put the first one back: what was acknowledged meanwhile is not on it.</summary>
+    /// <summary>
+    /// An operator replaced a disk, and later put the first one back. It lacks the records that were acknowledged in between.
+    /// </summary>
     [Fact]
     public void AReplacedDirectoryIsDetectedAsStaleWhenItIsPutBack()
     {
@@ -224,7 +233,7 @@ public sealed class OldCopyTests
         script.Converge();
     }
 
-    /// <summary>Copies of one moment need no word of an operator.</summary>
+    /// <summary>Copies that were taken at the same time need no <c>restored.signal</c> from an operator.</summary>
     [Fact]
     public void AWholeClusterIsRestoredFromCopiesTakenAtTheSameTime()
     {
@@ -238,8 +247,8 @@ public sealed class OldCopyTests
     }
 
     /// <summary>
-    /// The newest copy knew of later moments of the other two, which had no vote then, and the cluster no leader. With the signal it has,
-    /// and everything from before the first copy.
+    /// The node with the newest copy knew later generations of the other two directories, so those lost their votes and the cluster had no
+    /// leader. With <c>restored.signal</c> it elects one, and has all records from before the first copy.
     /// </summary>
     [Fact]
     public void AWholeClusterIsRestoredFromCopiesTakenAtDifferentTimes()
@@ -252,7 +261,7 @@ public sealed class OldCopyTests
         foreach (SimNode node in script.Cluster.Nodes)
         {
             copies.Add(node.Copy());
-            script.Node((node.Id.Value % 3) + 1).Kill(LossMode.KeepAll); // epochs go by
+            script.Node((node.Id.Value % 3) + 1).Kill(LossMode.KeepAll); // the epochs advance
             Work(script, 2_500);
             script.Node((node.Id.Value % 3) + 1).Start();
             script.Converge();
@@ -269,7 +278,9 @@ public sealed class OldCopyTests
         restored.Converge();
     }
 
-    /// <summary>It knew of later moments of all others: they gave up their votes, and the cluster had no leader.</summary>
+    /// <summary>
+    /// The added node knew later generations of all other directories. They gave up their votes, and the cluster had no leader.
+    /// </summary>
     [Fact]
     public void ANodeThatWasAddedAfterTheCopiesDoesNotStopTheRestoredCluster()
     {
@@ -287,7 +298,7 @@ public sealed class OldCopyTests
         Work(restored, 500);
     }
 
-    /// <summary>Ordinary restarts take nobody for an old copy, and two of three serve without the third.</summary>
+    /// <summary>An ordinary restart does not mark a directory as stale, and two of three nodes serve without the third.</summary>
     [Fact]
     public void NodesKeepTheirVotesAcrossOrdinaryRestarts()
     {
@@ -313,7 +324,9 @@ public sealed class OldCopyTests
         }
     }
 
-    /// <summary>In the middle of a rolling upgrade: who does not say how old its disk is has nothing to say of others' either.</summary>
+    /// <summary>
+    /// During a rolling upgrade, an older node reports no directory generations, so it cannot confirm those of its peers.
+    /// </summary>
     [Fact]
     public void NodesOfAnOlderVersionAreNotWaitedFor()
     {
@@ -343,7 +356,7 @@ public sealed class OldCopyTests
         return script;
     }
 
-    /// <summary>Records are written for so long.</summary>
+    /// <summary>Writes records for the given time.</summary>
     private static void Work(Script script, double ms)
     {
         long end = script.Cluster.Scheduler.NowTicks + SimScheduler.Ms(ms);

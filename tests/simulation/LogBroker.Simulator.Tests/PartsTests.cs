@@ -3,7 +3,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator.Tests;
 
-/// <summary>The parts of the simulation do what they say.</summary>
+/// <summary>The simulator's own parts: scheduler, clocks, processes, network and random numbers.</summary>
 public sealed class PartsTests
 {
     [Fact]
@@ -109,7 +109,7 @@ public sealed class PartsTests
         script.Cluster.Network.Cut(new NodeId(1), new NodeId(2), resets: false);
         script.Run(2_000);
         Assert.False(IsHeard(script, by: 2, node: 1));
-        Assert.False(IsHeard(script, by: 1, node: 2)); // what it says arrives, and echoes nothing
+        Assert.False(IsHeard(script, by: 1, node: 2)); // node 2's heartbeats arrive, but echo none of node 1's
         Assert.True(IsHeard(script, by: 3, node: 1));
         script.Cluster.Network.Heal();
         script.Run(2_000);

@@ -75,7 +75,7 @@ public sealed class QuietPartitionTests
         Assert.Equal(end, Replica(script, 1).Log.Bounds.HighWatermark);
     }
 
-    /// <summary>R56. Otherwise the fastest node would lead most of them, and hand them back for minutes.</summary>
+    /// <summary>R56. Otherwise the fastest node would lead most of them, and need minutes to transfer the leaderships back.</summary>
     [HeavyFact]
     public void ManyNewPartitionsWaitForTheirSlowPreferredLeader()
     {

@@ -22,7 +22,7 @@ public sealed class RegistryUpgradeTests
         Assert.Equal(ErrorCode.UnknownSchema, script.AskOnce(1, b => b.Schemas.Find(1, default))?.Error?.Code);
         Assert.Matches("schemas .* node 3", Send(Change)?.Error?.Message);
 
-        // A command without an effect leaves the way back open.
+        // A command that changes nothing still allows a downgrade.
         Restart(ClusterFeatureName.All);
         Assert.False(script.Ask<RegistryOutcome>(b => new(b.Schemas.Change(new() { Configure = new() }, default))).Changed);
         Restart(older);

@@ -4,7 +4,8 @@ using LogBroker.TestKit;
 namespace LogBroker.Simulator.Tests;
 
 /// <summary>
-/// S48 to S54 of docs/internals/replication.md: what went wrong in other systems. Each ends with all served, and the move over.
+/// S48 to S54 of docs/internals/replication.md: reassignment bugs of other systems. Each scenario ends with the move complete and all
+/// records served.
 /// </summary>
 public sealed class ReportedMoveTests
 {
@@ -151,7 +152,7 @@ public sealed class ReportedMoveTests
             node.Kill(LossMode.LoseUnsynced);
         }
 
-        // Two of the old nodes are not needed once the new list alone is in force.
+        // Two of the old nodes are not needed once only the new voter set is in force.
         foreach (SimNode node in scenario.Cluster.Nodes.Skip(scenario.Partition.Voters.InForce.IsJoint ? 0 : 2))
         {
             node.Start();
@@ -166,7 +167,7 @@ public sealed class ReportedMoveTests
         scenario.End("{3,4,5}");
     }
 
-    /// <summary>Node 4 is to take the place of 3, and needs a quarter of a minute to copy what there is.</summary>
+    /// <summary>Starts a move in which node 4 replaces node 3, and needs 15 seconds to copy the log.</summary>
     private static void BeginSlowMove(MoveScript scenario)
     {
         long bytes = 0;

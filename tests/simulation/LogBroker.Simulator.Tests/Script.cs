@@ -6,7 +6,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator.Tests;
 
-/// <summary>A simulated cluster without faults of its own, step by step in a test's hand.</summary>
+/// <summary>A simulated cluster without random faults, which a test drives step by step.</summary>
 internal sealed class Script
 {
     private static readonly long AnswerTicksMax = SimScheduler.Ms(20_000);
@@ -32,7 +32,7 @@ internal sealed class Script
     private static Action<string>? Tracing =>
         Environment.GetEnvironmentVariable("LOGBROKER_SIMULATOR_TRACE") == "1" ? Console.WriteLine : null;
 
-    /// <summary>All nodes run, but the spares.</summary>
+    /// <summary>Starts all nodes except the spares.</summary>
     public static Script Start(int nodes, ulong seed = 1, int spares = 0, Action<SimCluster>? prepare = null, bool isChecked = true)
     {
         var script = new Script(nodes, seed, spares, isChecked);
@@ -45,10 +45,10 @@ internal sealed class Script
         return script;
     }
 
-    /// <summary>Other machines with copies of disks, all started; nothing is known of what was promised before.</summary>
+    /// <summary>Starts a new cluster from copies of disks. Its checks know nothing of earlier acknowledgements.</summary>
     public static Script StartFrom(IReadOnlyList<SimDiskCopy> copies, bool isSignalled, int spares = 0)
     {
-        var script = new Script(copies.Count, seed: 2, spares) { _batches = 1_000_000 }; // values that are on none of them
+        var script = new Script(copies.Count, seed: 2, spares) { _batches = 1_000_000 }; // values that no copy contains
         foreach (SimNode node in script.Cluster.InService)
         {
             node.Restore(copies[node.Id.Value - 1]);
@@ -72,7 +72,7 @@ internal sealed class Script
     public void Converge() => RunUntil(
         () => Cluster.InService.All(n => n.State == SimNodeState.Up) && Cluster.Checks.WhyNotConverged() is null);
 
-    /// <summary>Asks one node after the other until one does it.</summary>
+    /// <summary>Sends a request to one node after the other until it succeeds.</summary>
     public T Ask<T>(Func<Broker, ValueTask<Result<T>>> ask)
     {
         var refusals = new HashSet<string>();
@@ -100,7 +100,7 @@ internal sealed class Script
         throw new InvalidOperationException($"no node did it: {string.Join("; ", refusals)}");
     }
 
-    /// <summary>Asks one node once; null when it does not answer.</summary>
+    /// <summary>Sends a request to one node, once. Returns null if the node does not respond.</summary>
     public Result<T>? AskOnce<T>(int node, Func<Broker, ValueTask<Result<T>>> ask)
     {
         bool isOver = false;

@@ -2,7 +2,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator.Tests;
 
-/// <summary>The first seeds of each mixture. <c>.ci/run --full</c> draws other ones.</summary>
+/// <summary>The first seeds of each fault mix. <c>.ci/run --full</c> draws other ones.</summary>
 [Trait(TestTraits.Category, TestTraits.Sampled)]
 public sealed class SeedTests
 {
@@ -31,7 +31,8 @@ public sealed class SeedTests
     }
 
     /// <summary>
-    /// Groups: one owner at a time, no commit of an old epoch, no commit that moves back, nothing skipped, whoever coordinates.
+    /// Under any coordinator, a partition has one owner at a time, old epochs cannot commit, committed offsets never move back, and no
+    /// record is skipped.
     /// </summary>
     [Fact]
     public void InvariantsHoldWithConsumerGroups()
@@ -42,7 +43,9 @@ public sealed class SeedTests
         Assert.InRange(done.Fenced, 4 * SeedsPerCase / 5, long.MaxValue);
     }
 
-    /// <summary>Tables are folds of their logs, linearizable reads see everything, and conditions that hold do so once.</summary>
+    /// <summary>
+    /// Tables match their logs, linearizable reads see all acknowledged writes, and a conditional append succeeds at most once.
+    /// </summary>
     [Fact]
     public void InvariantsHoldWithTablesAndConditionalAppends()
     {
@@ -52,7 +55,7 @@ public sealed class SeedTests
         Assert.InRange(done.ConditionsRefused, 8 * SeedsPerCase, long.MaxValue);
     }
 
-    /// <summary>Transactions count whole or not at all, copy each input once, and never hang.</summary>
+    /// <summary>Transactions are atomic, copy each input once, and never hang.</summary>
     [Fact]
     public void InvariantsHoldWithTransactions()
     {
@@ -92,9 +95,7 @@ public sealed class SeedTests
         Assert.InRange(RunAll(1, Swarm.OfCompaction).Sum(r => r.Compactions), 4 * SeedsPerCase, int.MaxValue);
     }
 
-    /// <summary>
-    /// Topics that are acknowledged in memory: a power cut of a majority takes records, and nothing else goes wrong, then or later.
-    /// </summary>
+    /// <summary>With durability=memory, a power cut of a majority may lose records, but must break no other invariant.</summary>
     [Fact]
     public void InvariantsHoldWhenPowerCutsLoseRecordsOfMemoryTopics()
     {

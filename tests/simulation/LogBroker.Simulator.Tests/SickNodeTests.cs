@@ -4,7 +4,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator.Tests;
 
-/// <summary>One sick node harms nobody, and nodes that are all unwell keep their leaderships.</summary>
+/// <summary>One degraded node does not block clients. If all nodes are degraded, they keep their leaderships.</summary>
 public sealed class SickNodeTests
 {
     private static readonly TopicPartition Orders = new("orders", 0);

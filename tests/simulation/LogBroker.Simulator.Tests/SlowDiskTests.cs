@@ -11,7 +11,7 @@ public sealed class SlowDiskTests
     private const int Batches = 200;
     private const int BatchRecords = 500;
 
-    /// <summary>The whole backlog went into one flush turn, for which all partitions of the node waited.</summary>
+    /// <summary>The whole backlog went into one group commit, for which all partitions of the node waited.</summary>
     [Fact]
     public void AFollowerFetchesNoFasterThanItSyncs()
     {
@@ -24,7 +24,7 @@ public sealed class SlowDiskTests
             return bounds?.Durable.Offset.Value >= Batches * BatchRecords;
         });
 
-        // Two portions and the rest, of answers that are up to four times the ordinary size.
+        // Allows for two portions and a remainder, with responses of up to four times the ordinary size.
         Assert.InRange(unsyncedMax, AnswerBytes, 3 * 4 * AnswerBytes);
         scenario.BeginWriting();
         scenario.End("{1,2,3}");

@@ -9,7 +9,10 @@ public sealed class SlowLinkTests
 {
     private static readonly TopicPartition Orders = new("orders", 0);
 
-    /// <summary>Each repetition got a copy, and the copies took most of the link from a node that was catching up.</summary>
+    /// <summary>
+    /// The leader sent the entries again for each repeated fetch, and the duplicates used most of the bandwidth of a node that was catching
+    /// up.
+    /// </summary>
     [Fact]
     public void LargeEntriesAreNotSentAgainWhileTheyMayBeInFlightButAfterTheyWereLost()
     {

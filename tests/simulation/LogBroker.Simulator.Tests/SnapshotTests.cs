@@ -324,7 +324,7 @@ public sealed class SnapshotTests
         s.Script.Ask(b => b.DeleteTopic("passing", null, false, default));
     }
 
-    /// <summary>Creates and deletes topics until so many further snapshots were written, and the log begins at the last.</summary>
+    /// <summary>Creates and deletes topics until the given number of snapshots were written, and the log begins at the last.</summary>
     private static void Trim(ArchiveScript s, int times)
     {
         for (int i = 0; i < times; i++)

@@ -3,12 +3,12 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator.Tests;
 
-/// <summary>What leaders say of how old their tables may be.</summary>
+/// <summary>The staleness that leaders report for their tables.</summary>
 public sealed class TableFreshnessTests
 {
     private static readonly TopicPartition Topic = new("t", 0);
 
-    /// <summary>A leader that was cut off said that its table was not behind at all, until it found out.</summary>
+    /// <summary>An isolated leader reported its table as up to date until it noticed the isolation.</summary>
     [Fact]
     public void AnIsolatedLeaderReportsHowStaleItsTableMayBe()
     {
@@ -36,8 +36,8 @@ public sealed class TableFreshnessTests
     }
 
     /// <summary>
-    /// A leader that did not know yet what is committed held a view of nothing for a whole one: after a power cut of all nodes every key
-    /// was gone for a moment.
+    /// A leader that did not yet know what was committed served an empty table as complete. After a power cut of all nodes, every key was
+    /// missing for a moment.
     /// </summary>
     [Fact]
     public void NoKeyIsMissedWhileANewLeaderLearnsWhatIsCommitted()

@@ -4,7 +4,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator.Tests;
 
-/// <summary>When a follower hears of a new high watermark (R13).</summary>
+/// <summary>The time that a new high watermark takes to reach a follower (R13).</summary>
 public sealed class WatermarkTests
 {
     private const int Writes = 100;
@@ -54,8 +54,8 @@ public sealed class WatermarkTests
     }
 
     /// <summary>
-    /// A consumer learns an offset from the leader and asks a follower at once. Redpanda refused that (redpanda-data/redpanda#31581), and
-    /// Kafka let the fetch wait its whole time (KAFKA-14334).
+    /// A consumer learns an offset from the leader and fetches it from a follower at once. Redpanda refused that
+    /// (redpanda-data/redpanda#31581), and Kafka let the fetch wait until its timeout (KAFKA-14334).
     /// </summary>
     [Fact]
     public void AFirstFetchAtAFollowerWaitsForTheHighWatermarkAndNoLonger()
@@ -76,7 +76,7 @@ public sealed class WatermarkTests
     {
         Script script = Script.Start(3);
         script.Create(Topic.Topic, config: config);
-        script.Ask(b => b.TransferLeader(Topic, new NodeId(1), CancellationToken.None)); // the node that is sent to first
+        script.Ask(b => b.TransferLeader(Topic, new NodeId(1), CancellationToken.None)); // the node that gets the first request
         script.Send(Topic, script.Batch(1, key: "k"));
         script.Converge();
         return script;
@@ -87,7 +87,7 @@ public sealed class WatermarkTests
 
     private static NodeId Follower(Script script) => Replicas(script).First(replica => !replica.Serves).Node;
 
-    /// <summary>Writes, with a moment after each write in which the follower has everything.</summary>
+    /// <summary>Counts the fetch responses without entries during writes. The follower catches up after each write.</summary>
     private static int AnswersWithoutItems(Script script, NodeId follower)
     {
         PartitionId id = script.Cluster.Checks.Find(Topic)!.Id;

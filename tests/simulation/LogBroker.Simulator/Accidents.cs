@@ -3,7 +3,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator;
 
-/// <summary>What a node may find when it restarts: a lost file, a file that it cannot read for a while, or a wrong clock.</summary>
+/// <summary>Faults that a node may find when it restarts: a lost file, a file that it cannot read for a while, or a wrong clock.</summary>
 internal sealed class Accidents(SimCluster cluster, Swarm swarm, Action<string, SimNode, Action<SimNode>> count)
 {
     private readonly SimRandom _random = new(cluster.Seed ^ 0xF11E_0000_F11E_0000);
@@ -31,7 +31,7 @@ internal sealed class Accidents(SimCluster cluster, Swarm swarm, Action<string, 
         }
     }
 
-    /// <summary>Mostly a segment.</summary>
+    /// <summary>Picks a random file, usually a segment.</summary>
     private string? PickFile(SimNode node, string directory)
     {
         string ending = _random.Chance(0.7) ? ".log" : "";

@@ -3,7 +3,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator;
 
-/// <summary>What the cluster owes for a record.</summary>
+/// <summary>The guarantee that the cluster must keep for a record.</summary>
 [Flags]
 internal enum Promise
 {
@@ -12,7 +12,7 @@ internal enum Promise
     /// <summary>Readers get it at its offset.</summary>
     Readable = 1,
 
-    /// <summary>The store has it, unless readers get it. The log went back before it, so the store may have its last copy.</summary>
+    /// <summary>Readers get it, or the store has it. The log was rolled back to before it, so the store may have its last copy.</summary>
     Stored = 2,
 
     /// <summary>The queue delivers it, or writes its dead letter.</summary>
@@ -46,7 +46,7 @@ internal sealed class AcknowledgedRecords(TopicChanges topics)
     /// <summary>Adds the committed records of a partition's model before an offset, apart from those that may be gone already.</summary>
     public void AddCommitted(SimPartition partition, Offset end, Func<RecordId, Promise> promiseOf)
     {
-        // A batch that is not committed yet may still be, and may then replace a key.
+        // An uncommitted batch may still be committed, and may then replace a key.
         var newest = new Dictionary<string, Offset>();
         foreach (RecordId record in partition.Compaction is null ? [] : partition.Appended.SelectMany(batch => RecordId.AllOf(batch)))
         {

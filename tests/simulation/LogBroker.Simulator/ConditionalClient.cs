@@ -25,7 +25,7 @@ internal sealed class ConditionalClient(Clients clients, TopicPartition partitio
     /// <summary>Conditions that held.</summary>
     public long Held { get; private set; }
 
-    /// <summary>Conditions that did not.</summary>
+    /// <summary>Conditions that failed.</summary>
     public long Refused { get; private set; }
 
     /// <summary>True when no batch is in flight or unresolved.</summary>

@@ -66,7 +66,7 @@ internal sealed class NodeOperator(Clients clients, MembershipMix mix, Faults fa
         }
     }
 
-    /// <summary>Machines are switched on and off a little after the metadata says so. A command may also take effect late.</summary>
+    /// <summary>Switches machines on and off shortly after the member list changes. A command may also take effect late.</summary>
     private void FollowMembers()
     {
         if (_joining is not null && IsMember(_joining))
@@ -202,7 +202,7 @@ internal sealed class NodeOperator(Clients clients, MembershipMix mix, Faults fa
 
     private void Note(BrokerError? error) => LastRefusal = error;
 
-    /// <summary>After a read error the node only asks to be started again. Emptying it could take a partition's majority.</summary>
+    /// <summary>After a read error the node only needs a restart. Wiping it could cost a partition its majority.</summary>
     private static bool RefusesItsDirectory(SimNode node) => node is { Joinings: > 0, Refusal: { Code: ErrorCode.InvalidConfig } refusal }
         && !refusal.Message.Contains("Start again once it can be read", StringComparison.Ordinal);
 

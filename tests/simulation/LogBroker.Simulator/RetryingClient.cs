@@ -5,8 +5,8 @@ using LogBroker.TestKit;
 namespace LogBroker.Simulator;
 
 /// <summary>
-/// A client that knows only what the brokers respond, so it also works where the model of the log does not. It repeats each request on
-/// one node after the other. Tasks complete, and their continuations run, in the scheduler's steps. Not thread-safe.
+/// A client that sees only the brokers' responses, so it also works where the model of the log does not. It repeats each request on one
+/// node after the other. Tasks complete, and their continuations run, in the scheduler's steps. Not thread-safe.
 /// </summary>
 internal sealed class RetryingClient(Clients clients)
 {

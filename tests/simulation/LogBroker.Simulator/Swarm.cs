@@ -225,7 +225,7 @@ internal sealed record Swarm
     /// <summary>The nodes' journals; null if they sync each log.</summary>
     public JournalSettings? Journal { get; init; }
 
-    /// <summary>The least setting: a snapshot then follows as many bytes of changes as the last one had.</summary>
+    /// <summary>The smallest setting: the controller writes a snapshot once the changes are as large as the previous snapshot.</summary>
     public const int SnapshotBytes = 1;
 
     /// <summary>If set, the controller writes snapshots of the metadata as often as it may, in parts of this size.</summary>

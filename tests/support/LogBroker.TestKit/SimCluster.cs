@@ -11,7 +11,7 @@ namespace LogBroker.TestKit;
 /// </summary>
 internal sealed class SimCluster
 {
-    /// <summary>As in a real cluster.</summary>
+    /// <summary>The fetch size limit of a real cluster.</summary>
     public const int FetchBytesUsual = 1024 * 1024;
 
     public const int SweepTicksUsual = 20;

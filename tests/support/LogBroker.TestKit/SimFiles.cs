@@ -1,6 +1,6 @@
 namespace LogBroker.TestKit;
 
-/// <summary>Looks into the files of a topic on simulated disks, whatever the brokers think of them.</summary>
+/// <summary>Reads the files of a topic directly from simulated disks, bypassing the brokers.</summary>
 internal static class SimFiles
 {
     public static string[] Of(SimNode node, string topic) =>
@@ -10,7 +10,7 @@ internal static class SimFiles
     public static string[] SegmentsOf(SimNode node, string topic) =>
         [.. Of(node, topic).Where(file => Path.GetExtension(file) == ".log" && file.Split('/')[4] == "0")];
 
-    /// <summary>Those of the values that any file of the topic has, also one that was set aside.</summary>
+    /// <summary>Returns the given values that occur in any file of the topic, including files that were set aside.</summary>
     public static HashSet<byte[]> ValuesOn(IEnumerable<SimNode> nodes, string topic, IEnumerable<byte[]> values)
     {
         byte[][] files = [.. nodes.SelectMany(node => Of(node, topic).Select(node.Disk.ReadAll))];

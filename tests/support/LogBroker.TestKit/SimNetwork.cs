@@ -42,7 +42,7 @@ internal sealed class SimNetwork
 
     public long MessagesDelivered { get; private set; }
 
-    /// <summary>True once a leader has told a follower that it may be quiet.</summary>
+    /// <summary>True once a leader has confirmed to a follower that it may stop fetching.</summary>
     public bool HasConfirmed { get; private set; }
 
     internal SimCluster Cluster => _cluster;

@@ -147,7 +147,7 @@ internal sealed class SimNode
         process.Enter(() => _ = Open(around, process));
     }
 
-    /// <summary>Runs something in the broker's process, soon after it wakes up; never when it is not up.</summary>
+    /// <summary>Runs a call in the broker's process, after any pause has ended. Drops it if the node is not up.</summary>
     public void Call(Func<Broker, Task> call)
     {
         if (Broker is not { } broker || _process is not { } process)
@@ -158,7 +158,7 @@ internal sealed class SimNode
         process.Enter(() => _ = Guarded(call(broker), process));
     }
 
-    /// <summary>Runs something in whatever process there is.</summary>
+    /// <summary>Runs an action in the node's current process, if there is one.</summary>
     public void Enter(Action action) => _process?.Enter(action);
 
     /// <summary>Kills the process. Any mode other than <see cref="LossMode.KeepAll"/> simulates a power cut.</summary>

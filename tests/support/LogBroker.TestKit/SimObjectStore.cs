@@ -110,7 +110,7 @@ public sealed class SimObjectStore : IObjectStore
     {
     }
 
-    /// <summary>Lets the held requests go on, and holds no more.</summary>
+    /// <summary>Resumes the held requests, and holds no more.</summary>
     internal void Release()
     {
         Holds = null;

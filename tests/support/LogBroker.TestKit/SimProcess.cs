@@ -33,7 +33,7 @@ internal sealed class SimProcess(SimScheduler scheduler, Func<long> wallOffsetTi
 
     public TimeProvider Time => field ??= new SimTime(this, scheduler, wallOffsetTicks);
 
-    /// <summary>Runs something in this process: now, when it wakes up, or never.</summary>
+    /// <summary>Runs an action in this process. A pause delays the action, and a dead process drops it.</summary>
     public void Enter(Action action)
     {
         if (!IsAlive)
@@ -73,7 +73,7 @@ internal sealed class SimProcess(SimScheduler scheduler, Func<long> wallOffsetTi
         }
     }
 
-    /// <summary>An asynchronous method ended with an exception that nobody awaits. Inside the process.</summary>
+    /// <summary>Reports the exception of an asynchronous method that is not awaited. Call it inside the process.</summary>
     public void Escape(Exception exception) => _escaped ??= exception;
 
     /// <summary>Runs the oldest continuation; false when there is none. Inside the process.</summary>
@@ -90,7 +90,7 @@ internal sealed class SimProcess(SimScheduler scheduler, Func<long> wallOffsetTi
 
     public void Pause() => IsPaused = true;
 
-    /// <summary>Pauses it and stops its monotonic clock, as when the machine sleeps. Its wall clock goes on.</summary>
+    /// <summary>Pauses the process and stops its monotonic clock, as when the machine sleeps. Its wall clock keeps running.</summary>
     public void Suspend()
     {
         IsPaused = true;

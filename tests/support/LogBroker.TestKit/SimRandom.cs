@@ -22,7 +22,7 @@ public sealed class SimRandom(ulong seed) : Random
     /// <summary>True with a probability of 0 to 1; draws nothing for 0, so that a fault that is off costs nothing.</summary>
     public bool Chance(double probability) => probability > 0 && NextDouble() < probability;
 
-    /// <summary>A number from one to the other, both included.</summary>
+    /// <summary>A number between the two bounds, inclusive.</summary>
     public long Between(long min, long max) => min >= max ? min : min + (long)(NextULong() % (ulong)(max - min + 1));
 
     /// <summary>A number from 0 to a maximum, small ones more often.</summary>

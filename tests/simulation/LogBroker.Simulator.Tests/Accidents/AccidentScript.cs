@@ -5,7 +5,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator.Tests;
 
-/// <summary>A <see cref="Script"/> with a client and an operator who know only what the brokers respond.</summary>
+/// <summary>A <see cref="Script"/> with a client and an operator that see only the brokers' responses.</summary>
 internal sealed class AccidentScript(Script script) : IDisposable
 {
     public static readonly TopicPartition T = new("t", 0);

@@ -40,7 +40,7 @@ internal sealed record FileDamage(string File, Harm Harm, bool LosesState)
         {
             node.Store.Restore(older.Store);
         }
-        else if (File != "nodes.json" || node.Disk.FileExists(PathOn(node))) // a node that runs alone has none
+        else if (File != "nodes.json" || node.Disk.FileExists(PathOn(node))) // a single-node cluster has none
         {
             Apply(node, PathOn(node), older);
         }
@@ -51,7 +51,7 @@ internal sealed record FileDamage(string File, Harm Harm, bool LosesState)
         }
     }
 
-    /// <summary>Without the zeros of an active segment or a journal file.</summary>
+    /// <summary>The length without the trailing zeros of an active segment or a journal file.</summary>
     private static int WrittenBytesOf(SimDisk disk, string path) => Head(disk, path).AsSpan().LastIndexOfAnyExcept((byte)0) + 1;
 
     private static byte[] Head(SimDisk disk, string path)

@@ -40,7 +40,7 @@ public sealed class FileDamageTests
             return;
         }
 
-        // Only as a leader does it show what it has. A read may find damage that the start did not, so it leads twice.
+        // Reads check the node's records only while it leads. A read may find damage that startup did not, so it leads twice.
         for (int turn = 0; turn < 2; turn++)
         {
             foreach (TopicInfo topic in script.Node(2).Broker!.Topics.Topics)
@@ -110,7 +110,7 @@ public sealed class FileDamageTests
         Assert.True(failures.Count == 0, string.Join('\n', failures));
     }
 
-    /// <summary>The next start then trusts even the last segments. There is no journal, but the marker of a clean shutdown.</summary>
+    /// <summary>After a clean shutdown there is no journal, and the next start trusts even the last segments.</summary>
     private static AccidentScript DamageAfterCleanStop(PopulatedCluster data, FileDamage damage, int victim)
     {
         AccidentScript script = data.Start(_ => { });
@@ -141,7 +141,7 @@ public sealed class FileDamageTests
         Assert.Empty(script.DrainQueue(Queue));
     }
 
-    /// <summary>Recovers the partition if it needs that. Null where the remedy needs stopped nodes.</summary>
+    /// <summary>Reads the partition, after recovering it if necessary. Returns null if the repair requires stopping the nodes.</summary>
     private static List<RecordId>? ReadAfterRemedy(AccidentScript script, TopicPartition partition, int[] victims)
     {
         if (victims.Any(node => script.Hosted(node, partition) is null) || !script.Cluster.Nodes.Any(n => n.Broker!.Cluster.IsController))

@@ -5,7 +5,10 @@ using static LogBroker.Simulator.Tests.AccidentScript;
 
 namespace LogBroker.Simulator.Tests;
 
-/// <summary>A missing first segment was taken for a trim on all nodes, and a damaged log was deleted before a copy was known.</summary>
+/// <summary>
+/// Regression tests: all nodes mistook a missing first segment for a trim, and a damaged log was deleted before another replica was known
+/// to have its records.
+/// </summary>
 public sealed class LostSegmentTests
 {
     [Theory]

@@ -110,7 +110,7 @@ public sealed class PartitionRecoveryTests
         script.AssertServes(0, 1);
     }
 
-    /// <summary>It replays the metadata, and with that the decision that once chose it.</summary>
+    /// <summary>The node replays the metadata log, including the recovery that once chose its replica.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -59,10 +59,10 @@ internal sealed class PopulatedCluster
     /// <summary>Node 1 has led every partition.</summary>
     public IReadOnlyList<SimDiskCopy> Disks { get; }
 
-    /// <summary>From before the first transaction and the second trim.</summary>
+    /// <summary>The disks as they were before the first transaction and the second trim.</summary>
     public IReadOnlyList<SimDiskCopy> Older { get; }
 
-    /// <summary>What a reader of committed records gets from <see cref="Orders"/>.</summary>
+    /// <summary>The records that a reader of committed records gets from <see cref="Orders"/>.</summary>
     public IReadOnlyList<RecordId> Records { get; }
 
     /// <summary>The newest record of each key in <see cref="Table"/>.</summary>

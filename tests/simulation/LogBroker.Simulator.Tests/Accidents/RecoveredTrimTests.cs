@@ -46,7 +46,7 @@ public sealed class RecoveredTrimTests
         AssertContinuesEmptyAt(script, 21);
     }
 
-    /// <summary>A log with an uncommitted epoch marker is more advanced than a start in the epoch before it, however far that is.</summary>
+    /// <summary>A log with an uncommitted epoch marker counts as more advanced than any log start in the previous epoch.</summary>
     [Fact]
     public void ATrimPastTheEndOfTheChosenLogLeavesThePartitionEmptyAtTheTrimOffset()
     {

@@ -137,8 +137,8 @@ public sealed class WrongClockTests
     }
 
     /// <summary>
-    /// The last agreed time, and the heartbeats from before the sleep, are behind by its length. A record that was dated by them would
-    /// expire as soon as the nodes agree again.
+    /// After a suspension, the last agreed time and the last heartbeats are out of date by its length. A record that got its time from them
+    /// would expire as soon as the clocks agree again.
     /// </summary>
     [Theory]
     [InlineData(0, false)]

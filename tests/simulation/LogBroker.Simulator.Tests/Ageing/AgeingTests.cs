@@ -14,10 +14,12 @@ public sealed class AgeingTests(ITestOutputHelper output)
     private const int TenantsAtOnce = 4;
     private const double GrowthMax = 1.1;
 
-    /// <summary>These have limits: a partition's 64 append times and 32 read cursors, and the cleaner's buffer for one batch.</summary>
+    /// <summary>
+    /// Structures with a size limit: a partition's 64 append times and 32 read cursors, and the cleaner's buffer for one batch.
+    /// </summary>
     private static readonly string[] Bounded = ["AppendTimes", "AppendTimes._marks", "Cursor", "RecordMemory._array"];
 
-    /// <summary>These do grow: an election leaves a marker until the log start passes it, which in a compacted log is never.</summary>
+    /// <summary>Epoch markers do accumulate: each stays until the log start passes it, which never happens in a compacted log.</summary>
     private static readonly string[] EpochMarkers = ["EpochMarkers", "EpochTable._markers", "LogEpochs._markers"];
 
     [HeavyFact]

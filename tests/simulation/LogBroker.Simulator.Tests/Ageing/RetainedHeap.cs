@@ -16,7 +16,7 @@ internal sealed class RetainedHeap
     private const int LengthBytes = 8;
     private const BindingFlags OwnFields = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
-    /// <summary>These lead to what the whole process shares.</summary>
+    /// <summary>Types that are not followed, because they refer to objects that the whole process shares.</summary>
     private static readonly Type[] Shared =
     [
         typeof(MemberInfo), typeof(Assembly), typeof(Thread), typeof(ExecutionContext), typeof(Meter), typeof(Instrument),

@@ -7,8 +7,8 @@ using LogBroker.Protocol.Peer.V1;
 namespace LogBroker.Simulator.Tests;
 
 /// <summary>
-/// An application that uses one of everything under a name of its own, on its own topic and on the shared one. When it leaves, it deletes
-/// what never expires. Its groups, producers, transactional id and records are left to expire.
+/// An application that uses every feature once, on its own topic and on the shared one. When it leaves, it deletes the resources that never
+/// expire. Its groups, producers, transactional id and records are left to expire.
 /// </summary>
 internal sealed class Tenant(AgeingCluster cluster, int number)
 {

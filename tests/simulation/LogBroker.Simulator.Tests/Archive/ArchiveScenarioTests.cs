@@ -6,7 +6,7 @@ using static LogBroker.Simulator.Tests.ArchiveScript;
 
 namespace LogBroker.Simulator.Tests;
 
-/// <summary>Failures that were reported for other systems, and bad days of a store. Rules: docs/internals/archive.md.</summary>
+/// <summary>Failures that were reported for other systems, and failures of the object store. Rules: docs/internals/archive.md.</summary>
 public sealed class ArchiveScenarioTests
 {
     private static bool IsUpload(string operation, string key) => operation == "put" && key.Contains("/log-", StringComparison.Ordinal);

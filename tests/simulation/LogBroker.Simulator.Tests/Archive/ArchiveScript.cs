@@ -20,7 +20,7 @@ internal sealed class ArchiveScript : IDisposable
     private int _values;
 
     /// <param name="nodes">The nodes.</param>
-    /// <param name="objects">Those of another cluster's store. The invariants of replication are then not checked.</param>
+    /// <param name="objects">The objects of another cluster's store. The invariants of replication are then not checked.</param>
     /// <param name="seed">Another seed gives another cluster id.</param>
     /// <param name="with">Changes the settings.</param>
     /// <param name="prepare">Changes the cluster before its nodes start.</param>

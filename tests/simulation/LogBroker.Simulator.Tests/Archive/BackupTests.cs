@@ -74,7 +74,7 @@ public sealed class BackupTests
         friday.Write(Table, 2, i => $"monday {i}");
         friday.UntilUploaded();
         SimDiskCopy monday = friday.Script.Node(1).Copy();
-        friday.CrashLeader(Table); // both histories go on in the same leader epoch
+        friday.CrashLeader(Table); // both histories continue in the same leader epoch
         friday.Write(Table, 3, i => $"friday {i}");
         friday.UntilUploaded();
         string[] keys = [.. friday.Store.Objects.Keys];

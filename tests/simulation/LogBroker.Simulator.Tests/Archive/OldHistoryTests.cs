@@ -6,7 +6,10 @@ using static LogBroker.Simulator.Tests.ArchiveScript;
 
 namespace LogBroker.Simulator.Tests;
 
-/// <summary>A node runs on Monday's copy of its directory, while the store has Tuesday. Rules: docs/internals/archive.md.</summary>
+/// <summary>
+/// A node runs on a stale copy of its directory ("Monday"), while the store has later records ("Tuesday"). Rules:
+/// docs/internals/archive.md.
+/// </summary>
 public sealed class OldHistoryTests
 {
     private const string Kept = "remote.storage.enable=true retention.ms=-1";

@@ -3,7 +3,9 @@ using static LogBroker.Simulator.Tests.ArchiveScript;
 
 namespace LogBroker.Simulator.Tests;
 
-/// <summary>Objects that the metadata has given up are deleted, and then forgotten. Rules: docs/internals/archive.md.</summary>
+/// <summary>
+/// Objects that the metadata marks for removal are deleted, and the mark is then dropped. Rules: docs/internals/archive.md.
+/// </summary>
 public sealed class RemovalTests
 {
     private const long HourMs = 1_200;

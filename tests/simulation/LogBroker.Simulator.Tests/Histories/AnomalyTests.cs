@@ -2,7 +2,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator.Tests.Histories;
 
-/// <summary>Each anomaly of reads and writes is found, and what is only near it is not.</summary>
+/// <summary>The checker finds each anomaly of reads and writes, and accepts similar histories that are valid.</summary>
 public sealed class AnomalyTests
 {
     [Fact]

@@ -2,7 +2,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator.Tests.Histories;
 
-/// <summary>Orders: sends, acknowledgements, real time, nodes and replicas.</summary>
+/// <summary>The checks of order: sends, acknowledgements, real time, nodes and replicas.</summary>
 internal sealed partial class PlainChecker
 {
     private void CheckSends()
@@ -57,7 +57,7 @@ internal sealed partial class PlainChecker
         return Enumerable.Range(0, nodes.Count).Any(node => reaches[node, node]);
     }
 
-    // Writers stand in the order of their values; a writer stands in front of every poll that saw its value or a later one.
+    // Sends are ordered by their values. A send comes before every poll that saw its value or a later one.
     private static bool IsDataEdge(Node from, Node to) =>
         from.WritesIndex >= 0 && (to.WritesIndex > from.WritesIndex || to.ReadsIndex >= from.WritesIndex);
 

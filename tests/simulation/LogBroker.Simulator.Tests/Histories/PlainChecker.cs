@@ -3,8 +3,8 @@ using LogBroker.TestKit;
 namespace LogBroker.Simulator.Tests.Histories;
 
 /// <summary>
-/// The checks once more, straight from their definitions, with sets and loops in loops: slow, and not like the other implementation in
-/// anything but its result. Kinds only; no vacuity.
+/// A slow reference implementation of the history checker, written straight from the definitions with sets and nested loops. It reports
+/// only the kinds of anomaly, and does not check for vacuous runs.
 /// </summary>
 internal sealed partial class PlainChecker
 {

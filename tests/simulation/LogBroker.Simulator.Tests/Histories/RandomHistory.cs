@@ -3,8 +3,8 @@ using LogBroker.TestKit;
 namespace LogBroker.Simulator.Tests.Histories;
 
 /// <summary>
-/// A small history by a seed: a broker that keeps its promises, clients with several sends on their way, and after that a number of lies.
-/// Without lies it must be valid.
+/// Generates a small history from a seed: a correct broker, clients with several sends in flight, and randomly injected errors. Without
+/// those errors the history must be valid.
 /// </summary>
 internal sealed class RandomHistory
 {
@@ -144,7 +144,7 @@ internal sealed class RandomHistory
         History.Complete(invocation, type, Tick(), [.. records]);
         if (type == OpType.Info)
         {
-            // Nobody took it: the next poll begins where this one did.
+            // The client did not get the result, so the next poll begins where this one did.
             foreach (var group in records.Where(r => r.Partition < PartitionsCount).GroupBy(r => r.Partition))
             {
                 _places[(process, group.Key)] = (int)Math.Max(0, group.Min(r => r.Offset));
@@ -225,7 +225,7 @@ internal sealed class RandomHistory
             return;
         }
 
-        // A process that is told watermarks and reads nothing else.
+        // A process that only receives watermarks.
         long watermark = Lies() ? _random.Next(5) : _log[partition].Count;
         History.Mark(20, OpAction.Watermark, Tick(), new PlacedRecord(partition, watermark, RecordValue.Unreadable));
         if (_random.Next(2) == 0 || _log[partition].Count == 0)

@@ -2,7 +2,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator.Tests.Histories;
 
-/// <summary>Whole reads of replicas: what is unknown, lost, out of order or different there, and values never seen.</summary>
+/// <summary>Full reads of replicas reveal unknown, lost, reordered, differing and unseen records.</summary>
 public sealed class ReplicaTests
 {
     [Fact]

@@ -3,8 +3,8 @@ using LogBroker.TestKit;
 namespace LogBroker.Simulator.Tests.Histories;
 
 /// <summary>
-/// Writes a history by hand. Times rise by one millisecond with each entry, unless a wait is told. Partition 0 unless said otherwise; a
-/// value is written as its number, of the writer that the process is.
+/// Builds a history by hand. Each entry takes one millisecond, unless the test adds a wait. The default partition is 0. A value is given as
+/// its number, and its writer is the process.
 /// </summary>
 internal sealed class Scenario
 {
@@ -18,7 +18,7 @@ internal sealed class Scenario
 
     public static RecordValue Value(int number, int writer = 1) => new(writer, number);
 
-    /// <summary>A process sends, and nothing comes back yet.</summary>
+    /// <summary>A process begins a send, which has no response yet.</summary>
     public Scenario Sends(int process, params int[] numbers) => SendsTo(0, process, numbers);
 
     public Scenario SendsTo(int partition, int process, params int[] numbers)
@@ -33,7 +33,7 @@ internal sealed class Scenario
         return this;
     }
 
-    /// <summary>An earlier send ends.</summary>
+    /// <summary>An earlier send is acknowledged.</summary>
     public Scenario Acked(int process, int number, long offset) =>
         Ended(OpType.Ok, process, new PlacedRecord(0, offset, Value(number, process)));
 
@@ -50,7 +50,7 @@ internal sealed class Scenario
     /// <summary>Sends and acknowledges, one after the other.</summary>
     public Scenario Wrote(int process, int number, long offset) => Sends(process, number).Acked(process, number, offset);
 
-    /// <summary>A process polls and is given these.</summary>
+    /// <summary>A process polls and receives these records.</summary>
     public Scenario Polled(int process, params (long Offset, int Number)[] records) =>
         PolledRecords(process, OpType.Ok, [.. records.Select(r => new PlacedRecord(0, r.Offset, Value(r.Number)))]);
 
@@ -87,7 +87,7 @@ internal sealed class Scenario
         return this;
     }
 
-    /// <summary>A replica's whole read: these numbers of writer 1 from offset 0 on.</summary>
+    /// <summary>Adds a full read of a replica: these numbers of writer 1, starting at offset 0.</summary>
     public Scenario Replica(int node, params int[] numbers) => ReplicaAt(node, 0, 1, numbers);
 
     public Scenario ReplicaAt(int node, long logStart, ulong hash, params int[] numbers)
@@ -104,7 +104,7 @@ internal sealed class Scenario
 
     public CheckReport Check() => HistoryChecker.Check(History, Options with { Replicas = _replicas });
 
-    /// <summary>The only bad kinds are these.</summary>
+    /// <summary>Asserts that the checker finds exactly these kinds of violation.</summary>
     public CheckReport Shows(params Anomaly[] kinds)
     {
         var report = Check();

@@ -2,7 +2,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator.Tests.Histories;
 
-/// <summary>The checker against a slow and obvious second one, on many small histories; and its time on a large one.</summary>
+/// <summary>Compares the checker with a slow reference implementation on many small histories.</summary>
 public sealed class TwoImplementationsTests
 {
     private const int HistoriesCount = 3000;
@@ -35,7 +35,7 @@ public sealed class TwoImplementationsTests
             if (expected.Contains(Anomaly.Duplicate) || expected.Contains(Anomaly.InconsistentOffsets)
                 || report.Findings.Any(finding => finding.Kind == Anomaly.Duplicate))
             {
-                // Without one order of the values both are sound and neither is complete.
+                // If the values have no single order, both checkers report only real anomalies, but each may miss some.
                 kinds.Remove(Anomaly.RealtimeCycle);
                 expected.Remove(Anomaly.RealtimeCycle);
             }

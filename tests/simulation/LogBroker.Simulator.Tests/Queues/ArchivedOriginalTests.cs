@@ -37,7 +37,7 @@ public sealed class ArchivedOriginalTests : IDisposable
         Assert.Equal(Enumerable.Repeat<int?>(RecordBytes, Records), _script.Letters.Select(letter => letter.Value?.Length));
     }
 
-    /// <summary>The waits for room in the cache multiplied, until the partition's loop had no time for anything else.</summary>
+    /// <summary>The waits for free space in the cache multiplied, until the partition's loop had no time for anything else.</summary>
     [Fact]
     public void Q12_WaitingForArchivedRecordsTakesLittleWork()
     {

@@ -5,7 +5,7 @@ using static LogBroker.Simulator.Tests.QueueScript;
 
 namespace LogBroker.Simulator.Tests;
 
-/// <summary>What workers get, also when other workers, records or the dead-letter topic misbehave.</summary>
+/// <summary>Deliveries to workers, also when other workers, records or the dead-letter topic misbehave.</summary>
 public sealed class QueueDeliveryTests
 {
     [Fact]
@@ -95,7 +95,7 @@ public sealed class QueueDeliveryTests
         Assert.InRange(script.NowMs - dueMs, 0, 20);
     }
 
-    /// <summary>Schedules followed the clock of retention, which ignores the time that a machine has slept for an hour.</summary>
+    /// <summary>Schedules used the clock of retention, which takes an hour to accept the time that passed during a suspension.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(3)]

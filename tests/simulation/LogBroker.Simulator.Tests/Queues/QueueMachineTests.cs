@@ -5,7 +5,9 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator.Tests;
 
-/// <summary>Runs the machine beside a naive model that keeps every record in a list, and has no pages, heaps or parked keys.</summary>
+/// <summary>
+/// Compares the queue's state machine with a naive model that keeps every record in a list, and has no pages, heaps or parked keys.
+/// </summary>
 public sealed class QueueMachineTests
 {
     [Fact]

@@ -391,7 +391,7 @@ public sealed class ReportedQueueTests
         Assert.Empty(other.Fetch());
     }
 
-    /// <summary>pulsar#2584: it came after twice the lock time.</summary>
+    /// <summary>pulsar#2584: the record was redelivered after twice the lock time.</summary>
     [Fact]
     public void AnUnsettledRecordIsRedeliveredAfterOneLockTime()
     {

@@ -5,7 +5,7 @@ using static LogBroker.Simulator.TransactionProtocol;
 
 namespace LogBroker.Simulator.Tests;
 
-/// <summary>What committed readers get, through aborts, failovers and compaction.</summary>
+/// <summary>Reads of committed records across aborts, failovers and compaction.</summary>
 public sealed class CommittedReadTests
 {
     [Fact]

@@ -111,7 +111,7 @@ public sealed class CoordinatorFailureTests
         Assert.Equal(["first", "last"], _s.Read(A, 2).Where(value => value is "first" or "last"));
     }
 
-    /// <summary>KIP-664. In Kafka this tears the transaction.</summary>
+    /// <summary>KIP-664. In Kafka this breaks the transaction's atomicity.</summary>
     [Fact]
     public void X23_An_abort_in_one_partition_aborts_all()
     {

@@ -163,7 +163,7 @@ internal sealed class ArchiveWorkload
             ? null
             : Cluster.Scheduler.After(SimScheduler.Ms(100), () => SwitchOn(topic, _clients.Next(response.Error))));
 
-    /// <summary>The record that is found has the time, and no earlier one has it unless it may be deleted.</summary>
+    /// <summary>The record that is found must match the timestamp, and no earlier one may match unless it can have been deleted.</summary>
     private void FindTime()
     {
         TopicPartition name = _random.Pick(_topics.Partitions);

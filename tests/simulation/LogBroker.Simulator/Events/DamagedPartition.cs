@@ -5,9 +5,9 @@ using LogBroker.TestKit;
 namespace LogBroker.Simulator;
 
 /// <summary>
-/// Creates a topic with one to three replicas, and takes segments from some of them. No other record may be deleted. If the partition has
-/// lost its majority, an operator recovers it while a node crashes, and it must then serve what the plan said, and nothing that
-/// was aborted or trimmed. Not thread-safe.
+/// Creates a topic with one to three replicas, and deletes segments from some of them. No other record may be deleted. If the partition has
+/// lost its majority, an operator recovers it while a node crashes. It must then serve the records that the plan promised, and none that
+/// were aborted or trimmed. Not thread-safe.
 /// </summary>
 internal sealed class DamagedPartition(Clients clients, bool hasTransaction)
 {

@@ -15,10 +15,10 @@ internal sealed class OfflinePartition(
     private const int Producers = 3;
     private const int TimeoutMs = 3_000;
 
-    /// <summary>Time for the others to elect new leaders, and for the producers to go on.</summary>
+    /// <summary>Time for the other nodes to elect new leaders, and for the producers to resume.</summary>
     private const int ElectionMs = 4_000;
 
-    /// <summary>A leader asks the coordinator about an open transaction every five seconds (T13).</summary>
+    /// <summary>A leader queries the coordinator about an open transaction every five seconds (T13).</summary>
     private const int GraceMs = 6_000;
 
     private const int ProbeMs = 100;

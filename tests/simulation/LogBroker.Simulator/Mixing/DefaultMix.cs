@@ -64,7 +64,7 @@ internal sealed class DefaultMix
         return mix.WithAccidents(mix.WithOperations(mix.WithMoves(swarm, keepsNodes: narrowing.Nodes is not null)));
     }
 
-    /// <summary>Factors that take long, or that take other faults away, are rarer.</summary>
+    /// <summary>Factors that take long, or that disable other faults, are rarer.</summary>
     private static double ChanceOf(Factor factor) => factor switch
     {
         Factor.Crashes or Factor.Cuts or Factor.Journal => 0.7,

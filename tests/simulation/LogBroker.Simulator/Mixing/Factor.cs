@@ -2,7 +2,9 @@ using System.Text.RegularExpressions;
 
 namespace LogBroker.Simulator;
 
-/// <summary>A feature that a seed may use, or an event that may happen in it. Every pair of them must meet in some seed.</summary>
+/// <summary>
+/// A feature that a seed may use, or an event that may happen in it. Every pair of them must occur together in some seed.
+/// </summary>
 internal enum Factor
 {
     Groups,
@@ -51,7 +53,7 @@ internal static class Factors
 
     public static string NamesOf(IEnumerable<Factor> factors) => string.Join(',', factors.Order().Select(NameOf));
 
-    /// <summary>Reads names that commas separate. Returns null if one is unknown.</summary>
+    /// <summary>Parses comma-separated names. Returns null if one is unknown.</summary>
     public static HashSet<Factor>? Parse(string text)
     {
         string[] names = text.Split(',', StringSplitOptions.RemoveEmptyEntries);

@@ -1,6 +1,6 @@
 namespace LogBroker.Simulator;
 
-/// <summary>Counts the seeds in which each pair of factors met, which means that both really happened. Not thread-safe.</summary>
+/// <summary>Counts, for each pair of factors, the seeds in which both actually happened. Not thread-safe.</summary>
 internal sealed class PairCoverage
 {
     private readonly Dictionary<(Factor One, Factor Other), int> _seeds = [];

@@ -8,7 +8,7 @@ internal sealed record QueueMix
 {
     public const string Queue = "work";
 
-    /// <summary>A topic with keys and schedules, whose retention deletes all that the queue lets it.</summary>
+    /// <summary>A topic with keys and schedules, whose retention deletes every record that the queue no longer needs.</summary>
     public const string Jobs = "jobs";
     public const string DeadLetters = "dead";
 

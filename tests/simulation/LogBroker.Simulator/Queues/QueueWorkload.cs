@@ -49,7 +49,7 @@ internal sealed class QueueWorkload(Clients clients, TopicChanges topics)
 
     public void PauseWorkers() => _workers.ForEach(worker => worker.IsPaused = true);
 
-    /// <summary>Lets the workers go on, and makes them reject one job.</summary>
+    /// <summary>Resumes the workers, and makes them reject one job.</summary>
     public void ResumeWorkers(Offset rejected)
     {
         foreach (SimQueueWorker worker in _workers)

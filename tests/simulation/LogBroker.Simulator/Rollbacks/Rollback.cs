@@ -125,7 +125,7 @@ internal sealed class Rollback
         {
             node.Restore(copy, isSnapshot: _clients.Random.Chance(0.5));
 
-            // A single node may do without the signal, unless it has transactions.
+            // A single node needs no restored.signal, unless it has transactions.
             if (!_cluster.IsStandalone || _swarm.Transactions is not null)
             {
                 node.Disk.Open("/data/restored.signal", DiskAccess.CreateNew).Dispose();

@@ -5,8 +5,8 @@ using LogBroker.TestKit;
 namespace LogBroker.Simulator;
 
 /// <summary>
-/// Uses the features of a seed before and after its logs go back. Each of them names offsets outside the log, and none may mistake a new
-/// record for the lost one at its offset. Not thread-safe.
+/// Uses the features of a seed before and after its logs are rolled back. Each feature stores offsets outside the log, and must not mistake
+/// a new record for the lost one at the same offset. Not thread-safe.
 /// </summary>
 internal sealed class RollbackWorkload
 {
@@ -102,7 +102,9 @@ internal sealed class RollbackWorkload
         await _clients.Sleep(Random.UpTo(2_000));
     }
 
-    /// <summary>After a rollback: gives the lost offsets to new records, waits for whatever might delete them, and checks all.</summary>
+    /// <summary>
+    /// After a rollback, writes new records at the lost offsets, waits for anything that might delete them, and runs all checks.
+    /// </summary>
     public async Task GoOnAndCheck(bool isRestored)
     {
         if (_forgottenAbort is not null && await _forgottenAbort.BeginNext() is null)

@@ -3,7 +3,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator;
 
-/// <summary>Works out from the model of the log which records a cluster owes when the model ends. Not thread-safe.</summary>
+/// <summary>Derives from the final model of the log which records the cluster must keep. Not thread-safe.</summary>
 internal sealed class SurvivingRecords(SimCluster cluster, TopicChanges topics, QueueChecks? queue, StoredRecords stored)
 {
     /// <summary>Adds what any survivor has on its disk, and what the store has. Without survivors, no node is lost.</summary>

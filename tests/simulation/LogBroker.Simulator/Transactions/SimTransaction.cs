@@ -17,7 +17,7 @@ internal sealed record SimTransaction(string Id, ProducerIdentity Producer, long
 
     public bool AskedToCommit { get; set; }
 
-    /// <summary>What the coordinator said, or null if the producer cannot know.</summary>
+    /// <summary>The outcome that the coordinator reported, or null if the producer cannot know it.</summary>
     public bool? IsCommitted { get; set; }
 
     public SimTransactionalBatch Add(TopicPartition partition, ulong body)

@@ -5,7 +5,7 @@ using LogBroker.TestKit;
 namespace LogBroker.Simulator;
 
 /// <summary>
-/// Checks the invariants of docs/internals/transactions.md against what producers did and were told. <see cref="SimPartition"/> checks
+/// Checks the invariants of docs/internals/transactions.md against the producers' requests and responses. <see cref="SimPartition"/> checks
 /// those about readers. Not thread-safe.
 /// </summary>
 internal sealed class TransactionChecks

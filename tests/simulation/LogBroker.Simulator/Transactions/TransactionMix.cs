@@ -19,7 +19,7 @@ internal sealed record TransactionMix
     public double Freezes { get; init; }
 
     /// <summary>
-    /// The fraction of steps before which another producer takes the transactional id. The old one goes on until it is fenced.
+    /// The fraction of steps before which another producer takes the transactional id. The old one continues until it is fenced.
     /// </summary>
     public double Replacements { get; init; }
 

@@ -5,8 +5,8 @@ using LogBroker.TestKit;
 namespace LogBroker.Simulator;
 
 /// <summary>
-/// Copies numbered inputs to random partitions, one batch each, and commits the next input as a group's offset in the same
-/// transaction. It aborts, freezes and is replaced as its <see cref="TransactionMix"/> says. Not thread-safe.
+/// Copies numbered inputs to random partitions, one batch each, and commits the next input as a group's offset in the same transaction. It
+/// aborts, freezes and is replaced at the rates of its <see cref="TransactionMix"/>. Not thread-safe.
 /// </summary>
 internal sealed class TransactionalCopier(
     Clients clients, TransactionChecks checks, string id, TransactionProtocol protocol, IReadOnlyList<TopicPartition> partitions,

@@ -36,16 +36,16 @@ public enum OpAction : byte
 /// <summary>Whether an entry is an invocation or a completion, and with which result.</summary>
 public enum OpType : byte
 {
-    /// <summary>It begins.</summary>
+    /// <summary>The operation begins.</summary>
     Invoke,
 
-    /// <summary>It happened.</summary>
+    /// <summary>The operation took effect.</summary>
     Ok,
 
-    /// <summary>It did not happen and never will: only for a definite refusal.</summary>
+    /// <summary>The operation was definitely refused, and will never take effect.</summary>
     Fail,
 
-    /// <summary>It may have happened or may happen yet.</summary>
+    /// <summary>The outcome is unknown: the operation may have taken effect, or still may.</summary>
     Info,
 }
 
