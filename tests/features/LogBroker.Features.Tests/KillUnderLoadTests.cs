@@ -12,7 +12,8 @@ public sealed class KillUnderLoadTests
         KillAsync(TestEffort.Seeds(RoundsFew), "auto");
 
     [HeavyFact]
-    public Task Fault1_acknowledged_records_survive_kill_9_on_the_portable_disk() => KillAsync(TestEffort.HeavySeeds(RoundsFew), "portable");
+    public Task Fault1_acknowledged_records_survive_kill_9_on_the_portable_disk() =>
+        KillAsync(TestEffort.HeavySeeds(RoundsFew), "portable");
 
     [HeavyFact]
     public Task Fault1_each_disk_implementation_recovers_the_files_of_the_other_after_kill_9() =>

@@ -29,7 +29,8 @@ public sealed class TablePartitionerTests
         IPartitioner partitioner = StockPartitioners.Find(name)!;
         await using var writer = client.OpenTable<string, string>("t", options: Newest with { Partitioner = partitioner });
         ProduceReceipt[] written = await Task.WhenAll(Keys.Select(key => writer.PutAsync(key, key).AsTask()));
-        Assert.Equal(Keys.Select(key => partitioner.Choose(Sieve.Bytes(key), Partitions)), written.Select(receipt => receipt.Partition));
+        Assert.Equal(
+            Keys.Select(key => partitioner.Choose(TestMatcher.Bytes(key), Partitions)), written.Select(receipt => receipt.Partition));
 
         await using var table = client.OpenTable<string, string>("t", options: Newest);
         Assert.Equal(Keys, (await table.GetManyAsync(Keys)).Select(entry => entry.Value));

@@ -41,7 +41,6 @@ public sealed class DataDirectoryV5Tests
     [Fact]
     public async Task The_storage_commands_show_the_records_that_only_the_journal_has()
     {
-        Platform.RequireLinux("it controls a broker process with signals");
         using TestDirectory directory = Unpack();
         string data = directory.File("data");
         string segment = Directory.GetFiles(Path.Combine(Directory.GetDirectories(data + "/topics", "orders~*").Single(), "1"), "*.log")[0];

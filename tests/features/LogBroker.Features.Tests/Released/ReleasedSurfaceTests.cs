@@ -40,7 +40,8 @@ public sealed class ReleasedSurfaceTests
 
     [Theory]
     [MemberData(nameof(PackageNames))]
-    public void The_released_public_API_of_each_package_is_kept(string package) => ReleasedList.IsKept(package, PublicApi.Of(Packages[package]));
+    public void The_released_public_API_of_each_package_is_kept(string package) =>
+        ReleasedList.IsKept(package, PublicApi.Of(Packages[package]));
 
     [Fact]
     public void Released_proto_messages_and_services_are_kept() => ReleasedList.IsKept("protos", ProtoFiles.Of(typeof(Offset).Assembly));

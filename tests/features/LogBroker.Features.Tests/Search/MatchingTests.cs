@@ -4,7 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using LogBroker.Protocol;
 using LogBroker.Server.Search;
-using static LogBroker.Features.Tests.Sieve;
+using static LogBroker.Features.Tests.TestMatcher;
 
 namespace LogBroker.Features.Tests;
 
@@ -32,7 +32,7 @@ public sealed class MatchingTests
     [InlineData("é", """{"a":"\\u00e9"}""", false)]
     [InlineData("é", """\u00e \u \""", false)]
     public void Text_is_found_as_it_is_and_escaped(string text, string value, bool expected) =>
-        Assert.Equal(expected, new Sieve(text).Matches(value));
+        Assert.Equal(expected, new TestMatcher(text).Matches(value));
 
     [Theory]
     [InlineData("refund", "a long value with more than one vector before the ReFUND", true)]
@@ -48,7 +48,7 @@ public sealed class MatchingTests
     [InlineData("[", "{", false)]
     [InlineData("muller", "müller", false)]
     public void Case_can_be_ignored(string text, string value, bool expected) =>
-        Assert.Equal(expected, new Sieve(text, ignoresCase: true).Matches(value));
+        Assert.Equal(expected, new TestMatcher(text, ignoresCase: true).Matches(value));
 
     [Fact]
     public void The_fast_paths_for_upper_case_agree_with_the_simple_implementation()
@@ -62,13 +62,13 @@ public sealed class MatchingTests
     [Fact]
     public void Text_is_found_in_every_part_and_not_across_parts()
     {
-        var sieve = new Sieve("ab");
-        Assert.True(sieve.Matches(Bytes("ab"), null));
-        Assert.True(sieve.Matches(null, [0xFF, 0xC3, .. "ab"u8, 0x80]));
-        Assert.True(sieve.Matches(null, null, new("x", Bytes("y")), new("tab", Bytes(null))));
-        Assert.True(sieve.Matches(null, null, new RecordHeader("x", Bytes("lab"))));
-        Assert.False(sieve.Matches(Bytes("a"), new byte[49])); // the length 49 is written as 'b'
-        Assert.True(new Sieve("É", ignoresCase: true).Matches(null, [0xE2, .. "é"u8, 0xC3]));
+        var matcher = new TestMatcher("ab");
+        Assert.True(matcher.Matches(Bytes("ab"), null));
+        Assert.True(matcher.Matches(null, [0xFF, 0xC3, .. "ab"u8, 0x80]));
+        Assert.True(matcher.Matches(null, null, new("x", Bytes("y")), new("tab", Bytes(null))));
+        Assert.True(matcher.Matches(null, null, new RecordHeader("x", Bytes("lab"))));
+        Assert.False(matcher.Matches(Bytes("a"), new byte[49])); // the length 49 is written as 'b'
+        Assert.True(new TestMatcher("É", ignoresCase: true).Matches(null, [0xE2, .. "é"u8, 0xC3]));
     }
 
     [Theory]
@@ -101,7 +101,8 @@ public sealed class MatchingTests
     [InlineData("value.twice = 1 and value.twice = 2", true)]
     [InlineData("value.skip contains [[", true)]
     [InlineData("value.path = 'C:\\new' and value.skip.x = '}]\"\\'", true)]
-    public void Fields_of_JSON_are_compared(string where, bool expected) => Assert.Equal(expected, new Sieve(where: where).Matches(Order));
+    public void Fields_of_JSON_are_compared(string where, bool expected) =>
+        Assert.Equal(expected, new TestMatcher(where: where).Matches(Order));
 
     [Theory]
     [InlineData("value.a = 1", "\uFEFF{\"a\":1}", true)]
@@ -125,7 +126,7 @@ public sealed class MatchingTests
     [InlineData("value > 1", "7 apples", false)]
     [InlineData("value contains hex:0041", "x\0A", true)]
     public void Values_of_any_kind_are_compared(string where, string? value, bool expected) =>
-        Assert.Equal(expected, new Sieve(where: where).Matches(value));
+        Assert.Equal(expected, new TestMatcher(where: where).Matches(value));
 
     [Theory]
     [InlineData("header.a = 1 and header.a = 2 and header.a > 1", true)]
@@ -136,7 +137,7 @@ public sealed class MatchingTests
     [InlineData("key.ID = k1", false)]
     public void Keys_and_headers_are_compared_and_their_names_stay_exact(string where, bool expected) => Assert.Equal(
         expected,
-        new Sieve(where: where, ignoresCase: true)
+        new TestMatcher(where: where, ignoresCase: true)
             .Matches(Bytes("{\"id\":\"k1\"}"), null, new("a", Bytes("1")), new("a", Bytes("2")), new("empty", Bytes(null))));
 
     [Fact]
@@ -153,17 +154,17 @@ public sealed class MatchingTests
             });
             foreach (string where in conditions)
             {
-                var sieve = new Sieve(where: where);
-                Assert.True(sieve.Matches(null, json), where);
-                Assert.False(new Sieve(where: where.Replace(" = ", " != ")).Matches(null, json), where);
-                _ = sieve.Matches(null, json[..random.Next(json.Length)]);
+                var matcher = new TestMatcher(where: where);
+                Assert.True(matcher.Matches(null, json), where);
+                Assert.False(new TestMatcher(where: where.Replace(" = ", " != ")).Matches(null, json), where);
+                _ = matcher.Matches(null, json[..random.Next(json.Length)]);
             }
         }
     }
 
     [Fact]
     public void A_megabyte_of_brackets_does_not_use_up_the_stack() =>
-        Assert.False(new Sieve(where: "value.a[*].b > 1").Matches("{\"a\":" + new string('[', 1_000_000)));
+        Assert.False(new TestMatcher(where: "value.a[*].b > 1").Matches("{\"a\":" + new string('[', 1_000_000)));
 
     [Fact]
     public void A_batch_that_decompresses_to_many_matches_is_returned_in_parts()
@@ -176,8 +177,8 @@ public sealed class MatchingTests
         }
 
         byte[] batch = builder.Finish().ToArray();
-        using BatchFilter first = new Sieve("k").Look(batch);
-        using BatchFilter second = new Sieve("k").Look(batch, first.Next.Value);
+        using BatchFilter first = new TestMatcher("k").Scan(batch);
+        using BatchFilter second = new TestMatcher("k").Scan(batch, first.Next.Value);
         Assert.Equal((8, 8, 0), (first.Next.Value, new RecordBatch(first.Kept.Span).RecordsCount, first.Bytes));
         Assert.Equal((10, 2, batch.Length), (second.Next.Value, new RecordBatch(second.Kept.Span).RecordsCount, second.Bytes));
     }
@@ -195,11 +196,11 @@ public sealed class MatchingTests
         }
 
         byte[] batch = builder.Finish().ToArray();
-        var sieve = new Sieve(text, where, ignoresCase);
+        var matcher = new TestMatcher(text, where, ignoresCase);
         long fewest = Enumerable.Range(0, 4).Min(_ =>
         {
             long before = GC.GetAllocatedBytesForCurrentThread();
-            using BatchFilter filter = sieve.Look(batch);
+            using BatchFilter filter = matcher.Scan(batch);
             long bytes = GC.GetAllocatedBytesForCurrentThread() - before;
             Assert.Equal(Records / 2, new RecordBatch(filter.Kept.Span).RecordsCount);
             return bytes;

@@ -3,7 +3,7 @@ using System.Text;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Server.Search;
-using static LogBroker.Features.Tests.Sieve;
+using static LogBroker.Features.Tests.TestMatcher;
 
 namespace LogBroker.Features.Tests;
 
@@ -66,14 +66,14 @@ public sealed class QueryMatchingTests
     [InlineData("not x", "y", true)]
     [InlineData("not (x or value.a exists)", """{"a": 1}""", false)]
     public void A_query_matches_by_words(string query, string value, bool matches) =>
-        Assert.Equal(matches, new Sieve(query: query).Matches(value));
+        Assert.Equal(matches, new TestMatcher(query: query).Matches(value));
 
     [Fact]
     public void I3_Key_value_and_headers_are_tokenized_separately_and_framing_bytes_do_not_match()
     {
         // A value of 24 bytes has the length byte '0'.
         byte[] value = Bytes("b".PadRight(24))!;
-        bool Matches(string query) => new Sieve(query: query).Matches(Bytes("a"), value, new RecordHeader("c", Bytes("d")));
+        bool Matches(string query) => new TestMatcher(query: query).Matches(Bytes("a"), value, new RecordHeader("c", Bytes("d")));
         Assert.True(Matches("a b c d header.c:d"));
         Assert.False(Matches("a-b or b-c or c-d or 0b or header.d:c"));
     }
@@ -87,10 +87,10 @@ public sealed class QueryMatchingTests
         for (int round = 0; round < TestEffort.Seeds(1_500); round++)
         {
             (string query, Func<PlainRecord, bool> naive) = search.NextQuery(records);
-            var sieve = new Sieve(query: query);
+            var matcher = new TestMatcher(query: query);
             foreach (PlainRecord record in records)
             {
-                bool isMatch = sieve.Matches(Bytes(record.Key), record.Value, new RecordHeader("source", Bytes(record.Source)));
+                bool isMatch = matcher.Matches(Bytes(record.Key), record.Value, new RecordHeader("source", Bytes(record.Source)));
                 Assert.True(isMatch == naive(record), $"{query} gives {isMatch} for {record}");
                 matches += isMatch ? 1 : 0;
             }
@@ -122,7 +122,7 @@ public sealed class QueryMatchingTests
                 random.GetItems(["{0}", "{0}*", "*{0}*", "value.a:{0}", "value.a:*{0}*", "value = {0}", "value.a = {0}"], 1)[0], text);
             bool ignoresCase = random.Next(2) == 0;
             if (SearchPlan.Of(new SearchRequest { Query = query, IgnoreCase = ignoresCase }) is { IsOk: true, Value.Words: { } filter }
-                && new Sieve(query: query, ignoresCase: ignoresCase).Matches(null, value))
+                && new TestMatcher(query: query, ignoresCase: ignoresCase).Matches(null, value))
             {
                 var hashes = new HashSet<uint>();
                 WordHashes.AddAll(value, hash => hashes.Add(hash));
@@ -154,14 +154,14 @@ public sealed class QueryMatchingTests
         }
 
         ReadOnlySpan<byte> batch = builder.Finish().Span;
-        var sieve = new Sieve(query: "timeout or value.a:\"müller of\" or not müll* or value.a > 2026-01-15");
+        var matcher = new TestMatcher(query: "timeout or value.a:\"müller of\" or not müll* or value.a > 2026-01-15");
 
         // An allocation per record shows in every pass. One-time allocations of the runtime and the shared pools do not.
         long fewestBytes = long.MaxValue;
         for (int pass = 0; pass < 4; pass++)
         {
             long before = GC.GetAllocatedBytesForCurrentThread();
-            using BatchFilter filter = sieve.Look(batch);
+            using BatchFilter filter = matcher.Scan(batch);
             fewestBytes = Math.Min(fewestBytes, GC.GetAllocatedBytesForCurrentThread() - before);
             Assert.Equal((5_000, true), (filter.Records, filter.Kept.IsEmpty));
         }

@@ -90,7 +90,7 @@ public sealed class QuerySyntaxTests
         Assert.Contains("at most 1024", ErrorOf($"key in ({Repeat("a,", 1_024)}a)"));
         Assert.Equal("a", Show(SearchExpression.Parse(Repeat("(", 32) + "a" + Repeat(")", 32))));
         Assert.Equal("a", Show(SearchExpression.Parse(Repeat("not ", 4_000) + "a")));
-        Assert.True(new Sieve(query: string.Join(" or ", Enumerable.Range(1, 1_024).Select(i => $"id{i}"))).Matches("id1024"));
+        Assert.True(new TestMatcher(query: string.Join(" or ", Enumerable.Range(1, 1_024).Select(i => $"id{i}"))).Matches("id1024"));
     }
 
     [HeavyFact]
@@ -113,7 +113,7 @@ public sealed class QuerySyntaxTests
             if (plan.IsOk)
             {
                 parsed++;
-                _ = new Sieve(query: text).Matches(text);
+                _ = new TestMatcher(query: text).Matches(text);
             }
             else
             {

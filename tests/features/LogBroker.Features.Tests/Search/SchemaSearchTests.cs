@@ -3,7 +3,7 @@ using LogBroker.Client;
 using LogBroker.Protocol;
 using LogBroker.Schemas;
 using static LogBroker.Features.Tests.SearchTopics;
-using static LogBroker.Features.Tests.Sieve;
+using static LogBroker.Features.Tests.TestMatcher;
 
 namespace LogBroker.Features.Tests;
 

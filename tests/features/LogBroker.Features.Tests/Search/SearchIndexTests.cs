@@ -1,6 +1,6 @@
 using LogBroker.Client;
 using static LogBroker.Features.Tests.SearchTopics;
-using static LogBroker.Features.Tests.Sieve;
+using static LogBroker.Features.Tests.TestMatcher;
 
 namespace LogBroker.Features.Tests;
 

@@ -1,7 +1,7 @@
 using System.Text;
 using LogBroker.Client;
 using LogBroker.Protocol;
-using static LogBroker.Features.Tests.Sieve;
+using static LogBroker.Features.Tests.TestMatcher;
 
 namespace LogBroker.Features.Tests;
 

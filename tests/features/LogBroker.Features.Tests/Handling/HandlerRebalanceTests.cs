@@ -6,7 +6,7 @@ namespace LogBroker.Features.Tests.Handling;
 
 /// <summary>Pending records at a stop, at a rebalance, and when the membership is lost.</summary>
 [Collection(nameof(HandlerBroker))]
-public sealed class HandlerHandOverTests(HandlerBroker broker)
+public sealed class HandlerRebalanceTests(HandlerBroker broker)
 {
     [Fact]
     public async Task A_stop_finishes_all_records_up_to_the_last_started_one_and_starts_no_later_one()

@@ -4,7 +4,7 @@ using LogBroker.Mirror.Source;
 namespace LogBroker.Features.Tests.Mirroring;
 
 /// <summary>A source that restarts from a stale data directory reuses offsets for other records, in the same epoch.</summary>
-public sealed class StandbyOldCopyTests : StandbyScenario
+public sealed class StandbyStaleSourceTests : StandbyScenario
 {
     internal override bool IsEastInMemory => false;
 
