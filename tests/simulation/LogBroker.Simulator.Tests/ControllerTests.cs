@@ -18,12 +18,12 @@ public sealed class ControllerTests
             () => scenario.Cluster.InService.All(n => n.Broker?.Supports(ClusterFeature.Codecs) == false), "all know its version");
         scenario.Destroy(3);
         scenario.Script.Run(2_000);
-        Result<bool>? early = scenario.Script.AskOnce<bool>(
+        Result<bool>? early = scenario.Script.RequestOnce<bool>(
             scenario.Node(1).Broker!.Controller.Value, async b => await b.Moves.Throttle(1, CancellationToken.None) is { } e ? e : true);
         Assert.Equal(ErrorCode.Busy, early?.Error?.Code);
 
         scenario.Add(4);
-        scenario.Ask(m => m.ReplaceNode(new NodeId(3), new NodeId(4), false, CancellationToken.None));
+        scenario.Request(m => m.ReplaceNode(new NodeId(3), new NodeId(4), false, CancellationToken.None));
         scenario.UntilRemoved(3);
         Assert.True(scenario.Cluster.Newest!.Supports(ClusterFeature.Codecs));
         scenario.End("{1,2,4}");
@@ -33,7 +33,7 @@ public sealed class ControllerTests
     public void AnyNodeReportsWhyAMoveWaitsWhenThereIsNoController()
     {
         var scenario = new MoveScript(nodes: 3, spares: 1);
-        scenario.Ask<bool>(async m => await m.AddNode(new NodeId(4), "node-4:7071", CancellationToken.None) is { } e ? e : true);
+        scenario.Request<bool>(async m => await m.AddNode(new NodeId(4), "node-4:7071", CancellationToken.None) is { } e ? e : true);
         scenario.Reassign(1, 2, 4);
         scenario.Script.Run(500);
         foreach (SimNode node in scenario.Cluster.InService)
@@ -52,7 +52,7 @@ public sealed class ControllerTests
     public void GroupsAndMetadataFollowAClusterFromOneNodeToThreeAndBack()
     {
         var scenario = new MoveScript(nodes: 1, spares: 2);
-        scenario.Script.Ask(b => b.Groups.FindCoordinator("g", CancellationToken.None));
+        scenario.Script.Request(b => b.Groups.FindCoordinator("g", CancellationToken.None));
         int[] ReplicaCounts() =>
             [.. scenario.Cluster.Newest!.DescribeCluster().Partitions.Where(p => p.Name != MoveScript.Name).Select(p => p.Replicas.Count)];
         scenario.Add(2, 3);
@@ -74,7 +74,7 @@ public sealed class ControllerTests
     {
         var scenario = new MoveScript(nodes: 3, spares: 1);
         scenario.Add(4);
-        scenario.Script.Ask<bool>(async b => await b.SetDraining(new NodeId(3), true, CancellationToken.None) is { } e ? e : true);
+        scenario.Script.Request<bool>(async b => await b.SetDraining(new NodeId(3), true, CancellationToken.None) is { } e ? e : true);
         scenario.Reassign(3, 4);
         scenario.UntilMoved();
         scenario.Until(() => scenario.Replica(4)?.View.Serves == true, "node 4 leads");
@@ -86,7 +86,7 @@ public sealed class ControllerTests
 
     private static string ReasonOn(MoveScript scenario, int node)
     {
-        Result<MovesReport>? report = scenario.Script.AskOnce(node, b => new ValueTask<Result<MovesReport>>(b.Moves.List(default)));
+        Result<MovesReport>? report = scenario.Script.RequestOnce(node, b => new ValueTask<Result<MovesReport>>(b.Moves.List(default)));
         return Assert.Single(report!.Value.Value.Moves).Progress.Reason;
     }
 }

@@ -48,7 +48,7 @@ public sealed class CopyTests
     {
         (MoveScript scenario, TopicPartition large, _) = MoveLargeBatchesSlowly();
         scenario.Script.Run(14_000);
-        MovesReport report = scenario.Ask(m => m.List(CancellationToken.None));
+        MovesReport report = scenario.Request(m => m.List(CancellationToken.None));
         Assert.Equal(MoveState.Copying, report.Moves.Single(m => m.Partition == large).Progress.State);
         scenario.Throttle(0);
         scenario.End("{1,2,3}");
@@ -63,7 +63,7 @@ public sealed class CopyTests
     {
         (MoveScript scenario, TopicPartition large, long rate) = MoveLargeBatchesSlowly();
         scenario.Script.Run(1_500);
-        MoveProgress move = scenario.Ask(m => m.List(CancellationToken.None)).Moves.Single(m => m.Partition == large).Progress;
+        MoveProgress move = scenario.Request(m => m.List(CancellationToken.None)).Moves.Single(m => m.Partition == large).Progress;
         Assert.InRange(move.BytesPerSecond, 1, rate);
         Assert.InRange(move.TimeLeftMs, 30_000, 100_000);
         scenario.Throttle(0);
@@ -174,14 +174,14 @@ public sealed class CopyTests
     [Fact]
     public void ANewLeaderRespondsToItsProducersBeforeLeavingTheJointConfiguration()
     {
-        MoveScript scenario = HandedOverUnderLoad(out PartitionReplica leader);
+        MoveScript scenario = TransferLeadershipUnderLoad(out PartitionReplica leader);
         Offset first = leader.Core.Epochs.LastStart;
         scenario.Script.Run(200);
         Assert.True(leader.Core is { IsLeader: true, VoterConfig.IsJoint: true });
         scenario.Script.Send(MoveScript.Name, scenario.Script.Batch(1), new NodeId(4));
-        long answeredTicks = scenario.Cluster.Scheduler.NowTicks;
+        long respondedTicks = scenario.Cluster.Scheduler.NowTicks;
         scenario.UntilStep(() => scenario.Voters == "{4,5,6}");
-        Assert.InRange(scenario.Cluster.Scheduler.NowTicks - answeredTicks, 0, SimScheduler.Ms(50));
+        Assert.InRange(scenario.Cluster.Scheduler.NowTicks - respondedTicks, 0, SimScheduler.Ms(50));
         Assert.Equal(first + 1, leader.Core.Epochs.LastStart);
         scenario.BeginWriting();
         scenario.End("{4,5,6}");
@@ -190,7 +190,7 @@ public sealed class CopyTests
     [Fact]
     public void LeavingTheJointConfigurationDoesNotWaitLongForStoppedProducers()
     {
-        MoveScript scenario = HandedOverUnderLoad(out _);
+        MoveScript scenario = TransferLeadershipUnderLoad(out _);
         scenario.Script.Run(ProducersFirst.WaitMsMax + 100);
         Assert.Equal("{4,5,6}", scenario.Voters);
         scenario.BeginWriting();
@@ -227,7 +227,7 @@ public sealed class CopyTests
     [InlineData(1, 5)]
     public void TheJointConfigurationEndsEvenIfNodesDieDuringTheWaitForProducers(params int[] nodes)
     {
-        MoveScript scenario = HandedOverUnderLoad(out _);
+        MoveScript scenario = TransferLeadershipUnderLoad(out _);
         scenario.Script.Run(100);
         Assert.Equal("{1,2,3>4,5,6}", scenario.Voters);
         Array.ForEach(nodes, scenario.Destroy);
@@ -240,7 +240,7 @@ public sealed class CopyTests
     /// Runs a move until the old leader has written in the joint configuration, its successor has just begun to serve, and the producer has
     /// stopped.
     /// </summary>
-    private static MoveScript HandedOverUnderLoad(out PartitionReplica leader)
+    private static MoveScript TransferLeadershipUnderLoad(out PartitionReplica leader)
     {
         var scenario = new MoveScript(nodes: 3, spares: 3);
         scenario.Add(4, 5, 6);
@@ -255,7 +255,7 @@ public sealed class CopyTests
         return scenario;
     }
 
-    private static void Reassign(MoveScript scenario, TopicPartition[] partitions, params int[] nodes) => scenario.Ask(m => m.Reassign(
+    private static void Reassign(MoveScript scenario, TopicPartition[] partitions, params int[] nodes) => scenario.Request(m => m.Reassign(
         [.. partitions.Select(p => new WantedNodes(p, [.. nodes.Select(n => new NodeId(n))]))], false, CancellationToken.None));
 
     /// <summary>Sends batches, and returns their total size in bytes.</summary>

@@ -20,12 +20,12 @@ public sealed class DeletionTests
         {
             Script script = Script.Start(3, seed);
             script.Create("t", config: Memory);
-            script.Ask(b => b.TransferLeader(Topic, new NodeId(1), CancellationToken.None));
+            script.Request(b => b.TransferLeader(Topic, new NodeId(1), CancellationToken.None));
             script.Send(Topic, script.Batch(100));
             script.Converge();
             script.Node(3).Pace = new SimPace { DiskTicksMax = SimScheduler.Ms(300) };
-            script.Ask(b => b.DeleteRecords(Topic, new Offset(100), false, CancellationToken.None));
-            script.Ask(b => b.TransferLeader(Topic, new NodeId(3), CancellationToken.None));
+            script.Request(b => b.DeleteRecords(Topic, new Offset(100), false, CancellationToken.None));
+            script.Request(b => b.TransferLeader(Topic, new NodeId(3), CancellationToken.None));
             PartitionId id = script.Cluster.Checks.Find(Topic)!.Id;
             SimReplica? Serving() => script.Cluster.Nodes.Select(n => script.Cluster.Checks.Find(n.Id, id)!).FirstOrDefault(r => r.Serves);
             script.RunUntil(() => Serving() is not null);
@@ -42,11 +42,11 @@ public sealed class DeletionTests
         {
             Script script = Script.Start(3, seed);
             script.Create("t");
-            script.Ask(b => b.TransferLeader(Topic, new NodeId(1), CancellationToken.None));
+            script.Request(b => b.TransferLeader(Topic, new NodeId(1), CancellationToken.None));
             script.Send(Topic, script.Batch(100));
             script.Converge();
             script.Cluster.Network.Cut(new NodeId(1), new NodeId(3), resets: false);
-            Assert.True(script.AskOnce(1, b => b.DeleteRecords(Topic, new Offset(100), false, CancellationToken.None))?.IsOk);
+            Assert.True(script.RequestOnce(1, b => b.DeleteRecords(Topic, new Offset(100), false, CancellationToken.None))?.IsOk);
             script.Node(1).Kill(LossMode.KeepAll);
 
             PartitionId id = script.Cluster.Checks.Find(Topic)!.Id;
@@ -67,9 +67,9 @@ public sealed class DeletionTests
     {
         Script script = Script.Start(3);
         script.Create("t");
-        script.Ask(b => b.TransferLeader(Topic, new NodeId(1), CancellationToken.None));
+        script.Request(b => b.TransferLeader(Topic, new NodeId(1), CancellationToken.None));
         script.Send(Topic, script.Batch(100));
-        script.Ask(b => b.DeleteRecords(Topic, new Offset(50), false, CancellationToken.None));
+        script.Request(b => b.DeleteRecords(Topic, new Offset(50), false, CancellationToken.None));
         script.Converge();
         PartitionId id = script.Cluster.Checks.Find(Topic)!.Id;
         SimReplica leader = script.Cluster.Checks.Find(new NodeId(1), id)!;
@@ -78,7 +78,7 @@ public sealed class DeletionTests
         script.Node(3).Kill(LossMode.KeepAll);
         script.Node(3).Wipe(disk: false, store: losesStateStore);
         script.Node(3).Disk.Corrupt(segment, bytes => bytes[500] ^= 1);
-        damaged.IsExcused = true;
+        damaged.IsExempt = true;
 
         script.Node(3).Start();
         script.RunUntil(() => leader.IsDamaged || damaged is { WaitsForVote: true });
@@ -97,7 +97,7 @@ public sealed class DeletionTests
     {
         Script script = Script.Start(3);
         script.Create("t", config: Memory);
-        script.Ask(b => b.TransferLeader(Topic, new NodeId(1), CancellationToken.None));
+        script.Request(b => b.TransferLeader(Topic, new NodeId(1), CancellationToken.None));
         script.Send(Topic, script.Batch(100));
         script.Converge();
         var stuck = new SimPace { DiskTicksMin = SimScheduler.Ms(200_000), DiskTicksMax = SimScheduler.Ms(200_000) };

@@ -49,12 +49,12 @@ public sealed class FoundTests
         Script script = Script.Start(1);
         script.Create("t");
         var partition = new TopicPartition("t", 0);
-        ProducerIdentity producer = script.Ask(b => b.InitProducer(null, CancellationToken.None));
+        ProducerIdentity producer = script.Request(b => b.InitProducer(null, CancellationToken.None));
         byte[] first = script.Batch(3, producer, 0);
         byte[] second = script.Batch(3, producer, 3);
         script.Send(partition, first);
         script.Send(partition, second);
-        script.Ask(b => b.DeleteRecords(partition, new Offset(5), false, CancellationToken.None));
+        script.Request(b => b.DeleteRecords(partition, new Offset(5), false, CancellationToken.None));
         script.Node(1).Kill(LossMode.LoseUnsynced);
         script.Node(1).Start();
 
@@ -77,10 +77,10 @@ public sealed class FoundTests
         script.Converge();
         script.Node(3).Kill(LossMode.KeepAll);
         script.Node(3).Wipe(disk: true, store: true);
-        script.Cluster.Checks.Excuse(new NodeId(3));
+        script.Cluster.Checks.Exempt(new NodeId(3));
         script.Node(3).Start();
         script.Converge();
-        Assert.All(script.Cluster.Checks.Partitions, p => Assert.False(script.Cluster.Checks.Find(new NodeId(3), p.Id)!.IsExcused));
+        Assert.All(script.Cluster.Checks.Partitions, p => Assert.False(script.Cluster.Checks.Find(new NodeId(3), p.Id)!.IsExempt));
     }
 
     /// <summary>
@@ -102,7 +102,7 @@ public sealed class FoundTests
         }
 
         // [0 1] [2 3 4 5] [6 7 8 9] [10 ..]: node 3 has the first one only.
-        script.Ask(b => b.DeleteRecords(partition, new Offset(8), false, CancellationToken.None));
+        script.Request(b => b.DeleteRecords(partition, new Offset(8), false, CancellationToken.None));
         script.Node(3).Start();
         script.Converge();
         SimPartition known = script.Cluster.Checks.Find(partition)!;
@@ -123,7 +123,7 @@ public sealed class FoundTests
         Script script = Script.Start(3);
         script.Create("t", config: new Dictionary<string, string> { ["segment.bytes"] = $"{Limits.SegmentBytesMin}" });
         var partition = new TopicPartition("t", 0);
-        ProducerIdentity producer = script.Ask(b => b.InitProducer(null, CancellationToken.None));
+        ProducerIdentity producer = script.Request(b => b.InitProducer(null, CancellationToken.None));
         byte[] first = script.Batch(3, producer, 0);
         byte[] second = script.Batch(3, producer, 3);
         if (!losesState)
@@ -139,19 +139,19 @@ public sealed class FoundTests
             script.Send(partition, script.Batch(20)); // in separate segments
         }
 
-        script.Ask(b => b.DeleteRecords(partition, new Offset(3_800), false, CancellationToken.None));
+        script.Request(b => b.DeleteRecords(partition, new Offset(3_800), false, CancellationToken.None));
         if (losesState)
         {
             script.RunUntil(() => LogStartOfThird(script, partition) == new Offset(3_800));
             script.Node(3).Kill(LossMode.KeepAll);
             script.Node(3).Wipe(disk: false, store: true);
-            script.Cluster.Checks.Excuse(new NodeId(3));
+            script.Cluster.Checks.Exempt(new NodeId(3));
         }
 
         script.Node(3).Start();
         script.Converge();
         Assert.Equal(losesState ? 0 : 1, script.Cluster.Checks.Find(partition)!.Resets);
-        script.Ask(b => b.TransferLeader(partition, new NodeId(3), CancellationToken.None));
+        script.Request(b => b.TransferLeader(partition, new NodeId(3), CancellationToken.None));
         ProduceOutcome again = script.Send(partition, first);
         Assert.True(again.IsDuplicate);
         Assert.Equal(Offset.Zero, again.BaseOffset);
@@ -172,14 +172,14 @@ public sealed class FoundTests
         script.Send(partition, script.Batch(100));
         script.Converge();
         SimPartition known = script.Cluster.Checks.Find(partition)!;
-        script.Ask(b => b.DeleteRecords(partition, new Offset(100), false, CancellationToken.None));
+        script.Request(b => b.DeleteRecords(partition, new Offset(100), false, CancellationToken.None));
         Assert.True(
             script.Cluster.Nodes.Count(n => script.Cluster.Checks.Find(n.Id, known.Id)!.LogStart == new Offset(100)) >= 2,
             "it was answered before a majority had it");
         script.Converge();
         foreach (int node in new[] { 1, 2, 3 })
         {
-            script.Ask(b => b.TransferLeader(partition, new NodeId(node), CancellationToken.None));
+            script.Request(b => b.TransferLeader(partition, new NodeId(node), CancellationToken.None));
             script.RunUntil(() => script.Cluster.Checks.Find(new NodeId(node), known.Id)!.Serves);
             Assert.Equal(new Offset(100), script.Cluster.Checks.Find(new NodeId(node), known.Id)!.LogStart);
         }
@@ -196,7 +196,7 @@ public sealed class FoundTests
         script.Send(partition, script.Batch(100));
         script.Converge();
         script.Node(3).Kill(LossMode.KeepAll);
-        script.Ask(b => b.DeleteRecords(partition, new Offset(100), false, CancellationToken.None));
+        script.Request(b => b.DeleteRecords(partition, new Offset(100), false, CancellationToken.None));
         script.Node(1).Kill(LossMode.KeepAll);
         script.Node(2).Kill(LossMode.KeepAll);
         script.Node(3).Start();
@@ -204,7 +204,7 @@ public sealed class FoundTests
         PartitionId id = script.Cluster.Checks.Find(partition)!.Id;
         bool Serves(int node) => script.Cluster.Checks.Find(new NodeId(node), id) is { Serves: true };
         script.RunUntil(() => Serves(1) || Serves(3));
-        script.Ask(b => b.TransferLeader(partition, new NodeId(3), CancellationToken.None));
+        script.Request(b => b.TransferLeader(partition, new NodeId(3), CancellationToken.None));
         script.RunUntil(() => Serves(3));
         Assert.Equal(new Offset(100), script.Cluster.Checks.Find(new NodeId(3), id)!.LogStart);
     }
@@ -221,17 +221,19 @@ public sealed class FoundTests
         script.Send(partition, script.Batch(100));
         script.Send(partition, script.Batch(100));
         script.Converge();
-        script.Ask(b => b.TransferLeader(partition, new NodeId(1), CancellationToken.None));
+        script.Request(b => b.TransferLeader(partition, new NodeId(1), CancellationToken.None));
         PartitionId id = script.Cluster.Checks.Find(partition)!.Id;
         script.RunUntil(() => script.Cluster.Checks.Find(new NodeId(1), id)!.Serves);
         script.Node(2).Kill(LossMode.KeepAll);
         script.Node(3).Kill(LossMode.KeepAll);
-        Result<Offset>? response = script.AskOnce(1, b => b.DeleteRecords(partition, new Offset(before), false, CancellationToken.None));
+        Result<Offset>? response = script.RequestOnce(
+            1, b => b.DeleteRecords(partition, new Offset(before), false, CancellationToken.None));
         Assert.Equal(refusal, response!.Value.Error?.Code);
         script.Node(2).Start();
         script.Node(3).Start();
         script.Converge(); // with the log start that one of them had
-        Assert.Equal(new Offset(before), script.Ask(b => b.DeleteRecords(partition, new Offset(before), false, CancellationToken.None)));
+        Assert.Equal(
+            new Offset(before), script.Request(b => b.DeleteRecords(partition, new Offset(before), false, CancellationToken.None)));
     }
 
     /// <summary>
@@ -243,10 +245,10 @@ public sealed class FoundTests
     {
         var partition = new TopicPartition("t", 0);
         (Script script, SimReplica waiting) = RestartUntilALeaderWaits(partition);
-        var ask = new TableGet(partition, ["k"u8.ToArray()]) { Linearizable = true };
-        Result<TableGetResult>? response = script.AskOnce(waiting.Node.Value, b => b.GetTable(ask, CancellationToken.None));
+        var request = new TableGet(partition, ["k"u8.ToArray()]) { Linearizable = true };
+        Result<TableGetResult>? response = script.RequestOnce(waiting.Node.Value, b => b.GetTable(request, CancellationToken.None));
         Assert.True(response is not { IsOk: true } || response.Value.Value.Entries[0].IsFound, "it shows a table from before the restart");
-        Assert.True(script.Ask(b => b.GetTable(ask, CancellationToken.None)).Entries[0].IsFound);
+        Assert.True(script.Request(b => b.GetTable(request, CancellationToken.None)).Entries[0].IsFound);
     }
 
     /// <summary>
@@ -276,20 +278,20 @@ public sealed class FoundTests
     {
         Script script = Script.Start(1);
         script.Create("t");
-        script.Ask(b => b.Groups.FindCoordinator("g", CancellationToken.None));
+        script.Request(b => b.Groups.FindCoordinator("g", CancellationToken.None));
         var offset = new OffsetToStore(new TopicPartition("t", 0), 0, -1, new string('x', 4_000));
         var commit = new OffsetCommit("g", "", 0, [offset]);
-        script.Ask(b => b.Groups.Commit(commit, CancellationToken.None));
+        script.Request(b => b.Groups.Commit(commit, CancellationToken.None));
         DiskSpace space = script.Node(1).Disk.Space("/");
         script.Node(1).Disk.TotalBytes = space.TotalBytes - space.FreeBytes;
         int stored = 0;
-        while (script.AskOnce(1, b => b.Groups.Commit(commit, CancellationToken.None)) is { IsOk: true })
+        while (script.RequestOnce(1, b => b.Groups.Commit(commit, CancellationToken.None)) is { IsOk: true })
         {
             Assert.InRange(++stored, 0, 1_000); // commits succeed until the preallocated space is used up
         }
 
         script.Node(1).Disk.TotalBytes = 1L << 40;
-        Assert.Null(script.Ask(b => b.Groups.Commit(commit, CancellationToken.None))[0]);
+        Assert.Null(script.Request(b => b.Groups.Commit(commit, CancellationToken.None))[0]);
     }
 
     /// <summary>

@@ -135,7 +135,7 @@ public sealed class LagTests
         Network.Withholds = m => m is PartitionMessage { Message: FetchRequest { HasVotingRights: false } } p && p.Partition == id;
         _follower.Kill(LossMode.KeepAll);
         _follower.Wipe(disk: true, store: true);
-        _script.Cluster.Checks.Excuse(_follower.Id);
+        _script.Cluster.Checks.Exempt(_follower.Id);
         _follower.Start();
         _script.RunUntil(() => Network.Withheld.Count > 0 && _leader.Broker!.Nodes.Count == 3);
         _script.Run(1_500);

@@ -61,10 +61,10 @@ public sealed class MembershipTests
     public void ADeadNodeIsReplaced(int dead)
     {
         var scenario = new MoveScript(nodes: 3, spares: 1);
-        scenario.Script.Ask(b => b.Groups.FindCoordinator("g", CancellationToken.None));
+        scenario.Script.Request(b => b.Groups.FindCoordinator("g", CancellationToken.None));
         scenario.Destroy(dead);
         scenario.Add(4);
-        scenario.Ask(m => m.ReplaceNode(new NodeId(dead), new NodeId(4), false, CancellationToken.None));
+        scenario.Request(m => m.ReplaceNode(new NodeId(dead), new NodeId(4), false, CancellationToken.None));
         scenario.UntilRemoved(dead);
         string left = dead == 1 ? "{2,3,4}" : "{1,2,4}";
         scenario.UntilMoved();
@@ -113,7 +113,7 @@ public sealed class MembershipTests
         scenario.Node(4).Kill(LossMode.LoseUnsynced);
         scenario.Node(5).Kill(LossMode.LoseUnsynced);
         scenario.UntilWritten();
-        Assert.Equal(1, scenario.Partition.Voters.TakenBack);
+        Assert.Equal(1, scenario.Partition.Voters.RolledBack);
         Assert.Equal(MoveState.Waiting, scenario.Listed().State);
 
         scenario.Cancel();
@@ -146,12 +146,12 @@ public sealed class MembershipTests
         scenario.Destroy(5);
         scenario.Node(4).Kill(LossMode.KeepAll);
         scenario.Node(4).Wipe(disk: true, store: true);
-        scenario.Cluster.Checks.Excuse(new NodeId(4));
+        scenario.Cluster.Checks.Exempt(new NodeId(4));
         scenario.Node(4).Start();
         scenario.Script.Run(3_000);
         Assert.False(scenario.Replica(4)!.Core.HasVotingRights);
 
-        scenario.Ask(m => m.ReplaceNode(new NodeId(5), new NodeId(6), false, CancellationToken.None));
+        scenario.Request(m => m.ReplaceNode(new NodeId(5), new NodeId(6), false, CancellationToken.None));
         scenario.UntilRemoved(5);
         scenario.End("{1,2,3,4,6}");
     }
@@ -166,7 +166,7 @@ public sealed class MembershipTests
         scenario.UntilMoved();
         scenario.Node(4).Kill(LossMode.KeepAll);
         scenario.Node(4).Wipe(disk: false, store: true);
-        scenario.Cluster.Checks.Excuse(new NodeId(4));
+        scenario.Cluster.Checks.Exempt(new NodeId(4));
         scenario.Node(4).Start();
         scenario.UntilWritten();
         scenario.Reassign(1, 4);
@@ -183,7 +183,7 @@ public sealed class MembershipTests
         scenario.Script.Run(70_000);
         scenario.Node(2).Start();
         scenario.Script.Run(55_000);
-        Assert.All(scenario.Cluster.Checks.Partitions, p => Assert.False(p.Voters.HasLists));
+        Assert.All(scenario.Cluster.Checks.Partitions, p => Assert.False(p.Voters.HasVoterSets));
 
         for (int ms = 0; ms < 50_000; ms += 10)
         {
@@ -191,7 +191,7 @@ public sealed class MembershipTests
             Assert.InRange(scenario.Cluster.Newest!.Topics.Topics.Sum(t => t.Assignments.Count(w => w.Value.Pending.Count > 0)), 0, 1);
         }
 
-        Assert.Empty(scenario.Ask(m => m.Plan(new PlanRequest([], 0), CancellationToken.None)).Moves);
+        Assert.Empty(scenario.Request(m => m.Plan(new PlanRequest([], 0), CancellationToken.None)).Moves);
         Assert.Contains(scenario.Cluster.Checks.Partitions, p => p.Voters.InForce.Contains(new NodeId(4)));
         scenario.End(scenario.Voters);
     }
@@ -206,7 +206,7 @@ public sealed class MembershipTests
             () => scenario.Cluster.InService.All(n => n.Broker?.Supports(ClusterFeature.Membership) == false), "all know its version");
         WantedNodes[] wanted = [new(MoveScript.Name, [new NodeId(1), new NodeId(2)])];
         scenario.Script.Converge();
-        Result<MovePlan>? response = scenario.Script.AskOnce(
+        Result<MovePlan>? response = scenario.Script.RequestOnce(
             scenario.Node(1).Broker!.Controller.Value, b => new ValueTask<Result<MovePlan>>(b.Moves.Reassign(wanted, false, default)));
         Assert.Equal(ErrorCode.UnsupportedVersion, response?.Error?.Code);
         Assert.All(scenario.Cluster.InService, n => Assert.Equal(1, n.FormatVersion));

@@ -18,7 +18,7 @@ public sealed class MemoryTopicTests
     {
         Script script = Script.Start(5);
         var config = new Dictionary<string, string> { ["durability"] = "memory" };
-        script.Ask(b => b.CreateTopic(new CreateTopicCommand("t", 1, 5, config, "t", false), CancellationToken.None));
+        script.Request(b => b.CreateTopic(new CreateTopicCommand("t", 1, 5, config, "t", false), CancellationToken.None));
         script.Send(Partition, script.Batch(2));
         script.Converge();
         SimPartition known = script.Cluster.Checks.Find(Partition)!;

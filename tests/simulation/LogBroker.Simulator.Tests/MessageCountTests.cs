@@ -24,7 +24,7 @@ public sealed class MessageCountTests
         var acks = new Acks();
         foreach (int node in (int[])[1, 2, 3])
         {
-            script.AskOnce(node, broker => WriteToLedPartitions(broker, partitions, script, acks));
+            script.RequestOnce(node, broker => WriteToLedPartitions(broker, partitions, script, acks));
         }
 
         script.Run(500);

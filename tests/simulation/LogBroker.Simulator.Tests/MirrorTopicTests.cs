@@ -51,10 +51,10 @@ public sealed class MirrorTopicTests
         Script script = Start();
         script.Node(3).Kill(LossMode.LoseUnsynced);
         Assert.Null(Await(script, Import(script.Node(2), 0, Far + 2, At(Far - 1, 3))));
-        script.Ask(b => b.DeleteRecords(Topic, new Offset(start), false, CancellationToken.None));
+        script.Request(b => b.DeleteRecords(Topic, new Offset(start), false, CancellationToken.None));
         script.Node(3).Start();
         script.Converge();
-        script.Ask(b => b.TransferLeader(Topic, new NodeId(3), CancellationToken.None));
+        script.Request(b => b.TransferLeader(Topic, new NodeId(3), CancellationToken.None));
         Assert.Equal(new[] { Far - 1, Far, Far + 1 }.Where(offset => offset >= start), OffsetsAt(LeaderOf(script)));
     }
 
@@ -66,7 +66,7 @@ public sealed class MirrorTopicTests
         PartitionId metadata = leader.Broker!.Cluster.Metadata.Replica.Id;
         script.Cluster.Network.Withholds = message => message is PartitionMessage { Message: Raft.FetchResult result } sent
             && sent.Partition == metadata && result.RequesterDirectory == leader.Broker.Self.Directory;
-        script.Ask(b => b.AlterTopic(Promotion("m"), default));
+        script.Request(b => b.AlterTopic(Promotion("m"), default));
 
         Assert.Equal(ErrorCode.Busy, Await(script, Import(leader, 0, 1, At(0, 1))));
         Assert.True(leader.Broker.Topics.Find("m")!.Config.IsMirror);
@@ -92,13 +92,13 @@ public sealed class MirrorTopicTests
     public void DeadLettersWaitUntilTheirTopicIsPromoted()
     {
         using var queue = new QueueScript(QueueScript.ToDead);
-        queue.Script.Ask(b => b.AlterTopic(new AlterTopicCommand("dead", Mirror, [], false), default));
+        queue.Script.Request(b => b.AlterTopic(new AlterTopicCommand("dead", Mirror, [], false), default));
         queue.Produce(1);
         ScriptedWorker worker = queue.Worker("a");
         worker.Settle(SettleAction.Reject, worker.Fetch());
         queue.Script.Run(3_000);
         Assert.Empty(queue.Letters);
-        queue.Script.Ask(b => b.AlterTopic(Promotion("dead"), default));
+        queue.Script.Request(b => b.AlterTopic(Promotion("dead"), default));
         queue.Until(() => queue.Counts.Dead == 1);
         Assert.Single(queue.Letters);
     }
@@ -109,15 +109,15 @@ public sealed class MirrorTopicTests
         ClusterFeature[] older = [.. ClusterFeatureName.All.Except([ClusterFeature.Mirror])];
         Script script = Script.Start(3, prepare: cluster => cluster.Nodes[2].Reads = older);
         script.Create("m");
-        script.Ask(b => b.TransferLeader(Metadata, new NodeId(1), CancellationToken.None));
+        script.Request(b => b.TransferLeader(Metadata, new NodeId(1), CancellationToken.None));
         script.Converge();
         var alter = new AlterTopicCommand("m", Mirror, [], false);
-        BrokerError? refusal = script.AskOnce(1, b => b.AlterTopic(alter, default))?.Error;
+        BrokerError? refusal = script.RequestOnce(1, b => b.AlterTopic(alter, default))?.Error;
         Assert.Equal(ErrorCode.UnsupportedVersion, refusal?.Code);
         Assert.Matches("mirror topics .* node 3", refusal!.Message);
 
         Restart(ClusterFeatureName.All);
-        script.Ask(b => b.AlterTopic(alter, default));
+        script.Request(b => b.AlterTopic(alter, default));
         script.Converge();
         script.Node(3).MayDie = true;
         Restart(older);
@@ -151,8 +151,8 @@ public sealed class MirrorTopicTests
     {
         Script script = Script.Start(3, seed);
         script.Create("m", config: Mirror);
-        script.Ask(b => b.TransferLeader(Metadata, new NodeId(1), CancellationToken.None));
-        script.Ask(b => b.TransferLeader(Topic, new NodeId(2), CancellationToken.None));
+        script.Request(b => b.TransferLeader(Metadata, new NodeId(1), CancellationToken.None));
+        script.Request(b => b.TransferLeader(Topic, new NodeId(2), CancellationToken.None));
         script.Converge();
         return script;
     }

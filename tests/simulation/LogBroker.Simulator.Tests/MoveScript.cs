@@ -7,7 +7,7 @@ namespace LogBroker.Simulator.Tests;
 internal sealed class MoveScript
 {
     private const int WaitMsMax = 30_000;
-    private const int LookMs = 20;
+    private const int PollMs = 20;
 
     private IdempotentProducer _producer;
 
@@ -36,8 +36,8 @@ internal sealed class MoveScript
 
     public static string VotersOf(SimPartition partition)
     {
-        VoterLists lists = partition.Voters.InForce;
-        return (lists with { Voters = [.. lists.Voters.OrderBy(n => n.Value)], Next = [.. lists.Next.OrderBy(n => n.Value)] }).ToString();
+        VoterLists sets = partition.Voters.InForce;
+        return (sets with { Voters = [.. sets.Voters.OrderBy(n => n.Value)], Next = [.. sets.Next.OrderBy(n => n.Value)] }).ToString();
     }
 
     public SimNode Node(int id) => Script.Node(id);
@@ -58,16 +58,16 @@ internal sealed class MoveScript
     }
 
     public void Reassign(params int[] nodes) =>
-        Ask(m => m.Reassign([new WantedNodes(Name, [.. nodes.Select(n => new NodeId(n))])], false, CancellationToken.None));
+        Request(m => m.Reassign([new WantedNodes(Name, [.. nodes.Select(n => new NodeId(n))])], false, CancellationToken.None));
 
-    public void Cancel() => Ask(m => m.Cancel(null, CancellationToken.None));
+    public void Cancel() => Request(m => m.Cancel(null, CancellationToken.None));
 
     public void Throttle(long bytesPerSecond) => Command(m => m.Throttle(bytesPerSecond, CancellationToken.None));
 
     /// <summary>Removes a node with its replicas, and waits until it is no member.</summary>
     public void Remove(int node)
     {
-        Ask(m => m.RemoveNode(new NodeId(node), true, false, CancellationToken.None));
+        Request(m => m.RemoveNode(new NodeId(node), true, false, CancellationToken.None));
         UntilRemoved(node);
     }
 
@@ -77,9 +77,9 @@ internal sealed class MoveScript
     public void Destroy(int node) => Cluster.TakeOutOfService(Node(node), LossMode.LoseUnsynced);
 
     /// <summary>The progress that the cluster reports for the partition's move.</summary>
-    public MoveProgress Listed() => Ask(m => m.List(CancellationToken.None)).Moves.Single(m => m.Partition == Name).Progress;
+    public MoveProgress Listed() => Request(m => m.List(CancellationToken.None)).Moves.Single(m => m.Partition == Name).Progress;
 
-    public T Ask<T>(Func<IMoves, Task<Result<T>>> ask) => Script.Ask(b => new ValueTask<Result<T>>(ask(b.Moves)));
+    public T Request<T>(Func<IMoves, Task<Result<T>>> request) => Script.Request(b => new ValueTask<Result<T>>(request(b.Moves)));
 
     public void Until(Func<bool> holds, string what) => Until(() => holds() ? null : $"it is not so that {what}; the voters are {Voters}");
 
@@ -117,14 +117,15 @@ internal sealed class MoveScript
         Cluster.End();
     }
 
-    private void Command(Func<IMoves, Task<BrokerError?>> command) => Ask<bool>(async m => await command(m) is { } error ? error : true);
+    private void Command(Func<IMoves, Task<BrokerError?>> command) =>
+        Request<bool>(async m => await command(m) is { } error ? error : true);
 
     private void Until(Func<string?> whyNot)
     {
-        for (int ms = 0; whyNot() is { } why; ms += LookMs)
+        for (int ms = 0; whyNot() is { } why; ms += PollMs)
         {
             Assert.True(ms < WaitMsMax, why);
-            Script.Run(LookMs);
+            Script.Run(PollMs);
         }
     }
 }

@@ -70,7 +70,7 @@ public sealed class OldCopyTests
         script.RunUntil(() => script.Cluster.Newest!.Cluster.Nodes.Any(n => n.Directory == script.Node(3).Broker!.Self.ReplicaDirectory));
 
         var command = new CreateTopicCommand("single", 1, 1, new Dictionary<string, string>(), "single", false) { Replicas = [[new(3)]] };
-        script.Ask(broker => broker.CreateTopic(command, CancellationToken.None));
+        script.Request(broker => broker.CreateTopic(command, CancellationToken.None));
         Assert.Equal(Offset.Zero, script.Send(new TopicPartition("single", 0), script.Batch(1)).BaseOffset);
     }
 
@@ -224,7 +224,7 @@ public sealed class OldCopyTests
         script.Node(3).Kill(LossMode.KeepAll);
         SimDiskCopy first = script.Node(3).Copy();
         script.Node(3).Wipe(disk: true, store: true);
-        script.Cluster.Checks.Excuse(new NodeId(3));
+        script.Cluster.Checks.Exempt(new NodeId(3));
         script.Node(3).Start();
         script.Converge();
         Work(script, 500);

@@ -108,12 +108,12 @@ public sealed class PartsTests
         Assert.All(script.Cluster.Nodes, n => Assert.All(n.Broker!.DescribeCluster().Nodes, other => Assert.True(other.IsReachable)));
         script.Cluster.Network.Cut(new NodeId(1), new NodeId(2), resets: false);
         script.Run(2_000);
-        Assert.False(IsHeard(script, by: 2, node: 1));
-        Assert.False(IsHeard(script, by: 1, node: 2)); // node 2's heartbeats arrive, but echo none of node 1's
-        Assert.True(IsHeard(script, by: 3, node: 1));
+        Assert.False(IsReachable(script, by: 2, node: 1));
+        Assert.False(IsReachable(script, by: 1, node: 2)); // node 2's heartbeats arrive, but echo none of node 1's
+        Assert.True(IsReachable(script, by: 3, node: 1));
         script.Cluster.Network.Heal();
         script.Run(2_000);
-        Assert.True(IsHeard(script, by: 1, node: 2));
+        Assert.True(IsReachable(script, by: 1, node: 2));
     }
 
     [Fact]
@@ -124,15 +124,15 @@ public sealed class PartsTests
         script.Run(2_000);
         script.Node(3).Kill(LossMode.KeepAll);
         script.Run(20);
-        Assert.False(IsHeard(script, by: 1, node: 3));
+        Assert.False(IsReachable(script, by: 1, node: 3));
         script.Node(3).Start();
         script.Run(2_000);
-        Assert.True(IsHeard(script, by: 1, node: 3));
+        Assert.True(IsReachable(script, by: 1, node: 3));
         script.Node(3).Kill(LossMode.LoseUnsynced);
         script.Run(20);
-        Assert.True(IsHeard(script, by: 1, node: 3));
+        Assert.True(IsReachable(script, by: 1, node: 3));
         script.Run(2_000);
-        Assert.False(IsHeard(script, by: 1, node: 3));
+        Assert.False(IsReachable(script, by: 1, node: 3));
     }
 
     [Fact]
@@ -146,7 +146,7 @@ public sealed class PartsTests
         Assert.False(one.Chance(0));
     }
 
-    private static bool IsHeard(Script script, int by, int node) =>
+    private static bool IsReachable(Script script, int by, int node) =>
         script.Node(by).Broker!.DescribeCluster().Nodes.Single(n => n.Node == new NodeId(node)).IsReachable;
 
     private static void RunFor(SimScheduler scheduler, double ms)

@@ -47,7 +47,7 @@ public sealed class PlacementTests
         DirectoryId lost = _other.Broker!.Self.ReplicaDirectory;
         _other.Kill(LossMode.KeepAll);
         _other.Wipe(disk: true, store: true);
-        _script.Cluster.Checks.Excuse(_other.Id);
+        _script.Cluster.Checks.Exempt(_other.Id);
         _other.Start();
         _script.RunUntil(() => Peers.Liveness!.DirectoryOf(_other.Id) is { } directory && directory != lost);
         Assert.Contains(_controller.Broker!.Cluster.Nodes, node => node.Directory == lost);
@@ -71,7 +71,7 @@ public sealed class PlacementTests
 
         CreateTopicCommand command = Command(1, 1) with { Replicas = [[_other.Id]] };
         Assert.Contains("has not renewed its stale data directory", TryCreate(command)?.Message, StringComparison.Ordinal);
-        _script.Ask(broker => broker.CreateTopic(command, CancellationToken.None));
+        _script.Request(broker => broker.CreateTopic(command, CancellationToken.None));
         Assert.Equal(Offset.Zero, _script.Send(new TopicPartition("t", 0), _script.Batch(1)).BaseOffset);
     }
 
@@ -81,13 +81,13 @@ public sealed class PlacementTests
     {
         _other.Kill(LossMode.KeepAll);
         _other.Wipe(disk: true, store: true);
-        _script.Cluster.Checks.Excuse(_other.Id);
+        _script.Cluster.Checks.Exempt(_other.Id);
         _script.RunUntil(() => NodePresence.Of(_other.Id, _controller.Broker!.Self, Peers).IsSilent);
 
         CreateTopicCommand command = Command(1, 1) with { Replicas = [[_other.Id]] };
         Assert.Contains($"responds ({_other.Id}): start one of them", TryCreate(command)?.Message, StringComparison.Ordinal);
         _other.Start();
-        _script.Ask(broker => broker.CreateTopic(command, CancellationToken.None));
+        _script.Request(broker => broker.CreateTopic(command, CancellationToken.None));
         Assert.Equal(Offset.Zero, _script.Send(new TopicPartition("t", 0), _script.Batch(1)).BaseOffset);
     }
 
@@ -97,13 +97,13 @@ public sealed class PlacementTests
     {
         _other.Kill(LossMode.KeepAll);
         _other.Wipe(disk: true, store: true);
-        _script.Cluster.Checks.Excuse(_other.Id);
+        _script.Cluster.Checks.Exempt(_other.Id);
         _other.Start();
         _script.RunUntil(() => Peers.Liveness!.AwaitsFirstHeartbeat(_other.Id));
 
         CreateTopicCommand command = Command(1, 2) with { Replicas = [[_other.Id, _controller.Id]] };
         Assert.Contains("has not reported its data directory", TryCreate(command)?.Message, StringComparison.Ordinal);
-        _script.Ask(broker => broker.CreateTopic(command, CancellationToken.None));
+        _script.Request(broker => broker.CreateTopic(command, CancellationToken.None));
         Assert.Equal(Offset.Zero, _script.Send(new TopicPartition("t", 0), _script.Batch(1)).BaseOffset);
     }
 
@@ -120,7 +120,7 @@ public sealed class PlacementTests
 
     private NodeId[] PlaceSixPartitions()
     {
-        _script.Ask(broker => broker.CreateTopic(Command(6, 1), CancellationToken.None));
+        _script.Request(broker => broker.CreateTopic(Command(6, 1), CancellationToken.None));
         return [.. _script.Cluster.Newest!.Topics.Find("t")!.Placements.SelectMany(placement => placement.Nodes)];
     }
 }

@@ -35,7 +35,7 @@ public sealed class QuietPartitionTests
     {
         Script script = StartQuiet();
         var start = new Offset(1);
-        LoseAtNode3(script, () => script.Ask(b => b.DeleteRecords(Topic, start, validateOnly: false, CancellationToken.None)));
+        LoseAtNode3(script, () => script.Request(b => b.DeleteRecords(Topic, start, validateOnly: false, CancellationToken.None)));
         Assert.Equal(Offset.Zero, Replica(script, 3).Log.Bounds.LogStart);
         script.RunUntil(() => Replica(script, 3).Log.Bounds.LogStart == start);
         AssertBecomesQuiet(script);
@@ -99,7 +99,7 @@ public sealed class QuietPartitionTests
     {
         Script script = Script.Start(3, prepare: cluster => cluster.Settings = cluster.Settings with { RetentionCheckMs = 60_000 });
         script.Create(Topic.Topic);
-        script.Ask(b => b.TransferLeader(Topic, new NodeId(1), CancellationToken.None));
+        script.Request(b => b.TransferLeader(Topic, new NodeId(1), CancellationToken.None));
         script.Send(Topic, script.Batch(2));
         script.Converge();
         return script;

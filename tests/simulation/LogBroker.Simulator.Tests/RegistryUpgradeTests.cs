@@ -17,14 +17,14 @@ public sealed class RegistryUpgradeTests
     {
         ClusterFeature[] older = [.. ClusterFeatureName.All.Where(feature => feature < firstUnknown)];
         Script script = Script.Start(3, prepare: cluster => cluster.Nodes[2].Reads = older);
-        script.Ask(b => b.TransferLeader(new(SimCluster.MetadataTopic, 0), new NodeId(3), CancellationToken.None));
+        script.Request(b => b.TransferLeader(new(SimCluster.MetadataTopic, 0), new NodeId(3), CancellationToken.None));
         script.Converge();
-        Assert.Equal(ErrorCode.UnknownSchema, script.AskOnce(1, b => b.Schemas.Find(1, default))?.Error?.Code);
+        Assert.Equal(ErrorCode.UnknownSchema, script.RequestOnce(1, b => b.Schemas.Find(1, default))?.Error?.Code);
         Assert.Matches("schemas .* node 3", Send(Change)?.Error?.Message);
 
         // A command that changes nothing still allows a downgrade.
         Restart(ClusterFeatureName.All);
-        Assert.False(script.Ask<RegistryOutcome>(b => new(b.Schemas.Change(new() { Configure = new() }, default))).Changed);
+        Assert.False(script.Request<RegistryOutcome>(b => new(b.Schemas.Change(new() { Configure = new() }, default))).Changed);
         Restart(older);
         Restart(ClusterFeatureName.All);
 
@@ -35,7 +35,7 @@ public sealed class RegistryUpgradeTests
         Assert.Contains("schemas", script.Node(3).Refusal?.Message, StringComparison.Ordinal);
 
         Result<RegistryOutcome>? Send(RegistryCommand command) =>
-            script.AskOnce<RegistryOutcome>(1, b => new(b.Schemas.Change(command, default)));
+            script.RequestOnce<RegistryOutcome>(1, b => new(b.Schemas.Change(command, default)));
 
         void Restart(IReadOnlyList<ClusterFeature> reads)
         {
@@ -52,18 +52,18 @@ public sealed class RegistryUpgradeTests
     {
         ClusterFeature[] older = [.. ClusterFeatureName.All.Where(feature => feature < ClusterFeature.SchemaEnforcement)];
         Script script = Script.Start(3, prepare: cluster => cluster.Nodes[2].Reads = older);
-        script.Ask(b => b.TransferLeader(new(SimCluster.MetadataTopic, 0), new NodeId(1), CancellationToken.None));
+        script.Request(b => b.TransferLeader(new(SimCluster.MetadataTopic, 0), new NodeId(1), CancellationToken.None));
         script.Converge();
         script.RunUntil(() => script.Node(1).Broker!.Supports(ClusterFeature.Schemas)); // all nodes have reported their features
         var create = new CreateTopicCommand(
             "t", 1, 3, ArchiveScript.Pairs("schema.content.validation=true"), RequestId: "", ValidateOnly: false);
-        Assert.Matches("enforce their schema .* node 3", script.AskOnce(1, b => b.CreateTopic(create, default))?.Error?.Message);
+        Assert.Matches("enforce their schema .* node 3", script.RequestOnce(1, b => b.CreateTopic(create, default))?.Error?.Message);
 
         script.Node(3).Kill(LossMode.KeepAll);
         script.Node(3).Reads = ClusterFeatureName.All;
         script.Node(3).Start();
         script.Run(3_000);
-        script.Ask(b => b.CreateTopic(create, default));
+        script.Request(b => b.CreateTopic(create, default));
         script.RunUntil(() => script.Node(3).Broker!.Features.InUse.Contains(ClusterFeature.SchemaEnforcement));
     }
 }

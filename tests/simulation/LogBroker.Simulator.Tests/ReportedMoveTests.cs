@@ -27,19 +27,19 @@ public sealed class ReportedMoveTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void S49_AMoveIsCancelledWhileAnOldVoterIsDead(bool hasTwoLists)
+    public void S49_AMoveIsCancelledWhileAnOldVoterIsDead(bool isJoint)
     {
         var scenario = new MoveScript(nodes: 3, spares: 1);
         scenario.Add(4);
         scenario.Node(3).Kill(LossMode.LoseUnsynced);
         scenario.UntilWritten();
-        if (!hasTwoLists)
+        if (!isJoint)
         {
             scenario.Node(4).Pause();
         }
 
         scenario.Reassign(1, 4);
-        if (hasTwoLists)
+        if (isJoint)
         {
             scenario.UntilStep(
                 () => scenario.Replica(1) is { VoterConfig.IsJoint: true } || scenario.Replica(2) is { VoterConfig.IsJoint: true });
@@ -146,7 +146,7 @@ public sealed class ReportedMoveTests
         scenario.Add(4, 5);
         scenario.UntilMoved();
         scenario.Reassign(3, 4, 5);
-        scenario.UntilStep(() => scenario.Partition.Voters.HasLists && scenario.Voters == committed);
+        scenario.UntilStep(() => scenario.Partition.Voters.HasVoterSets && scenario.Voters == committed);
         foreach (SimNode node in scenario.Cluster.Nodes)
         {
             node.Kill(LossMode.LoseUnsynced);

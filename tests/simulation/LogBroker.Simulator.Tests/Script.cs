@@ -9,7 +9,7 @@ namespace LogBroker.Simulator.Tests;
 /// <summary>A simulated cluster without random faults, which a test drives step by step.</summary>
 internal sealed class Script
 {
-    private static readonly long AnswerTicksMax = SimScheduler.Ms(20_000);
+    private static readonly long ResponseTicksMax = SimScheduler.Ms(20_000);
 
     private readonly Clients _clients;
     private readonly ClientLink _link;
@@ -67,27 +67,27 @@ internal sealed class Script
 
     public void Run(double ms) => Cluster.RunUntil(Cluster.Scheduler.NowTicks + SimScheduler.Ms(ms));
 
-    public void RunUntil(Func<bool> holds) => Assert.True(Cluster.RunUntil(holds, AnswerTicksMax), Cluster.Checks.WhyNotConverged());
+    public void RunUntil(Func<bool> holds) => Assert.True(Cluster.RunUntil(holds, ResponseTicksMax), Cluster.Checks.WhyNotConverged());
 
     public void Converge() => RunUntil(
         () => Cluster.InService.All(n => n.State == SimNodeState.Up) && Cluster.Checks.WhyNotConverged() is null);
 
     /// <summary>Sends a request to one node after the other until it succeeds.</summary>
-    public T Ask<T>(Func<Broker, ValueTask<Result<T>>> ask)
+    public T Request<T>(Func<Broker, ValueTask<Result<T>>> request)
     {
         var refusals = new HashSet<string>();
-        for (int turn = 0; turn < 200; turn++)
+        for (int attempt = 0; attempt < 200; attempt++)
         {
-            bool isAnswered = false;
+            bool hasEnded = false;
             bool isDone = false;
             Result<T> result = default;
-            _clients.Ask(_link, InTurn(turn), ask, (end, response) =>
+            _clients.Request(_link, NodeForAttempt(attempt), request, (end, response) =>
             {
-                isDone = end == CallEnd.Answered && response.IsOk;
+                isDone = end == CallEnd.Responded && response.IsOk;
                 result = response;
-                isAnswered = true;
+                hasEnded = true;
             });
-            RunUntil(() => isAnswered);
+            RunUntil(() => hasEnded);
             if (isDone)
             {
                 return result.Value;
@@ -101,20 +101,20 @@ internal sealed class Script
     }
 
     /// <summary>Sends a request to one node, once. Returns null if the node does not respond.</summary>
-    public Result<T>? AskOnce<T>(int node, Func<Broker, ValueTask<Result<T>>> ask)
+    public Result<T>? RequestOnce<T>(int node, Func<Broker, ValueTask<Result<T>>> request)
     {
         bool isOver = false;
-        Result<T>? answered = null;
-        _clients.Ask(_link, new NodeId(node), ask, (end, response) =>
+        Result<T>? received = null;
+        _clients.Request(_link, new NodeId(node), request, (end, response) =>
         {
-            answered = end == CallEnd.Answered ? response : default(Result<T>?);
+            received = end == CallEnd.Responded ? response : default(Result<T>?);
             isOver = true;
         });
         RunUntil(() => isOver);
-        return answered;
+        return received;
     }
 
-    public TopicDescription Create(string topic, int partitions = 1, IReadOnlyDictionary<string, string>? config = null) => Ask(
+    public TopicDescription Create(string topic, int partitions = 1, IReadOnlyDictionary<string, string>? config = null) => Request(
         b => b.CreateTopic(
             new CreateTopicCommand(topic, partitions, 0, config ?? new Dictionary<string, string>(), topic, false),
             CancellationToken.None));
@@ -135,16 +135,16 @@ internal sealed class Script
     /// <summary>Sends a batch to one node after the other until it is acknowledged, or to one node only.</summary>
     public ProduceOutcome Send(TopicPartition partition, byte[] batch, NodeId? to = null)
     {
-        for (int turn = 0; turn < 200; turn++)
+        for (int attempt = 0; attempt < 200; attempt++)
         {
             ProduceOutcome? outcome = null;
-            bool isAnswered = false;
-            _clients.Produce(_link, to ?? InTurn(turn), partition, batch, (end, response) =>
+            bool hasEnded = false;
+            _clients.Produce(_link, to ?? NodeForAttempt(attempt), partition, batch, (end, response) =>
             {
-                outcome = end == CallEnd.Answered ? response : null;
-                isAnswered = true;
+                outcome = end == CallEnd.Responded ? response : null;
+                hasEnded = true;
             });
-            RunUntil(() => isAnswered);
+            RunUntil(() => hasEnded);
             if (outcome is { Error: null })
             {
                 return outcome.Value;
@@ -163,7 +163,7 @@ internal sealed class Script
         (CallEnd End, ProduceOutcome Outcome)? result = null;
         _clients.Produce(_link, new NodeId(node), command, batch, (end, outcome) => result = (end, outcome));
         RunUntil(() => result is not null);
-        Assert.Equal(CallEnd.Answered, result!.Value.End);
+        Assert.Equal(CallEnd.Responded, result!.Value.End);
         return result.Value.Outcome;
     }
 
@@ -175,5 +175,5 @@ internal sealed class Script
         return producer;
     }
 
-    private NodeId InTurn(int turn) => Cluster.InService[turn % Cluster.InService.Count].Id;
+    private NodeId NodeForAttempt(int attempt) => Cluster.InService[attempt % Cluster.InService.Count].Id;
 }

@@ -50,7 +50,7 @@ public sealed class SeedTests
     public void InvariantsHoldWithTablesAndConditionalAppends()
     {
         ClientCounts done = Done(RunAll(1, Swarm.OfTables));
-        Assert.InRange(done.TableAnswers, 80 * SeedsPerCase, long.MaxValue);
+        Assert.InRange(done.TableResponses, 80 * SeedsPerCase, long.MaxValue);
         Assert.InRange(done.ConditionsHeld, 40 * SeedsPerCase, long.MaxValue);
         Assert.InRange(done.ConditionsRefused, 8 * SeedsPerCase, long.MaxValue);
     }

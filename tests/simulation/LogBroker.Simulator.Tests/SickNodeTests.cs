@@ -99,10 +99,10 @@ public sealed class SickNodeTests
 
         _script.RunUntil(() => _follower.Broker!.Health.ShouldBeAvoided);
         var fetch = new FetchCommand([new(Orders, Offset.Zero, 4096, Epoch.None)], 1, 4096, 0) { AllowsFollower = true };
-        using FetchedSlices stored = _script.AskOnce(_follower.Id.Value, b => b.Fetch(fetch, default))!.Value.Value;
+        using FetchedSlices stored = _script.RequestOnce(_follower.Id.Value, b => b.Fetch(fetch, default))!.Value.Value;
         Assert.Null(stored.Items[0].Error);
         fetch = fetch with { Items = [new(Orders, new Offset(50), 4096, Epoch.None)] };
-        using FetchedSlices atEnd = _script.AskOnce(_follower.Id.Value, b => b.Fetch(fetch, default))!.Value.Value;
+        using FetchedSlices atEnd = _script.RequestOnce(_follower.Id.Value, b => b.Fetch(fetch, default))!.Value.Value;
         Assert.Equal(ErrorCode.NotLeader, atEnd.Items[0].Error?.Code);
         Assert.Equal(ErrorCode.NotLeader, _follower.Broker!.DescribeTopic("made-meanwhile").Error?.Code);
         Assert.Equal(BrokerHealth.Good, _leader.Broker!.Health);
@@ -113,7 +113,7 @@ public sealed class SickNodeTests
     {
         _follower.Kill(LossMode.KeepAll);
         _follower.Wipe(disk: true, store: true);
-        _script.Cluster.Checks.Excuse(_follower.Id);
+        _script.Cluster.Checks.Exempt(_follower.Id);
         _follower.Start();
         for (int i = 0; i < 200_000 && _follower.Broker is not { NotReady: null }; i++)
         {

@@ -7,7 +7,7 @@ namespace LogBroker.Simulator.Tests;
 /// <summary>A replica that catches up on a disk that is slower than the network (<see cref="FetchPace"/>).</summary>
 public sealed class SlowDiskTests
 {
-    private const int AnswerBytes = 16 * 1024;
+    private const int ResponseBytes = 16 * 1024;
     private const int Batches = 200;
     private const int BatchRecords = 500;
 
@@ -25,7 +25,7 @@ public sealed class SlowDiskTests
         });
 
         // Allows for two portions and a remainder, with responses of up to four times the ordinary size.
-        Assert.InRange(unsyncedMax, AnswerBytes, 3 * 4 * AnswerBytes);
+        Assert.InRange(unsyncedMax, ResponseBytes, 3 * 4 * ResponseBytes);
         scenario.BeginWriting();
         scenario.End("{1,2,3}");
     }
@@ -50,14 +50,15 @@ public sealed class SlowDiskTests
         scenario.UntilStep(() => scenario.Replica(3)?.Log.Bounds.End.Value > 20 * BatchRecords);
         NodeId leader = scenario.Replica(3)!.View.Leader;
         ReplicaView before = scenario.Replica(leader.Value)!.View;
-        Result<NodeId>? response = scenario.Script.AskOnce(leader.Value, b => b.TransferLeader(MoveScript.Name, new NodeId(3), default));
+        Result<NodeId>? response = scenario.Script.RequestOnce(
+            leader.Value, b => b.TransferLeader(MoveScript.Name, new NodeId(3), default));
         Assert.Contains("did not catch up", response?.Error?.Message, StringComparison.Ordinal);
         Assert.Same(before, scenario.Replica(leader.Value)!.View);
     }
 
     private static MoveScript ReturnedToABacklog(out long batchBytes)
     {
-        var scenario = new MoveScript(nodes: 3, spares: 0, prepare: static cluster => cluster.FetchBytesMax = AnswerBytes);
+        var scenario = new MoveScript(nodes: 3, spares: 0, prepare: static cluster => cluster.FetchBytesMax = ResponseBytes);
         scenario.EndWriting();
         scenario.Node(3).Kill(LossMode.LoseUnsynced);
         batchBytes = scenario.Script.Batch(BatchRecords).Length;

@@ -66,9 +66,9 @@ public sealed class SnapshotTests
         s.Script.Converge();
         SimNode absent = s.Script.Node(3);
         absent.Kill(LossMode.KeepAll);
-        s.Script.Ask(b => b.DeleteTopic(T.Topic, null, false, default));
+        s.Script.Request(b => b.DeleteTopic(T.Topic, null, false, default));
         s.Script.Create(T.Topic);
-        s.Script.Ask<MovePlan>(b => new(b.Moves.Reassign([new WantedNodes(Other, [new NodeId(1)])], false, default)));
+        s.Script.Request<MovePlan>(b => new(b.Moves.Reassign([new WantedNodes(Other, [new NodeId(1)])], false, default)));
         Trim(s, times: 3);
         Assert.Contains(deleted, Controller(s).State.Deleted.Keys);
         Assert.True(HasFiles(absent, T, deleted) && HasFiles(absent, Other, moved));
@@ -95,7 +95,7 @@ public sealed class SnapshotTests
         SimNode wiped = s.Script.Node(2);
         wiped.Kill(LossMode.KeepAll);
         wiped.Wipe(disk: true, store: true);
-        s.Cluster.Checks.Excuse(wiped.Id);
+        s.Cluster.Checks.Exempt(wiped.Id);
         wiped.Start();
         s.Script.Converge();
         Assert.NotNull(wiped.Broker!.Topics.Find(T.Topic));
@@ -138,7 +138,7 @@ public sealed class SnapshotTests
     {
         using ArchiveScript s = Start(nodes: 3);
         TopicId deleted = s.Script.Create(Other.Topic).Id;
-        s.Script.Ask(b => b.DeleteTopic(Other.Topic, null, false, default));
+        s.Script.Request(b => b.DeleteTopic(Other.Topic, null, false, default));
         Trim(s, times: 3);
         SimNode node = s.Cluster.InService.First(other => other != s.Leader(ClusterLog).Node);
         Assert.DoesNotContain(deleted, MetadataOf(node).State.Deleted.Keys);
@@ -151,7 +151,7 @@ public sealed class SnapshotTests
         }
 
         TopicId newer = s.Script.Create(Other.Topic).Id;
-        for (int look = 0; look < 100; look++)
+        for (int check = 0; check < 100; check++)
         {
             Assert.False(IsDeleted(newer));
             s.Script.Run(100);
@@ -207,7 +207,7 @@ public sealed class SnapshotTests
     public void R52_ASurvivorWithHalfASnapshotIsNotChosen(int survivors, bool usesStore)
     {
         using ArchiveScript s = Start(nodes: 5, isChecked: false, storesBackups: usesStore);
-        s.Script.Ask<MovePlan>(b => new(b.Moves.Reassign([new WantedNodes(T, [new(1), new(2), new(3)])], false, default)));
+        s.Script.Request<MovePlan>(b => new(b.Moves.Reassign([new WantedNodes(T, [new(1), new(2), new(3)])], false, default)));
         s.Until(() => s.Cluster.InService.All(node => node.Broker!.Topics.Find(T.Topic)!.TargetOf(0) is null));
         s.Script.Run(1_000);
         s.Script.Node(1).Kill(LossMode.KeepAll);
@@ -321,7 +321,7 @@ public sealed class SnapshotTests
     private static void Churn(ArchiveScript s)
     {
         s.Script.Create("passing");
-        s.Script.Ask(b => b.DeleteTopic("passing", null, false, default));
+        s.Script.Request(b => b.DeleteTopic("passing", null, false, default));
     }
 
     /// <summary>Creates and deletes topics until the given number of snapshots were written, and the log begins at the last.</summary>
@@ -369,5 +369,5 @@ public sealed class SnapshotTests
     }
 
     private static RegistryOutcome Change(ArchiveScript s, RegistryCommand command) =>
-        s.Script.Ask<RegistryOutcome>(b => new(b.Schemas.Change(command, default)));
+        s.Script.Request<RegistryOutcome>(b => new(b.Schemas.Change(command, default)));
 }

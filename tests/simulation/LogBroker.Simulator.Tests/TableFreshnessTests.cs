@@ -16,22 +16,22 @@ public sealed class TableFreshnessTests
         script.Create("t", config: new Dictionary<string, string> { ["cleanup.policy"] = "compact" });
         script.Send(Topic, script.Batch(1, key: "k"));
         script.Converge();
-        script.Ask(b => b.TransferLeader(Topic, new NodeId(1), CancellationToken.None));
+        script.Request(b => b.TransferLeader(Topic, new NodeId(1), CancellationToken.None));
         PartitionId id = script.Cluster.Checks.Find(Topic)!.Id;
         script.RunUntil(() => script.Cluster.Checks.Find(new NodeId(1), id)!.Serves);
-        var ask = new TableGet(Topic, ["k"u8.ToArray()]);
-        script.Ask(b => b.GetTable(ask, CancellationToken.None));
+        var request = new TableGet(Topic, ["k"u8.ToArray()]);
+        script.Request(b => b.GetTable(request, CancellationToken.None));
         for (int i = 0; i < 50; i++)
         {
             script.Run(37);
-            Assert.Equal(0, script.AskOnce(1, b => b.GetTable(ask, CancellationToken.None))!.Value.Value.Freshness.BehindMs);
+            Assert.Equal(0, script.RequestOnce(1, b => b.GetTable(request, CancellationToken.None))!.Value.Value.Freshness.BehindMs);
         }
 
         script.Node(2).Kill(LossMode.LoseUnsynced);
         script.Node(3).Kill(LossMode.LoseUnsynced);
         script.Run(500);
         Assert.True(script.Cluster.Checks.Find(new NodeId(1), id)!.Serves);
-        long behindMs = script.AskOnce(1, b => b.GetTable(ask, CancellationToken.None))!.Value.Value.Freshness.BehindMs;
+        long behindMs = script.RequestOnce(1, b => b.GetTable(request, CancellationToken.None))!.Value.Value.Freshness.BehindMs;
         Assert.InRange(behindMs, 400, 800);
     }
 
@@ -56,14 +56,14 @@ public sealed class TableFreshnessTests
             script.Node(id).Start();
         }
 
-        var ask = new TableGet(Topic, ["k"u8.ToArray()]);
+        var request = new TableGet(Topic, ["k"u8.ToArray()]);
         int found = 0;
         for (int i = 0; i < 20_000 && found < 10; i++)
         {
             script.Run(1);
             for (int id = 1; id <= 3; id++)
             {
-                if (script.AskOnce(id, b => b.GetTable(ask, CancellationToken.None)) is { IsOk: true } response)
+                if (script.RequestOnce(id, b => b.GetTable(request, CancellationToken.None)) is { IsOk: true } response)
                 {
                     Assert.True(response.Value.Entries[0].IsFound, $"node {id} knows no such key: {response.Value.Freshness}");
                     found++;

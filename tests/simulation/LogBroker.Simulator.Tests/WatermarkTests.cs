@@ -17,7 +17,7 @@ public sealed class WatermarkTests
     {
         Script script = Start();
         long fromTicks = script.Cluster.Scheduler.NowTicks;
-        int responses = AnswersWithoutItems(script, Follower(script));
+        int responses = CountEmptyResponses(script, Follower(script));
         long ticks = (script.Cluster.Scheduler.NowTicks - fromTicks) / SimScheduler.Ms(TickMs);
         Assert.InRange(ticks, 1, Writes / 3);
         Assert.InRange(responses, 0, ticks + 1);
@@ -42,15 +42,15 @@ public sealed class WatermarkTests
         Script script = Start();
         NodeId follower = Follower(script);
         var fetch = new FetchCommand([new FetchItem(Topic, Offset.Zero, 1024, Epoch.None)], 1, 1024, 0) { AllowsFollower = true };
-        script.AskOnce(follower.Value, b => b.Fetch(fetch, CancellationToken.None))!.Value.Value.Dispose();
-        Assert.InRange(AnswersWithoutItems(script, follower), Writes * 9 / 10, 2 * Writes);
+        script.RequestOnce(follower.Value, b => b.Fetch(fetch, CancellationToken.None))!.Value.Value.Dispose();
+        Assert.InRange(CountEmptyResponses(script, follower), Writes * 9 / 10, 2 * Writes);
     }
 
     [Fact]
     public void AFollowerOfATableGetsTheHighWatermarkAtOnce()
     {
         Script script = Start(new() { ["cleanup.policy"] = "compact" });
-        Assert.InRange(AnswersWithoutItems(script, Follower(script)), Writes * 9 / 10, 2 * Writes);
+        Assert.InRange(CountEmptyResponses(script, Follower(script)), Writes * 9 / 10, 2 * Writes);
     }
 
     /// <summary>
@@ -66,7 +66,7 @@ public sealed class WatermarkTests
         Offset last = script.Send(Topic, script.Batch(1)).BaseOffset;
         long fromTicks = script.Cluster.Scheduler.NowTicks;
         var fetch = new FetchCommand([new FetchItem(Topic, last, 1024, Epoch.None)], 1, 1024, 2_000) { AllowsFollower = true };
-        using FetchedSlices response = script.AskOnce(follower.Value, b => b.Fetch(fetch, CancellationToken.None))!.Value.Value;
+        using FetchedSlices response = script.RequestOnce(follower.Value, b => b.Fetch(fetch, CancellationToken.None))!.Value.Value;
         Assert.Null(response.Items[0].Error);
         Assert.Equal(last + 1, response.Items[0].Slice.NextOffset);
         Assert.InRange(script.Cluster.Scheduler.NowTicks - fromTicks, 0, SimScheduler.Ms(TickMs + 20));
@@ -76,7 +76,7 @@ public sealed class WatermarkTests
     {
         Script script = Script.Start(3);
         script.Create(Topic.Topic, config: config);
-        script.Ask(b => b.TransferLeader(Topic, new NodeId(1), CancellationToken.None)); // the node that gets the first request
+        script.Request(b => b.TransferLeader(Topic, new NodeId(1), CancellationToken.None)); // the node that gets the first request
         script.Send(Topic, script.Batch(1, key: "k"));
         script.Converge();
         return script;
@@ -88,7 +88,7 @@ public sealed class WatermarkTests
     private static NodeId Follower(Script script) => Replicas(script).First(replica => !replica.Serves).Node;
 
     /// <summary>Counts the fetch responses without entries during writes. The follower catches up after each write.</summary>
-    private static int AnswersWithoutItems(Script script, NodeId follower)
+    private static int CountEmptyResponses(Script script, NodeId follower)
     {
         PartitionId id = script.Cluster.Checks.Find(Topic)!.Id;
         int responses = 0;

@@ -17,7 +17,7 @@ internal sealed class Accidents(SimCluster cluster, Swarm swarm, Action<string, 
         {
             count("lost file", node, n => n.LoseFile(lost));
             node.IsDamaged = true;
-            cluster.Checks.Excuse(node.Id);
+            cluster.Checks.Exempt(node.Id);
         }
 
         if (!cluster.IsStandalone && _random.Chance(swarm.ReadErrors) && PickFile(node, "/data/") is { } unreadable)

@@ -16,8 +16,8 @@ internal sealed class ClassicMemberLink(
     private OpenMemberStreamRequest _opening = null!;
     private IReadOnlyCollection<TopicPartition> _held = [];
     private int _generation;
-    private int _told;
-    private bool _isAsking;
+    private int _assignmentsSent;
+    private bool _isRequestInFlight;
     private bool _isJoining;
 
     public NodeId Node => to;
@@ -40,16 +40,16 @@ internal sealed class ClassicMemberLink(
     public void Heartbeat(int epoch, int seen, IReadOnlyCollection<TopicPartition> held)
     {
         _held = held;
-        seat.HasToJoin |= seen == _told && seat.Given.Except(held).Any(); // it revoked everything during a long disconnect
+        seat.HasToJoin |= seen == _assignmentsSent && seat.Given.Except(held).Any(); // it revoked everything during a long disconnect
         if (_isJoining)
         {
             reader.Alive(this); // its pending JoinGroup keeps the session alive
         }
-        else if (_isAsking)
+        else if (_isRequestInFlight)
         {
             return;
         }
-        else if (seat.HasToJoin && seen == _told)
+        else if (seat.HasToJoin && seen == _assignmentsSent)
         {
             JoinAgain();
         }
@@ -66,7 +66,7 @@ internal sealed class ClassicMemberLink(
         seat.HasToJoin = true;
         if (seat.IsEager && _held.Count > 0)
         {
-            Tell([]);
+            DeliverAssignment([]);
         }
         else
         {
@@ -91,14 +91,14 @@ internal sealed class ClassicMemberLink(
         {
             RequiresMemberId = true,
         };
-        Ask<(ClassicJoinResponse Answer, TopicPartition[] Partitions)>(
+        Request<(ClassicJoinResponse Response, TopicPartition[] Partitions)>(
             async broker =>
             {
                 group.Opened(member, owned, SimScheduler.Ms(_opening.SessionTimeoutMs));
                 return (await broker.Groups.Classic.Join(join, CancellationToken.None), PartitionsAt(broker));
             },
-            response => response.Answer.Error,
-            response => Sync(response.Answer, response.Partitions, owned));
+            response => response.Response.Error,
+            response => Sync(response.Response, response.Partitions, owned));
     }
 
     private void Sync(ClassicJoinResponse joined, TopicPartition[] partitions, TopicPartition[] owned)
@@ -114,13 +114,13 @@ internal sealed class ClassicMemberLink(
         seat.Assigned = leads ? partitions : null;
         var sync = new ClassicSync(
             group.Name, seat.Identity, joined.Generation, null, null, leads ? SimClassic.Assign(joined.Members, partitions) : []);
-        Ask<ClassicSyncResponse>(
+        Request<ClassicSyncResponse>(
             async broker =>
             {
                 ClassicSyncResponse synced = await broker.Groups.Classic.Sync(sync, CancellationToken.None);
                 if (synced.Error == KafkaError.None && !IsOver) // after a disconnect it rejoins with its old partitions
                 {
-                    group.Told(to, member, joined.Generation, SimClassic.PartitionsOf(synced.Assignment));
+                    group.OnAssigned(to, member, joined.Generation, SimClassic.PartitionsOf(synced.Assignment));
                 }
 
                 return synced;
@@ -132,7 +132,7 @@ internal sealed class ClassicMemberLink(
                 _generation = joined.Generation;
                 TopicPartition[] given = SimClassic.PartitionsOf(synced.Assignment);
                 (seat.Given, seat.HasToJoin) = (given, owned.Except(given).Any());
-                Tell(given);
+                DeliverAssignment(given);
             });
     }
 
@@ -140,33 +140,33 @@ internal sealed class ClassicMemberLink(
     {
         ClassicIdentity identity = seat.Identity;
         int generation = _generation;
-        Ask<(KafkaError Answer, TopicPartition[] Partitions)>(
+        Request<(KafkaError Response, TopicPartition[] Partitions)>(
             async broker =>
             {
-                KafkaError heard = await broker.Groups.Classic.Heartbeat(group.Name, identity, generation, CancellationToken.None);
-                if (heard == KafkaError.RebalanceInProgress)
+                KafkaError heartbeatError = await broker.Groups.Classic.Heartbeat(group.Name, identity, generation, CancellationToken.None);
+                if (heartbeatError == KafkaError.RebalanceInProgress)
                 {
                     group.Called(member);
                 }
 
-                return (heard, PartitionsAt(broker));
+                return (heartbeatError, PartitionsAt(broker));
             },
-            response => response.Answer == KafkaError.RebalanceInProgress ? KafkaError.None : response.Answer,
+            response => response.Response == KafkaError.RebalanceInProgress ? KafkaError.None : response.Response,
             response =>
             {
                 bool hasMore = seat.Assigned is { } assigned && assigned.Length < response.Partitions.Length;
                 reader.Alive(this);
-                if (!seat.HasToJoin && (response.Answer == KafkaError.RebalanceInProgress || hasMore))
+                if (!seat.HasToJoin && (response.Response == KafkaError.RebalanceInProgress || hasMore))
                 {
                     JoinAgain();
                 }
             });
     }
 
-    private void Tell(TopicPartition[] partitions) => reader.Assigned(this, new MemberMessage.Assigned(
+    private void DeliverAssignment(TopicPartition[] partitions) => reader.Assigned(this, new MemberMessage.Assigned(
         member,
         0,
-        ++_told,
+        ++_assignmentsSent,
         _generation,
         [
             .. partitions.GroupBy(p => p.Topic, StringComparer.Ordinal)
@@ -182,21 +182,21 @@ internal sealed class ClassicMemberLink(
     ];
 
     /// <summary>Sends a request. Closes the connection if the node is not the coordinator or does not know the member.</summary>
-    private void Ask<T>(Func<Broker, ValueTask<T>> ask, Func<T, KafkaError> errorOf, Action<T> answered)
+    private void Request<T>(Func<Broker, ValueTask<T>> request, Func<T, KafkaError> errorOf, Action<T> onResponse)
     {
-        _isAsking = true;
-        clients.Ask(link, to, broker => Noted(broker, ask, errorOf), (end, response) =>
+        _isRequestInFlight = true;
+        clients.Request(link, to, broker => CallAndTrackSession(broker, request, errorOf), (end, response) =>
         {
-            _isAsking = false;
+            _isRequestInFlight = false;
             if (IsOver)
             {
                 return;
             }
 
-            KafkaError error = end == CallEnd.Answered ? errorOf(response!) : KafkaError.NetworkException;
+            KafkaError error = end == CallEnd.Responded ? errorOf(response!) : KafkaError.NetworkException;
             if (error is KafkaError.None or KafkaError.MemberIdRequired)
             {
-                answered(response!);
+                onResponse(response!);
                 return;
             }
 
@@ -207,7 +207,7 @@ internal sealed class ClassicMemberLink(
             }
 
             IsOver = true;
-            if (end != CallEnd.Answered)
+            if (end != CallEnd.Responded)
             {
                 reader.Broken(this);
                 return;
@@ -219,14 +219,14 @@ internal sealed class ClassicMemberLink(
     }
 
     /// <summary>Records on the broker side whether the request renewed the member's session or found it removed.</summary>
-    private async ValueTask<T> Noted<T>(Broker broker, Func<Broker, ValueTask<T>> ask, Func<T, KafkaError> errorOf)
+    private async ValueTask<T> CallAndTrackSession<T>(Broker broker, Func<Broker, ValueTask<T>> request, Func<T, KafkaError> errorOf)
     {
         long atTicks = clients.Cluster.Scheduler.NowTicks;
-        T response = await ask(broker);
+        T response = await request(broker);
         switch (errorOf(response))
         {
             case KafkaError.None or KafkaError.RebalanceInProgress:
-                group.Heard(member, atTicks, to);
+                group.OnSessionRenewed(member, atTicks, to);
                 break;
             case KafkaError.UnknownMemberId or KafkaError.IllegalGeneration:
                 group.Ended(member);

@@ -10,19 +10,19 @@ namespace LogBroker.Simulator;
 internal enum CallEnd
 {
     /// <summary>The node responded.</summary>
-    Answered,
+    Responded,
 
     /// <summary>The node could not be reached: nothing happened.</summary>
     Unreachable,
 
     /// <summary>The call timed out. The request may have taken effect.</summary>
-    NoAnswer,
+    NoResponse,
 }
 
 /// <summary>The simulated client network: delays and drops messages, but keeps the order per client and node. Not thread-safe.</summary>
 internal sealed class Clients(SimCluster cluster, Swarm swarm, SimRandom random)
 {
-    private static readonly long AnswerTicksMax = SimScheduler.Ms(2_000);
+    private static readonly long ResponseTicksMax = SimScheduler.Ms(2_000);
     private static readonly long TaskTicksMax = SimScheduler.Ms(300_000);
 
     /// <summary>The broker-side produce timeout, in milliseconds.</summary>
@@ -49,7 +49,7 @@ internal sealed class Clients(SimCluster cluster, Swarm swarm, SimRandom random)
     public bool IsHealed => _isReliable;
 
     /// <summary>Restarts the time limit of <see cref="RunToEnd"/>: reading many small objects from a slow store takes minutes.</summary>
-    public void NoteProgress() => _progressTicks = cluster.Scheduler.NowTicks;
+    public void OnProgress() => _progressTicks = cluster.Scheduler.NowTicks;
 
     /// <summary>Sends a batch. The callback runs exactly once.</summary>
     public void Produce(ClientLink link, NodeId to, TopicPartition partition, byte[] batch, Action<CallEnd, ProduceOutcome> done) =>
@@ -66,7 +66,7 @@ internal sealed class Clients(SimCluster cluster, Swarm swarm, SimRandom random)
             ulong correlationId = stream.Add(outcome =>
             {
                 Note(command.Partition, outcome, body);
-                Answer(call, outcome);
+                Respond(call, outcome);
             });
             _ = broker.Produce(
                 command with { CorrelationId = correlationId }, BatchBuffer.CopyOf(new ReadOnlySequence<byte>(batch)), stream);
@@ -75,18 +75,18 @@ internal sealed class Clients(SimCluster cluster, Swarm swarm, SimRandom random)
     }
 
     /// <summary>Sends a request to a node. The callback runs exactly once.</summary>
-    public void Ask<T>(ClientLink link, NodeId to, Func<Broker, ValueTask<T>> ask, Action<CallEnd, T?> done)
+    public void Request<T>(ClientLink link, NodeId to, Func<Broker, ValueTask<T>> request, Action<CallEnd, T?> done)
     {
         var call = new Call<T>(this, (end, response) => done(end, response));
-        Send(call, link, to, node => node.Call(async broker => Answer(call, await ask(broker))));
+        Send(call, link, to, node => node.Call(async broker => Respond(call, await request(broker))));
     }
 
     /// <summary>The leader named in an error, or else a random node.</summary>
     public NodeId Next(BrokerError? error)
     {
-        bool isTold = error?.Metadata is { } facts && facts.TryGetValue("leaderNodeId", out string? text)
+        bool hasLeaderHint = error?.Metadata is { } facts && facts.TryGetValue("leaderNodeId", out string? text)
             && int.TryParse(text, out int id) && id > 0 && id <= cluster.Nodes.Count;
-        return isTold ? new NodeId(int.Parse(error!.Metadata["leaderNodeId"])) : Any();
+        return hasLeaderHint ? new NodeId(int.Parse(error!.Metadata["leaderNodeId"])) : Any();
     }
 
     public NodeId Any() => random.Pick(cluster.InService).Id;
@@ -102,7 +102,7 @@ internal sealed class Clients(SimCluster cluster, Swarm swarm, SimRandom random)
     /// <summary>Takes steps until a client's task has ended, and throws its exception.</summary>
     public void RunToEnd(Task task)
     {
-        NoteProgress();
+        OnProgress();
         while (!task.IsCompleted)
         {
             long progressTicks = _progressTicks;
@@ -132,13 +132,13 @@ internal sealed class Clients(SimCluster cluster, Swarm swarm, SimRandom random)
     private void Send<T>(Call<T> call, ClientLink link, NodeId to, Action<SimNode> request)
     {
         SimNode node = cluster.Node(to);
-        call.Expire(AnswerTicksMax);
+        call.Expire(ResponseTicksMax);
         if (IsLost())
         {
             return;
         }
 
-        long at = link.ArrivalAt(to, cluster.Scheduler.NowTicks + Way());
+        long at = link.ArrivalAt(to, cluster.Scheduler.NowTicks + DrawLatency());
         cluster.Scheduler.At(at, () =>
         {
             if (node.State is SimNodeState.Up or SimNodeState.Stopping)
@@ -147,12 +147,12 @@ internal sealed class Clients(SimCluster cluster, Swarm swarm, SimRandom random)
             }
             else
             {
-                cluster.Scheduler.After(Way(), () => call.End(CallEnd.Unreachable, default));
+                cluster.Scheduler.After(DrawLatency(), () => call.End(CallEnd.Unreachable, default));
             }
         });
     }
 
-    private void Answer<T>(Call<T> call, T response)
+    private void Respond<T>(Call<T> call, T response)
     {
         if (IsLost())
         {
@@ -160,7 +160,7 @@ internal sealed class Clients(SimCluster cluster, Swarm swarm, SimRandom random)
             return;
         }
 
-        cluster.Scheduler.After(Way(), () => call.End(CallEnd.Answered, response));
+        cluster.Scheduler.After(DrawLatency(), () => call.End(CallEnd.Responded, response));
     }
 
     /// <summary>Checks the response against the model right after the step that produced it.</summary>
@@ -198,7 +198,7 @@ internal sealed class Clients(SimCluster cluster, Swarm swarm, SimRandom random)
     public bool IsLost() => !_isReliable && random.Chance(swarm.ClientLoss);
 
     /// <summary>Draws a one-way latency, in ticks.</summary>
-    public long Way() => SimScheduler.Ms(_isReliable ? 0.1 : random.NextDouble() * swarm.ClientDelayMsMax);
+    public long DrawLatency() => SimScheduler.Ms(_isReliable ? 0.1 : random.NextDouble() * swarm.ClientDelayMsMax);
 
     private sealed class Call<T>(Clients clients, Action<CallEnd, T?> done)
     {
@@ -206,7 +206,7 @@ internal sealed class Clients(SimCluster cluster, Swarm swarm, SimRandom random)
         private bool _isOver;
 
         public void Expire(long afterTicks) =>
-            _expiry = clients.Cluster.Scheduler.After(afterTicks, () => End(CallEnd.NoAnswer, default));
+            _expiry = clients.Cluster.Scheduler.After(afterTicks, () => End(CallEnd.NoResponse, default));
 
         public void End(CallEnd end, T? response)
         {

@@ -33,7 +33,7 @@ internal sealed class ConditionalClient(Clients clients, TopicPartition partitio
 
     public string Condition => $"{partition}: a conditional append was not answered by node {_to}";
 
-    public void Begin() => AskForIdentity();
+    public void Begin() => RequestIdentity();
 
     /// <summary>Stops starting new operations.</summary>
     public void End() => _isOver = true;
@@ -66,23 +66,23 @@ internal sealed class ConditionalClient(Clients clients, TopicPartition partitio
     private void Later(Action action) =>
         clients.Cluster.Scheduler.After(SimScheduler.Ms(clients.Random.Between(1, clients.Swarm.ProduceMsMax)), action);
 
-    private void AskForIdentity()
+    private void RequestIdentity()
     {
         if (_isOver)
         {
             return;
         }
 
-        clients.Ask(_link, _to, b => b.InitProducer(null, CancellationToken.None), (end, response) =>
+        clients.Request(_link, _to, b => b.InitProducer(null, CancellationToken.None), (end, response) =>
         {
-            bool isOk = end == CallEnd.Answered && response.IsOk;
+            bool isOk = end == CallEnd.Responded && response.IsOk;
             _identity = isOk ? response.Value : _identity;
-            _to = isOk ? _to : clients.Next(end == CallEnd.Answered ? response.Error : null);
-            Later(isOk ? Look : AskForIdentity);
+            _to = isOk ? _to : clients.Next(end == CallEnd.Responded ? response.Error : null);
+            Later(isOk ? ReadState : RequestIdentity);
         });
     }
 
-    private void Look()
+    private void ReadState()
     {
         if (_isOver)
         {
@@ -91,24 +91,24 @@ internal sealed class ConditionalClient(Clients clients, TopicPartition partitio
 
         if (countsKeys)
         {
-            LookAtCounter();
+            ReadCounter();
         }
         else
         {
-            LookAtEnd();
+            ReadLogEnd();
         }
     }
 
-    private void LookAtCounter()
+    private void ReadCounter()
     {
         byte[] key = [(byte)'c', (byte)clients.Random.Next(Counters)];
-        var ask = new TableGet(partition, [key]) { Linearizable = clients.Random.Next(4) > 0 };
-        clients.Ask(_link, _to, b => b.GetTable(ask, CancellationToken.None), (end, response) =>
+        var request = new TableGet(partition, [key]) { Linearizable = clients.Random.Next(4) > 0 };
+        clients.Request(_link, _to, b => b.GetTable(request, CancellationToken.None), (end, response) =>
         {
-            if (end != CallEnd.Answered || !response.IsOk)
+            if (end != CallEnd.Responded || !response.IsOk)
             {
-                _to = clients.Next(end == CallEnd.Answered ? response.Error : null);
-                Later(Look);
+                _to = clients.Next(end == CallEnd.Responded ? response.Error : null);
+                Later(ReadState);
                 return;
             }
 
@@ -118,15 +118,15 @@ internal sealed class ConditionalClient(Clients clients, TopicPartition partitio
         });
     }
 
-    private void LookAtEnd()
+    private void ReadLogEnd()
     {
         var query = new LogQuery(LogQueryKind.BeforeEnd, 0);
-        clients.Ask(_link, _to, b => b.FindOffset(partition, query, CancellationToken.None), (end, response) =>
+        clients.Request(_link, _to, b => b.FindOffset(partition, query, CancellationToken.None), (end, response) =>
         {
-            if (end != CallEnd.Answered || !response.IsOk)
+            if (end != CallEnd.Responded || !response.IsOk)
             {
-                _to = clients.Next(end == CallEnd.Answered ? response.Error : null);
-                Later(Look);
+                _to = clients.Next(end == CallEnd.Responded ? response.Error : null);
+                Later(ReadState);
                 return;
             }
 
@@ -136,11 +136,11 @@ internal sealed class ConditionalClient(Clients clients, TopicPartition partitio
         });
     }
 
-    private void Send(byte[] key, long says, bool isTombstone, Func<ProduceCommand, ProduceCommand> under)
+    private void Send(byte[] key, long content, bool isTombstone, Func<ProduceCommand, ProduceCommand> under)
     {
         using var builder = new BatchBuilder(Limits.BatchBytesMax);
         var value = new byte[24];
-        BinaryPrimitives.WriteInt64LittleEndian(value, says);
+        BinaryPrimitives.WriteInt64LittleEndian(value, content);
         BinaryPrimitives.WriteInt64LittleEndian(value.AsSpan(8), number);
         BinaryPrimitives.WriteInt64LittleEndian(value.AsSpan(16), ++_attempts);
         Invariant.Require(builder.TryAppend((1_000_000L * (number + 1)) + _attempts, key, isTombstone ? null : value));
@@ -158,8 +158,8 @@ internal sealed class ConditionalClient(Clients clients, TopicPartition partitio
 
     private void Ended(byte[] batch, ProduceCommand command, CallEnd end, ProduceOutcome outcome)
     {
-        BrokerError? error = end == CallEnd.Answered ? outcome.Error : null;
-        if (end == CallEnd.Answered && error is null)
+        BrokerError? error = end == CallEnd.Responded ? outcome.Error : null;
+        if (end == CallEnd.Responded && error is null)
         {
             RequirePlace(command, outcome);
             Held++;
@@ -177,7 +177,7 @@ internal sealed class ConditionalClient(Clients clients, TopicPartition partitio
             if (IdempotentProducer.HasLostItsPlace(error) && clients.Cluster.Checks.Find(partition)!.MayHaveLost)
             {
                 (_sent, _nextSequence) = (null, 0);
-                Later(AskForIdentity);
+                Later(RequestIdentity);
                 return;
             }
 
@@ -191,7 +191,7 @@ internal sealed class ConditionalClient(Clients clients, TopicPartition partitio
             _to = clients.Next(error);
         }
 
-        Later(_sent is null ? Look : SendAgain);
+        Later(_sent is null ? ReadState : SendAgain);
     }
 
     private void RequirePlace(ProduceCommand command, ProduceOutcome outcome)

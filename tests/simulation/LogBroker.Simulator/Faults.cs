@@ -398,7 +398,7 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
         if (swarm.Wipes > 0 && node.Disk.PeekNames("/data/journal") is [_, ..] journalFiles && random.Chance(0.3))
         {
             Count("lost journal file", node, n => n.LoseFile("/data/journal/" + random.Pick([.. journalFiles])));
-            cluster.Checks.Excuse(node.Id);
+            cluster.Checks.Exempt(node.Id);
         }
     }
 
@@ -406,7 +406,7 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
     {
         bool disk = random.Next(2) == 0; // the state store is on that disk
         Count("wipe", node, n => n.Wipe(disk, store: true));
-        cluster.Checks.Excuse(node.Id);
+        cluster.Checks.Exempt(node.Id);
     }
 
     /// <summary>
@@ -438,7 +438,7 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
             return;
         }
 
-        cluster.Checks.Excuse(node.Id);
+        cluster.Checks.Exempt(node.Id);
         node.IsDamaged = true;
         node.Disk.FlipBit(files[random.Next(files.Length)], random);
     }

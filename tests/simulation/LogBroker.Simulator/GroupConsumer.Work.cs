@@ -15,16 +15,16 @@ internal sealed partial class GroupConsumer
     {
         int ms = (int)clients.Random.Between(1, _isCalm ? 20 : 1 + (Swarm.ProduceMsMax / 2));
         Scheduler.After(SimScheduler.Ms(ms), () => Act(Read));
-        Holding[] ready = [.. _held.Values.Where(h => h.Next != Offset.None && !h.IsLeaving)];
+        OwnedPartition[] ready = [.. _held.Values.Where(h => h.Next != Offset.None && !h.IsLeaving)];
         if (_isAway || ready.Length == 0)
         {
             return;
         }
 
-        Holding holding = ready[_turn++ % ready.Length];
-        if (!holding.IsReading)
+        OwnedPartition owned = ready[_turn++ % ready.Length];
+        if (!owned.IsReading)
         {
-            ReadOne(holding);
+            ReadOne(owned);
         }
 
         bool isDue = clients.Random.Next(_isCalm ? 2 : 6) == 0;
@@ -34,77 +34,77 @@ internal sealed partial class GroupConsumer
         }
     }
 
-    private void ReadOne(Holding holding)
+    private void ReadOne(OwnedPartition owned)
     {
-        NodeId from = holding.From is { } known ? known : clients.Any();
-        Offset at = holding.Next;
+        NodeId from = owned.From is { } known ? known : clients.Any();
+        Offset at = owned.Next;
         (string member, int births) = (_member, _births);
-        holding.IsReading = true;
-        PartitionReader.Fetch(clients, _link, from, holding.Partition, at, 0, true, (end, item) => Act(() =>
+        owned.IsReading = true;
+        PartitionReader.Fetch(clients, _link, from, owned.Partition, at, 0, true, (end, item) => Act(() =>
         {
-            holding.IsReading = false;
+            owned.IsReading = false;
             if (births != _births || _isAway)
             {
                 return; // the response has no reader any more
             }
 
-            if (end != CallEnd.Answered || item!.Error is not null)
+            if (end != CallEnd.Responded || item!.Error is not null)
             {
-                holding.From = null;
-                Failed(holding, item?.Error);
+                owned.From = null;
+                Failed(owned, item?.Error);
                 return;
             }
 
-            Offset next = PartitionReader.Take(clients.Cluster, holding.Partition, from, at, item.Bytes);
-            holding.From = clients.Random.Next(4) == 0 ? null : from;
+            Offset next = PartitionReader.Take(clients.Cluster, owned.Partition, from, at, item.Bytes);
+            owned.From = clients.Random.Next(4) == 0 ? null : from;
             if (next > at)
             {
-                group.Of(holding.Partition).Read(member, at, next, TrimmedUpto(holding.Partition));
-                holding.Next = next;
+                group.Of(owned.Partition).Read(member, at, next, TrimmedUpto(owned.Partition));
+                owned.Next = next;
             }
         }));
     }
 
-    private void Failed(Holding holding, BrokerError? error)
+    private void Failed(OwnedPartition owned, BrokerError? error)
     {
-        Offset trimmed = TrimmedUpto(holding.Partition);
-        if (error?.Code == ErrorCode.OffsetOutOfRange && holding.Next < trimmed)
+        Offset trimmed = TrimmedUpto(owned.Partition);
+        if (error?.Code == ErrorCode.OffsetOutOfRange && owned.Next < trimmed)
         {
-            holding.Next = trimmed;
+            owned.Next = trimmed;
         }
         else if (error?.Code == ErrorCode.OffsetOutOfRange)
         {
-            SimPartition known = clients.Cluster.Checks.Find(holding.Partition)!;
+            SimPartition known = clients.Cluster.Checks.Find(owned.Partition)!;
             if (known.MayHaveLost)
             {
-                holding.Next = Offset.Min(holding.Next, known.Demanded.Position.Offset); // what was read and committed is gone
+                owned.Next = Offset.Min(owned.Next, known.Demanded.Position.Offset); // what was read and committed is gone
                 return;
             }
 
             throw new SimViolation(
-                "CommittedIsThere", $"group {group.Name}: {holding.Partition} at {holding.Next} answers {error}, trimmed at {trimmed}");
+                "CommittedIsThere", $"group {group.Name}: {owned.Partition} at {owned.Next} answers {error}, trimmed at {trimmed}");
         }
     }
 
     /// <summary>Resumes at the committed offset, which the coordinator returns after a leadership check.</summary>
-    private void FindPosition(Holding holding)
+    private void FindPosition(OwnedPartition owned)
     {
-        SimGroupOffset known = group.Of(holding.Partition);
-        long answered = known.Answered;
+        SimGroupOffset known = group.Of(owned.Partition);
+        long acknowledged = known.Acknowledged;
         NodeId to = _stream?.Node ?? clients.Any();
-        clients.Ask(_link, to, b => b.Groups.FetchCommitted(group.Name, [holding.Partition], CancellationToken.None), (end, response) =>
+        clients.Request(_link, to, b => b.Groups.FetchCommitted(group.Name, [owned.Partition], CancellationToken.None), (end, response) =>
         {
-            if (end == CallEnd.Answered && response.IsOk)
+            if (end == CallEnd.Responded && response.IsOk)
             {
                 StoredOffset stored = response.Value[0];
-                clients.Cluster.Trace.Note("group at", to.Value, stored.Offset, answered, text: holding.Partition.Topic);
-                known.Found(stored.Offset, answered, to);
+                clients.Cluster.Trace.Note("group at", to.Value, stored.Offset, acknowledged, text: owned.Partition.Topic);
+                known.Found(stored.Offset, acknowledged, to);
                 Act(() =>
                 {
-                    if (holding.Next == Offset.None)
+                    if (owned.Next == Offset.None)
                     {
-                        holding.Next = new Offset(Math.Max(0, stored.Offset));
-                        holding.Committed = holding.Next;
+                        owned.Next = new Offset(Math.Max(0, stored.Offset));
+                        owned.Committed = owned.Next;
                     }
                 });
                 return;
@@ -112,18 +112,18 @@ internal sealed partial class GroupConsumer
 
             Later(20, 200, () =>
             {
-                if (_held.GetValueOrDefault(holding.Partition) == holding)
+                if (_held.GetValueOrDefault(owned.Partition) == owned)
                 {
-                    FindPosition(holding);
+                    FindPosition(owned);
                 }
             });
         });
     }
 
     /// <summary>Commits the positions of these partitions, then continues whatever the result.</summary>
-    private void Commit(Holding[] holdings, Action done)
+    private void Commit(OwnedPartition[] partitions, Action done)
     {
-        Holding[] due = [.. holdings.Where(h => h.Next != Offset.None && h.Next > h.Committed)];
+        OwnedPartition[] due = [.. partitions.Where(h => h.Next != Offset.None && h.Next > h.Committed)];
         if (due.Length == 0)
         {
             done();
@@ -139,12 +139,12 @@ internal sealed partial class GroupConsumer
             group.Name, member, epoch, [.. due.Select(h => new OffsetToStore(h.Partition, h.Next.Value, -1, once))]);
         NodeId to = _stream?.Node ?? clients.Any();
         ClassicMemberState? seat = _seat;
-        clients.Ask(_link, to, b => seat?.Commit(b, commit) ?? b.Groups.Commit(commit, CancellationToken.None), (end, response) =>
+        clients.Request(_link, to, b => seat?.Commit(b, commit) ?? b.Groups.Commit(commit, CancellationToken.None), (end, response) =>
         {
             for (int i = 0; i < due.Length; i++)
             {
-                BrokerError? error = end != CallEnd.Answered ? null : response.IsOk ? response.Value[i] : response.Error;
-                bool isStored = end == CallEnd.Answered && error is null;
+                BrokerError? error = end != CallEnd.Responded ? null : response.IsOk ? response.Value[i] : response.Error;
+                bool isStored = end == CallEnd.Responded && error is null;
                 Note(member, epoch, due[i], at[i].Value, views[i], end, error);
                 due[i].Committed = isStored ? at[i] : due[i].Committed;
             }
@@ -160,18 +160,18 @@ internal sealed partial class GroupConsumer
         });
     }
 
-    private void Note(string member, int epoch, Holding holding, long offset, SimCommitView view, CallEnd end, BrokerError? error)
+    private void Note(string member, int epoch, OwnedPartition owned, long offset, SimCommitView view, CallEnd end, BrokerError? error)
     {
         clients.Cluster.Trace.Note(
             "group commit", (int)end, offset, epoch, (long)(error?.Code ?? 0), member,
-            clients.Cluster.Trace.IsText ? $"{group.Name} {member} {epoch}: {holding.Partition} {offset} {end} {error}" : "");
-        if (end == CallEnd.Answered && error is null)
+            clients.Cluster.Trace.IsText ? $"{group.Name} {member} {epoch}: {owned.Partition} {offset} {end} {error}" : "");
+        if (end == CallEnd.Responded && error is null)
         {
-            group.Committed(member, epoch, holding.Partition, offset, view);
+            group.Committed(member, epoch, owned.Partition, offset, view);
         }
-        else if (end == CallEnd.NoAnswer || error?.Code == ErrorCode.OutcomeUnknown)
+        else if (end == CallEnd.NoResponse || error?.Code == ErrorCode.OutcomeUnknown)
         {
-            group.Of(holding.Partition).Unknown.Add(offset);
+            group.Of(owned.Partition).Unknown.Add(offset);
         }
         else if (error?.Code is ErrorCode.StaleMemberEpoch or ErrorCode.UnknownMember or ErrorCode.NotAssigned)
         {
@@ -262,7 +262,7 @@ internal sealed partial class GroupConsumer
             ClassicMemberState? seat = _seat;
             clients.Cluster.Trace.Note("member leave", to.Value, epoch, text: member);
             Away(isSilent: false);
-            clients.Ask(
+            clients.Request(
                 _link,
                 to,
                 b =>
@@ -272,7 +272,7 @@ internal sealed partial class GroupConsumer
                 },
                 (end, error) =>
                 {
-                    if (end == CallEnd.Answered && error is null)
+                    if (end == CallEnd.Responded && error is null)
                     {
                         group.Left(member);
                     }

@@ -14,7 +14,7 @@ internal sealed partial class GroupConsumer(
     private const int SilentBeatsMax = 3;
 
     private readonly ClientLink _link = new(clients.Cluster.Nodes.Count);
-    private readonly SortedDictionary<TopicPartition, Holding> _held = new(PartitionOrder.Instance);
+    private readonly SortedDictionary<TopicPartition, OwnedPartition> _held = new(PartitionOrder.Instance);
     private readonly Queue<Action> _whenThawed = new();
     private string _member = "";
     private int _births;
@@ -22,7 +22,7 @@ internal sealed partial class GroupConsumer(
     private int _epoch;
     private int _seen;
     private int _beatMs = 200;
-    private long _heardTicks;
+    private long _lastResponseTicks;
     private long _openedTicks;
     private bool _isFrozen;
     private bool _isAway;
@@ -61,7 +61,7 @@ internal sealed partial class GroupConsumer(
     {
         if (stream == _stream)
         {
-            _heardTicks = Scheduler.NowTicks;
+            _lastResponseTicks = Scheduler.NowTicks;
             _epoch = assignment.Epoch;
             _beatMs = assignment.HeartbeatIntervalMs;
             _target = assignment;
@@ -73,7 +73,7 @@ internal sealed partial class GroupConsumer(
     {
         if (stream == _stream)
         {
-            _heardTicks = Scheduler.NowTicks;
+            _lastResponseTicks = Scheduler.NowTicks;
         }
     });
 
@@ -113,7 +113,7 @@ internal sealed partial class GroupConsumer(
         _member = $"m{number}-{++_births}";
         (_attempt, _epoch, _isAway) = (0, 0, false);
         _seat = isClassic ? new ClassicMemberState(isEager: _births % 2 == 0) : null;
-        _heardTicks = Scheduler.NowTicks;
+        _lastResponseTicks = Scheduler.NowTicks;
         Seek(null);
         Beat(_births);
     }
@@ -150,21 +150,21 @@ internal sealed partial class GroupConsumer(
             return;
         }
 
-        if (CoordinatorIn(error) is { } told)
+        if (CoordinatorIn(error) is { } reported)
         {
-            Open(told);
+            Open(reported);
             return;
         }
 
         int births = _births;
-        clients.Ask(_link, clients.Any(), b => b.Groups.FindCoordinator(group.Name, CancellationToken.None), (end, place) => Act(() =>
+        clients.Request(_link, clients.Any(), b => b.Groups.FindCoordinator(group.Name, CancellationToken.None), (end, place) => Act(() =>
         {
             if (births != _births || _isAway || _stream is not null)
             {
                 return;
             }
 
-            if (end == CallEnd.Answered && place.IsOk)
+            if (end == CallEnd.Responded && place.IsOk)
             {
                 Open(place.Value.Node);
             }
@@ -214,12 +214,12 @@ internal sealed partial class GroupConsumer(
         }
 
         Beat(births);
-        if (Scheduler.NowTicks - _heardTicks > SimScheduler.Ms(Swarm.SessionMs))
+        if (Scheduler.NowTicks - _lastResponseTicks > SimScheduler.Ms(Swarm.SessionMs))
         {
             LoseAll(); // others may have them already
         }
 
-        long silentTicks = Scheduler.NowTicks - Math.Max(_heardTicks, _openedTicks);
+        long silentTicks = Scheduler.NowTicks - Math.Max(_lastResponseTicks, _openedTicks);
         if (_stream is not null && silentTicks > SimScheduler.Ms(_beatMs) * SilentBeatsMax)
         {
             CloseStream();
@@ -243,7 +243,7 @@ internal sealed partial class GroupConsumer(
 
         _target = null;
         HashSet<TopicPartition> partitions = [.. MemberStreamLink.PartitionsOf(target)];
-        Holding[] leaving = [.. _held.Values.Where(h => !partitions.Contains(h.Partition))];
+        OwnedPartition[] leaving = [.. _held.Values.Where(h => !partitions.Contains(h.Partition))];
         IMemberLink? stream = _stream;
         if (leaving.Length > 0)
         {
@@ -274,9 +274,9 @@ internal sealed partial class GroupConsumer(
         {
             if (!_held.ContainsKey(partition))
             {
-                var holding = new Holding(partition);
-                _held.Add(partition, holding);
-                FindPosition(holding);
+                var owned = new OwnedPartition(partition);
+                _held.Add(partition, owned);
+                FindPosition(owned);
             }
         }
 
@@ -285,11 +285,11 @@ internal sealed partial class GroupConsumer(
         Apply();
     }
 
-    private void Drop(Holding holding)
+    private void Drop(OwnedPartition owned)
     {
-        if (_held.TryGetValue(holding.Partition, out Holding? held) && held == holding)
+        if (_held.TryGetValue(owned.Partition, out OwnedPartition? held) && held == owned)
         {
-            _held.Remove(holding.Partition);
+            _held.Remove(owned.Partition);
         }
     }
 
@@ -300,7 +300,7 @@ internal sealed partial class GroupConsumer(
     }
 
     /// <summary>The member's state for one assigned partition.</summary>
-    private sealed class Holding(TopicPartition partition)
+    private sealed class OwnedPartition(TopicPartition partition)
     {
         public TopicPartition Partition => partition;
 

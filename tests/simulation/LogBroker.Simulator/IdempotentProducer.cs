@@ -30,12 +30,12 @@ internal sealed class IdempotentProducer(Clients clients, TopicPartition partiti
     /// <summary>Describes what it is waiting for, for failure messages.</summary>
     public string Condition => $"{partition}: {_unacknowledged.Count} batches not acknowledged by node {_to}, last error: {_lastError}";
 
-    public void Begin() => AskForIdentity();
+    public void Begin() => RequestIdentity();
 
     /// <summary>Sends nothing new.</summary>
     public void End() => _isOver = true;
 
-    private void AskForIdentity()
+    private void RequestIdentity()
     {
         if (_isOver)
         {
@@ -43,17 +43,17 @@ internal sealed class IdempotentProducer(Clients clients, TopicPartition partiti
         }
 
         NodeId to = _to;
-        clients.Ask(_link, to, b => b.InitProducer(null, CancellationToken.None), (end, response) =>
+        clients.Request(_link, to, b => b.InitProducer(null, CancellationToken.None), (end, response) =>
         {
-            if (end == CallEnd.Answered && response!.IsOk)
+            if (end == CallEnd.Responded && response!.IsOk)
             {
                 _identity = response.Value;
                 Round();
                 return;
             }
 
-            _to = clients.Next(end == CallEnd.Answered ? response!.Error : null);
-            Later(AskForIdentity);
+            _to = clients.Next(end == CallEnd.Responded ? response!.Error : null);
+            Later(RequestIdentity);
         });
     }
 
@@ -86,11 +86,11 @@ internal sealed class IdempotentProducer(Clients clients, TopicPartition partiti
 
     private void Ended(Sent sent, CallEnd end, ProduceOutcome outcome)
     {
-        if (end == CallEnd.Answered && outcome.Error is null)
+        if (end == CallEnd.Responded && outcome.Error is null)
         {
             sent.IsAcknowledged = true;
         }
-        else if (end == CallEnd.Answered)
+        else if (end == CallEnd.Responded)
         {
             _lastError = outcome.Error;
             RequireRetriable(outcome.Error!);
@@ -105,7 +105,7 @@ internal sealed class IdempotentProducer(Clients clients, TopicPartition partiti
         {
             _unacknowledged.Clear();
             (_hasLostItsPlace, _nextSequence) = (false, 0);
-            Later(AskForIdentity);
+            Later(RequestIdentity);
             return;
         }
 
@@ -116,7 +116,7 @@ internal sealed class IdempotentProducer(Clients clients, TopicPartition partiti
 
         if (_unacknowledged.Count > 0)
         {
-            _to = clients.Next(end == CallEnd.Answered ? outcome.Error : null);
+            _to = clients.Next(end == CallEnd.Responded ? outcome.Error : null);
         }
 
         Later(Round);

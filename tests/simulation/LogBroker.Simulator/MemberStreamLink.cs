@@ -42,13 +42,13 @@ internal interface IStreamReader
 internal sealed class MemberStreamLink(Clients clients, SimGroup group, string member, NodeId to, IStreamReader reader)
     : IMemberLink, IMemberSink
 {
-    private const int AnswersBehindMax = 3;
+    private const int PendingHeartbeatsMax = 3;
 
     private readonly SimNode _node = clients.Cluster.Node(to);
-    private readonly Queue<long> _heard = new();
+    private readonly Queue<long> _heartbeatTicks = new();
     private IMembership? _membership;
     private int _life;
-    private int _told;
+    private int _assignmentsSent;
     private long _lastThereTicks;
     private long _lastHereTicks;
     private bool _isBroken;
@@ -63,7 +63,7 @@ internal sealed class MemberStreamLink(Clients clients, SimGroup group, string m
     {
         _life = _node.Lives;
         group.Opened(member, held, SimScheduler.Ms(opening.SessionTimeoutMs));
-        _heard.Enqueue(NowTicks);
+        _heartbeatTicks.Enqueue(NowTicks);
         _membership = broker.Groups.Join(opening, this);
     });
 
@@ -74,16 +74,16 @@ internal sealed class MemberStreamLink(Clients clients, SimGroup group, string m
         {
             if (_membership is not { } open)
             {
-                clients.Cluster.Scheduler.After(clients.Way(), TellBroken); // the process that the opening waited for is gone
+                clients.Cluster.Scheduler.After(clients.DrawLatency(), NotifyBroken); // the process that the opening waited for is gone
                 return;
             }
 
-            if (seen == _told && seen > 0)
+            if (seen == _assignmentsSent && seen > 0)
             {
                 group.Released(member, held);
             }
 
-            _heard.Enqueue(NowTicks);
+            _heartbeatTicks.Enqueue(NowTicks);
             open.Heartbeat(epoch, seen, shown);
         });
     }
@@ -99,27 +99,27 @@ internal sealed class MemberStreamLink(Clients clients, SimGroup group, string m
 
     public void Assigned(MemberMessage.Assigned assignment)
     {
-        _told++;
-        if (_told == 1 && _heard.TryDequeue(out long opened))
+        _assignmentsSent++;
+        if (_assignmentsSent == 1 && _heartbeatTicks.TryDequeue(out long opened))
         {
-            group.Heard(member, opened, to);
+            group.OnSessionRenewed(member, opened, to);
         }
 
-        while (_heard.Count > AnswersBehindMax)
+        while (_heartbeatTicks.Count > PendingHeartbeatsMax)
         {
-            _heard.Dequeue(); // the assignment responds to one heartbeat, but it is unknown which
+            _heartbeatTicks.Dequeue(); // the assignment responds to one heartbeat, but it is unknown which
         }
 
         clients.Cluster.Trace.Note("assigned", to.Value, assignment.Number, assignment.Epoch, assignment.Partitions.Count, member);
-        group.Told(to, member, assignment.Epoch, PartitionsOf(assignment));
+        group.OnAssigned(to, member, assignment.Epoch, PartitionsOf(assignment));
         Deliver(() => reader.Assigned(this, assignment));
     }
 
     public void Alive(int memberEpoch)
     {
-        if (_heard.TryDequeue(out long atTicks))
+        if (_heartbeatTicks.TryDequeue(out long atTicks))
         {
-            group.Heard(member, atTicks, to);
+            group.OnSessionRenewed(member, atTicks, to);
         }
 
         Deliver(() => reader.Alive(this));
@@ -154,13 +154,13 @@ internal sealed class MemberStreamLink(Clients clients, SimGroup group, string m
             Break();
         }
 
-        _lastThereTicks = Math.Max(_lastThereTicks, NowTicks + clients.Way());
+        _lastThereTicks = Math.Max(_lastThereTicks, NowTicks + clients.DrawLatency());
         clients.Cluster.Scheduler.At(_lastThereTicks, () =>
         {
             bool isOther = _life != 0 && _life != _node.Lives;
             if (_isBroken || isOther || _node.State is not (SimNodeState.Up or SimNodeState.Stopping))
             {
-                clients.Cluster.Scheduler.After(clients.Way(), TellBroken);
+                clients.Cluster.Scheduler.After(clients.DrawLatency(), NotifyBroken);
                 return;
             }
 
@@ -177,7 +177,7 @@ internal sealed class MemberStreamLink(Clients clients, SimGroup group, string m
         });
     }
 
-    private void Deliver(Action tell)
+    private void Deliver(Action notify)
     {
         if (clients.IsLost())
         {
@@ -185,12 +185,12 @@ internal sealed class MemberStreamLink(Clients clients, SimGroup group, string m
             return;
         }
 
-        _lastHereTicks = Math.Max(_lastHereTicks, NowTicks + clients.Way());
+        _lastHereTicks = Math.Max(_lastHereTicks, NowTicks + clients.DrawLatency());
         clients.Cluster.Scheduler.At(_lastHereTicks, () =>
         {
             if (!IsOver)
             {
-                tell();
+                notify();
             }
         });
     }
@@ -204,10 +204,10 @@ internal sealed class MemberStreamLink(Clients clients, SimGroup group, string m
         }
 
         SendClose();
-        clients.Cluster.Scheduler.After(clients.Way() + SimScheduler.Ms(clients.Random.Between(0, 300)), TellBroken);
+        clients.Cluster.Scheduler.After(clients.DrawLatency() + SimScheduler.Ms(clients.Random.Between(0, 300)), NotifyBroken);
     }
 
-    private void TellBroken()
+    private void NotifyBroken()
     {
         if (!IsOver)
         {
@@ -218,7 +218,7 @@ internal sealed class MemberStreamLink(Clients clients, SimGroup group, string m
 
     private void SendClose()
     {
-        _lastThereTicks = Math.Max(_lastThereTicks, NowTicks + clients.Way());
+        _lastThereTicks = Math.Max(_lastThereTicks, NowTicks + clients.DrawLatency());
         clients.Cluster.Scheduler.At(_lastThereTicks, () =>
         {
             _isBroken = true;

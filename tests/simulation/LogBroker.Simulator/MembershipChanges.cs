@@ -3,29 +3,30 @@ using LogBroker.TestKit;
 namespace LogBroker.Simulator;
 
 /// <summary>Counts of node and replica changes. A run in which nothing moved proves nothing.</summary>
-/// <param name="Wishes">Partitions for which a target assignment was accepted.</param>
+/// <param name="Reassignments">Partitions for which a target assignment was accepted.</param>
 /// <param name="Cancels">Moves for which a cancellation was accepted.</param>
 /// <param name="Finished">Voter set changes that ended with the new voter set.</param>
-/// <param name="TakenBack">Changes rolled back from the joint configuration to the old voter set.</param>
+/// <param name="RolledBack">Changes rolled back from the joint configuration to the old voter set.</param>
 /// <param name="Deleted">Replicas that were deleted.</param>
 /// <param name="Added">Nodes that were admitted.</param>
 /// <param name="Removed">Nodes that were removed.</param>
 /// <param name="Dead">Removed nodes that were dead.</param>
 internal readonly record struct MoveCounts(
-    long Wishes, long Cancels, long Finished, long TakenBack, long Deleted, long Added, long Removed, long Dead)
+    long Reassignments, long Cancels, long Finished, long RolledBack, long Deleted, long Added, long Removed, long Dead)
 {
     public MoveCounts Plus(MoveCounts other) => new(
-        Wishes + other.Wishes,
+        Reassignments + other.Reassignments,
         Cancels + other.Cancels,
         Finished + other.Finished,
-        TakenBack + other.TakenBack,
+        RolledBack + other.RolledBack,
         Deleted + other.Deleted,
         Added + other.Added,
         Removed + other.Removed,
         Dead + other.Dead);
 
     public override string ToString() =>
-        $"moves: {Wishes} asked, {Cancels} cancelled, {Finished} changes of voters, {TakenBack} taken back, {Deleted} replicas deleted; "
+        $"moves: {Reassignments} asked, {Cancels} cancelled, {Finished} changes of voters, {RolledBack} taken back, "
+        + $"{Deleted} replicas deleted; "
         + $"nodes: {Added} added, {Removed} removed, {Dead} of them dead";
 }
 
@@ -36,10 +37,10 @@ internal sealed class MembershipChanges(Clients clients, MembershipMix mix, Faul
     private readonly NodeOperator _nodes = new(clients, mix, faults, random.Fork());
 
     public MoveCounts Counts => new(
-        _moves.Wishes,
+        _moves.Reassignments,
         _moves.Cancels,
         clients.Cluster.Checks.Partitions.Sum(p => p.Voters.Finished),
-        clients.Cluster.Checks.Partitions.Sum(p => p.Voters.TakenBack),
+        clients.Cluster.Checks.Partitions.Sum(p => p.Voters.RolledBack),
         clients.Cluster.Checks.ReplicasDeleted,
         _nodes.Added,
         _nodes.Removed,

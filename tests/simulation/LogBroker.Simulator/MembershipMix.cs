@@ -14,7 +14,7 @@ internal sealed record MembershipMix
     /// </summary>
     public required int NodesMin { get; init; }
 
-    public double WishesPerSecond { get; init; }
+    public double ReassignmentsPerSecond { get; init; }
 
     public double CancelsPerSecond { get; init; }
 
@@ -66,7 +66,7 @@ internal sealed record MembershipMix
             {
                 Spares = nodes == 1 ? 2 : (int)random.Between(1, 6 - nodes),
                 NodesMin = mayLose || (swarm.IsInMemory && nodes >= 3) ? 3 : 1,
-                WishesPerSecond = 0.3 + random.UpTo(4),
+                ReassignmentsPerSecond = 0.3 + random.UpTo(4),
                 CancelsPerSecond = Rate(1, 0.5),
                 ThrottlesPerSecond = Rate(0.5, 0.3),
                 NodeChangesPerSecond = 0.3 + random.UpTo(3),

@@ -10,7 +10,7 @@ namespace LogBroker.Simulator;
 internal sealed class MoveOperator(Clients clients, MembershipMix mix, SimRandom random)
 {
     private const double BeatSeconds = 0.1;
-    private const double LooksPerSecond = 0.5;
+    private const double ListingsPerSecond = 0.5;
     private const int ReplicasMax = 5;
 
     private readonly OperatorCalls _calls = new(clients);
@@ -18,7 +18,7 @@ internal sealed class MoveOperator(Clients clients, MembershipMix mix, SimRandom
     private bool _isLooking;
 
     /// <summary>Partitions for which a target assignment was accepted.</summary>
-    public int Wishes { get; private set; }
+    public int Reassignments { get; private set; }
 
     /// <summary>Moves for which a cancellation was accepted.</summary>
     public int Cancels { get; private set; }
@@ -35,14 +35,14 @@ internal sealed class MoveOperator(Clients clients, MembershipMix mix, SimRandom
         Begin();
         if (_isOver)
         {
-            Look();
+            ListMoves();
             return;
         }
 
-        Try(mix.WishesPerSecond, random.Next(8) == 0 ? Even : Reassign);
+        Try(mix.ReassignmentsPerSecond, random.Next(8) == 0 ? Even : Reassign);
         Try(mix.CancelsPerSecond, Cancel);
         Try(mix.ThrottlesPerSecond, () => Throttle(random.Pick([0, 2_000, 20_000, 200_000])));
-        Try(LooksPerSecond, Look);
+        Try(ListingsPerSecond, ListMoves);
     }
 
     private void Try(double perSecond, Action command)
@@ -85,7 +85,8 @@ internal sealed class MoveOperator(Clients clients, MembershipMix mix, SimRandom
     private void Reassign(WantedNodes[] wanted)
     {
         string what = "reassign " + string.Join(' ', wanted.Select(w => $"{w.Partition} to {string.Join(',', w.Nodes)}"));
-        _calls.Give(what, m => m.Reassign(wanted, false, CancellationToken.None), plan => Wishes += plan.IsOk ? plan.Value.Moves.Count : 0);
+        _calls.Give(
+            what, m => m.Reassign(wanted, false, CancellationToken.None), plan => Reassignments += plan.IsOk ? plan.Value.Moves.Count : 0);
     }
 
     /// <summary>Requests a plan from the controller, sometimes with another replication factor, and applies it.</summary>
@@ -113,7 +114,7 @@ internal sealed class MoveOperator(Clients clients, MembershipMix mix, SimRandom
     private void Throttle(long bytesPerSecond) =>
         _calls.Give($"throttle {bytesPerSecond}", m => m.Throttle(bytesPerSecond, CancellationToken.None), static _ => { });
 
-    private void Look()
+    private void ListMoves()
     {
         if (_isLooking)
         {

@@ -211,12 +211,12 @@ internal sealed class NodeOperator(Clients clients, MembershipMix mix, Faults fa
         Note(plan.Error);
         if (plan.Error?.Code == ErrorCode.InvalidReplicationFactor && _leaving is not null)
         {
-            MakeRoom(_leaving.Id);
+            ReduceReplicas(_leaving.Id);
         }
     }
 
     /// <summary>Removes one replica from partitions that are on all nodes, so that a node can be removed.</summary>
-    private void MakeRoom(NodeId leaving)
+    private void ReduceReplicas(NodeId leaving)
     {
         NodeId[] staying = [.. _cluster.Members.Where(n => n != leaving)];
         WantedNodes[] wanted =

@@ -15,16 +15,16 @@ internal sealed class OffsetCommitter(Clients clients, string group, TopicPartit
     private NodeId _to = clients.Any();
     private long _begun;
     private long _reset; // number of the last reset that was begun
-    private long _answered;
+    private long _acknowledged;
     private bool _isEnding;
 
     /// <summary>True when the final read after <see cref="End"/> has completed.</summary>
     public bool IsDone { get; private set; }
 
     /// <summary>Acknowledged commits.</summary>
-    public long Answered => _answered;
+    public long Acknowledged => _acknowledged;
 
-    public string Condition => $"group {group} has {_begun} commits begun, {_answered} answered, and asks node {_to} for the last one";
+    public string Condition => $"group {group} has {_begun} commits begun, {_acknowledged} answered, and asks node {_to} for the last one";
 
     public void Begin() => Later();
 
@@ -43,7 +43,7 @@ internal sealed class OffsetCommitter(Clients clients, string group, TopicPartit
 
         if (_isEnding || clients.Random.Next(4) == 0)
         {
-            Look();
+            ReadCommitted();
         }
         else if (clients.Random.Next(10) == 0)
         {
@@ -59,10 +59,10 @@ internal sealed class OffsetCommitter(Clients clients, string group, TopicPartit
     {
         long number = _reset = ++_begun;
         OffsetTarget[] nothing = [new OffsetTarget(partition, -1)];
-        clients.Ask(_link, _to, b => b.Groups.Alter(group, nothing, false, CancellationToken.None), (end, response) =>
+        clients.Request(_link, _to, b => b.Groups.Alter(group, nothing, false, CancellationToken.None), (end, response) =>
         {
             clients.Cluster.Trace.Note("reset", _to.Value, number, (long)end);
-            Ended(number, end, end == CallEnd.Answered ? response.Error : null);
+            Ended(number, end, end == CallEnd.Responded ? response.Error : null);
         });
     }
 
@@ -71,17 +71,17 @@ internal sealed class OffsetCommitter(Clients clients, string group, TopicPartit
         long number = ++_begun;
         var offset = new OffsetToStore(partition, 0, -1, number.ToString(CultureInfo.InvariantCulture));
         var commit = new OffsetCommit(group, "", 0, [offset]);
-        clients.Ask(_link, _to, b => b.Groups.Commit(commit, CancellationToken.None), (end, response) =>
+        clients.Request(_link, _to, b => b.Groups.Commit(commit, CancellationToken.None), (end, response) =>
         {
-            Ended(number, end, end != CallEnd.Answered ? null : response.IsOk ? response.Value[0] : response.Error);
+            Ended(number, end, end != CallEnd.Responded ? null : response.IsOk ? response.Value[0] : response.Error);
         });
     }
 
     private void Ended(long number, CallEnd end, BrokerError? error)
     {
-        if (end == CallEnd.Answered && error is null)
+        if (end == CallEnd.Responded && error is null)
         {
-            _answered = number;
+            _acknowledged = number;
             Later();
         }
         else
@@ -90,14 +90,14 @@ internal sealed class OffsetCommitter(Clients clients, string group, TopicPartit
         }
     }
 
-    private void Look()
+    private void ReadCommitted()
     {
-        long least = _answered;
-        clients.Ask(_link, _to, b => b.Groups.FetchCommitted(group, [partition], CancellationToken.None), (end, response) =>
+        long least = _acknowledged;
+        clients.Request(_link, _to, b => b.Groups.FetchCommitted(group, [partition], CancellationToken.None), (end, response) =>
         {
-            if (end != CallEnd.Answered || !response.IsOk)
+            if (end != CallEnd.Responded || !response.IsOk)
             {
-                Find(end == CallEnd.Answered ? response.Error : null);
+                Find(end == CallEnd.Responded ? response.Error : null);
                 return;
             }
 
@@ -125,9 +125,9 @@ internal sealed class OffsetCommitter(Clients clients, string group, TopicPartit
             return;
         }
 
-        clients.Ask(_link, clients.Any(), b => b.Groups.FindCoordinator(group, CancellationToken.None), (end, place) =>
+        clients.Request(_link, clients.Any(), b => b.Groups.FindCoordinator(group, CancellationToken.None), (end, place) =>
         {
-            _to = end == CallEnd.Answered && place.IsOk ? place.Value.Node : clients.Any();
+            _to = end == CallEnd.Responded && place.IsOk ? place.Value.Node : clients.Any();
             Later();
         });
     }

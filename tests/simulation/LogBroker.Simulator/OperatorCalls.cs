@@ -20,9 +20,9 @@ internal sealed class OperatorCalls(Clients clients)
     {
         NodeId to = _to;
         clients.Cluster.Trace.Note("command", to.Value, text: what);
-        clients.Ask(_link, to, b => new ValueTask<Result<T>>(command(b.Moves)), (end, response) =>
+        clients.Request(_link, to, b => new ValueTask<Result<T>>(command(b.Moves)), (end, response) =>
         {
-            Result<T> result = end == CallEnd.Answered ? response : new BrokerError(ErrorCode.OutcomeUnknown, end.ToString());
+            Result<T> result = end == CallEnd.Responded ? response : new BrokerError(ErrorCode.OutcomeUnknown, end.ToString());
             BrokerError? error = result.Error;
             clients.Cluster.Trace.Note("command ended", to.Value, (long)(error?.Code ?? 0), details: $"{what}: {error?.Message ?? "done"}");
             if (error?.Code == ErrorCode.Internal)
@@ -30,7 +30,7 @@ internal sealed class OperatorCalls(Clients clients)
                 throw new SimViolation("CommandsAreAnswered", $"node {to} answers '{what}' with {error}");
             }
 
-            bool isElsewhere = end != CallEnd.Answered || error?.Code == ErrorCode.NotLeader;
+            bool isElsewhere = end != CallEnd.Responded || error?.Code == ErrorCode.NotLeader;
             _to = isElsewhere || !clients.Cluster.Node(to).IsInService ? clients.Next(error) : to;
             if (isElsewhere && tries > 1)
             {

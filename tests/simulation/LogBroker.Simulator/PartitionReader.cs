@@ -44,7 +44,7 @@ internal sealed class PartitionReader(Clients clients, TopicPartition partition,
         int waitMs = clients.Random.Next(2) * (int)clients.Random.Between(1, 500);
         Fetch(clients, _link, from, partition, _next, waitMs, readsFollowers, (end, item) =>
         {
-            if (end != CallEnd.Answered || item!.Error is not null)
+            if (end != CallEnd.Responded || item!.Error is not null)
             {
                 Failed(item?.Error);
                 Later(1);
@@ -70,7 +70,7 @@ internal sealed class PartitionReader(Clients clients, TopicPartition partition,
         Offset at,
         int waitMs,
         bool allowsFollower,
-        Action<CallEnd, ReadItem?> done) => clients.Ask(
+        Action<CallEnd, ReadItem?> done) => clients.Request(
             link,
             from,
             async broker =>

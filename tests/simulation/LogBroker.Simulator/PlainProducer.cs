@@ -40,14 +40,14 @@ internal sealed class PlainProducer(Clients clients, Func<TopicPartition?> anyPa
 
     private void Ended(TopicPartition partition, ulong body, NodeId to, CallEnd end, ProduceOutcome outcome)
     {
-        if (end == CallEnd.Answered && outcome.Error is null)
+        if (end == CallEnd.Responded && outcome.Error is null)
         {
             _leaders[partition] = to;
             return;
         }
 
         _leaders[partition] = clients.Next(outcome.Error);
-        bool isRefused = end == CallEnd.Answered && outcome.Error?.Code is not ErrorCode.OutcomeUnknown;
+        bool isRefused = end == CallEnd.Responded && outcome.Error?.Code is not ErrorCode.OutcomeUnknown;
         if (isRefused)
         {
             clients.Cluster.Checks.Find(partition)?.Refuse(body);

@@ -15,7 +15,7 @@ internal sealed class ProgressClient(Clients clients, TopicPartition partition, 
     private const int BackoffMs = 100;
 
     private readonly ClientLink _link = new(clients.Cluster.Nodes.Count);
-    private NodeId _asked = first;
+    private NodeId _contact = first;
     private SimEvent? _deadline;
     private string _lastFailure = "";
     private bool _isOver;
@@ -33,11 +33,11 @@ internal sealed class ProgressClient(Clients clients, TopicPartition partition, 
         _deadline?.Cancel();
     }
 
-    private void FindLeader() => clients.Ask(_link, _asked, broker => ValueTask.FromResult(MetadataOf(broker)), (end, metadata) =>
+    private void FindLeader() => clients.Request(_link, _contact, broker => ValueTask.FromResult(MetadataOf(broker)), (end, metadata) =>
     {
         if (metadata.Leader == NodeId.None)
         {
-            Retry($"node {_asked} names no leader ({end})", isClosed: end != CallEnd.Answered || metadata.IsOutdated);
+            Retry($"node {_contact} names no leader ({end})", isClosed: end != CallEnd.Responded || metadata.IsOutdated);
         }
         else
         {
@@ -59,7 +59,7 @@ internal sealed class ProgressClient(Clients clients, TopicPartition partition, 
 
     private void Write(NodeId leader) => clients.Produce(_link, leader, partition, newBatch(), (end, outcome) =>
     {
-        if (end == CallEnd.Answered && outcome.Error is null)
+        if (end == CallEnd.Responded && outcome.Error is null)
         {
             Read(leader, outcome.BaseOffset);
         }
@@ -85,7 +85,7 @@ internal sealed class ProgressClient(Clients clients, TopicPartition partition, 
     private void Retry(string failure, bool isClosed)
     {
         _lastFailure = failure;
-        _asked = isClosed || !isKafka ? new NodeId((_asked.Value % clients.Cluster.Nodes.Count) + 1) : _asked;
+        _contact = isClosed || !isKafka ? new NodeId((_contact.Value % clients.Cluster.Nodes.Count) + 1) : _contact;
         After(BackoffMs, FindLeader);
     }
 

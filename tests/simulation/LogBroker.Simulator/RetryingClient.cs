@@ -20,20 +20,20 @@ internal sealed class RetryingClient(Clients clients)
 
     private long NowTicks => clients.Cluster.Scheduler.NowTicks;
 
-    public Task<Result<T>> AskOnce<T>(NodeId node, Func<Broker, ValueTask<Result<T>>> request)
+    public Task<Result<T>> RequestOnce<T>(NodeId node, Func<Broker, ValueTask<Result<T>>> request)
     {
         var done = new TaskCompletionSource<Result<T>>();
-        clients.Ask(_link, node, request, (end, response) => done.SetResult(end == CallEnd.Answered ? response : NoResponse));
+        clients.Request(_link, node, request, (end, response) => done.SetResult(end == CallEnd.Responded ? response : NoResponse));
         return done.Task;
     }
 
     /// <summary>Repeats a request until it succeeds, which must be within a minute once the faults have healed.</summary>
-    public Task<T> Ask<T>(string what, Func<Broker, ValueTask<Result<T>>> request) => Repeat(what, node => AskOnce(node, request));
+    public Task<T> Request<T>(string what, Func<Broker, ValueTask<Result<T>>> request) => Repeat(what, node => RequestOnce(node, request));
 
     /// <summary>Tries a request a few times, and returns the last result.</summary>
-    public Task<Result<T>> Try<T>(Func<Broker, ValueTask<Result<T>>> request) => TrySomeNodes(node => AskOnce(node, request));
+    public Task<Result<T>> Try<T>(Func<Broker, ValueTask<Result<T>>> request) => TrySomeNodes(node => RequestOnce(node, request));
 
-    public Task Create(CreateTopicCommand command) => Ask<bool>($"the creation of {command.Name}", async broker =>
+    public Task Create(CreateTopicCommand command) => Request<bool>($"the creation of {command.Name}", async broker =>
     {
         BrokerError? error = (await broker.CreateTopic(command, CancellationToken.None)).Error;
         return error is null or { Code: ErrorCode.TopicAlreadyExists } ? true : error;
@@ -46,7 +46,7 @@ internal sealed class RetryingClient(Clients clients)
     public Task<Result<RecordId[]>> TryWrite(TopicPartition partition, Func<byte[]> newBatch) =>
         TrySomeNodes(node => WriteOnce(node, partition, newBatch()));
 
-    public async Task<Offset> FindOffset(TopicPartition partition, LogQueryKind kind) => (await Ask(
+    public async Task<Offset> FindOffset(TopicPartition partition, LogQueryKind kind) => (await Request(
         $"a lookup in {partition}", broker => broker.FindOffset(partition, new LogQuery(kind, 0), CancellationToken.None))).Offset;
 
     /// <summary>Reads the committed records from the start to the high watermark. Waits for open transactions to end.</summary>
@@ -57,7 +57,7 @@ internal sealed class RetryingClient(Clients clients)
         long progressTicks = NowTicks;
         while (true)
         {
-            ReadItem item = await Ask($"a read of {partition} at {next}", broker => Fetch(broker, partition, next));
+            ReadItem item = await Request($"a read of {partition} at {next}", broker => Fetch(broker, partition, next));
             Offset before = next;
             if (item.Error is not null)
             {
@@ -78,7 +78,7 @@ internal sealed class RetryingClient(Clients clients)
             if (next > before)
             {
                 progressTicks = NowTicks;
-                clients.NoteProgress();
+                clients.OnProgress();
             }
             else if (NowTicks - progressTicks > SimScheduler.Ms(PatienceMs))
             {
@@ -90,7 +90,7 @@ internal sealed class RetryingClient(Clients clients)
     }
 
     /// <summary>Acquires and accepts what a node has ready. The callback runs in the node's process, before the accept is sent.</summary>
-    public Task Work(NodeId node, string queue, Action<RecordId> handle) => AskOnce<bool>(node, async broker =>
+    public Task Work(NodeId node, string queue, Action<RecordId> handle) => RequestOnce<bool>(node, async broker =>
     {
         var identity = new WorkerIdentity(queue, $"worker-{NowTicks}", WorkerProtocol.Stream, "", "");
         if (broker.Queues.Find(queue) is not { Exists: true } definition || broker.Queues.OpenWorker(identity) is not { IsOk: true } opened)
@@ -152,7 +152,7 @@ internal sealed class RetryingClient(Clients clients)
         var done = new TaskCompletionSource<Result<RecordId[]>>();
         clients.Produce(_link, node, partition, batch, (end, outcome) =>
         {
-            BrokerError? error = end == CallEnd.Answered ? outcome.Error : NoResponse;
+            BrokerError? error = end == CallEnd.Responded ? outcome.Error : NoResponse;
             done.SetResult(error is null ? RecordId.AllAt(outcome.BaseOffset, batch) : error);
         });
         return done.Task;

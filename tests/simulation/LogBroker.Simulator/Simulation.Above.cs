@@ -7,11 +7,11 @@ namespace LogBroker.Simulator;
 /// <param name="GroupCommits">Acknowledged commits of members.</param>
 /// <param name="Moves">Partitions that were given to another member than before.</param>
 /// <param name="Fenced">Commits that were refused for their epoch or their member.</param>
-/// <param name="TableAnswers">Responses to table reads.</param>
+/// <param name="TableResponses">Responses to table reads.</param>
 /// <param name="ConditionsHeld">Conditional appends that were acknowledged.</param>
 /// <param name="ConditionsRefused">Those whose condition did not hold.</param>
 internal readonly record struct ClientCounts(
-    long GroupCommits, long Moves, long Fenced, long TableAnswers, long ConditionsHeld, long ConditionsRefused)
+    long GroupCommits, long Moves, long Fenced, long TableResponses, long ConditionsHeld, long ConditionsRefused)
 {
     /// <summary>Uses of a feature that older versions lack, in upgrades.</summary>
     public long FeatureUses { get; init; }
@@ -34,7 +34,7 @@ internal readonly record struct ClientCounts(
         GroupCommits + other.GroupCommits,
         Moves + other.Moves,
         Fenced + other.Fenced,
-        TableAnswers + other.TableAnswers,
+        TableResponses + other.TableResponses,
         ConditionsHeld + other.ConditionsHeld,
         ConditionsRefused + other.ConditionsRefused)
     {
@@ -49,7 +49,7 @@ internal readonly record struct ClientCounts(
     };
 
     public override string ToString() =>
-        $"groups: {GroupCommits} commits, {Moves} partitions moved, {Fenced} commits fenced; tables: {TableAnswers} answers; "
+        $"groups: {GroupCommits} commits, {Moves} partitions moved, {Fenced} commits fenced; tables: {TableResponses} answers; "
         + $"conditions: {ConditionsHeld} held, {ConditionsRefused} did not; "
         + $"transactions: {TransactionsCommitted} committed, {TransactionsAborted} not; "
         + $"queues: {QueueDeliveries} deliveries, {DeadLetters} dead letters, {QueueTakeovers} takeovers; "
@@ -70,7 +70,7 @@ internal sealed partial class Simulation
 
     private bool HasTables => _swarm.TableReaders + _swarm.Conditionals > 0;
 
-    private void BeginAbove()
+    private void BeginFeatures()
     {
         string[] topics = [.. _changes.Partitions.Select(p => p.Topic).Distinct()];
         for (int i = 0; i < _swarm.Groups; i++)
@@ -113,7 +113,7 @@ internal sealed partial class Simulation
     private TopicPartition AnyTable() => _clients.Random.Pick(
         _swarm.Compacts && _clients.Random.Next(2) == 0 ? _changes.Partitions : _changes.Tables);
 
-    private void EndAbove()
+    private void EndFeatures()
     {
         _members.ForEach(m => m.Consumer.End());
         _conditionals.ForEach(c => c.End());
@@ -121,7 +121,7 @@ internal sealed partial class Simulation
     }
 
     /// <summary>Requires each partition to have one owner in each group, which has committed the log end offset.</summary>
-    private string? WhyNotConvergedAbove()
+    private string? WhyFeaturesNotConverged()
     {
         if (_conditionals.Find(c => !c.IsDone) is { } conditional)
         {
@@ -145,9 +145,9 @@ internal sealed partial class Simulation
                 int owners = _members.Count(m => m.Group == group && m.Consumer.Held.Contains(partition));
                 Offset end = _cluster.Checks.Find(partition)?.CommittedEnd ?? Offset.Zero;
                 SimGroupOffset known = group.Of(partition);
-                if (owners != 1 || (known.Answered < end.Value && end > Offset.Zero))
+                if (owners != 1 || (known.Acknowledged < end.Value && end > Offset.Zero))
                 {
-                    return $"group {group.Name}: {partition} has {owners} owners, and is committed at {known.Answered} of {end}";
+                    return $"group {group.Name}: {partition} has {owners} owners, and is committed at {known.Acknowledged} of {end}";
                 }
             }
         }
@@ -156,7 +156,7 @@ internal sealed partial class Simulation
     }
 
     /// <summary>Final checks: no record was skipped, and every successful conditional append is at its expected position.</summary>
-    private void CheckAbove()
+    private void CheckFeatures()
     {
         _tableReaders.ForEach(r => r.End());
         _transactions?.RequireOutcomes();
@@ -180,11 +180,11 @@ internal sealed partial class Simulation
         }
     }
 
-    private ClientCounts CountedAbove() => new(
+    private ClientCounts FeatureCounts() => new(
         _groups.Sum(g => g.Commits),
         _groups.Sum(g => g.Moves),
         _groups.Sum(g => g.Fenced),
-        _tableReaders.Sum(r => r.Answers),
+        _tableReaders.Sum(r => r.Responses),
         _conditionals.Sum(c => c.Held),
         _conditionals.Sum(c => c.Refused))
     {

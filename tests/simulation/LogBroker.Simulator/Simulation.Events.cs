@@ -62,13 +62,13 @@ internal sealed partial class Simulation
 
     private HashSet<Factor> Happened()
     {
-        ClientCounts counts = CountedAbove();
+        ClientCounts counts = FeatureCounts();
         bool HadFault(params string[] kinds) => kinds.Any(_faults.Counts.ContainsKey);
         IReadOnlyCollection<SimPartition> uploaded = _archive?.Checks.Uploaded ?? [];
         (Factor Factor, bool HasHappened)[] factors =
         [
             (Factor.Groups, counts.GroupCommits > 0),
-            (Factor.Tables, counts.TableAnswers > 0),
+            (Factor.Tables, counts.TableResponses > 0),
             (Factor.Compaction, _swarm.Compacts && _cluster.CompactionsSeen > 0),
             (Factor.Transactions, counts.TransactionsCommitted > 0),
             (Factor.Queues, counts.QueueDeliveries > 0),

@@ -119,12 +119,12 @@ internal sealed partial class Simulation
             cluster.Scheduler.NowTicks / (double)TimeSpan.TicksPerSecond,
             violation,
             simulation._clients.Acknowledged,
-            simulation._committers.Sum(c => c.Answered) + simulation._groups.Sum(g => g.Commits),
+            simulation._committers.Sum(c => c.Acknowledged) + simulation._groups.Sum(g => g.Commits),
             cluster.Checks.Partitions.Sum(p => p.LeadersSeen),
             simulation._faults.Counts,
             cluster.CompactionsSeen,
             cluster.Checks.Partitions.Sum(p => p.BatchesLost),
-            simulation.CountedAbove() with { FeatureUses = simulation._upgrade?.Uses ?? 0 },
+            simulation.FeatureCounts() with { FeatureUses = simulation._upgrade?.Uses ?? 0 },
             simulation._membership?.Counts ?? default,
             [.. cluster.Trace.Kept],
             simulation.Happened());
@@ -210,7 +210,7 @@ internal sealed partial class Simulation
         _plain.ForEach(p => p.End());
         _idempotent.ForEach(p => p.End());
         _committers.ForEach(c => c.End());
-        EndAbove();
+        EndFeatures();
         _transactions?.RequireNothingHangs(() => _copiers.TrueForAll(c => c.HasStopped));
         _queue?.Drain();
         Converge();
@@ -223,7 +223,7 @@ internal sealed partial class Simulation
         _archive?.Converge();
         ReadEverywhere();
         Converge(); // a new transaction coordinator may have repeated its markers meanwhile
-        CheckAbove();
+        CheckFeatures();
         _clients.RunToEnd(RequireAcknowledgedRecords());
     }
 
@@ -293,7 +293,7 @@ internal sealed partial class Simulation
 
         _committers.ForEach(c => c.Begin());
         _changes.Begin();
-        BeginAbove();
+        BeginFeatures();
     }
 
     private byte[] NewBatch(int records) => NewBatch(records, null, -1);
@@ -361,12 +361,12 @@ internal sealed partial class Simulation
             return committer.Condition;
         }
 
-        if (!_changes.IsAnswered)
+        if (!_changes.AreTrimsAcknowledged)
         {
             return $"a deletion of records has no answer, {_changes.LastRefusal}";
         }
 
-        return WhyNotConvergedAbove() ?? _upgrade?.WhyNotConverged() ?? _cluster.Checks.WhyNotConverged();
+        return WhyFeaturesNotConverged() ?? _upgrade?.WhyNotConverged() ?? _cluster.Checks.WhyNotConverged();
     }
 
     /// <summary>Checks that every node serves all committed records from its own replica.</summary>
@@ -446,7 +446,7 @@ internal sealed partial class Simulation
 
     private (CallEnd End, ReadItem? Item) ReadOnce(ClientLink link, NodeId node, TopicPartition partition, Offset from)
     {
-        (CallEnd End, ReadItem? Item) response = (CallEnd.NoAnswer, null);
+        (CallEnd End, ReadItem? Item) response = (CallEnd.NoResponse, null);
         bool isDone = false;
         PartitionReader.Fetch(_clients, link, node, partition, from, 0, true, (end, item) => (response, isDone) = ((end, item), true));
         _cluster.RunUntil(() => isDone, SimScheduler.Ms(10_000));

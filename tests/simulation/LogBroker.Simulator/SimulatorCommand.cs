@@ -37,7 +37,7 @@ internal static class SimulatorCommand
     public static int Run(string[] args, TextWriter output)
     {
         var options = new Dictionary<string, ulong>(StringComparer.Ordinal);
-        var lists = new Dictionary<string, HashSet<Factor>>(StringComparer.Ordinal);
+        var voterSets = new Dictionary<string, HashSet<Factor>>(StringComparer.Ordinal);
         for (int i = 0; i < args.Length; i++)
         {
             string name = args[i];
@@ -50,7 +50,7 @@ internal static class SimulatorCommand
             string? value = args.ElementAtOrDefault(++i);
             if (name is "--with" or "--without" && value is not null && Factors.Parse(value) is { } factors)
             {
-                lists[name] = factors;
+                voterSets[name] = factors;
             }
             else if (name is "--seeds" or "--from" or "--seed" or "--nodes" or "--lines"
                 && ulong.TryParse(value, CultureInfo.InvariantCulture, out ulong number))
@@ -65,7 +65,7 @@ internal static class SimulatorCommand
         }
 
         string[] named = [.. args.Where(Mixtures.ContainsKey).Distinct()];
-        if ((!options.ContainsKey("--seed") && !options.ContainsKey("--seeds")) || (named.Length > 0 && lists.Count > 0))
+        if ((!options.ContainsKey("--seed") && !options.ContainsKey("--seeds")) || (named.Length > 0 && voterSets.Count > 0))
         {
             output.WriteLine(Usage);
             return 2;
@@ -76,8 +76,8 @@ internal static class SimulatorCommand
         {
             var narrowing = new Narrowing
             {
-                With = lists.GetValueOrDefault("--with", []),
-                Without = lists.GetValueOrDefault("--without", []),
+                With = voterSets.GetValueOrDefault("--with", []),
+                Without = voterSets.GetValueOrDefault("--without", []),
                 Nodes = nodes,
             };
             return RunMixture(seed => DefaultMix.Of(seed, narrowing), options, new PairCoverage(), output);

@@ -23,7 +23,7 @@ internal sealed class TableReader(Clients clients, Func<TopicPartition> anyParti
     public Func<TopicPartition, bool> MayMissDeletions { get; set; } = _ => false;
 
     /// <summary>Responses so far.</summary>
-    public long Answers { get; private set; }
+    public long Responses { get; private set; }
 
     public void Begin() => Later();
 
@@ -64,10 +64,10 @@ internal sealed class TableReader(Clients clients, Func<TopicPartition> anyParti
         (TopicPartition name, int losses) = (partition.Name, partition.Losses);
         NodeId to = PlaceOf(name, isLinearizable);
         Offset least = LeastOf(partition, isLinearizable);
-        var ask = new TableGet(name, [key]) { Linearizable = isLinearizable, AllowsFollower = !isLinearizable };
-        clients.Ask(_link, to, b => b.GetTable(ask, CancellationToken.None), (end, response) =>
+        var request = new TableGet(name, [key]) { Linearizable = isLinearizable, AllowsFollower = !isLinearizable };
+        clients.Request(_link, to, b => b.GetTable(request, CancellationToken.None), (end, response) =>
         {
-            if (TakeError(name, end, end == CallEnd.Answered ? response.Error : null))
+            if (TakeError(name, end, end == CallEnd.Responded ? response.Error : null))
             {
                 return;
             }
@@ -82,15 +82,15 @@ internal sealed class TableReader(Clients clients, Func<TopicPartition> anyParti
         (TopicPartition name, int losses) = (partition.Name, partition.Losses);
         NodeId to = PlaceOf(name, isLinearizable);
         Offset least = LeastOf(partition, isLinearizable);
-        var ask = new TableScan(name, default, after)
+        var request = new TableScan(name, default, after)
         {
             EntriesMax = PageMax,
             Linearizable = isLinearizable,
             AllowsFollower = !isLinearizable,
         };
-        clients.Ask(_link, to, b => b.ScanTable(ask, CancellationToken.None), (end, response) =>
+        clients.Request(_link, to, b => b.ScanTable(request, CancellationToken.None), (end, response) =>
         {
-            if (TakeError(name, end, end == CallEnd.Answered ? response.Error : null))
+            if (TakeError(name, end, end == CallEnd.Responded ? response.Error : null))
             {
                 return;
             }
@@ -162,7 +162,7 @@ internal sealed class TableReader(Clients clients, Func<TopicPartition> anyParti
             Later();
         }
 
-        if (end == CallEnd.Answered && error is null)
+        if (end == CallEnd.Responded && error is null)
         {
             return false;
         }
@@ -173,7 +173,7 @@ internal sealed class TableReader(Clients clients, Func<TopicPartition> anyParti
 
     private Offset Take(SimPartition partition, NodeId to, TableFreshness freshness, Offset? least, bool isLinearizable)
     {
-        Answers++;
+        Responses++;
         TopicPartition name = partition.Name;
         Offset applied = freshness.Applied;
         clients.Cluster.Trace.Note("table", to.Value, applied.Value, least?.Value ?? 0, isLinearizable ? 1 : 0, name.Topic);

@@ -18,10 +18,10 @@ internal sealed class TopicChanges(Clients clients)
 
     private readonly ClientLink _link = new(clients.Cluster.Nodes.Count);
     private readonly Dictionary<TopicPartition, Offset> _trimmed = [];
-    private readonly Dictionary<TopicPartition, Offset> _answered = [];
+    private readonly Dictionary<TopicPartition, Offset> _acknowledged = [];
     private NodeId _to = clients.Any();
     private int _passing;
-    private int _unanswered;
+    private int _unacknowledged;
     private bool _isOver;
 
     /// <summary>The known partitions of the permanent topics.</summary>
@@ -31,7 +31,7 @@ internal sealed class TopicChanges(Clients clients)
     public Offset TrimmedUpto(TopicPartition partition) => Offset.Max(_trimmed.GetValueOrDefault(partition), RetainedFrom(partition));
 
     /// <summary>The minimum log start offset of a partition, from acknowledged trims.</summary>
-    public Offset DeletedUpto(TopicPartition partition) => _answered.GetValueOrDefault(partition, Offset.Zero);
+    public Offset DeletedUpto(TopicPartition partition) => _acknowledged.GetValueOrDefault(partition, Offset.Zero);
 
     /// <summary>The counter and step partitions of the table topic, which is never trimmed.</summary>
     public List<TopicPartition> Tables { get; } = [];
@@ -41,7 +41,7 @@ internal sealed class TopicChanges(Clients clients)
 
     public IEnumerable<TopicPartition> All => Partitions.Concat(Tables).Concat(Others);
 
-    public bool HasTrimmed => _answered.Count > 0;
+    public bool HasTrimmed => _acknowledged.Count > 0;
 
     public bool HasAddedPartition { get; private set; }
 
@@ -88,9 +88,9 @@ internal sealed class TopicChanges(Clients clients)
     private void Create(string topic, int partitions, Dictionary<string, string> config, List<TopicPartition> into, Action made)
     {
         var command = new CreateTopicCommand(topic, partitions, 0, WithSeedSettings(config), topic, false);
-        clients.Ask(_link, _to, b => b.CreateTopic(command, CancellationToken.None), (end, response) =>
+        clients.Request(_link, _to, b => b.CreateTopic(command, CancellationToken.None), (end, response) =>
         {
-            bool isMade = end == CallEnd.Answered && (response!.IsOk || response.Error!.Code == ErrorCode.TopicAlreadyExists);
+            bool isMade = end == CallEnd.Responded && (response!.IsOk || response.Error!.Code == ErrorCode.TopicAlreadyExists);
             if (isMade)
             {
                 into.AddRange(Enumerable.Range(0, partitions).Select(p => new TopicPartition(topic, p)));
@@ -98,12 +98,12 @@ internal sealed class TopicChanges(Clients clients)
                 return;
             }
 
-            Retry(end, end == CallEnd.Answered ? response!.Error : null, () => Create(topic, partitions, config, into, made));
+            Retry(end, end == CallEnd.Responded ? response!.Error : null, () => Create(topic, partitions, config, into, made));
         });
     }
 
     /// <summary>False while one of the final trims is unacknowledged.</summary>
-    public bool IsAnswered => _unanswered == 0;
+    public bool AreTrimsAcknowledged => _unacknowledged == 0;
 
     /// <summary>The last failed trim, for failure messages.</summary>
     public string LastRefusal { get; private set; } = "";
@@ -116,8 +116,8 @@ internal sealed class TopicChanges(Clients clients)
         foreach (TopicPartition partition in Partitions.Where(MayBeTrimmed))
         {
             var before = new Offset(clients.Cluster.Checks.Find(partition)!.CommittedEnd.Value / 2);
-            _unanswered++;
-            TrimUntilAnswered(partition, before);
+            _unacknowledged++;
+            TrimUntilAcknowledged(partition, before);
         }
     }
 
@@ -204,31 +204,31 @@ internal sealed class TopicChanges(Clients clients)
         }
 
         var before = new Offset(clients.Random.Between(0, known.CommittedEnd.Value));
-        NodeId to = known.Voters.HasLists ? clients.Random.Pick(known.Voters.InForce.Voters) : clients.Any();
+        NodeId to = known.Voters.HasVoterSets ? clients.Random.Pick(known.Voters.InForce.Voters) : clients.Any();
         Trim(partition, before, to, static _ => { });
     }
 
-    private void TrimUntilAnswered(TopicPartition partition, Offset before) => Trim(partition, before, clients.Any(), isDone =>
+    private void TrimUntilAcknowledged(TopicPartition partition, Offset before) => Trim(partition, before, clients.Any(), isDone =>
     {
         if (isDone)
         {
-            _unanswered--;
+            _unacknowledged--;
             return;
         }
 
-        clients.Cluster.Scheduler.After(SimScheduler.Ms(50), () => TrimUntilAnswered(partition, before));
+        clients.Cluster.Scheduler.After(SimScheduler.Ms(50), () => TrimUntilAcknowledged(partition, before));
     });
 
     private void Trim(TopicPartition partition, Offset before, NodeId to, Action<bool> done)
     {
         _trimmed[partition] = Offset.Max(before, _trimmed.GetValueOrDefault(partition));
-        clients.Ask(_link, to, b => b.DeleteRecords(partition, before, false, CancellationToken.None), (end, response) =>
+        clients.Request(_link, to, b => b.DeleteRecords(partition, before, false, CancellationToken.None), (end, response) =>
         {
-            bool isDone = end == CallEnd.Answered && response.IsOk;
-            LastRefusal = isDone ? LastRefusal : $"{partition} up to {before}: {end} {(end == CallEnd.Answered ? response.Error : null)}";
+            bool isDone = end == CallEnd.Responded && response.IsOk;
+            LastRefusal = isDone ? LastRefusal : $"{partition} up to {before}: {end} {(end == CallEnd.Responded ? response.Error : null)}";
             if (isDone)
             {
-                _answered[partition] = Offset.Max(before, DeletedUpto(partition));
+                _acknowledged[partition] = Offset.Max(before, DeletedUpto(partition));
             }
 
             done(isDone);
@@ -245,10 +245,10 @@ internal sealed class TopicChanges(Clients clients)
         }
 
         var command = new AddPartitionsCommand(topic, count, ValidateOnly: false);
-        clients.Ask(_link, _to, b => b.AddPartitions(command, CancellationToken.None), (end, response) =>
+        clients.Request(_link, _to, b => b.AddPartitions(command, CancellationToken.None), (end, response) =>
         {
             var added = new TopicPartition(topic, count - 1);
-            if (end == CallEnd.Answered && response!.IsOk && !Partitions.Contains(added))
+            if (end == CallEnd.Responded && response!.IsOk && !Partitions.Contains(added))
             {
                 Partitions.Add(added);
                 HasAddedPartition = true;
@@ -260,11 +260,11 @@ internal sealed class TopicChanges(Clients clients)
     {
         string topic = $"passing-{++_passing}";
         var command = new CreateTopicCommand(topic, 1, 0, new Dictionary<string, string>(), topic, false);
-        clients.Ask(_link, _to, b => b.CreateTopic(command, CancellationToken.None), (end, response) =>
+        clients.Request(_link, _to, b => b.CreateTopic(command, CancellationToken.None), (end, response) =>
         {
-            if (end == CallEnd.Answered && response!.IsOk)
+            if (end == CallEnd.Responded && response!.IsOk)
             {
-                clients.Cluster.Scheduler.After(SimScheduler.Ms(clients.Random.Between(1, 1_000)), () => clients.Ask(
+                clients.Cluster.Scheduler.After(SimScheduler.Ms(clients.Random.Between(1, 1_000)), () => clients.Request(
                     _link, _to, b => b.DeleteTopic(topic, null, false, CancellationToken.None), static (_, _) => { }));
             }
         });

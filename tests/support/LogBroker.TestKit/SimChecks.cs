@@ -46,7 +46,7 @@ internal sealed class SimChecks(SimCluster cluster)
     /// <summary>See <see cref="SimElection"/>. Voters that were never changed can always elect the one with the longest log.</summary>
     public void RequireNotStuck(SimPartition partition)
     {
-        if (partition.Voters.HasLists)
+        if (partition.Voters.HasVoterSets)
         {
             SimElection.RequireNotStuck(partition, cluster.Nodes.Select(n => Find(n.Id, partition.Id)).OfType<SimReplica>());
         }
@@ -82,7 +82,7 @@ internal sealed class SimChecks(SimCluster cluster)
 
         if (isWhole && _closed[node.Id.Value] is { Count: > 0 } closed)
         {
-            _ = closed.RemoveAll(r => r.Live is not null || r.IsExcused || r.Partition.IsDeleted || TakeDeletion(r, hosted));
+            _ = closed.RemoveAll(r => r.Live is not null || r.IsExempt || r.Partition.IsDeleted || TakeDeletion(r, hosted));
         }
     }
 
@@ -100,13 +100,13 @@ internal sealed class SimChecks(SimCluster cluster)
     }
 
     /// <summary>Exempts a node that lost its disk or its hard state from the checks until it is readmitted.</summary>
-    public void Excuse(NodeId node)
+    public void Exempt(NodeId node)
     {
         foreach (((NodeId at, _), SimReplica replica) in _replicas)
         {
             if (at == node)
             {
-                replica.IsExcused = true;
+                replica.IsExempt = true;
             }
         }
     }
@@ -215,12 +215,12 @@ internal sealed class SimChecks(SimCluster cluster)
     }
 
     /// <summary>The bit mask of the voters whose replicas satisfy a predicate.</summary>
-    private uint Those<T>(SimPartition partition, VoterLists lists, T fact, Func<SimReplica, T, bool> holds)
+    private uint Those<T>(SimPartition partition, VoterLists voterSets, T fact, Func<SimReplica, T, bool> holds)
     {
         uint those = 0;
-        for (int i = 0; i < lists.Voters.Count + lists.Next.Count; i++)
+        for (int i = 0; i < voterSets.Voters.Count + voterSets.Next.Count; i++)
         {
-            NodeId voter = i < lists.Voters.Count ? lists.Voters[i] : lists.Next[i - lists.Voters.Count];
+            NodeId voter = i < voterSets.Voters.Count ? voterSets.Voters[i] : voterSets.Next[i - voterSets.Voters.Count];
             those |= Find(voter, partition.Id) is { } replica && holds(replica, fact) ? 1u << voter.Value : 0;
         }
 
@@ -244,12 +244,12 @@ internal sealed class SimChecks(SimCluster cluster)
         }
 
         (LogPosition Position, ulong Chain) due = partition.IsDurable ? partition.Committed : partition.Settled;
-        VoterLists lists = partition.Voters.InForce;
-        uint holding = Those(partition, lists, due, static (replica, prefix) => replica.HoldsDurably(prefix));
-        if (!SimVoters.IsMajority(holding, lists))
+        VoterLists voterSets = partition.Voters.InForce;
+        uint holding = Those(partition, voterSets, due, static (replica, prefix) => replica.HoldsDurably(prefix));
+        if (!SimVoters.IsMajority(holding, voterSets))
         {
-            string nodes = string.Join(',', lists.All.Where(n => (holding & (1u << n.Value)) != 0));
-            throw new SimViolation("CommittedIsDurable", $"{partition.Name}: {due.Position} is durable on {{{nodes}}} of {lists} only");
+            string nodes = string.Join(',', voterSets.All.Where(n => (holding & (1u << n.Value)) != 0));
+            throw new SimViolation("CommittedIsDurable", $"{partition.Name}: {due.Position} is durable on {{{nodes}}} of {voterSets} only");
         }
     }
 
@@ -259,9 +259,9 @@ internal sealed class SimChecks(SimCluster cluster)
     /// </summary>
     private void RequireCommittedIsHeld(SimPartition partition)
     {
-        VoterLists lists = partition.Voters.InForce;
+        VoterLists voterSets = partition.Voters.InForce;
         bool IsOfMajority(Func<SimReplica, bool> holds) =>
-            SimVoters.IsMajority(Those(partition, lists, holds, static (replica, test) => test(replica)), lists);
+            SimVoters.IsMajority(Those(partition, voterSets, holds, static (replica, test) => test(replica)), voterSets);
         SimLogModel?[] LogsOf(IReadOnlyList<NodeId> list) =>
             [.. list.Select(v => Find(v, partition.Id)).OfType<SimReplica>().Select(r => r.HasNoVote ? null : r.Log)];
         (LogPosition Position, ulong Chain) due = partition.Demanded;
@@ -273,7 +273,7 @@ internal sealed class SimChecks(SimCluster cluster)
                     "CommittedIsHeld", $"{partition.Name}: {due.Position} is on a minority, and no power cut took it from the others");
             }
 
-            partition.Risk(lists.IsJoint ? [LogsOf(lists.Voters), LogsOf(lists.Next)] : [LogsOf(lists.Voters)]);
+            partition.Risk(voterSets.IsJoint ? [LogsOf(voterSets.Voters), LogsOf(voterSets.Next)] : [LogsOf(voterSets.Voters)]);
             (long was, long left) = (due.Position.Offset.Value, partition.Demanded.Position.Offset.Value);
             cluster.Trace.Note("at risk", 0, was, left, text: partition.Name.Topic);
         }

@@ -40,12 +40,13 @@ internal static class SimClassic
         var owners = new Dictionary<TopicPartition, (int Member, int Generation)>();
         for (int i = 0; i < members.Count; i++)
         {
-            ConsumerProtocolSubscription said = ConsumerProtocol.SubscriptionOf(members[i].Metadata)!;
-            foreach (TopicPartition owned in said.OwnedPartitions.SelectMany(t => t.Partitions.Select(p => new TopicPartition(t.Topic, p))))
+            ConsumerProtocolSubscription subscribed = ConsumerProtocol.SubscriptionOf(members[i].Metadata)!;
+            foreach (TopicPartition owned in subscribed.OwnedPartitions
+                .SelectMany(t => t.Partitions.Select(p => new TopicPartition(t.Topic, p))))
             {
                 (int Member, int Generation) other = owners.GetValueOrDefault(owned, (-1, -1));
-                owners[owned] = said.GenerationId > other.Generation ? (i, said.GenerationId)
-                    : said.GenerationId == other.Generation ? (-1, said.GenerationId) // no owner: both must revoke it
+                owners[owned] = subscribed.GenerationId > other.Generation ? (i, subscribed.GenerationId)
+                    : subscribed.GenerationId == other.Generation ? (-1, subscribed.GenerationId) // no owner: both must revoke it
                     : other;
             }
         }

@@ -143,7 +143,7 @@ internal sealed class SimCluster
         {
             node.Wipe(disk: true, store: true);
             node.IsDamaged = false;
-            Checks.Excuse(node.Id);
+            Checks.Exempt(node.Id);
         }
 
         node.Joinings++;

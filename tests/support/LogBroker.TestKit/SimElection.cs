@@ -40,9 +40,9 @@ internal static class SimElection
 
         foreach (Elector elector in all)
         {
-            foreach (Epoch row in elector.IsIn(set) ? elector.Uncommitted : [])
+            foreach (Epoch marker in elector.IsIn(set) ? elector.Uncommitted : [])
             {
-                if (!AreEnoughFor(row))
+                if (!AreEnoughFor(marker))
                 {
                     return false;
                 }
@@ -51,16 +51,16 @@ internal static class SimElection
 
         return true;
 
-        bool AreEnoughFor(Epoch row) => SimVoters.IsMajority(set, voters.At(row))
-            || (voters.MayBeTakenBack(row) && SimVoters.IsMajority(set, voters.At(row).Voters) && (set & Beyond(all, row)) == 0);
+        bool AreEnoughFor(Epoch marker) => SimVoters.IsMajority(set, voters.At(marker))
+            || (voters.MayBeRolledBack(marker) && SimVoters.IsMajority(set, voters.At(marker).Voters) && (set & Beyond(all, marker)) == 0);
     }
 
     private static bool CanElect(SimVoters voters, Elector[] all, uint set)
     {
         foreach (Elector candidate in all)
         {
-            VoterLists lists = voters.At(candidate.Position.Epoch);
-            if (!candidate.IsIn(set) || !lists.Contains(candidate.Node))
+            VoterLists voterSets = voters.At(candidate.Position.Epoch);
+            if (!candidate.IsIn(set) || !voterSets.Contains(candidate.Node))
             {
                 continue;
             }
@@ -71,9 +71,10 @@ internal static class SimElection
                 votes |= voter.IsIn(set) && voter.Position <= candidate.Position ? voter.Bit : 0;
             }
 
-            Epoch row = candidate.Position.Epoch;
-            uint takingBack = voters.MayBeTakenBack(row) ? votes & ~Beyond(all, row) & SimVoters.MaskOf(lists.Voters) : 0;
-            if (SimVoters.IsMajority(votes, lists) || (candidate.IsIn(takingBack) && SimVoters.IsMajority(takingBack, lists.Voters)))
+            Epoch marker = candidate.Position.Epoch;
+            uint takingBack = voters.MayBeRolledBack(marker) ? votes & ~Beyond(all, marker) & SimVoters.MaskOf(voterSets.Voters) : 0;
+            if (SimVoters.IsMajority(votes, voterSets)
+                || (candidate.IsIn(takingBack) && SimVoters.IsMajority(takingBack, voterSets.Voters)))
             {
                 return true;
             }

@@ -6,6 +6,9 @@ internal static class SimFiles
     public static string[] Of(SimNode node, string topic) =>
         [.. node.Disk.AllFiles.Where(file => file.StartsWith($"/data/topics/{topic}~", StringComparison.Ordinal))];
 
+    /// <summary>The directory of a simulated file. Simulated paths use forward slashes on every operating system.</summary>
+    public static string DirectoryOf(string file) => file[..file.LastIndexOf('/')];
+
     /// <summary>The segments of the topic's first partition, oldest first.</summary>
     public static string[] SegmentsOf(SimNode node, string topic) =>
         [.. Of(node, topic).Where(file => Path.GetExtension(file) == ".log" && file.Split('/')[4] == "0")];

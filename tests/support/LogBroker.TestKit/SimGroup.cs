@@ -48,7 +48,7 @@ internal sealed class SimGroup(SimCluster cluster, string name)
     /// <summary>A member's opening message reached a node. The member owns only the partitions that it lists.</summary>
     public void Opened(string member, IReadOnlyCollection<TopicPartition> held, long sessionTicks)
     {
-        Say("opens", member, held);
+        WriteLine("opens", member, held);
         SimMember known = Member(member);
         known.SessionTicks = sessionTicks;
         (known.IsCalled, known.CalmTicks) = (false, cluster.Scheduler.NowTicks);
@@ -58,7 +58,7 @@ internal sealed class SimGroup(SimCluster cluster, string name)
     /// <summary>A member reported its owned partitions after seeing its latest assignment.</summary>
     public void Released(string member, IReadOnlyCollection<TopicPartition> held)
     {
-        Say("holds", member, held);
+        WriteLine("holds", member, held);
         Member(member).Keep(held);
     }
 
@@ -66,13 +66,13 @@ internal sealed class SimGroup(SimCluster cluster, string name)
     public void Called(string member) => Member(member).IsCalled = true;
 
     /// <summary>A coordinator responded to a request received at this time, which renews the member's session.</summary>
-    public void Heard(string member, long atTicks, NodeId by)
+    public void OnSessionRenewed(string member, long atTicks, NodeId by)
     {
         if (IsCoordinator(by))
         {
-            cluster.Trace.Say("member", by.Value, $"{member} was heard {(cluster.Scheduler.NowTicks - atTicks) / 10_000} ms ago");
+            cluster.Trace.WriteLine("member", by.Value, $"{member} was heard {(cluster.Scheduler.NowTicks - atTicks) / 10_000} ms ago");
             SimMember known = Member(member);
-            known.HeardTicks = Math.Max(known.HeardTicks, atTicks);
+            known.RenewedTicks = Math.Max(known.RenewedTicks, atTicks);
             known.CalmTicks = known.IsCalled ? known.CalmTicks : Math.Max(known.CalmTicks, atTicks);
         }
     }
@@ -80,7 +80,7 @@ internal sealed class SimGroup(SimCluster cluster, string name)
     /// <summary>A member left, was fenced or was forgotten, and owns nothing.</summary>
     public void Ended(string member)
     {
-        Say("ends", member, []);
+        WriteLine("ends", member, []);
         Member(member).End();
     }
 
@@ -90,17 +90,17 @@ internal sealed class SimGroup(SimCluster cluster, string name)
     /// <summary>A stream closed. A member with a pending revocation may then be fenced without being notified.</summary>
     public void Closed(string member)
     {
-        Say("is cut off", member, []);
+        WriteLine("is cut off", member, []);
         Member(member).CutOff();
     }
 
     /// <summary>A coordinator sent a member its full assignment.</summary>
-    public void Told(NodeId by, string member, int epoch, IReadOnlyCollection<TopicPartition> assigned)
+    public void OnAssigned(NodeId by, string member, int epoch, IReadOnlyCollection<TopicPartition> assigned)
     {
         SimMember known = Member(member);
         known.Epoch = Math.Max(known.Epoch, epoch);
         bool isCoordinator = IsCoordinator(by);
-        Say($"is told {epoch} by {by}{(isCoordinator ? "" : ", which was replaced")}", member, assigned);
+        WriteLine($"is told {epoch} by {by}{(isCoordinator ? "" : ", which was replaced")}", member, assigned);
         foreach (TopicPartition partition in assigned)
         {
             if (!_owners.TryAdd((partition, epoch), member) && _owners[(partition, epoch)] != member)
@@ -147,7 +147,7 @@ internal sealed class SimGroup(SimCluster cluster, string name)
         }
 
         SimGroupOffset known = Of(partition);
-        known.Answered = Math.Max(known.Answered, offset);
+        known.Acknowledged = Math.Max(known.Acknowledged, offset);
     }
 
     /// <summary>True if no other node serves as the coordinator in a later epoch.</summary>
@@ -183,7 +183,7 @@ internal sealed class SimGroup(SimCluster cluster, string name)
     {
         foreach ((string id, SimMember other) in _members)
         {
-            long outTicks = Math.Min(other.HeardTicks, other.CalmTicks + (2 * other.SessionTicks)) + other.SessionTicks;
+            long outTicks = Math.Min(other.RenewedTicks, other.CalmTicks + (2 * other.SessionTicks)) + other.SessionTicks;
             if (id != member && cluster.Scheduler.NowTicks < outTicks - SimScheduler.Ms(5) && other.Holds(partition))
             {
                 throw new SimViolation(
@@ -192,7 +192,7 @@ internal sealed class SimGroup(SimCluster cluster, string name)
         }
     }
 
-    private void Say(string what, string member, IReadOnlyCollection<TopicPartition> partitions) => cluster.Trace.Say(
+    private void WriteLine(string what, string member, IReadOnlyCollection<TopicPartition> partitions) => cluster.Trace.WriteLine(
         "member", 0, cluster.Trace.IsText ? $"{name} {member} {what}: {string.Join(' ', partitions)}" : "");
 
     private SimMember Member(string id)
@@ -214,7 +214,7 @@ internal sealed class SimGroup(SimCluster cluster, string name)
 
         public int Epoch { get; set; }
 
-        public long HeardTicks { get; set; }
+        public long RenewedTicks { get; set; }
 
         /// <summary>The time of its last request that did not require a rejoin.</summary>
         public long CalmTicks { get; set; }
@@ -285,24 +285,24 @@ internal sealed class SimGroupOffset(string group, TopicPartition partition)
     public HashSet<long> Unknown { get; } = [];
 
     /// <summary>The greatest offset whose commit was acknowledged; -1 for none.</summary>
-    public long Answered { get; set; } = -1;
+    public long Acknowledged { get; set; } = -1;
 
     /// <summary>Every record before this offset was read by members, or trimmed.</summary>
     public Offset ReadUpto { get; private set; } = Offset.Zero;
 
     /// <summary>Checks a committed offset from a coordinator against the highest one acknowledged before the request.</summary>
-    public void Found(long offset, long answeredBefore, NodeId by)
+    public void Found(long offset, long acknowledgedBefore, NodeId by)
     {
-        bool isKnown = offset < 0 ? answeredBefore < 0 : Begun.Contains(offset);
-        if (!isKnown || (offset < answeredBefore && !Unknown.Contains(offset)))
+        bool isKnown = offset < 0 ? acknowledgedBefore < 0 : Begun.Contains(offset);
+        if (!isKnown || (offset < acknowledgedBefore && !Unknown.Contains(offset)))
         {
             throw new SimViolation(
                 "CommitsAreKept",
-                $"group {group}: node {by} says {offset} for {partition}, {answeredBefore} was answered before"
+                $"group {group}: node {by} says {offset} for {partition}, {acknowledgedBefore} was answered before"
                 + (isKnown ? "" : ", and that was never sent"));
         }
 
-        Answered = Math.Max(Answered, offset); // an offset that was returned once must not regress
+        Acknowledged = Math.Max(Acknowledged, offset); // an offset that was returned once must not regress
     }
 
     /// <summary>Records that a member read a range. Records before <paramref name="trimmed"/> may be gone.</summary>

@@ -117,23 +117,23 @@ internal sealed class SimLink(SimNetwork network, NodeId dialer, NodeId acceptor
         IsUp = false;
         Incarnation++;
         network.Cluster.Trace.Note("link down", dialer.Value, acceptor.Value, isGone ? 1 : 0);
-        Tell(dialer, acceptor, isGone, except);
-        Tell(acceptor, dialer, isGone, except);
+        Notify(dialer, acceptor, isGone, except);
+        Notify(acceptor, dialer, isGone, except);
         if (network.PortOf(dialer) is not null)
         {
             Dial(network.Random.Between(HandshakeTicks, BackoffTicksMin));
         }
     }
 
-    private void Tell(NodeId end, NodeId lost, bool isGone, NodeId except)
+    private void Notify(NodeId end, NodeId lost, bool isGone, NodeId except)
     {
         if (network.PortOf(end) is { } port && end != except)
         {
-            network.Cluster.Scheduler.After(0, () => TellNow(port, lost, isGone));
+            network.Cluster.Scheduler.After(0, () => NotifyNow(port, lost, isGone));
         }
     }
 
-    private void TellNow(SimTransport port, NodeId lost, bool isGone)
+    private void NotifyNow(SimTransport port, NodeId lost, bool isGone)
     {
         if (network.PortOf(port.Node.Id) == port)
         {

@@ -26,7 +26,7 @@ internal sealed class SimLog(SimTrace trace, int node, ISet<int> warnings) : ILo
 
         if (trace.IsText && IsEnabled(logLevel))
         {
-            trace.Say("logs", node, formatter(state, exception));
+            trace.WriteLine("logs", node, formatter(state, exception));
         }
     }
 

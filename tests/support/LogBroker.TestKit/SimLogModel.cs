@@ -8,7 +8,7 @@ namespace LogBroker.TestKit;
 /// <param name="Position">The position after it.</param>
 /// <param name="Chain">A hash over this entry and all before it: the same at every replica that has the position.</param>
 /// <param name="BaseOffset">Its first offset, or an epoch marker's start offset.</param>
-/// <param name="IsRow">True for an epoch marker.</param>
+/// <param name="IsEpochMarker">True for an epoch marker.</param>
 /// <param name="Body">A hash of the producer's bytes, without the fields that the broker sets.</param>
 /// <param name="Producer">Its producer, if it is idempotent.</param>
 /// <param name="ProducerEpoch">The epoch of the producer.</param>
@@ -19,7 +19,7 @@ internal readonly record struct SimLogEntry(
     LogPosition Position,
     ulong Chain,
     Offset BaseOffset,
-    bool IsRow,
+    bool IsEpochMarker,
     ulong Body,
     ProducerId Producer,
     short ProducerEpoch,
@@ -37,7 +37,7 @@ internal readonly record struct SimLogEntry(
 /// </summary>
 internal sealed class SimLogModel(SimDisk disk, string directory, SimPartition partition)
 {
-    private readonly List<SimLogEntry> _items = [];
+    private readonly List<SimLogEntry> _entries = [];
     private byte[] _buffer = new byte[4096];
     private LogPosition _start;
     private ulong _startChain;
@@ -46,20 +46,20 @@ internal sealed class SimLogModel(SimDisk disk, string directory, SimPartition p
     private int _fileEnd;
     private int _firstItemAt; // in the first file: after its restated epoch marker
 
-    public IReadOnlyList<SimLogEntry> Items => _items;
+    public IReadOnlyList<SimLogEntry> Items => _entries;
 
     /// <summary>The position after the last entry.</summary>
-    public LogPosition Position => _items.Count == 0 ? _start : _items[^1].Position;
+    public LogPosition Position => _entries.Count == 0 ? _start : _entries[^1].Position;
 
     /// <summary>Where its files begin.</summary>
     public LogPosition Start => _start;
 
-    public ulong Chain => _items.Count == 0 ? _startChain : _items[^1].Chain;
+    public ulong Chain => _entries.Count == 0 ? _startChain : _entries[^1].Chain;
 
     /// <summary>Rereads the whole log after a start or a reset.</summary>
     public void Rebuild(LogPosition start, LogPosition upto)
     {
-        _items.Clear();
+        _entries.Clear();
         string? first = disk.PeekNames(directory).FirstOrDefault(n => n.EndsWith(".log", StringComparison.Ordinal));
         _fileBase = first is null ? Offset.None : new Offset(long.Parse(first.AsSpan(0, 20), CultureInfo.InvariantCulture));
         _firstFile = _fileBase;
@@ -67,7 +67,7 @@ internal sealed class SimLogModel(SimDisk disk, string directory, SimPartition p
         _start = start;
         if (_fileBase > Offset.Zero)
         {
-            _start = TakeRestatedRow();
+            _start = TakeRestatedMarker();
         }
         else if (_fileBase == Offset.Zero)
         {
@@ -92,7 +92,7 @@ internal sealed class SimLogModel(SimDisk disk, string directory, SimPartition p
                 _fileEnd = 0;
                 if (_fileBase > Offset.Zero)
                 {
-                    LogPosition restated = TakeRestatedRow();
+                    LogPosition restated = TakeRestatedMarker();
                     Require(restated.Epoch == LastRecordEpoch(), $"file {_fileBase} restates {restated.Epoch}, not {LastRecordEpoch()}");
                 }
 
@@ -108,18 +108,18 @@ internal sealed class SimLogModel(SimDisk disk, string directory, SimPartition p
     /// <summary>Drops the truncated entries.</summary>
     public void Cut(LogPosition to)
     {
-        int kept = _items.Count;
-        while (kept > 0 && _items[kept - 1].Position > to)
+        int kept = _entries.Count;
+        while (kept > 0 && _entries[kept - 1].Position > to)
         {
             kept--;
         }
 
-        _items.RemoveRange(kept, _items.Count - kept);
+        _entries.RemoveRange(kept, _entries.Count - kept);
         Require(Position == to, $"was cut to {to}, which is no end of an item");
         if (kept > 0)
         {
-            _fileBase = _items[^1].FileBase;
-            _fileEnd = _items[^1].FileEnd;
+            _fileBase = _entries[^1].FileBase;
+            _fileEnd = _entries[^1].FileEnd;
         }
         else
         {
@@ -137,11 +137,11 @@ internal sealed class SimLogModel(SimDisk disk, string directory, SimPartition p
         }
 
         int low = 0;
-        int high = _items.Count - 1;
+        int high = _entries.Count - 1;
         while (low <= high)
         {
             int middle = (low + high) / 2;
-            int order = _items[middle].Position.CompareTo(position);
+            int order = _entries[middle].Position.CompareTo(position);
             if (order == 0)
             {
                 return middle + 1;
@@ -162,17 +162,17 @@ internal sealed class SimLogModel(SimDisk disk, string directory, SimPartition p
         }
 
         int count = CountUpto(position);
-        return count >= 0 && (count == 0 ? _startChain : _items[count - 1].Chain) == chain;
+        return count >= 0 && (count == 0 ? _startChain : _entries[count - 1].Chain) == chain;
     }
 
     /// <summary>The epoch of the last record, ignoring epoch markers after it.</summary>
     private Epoch LastRecordEpoch()
     {
-        for (int i = _items.Count - 1; i >= 0; i--)
+        for (int i = _entries.Count - 1; i >= 0; i--)
         {
-            if (!_items[i].IsRow)
+            if (!_entries[i].IsEpochMarker)
             {
-                return _items[i].Position.Epoch;
+                return _entries[i].Position.Epoch;
             }
         }
 
@@ -184,15 +184,15 @@ internal sealed class SimLogModel(SimDisk disk, string directory, SimPartition p
         RecordBatch batch = Read();
         LogPosition before = Position;
         Require(batch.BaseOffset == before.Offset, $"offset {batch.BaseOffset} where {before.Offset} is due, before {upto}");
-        bool isRow = batch.IsEpochRow;
-        if (isRow && TakesMoved(batch))
+        bool isEpochMarker = batch.IsEpochRow;
+        if (isEpochMarker && TakesMoved(batch))
         {
             return;
         }
 
         Require(
-            isRow ? batch.LeaderEpoch > before.Epoch : batch.LeaderEpoch == before.Epoch,
-            $"{(isRow ? "a row" : "a record")} of epoch {batch.LeaderEpoch} behind {before}",
+            isEpochMarker ? batch.LeaderEpoch > before.Epoch : batch.LeaderEpoch == before.Epoch,
+            $"{(isEpochMarker ? "a row" : "a record")} of epoch {batch.LeaderEpoch} behind {before}",
             "BatchEpochMatchesMarker");
         if (partition.Compaction is not null && batch.IsCompacted)
         {
@@ -200,10 +200,10 @@ internal sealed class SimLogModel(SimDisk disk, string directory, SimPartition p
             return;
         }
 
-        var position = new LogPosition(batch.LeaderEpoch, isRow ? before.Offset : batch.NextOffset);
-        if (isRow)
+        var position = new LogPosition(batch.LeaderEpoch, isEpochMarker ? before.Offset : batch.NextOffset);
+        if (isEpochMarker)
         {
-            partition.Voters.NoteRow(RowOf(batch), before.Epoch, directory);
+            partition.Voters.OnEpochMarker(MarkerOf(batch), before.Epoch, directory);
         }
         else
         {
@@ -213,12 +213,12 @@ internal sealed class SimLogModel(SimDisk disk, string directory, SimPartition p
         ulong chain = HashOf(batch.Bytes, Chain);
         partition.KeepBytes(chain, batch.Bytes);
         _fileEnd += batch.TotalBytes;
-        _items.Add(new SimLogEntry(
+        _entries.Add(new SimLogEntry(
             position,
             chain,
             batch.BaseOffset,
-            isRow,
-            isRow ? 0 : batch.IsEmpty ? chain : BodyOf(batch.Bytes), // gaps of a mirror topic differ only in their position
+            isEpochMarker,
+            isEpochMarker ? 0 : batch.IsEmpty ? chain : BodyOf(batch.Bytes), // gaps of a mirror topic differ only in their position
             batch.ProducerId,
             batch.ProducerEpoch,
             batch.BaseSequence,
@@ -231,16 +231,16 @@ internal sealed class SimLogModel(SimDisk disk, string directory, SimPartition p
     }
 
     /// <summary>True for an epoch marker that is already known. Trailing markers move to the next file when an idle log rolls.</summary>
-    private bool TakesMoved(RecordBatch row)
+    private bool TakesMoved(RecordBatch marker)
     {
-        int at = CountUpto(new LogPosition(row.LeaderEpoch, row.BaseOffset)) - 1;
-        if (at < 0 || !_items[at].IsRow || _items[at].FileBase == _fileBase)
+        int at = CountUpto(new LogPosition(marker.LeaderEpoch, marker.BaseOffset)) - 1;
+        if (at < 0 || !_entries[at].IsEpochMarker || _entries[at].FileBase == _fileBase)
         {
             return false;
         }
 
-        _fileEnd += row.TotalBytes;
-        _items[at] = _items[at] with { FileBase = _fileBase, FileEnd = _fileEnd };
+        _fileEnd += marker.TotalBytes;
+        _entries[at] = _entries[at] with { FileBase = _fileBase, FileEnd = _fileEnd };
         return true;
     }
 
@@ -250,26 +250,26 @@ internal sealed class SimLogModel(SimDisk disk, string directory, SimPartition p
         _fileEnd += batch.TotalBytes;
         foreach (SimLogEntry item in partition.Compacted(batch, directory))
         {
-            _items.Add(item with { FileBase = _fileBase, FileEnd = _fileEnd });
+            _entries.Add(item with { FileBase = _fileBase, FileEnd = _fileEnd });
         }
 
         Require(Position.Offset == batch.NextOffset, $"a compacted batch ends at {batch.NextOffset}, what was committed at {Position}");
     }
 
-    private LogPosition TakeRestatedRow()
+    private LogPosition TakeRestatedMarker()
     {
-        RecordBatch row = Read();
-        Require(row.IsEpochRow && row.BaseOffset == _fileBase, $"file {_fileBase} does not begin with a restated row");
-        partition.Voters.NoteRestated(RowOf(row), directory);
-        _fileEnd += row.TotalBytes;
-        return new LogPosition(row.LeaderEpoch, _fileBase);
+        RecordBatch marker = Read();
+        Require(marker.IsEpochRow && marker.BaseOffset == _fileBase, $"file {_fileBase} does not begin with a restated row");
+        partition.Voters.OnRestatedMarker(MarkerOf(marker), directory);
+        _fileEnd += marker.TotalBytes;
+        return new LogPosition(marker.LeaderEpoch, _fileBase);
     }
 
-    private EpochRow RowOf(RecordBatch batch)
+    private EpochRow MarkerOf(RecordBatch batch)
     {
-        BatchFault fault = EpochRow.TryRead(batch.Bytes, out EpochRow row);
+        BatchFault fault = EpochRow.TryRead(batch.Bytes, out EpochRow marker);
         Require(fault == BatchFault.None, $"{fault} in the row at byte {_fileEnd} of file {_fileBase}");
-        return row;
+        return marker;
     }
 
     private RecordBatch Read()

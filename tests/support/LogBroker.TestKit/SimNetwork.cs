@@ -168,8 +168,8 @@ internal sealed class SimNetwork
         MessagesSent++;
         HasConfirmed |= message is PartitionMessage { Message: FetchResult { ConfirmedRepetition: > 0 } };
         Sending?.Invoke(port.Self, to, message);
-        bool isAnswer = message is PartitionMessage { Message: FetchResult or VoteResult };
-        SimLink link = isAnswer ? _links[to.Value, from.Value] : _links[from.Value, to.Value];
+        bool isResponse = message is PartitionMessage { Message: FetchResult or VoteResult };
+        SimLink link = isResponse ? _links[to.Value, from.Value] : _links[from.Value, to.Value];
         byte[]? items = Materialise(message);
         SimPath path = Path(from, to);
         if (!link.IsUp || path.IsCut || _random.Chance(Faults.Loss))

@@ -241,7 +241,7 @@ internal sealed class SimNode
         Wipes++;
         Disk.Fault = null;
         Disk.DeleteFile(path);
-        Disk.SyncDirectory(Path.GetDirectoryName(path)!);
+        Disk.SyncDirectory(SimFiles.DirectoryOf(path));
     }
 
     /// <summary>Takes a snapshot of its disks, whether it is running or not.</summary>
@@ -258,7 +258,7 @@ internal sealed class SimNode
         Disk.Restore(copy.Disk, keepsBirths: isSnapshot);
         Store.Restore(copy.Store);
         Tables.Restore(copy.Tables);
-        _cluster.Checks.Excuse(Id);
+        _cluster.Checks.Exempt(Id);
     }
 
     private async Task Open(BrokerDependencies around, SimProcess process)

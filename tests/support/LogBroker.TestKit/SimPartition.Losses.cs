@@ -54,10 +54,10 @@ internal sealed partial class SimPartition
     }
 
     /// <summary>A power cut left committed records on a minority. Lowers the required prefix to what a majority still has.</summary>
-    /// <param name="lists">The logs of each voter set, with null for an exempt voter.</param>
-    public void Risk(IEnumerable<IReadOnlyList<SimLogModel?>> lists)
+    /// <param name="voterSets">The logs of each voter set, with null for an exempt voter.</param>
+    public void Risk(IEnumerable<IReadOnlyList<SimLogModel?>> voterSets)
     {
-        int kept = lists.Min(
+        int kept = voterSets.Min(
             logs => logs.Select(l => l is null ? _line.Records.Count : _line.CountIn(l)).OrderDescending().ElementAt(logs.Count / 2));
         SimLogEntry? last = kept == 0 ? null : _line.Records[kept - 1];
         if (IsAtRisk)
@@ -113,7 +113,7 @@ internal sealed partial class SimPartition
             return false;
         }
 
-        foreach (SimLogEntry item in log.Items.Take(count).Where(i => !i.IsRow && i.BaseOffset >= line.End))
+        foreach (SimLogEntry item in log.Items.Take(count).Where(i => !i.IsEpochMarker && i.BaseOffset >= line.End))
         {
             AddTo(line, item);
         }
@@ -146,7 +146,7 @@ internal sealed partial class SimPartition
         foreach (SimLogEntry item in next.Records)
         {
             _bodies[item.Body] = item.BaseOffset;
-            NoteSequence(item);
+            RecordSequence(item);
         }
 
         AcknowledgedEnd = Offset.Min(AcknowledgedEnd, next.End);

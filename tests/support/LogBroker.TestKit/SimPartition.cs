@@ -129,7 +129,7 @@ internal sealed partial class SimPartition(
 
         for (int i = from; i < count; i++)
         {
-            if (!log.Items[i].IsRow)
+            if (!log.Items[i].IsEpochMarker)
             {
                 Add(log.Items[i], leader);
             }
@@ -137,7 +137,7 @@ internal sealed partial class SimPartition(
 
         ulong chain = log.Items[count - 1].Chain;
         RequireSame(log, leader, upto.Offset);
-        if (log.Items[count - 1].IsRow && upto > Settled.Position)
+        if (log.Items[count - 1].IsEpochMarker && upto > Settled.Position)
         {
             Settled = (upto, chain);
         }
@@ -295,7 +295,7 @@ internal sealed partial class SimPartition(
             throw new SimViolation("RefusedIsNotWritten", $"{name}: the batch at {item.BaseOffset} was refused for good");
         }
 
-        NoteSequence(item);
+        RecordSequence(item);
         AddTo(_line, item);
         foreach ((Offset shown, NodeId node) in item.Commits is null ? [] : _shownOpen)
         {
@@ -307,7 +307,7 @@ internal sealed partial class SimPartition(
         }
     }
 
-    private void NoteSequence(SimLogEntry item)
+    private void RecordSequence(SimLogEntry item)
     {
         if (item is { Producer.IsSome: true, Commits: null })
         {

@@ -16,13 +16,13 @@ internal sealed partial class SimReplica
     private bool IsGivenUp => Live?.Log.Damage is { IsAbandoned: true };
 
     /// <summary>True while it is exempt from the checks and neither votes nor counts toward a majority.</summary>
-    public bool HasNoVote => IsExcused && (Live is null || !Live.Core.HasVotingRights || _isUnreadable || IsGivenUp);
+    public bool HasNoVote => IsExempt && (Live is null || !Live.Core.HasVotingRights || _isUnreadable || IsGivenUp);
 
     /// <summary>True when it has a prefix, durable or not, or has no vote.</summary>
     public bool HoldsInMemory((LogPosition Position, ulong Chain) prefix) => HasNoVote || Has(_log, prefix);
 
     /// <summary>True when it had a prefix before its power or its disk failed, and has not got it back since.</summary>
-    public bool LostWithPower((LogPosition Position, ulong Chain) prefix) => IsExcused || _lostWithPower.Exists(l => Has(l, prefix));
+    public bool LostWithPower((LogPosition Position, ulong Chain) prefix) => IsExempt || _lostWithPower.Exists(l => Has(l, prefix));
 
     /// <summary>Makes it persist its high watermark, as it does when it stores producer state.</summary>
     public void StoreHighWatermark() => node.Enter(() => Live?.StoreHighWatermark());
@@ -33,7 +33,7 @@ internal sealed partial class SimReplica
     private bool HoldsItsPart() =>
         partition.IsDurable ? Holds(partition.Committed) : Holds(partition.Settled) && Has(_log, partition.Demanded);
 
-    private void NoteLost(SimLogModel? before)
+    private void RecordLoss(SimLogModel? before)
     {
         bool mayLose = !partition.IsDurable && node.LastLoss != LossMode.KeepAll;
         if (mayLose && before is not null && !Has(_log, (before.Position, before.Chain)))
@@ -49,20 +49,20 @@ internal sealed partial class SimReplica
     /// A log may be abandoned only if others lost its records, or if it counts for nothing since its state store was lost: it then cannot
     /// know what its compaction relied on. A replica that keeps nothing cannot vote until readmitted.
     /// </summary>
-    private void NoteGivenUp(LogDamage? damage)
+    private void OnLogAbandoned(LogDamage? damage)
     {
         if (damage is not ({ IsAbandoned: true } or { IsTailAbandoned: true }))
         {
             return;
         }
 
-        bool countsForNothing = IsExcused && !Live!.Core.HasVotingRights && !partition.IsDurable;
+        bool countsForNothing = IsExempt && !Live!.Core.HasVotingRights && !partition.IsDurable;
         if (!partition.MayHaveLost && !partition.HasLostInMemory && !countsForNothing)
         {
             throw new SimViolation(
                 "CommittedIsKept", $"{partition.Name}: node {node.Id} gives up {Position}, and no power cut took anything");
         }
 
-        IsExcused |= damage.IsAbandoned;
+        IsExempt |= damage.IsAbandoned;
     }
 }

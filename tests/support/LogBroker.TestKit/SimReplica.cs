@@ -15,7 +15,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
     private Offset _highWatermark;
     private Epoch _epoch;
     private RaftRole _role;
-    private Epoch _countedRow;
+    private Epoch _countedMarker;
     private bool _isUnreadable;
     private bool _mayBeCut;
     private int _compactions;
@@ -28,7 +28,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
     public PartitionReplica? Live { get; private set; }
 
     /// <summary>True while its contents are exempt from the checks, because its disk was lost or damaged.</summary>
-    public bool IsExcused { get; set; }
+    public bool IsExempt { get; set; }
 
     public LogPosition Position => _isUnreadable ? _bounds!.Appended : _log?.Position ?? LogPosition.Zero;
 
@@ -49,7 +49,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
     public bool WaitsForVote => Live is { } live && !live.Core.HasVotingRights;
 
     /// <summary>True while it is open, may vote, and its log is known.</summary>
-    public bool CanVote => Live is { Core.HasVotingRights: true } && !IsExcused && !_isUnreadable;
+    public bool CanVote => Live is { Core.HasVotingRights: true } && !IsExempt && !_isUnreadable;
 
     public bool IsDamaged => Live?.Log.Damage is not null;
 
@@ -66,9 +66,9 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
         _compactions = 0;
         _log = new SimLogModel(node.Disk, replica.Log.Directory, partition);
         partition.Compaction?.DeletedUpto = Offset.Max(partition.Compaction.DeletedUpto, _bounds.LogStart);
-        _isUnreadable = partition.IsDeleted || (!TryRebuild(_bounds) && !TryGoOn(before, _bounds));
-        NoteLost(before);
-        if (before is not null && !IsExcused && !partition.IsDeleted)
+        _isUnreadable = partition.IsDeleted || (!TryRebuild(_bounds) && !TryAdvance(before, _bounds));
+        RecordLoss(before);
+        if (before is not null && !IsExempt && !partition.IsDeleted)
         {
             int durable = before.CountUpto(_durable);
             ulong chain = durable > 0 ? before.Items[durable - 1].Chain : 0;
@@ -83,8 +83,8 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
         _highWatermark = _bounds.HighWatermark;
         _role = RaftRole.Follower;
         _epoch = replica.Core.Epoch;
-        _countedRow = Epoch.None;
-        _seat.Started(replica, IsExcused);
+        _countedMarker = Epoch.None;
+        _seat.Started(replica, IsExempt);
         Note("recovered");
     }
 
@@ -92,7 +92,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
     /// <returns>True when it was.</returns>
     public bool TakeDeletion()
     {
-        if (_log is null || IsExcused || partition.IsDeleted || !_seat.IsVacated)
+        if (_log is null || IsExempt || partition.IsDeleted || !_seat.IsVacated)
         {
             return false;
         }
@@ -123,13 +123,13 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
         }
 
         _seat.TakeBallot(Live!.Core.HardState);
-        NoteGivenUp(Live.Log.Damage);
+        OnLogAbandoned(Live.Log.Damage);
         if (Live.Log.Damage is null || !node.IsDamaged)
         {
             return ObserveNow(isWhole);
         }
 
-        IsExcused = true; // it gives up its vote, and is rebuilt as a new replica
+        IsExempt = true; // it gives up its vote, and is rebuilt as a new replica
         try
         {
             ObserveNow(isWhole: false);
@@ -149,8 +149,8 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
         LogBounds bounds = replica.Log.Bounds;
         bool hasCompacted = isWhole && replica.Log.Compactions != _compactions;
         bool hasMoved = hasCompacted || !ReferenceEquals(bounds, _bounds) || !ReferenceEquals(replica.Log.Epochs, _epochs);
-        bool hasChanged = core.Role != _role || core.Epoch != _epoch || core.CommittedEpoch != _countedRow || _seat.HasVoteChanged(core)
-            || (IsExcused && IsReadmitted && !node.IsDamaged && !IsGivenUp);
+        bool hasChanged = core.Role != _role || core.Epoch != _epoch || core.CommittedEpoch != _countedMarker || _seat.HasVoteChanged(core)
+            || (IsExempt && IsReadmitted && !node.IsDamaged && !IsGivenUp);
         if (!hasMoved && !hasChanged)
         {
             return false;
@@ -158,7 +158,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
 
         // A crash during a truncation leaves the epoch table and the log bounds inconsistent.
         bool isConsistent = isWhole || replica.Log.Epochs.Last == bounds.Appended.Epoch;
-        (Epoch rowBefore, Epoch epochBefore, Epoch countedBefore, RaftRole roleBefore) = (Position.Epoch, _epoch, _countedRow, _role);
+        (Epoch markerBefore, Epoch epochBefore, Epoch countedBefore, RaftRole roleBefore) = (Position.Epoch, _epoch, _countedMarker, _role);
         if (hasMoved && isConsistent)
         {
             Follow(replica.Log, bounds);
@@ -179,7 +179,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
         }
 
         // A wiped replica is subject to the checks again once it is readmitted.
-        IsExcused &= !IsReadmitted || node.IsDamaged || IsGivenUp || !HoldsItsPart();
+        IsExempt &= !IsReadmitted || node.IsDamaged || IsGivenUp || !HoldsItsPart();
         if (bounds.HighWatermark > _highWatermark)
         {
             Expose(core, bounds.HighWatermark, core.Role == RaftRole.Leader ? core.Epoch : ledEpoch);
@@ -200,24 +200,24 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
             RequireAgreement(core, bounds);
         }
 
-        if (hasChanged || Position.Epoch != rowBefore)
+        if (hasChanged || Position.Epoch != markerBefore)
         {
             bool isStep = _seat.TakeVote(core, epochBefore)
                 || (roleBefore == RaftRole.Leader && _role == RaftRole.Candidate)
-                || (Position.Epoch != rowBefore && partition.Voters.IsChange(Position.Epoch))
-                || (_countedRow != countedBefore && partition.Voters.IsChange(_countedRow));
-            NoteVoters(isWhole, isStep);
+                || (Position.Epoch != markerBefore && partition.Voters.IsChange(Position.Epoch))
+                || (_countedMarker != countedBefore && partition.Voters.IsChange(_countedMarker));
+            OnVotersChanged(isWhole, isStep);
         }
 
         return true;
     }
 
     /// <summary>Handles a change of its last epoch marker, role or vote.</summary>
-    private void NoteVoters(bool isWhole, bool isStepOfChange)
+    private void OnVotersChanged(bool isWhole, bool isStepOfChange)
     {
         if (isWhole && !_isUnreadable && Live!.Log.Damage is null && node.State != SimNodeState.Stopping)
         {
-            _seat.RequireListsOf(Position.Epoch, Live);
+            _seat.RequireVoterSetsOf(Position.Epoch, Live);
             cluster.Checks.RequireNotStuck(partition);
         }
 
@@ -229,7 +229,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
 
     /// <summary>True when a prefix survives a power cut here, or this replica is exempt.</summary>
     public bool HoldsDurably((LogPosition Position, ulong Chain) prefix) =>
-        IsExcused || Holds(prefix);
+        IsExempt || Holds(prefix);
 
     private bool Holds((LogPosition Position, ulong Chain) prefix) =>
         (_log is not null && !_isUnreadable && _durable >= prefix.Position && _log.Has(prefix.Position, prefix.Chain));
@@ -249,7 +249,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
     }
 
     /// <summary>After a bit flip, the replica still counts as holding the original records until the broker detects the damage.</summary>
-    private bool TryGoOn(SimLogModel? before, LogBounds bounds)
+    private bool TryAdvance(SimLogModel? before, LogBounds bounds)
     {
         if (before is null || (before.Position > bounds.Appended && before.CountUpto(bounds.Appended) < 0))
         {
@@ -358,12 +358,12 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
         for (int i = shadow.Items.Count - 1; i >= 0; i--)
         {
             SimLogEntry item = shadow.Items[i];
-            bool isGone = item.Position > bounds.Appended || (item.IsRow && !epochs.Has(item.Position.Epoch));
+            bool isGone = item.Position > bounds.Appended || (item.IsEpochMarker && !epochs.Has(item.Position.Epoch));
             if (isGone)
             {
                 kept = i == 0 ? shadow.Start : shadow.Items[i - 1].Position;
             }
-            else if (item.IsRow)
+            else if (item.IsEpochMarker)
             {
                 break; // markers before a surviving one survive too
             }
@@ -390,16 +390,16 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
         }
 
         // One step may commit the epoch marker and campaign for the next epoch.
-        if (core.CommittedEpoch == _countedRow)
+        if (core.CommittedEpoch == _countedMarker)
         {
             return;
         }
 
-        _countedRow = core.CommittedEpoch;
-        partition.Voters.NoteCommitted(_countedRow);
-        if (!_isUnreadable && core.Epochs.LastEpoch == _countedRow)
+        _countedMarker = core.CommittedEpoch;
+        partition.Voters.OnCommitted(_countedMarker);
+        if (!_isUnreadable && core.Epochs.LastEpoch == _countedMarker)
         {
-            partition.Commit(_log!, new LogPosition(_countedRow, core.Epochs.LastStart), _countedRow, node.Id);
+            partition.Commit(_log!, new LogPosition(_countedMarker, core.Epochs.LastStart), _countedMarker, node.Id);
         }
     }
 

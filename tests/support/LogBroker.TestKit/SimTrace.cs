@@ -47,7 +47,7 @@ internal sealed class SimTrace(SimScheduler scheduler, Action<string>? writer, i
     }
 
     /// <summary>Adds a line to the text trace only.</summary>
-    public void Say(string what, int node, string details)
+    public void WriteLine(string what, int node, string details)
     {
         if (IsText)
         {

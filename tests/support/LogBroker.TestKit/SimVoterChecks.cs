@@ -26,14 +26,14 @@ internal sealed class SimVoterChecks(SimNode node, SimPartition partition)
 
     /// <summary>A process opened the replica.</summary>
     /// <param name="replica">The replica.</param>
-    /// <param name="isExcused">True when its disk may be a stale copy, from before a deletion.</param>
-    public void Started(PartitionReplica replica, bool isExcused)
+    /// <param name="isExempt">True when its disk may be a stale copy, from before a deletion.</param>
+    public void Started(PartitionReplica replica, bool isExempt)
     {
         _path = replica.Log.Directory;
         _directory = StoredIdentity()?.Directory ?? Guid.Empty;
         _hasVote = replica.Core.HasVotingRights;
         _isFormatSeen = false;
-        if (_wasDeleted && _hasVote && !isExcused)
+        if (_wasDeleted && _hasVote && !isExempt)
         {
             throw new SimViolation("RemadeHasNoVote", $"{partition.Name}: node {node.Id} made its deleted replica anew, with a vote");
         }
@@ -73,7 +73,7 @@ internal sealed class SimVoterChecks(SimNode node, SimPartition partition)
     {
         if (state != _hardState && state.VotedFor != NodeId.None)
         {
-            partition.Voters.NoteVote(state.Epoch, state.VotedFor, node.Id);
+            partition.Voters.OnVote(state.Epoch, state.VotedFor, node.Id);
         }
 
         _hardState = state;
@@ -83,22 +83,22 @@ internal sealed class SimVoterChecks(SimNode node, SimPartition partition)
     public bool HasVoteChanged(RaftCore core) => core.HasVotingRights != _hasVote;
 
     /// <summary>Checks the replica's voter sets against the last epoch marker in its files.</summary>
-    public void RequireListsOf(Epoch lastRow, PartitionReplica replica)
+    public void RequireVoterSetsOf(Epoch lastMarker, PartitionReplica replica)
     {
-        VoterLists lists = partition.Voters.At(lastRow);
-        if (!lists.Equals(replica.VoterConfig))
+        VoterLists voterSets = partition.Voters.At(lastMarker);
+        if (!voterSets.Equals(replica.VoterConfig))
         {
             throw new SimViolation(
                 "ListsFollowLog",
-                $"{partition.Name}: node {node.Id} goes by {replica.VoterConfig}, and its last row {lastRow} has {lists}");
+                $"{partition.Name}: node {node.Id} goes by {replica.VoterConfig}, and its last row {lastMarker} has {voterSets}");
         }
 
-        if (replica.Core.Role == RaftRole.Leader && replica.Core.Epoch == lastRow && !lists.Contains(node.Id))
+        if (replica.Core.Role == RaftRole.Leader && replica.Core.Epoch == lastMarker && !voterSets.Contains(node.Id))
         {
-            throw new SimViolation("LeaderIsVoter", $"{partition.Name}: node {node.Id} leads {lastRow} with {lists}");
+            throw new SimViolation("LeaderIsVoter", $"{partition.Name}: node {node.Id} leads {lastMarker} with {voterSets}");
         }
 
-        if (!_isFormatSeen && partition.Voters.IsListed(lastRow))
+        if (!_isFormatSeen && partition.Voters.IsListed(lastMarker))
         {
             _isFormatSeen = true;
             if (node.FormatVersion < 2)

@@ -9,13 +9,13 @@ namespace LogBroker.TestKit;
 /// </summary>
 internal sealed class SimVoters(TopicPartition name, IReadOnlyList<NodeId> forming)
 {
-    private readonly VoterLists _forming = VoterLists.Of(forming);
-    private readonly Dictionary<Epoch, (VoterLists Lists, Epoch Before)> _rows = [];
+    private readonly VoterLists _initial = VoterLists.Of(forming);
+    private readonly Dictionary<Epoch, (VoterLists Lists, Epoch Before)> _markers = [];
     private readonly HashSet<Epoch> _committed = [];
     private readonly Dictionary<(Epoch Epoch, NodeId Candidate), uint> _votes = [];
 
     /// <summary>True once an epoch marker with voter sets was written.</summary>
-    public bool HasLists => _rows.Count > 0;
+    public bool HasVoterSets => _markers.Count > 0;
 
     /// <summary>The newest epoch whose marker a leader has committed.</summary>
     public Epoch CommittedEpoch { get; private set; }
@@ -27,7 +27,7 @@ internal sealed class SimVoters(TopicPartition name, IReadOnlyList<NodeId> formi
     public int Finished { get; private set; }
 
     /// <summary>Epoch markers that rolled a joint configuration back to the old voter set.</summary>
-    public int TakenBack { get; private set; }
+    public int RolledBack { get; private set; }
 
     /// <summary>One bit for each node.</summary>
     public static uint MaskOf(IReadOnlyList<NodeId> nodes)
@@ -45,42 +45,42 @@ internal sealed class SimVoters(TopicPartition name, IReadOnlyList<NodeId> formi
     public static bool IsMajority(uint nodes, IReadOnlyList<NodeId> list) => 2 * BitOperations.PopCount(nodes & MaskOf(list)) > list.Count;
 
     /// <summary>True when the nodes are a majority of each voter set (R32).</summary>
-    public static bool IsMajority(uint nodes, VoterLists lists) =>
-        IsMajority(nodes, lists.Voters) && (!lists.IsJoint || IsMajority(nodes, lists.Next));
+    public static bool IsMajority(uint nodes, VoterLists voterSets) =>
+        IsMajority(nodes, voterSets.Voters) && (!voterSets.IsJoint || IsMajority(nodes, voterSets.Next));
 
     /// <summary>The voter sets in an epoch's marker.</summary>
-    public VoterLists At(Epoch epoch) => _rows.TryGetValue(epoch, out (VoterLists Lists, Epoch) row) ? row.Lists : _forming;
+    public VoterLists At(Epoch epoch) => _markers.TryGetValue(epoch, out (VoterLists Lists, Epoch) marker) ? marker.Lists : _initial;
 
     /// <summary>True when an epoch's marker has explicit voter sets.</summary>
-    public bool IsListed(Epoch epoch) => _rows.ContainsKey(epoch);
+    public bool IsListed(Epoch epoch) => _markers.ContainsKey(epoch);
 
     /// <summary>True when an epoch's marker names other nodes than the previous marker.</summary>
     public bool IsChange(Epoch epoch) =>
-        _rows.TryGetValue(epoch, out (VoterLists Lists, Epoch Before) row) && !HaveSameNodes(row.Lists, At(row.Before));
+        _markers.TryGetValue(epoch, out (VoterLists Lists, Epoch Before) marker) && !HaveSameNodes(marker.Lists, At(marker.Before));
 
     /// <summary>R34: true for a joint configuration's marker whose epochs lead back to the start of the change without a gap.</summary>
     /// <param name="epoch">The epoch of the marker.</param>
     /// <param name="orCommitted">Also accept a committed marker. A candidate may not know of it, so nothing may depend on it.</param>
-    public bool MayBeTakenBack(Epoch epoch, bool orCommitted = false) => At(epoch).IsJoint
+    public bool MayBeRolledBack(Epoch epoch, bool orCommitted = false) => At(epoch).IsJoint
         && (IsChange(epoch)
             || (orCommitted && epoch <= CommittedEpoch)
-            || (_rows[epoch].Before is var before && before.Next == epoch && MayBeTakenBack(before, orCommitted)));
+            || (_markers[epoch].Before is var before && before.Next == epoch && MayBeRolledBack(before, orCommitted)));
 
     /// <summary>The uncommitted markers with voter sets, in a log that ends with the given epoch's marker.</summary>
     public IEnumerable<Epoch> Uncommitted(Epoch last)
     {
-        while (last > CommittedEpoch && _rows.TryGetValue(last, out (VoterLists, Epoch Before) row))
+        while (last > CommittedEpoch && _markers.TryGetValue(last, out (VoterLists, Epoch Before) marker))
         {
             yield return last;
-            last = row.Before;
+            last = marker.Before;
         }
     }
 
     /// <summary>True when a node is in the voter sets in force, or in those of a newer marker.</summary>
-    public bool MayNeed(NodeId node) => InForce.Contains(node) || _rows.Any(r => r.Key > CommittedEpoch && r.Value.Lists.Contains(node));
+    public bool MayNeed(NodeId node) => InForce.Contains(node) || _markers.Any(r => r.Key > CommittedEpoch && r.Value.Lists.Contains(node));
 
     /// <summary>Records that a leader committed its epoch's marker.</summary>
-    public void NoteCommitted(Epoch epoch)
+    public void OnCommitted(Epoch epoch)
     {
         if (_committed.Add(epoch) && epoch > CommittedEpoch)
         {
@@ -91,56 +91,58 @@ internal sealed class SimVoters(TopicPartition name, IReadOnlyList<NodeId> formi
     }
 
     /// <summary>A replica has voted.</summary>
-    public void NoteVote(Epoch epoch, NodeId candidate, NodeId voter) =>
+    public void OnVote(Epoch epoch, NodeId candidate, NodeId voter) =>
         _votes[(epoch, candidate)] = _votes.GetValueOrDefault((epoch, candidate)) | (1u << voter.Value);
 
     /// <summary>Checks and records an epoch marker that follows the marker of another epoch.</summary>
-    public void NoteRow(EpochRow row, Epoch before, string where)
+    public void OnEpochMarker(EpochRow marker, Epoch before, string where)
     {
-        if (row.Lists is null && IsListed(before))
+        if (marker.Lists is null && IsListed(before))
         {
-            throw new SimViolation("RowsKeepLists", $"{where}: row {row.Epoch} has no lists, and row {before} in front has {At(before)}");
+            throw new SimViolation(
+                "RowsKeepLists", $"{where}: row {marker.Epoch} has no lists, and row {before} in front has {At(before)}");
         }
 
-        if (row.Lists is not { } lists || !_rows.TryAdd(row.Epoch, (lists, before)))
+        if (marker.Lists is not { } voterSets || !_markers.TryAdd(marker.Epoch, (voterSets, before)))
         {
             return;
         }
 
         VoterLists old = At(before);
-        bool isTakenBack = old.IsJoint && !lists.IsJoint && MaskOf(lists.Voters) == MaskOf(old.Voters);
-        string what = $"{name}: row {row.Epoch} with {lists} follows row {before} with {old}";
-        if (!HaveSameNodes(lists, old))
+        bool isRolledBack = old.IsJoint && !voterSets.IsJoint && MaskOf(voterSets.Voters) == MaskOf(old.Voters);
+        string what = $"{name}: row {marker.Epoch} with {voterSets} follows row {before} with {old}";
+        if (!HaveSameNodes(voterSets, old))
         {
-            RequireChangeIsSound(row.Epoch, isTakenBack, what);
+            RequireChangeIsSound(marker.Epoch, isRolledBack, what);
         }
 
-        VoterLists electing = isTakenBack && MayBeTakenBack(before, orCommitted: true) ? lists : old;
-        if (!_votes.Any(v => v.Key.Epoch == row.Epoch && IsMajority(v.Value, electing)))
+        VoterLists electing = isRolledBack && MayBeRolledBack(before, orCommitted: true) ? voterSets : old;
+        if (!_votes.Any(v => v.Key.Epoch == marker.Epoch && IsMajority(v.Value, electing)))
         {
             throw new SimViolation("LeaderIsElected", $"{what}, and nobody had the votes of a majority of {electing}");
         }
     }
 
     /// <summary>Checks that the restated marker at the start of a file matches the original marker.</summary>
-    public void NoteRestated(EpochRow row, string where)
+    public void OnRestatedMarker(EpochRow marker, string where)
     {
-        if (!Equals(row.Lists, IsListed(row.Epoch) ? At(row.Epoch) : null))
+        if (!Equals(marker.Lists, IsListed(marker.Epoch) ? At(marker.Epoch) : null))
         {
-            throw new SimViolation("RowsKeepLists", $"{where}: row {row.Epoch} is restated with '{row.Lists}', and has {At(row.Epoch)}");
+            throw new SimViolation(
+                "RowsKeepLists", $"{where}: row {marker.Epoch} is restated with '{marker.Lists}', and has {At(marker.Epoch)}");
         }
     }
 
-    private void RequireChangeIsSound(Epoch epoch, bool isTakenBack, string what)
+    private void RequireChangeIsSound(Epoch epoch, bool isRolledBack, string what)
     {
-        (VoterLists lists, Epoch before) = _rows[epoch];
-        if (!DoQuorumsMeet(At(before), lists))
+        (VoterLists voterSets, Epoch before) = _markers[epoch];
+        if (!DoQuorumsMeet(At(before), voterSets))
         {
             throw new SimViolation("QuorumsMeet", $"{what}, and a majority of one may have no node in a majority of the other");
         }
 
-        TakenBack += isTakenBack ? 1 : 0;
-        if (!isTakenBack && !_committed.Contains(before))
+        RolledBack += isRolledBack ? 1 : 0;
+        if (!isRolledBack && !_committed.Contains(before))
         {
             throw new SimViolation("OneChangeAtATime", $"{what}, which was never committed");
         }

@@ -75,12 +75,12 @@ internal sealed class AccidentScript(Script script) : IDisposable
 
     public void Commit(string group, TopicPartition partition, long offset)
     {
-        script.Ask(b => b.Groups.FindCoordinator(group, default));
-        script.Ask(b => b.Groups.Commit(new OffsetCommit(group, "", 0, [new OffsetToStore(partition, offset, -1, "")]), default));
+        script.Request(b => b.Groups.FindCoordinator(group, default));
+        script.Request(b => b.Groups.Commit(new OffsetCommit(group, "", 0, [new OffsetToStore(partition, offset, -1, "")]), default));
     }
 
     public long Committed(string group, TopicPartition partition) =>
-        script.Ask(b => b.Groups.FetchCommitted(group, [partition], default)).Single().Offset;
+        script.Request(b => b.Groups.FetchCommitted(group, [partition], default)).Single().Offset;
 
     public List<RecordId> DrainQueue(string queue)
     {
@@ -116,7 +116,7 @@ internal sealed class AccidentScript(Script script) : IDisposable
     public void LoseSegment(int[] nodes, Index which) => Restart(nodes, node => node.LoseFile(Segments(node.Id.Value)[which]));
 
     public PartitionRecoveryPlan Recover(TopicPartition partition, bool validateOnly = false, params int[] lost) =>
-        script.Ask<PartitionRecoveryPlan>(
+        script.Request<PartitionRecoveryPlan>(
             async b => await b.RecoverPartition(new(partition, [.. lost.Select(node => new NodeId(node))], validateOnly), default));
 
     /// <summary>Stops all nodes, and starts the survivors as after <c>storage recover</c>.</summary>
@@ -136,7 +136,7 @@ internal sealed class AccidentScript(Script script) : IDisposable
         });
     }
 
-    public void Trim(int before) => script.Ask(b => b.DeleteRecords(T, new Offset(before), false, default));
+    public void Trim(int before) => script.Request(b => b.DeleteRecords(T, new Offset(before), false, default));
 
     /// <summary>True if exactly these nodes are the voters, with the same log.</summary>
     public bool IsInSync(TopicPartition partition, params int[] nodes) => nodes.All(

@@ -47,7 +47,7 @@ public sealed class FileDamageTests
             {
                 var partition = new TopicPartition(topic.Name, 0);
                 script.Script.RunUntil(() => script.IsInSync(partition, 1, 2, 3));
-                script.Script.Ask(b => b.TransferLeader(partition, new NodeId(victim), default));
+                script.Script.Request(b => b.TransferLeader(partition, new NodeId(victim), default));
             }
 
             AssertHasEverything(script, data);

@@ -78,7 +78,7 @@ public sealed class LostSegmentTests
     public void AMissingLogStartFileIsWrittenWithoutRefetchingTheLog(bool losesState)
     {
         using var script = Start(3, [1, 2, 3]);
-        script.Script.Ask(b => b.DeleteRecords(T, new Offset(4), false, default));
+        script.Script.Request(b => b.DeleteRecords(T, new Offset(4), false, default));
         script.UntilInSync(1, 2, 3);
         string file = Assert.Single(SimFiles.Of(script.Node(3), T.Topic), file => Path.GetFileName(file) == "log-start");
         script.Restart([3], node =>
@@ -121,10 +121,10 @@ public sealed class LostSegmentTests
         script.Restart([3], node =>
         {
             node.Disk.Rename(first, first + ".bak");
-            node.Disk.Open(Path.GetDirectoryName(first) + "/notes.tmp", DiskAccess.CreateNew).Dispose();
+            node.Disk.Open(SimFiles.DirectoryOf(first) + "/notes.tmp", DiskAccess.CreateNew).Dispose();
         });
         script.UntilInSync(1, 2, 3);
-        script.Script.Ask(b => b.DeleteTopic(T.Topic, null, false, default));
+        script.Script.Request(b => b.DeleteTopic(T.Topic, null, false, default));
         script.Script.RunUntil(() => script.Segments(3).Length == 0);
         Assert.Equal([".bak", ".tmp"], SimFiles.Of(script.Node(3), T.Topic).Select(Path.GetExtension));
     }

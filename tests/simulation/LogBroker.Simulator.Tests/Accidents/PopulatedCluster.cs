@@ -27,20 +27,20 @@ internal sealed class PopulatedCluster
         script.Create(Orders, [.. Enumerable.Range(1, replicas)]);
         script.Create(Table, [.. Enumerable.Range(1, replicas)], "cleanup.policy=compact min.cleanable.dirty.ratio=0");
         Write(script, records: 8);
-        script.Script.Ask(b => b.DeleteRecords(Orders, new Offset(1), false, default));
+        script.Script.Request(b => b.DeleteRecords(Orders, new Offset(1), false, default));
         script.Script.Run(2_000);
         Older = [.. script.Cluster.Nodes.Select(node => node.Copy())];
 
         WriteTransactions(script);
         Write(script, records: 14);
-        script.Script.Ask(b => b.DeleteRecords(Orders, new Offset(6), false, default)); // where the second segment begins
+        script.Script.Request(b => b.DeleteRecords(Orders, new Offset(6), false, default)); // where the second segment begins
         script.Commit(Group, Orders, GroupOffset);
         var queue = new QueueChange(Queue, QueueChangeMode.CreateOrUpdate)
         {
             AddTopics = [Orders.Topic],
             Settings = QueueScript.Pairs("share.auto.offset.reset=earliest"),
         };
-        script.Script.Ask(b => b.Queues.Change(queue, default));
+        script.Script.Request(b => b.Queues.Change(queue, default));
         Assert.NotEmpty(script.DrainQueue(Queue));
         LeadAllOnFirstNode(script);
         script.Script.Send(Orders, AccidentScript.Batch("the journal has this one"u8.ToArray()));
@@ -115,7 +115,7 @@ internal sealed class PopulatedCluster
             var partition = new TopicPartition(topic.Name, 0);
             if (!script.Replica(1, partition)!.View.Serves)
             {
-                script.Script.Ask(b => b.TransferLeader(partition, new NodeId(1), default));
+                script.Script.Request(b => b.TransferLeader(partition, new NodeId(1), default));
             }
         }
     }

@@ -256,7 +256,7 @@ public sealed class RecoveredAbortTests
         script.Restart([3], node => node.Restore(backup));
         Assert.Null(script.Await(producer.AddGroup("group")) ?? script.Await(producer.End(commits: true)));
         script.Recover(Offsets);
-        Assert.Equal("", script.Script.Ask(b => b.Groups.FetchCommitted("group", [T], default)).Single().Metadata);
+        Assert.Equal("", script.Script.Request(b => b.Groups.FetchCommitted("group", [T], default)).Single().Metadata);
     }
 
     [Fact]
@@ -287,7 +287,8 @@ public sealed class RecoveredAbortTests
 
     private static void Move(AccidentScript script, TopicPartition partition, int node)
     {
-        script.Script.Ask<MovePlan>(async b => await b.Moves.Reassign([new WantedNodes(partition, [new NodeId(node)])], false, default));
+        script.Script.Request<MovePlan>(
+            async b => await b.Moves.Reassign([new WantedNodes(partition, [new NodeId(node)])], false, default));
         script.Script.RunUntil(() => script.IsInSync(partition, node));
         script.Script.Run(2_000);
     }

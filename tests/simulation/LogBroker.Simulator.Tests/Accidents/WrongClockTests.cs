@@ -194,7 +194,7 @@ public sealed class WrongClockTests
     private static void Lead(AccidentScript script)
     {
         script.UntilInSync(1, 2, 3);
-        script.Script.Ask(b => b.TransferLeader(T, new NodeId(1), default));
+        script.Script.Request(b => b.TransferLeader(T, new NodeId(1), default));
     }
 
     private static void WriteWithTheTrueTime(AccidentScript script) =>

@@ -27,11 +27,11 @@ public sealed class IdleCostTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public void AGroupWithAMemberAndAnOffsetTakesLessThan8KB() => AssertBytesEach(8_000, name =>
     {
-        _node.Script.Ask(b => b.Groups.FindCoordinator(name, default));
+        _node.Script.Request(b => b.Groups.FindCoordinator(name, default));
         var join = new MemberHeartbeat(name, name, 0) { Topics = [QueueScript.Jobs.Topic], RebalanceTimeoutMs = 1_000, Held = [] };
-        int epoch = _node.Script.Ask(b => b.Groups.Heartbeat(join, default)).MemberEpoch;
+        int epoch = _node.Script.Request(b => b.Groups.Heartbeat(join, default)).MemberEpoch;
         var commit = new OffsetCommit(name, name, epoch, [new(QueueScript.Jobs, 0, -1, "")]);
-        Assert.Null(_node.Script.Ask(b => b.Groups.Commit(commit, default)).Single());
+        Assert.Null(_node.Script.Request(b => b.Groups.Commit(commit, default)).Single());
     });
 
     private void AssertBytesEach(int bytesMax, Action<string> add)

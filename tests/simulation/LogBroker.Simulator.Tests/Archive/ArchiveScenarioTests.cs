@@ -156,7 +156,7 @@ public sealed class ArchiveScenarioTests
         using ArchiveScript s = new ArchiveScript().WithArchivedRecords(20);
         string[] old = s.ArchivedKeys();
         s.Store.Refuses = (_, _) => true;
-        s.Script.Ask(b => b.DeleteTopic(T.Topic, null, false, default));
+        s.Script.Request(b => b.DeleteTopic(T.Topic, null, false, default));
         foreach (SimNode node in s.Cluster.InService)
         {
             node.Kill(LossMode.LoseUnsynced);

@@ -241,9 +241,9 @@ internal sealed class ArchiveScript : IDisposable
     public SimNode MoveToNewNode(TopicPartition partition)
     {
         SimNode added = Script.Node(4);
-        Script.Ask<bool>(async b => await b.Moves.AddNode(added.Id, SimCluster.PeerAddressOf(added.Id), default) is { } e ? e : true);
+        Script.Request<bool>(async b => await b.Moves.AddNode(added.Id, SimCluster.PeerAddressOf(added.Id), default) is { } e ? e : true);
         Cluster.TakeIntoService(added);
-        Script.Ask(b => new ValueTask<Result<MovePlan>>(b.Moves.Reassign([new WantedNodes(partition, [added.Id])], false, default)));
+        Script.Request(b => new ValueTask<Result<MovePlan>>(b.Moves.Reassign([new WantedNodes(partition, [added.Id])], false, default)));
         Until(() => Leader(partition).Node == added);
         return added;
     }

@@ -174,12 +174,12 @@ public sealed class RecoveryFromStoreTests
     private static ArchiveScript LoseMajority(int nodes = 3, int survivors = 1, Action<ArchiveScript>? last = null)
     {
         var s = new ArchiveScript(nodes, objects: new(StringComparer.Ordinal));
-        void Create(TopicPartition partition, string config) => s.Script.Ask(b => b.CreateTopic(
+        void Create(TopicPartition partition, string config) => s.Script.Request(b => b.CreateTopic(
             new CreateTopicCommand(partition.Topic, 1, nodes, Pairs(config), partition.Topic, false), default));
         void Commit(long offset)
         {
-            s.Script.Ask(b => b.Groups.FindCoordinator("g", default));
-            s.Script.Ask(b => b.Groups.Commit(new OffsetCommit("g", "", -1, [new OffsetToStore(T, offset, -1, "")]), default));
+            s.Script.Request(b => b.Groups.FindCoordinator("g", default));
+            s.Script.Request(b => b.Groups.Commit(new OffsetCommit("g", "", -1, [new OffsetToStore(T, offset, -1, "")]), default));
         }
 
         Create(T, Kept);
@@ -197,7 +197,7 @@ public sealed class RecoveryFromStoreTests
         Create(Later, Kept);
         s.Write(Later, 4);
         s.Write(T, 20);
-        ProducerIdentity producer = s.Script.Ask(b => b.InitProducer(null, default));
+        ProducerIdentity producer = s.Script.Request(b => b.InitProducer(null, default));
         for (int i = 0; i < 10; i++)
         {
             Assert.Null(s.TryWrite(Table, s.Script.Batch(1, producer, sequence: i, key: $"late {i}")).Error);
@@ -260,7 +260,7 @@ public sealed class RecoveryFromStoreTests
         Assert.Empty(s.Verify().Faults);
         if (s.Cluster.Founders.Count == 3)
         {
-            Assert.Equal(25, Assert.Single(s.Script.Ask(b => b.Groups.FetchCommitted("g", [T], default))).Offset);
+            Assert.Equal(25, Assert.Single(s.Script.Request(b => b.Groups.FetchCommitted("g", [T], default))).Offset);
         }
     }
 }

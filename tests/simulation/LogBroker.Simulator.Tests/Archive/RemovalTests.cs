@@ -162,7 +162,7 @@ public sealed class RemovalTests
         return s;
     }
 
-    private static void Delete(ArchiveScript s) => s.Script.Ask(b => b.DeleteTopic(T.Topic, null, false, default));
+    private static void Delete(ArchiveScript s) => s.Script.Request(b => b.DeleteTopic(T.Topic, null, false, default));
 
     private static MetadataState State(ArchiveScript s) => s.Leader(ClusterLog).Node.Broker!.Cluster.Metadata.State;
 

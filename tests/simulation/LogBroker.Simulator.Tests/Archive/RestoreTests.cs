@@ -66,7 +66,7 @@ public sealed class RestoreTests
         Assert.Equal([.. Range(5, 15), 20 + Gap], drill.Offsets(T, 5));
         Assert.Contains("has changed since", drill.Restore(new() { TakeOver = true }).Error!.Message);
         Assert.True(drill.Call(T, b => b.DeleteRecords(T, new Offset(18), false, default)).IsOk);
-        drill.Script.Ask(b => b.DeleteTopic(T.Topic, null, false, default));
+        drill.Script.Request(b => b.DeleteTopic(T.Topic, null, false, default));
         drill.Script.Run(30_000);
         Assert.Equal(before, Keys());
         Assert.Equal(Range(5, 25), running.Offsets(T, 5));
@@ -131,7 +131,8 @@ public sealed class RestoreTests
         lost.RestartWith(defaults => defaults with { RetentionMs = -1 });
         lost.Script.Create("kept", 1, Pairs("remote.storage.enable=true"));
         lost.Script.Create("jobs", 1, Pairs("remote.storage.enable=true retention.ms=1000 retention.queues=wait"));
-        lost.Script.Ask(b => b.Queues.Change(new QueueChange("work", QueueChangeMode.CreateOrUpdate) { AddTopics = ["jobs"] }, default));
+        lost.Script.Request(
+            b => b.Queues.Change(new QueueChange("work", QueueChangeMode.CreateOrUpdate) { AddTopics = ["jobs"] }, default));
         var jobs = new TopicPartition("jobs", 0);
         lost.Write(jobs, 3);
         lost.UntilUploaded();
@@ -251,13 +252,13 @@ public sealed class RestoreTests
 
         foreach ((string group, long offset) in new[] { ("early", 8L), ("late", 20L) })
         {
-            s.Script.Ask(b => b.Groups.FindCoordinator(group, default));
-            s.Script.Ask(b => b.Groups.Commit(new OffsetCommit(group, "", -1, [new OffsetToStore(T, offset, -1, "note")]), default));
+            s.Script.Request(b => b.Groups.FindCoordinator(group, default));
+            s.Script.Request(b => b.Groups.Commit(new OffsetCommit(group, "", -1, [new OffsetToStore(T, offset, -1, "note")]), default));
         }
 
         var rule = new AccessRule("User:ann", AccessOperation.Read, AccessResource.Topic, "t");
-        s.Script.Ask(b => new ValueTask<Result<AccessChange[]>>(b.Access.Change(_ => [new AccessChange.OfRule(rule, true)], default)));
-        s.Script.Ask(b => b.InitProducer(null, default));
+        s.Script.Request(b => new ValueTask<Result<AccessChange[]>>(b.Access.Change(_ => [new AccessChange.OfRule(rule, true)], default)));
+        s.Script.Request(b => b.InitProducer(null, default));
         s.UntilUploaded();
         return s;
     }

@@ -101,15 +101,15 @@ public sealed class OrderTests
     [Fact]
     public void A_high_watermark_that_decreases_for_one_client_is_reported()
     {
-        new Scenario().Told(9, 5).Told(9, 4).Shows(Anomaly.WatermarkRegressed);
-        new Scenario().Told(9, 5).Told(8, 4).Told(9, 5).Shows();
+        new Scenario().GotWatermark(9, 5).GotWatermark(9, 4).Shows(Anomaly.WatermarkRegressed);
+        new Scenario().GotWatermark(9, 5).GotWatermark(8, 4).GotWatermark(9, 5).Shows();
     }
 
     [Fact]
     public void A_record_read_at_or_after_the_high_watermark_is_reported()
     {
-        new Scenario().Sends(1, 1).Told(9, 0).Polled(9, (0, 1)).Shows(Anomaly.ReadBeyondWatermark);
-        new Scenario().Sends(1, 1).Told(9, 1).Polled(9, (0, 1)).Shows();
+        new Scenario().Sends(1, 1).GotWatermark(9, 0).Polled(9, (0, 1)).Shows(Anomaly.ReadBeyondWatermark);
+        new Scenario().Sends(1, 1).GotWatermark(9, 1).Polled(9, (0, 1)).Shows();
     }
 
     [Fact]

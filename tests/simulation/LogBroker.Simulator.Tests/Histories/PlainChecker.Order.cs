@@ -109,11 +109,11 @@ internal sealed partial class PlainChecker
     private void CheckNodes()
     {
         var watermarks = _entries.Where(e => e.Action == OpAction.Watermark)
-            .SelectMany(e => e.Records.Select(r => (Entry: e, Told: r))).ToList();
+            .SelectMany(e => e.Records.Select(r => (Entry: e, Watermark: r))).ToList();
         foreach (var (before, after) in watermarks.SelectMany(w => watermarks.Select(v => (w, v))))
         {
             if (before.Entry.Index < after.Entry.Index && before.Entry.Process == after.Entry.Process
-                && before.Told.Partition == after.Told.Partition && after.Told.Offset < before.Told.Offset)
+                && before.Watermark.Partition == after.Watermark.Partition && after.Watermark.Offset < before.Watermark.Offset)
             {
                 _found.Add(Anomaly.WatermarkRegressed);
             }
@@ -123,9 +123,9 @@ internal sealed partial class PlainChecker
         {
             foreach (var record in poll.Records)
             {
-                var told = watermarks.LastOrDefault(w =>
-                    w.Entry.Index < poll.Index && w.Entry.Process == poll.Process && w.Told.Partition == record.Partition);
-                if (told.Entry is not null && record.Offset >= told.Told.Offset)
+                var reported = watermarks.LastOrDefault(w =>
+                    w.Entry.Index < poll.Index && w.Entry.Process == poll.Process && w.Watermark.Partition == record.Partition);
+                if (reported.Entry is not null && record.Offset >= reported.Watermark.Offset)
                 {
                     _found.Add(Anomaly.ReadBeyondWatermark);
                 }

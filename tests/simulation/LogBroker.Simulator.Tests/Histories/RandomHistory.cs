@@ -11,26 +11,26 @@ internal sealed class RandomHistory
     private const int PartitionsCount = 2;
 
     private readonly Random _random;
-    private readonly double _lies;
+    private readonly double _errorRate;
     private readonly List<RecordValue>[] _log = [[], []];
     private readonly List<Pending> _pending = [];
     private readonly Dictionary<(int Process, int Partition), int> _places = [];
     private readonly int[] _numbers = new int[3];
     private long _timeNs;
 
-    private RandomHistory(int seed, double lies)
+    private RandomHistory(int seed, double errorRate)
     {
         _random = new Random(seed);
-        _lies = lies;
+        _errorRate = errorRate;
     }
 
     public History History { get; } = new();
 
     public List<ReplicaRead> Replicas { get; } = [];
 
-    public static RandomHistory Make(int seed, double lies)
+    public static RandomHistory Make(int seed, double errorRate)
     {
-        var made = new RandomHistory(seed, lies);
+        var made = new RandomHistory(seed, errorRate);
         int steps = made._random.Next(4, 40);
         for (int i = 0; i < steps; i++)
         {
@@ -42,7 +42,7 @@ internal sealed class RandomHistory
             made.End();
         }
 
-        if (lies == 0 || made._random.Next(2) == 0)
+        if (errorRate == 0 || made._random.Next(2) == 0)
         {
             made.ReadReplicas();
         }
@@ -50,7 +50,7 @@ internal sealed class RandomHistory
         return made;
     }
 
-    private bool Lies() => _random.NextDouble() < _lies;
+    private bool InjectsError() => _random.NextDouble() < _errorRate;
 
     private long Tick() => _timeNs += 1000;
 
@@ -71,7 +71,7 @@ internal sealed class RandomHistory
                 Assign();
                 break;
             default:
-                TellWatermarkOrLeader();
+                ReportWatermarkOrLeader();
                 break;
         }
     }
@@ -95,7 +95,7 @@ internal sealed class RandomHistory
             _log[partition].AddRange(records.Select(r => r.Value));
         }
 
-        if (isWritten && Lies())
+        if (isWritten && InjectsError())
         {
             _log[partition].Insert(_random.Next(_log[partition].Count), records[0].Value);
         }
@@ -113,14 +113,14 @@ internal sealed class RandomHistory
         var pending = _pending[_random.Next(_pending.Count)];
         _pending.Remove(pending);
         bool isWritten = pending.FirstOffset >= 0;
-        bool saysWritten = Lies() ? _random.Next(2) == 0 : isWritten;
-        var type = _random.Next(4) == 0 ? OpType.Info : saysWritten ? OpType.Ok : OpType.Fail;
+        bool reportsWritten = InjectsError() ? _random.Next(2) == 0 : isWritten;
+        var type = _random.Next(4) == 0 ? OpType.Info : reportsWritten ? OpType.Ok : OpType.Fail;
         var records = pending.Records.Select((r, i) => type == OpType.Ok ? r with { Offset = OffsetOf(pending, i) } : r).ToArray();
         History.Complete(pending.Invocation, type, Tick(), records);
     }
 
     private long OffsetOf(Pending pending, int at) =>
-        Lies() || pending.FirstOffset < 0 ? _random.Next(-1, _log[pending.Partition].Count + 1) : pending.FirstOffset + at;
+        InjectsError() || pending.FirstOffset < 0 ? _random.Next(-1, _log[pending.Partition].Count + 1) : pending.FirstOffset + at;
 
     private void Poll()
     {
@@ -154,7 +154,7 @@ internal sealed class RandomHistory
 
     private void Spoil(List<PlacedRecord> records)
     {
-        if (records.Count == 0 || !Lies())
+        if (records.Count == 0 || !InjectsError())
         {
             return;
         }
@@ -214,19 +214,19 @@ internal sealed class RandomHistory
         History.Mark(process, kind == 1 ? OpAction.Subscribe : OpAction.Assign, Tick(), [.. assigned]);
     }
 
-    private void TellWatermarkOrLeader()
+    private void ReportWatermarkOrLeader()
     {
         int partition = _random.Next(PartitionsCount);
         if (_random.Next(2) == 0)
         {
-            int node = Lies() ? 2 : 1;
+            int node = InjectsError() ? 2 : 1;
             History.Mark(
                 History.NoProcess, OpAction.Leader, Tick(), new PlacedRecord(partition, _random.Next(3), new RecordValue(node, 0)));
             return;
         }
 
         // A process that only receives watermarks.
-        long watermark = Lies() ? _random.Next(5) : _log[partition].Count;
+        long watermark = InjectsError() ? _random.Next(5) : _log[partition].Count;
         History.Mark(20, OpAction.Watermark, Tick(), new PlacedRecord(partition, watermark, RecordValue.Unreadable));
         if (_random.Next(2) == 0 || _log[partition].Count == 0)
         {
@@ -245,18 +245,18 @@ internal sealed class RandomHistory
             for (int node = 1; node <= 2; node++)
             {
                 var records = _log[partition].Select((v, i) => new PlacedRecord(partition, i, v)).ToList();
-                if (records.Count > 0 && Lies())
+                if (records.Count > 0 && InjectsError())
                 {
                     records.RemoveAt(_random.Next(records.Count));
                 }
 
-                if (records.Count > 0 && Lies())
+                if (records.Count > 0 && InjectsError())
                 {
                     var value = new RecordValue(_random.Next(3), _random.Next(6));
                     records[_random.Next(records.Count)] = new PlacedRecord(partition, _random.Next(records.Count), value);
                 }
 
-                ulong hash = Lies() ? 8UL : 7UL;
+                ulong hash = InjectsError() ? 8UL : 7UL;
                 Replicas.Add(new ReplicaRead(node, partition, 0, _log[partition].Count, hash, records));
             }
         }

@@ -73,7 +73,7 @@ internal sealed class Scenario
         return this;
     }
 
-    public Scenario Told(int process, long watermark) =>
+    public Scenario GotWatermark(int process, long watermark) =>
         Marked(process, OpAction.Watermark, new PlacedRecord(0, watermark, RecordValue.Unreadable));
 
     public Scenario Leads(int node, int epoch, int partition = 0) =>

@@ -12,7 +12,7 @@ public sealed class TwoImplementationsTests
     {
         for (int seed = 0; seed < HistoriesCount; seed++)
         {
-            var made = RandomHistory.Make(seed, lies: 0);
+            var made = RandomHistory.Make(seed, errorRate: 0);
             var report = HistoryChecker.Check(made.History, new CheckOptions { Replicas = made.Replicas });
             Assert.True(report.IsValid, $"seed {seed}: {report}\n{Text(made.History)}");
         }
@@ -22,12 +22,12 @@ public sealed class TwoImplementationsTests
     [HeavyData(0.02)]
     [InlineData(0.1)]
     [HeavyData(0.4)]
-    public void Both_checkers_find_the_same_kinds_of_anomaly(double lies)
+    public void Both_checkers_find_the_same_kinds_of_anomaly(double errorRate)
     {
         var found = new HashSet<Anomaly>();
         for (int seed = 0; seed < HistoriesCount; seed++)
         {
-            var made = RandomHistory.Make(seed, lies);
+            var made = RandomHistory.Make(seed, errorRate);
             var options = new CheckOptions { Replicas = made.Replicas, PlainWriters = new HashSet<int> { 2 } };
             var expected = PlainChecker.Check(made.History, options);
             var report = HistoryChecker.Check(made.History, options);
@@ -46,7 +46,7 @@ public sealed class TwoImplementationsTests
                 $"seed {seed}: expected {string.Join(", ", expected.Order())}; found {report}\n{Text(made.History)}");
         }
 
-        Assert.True(found.Count > (lies < 0.1 ? 12 : 16), $"the histories show only {string.Join(", ", found)}");
+        Assert.True(found.Count > (errorRate < 0.1 ? 12 : 16), $"the histories show only {string.Join(", ", found)}");
     }
 
     private static string Text(History history)

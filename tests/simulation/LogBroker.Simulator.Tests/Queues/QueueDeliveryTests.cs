@@ -156,7 +156,7 @@ public sealed class QueueDeliveryTests
         ScriptedWorker worker = script.Worker("a");
         worker.Settle(Reject, worker.Fetch());
         script.Script.RunUntil(() => script.Cluster.Network.Withheld.Count > 0);
-        script.Script.Ask(b => b.AlterTopic(new AlterTopicCommand(Dead.Topic, Pairs("max.message.bytes=5000")!, [], false), default));
+        script.Script.Request(b => b.AlterTopic(new AlterTopicCommand(Dead.Topic, Pairs("max.message.bytes=5000")!, [], false), default));
         script.Script.Converge();
         script.Cluster.Network.Withholds = null;
 

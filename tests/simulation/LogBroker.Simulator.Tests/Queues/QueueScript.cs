@@ -71,7 +71,7 @@ internal sealed class QueueScript : IDisposable
     public void AddQueue(string name, string settings)
     {
         var change = new QueueChange(name, QueueChangeMode.CreateOrUpdate) { AddTopics = [Jobs.Topic], Settings = Pairs(settings) };
-        Script.Ask(b => b.Queues.Change(change, default));
+        Script.Request(b => b.Queues.Change(change, default));
     }
 
     public Result<QueueInfo> Change(QueueChange change) => Call(b => b.Queues.Change(change, default));
@@ -118,7 +118,7 @@ internal sealed class QueueScript : IDisposable
     {
         if (LeaderOf(partition).Id.Value != node)
         {
-            Script.Ask(b => b.TransferLeader(partition, new NodeId(node), default));
+            Script.Request(b => b.TransferLeader(partition, new NodeId(node), default));
             Script.Converge();
         }
     }

@@ -463,7 +463,7 @@ public sealed class ReportedQueueTests
     {
         using var script = new QueueScript(ToDead);
         script.Produce(2);
-        script.Script.Ask(b => b.DeleteTopic(Dead.Topic, null, validateOnly: false, default));
+        script.Script.Request(b => b.DeleteTopic(Dead.Topic, null, validateOnly: false, default));
         ScriptedWorker worker = script.Worker("a");
         worker.Settle(Reject, worker.Fetch(1));
         Assert.Equal([1], worker.Drain());

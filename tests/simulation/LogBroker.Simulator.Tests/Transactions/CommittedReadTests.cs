@@ -77,7 +77,7 @@ public sealed class CommittedReadTests
         s.Script.Node(2).Kill(LossMode.LoseUnsynced);
         Assert.Equal(4, LatestOf(s));
         s.Script.Node(2).Wipe(disk: true, store: true);
-        s.Script.Cluster.Checks.Excuse(new NodeId(2));
+        s.Script.Cluster.Checks.Exempt(new NodeId(2));
         s.Script.Node(2).Start();
         s.Script.Converge();
         s.Lead(A, 2);
@@ -116,7 +116,7 @@ public sealed class CommittedReadTests
         s.End(producer, commits: false);
         s.Write(producer, A, "kept");
         s.End(producer, commits: true);
-        s.Script.Ask(b => b.DeleteRecords(A, new Offset(2), false, default));
+        s.Script.Request(b => b.DeleteRecords(A, new Offset(2), false, default));
         Assert.True(s.Script.Cluster.RunUntil(() => s.Replica(A, 2).Live!.Log.CleanedUpto.Value > 2, SimScheduler.Ms(60_000)));
         Assert.Equal(["kept"], s.Read(A, 2, from: 2));
     }
@@ -163,14 +163,14 @@ public sealed class CommittedReadTests
         var s = new TransactionScript(Compacted);
         TransactionalClient producer = s.Producer(Version2);
         s.Write(producer, A, "value", "key");
-        FoundOffset ByTime() => s.Script.Ask(b => b.FindOffset(A, new LogQuery(LogQueryKind.Timestamp, 1_000), default));
+        FoundOffset ByTime() => s.Script.Request(b => b.FindOffset(A, new LogQuery(LogQueryKind.Timestamp, 1_000), default));
         Assert.Equal(-1, ByTime().TimestampMs);
         s.End(producer, commits: true);
         Assert.Equal(1_000, ByTime().TimestampMs);
-        TableGetResult table = s.Script.Ask(b => b.GetTable(new TableGet(A, ["key"u8.ToArray()]) { Linearizable = true }, default));
+        TableGetResult table = s.Script.Request(b => b.GetTable(new TableGet(A, ["key"u8.ToArray()]) { Linearizable = true }, default));
         Assert.Equal("value"u8.ToArray(), table.Entries[0].Value.ToArray());
     }
 
     private static long LatestOf(TransactionScript s) =>
-        s.Script.Ask(b => b.FindOffset(A, new LogQuery(LogQueryKind.BeforeEnd, 0), default)).Offset.Value;
+        s.Script.Request(b => b.FindOffset(A, new LogQuery(LogQueryKind.BeforeEnd, 0), default)).Offset.Value;
 }

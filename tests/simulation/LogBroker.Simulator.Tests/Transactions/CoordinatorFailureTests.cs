@@ -103,7 +103,7 @@ public sealed class CoordinatorFailureTests
         _s.Write(producer, A, "first");
         for (int i = 0; i < 11; i++)
         {
-            _s.Script.Send(A, _s.Script.Batch(1, _s.Script.Ask(b => b.InitProducer(null, default)), sequence: 0));
+            _s.Script.Send(A, _s.Script.Batch(1, _s.Script.Request(b => b.InitProducer(null, default)), sequence: 0));
         }
 
         _s.Write(producer, A, "last");
@@ -118,7 +118,7 @@ public sealed class CoordinatorFailureTests
         TransactionalClient producer = _s.Producer(Version2);
         _s.Write(producer, A, "a");
         _s.Write(producer, B, "b");
-        _s.Script.Ask<bool>(async b => await b.Transactions.Abort(A, producer.Identity, default) is { } error ? error : true);
+        _s.Script.Request<bool>(async b => await b.Transactions.Abort(A, producer.Identity, default) is { } error ? error : true);
         Assert.Equal(ErrorCode.ProducerFenced, _s.Await(producer.End(commits: true))?.Code);
         _s.AssertHas(A);
         _s.AssertHas(B);

@@ -26,10 +26,11 @@ public sealed class LateMessageTests
         {
             _s.Lead(Coordinator, 2);
             _s.Lead(Coordinator, 1);
-            _s.Script.Ask(b => b.Transactions.Describe("id", default));
+            _s.Script.Request(b => b.Transactions.Describe("id", default));
         }
 
-        Result<ProducerIdentity>? late = _s.Script.AskOnce(1, b => b.Transactions.End(old, new TransactionEnd(commits, false), default));
+        Result<ProducerIdentity>? late = _s.Script.RequestOnce(
+            1, b => b.Transactions.End(old, new TransactionEnd(commits, false), default));
         Assert.True(TransactionCaller.IsLate(late?.Error));
         _s.End(producer, !commits);
         _s.AssertHas(A, commits ? "first" : "second");

@@ -35,7 +35,7 @@ public sealed class PendingOffsetTests
     {
         TransactionalClient producer = _s.Producer(Version2);
         void CommitPlain() =>
-            _s.Script.Ask(b => b.Groups.Commit(new OffsetCommit("group", "", 0, [new OffsetToStore(A, 0, -1, "7")]), default));
+            _s.Script.Request(b => b.Groups.Commit(new OffsetCommit("group", "", 0, [new OffsetToStore(A, 0, -1, "7")]), default));
         CommitPlain();
         _s.CommitOffset(producer, 5);
         if (isPlainLater)
@@ -61,7 +61,7 @@ public sealed class PendingOffsetTests
         TransactionalClient producer = _s.Producer(Version2, timeoutMs: 80_000);
         _s.CommitOffset(producer, 5);
         _s.Script.Run(70_000);
-        Assert.True(_s.Script.Ask(b => b.Groups.FetchCommitted(new OffsetFetch("group", "", -1, [A]), default))[0].IsUnstable);
+        Assert.True(_s.Script.Request(b => b.Groups.FetchCommitted(new OffsetFetch("group", "", -1, [A]), default))[0].IsUnstable);
         if (producerReturns)
         {
             _s.End(producer, commits: true);

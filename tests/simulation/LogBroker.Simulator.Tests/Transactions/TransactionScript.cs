@@ -32,8 +32,8 @@ internal sealed class TransactionScript
             Groups = cluster.Settings.Groups with { OffsetsPartitions = 1, OffsetsCheckMs = 500, OffsetsRetentionMs = 60_000 },
         });
         Script.Create("t", 2, config);
-        Script.Ask(b => b.Transactions.FindCoordinator("id", default));
-        Script.Ask(b => b.Groups.FindCoordinator("group", default));
+        Script.Request(b => b.Transactions.FindCoordinator("id", default));
+        Script.Request(b => b.Groups.FindCoordinator("group", default));
         Script.Converge();
         Lead(Coordinator, 1);
         Lead(A, 2);
@@ -53,7 +53,7 @@ internal sealed class TransactionScript
     {
         if (!Replica(partition, node).Serves)
         {
-            Script.Ask(b => b.TransferLeader(partition, new NodeId(node), default));
+            Script.Request(b => b.TransferLeader(partition, new NodeId(node), default));
             Script.RunUntil(() => Replica(partition, node).Serves);
         }
     }

@@ -8,7 +8,7 @@ namespace LogBroker.Simulator;
 internal sealed class ArchiveOperator(Clients clients)
 {
     private const int PatienceMs = 90_000;
-    private const int LookMs = 200;
+    private const int PollMs = 200;
 
     /// <summary>The ids of the clusters that hold what was set aside.</summary>
     public List<string> KeptIds { get; } = [];
@@ -20,7 +20,7 @@ internal sealed class ArchiveOperator(Clients clients)
     /// <param name="mayHaveOtherHistory">True for the partitions whose log may have lost what the store has.</param>
     public async Task AwaitUploads(Func<TopicPartition, bool> mayHaveOtherHistory)
     {
-        for (int ms = 0; Status.FirstOrDefault(IsBehind) is { } behind; ms += LookMs)
+        for (int ms = 0; Status.FirstOrDefault(IsBehind) is { } behind; ms += PollMs)
         {
             if (ms >= PatienceMs)
             {
@@ -34,7 +34,7 @@ internal sealed class ArchiveOperator(Clients clients)
                 await Resolve(contradicted);
             }
 
-            await clients.Sleep(LookMs);
+            await clients.Sleep(PollMs);
         }
     }
 
@@ -56,7 +56,7 @@ internal sealed class ArchiveOperator(Clients clients)
     private async Task SetAside(SetAsideHistoryRequest request)
     {
         Result<SetAsideHistoryResponse>? response = null;
-        for (int ms = 0; response is not { IsOk: true, Value.ObjectsLeft: 0 }; ms += LookMs)
+        for (int ms = 0; response is not { IsOk: true, Value.ObjectsLeft: 0 }; ms += PollMs)
         {
             if (ms >= PatienceMs)
             {
@@ -72,7 +72,7 @@ internal sealed class ArchiveOperator(Clients clients)
             });
             do
             {
-                await clients.Sleep(LookMs);
+                await clients.Sleep(PollMs);
             }
             while (isPending && node.State == SimNodeState.Up);
         }

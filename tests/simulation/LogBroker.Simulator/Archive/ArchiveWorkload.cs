@@ -157,9 +157,9 @@ internal sealed class ArchiveWorkload
         }
     }
 
-    private void SwitchOn(string topic, NodeId to) => _clients.Ask(
+    private void SwitchOn(string topic, NodeId to) => _clients.Request(
         _link, to, broker => broker.AlterTopic(new AlterTopicCommand(topic, ArchiveMix.Enabling(), [], false), default),
-        (end, response) => _ = end == CallEnd.Answered && response.IsOk
+        (end, response) => _ = end == CallEnd.Responded && response.IsOk
             ? null
             : Cluster.Scheduler.After(SimScheduler.Ms(100), () => SwitchOn(topic, _clients.Next(response.Error))));
 
@@ -175,9 +175,9 @@ internal sealed class ArchiveWorkload
         long TimeOf(SimLogEntry batch) => new RecordBatch(partition.BytesOf(batch)).MaxTimestampMs;
         long timeMs = TimeOf(_random.Pick(batches));
         var query = new LogQuery(LogQueryKind.Timestamp, timeMs) { ReadsUncommitted = true };
-        _clients.Ask(_link, _clients.Any(), broker => broker.FindOffset(name, query, default), (end, found) =>
+        _clients.Request(_link, _clients.Any(), broker => broker.FindOffset(name, query, default), (end, found) =>
         {
-            if (end == CallEnd.Answered && found.IsOk && found.Value is { TimestampMs: >= 0 } hit && (hit.TimestampMs < timeMs
+            if (end == CallEnd.Responded && found.IsOk && found.Value is { TimestampMs: >= 0 } hit && (hit.TimestampMs < timeMs
                 || partition.Batches.Any(b => b.BaseOffset >= _topics.TrimmedUpto(name)
                     && b.BaseOffset < hit.Offset && TimeOf(b) >= timeMs)))
             {

@@ -75,7 +75,7 @@ internal sealed class DamagedPartition(Clients clients, bool hasTransaction)
             throw new SimViolation("OnlyDecisionsDelete", $"{Partition}: offset {lost.Offset} is not served, after {plan}");
         }
 
-        await _client.Ask<bool>("the deletion of the damaged topic", async broker =>
+        await _client.Request<bool>("the deletion of the damaged topic", async broker =>
             (await broker.DeleteTopic(Partition.Topic, null, false, default)).Error is { Code: not ErrorCode.UnknownTopicOrPartition } error
                 ? error
                 : true);
@@ -95,7 +95,7 @@ internal sealed class DamagedPartition(Clients clients, bool hasTransaction)
         Action? restart = node.Ended;
         node.Ended = null;
         node.Kill(LossMode.KeepAll);
-        await _client.Ask($"a trim of {Partition}", broker => broker.DeleteRecords(Partition, start, false, default));
+        await _client.Request($"a trim of {Partition}", broker => broker.DeleteRecords(Partition, start, false, default));
         _withdrawn.OnTrimmed(Partition, start);
         node.Ended = restart;
         node.Start();
@@ -120,23 +120,23 @@ internal sealed class DamagedPartition(Clients clients, bool hasTransaction)
             node.Kill(LossMode.KeepAll);
             string[] segments = SimFiles.SegmentsOf(node, Partition.Topic);
             node.Disk.DeleteFile(losesFirst ? segments[0] : Random.Pick(segments));
-            node.Disk.SyncDirectory(Path.GetDirectoryName(segments[0])!);
+            node.Disk.SyncDirectory(SimFiles.DirectoryOf(segments[0]));
         }
     }
 
     private async Task<PartitionRecoveryPlan> Recover(SimNode[] nodes)
     {
-        PartitionRecoveryPlan plan = await Ask(validateOnly: true);
+        PartitionRecoveryPlan plan = await Request(validateOnly: true);
         if (plan.Source != NodeId.None && Random.Chance(0.7))
         {
             Random.Pick(nodes).KillInOperation(1 + Random.Next(40), clients.Swarm.IsInMemory ? LossMode.KeepAll : LossMode.LoseUnsynced);
         }
 
-        await Ask(validateOnly: false);
+        await Request(validateOnly: false);
         return plan;
     }
 
-    private Task<PartitionRecoveryPlan> Ask(bool validateOnly) => _client.Ask<PartitionRecoveryPlan>(
+    private Task<PartitionRecoveryPlan> Request(bool validateOnly) => _client.Request<PartitionRecoveryPlan>(
         $"the recovery of {Partition}",
         async broker => await broker.RecoverPartition(new RecoverPartitionCommand(Partition, [], validateOnly), default));
 

@@ -52,12 +52,12 @@ internal sealed class FullDisks(Clients clients, QueueWorkload? queue, ArchiveWo
 
         archive?.SetDown(false);
         await Release(backlog[0]);
-        await Until(() => WhyNoRoom(full), "FullDiskGetsRoom");
+        await Until(() => WhyNoFreeSpace(full), "FullDiskGetsRoom");
         await _client.Write(_backlog, NewBatch);
         Restart(full, usualHeadroom);
     }
 
-    private static string? WhyNoRoom(SimNode[] nodes) =>
+    private static string? WhyNoFreeSpace(SimNode[] nodes) =>
         nodes.FirstOrDefault(node => node.Disk.Space("/").FreeBytes <= HeadroomBytes) is { } full
             ? $"the disk of node {full.Id} is still full, although nothing needs its backlog"
             : null;
@@ -80,7 +80,7 @@ internal sealed class FullDisks(Clients clients, QueueWorkload? queue, ArchiveWo
         // Retention by time does not follow a clock that has jumped.
         string key = clients.Swarm.ClockJumpsPerSecond == 0 && clients.Random.Chance(0.5) ? "retention.ms" : "retention.bytes";
         var command = new AlterTopicCommand(_backlog.Topic, new Dictionary<string, string> { [key] = "1" }, [], false);
-        await _client.Ask($"the retention of {_backlog}", broker => broker.AlterTopic(command, CancellationToken.None));
+        await _client.Request($"the retention of {_backlog}", broker => broker.AlterTopic(command, CancellationToken.None));
     }
 
     private async Task Until(Func<string?> whyNot, string invariant)

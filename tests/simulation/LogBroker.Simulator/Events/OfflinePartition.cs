@@ -51,7 +51,7 @@ internal sealed class OfflinePartition(
         }
 
         faults.KeepDown(node);
-        Task[] producing = [.. open.Select(producer => clients.InBackground(GoOn(producer)))];
+        Task[] producing = [.. open.Select(producer => clients.InBackground(BeginNextTransaction(producer)))];
         await clients.Sleep(ElectionMs);
         await RequireTransactionsEnd(node);
         faults.Release();
@@ -62,7 +62,7 @@ internal sealed class OfflinePartition(
         && await producer.Write(partition, newBatch(1, producer.Identity, producer.TakeSequence(partition, 1))) is null;
 
     /// <summary>Ends the transaction whose marker cannot be written, begins another on a healthy partition, and may abandon it.</summary>
-    private async Task GoOn(TransactionalClient producer)
+    private async Task BeginNextTransaction(TransactionalClient producer)
     {
         bool hasWritten = await producer.End(commits: clients.Random.Chance(0.7)) is null
             && await Write(producer, clients.Random.Pick(topics.Partitions));

@@ -38,7 +38,7 @@ internal sealed class RecreatedTopic(Clients clients, TopicChanges topics, Func<
 
         if (clients.Swarm.Queues is not null && written[^1].Value is not null)
         {
-            await _client.Ask($"the queue of {Name}", broker => broker.Queues.Change(QueueDefinition(), CancellationToken.None));
+            await _client.Request($"the queue of {Name}", broker => broker.Queues.Change(QueueDefinition(), CancellationToken.None));
             await RequireDelivery(written[^1]);
         }
     }

@@ -98,7 +98,7 @@ internal sealed class SickNode(Clients clients, SimNode node)
             case Sickness.NewDiskCutOff:
                 node.Kill(LossMode.KeepAll);
                 node.Wipe(disk: true, store: true);
-                Cluster.Checks.Excuse(node.Id);
+                Cluster.Checks.Exempt(node.Id);
                 Cut(others, outbound: true, inbound: true);
                 break;
             default:

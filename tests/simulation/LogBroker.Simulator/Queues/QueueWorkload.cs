@@ -101,7 +101,7 @@ internal sealed class QueueWorkload(Clients clients, TopicChanges topics)
         for (int attempt = 0; isDone != true; attempt++)
         {
             isDone = attempt < 300 ? null : throw new SimViolation("ClusterForms", $"the queue or its topic was not created: {error}");
-            clients.Ask(_link, clients.Any(), request, (end, r) => (isDone, error) = (end == CallEnd.Answered && r.IsOk, r.Error));
+            clients.Request(_link, clients.Any(), request, (end, r) => (isDone, error) = (end == CallEnd.Responded && r.IsOk, r.Error));
             Cluster.RunUntil(() => isDone is not null, SimScheduler.Ms(10_000));
             Cluster.RunUntil(Cluster.Scheduler.NowTicks + SimScheduler.Ms(20));
         }
@@ -114,8 +114,9 @@ internal sealed class QueueWorkload(Clients clients, TopicChanges topics)
         {
             Job job = _random.Pick(dead);
             job.MayBeRedriven = true;
-            clients.Ask(_link, clients.Any(), b => b.Queues.Redrive(QueueMix.Queue, job.Partition, [job.Offset], default), (_, _) => { });
-            clients.Ask(_link, clients.Any(), b => b.Queues.Describe([QueueMix.Queue], default), (_, _) => { });
+            clients.Request(
+                _link, clients.Any(), b => b.Queues.Redrive(QueueMix.Queue, job.Partition, [job.Offset], default), (_, _) => { });
+            clients.Request(_link, clients.Any(), b => b.Queues.Describe([QueueMix.Queue], default), (_, _) => { });
         }
 
         Cluster.Scheduler.After(SimScheduler.Ms(200), Operate);

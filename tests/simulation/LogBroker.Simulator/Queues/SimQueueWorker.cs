@@ -62,9 +62,10 @@ internal sealed class SimQueueWorker(Clients clients, QueueChecks checks, int nu
         {
             RoundsUpToBatch = protocol == WorkerProtocol.Kafka && _random.Chance(0.5),
         };
-        clients.Ask(_link, to, broker => Serve(broker, identity, settlements, fetch), (end, response) =>
+        clients.Request(_link, to, broker => Serve(broker, identity, settlements, fetch), (end, response) =>
         {
-            _givesBackOthers = protocol == WorkerProtocol.Stream && (end == CallEnd.NoAnswer || (_givesBackOthers && _random.Chance(0.7)));
+            _givesBackOthers = protocol == WorkerProtocol.Stream
+                && (end == CallEnd.NoResponse || (_givesBackOthers && _random.Chance(0.7)));
             _identity = response is null ? _identity with { Sequence = _identity.Sequence + 1 } : _identity;
             _led[to] = response?.Led ?? [];
             _busyNode = response?.Fetched.Any(fetched => fetched.Records.Count > 0) == true ? to : null;

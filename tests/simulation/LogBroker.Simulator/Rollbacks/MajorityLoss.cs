@@ -12,7 +12,7 @@ namespace LogBroker.Simulator;
 /// </summary>
 internal sealed class MajorityLoss : IProduceCallback
 {
-    private const int LookMs = 100;
+    private const int PollMs = 100;
     private const int PatienceMs = 90_000;
 
     private static readonly LossMode[] Losses = Enum.GetValues<LossMode>();
@@ -75,7 +75,7 @@ internal sealed class MajorityLoss : IProduceCallback
     public static NodeId[]? ChooseSurvivors(SimCluster cluster)
     {
         bool IsIntact(SimNode node) => node is { IsInService: true, IsDamaged: false }
-            && cluster.Checks.Find(node.Id, MetadataPartition.PartitionId) is { IsExcused: false } metadata
+            && cluster.Checks.Find(node.Id, MetadataPartition.PartitionId) is { IsExempt: false } metadata
             && cluster.Checks.Metadata.HasMetadata(metadata);
         NodeId[] Candidates() =>
             [.. cluster.Registered.Where(n => IsIntact(cluster.Node(n)) && cluster.Newest!.Cluster.MemberList.IsStaying(n))];
@@ -255,11 +255,11 @@ internal sealed class MajorityLoss : IProduceCallback
         }
     }
 
-    private void Wait() => _cluster.RunUntil(_cluster.Scheduler.NowTicks + SimScheduler.Ms(LookMs));
+    private void Wait() => _cluster.RunUntil(_cluster.Scheduler.NowTicks + SimScheduler.Ms(PollMs));
 
     private void Until(string invariant, Func<string?> whyNot)
     {
-        for (int ms = 0; whyNot() is { } why; ms += LookMs)
+        for (int ms = 0; whyNot() is { } why; ms += PollMs)
         {
             if (ms >= PatienceMs)
             {

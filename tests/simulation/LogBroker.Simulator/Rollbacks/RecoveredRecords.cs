@@ -16,14 +16,14 @@ internal sealed class RecoveredRecords
     private readonly Dictionary<PartitionId, Offset> _deletedUpTo = [];
 
     /// <summary>Records the survivors' committed and flushed batches, or all committed batches where they are a majority.</summary>
-    public void NoteBeforeLoss(SimCluster cluster, IReadOnlyList<NodeId> survivors)
+    public void RecordBeforeLoss(SimCluster cluster, IReadOnlyList<NodeId> survivors)
     {
         foreach (SimNode node in cluster.Nodes.Where(n => n is { Broker: not null, IsDamaged: false }))
         {
             foreach (PartitionReplica replica in node.Broker!.Hosted.Replicas.Where(r => IsReadable(r.Log) && IsComparable(r)))
             {
                 SimPartition partition = cluster.Checks.Find(replica.Id)!;
-                uint intact = survivors.Where(n => cluster.Checks.Find(n, replica.Id)?.IsExcused != true)
+                uint intact = survivors.Where(n => cluster.Checks.Find(n, replica.Id)?.IsExempt != true)
                     .Aggregate(0u, (set, n) => set | (1u << n.Value));
                 if (SimVoters.IsMajority(intact, partition.Voters.InForce))
                 {

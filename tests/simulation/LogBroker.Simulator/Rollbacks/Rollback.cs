@@ -64,7 +64,7 @@ internal sealed class Rollback
         }
 
         var batches = new RecoveredRecords();
-        batches.NoteBeforeLoss(before.Cluster, survivors ?? []);
+        batches.RecordBeforeLoss(before.Cluster, survivors ?? []);
         var records = new AcknowledgedRecords(topics);
         new SurvivingRecords(before.Cluster, topics, queue, new StoredRecords(store)).AddTo(records, survivors);
         var withdrawn = WithdrawnRecords.Of(before.Cluster, topics, survivors);
@@ -98,13 +98,13 @@ internal sealed class Rollback
         var workload = new RollbackWorkload(_clients, topics, _records, withdrawn, _store);
         if (survivors is not null)
         {
-            _clients.RunToEnd(workload.GoOnAndCheck(isRestored: false));
+            _clients.RunToEnd(workload.ResumeAndCheck(isRestored: false));
         }
 
         if (_swarm.RestoresAllNodes)
         {
             RestoreOldCopies(workload);
-            _clients.RunToEnd(workload.GoOnAndCheck(isRestored: true));
+            _clients.RunToEnd(workload.ResumeAndCheck(isRestored: true));
             happened.Add(Factor.OldCopiesOfAll);
         }
 

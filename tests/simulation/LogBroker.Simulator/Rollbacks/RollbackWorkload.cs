@@ -96,7 +96,8 @@ internal sealed class RollbackWorkload
             Offset end = await _client.FindOffset(partition, LogQueryKind.BeforeEnd);
             var before = new Offset(Math.Max(0, end.Value - (Random.Next(2) * Random.Next(10))));
             _records.OnTrim(partition, before);
-            await _client.Ask($"a trim of {partition}", broker => broker.DeleteRecords(partition, before, false, CancellationToken.None));
+            await _client.Request(
+                $"a trim of {partition}", broker => broker.DeleteRecords(partition, before, false, CancellationToken.None));
         }
 
         await _clients.Sleep(Random.UpTo(2_000));
@@ -105,7 +106,7 @@ internal sealed class RollbackWorkload
     /// <summary>
     /// After a rollback, writes new records at the lost offsets, waits for anything that might delete them, and runs all checks.
     /// </summary>
-    public async Task GoOnAndCheck(bool isRestored)
+    public async Task ResumeAndCheck(bool isRestored)
     {
         if (_forgottenAbort is not null && await _forgottenAbort.BeginNext() is null)
         {
@@ -225,7 +226,7 @@ internal sealed class RollbackWorkload
 
         foreach (string group in (string[])["members-0", Group])
         {
-            StoredOffset[] offsets = await _client.Ask($"the offsets of {group}", async broker =>
+            StoredOffset[] offsets = await _client.Request($"the offsets of {group}", async broker =>
             {
                 await broker.Groups.FindCoordinator(group, CancellationToken.None); // creates the topic of offsets if it was lost
                 return await broker.Groups.FetchCommitted(group, _partitions, CancellationToken.None);
@@ -261,9 +262,9 @@ internal sealed class RollbackWorkload
         string[] keys = [.. newest.Keys.Union(Enumerable.Range(1, (int)_batches).Select(batch => Convert.ToHexString(KeyOf(batch, 0))))];
         foreach (string[] some in keys.Chunk(100))
         {
-            ReadOnlyMemory<byte>[] asked = [.. some.Select(Convert.FromHexString)];
-            var get = new TableGet(partition, asked) { Linearizable = true };
-            TableGetResult table = await _client.Ask($"a read of the table {partition}", b => b.GetTable(get, CancellationToken.None));
+            ReadOnlyMemory<byte>[] requested = [.. some.Select(Convert.FromHexString)];
+            var get = new TableGet(partition, requested) { Linearizable = true };
+            TableGetResult table = await _client.Request($"a read of the table {partition}", b => b.GetTable(get, CancellationToken.None));
             foreach ((string key, TableRecord shown) in some.Zip(table.Entries))
             {
                 ulong? value = shown.IsFound ? RecordId.HashOf(shown.Value.Span) : null;

@@ -26,7 +26,7 @@ internal sealed class SurvivingRecords(SimCluster cluster, TopicChanges topics, 
 
             SimReplica[] replicas = [.. survivors.Select(node => cluster.Checks.Find(node, partition.Id)).OfType<SimReplica>()];
             Offset end = partition.Batches
-                .LastOrDefault(batch => replicas.Any(r => !r.IsExcused && r.HoldsDurably((batch.Position, batch.Chain)))).Position.Offset;
+                .LastOrDefault(batch => replicas.Any(r => !r.IsExempt && r.HoldsDurably((batch.Position, batch.Chain)))).Position.Offset;
             records.AddCommitted(partition, end, record => PromiseOf(partition, record));
             AddStored(records, partition, end, replicas.Select(replica => replica.Position.Offset).Append(end).Max());
         }

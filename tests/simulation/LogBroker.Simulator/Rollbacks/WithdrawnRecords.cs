@@ -31,7 +31,7 @@ internal sealed class WithdrawnRecords
 
             Offset acknowledged = topics.DeletedUpto(partition.Name);
             Offset stored = survivors?.Select(node => cluster.Checks.Find(node, partition.Id))
-                .Max(replica => replica is { IsExcused: false } ? replica.LogStart : Offset.Zero) ?? acknowledged;
+                .Max(replica => replica is { IsExempt: false } ? replica.LogStart : Offset.Zero) ?? acknowledged;
             withdrawn.OnTrimmed(partition.Name, Offset.Min(acknowledged, stored));
         }
 

@@ -15,7 +15,7 @@ internal sealed record SimTransaction(string Id, ProducerIdentity Producer, long
 
     public long NextInput => FirstInput + Batches.Count;
 
-    public bool AskedToCommit { get; set; }
+    public bool RequestedCommit { get; set; }
 
     /// <summary>The outcome that the coordinator reported, or null if the producer cannot know it.</summary>
     public bool? IsCommitted { get; set; }

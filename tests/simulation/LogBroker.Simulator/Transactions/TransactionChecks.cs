@@ -31,7 +31,7 @@ internal sealed class TransactionChecks
         where !partition.IsDeleted && !partition.Name.Topic.StartsWith("__", StringComparison.Ordinal)
         from node in _cluster.InService
         let replica = _cluster.Checks.Find(node.Id, partition.Id)
-        where replica is { Live: not null, IsExcused: false }
+        where replica is { Live: not null, IsExempt: false }
         select (partition, replica);
 
     public SimTransaction Begin(string id, ProducerIdentity producer, long firstInput)
@@ -56,7 +56,7 @@ internal sealed class TransactionChecks
     public void OnEnded(SimTransaction transaction, bool isOk)
     {
         bool IsLater(SimTransaction other) => other.Id == transaction.Id && other.Producer.Epoch > transaction.Producer.Epoch;
-        transaction.IsCommitted = isOk ? transaction.AskedToCommit : All.Exists(IsLater) ? null : false;
+        transaction.IsCommitted = isOk ? transaction.RequestedCommit : All.Exists(IsLater) ? null : false;
     }
 
     /// <summary>Returns the check for when InitProducerId has succeeded.</summary>
@@ -91,7 +91,7 @@ internal sealed class TransactionChecks
         foreach (SimTransaction transaction in All)
         {
             bool hasCommitted = transaction.Batches.Exists(b => Commits(b) == true);
-            Require(transaction.AskedToCommit || !hasCommitted, "OnlyAskedCommits", $"{transaction} is committed");
+            Require(transaction.RequestedCommit || !hasCommitted, "OnlyAskedCommits", $"{transaction} is committed");
             Require(
                 transaction.Batches.TrueForAll(b => !b.IsAcknowledged || Commits(b) == hasCommitted), "AllOrNothing",
                 $"{transaction} is torn");

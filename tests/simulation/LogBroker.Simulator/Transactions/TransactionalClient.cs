@@ -61,23 +61,23 @@ internal sealed class TransactionalClient(Clients clients, string id, Transactio
             BumpsEpochs = protocol == TransactionProtocol.Sdk,
         };
         MayHaveLateOffsets = false;
-        return Take(await AskCoordinator((transactions, _) => transactions.Init(init, default), mayBeLate: isSameProducer));
+        return Take(await CallCoordinator((transactions, _) => transactions.Init(init, default), mayBeLate: isSameProducer));
     }
 
     public async Task<BrokerError?> End(bool commits) =>
-        Take(await AskCoordinator((transactions, caller) => transactions.End(caller, new TransactionEnd(commits, !IsOld), default)));
+        Take(await CallCoordinator((transactions, caller) => transactions.End(caller, new TransactionEnd(commits, !IsOld), default)));
 
     /// <summary>Aborts as an operator does.</summary>
-    public async Task<BrokerError?> Abort() => (await AskCoordinator((transactions, _) => transactions.Abort(id, default))).Error;
+    public async Task<BrokerError?> Abort() => (await CallCoordinator((transactions, _) => transactions.Abort(id, default))).Error;
 
-    public Task<Result<TransactionDescription>> Describe() => AskCoordinator((transactions, _) => transactions.Describe(id, default));
+    public Task<Result<TransactionDescription>> Describe() => CallCoordinator((transactions, _) => transactions.Describe(id, default));
 
     /// <summary>Adds a partition where the protocol needs it.</summary>
-    public async Task<BrokerError?> Add(TopicPartition partition) => !IsOld ? null : (await AskCoordinator(async (transactions, caller) =>
+    public async Task<BrokerError?> Add(TopicPartition partition) => !IsOld ? null : (await CallCoordinator(async (transactions, caller) =>
         FindId(partition) is { } known ? Done(await transactions.Add(caller, [known], default)) : NoResponse)).Error;
 
     public async Task<BrokerError?> AddGroup(string group) => !IsOld ? null
-        : (await AskCoordinator(async (transactions, caller) => Done(await transactions.AddGroup(caller, group, default)))).Error;
+        : (await CallCoordinator(async (transactions, caller) => Done(await transactions.AddGroup(caller, group, default)))).Error;
 
     /// <summary>Returns the first sequence number of the partition's next batch.</summary>
     public int TakeSequence(TopicPartition partition, int records)
@@ -101,7 +101,7 @@ internal sealed class TransactionalClient(Clients clients, string id, Transactio
             Transactional = Sender,
         };
         clients.Produce(link, node, command, batch, (end, outcome) =>
-            done.SetResult(end != CallEnd.Answered ? NoResponse : outcome.Error is { } error ? error : outcome.BaseOffset));
+            done.SetResult(end != CallEnd.Responded ? NoResponse : outcome.Error is { } error ? error : outcome.BaseOffset));
         return done.Task;
     }
 
@@ -114,7 +114,7 @@ internal sealed class TransactionalClient(Clients clients, string id, Transactio
         };
         async Task<Result<bool>> Once(ClientLink link, NodeId node)
         {
-            Result<BrokerError?[]> stored = await Ask(link, node, broker => broker.Groups.Commit(commit, default));
+            Result<BrokerError?[]> stored = await Request(link, node, broker => broker.Groups.Commit(commit, default));
             MayHaveLateOffsets |= IsOld && stored.Error == NoResponse;
             return Done(stored.IsOk ? stored.Value[0] : stored.Error);
         }
@@ -128,7 +128,7 @@ internal sealed class TransactionalClient(Clients clients, string id, Transactio
     {
         Result<StoredOffset[]> stored = await Repeat(
             (group, 0),
-            (link, node) => Ask(link, node, broker => broker.Groups.FetchCommitted(group, [partition], default)),
+            (link, node) => Request(link, node, broker => broker.Groups.FetchCommitted(group, [partition], default)),
             _ => Find(broker => broker.Groups.FindCoordinator(group, default)));
         return stored.Value[0].IsCommitted ? long.Parse(stored.Value[0].Metadata, CultureInfo.InvariantCulture) : 0;
     }
@@ -146,13 +146,13 @@ internal sealed class TransactionalClient(Clients clients, string id, Transactio
     }
 
     /// <summary>Every attempt has a connection of its own, unless the one before it had a final response.</summary>
-    private Task<Result<T>> AskCoordinator<T>(Func<ITransactions, TransactionCaller, ValueTask<Result<T>>> ask, bool mayBeLate = true)
+    private Task<Result<T>> CallCoordinator<T>(Func<ITransactions, TransactionCaller, ValueTask<Result<T>>> request, bool mayBeLate = true)
     {
         TransactionCaller caller = Caller;
         Task<Result<T>> Once(ClientLink link, NodeId node)
         {
             TransactionCaller sent = link == _link ? caller with { Connection = Caller.Connection } : caller;
-            return Ask(link, node, broker => ask(broker.Transactions, sent));
+            return Request(link, node, broker => request(broker.Transactions, sent));
         }
 
         return Repeat(id, Once, _ => Find(broker => broker.Transactions.FindCoordinator(id, default)), mayBeLate);
@@ -189,12 +189,12 @@ internal sealed class TransactionalClient(Clients clients, string id, Transactio
         || error.Code is ErrorCode.OutcomeUnknown or ErrorCode.PartitionQuarantined or ErrorCode.UnknownTopicOrPartition;
 
     private async Task<NodeId> Find(Func<Broker, ValueTask<Result<CoordinatorLocation>>> find) =>
-        await Ask(_link, clients.Any(), find) is { IsOk: true } found ? found.Value.Node : clients.Any();
+        await Request(_link, clients.Any(), find) is { IsOk: true } found ? found.Value.Node : clients.Any();
 
-    private Task<Result<T>> Ask<T>(ClientLink link, NodeId node, Func<Broker, ValueTask<Result<T>>> ask)
+    private Task<Result<T>> Request<T>(ClientLink link, NodeId node, Func<Broker, ValueTask<Result<T>>> request)
     {
         var done = new TaskCompletionSource<Result<T>>();
-        clients.Ask(link, node, ask, (end, response) => done.SetResult(end == CallEnd.Answered ? response : NoResponse));
+        clients.Request(link, node, request, (end, response) => done.SetResult(end == CallEnd.Responded ? response : NoResponse));
         return done.Task;
     }
 }

@@ -140,7 +140,7 @@ internal sealed class TransactionalCopier(
 
     private async Task<long?> End(TransactionalClient client, SimTransaction transaction, bool commits)
     {
-        transaction.AskedToCommit = commits;
+        transaction.RequestedCommit = commits;
         bool isOk = IsOk(await client.End(commits));
         checks.OnEnded(transaction, isOk);
         return !isOk || client.MayHaveLateOffsets ? null : commits ? transaction.NextInput : transaction.FirstInput;

@@ -40,15 +40,16 @@ internal sealed class NodeChecks
         }
     }
 
-    private void TakeWatermark(int process, in PlacedRecord told)
+    private void TakeWatermark(int process, in PlacedRecord reported)
     {
-        var key = (process, told.Partition);
-        if (_watermarks.TryGetValue(key, out long before) && told.Offset < before)
+        var key = (process, reported.Partition);
+        if (_watermarks.TryGetValue(key, out long before) && reported.Offset < before)
         {
-            _findings.Add(Anomaly.WatermarkRegressed, $"process {process} was told {told.Partition}@{before} and then {told.Offset}");
+            _findings.Add(
+                Anomaly.WatermarkRegressed, $"process {process} was told {reported.Partition}@{before} and then {reported.Offset}");
         }
 
-        _watermarks[key] = told.Offset;
+        _watermarks[key] = reported.Offset;
     }
 
     private void TakeRead(int process, in PlacedRecord record)
