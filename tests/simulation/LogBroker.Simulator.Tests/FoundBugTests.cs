@@ -8,7 +8,7 @@ namespace LogBroker.Simulator.Tests;
 /// Regression tests for bugs that the simulator found. Each is a script, or the original seed if a script would be long. A comment such as
 /// "Tables 18" names the fault mix and the seed.
 /// </summary>
-public sealed class FoundTests
+public sealed class FoundBugTests
 {
     /// <summary>
     /// A topic that was created when only one of three nodes had registered got one replica, and was lost with that node's disk.

@@ -4,7 +4,7 @@ using LogBroker.TestKit;
 namespace LogBroker.Simulator.Tests;
 
 /// <summary>The simulator's own parts: scheduler, clocks, processes, network and random numbers.</summary>
-public sealed class PartsTests
+public sealed class SimulatorPartsTests
 {
     [Fact]
     public void EventsRunInTimeOrderWithTiesInSchedulingOrder()
