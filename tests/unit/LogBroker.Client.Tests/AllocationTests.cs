@@ -1,7 +1,7 @@
 namespace LogBroker.Client.Tests;
 
-/// <summary>Records cost a producer no memory of their own.</summary>
-/// <remarks>Runs alone: the runtime adds to a thread's count of allocated bytes at each collection that tests beside it cause.</remarks>
+/// <summary>A producer allocates nothing per record.</summary>
+/// <remarks>Runs alone, because garbage collections caused by parallel tests add to a thread's count of allocated bytes.</remarks>
 [CollectionDefinition(nameof(AllocationTests), DisableParallelization = true)]
 [Collection(nameof(AllocationTests))]
 public sealed class AllocationTests
@@ -32,7 +32,7 @@ public sealed class AllocationTests
             await producer.FlushAsync();
         }
 
-        // A batch object now and then, nothing for each of 2,000 records.
+        // Allows an occasional batch object, but no allocation for each of the 2,000 records.
         Assert.InRange(least, 0, 2000);
     }
 }

@@ -1,2 +1,2 @@
-// Most of the time they wait for retries and time-outs of the SDK: a few classes do so beside each other.
+// These tests mostly wait for the SDK's retries and timeouts, so a few classes run in parallel.
 [assembly: CollectionBehavior(MaxParallelThreads = 4)]

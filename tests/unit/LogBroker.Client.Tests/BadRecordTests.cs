@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Client.Tests;
 
 /// <summary>
-/// Records that a topic does not take, at brokers of the first release, which do not name them, and where something else happens as well.
-/// What today's broker does is tested with the broker in process.
+/// Records that a topic refuses, combined with other faults or with first-release brokers, which do not identify the bad records. The
+/// current broker's behaviour is tested with the in-process broker.
 /// </summary>
 public sealed class BadRecordTests
 {

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace LogBroker.Client.Tests;
 
-/// <summary>Clients of a cluster whose nodes and voters change. Their clock stands, so a back-off would never end.</summary>
+/// <summary>Clients of a cluster whose nodes and voters change. Their clock is frozen, so a backoff would never end.</summary>
 public sealed class ChangingClusterTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
@@ -69,7 +69,7 @@ public sealed class ChangingClusterTests
         Assert.InRange(cluster.Node(1).MetadataAsked, 1, 2);
     }
 
-    /// <summary>Closing a producer took a minute while it connected to a server that did not answer (vertx-kafka-client#271).</summary>
+    /// <summary>Closing a producer took a minute while it connected to a server that did not respond (vertx-kafka-client#271).</summary>
     [Fact]
     public async Task AProducerClosesAtOnceWhileTheNextLeaderDoesNotRespond()
     {
@@ -83,7 +83,7 @@ public sealed class ChangingClusterTests
         Assert.False(client.Calls.Servers.IsInBackoff(cluster.Node(3).Address));
     }
 
-    /// <summary>Clients of other brokers had nobody left to ask when all nodes were replaced while they were idle.</summary>
+    /// <summary>Clients of other brokers knew no reachable node after all nodes were replaced while the clients were idle.</summary>
     [Fact]
     public async Task AnIdleClientLearnsNewNodesAndForgetsRemovedOnes()
     {

@@ -4,10 +4,10 @@ using System.Diagnostics.Metrics;
 
 namespace LogBroker.Client.Tests;
 
-/// <summary>Takes a measurement; on whatever thread it was made.</summary>
+/// <summary>Receives a measurement on the thread that recorded it.</summary>
 internal delegate void MeasurementTaken(Instrument instrument, double value, ReadOnlySpan<KeyValuePair<string, object?>> tags);
 
-/// <summary>Hears all that the client tells of itself, until it is disposed of: ended spans and measurements.</summary>
+/// <summary>Collects the client's finished spans and its measurements until it is disposed of.</summary>
 internal sealed class ClientTelemetry : IDisposable
 {
     private const string Name = "LogBroker.Client";

@@ -2,12 +2,12 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace LogBroker.Client.Tests;
 
-/// <summary>Clients for tests: quick to retry.</summary>
+/// <summary>Creates test clients with short retry backoffs.</summary>
 internal static class Clients
 {
     public static ProducerOptions SmallBatches { get; } = new() { BatchBytes = 1024 };
 
-    /// <summary>For clients that must get through to the first server they try: the most that they take.</summary>
+    /// <summary>The longest connect timeout, for clients that must reach the first server that they try.</summary>
     public static TimeSpan ConnectTimeMax { get; } = TimeSpan.FromMinutes(1);
 
     public static LogBrokerClient Of(FakeBroker broker) => Of(broker.Address);
@@ -20,8 +20,8 @@ internal static class Clients
     });
 
     /// <summary>
-    /// One whose time passes only when the test says so. That of a connection passes all the same: after one that took too long the client
-    /// would wait for a clock that stands, so it has all the time there is.
+    /// Creates a client on the test's clock. Connecting still takes real time, and after a connect timeout the client would wait on the
+    /// frozen clock, so it gets the longest connect timeout.
     /// </summary>
     public static LogBrokerClient Of(FakeBroker broker, FakeTimeProvider clock) => new(new LogBrokerClientOptions
     {
@@ -32,7 +32,8 @@ internal static class Clients
     });
 
     /// <summary>
-    /// Connects a client to the leader of "t", by a record: producers with little time then need none of it for that. Returns the record.
+    /// Produces one record to connect the client to the leader of "t", so that producers with short timeouts need not connect first.
+    /// Returns the record.
     /// </summary>
     public static async Task<string> ConnectAsync(LogBrokerClient client)
     {

@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client.Tests;
 
-/// <summary>Records with a condition: written at the offset that was named, or not at all.</summary>
+/// <summary>A conditional record is written at its expected offset, or not at all.</summary>
 public sealed class ConditionalProducerTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
@@ -33,7 +33,7 @@ public sealed class ConditionalProducerTests
         var handed = new List<ValueTask<ProduceReceipt>>();
         for (int i = 1; i <= 60; i++)
         {
-            // Every tenth has a condition; each third of these a wrong one.
+            // Every tenth record has a condition, and every third condition is wrong.
             long? expected = i % 10 == 0 ? i % 30 == 0 ? 1_000 : i - (i / 30) : null;
             handed.Add(producer.ProduceAsync("t", ProducerFaultTests.Record(i, 0) with { ExpectedOffset = expected }));
         }

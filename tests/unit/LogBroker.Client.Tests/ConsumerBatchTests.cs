@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client.Tests;
 
-/// <summary>What fails while a batch is being gathered: neither blocks the records in front of it nor loses them.</summary>
+/// <summary>An error while a batch is being collected neither blocks nor loses the records before it.</summary>
 public sealed class ConsumerBatchTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
@@ -11,8 +11,8 @@ public sealed class ConsumerBatchTests
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
 
     /// <summary>
-    /// The batch failed as a whole, each time anew; who sought behind the offset that the message named had committed five records that
-    /// were never handed out.
+    /// Regression: the whole batch failed every time. Seeking past the offset in the error message then committed five records that were
+    /// never delivered.
     /// </summary>
     [Fact]
     public async Task RecordsBeforeABadRecordAreDeliveredFirst()
@@ -40,7 +40,9 @@ public sealed class ConsumerBatchTests
         Assert.Equal(Enumerable.Range(6, 10).Select(static i => $"{i}"), await rest);
     }
 
-    /// <summary>MoveNextAsync threw in the middle of a batch; the next call proved the records that nobody had seen.</summary>
+    /// <summary>
+    /// Regression: MoveNextAsync threw in the middle of a batch, and the next call marked the undelivered records as processed.
+    /// </summary>
     [Fact]
     public async Task ARecordThatFailsOnceIsTheFirstOfTheNextBatch()
     {
@@ -60,13 +62,15 @@ public sealed class ConsumerBatchTests
             Assert.Equal(["3", "4", "5", "6", "7"], await next);
         }
 
-        // The loop was left with that batch in hand.
+        // The loop exited before that batch was marked as processed.
         await consumer.CommitAsync();
         Assert.Equal(3, broker.Groups.CommittedOf("g", "t"));
         Assert.Equal(["3"], await ConsumerRun.TakeAsync(consumer.Untyped, 1));
     }
 
-    /// <summary>While others have records, batches could end in front of the bad one for ever, and nobody would hear of it.</summary>
+    /// <summary>
+    /// While other partitions have records, batches could end before the bad record forever, and it would never be reported.
+    /// </summary>
     [Fact]
     public async Task ABadRecordIsReportedAlthoughOtherPartitionsHaveRecords()
     {
@@ -125,7 +129,9 @@ public sealed class ConsumerBatchTests
         Assert.Equal((ErrorCode.InvalidArgument, 1), (refused.Reason, refused.Partition));
     }
 
-    /// <summary>As what a callback throws: it was told at once, and what had been gathered came again.</summary>
+    /// <summary>
+    /// Regression: such an error, for example from a callback, was thrown at once, and the collected records were fetched again.
+    /// </summary>
     [Fact]
     public async Task AMembershipErrorIsThrownOnlyAfterTheCurrentBatchIsDelivered()
     {
@@ -209,7 +215,7 @@ public sealed class ConsumerBatchTests
         return [.. batches.Current.Select(static r => r.Value)];
     }
 
-    /// <summary>Cannot read one value, so many times.</summary>
+    /// <summary>Fails to deserialize one value a given number of times.</summary>
     private sealed class Refuses(string value, int times) : IDeserializer<string>
     {
         private int _refused;

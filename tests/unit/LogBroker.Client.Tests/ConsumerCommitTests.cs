@@ -3,7 +3,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace LogBroker.Client.Tests;
 
-/// <summary>No commit, from wherever it comes, says that a record is handled which nobody has handled.</summary>
+/// <summary>No commit, whatever triggers it, includes a record that has not been processed.</summary>
 public sealed class ConsumerCommitTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
@@ -14,7 +14,10 @@ public sealed class ConsumerCommitTests
         OnRevoking = async (consumer, _, ct) => await consumer.CommitAsync(ct),
     };
 
-    /// <summary>A rebalance took one partition while the handler was busy with another; OnRevoking committed what it had.</summary>
+    /// <summary>
+    /// Regression: a rebalance revoked one partition while the handler was busy with another, and OnRevoking committed the unfinished
+    /// record.
+    /// </summary>
     [Fact]
     public async Task ACommitInOnRevokingExcludesTheCurrentRecordOfAnotherPartition()
     {
@@ -35,7 +38,7 @@ public sealed class ConsumerCommitTests
         await first.HasSeenAsync(3);
     }
 
-    /// <summary>The handler was slower than MaxPollInterval: OnRevoking committed the record that it was still in.</summary>
+    /// <summary>Regression: the handler was slower than MaxPollInterval, and OnRevoking committed the unfinished record.</summary>
     [Fact]
     public async Task ACommitInOnRevokingExcludesTheCurrentRecordOfASlowHandler()
     {
@@ -53,7 +56,7 @@ public sealed class ConsumerCommitTests
         Assert.Equal(1, broker.Groups.CommittedOf("g", "t"));
     }
 
-    /// <summary>A timer committed while a batch was being gathered, and with it records that had not been handed out.</summary>
+    /// <summary>Regression: a timer committed while a batch was being collected, and included undelivered records.</summary>
     [Fact]
     public async Task ACommitExcludesABatchThatIsStillBeingCollected()
     {
@@ -75,7 +78,9 @@ public sealed class ConsumerCommitTests
         Assert.Equal(5, broker.Groups.CommittedOf("g", "t"));
     }
 
-    /// <summary>With more partitions than a coordinator takes in one request nothing could be begun, committed or reset.</summary>
+    /// <summary>
+    /// Regression: starting, committing and resetting failed with more partitions than the coordinator accepts in one request.
+    /// </summary>
     [Fact]
     public async Task TooManyOffsetsForOneRequestAreSplitAcrossRequests()
     {
@@ -110,7 +115,7 @@ public sealed class ConsumerCommitTests
     }
 
     /// <summary>
-    /// A commit was under way when the membership was lost; repeated under the new one, for the same partition, it set the offset back.
+    /// Regression: a commit was in flight when the membership was lost. Its retry under the new membership moved the offset back.
     /// </summary>
     [Fact]
     public async Task ACommitOfALostMembershipIsNotRetriedAfterRejoining()
@@ -131,7 +136,7 @@ public sealed class ConsumerCommitTests
         broker.Groups.CommitFault = _ => ErrorCode.None;
         await Wait.UntilAsync(() =>
         {
-            // Until then it waits to be repeated.
+            // Until then the commit waits for its retry.
             clock.Advance(TimeSpan.FromMilliseconds(10));
             return committing.IsCompleted;
         });
@@ -140,7 +145,7 @@ public sealed class ConsumerCommitTests
         Assert.Empty(broker.Groups.Stored);
     }
 
-    /// <summary>A rebalance within six seconds waited for as long as a commit before its own was given, which was 30.</summary>
+    /// <summary>Regression: a rebalance with a timeout of six seconds waited for an earlier commit with a timeout of 30 seconds.</summary>
     [Fact]
     public async Task WaitingForAnEarlierCommitCountsTowardTheTimeoutOfTheNext()
     {
@@ -159,7 +164,7 @@ public sealed class ConsumerCommitTests
         Assert.Equal(ErrorCode.Timeout, late.Reason);
         Assert.Contains("within 0.05 s", late.Message);
 
-        // A revocation says so in the log and goes on.
+        // A revocation logs this error and continues.
         await committer.AutoCommitAsync(null, TimeSpan.Zero, CancellationToken.None).WaitAsync(Patience);
         Assert.False(silent.IsCompleted);
         answered.SetResult();

@@ -1,11 +1,11 @@
 namespace LogBroker.Client.Tests;
 
-/// <summary>The end of a consumer does not depend on how callbacks behave.</summary>
+/// <summary>A consumer shuts down however its callbacks behave.</summary>
 public sealed class ConsumerEndTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
-    /// <summary>DisposeAsync waited until OnAssigned was done, and did not tell it to be.</summary>
+    /// <summary>Regression: DisposeAsync waited for OnAssigned without cancelling it.</summary>
     [Fact]
     public async Task DisposingCancelsARunningCallback()
     {
@@ -26,7 +26,7 @@ public sealed class ConsumerEndTests
         Assert.Equal(0, broker.Groups.Look("g", static g => g.Members.Count));
     }
 
-    /// <summary>Nor did it end before the callback did.</summary>
+    /// <summary>Regression: DisposeAsync did not return until the callback did.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -53,7 +53,7 @@ public sealed class ConsumerEndTests
         never.SetResult();
     }
 
-    /// <summary>What is proven is committed although OnRevoking does not end.</summary>
+    /// <summary>Processed records are committed although OnRevoking hangs.</summary>
     [Fact]
     public async Task ACallbackThatHangsDoesNotBlockTheFinalCommit()
     {
@@ -68,7 +68,7 @@ public sealed class ConsumerEndTests
         never.SetResult();
     }
 
-    /// <summary>The memory of the part that was being read stayed taken.</summary>
+    /// <summary>Regression: the memory of the fetched data that was being read was never released.</summary>
     [Fact]
     public async Task AConsumerDisposedInsideItsOwnLoopReleasesItsMemoryAfterTheLoop()
     {

@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client.Tests;
 
-/// <summary>Several members, coordinators that move, and members that are fenced: no record is skipped, what is kept goes on.</summary>
+/// <summary>Rebalances, coordinator failover and fencing: no record is skipped, and retained partitions keep delivering.</summary>
 public sealed class ConsumerGroupTests
 {
     [Fact]
@@ -63,7 +63,7 @@ public sealed class ConsumerGroupTests
         bool busyIsRevoked = first.Consumer.Assignment[0].Partition != busy;
         if (busyIsRevoked)
         {
-            // It is not given to the second before the first has finished its record.
+            // The second member does not get the partition until the first has finished its record.
             Assert.Contains(new TopicPartition("t", busy), first.Consumer.Core.Partitions.All.Select(static h => h.Id));
             Assert.Empty(second.Consumer.Assignment);
         }
@@ -77,7 +77,7 @@ public sealed class ConsumerGroupTests
         Assert.Equal(2, first.Seen.Count + second.Seen.Count);
     }
 
-    /// <summary>The rebalance waited for a batch that waited for more records, until the one or the other gave up.</summary>
+    /// <summary>Regression: the rebalance waited for a batch that waited for more records, until one of them timed out.</summary>
     [Fact]
     public async Task AnIncompleteBatchIsDeliveredWhenOneOfItsPartitionsIsRevoked()
     {
@@ -93,7 +93,7 @@ public sealed class ConsumerGroupTests
         Assert.True(await moving.WaitAsync(TimeSpan.FromSeconds(30)));
         Assert.Equal(4, batches.Current.Count);
 
-        // It is handled before its partition goes to the other one.
+        // The batch is handled before its partition moves to the other member.
         Assert.Empty(second.Consumer.Assignment);
         Task<bool> next = batches.MoveNextAsync().AsTask();
         await second.HoldsAsync(1);
@@ -110,7 +110,7 @@ public sealed class ConsumerGroupTests
         await using LogBrokerClient client = Clients.Of(broker);
         ConsumerOptions options = ConsumerRun.Options() with
         {
-            // Longer than this test has patience for.
+            // Longer than the timeout of this test.
             Read = new ReadOptions { FetchMaxWait = TimeSpan.FromSeconds(60), UnreachableTimeout = Timeout.InfiniteTimeSpan },
         };
         await using var first = new ConsumerRun(client, options);
@@ -147,14 +147,16 @@ public sealed class ConsumerGroupTests
         await Wait.UntilAsync(() => assigned.Count == 2);
         Assert.Equal(["t/0"], lost);
 
-        // Nothing was committed, so everything comes again.
+        // Nothing was committed, so all records are redelivered.
         await run.HasSeenAsync(10);
         Assert.Equal([0, 1, 2, 3, 4, 0, 1, 2, 3, 4], run.OffsetsOf(0));
         await run.Consumer.CommitAsync();
         Assert.InRange(broker.Groups.CommittedOf("g", "t"), 4, 5);
     }
 
-    /// <summary>Found by the rebalance storm: a commit of what was lost in hand looked answered, and nobody had made it.</summary>
+    /// <summary>
+    /// Found by the rebalance storm: committing a record of a lost partition appeared to succeed, but nothing was committed.
+    /// </summary>
     [Fact]
     public async Task CommittingARecordOfALostPartitionFails()
     {
@@ -221,7 +223,7 @@ public sealed class ConsumerGroupTests
         Assert.Empty(lost);
     }
 
-    /// <summary>The address that was known of a node was taken in place of the one that others named, for ever.</summary>
+    /// <summary>Regression: the client kept using a node's old address instead of the one that other nodes reported.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -242,7 +244,7 @@ public sealed class ConsumerGroupTests
         Assert.Single(await client.Groups.GetCommittedAsync("g"));
     }
 
-    /// <summary>Found by the rebalance storm: whoever began in that moment was told that a server cannot be reached.</summary>
+    /// <summary>Found by the rebalance storm: a member that started during the failover failed with an unreachable-server error.</summary>
     [Fact]
     public async Task AMemberThatStartsDuringCoordinatorFailoverWaitsForTheNewCoordinator()
     {
@@ -303,14 +305,14 @@ public sealed class ConsumerGroupTests
 
         await Wait.UntilAsync(() => seen.Count == 3 * produced);
 
-        // Each partition is committed to its end; one that was lost with its last records in hand after it was read once more.
+        // Each partition is committed to its end. One that was lost during its last records is read again first.
         await Wait.UntilAsync(() => Enumerable.Range(0, 3).All(p => groups.CommittedOf("g", "t", p) == produced));
         foreach (ConsumerRun run in runs)
         {
             await run.DisposeAsync();
         }
 
-        // A commit never passes a record that nobody has seen, nor falls back.
+        // A commit never passes an undelivered record, and never moves back.
         Assert.All(Enumerable.Range(0, 3), p => Assert.Equal(produced, groups.CommittedOf("g", "t", p)));
 
         ValueTask Note(ConsumedRecord record)

@@ -3,12 +3,12 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace LogBroker.Client.Tests;
 
-/// <summary>A consumer while no broker answers, and one whose place another process has taken.</summary>
+/// <summary>A consumer while no broker is reachable, and a consumer that another process has replaced.</summary>
 public sealed class ConsumerOutageTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
-    /// <summary>A service ended itself, with exit code 0, because its broker was started a little later.</summary>
+    /// <summary>Regression: a service exited with code 0 because its broker started a little later.</summary>
     [Fact]
     public async Task AConsumerWaitsForItsBrokerAndReportsTheOutage()
     {
@@ -50,11 +50,11 @@ public sealed class ConsumerOutageTests
         {
             while (true)
             {
-                await ConsumerRun.TakeAsync(consumer, 1); // what is there already comes first
+                await ConsumerRun.TakeAsync(consumer, 1); // prefetched records come first
             }
         });
         await broker.StartAsync();
-        Assert.Equal(["0"], await ConsumerRun.TakeAsync(consumer, 1)); // its old membership, which the group still has, is not in its way
+        Assert.Equal(["0"], await ConsumerRun.TakeAsync(consumer, 1)); // its old membership, still in the group, does not block it
     }
 
     /// <summary>A host gives all its services together 30 s.</summary>
@@ -89,7 +89,7 @@ public sealed class ConsumerOutageTests
         Assert.Contains(lines.All, static l => l.StartsWith("403 Warning group g: leaving failed"));
     }
 
-    /// <summary>Two processes with one instance id by mistake took the place from each other for ever.</summary>
+    /// <summary>Regression: two processes with the same instance id fenced each other forever.</summary>
     [Fact]
     public async Task AConsumerReplacedByANewerInstanceFailsEachPollAndDoesNotRejoin()
     {
@@ -107,7 +107,7 @@ public sealed class ConsumerOutageTests
             {
                 while (true)
                 {
-                    await ConsumerRun.TakeAsync(older, 1); // what was fetched already may come first
+                    await ConsumerRun.TakeAsync(older, 1); // prefetched records may come first
                 }
             });
             Assert.Equal(ErrorCode.UnreleasedInstanceId, replaced.Reason);

@@ -2,10 +2,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client.Tests;
 
-/// <summary>Where a partition begins when that fails at first.</summary>
+/// <summary>How a consumer recovers when it cannot determine the start position of a partition.</summary>
 public sealed class ConsumerPreparationTests
 {
-    /// <summary>The first ask failed, the second waited for ever, also after a seek.</summary>
+    /// <summary>Regression: the first poll failed and the second hung, even after a seek.</summary>
     [Fact]
     public async Task WithoutAStartPositionEachPollFailsUntilASeek()
     {
@@ -23,7 +23,7 @@ public sealed class ConsumerPreparationTests
         Assert.Equal(["3", "4"], await ConsumerRun.TakeAsync(consumer, 2));
     }
 
-    /// <summary>A partition whose preparation had failed once for good was held and never read.</summary>
+    /// <summary>Regression: after one non-retriable failure, the partition stayed assigned but was never read.</summary>
     [Fact]
     public async Task AFailedStartPositionLookupIsRetriedAtTheNextPoll()
     {
@@ -38,7 +38,7 @@ public sealed class ConsumerPreparationTests
         Assert.Equal(["0", "1"], await ConsumerRun.TakeAsync(consumer, 2));
     }
 
-    /// <summary>A seek in OnAssigned is where it begins, and what is committed is known all the same.</summary>
+    /// <summary>A seek in OnAssigned sets the start position, but the committed offset is still fetched.</summary>
     [Fact]
     public async Task ASeekInOnAssignedDoesNotHideTheCommittedOffset()
     {

@@ -5,7 +5,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client.Tests;
 
-/// <summary>A consumer that is read in the background, and what it has seen.</summary>
+/// <summary>Runs a consumer in the background and collects its records.</summary>
 internal sealed class ConsumerRun : IAsyncDisposable
 {
     private readonly CancellationTokenSource _stop = new();
@@ -19,7 +19,7 @@ internal sealed class ConsumerRun : IAsyncDisposable
 
     public Consumer Consumer { get; }
 
-    /// <summary>Where each record was and what it said, in the order in which they were handed out.</summary>
+    /// <summary>The position and value of each record, in delivery order.</summary>
     public ConcurrentQueue<(TopicPartition Partition, long Offset, string Value)> Seen { get; } = new();
 
     /// <summary>True when the consumer ended with an error.</summary>
@@ -45,7 +45,7 @@ internal sealed class ConsumerRun : IAsyncDisposable
         await producer.FlushAsync();
     }
 
-    /// <summary>The values of records that are there without waiting for more than so many.</summary>
+    /// <summary>Consumes the given number of records and returns their values.</summary>
     public static async Task<List<string>> TakeAsync(Consumer consumer, int count)
     {
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
@@ -68,7 +68,7 @@ internal sealed class ConsumerRun : IAsyncDisposable
 
     public IEnumerable<long> OffsetsOf(int partition) => Seen.Where(s => s.Partition.Partition == partition).Select(static s => s.Offset);
 
-    /// <summary>Stops reading; what was handed out is proven. The consumer stays in its group.</summary>
+    /// <summary>Stops reading. Delivered records count as processed, and the consumer stays in its group.</summary>
     public async Task StopAsync()
     {
         await _stop.CancelAsync();

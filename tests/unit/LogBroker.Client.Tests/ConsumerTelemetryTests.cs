@@ -6,11 +6,11 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LogBroker.Client.Tests;
 
-/// <summary>What a consumer measures carries the name of its group.</summary>
+/// <summary>A consumer's metrics and spans carry the name of its group.</summary>
 public sealed class ConsumerTelemetryTests
 {
     /// <summary>
-    /// Partitions were held and never read, the loop of commits ended without a word, and the caller met what a listener had thrown.
+    /// Regression: a listener's exception reached the caller, left assigned partitions unread, and silently ended the commit loop.
     /// </summary>
     [Theory]
     [InlineData(true)]

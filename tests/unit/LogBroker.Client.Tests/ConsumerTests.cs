@@ -4,7 +4,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace LogBroker.Client.Tests;
 
-/// <summary>One member: what is proven, what is committed, what comes again.</summary>
+/// <summary>A single group member: which records count as processed, are committed, or are redelivered.</summary>
 public sealed class ConsumerTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
@@ -66,7 +66,7 @@ public sealed class ConsumerTests
         await ConsumerRun.ProduceAsync(client, 5, 1);
         await Wait.UntilAsync(() => broker.Groups.CommittedOf("g", "t") == 6);
 
-        // What is committed is not committed again.
+        // An unchanged offset is not committed again.
         Assert.InRange(broker.Groups.CommitsSeen, commits + 1, commits + 2);
     }
 
@@ -272,7 +272,7 @@ public sealed class ConsumerTests
         Assert.Equal(["1", "2"], await ConsumerRun.TakeAsync(consumer, 2));
     }
 
-    /// <summary>An ask that threw did not count as one: the interval ran out although the caller had asked in time.</summary>
+    /// <summary>Regression: a poll that threw did not count, so the interval expired although the caller had polled in time.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -296,8 +296,8 @@ public sealed class ConsumerTests
     }
 
     /// <summary>
-    /// An ask while the goodbye was under way joined anew, met the member that had not left yet, and was told later that it had come too
-    /// late.
+    /// Regression: a poll rejoined while LeaveGroup was in flight, collided with the old membership, and got the poll interval error only
+    /// later.
     /// </summary>
     [Fact]
     public async Task APollWhileTheMemberIsLeavingFailsAndTheNextOneRejoinsAfterwards()

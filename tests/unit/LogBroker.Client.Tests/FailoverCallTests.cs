@@ -3,7 +3,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace LogBroker.Client.Tests;
 
-/// <summary>Who is asked: bootstrap servers, nodes, the controller, leaders.</summary>
+/// <summary>How requests are routed to bootstrap servers, nodes, the controller and leaders.</summary>
 public sealed class FailoverCallTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
@@ -195,7 +195,7 @@ public sealed class FailoverCallTests
         Assert.Equal(["n2:1", "n3:1", "boot:1"], book.InOrder(useOtherServer: true));
         Assert.Equal(["n3:1", "boot:1", "n2:1"], book.InOrder(useOtherServer: true));
 
-        // What node 1 advertises counts when it changes.
+        // A change of node 1's advertised address takes effect.
         book.Learn(2, "n2:1", [new BrokerNode(1, "n1:2", "")]);
         Assert.Equal("n1:2", book.AddressOf(1));
         Assert.Equal("boot:1", book.InOrder()[^1]);

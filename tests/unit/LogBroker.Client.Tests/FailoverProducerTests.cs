@@ -4,7 +4,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace LogBroker.Client.Tests;
 
-/// <summary>Producers that go from leader to leader: nothing twice, nothing out of order, unknown only what is unknown.</summary>
+/// <summary>Producers during leader changes: no duplicates, no reordering, and no needless unknown outcomes.</summary>
 public sealed class FailoverProducerTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
@@ -104,7 +104,7 @@ public sealed class FailoverProducerTests
         await producer.FlushAsync().WaitAsync(Patience);
         heard.CheckAllWritten(cluster, 2);
 
-        // Now it refuses, late, what it got before; and leads again.
+        // The old leader now refuses the earlier batches, too late, and then leads again.
         cluster.Node(1).Resume();
         cluster.Elect(0, 1);
         cluster.Elect(1, 1);
@@ -122,7 +122,7 @@ public sealed class FailoverProducerTests
         await using Producer producer = client.CreateProducer();
         await producer.ProduceAsync("t", ProducerFaultTests.Record(0, 0));
 
-        // Node 1 refuses for good, but says so only after node 2 has the batch, whose ack waits.
+        // Node 1's permanent refusal arrives only after node 2 has the batch, while node 2's ack is held back.
         var late = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var second = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         cluster.Node(1).AckGate = late.Task;
@@ -161,7 +161,7 @@ public sealed class FailoverProducerTests
         Task second = producer.ProduceAsync("t", ProducerFaultTests.Record(2, 0)).AsTask();
         Task flushed = producer.FlushAsync();
 
-        // When node 2 has this one, its sender has looked at the other partition as well.
+        // Once node 2 has this record, its sender has checked the other partition too.
         await producer.ProduceAsync("t", ProducerFaultTests.Record(3, 1)).AsTask().WaitAsync(Patience);
         Assert.Equal(1, cluster.Node(2).BatchesSeen);
         late.SetResult();
@@ -175,7 +175,7 @@ public sealed class FailoverProducerTests
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
 
-        // Its clock stands: no refusal is so late that it counts as lost.
+        // The clock is frozen, so no refusal times out and counts as a lost response.
         var clock = new FakeTimeProvider();
         await using LogBrokerClient client = cluster.Client(new LogBrokerClientOptions { TimeProvider = clock });
         await using Producer producer = client.CreateProducer(new ProducerOptions { EnableIdempotence = false });
@@ -270,7 +270,7 @@ public sealed class FailoverProducerTests
         heard.CheckOutcomes(cluster, 3);
     }
 
-    /// <summary>What became of each record: the numbers go up, record n belongs to partition n modulo their count.</summary>
+    /// <summary>Collects the outcome of each numbered record. Record n belongs to partition n modulo the partition count.</summary>
     private sealed class Heard
     {
         private readonly Lock _lock = new();

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace LogBroker.Client.Tests;
 
-/// <summary>Readers that go from replica to replica: no record missed, none twice.</summary>
+/// <summary>Readers that switch replicas neither miss nor repeat a record.</summary>
 public sealed class FailoverReaderTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
@@ -108,7 +108,7 @@ public sealed class FailoverReaderTests
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
 
-        // Its clock stands: no follower is late.
+        // The clock is frozen, so no follower times out.
         var options = new LogBrokerClientOptions { Rack = "rack3", TimeProvider = new FakeTimeProvider() };
         await using LogBrokerClient client = cluster.Client(options);
         await FillAsync(client, 10);
@@ -136,7 +136,7 @@ public sealed class FailoverReaderTests
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
 
-        // Its clock stands: no follower is late.
+        // The clock is frozen, so no follower times out.
         var options = new LogBrokerClientOptions { Rack = "rack2", TimeProvider = new FakeTimeProvider() };
         await using LogBrokerClient client = cluster.Client(options);
         long known = 4;

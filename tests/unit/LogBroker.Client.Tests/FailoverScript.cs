@@ -1,8 +1,8 @@
 namespace LogBroker.Client.Tests;
 
 /// <summary>
-/// A script of faults and changes of leaders, drawn from a seed: leaders that hand over, die, hang or lag, answers that are lost, hints
-/// that are stale or missing, a controller that is away. Ends with a whole cluster.
+/// A seeded script of faults: leaders that transfer leadership, die, hang or lag, lost responses, stale or missing leader hints, and an
+/// unavailable controller. The cluster is healthy at the end.
 /// </summary>
 internal sealed class FailoverScript(FakeCluster cluster, int seed)
 {
@@ -13,7 +13,7 @@ internal sealed class FailoverScript(FakeCluster cluster, int seed)
     private readonly int _partitions = cluster.Node(1).Partitions("t").Count;
     private int _pauses;
 
-    /// <summary>Does something before each step.</summary>
+    /// <summary>Runs the script, and invokes the callback before each step.</summary>
     public async Task RunAsync(Func<Task> step, int steps)
     {
         var faults = new Random(seed + 1);

@@ -4,7 +4,7 @@ using LogBroker.Rpc.Server;
 
 namespace LogBroker.Client.Tests;
 
-/// <summary>The Topics service of the fake broker, and what Cluster has besides metadata.</summary>
+/// <summary>The fake broker's Topics service, and the methods of its Cluster service other than metadata.</summary>
 internal static class FakeAdmin
 {
     public static void Add(GrpcServices services, FakeBroker broker)

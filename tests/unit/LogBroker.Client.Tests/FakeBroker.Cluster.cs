@@ -6,7 +6,7 @@ using StatusDetails = LogBroker.Protocol.StatusDetails;
 
 namespace LogBroker.Client.Tests;
 
-/// <summary>What a fake broker does as one of several nodes: leads some partitions, refuses others, names leaders, hangs.</summary>
+/// <summary>The fake broker as a cluster node: it leads some partitions, refuses others with leader hints, and can hang.</summary>
 internal sealed partial class FakeBroker
 {
     private volatile TaskCompletionSource? _sleep;
@@ -22,61 +22,61 @@ internal sealed partial class FakeBroker
     /// <summary>True for topics that can be read by key.</summary>
     public Func<string, bool> IsTable { get; set; } = _ => true;
 
-    /// <summary>An answer of a table has room for so many keys.</summary>
+    /// <summary>The most keys that fit in one table response.</summary>
     public int TableKeysMax { get; set; } = int.MaxValue;
 
-    /// <summary>Addresses of all nodes of the cluster, by number; empty for a node alone.</summary>
+    /// <summary>Addresses of all nodes of the cluster, by number; empty for a single node.</summary>
     public IReadOnlyDictionary<int, string> Peers { get; set; } = new Dictionary<int, string>();
 
     /// <summary>The nodes that it knows to be removed.</summary>
     public IReadOnlyList<int> Removed { get; set; } = [];
 
-    /// <summary>True when this node leads a partition, whatever its metadata say.</summary>
+    /// <summary>True when this node leads a partition, regardless of its metadata.</summary>
     public Func<int, bool> Leads { get; set; } = _ => true;
 
     /// <summary>The epoch in which this node leads a partition; 0 takes batches for any epoch.</summary>
     public Func<int, int> EpochOf { get; set; } = _ => 0;
 
-    /// <summary>What a refusal says about the leader of a partition (-1 for the metadata log): metadata of the error.</summary>
+    /// <summary>The leader hint for a partition (-1 for the metadata log), sent as the metadata of an error.</summary>
     public Func<int, Dictionary<string, string>> HintOf { get; set; } = _ => [];
 
     /// <summary>True when this node makes changes of topics and hands out producer ids.</summary>
     public Func<bool> IsController { get; set; } = () => true;
 
-    /// <summary>Producer ids of the whole cluster; null for a node alone.</summary>
+    /// <summary>Producer ids of the whole cluster; null for a single node.</summary>
     public Func<long>? ProducerIds { get; set; }
 
     /// <summary>How many records of a partition this node, as a follower, knows to be committed.</summary>
     public Func<int, long> KnownEnd { get; set; } = _ => long.MaxValue;
 
-    /// <summary>The error that fetches of a partition are answered with, for testing what a reader does about it.</summary>
+    /// <summary>The error to return for fetches of a partition.</summary>
     public Func<FetchPartition, ErrorCode> FetchFault { get; set; } = _ => ErrorCode.None;
 
     /// <summary>The status with which it refuses StreamFetch, as an older broker or a service mesh does; null serves it.</summary>
     public Rpc.StatusCode? StreamRefusal { get; set; }
 
-    /// <summary>What is wrong with its replicas, or null.</summary>
+    /// <summary>The damage to report for its replicas, or null.</summary>
     public BrokerError? Damage { get; set; }
 
-    /// <summary>What those who ask for a producer id are answered with.</summary>
+    /// <summary>The error to return for producer id requests.</summary>
     public ErrorCode ProducerIdRefusal { get; set; }
 
-    /// <summary>What is wrong with the records of a batch, or null.</summary>
+    /// <summary>Validates the records of a batch. Returns the error, or null.</summary>
     public Func<ProduceBatch, BrokerError?> RecordCheck { get; set; } = _ => null;
 
-    /// <summary>Changes the answer to a fetch before it goes.</summary>
+    /// <summary>Modifies a fetch response before it is sent.</summary>
     public Action<FetchResponse> FetchTwist { get; set; } = _ => { };
 
-    /// <summary>The error that questions for offsets of a partition are answered with.</summary>
+    /// <summary>The error to return for offset requests of a partition.</summary>
     public Func<ListOffsetsPartition, ErrorCode> ListFault { get; set; } = _ => ErrorCode.None;
 
-    /// <summary>Completes when parked fetches must look again who leads.</summary>
+    /// <summary>Completes when parked fetches must check the leader again.</summary>
     public Task LeadershipMoved { get; set; } = new TaskCompletionSource().Task;
 
-    /// <summary>What it tells producers of its window.</summary>
+    /// <summary>The in-flight limit that it reports to producers.</summary>
     public int BatchesInFlightMax { get; init; } = 1024;
 
-    /// <summary>For how long it says that it has had any record; null as brokers that do not know it.</summary>
+    /// <summary>The age that it reports for every record; null imitates brokers that do not report ages.</summary>
     public long? AgeMs { get; set; }
 
     public int MetadataAsked => _metadataAsked;
@@ -86,24 +86,24 @@ internal sealed partial class FakeBroker
     /// <summary>Produce streams that were opened.</summary>
     public int StreamsOpened => _streamsOpened;
 
-    /// <summary>A produce stream is answered when this completes.</summary>
+    /// <summary>Opening a produce stream waits for this task.</summary>
     public Task OpenGate { get; set; } = Task.CompletedTask;
 
-    /// <summary>Whom receipts name as the next leader.</summary>
+    /// <summary>The node that receipts announce as the next leader.</summary>
     public int NextLeader { get; set; }
 
     public int FetchesSeen => _fetchesSeen;
 
     public int ControllerRefusals => _controllerRefusals;
 
-    // Calls run side by side.
+    // Calls run concurrently.
     private int _metadataAsked;
     private int _acksSent;
     private int _streamsOpened;
     private int _fetchesSeen;
     private int _controllerRefusals;
 
-    /// <summary>Dies, and starts again where nobody has heard of it.</summary>
+    /// <summary>Kills the broker and restarts it at a new address.</summary>
     public async Task RestartElsewhereAsync()
     {
         await KillAsync();
@@ -112,10 +112,10 @@ internal sealed partial class FakeBroker
         await StartAsync();
     }
 
-    /// <summary>Stops answering, as a process that is stopped: connections stay, and what arrives waits.</summary>
+    /// <summary>Stops responding, like a suspended process: connections stay open, and requests wait.</summary>
     public void Pause() => _sleep ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Goes on with what has waited.</summary>
+    /// <summary>Resumes, and serves the waiting requests.</summary>
     public void Resume() => Interlocked.Exchange(ref _sleep, null)?.TrySetResult();
 
     /// <summary>Throws unless this node is the controller.</summary>
@@ -137,7 +137,7 @@ internal sealed partial class FakeBroker
         }
     }
 
-    /// <summary>Loses the answer to the next creation or deletion of a topic.</summary>
+    /// <summary>Drops the response to the next creation or deletion of a topic.</summary>
     public bool LosesAnswer { get; set; }
 
     public void LoseAnswerOnce()

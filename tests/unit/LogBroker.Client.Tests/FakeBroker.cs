@@ -18,28 +18,26 @@ internal enum Verdict
     /// <summary>Appends and acknowledges.</summary>
     Serve,
 
-    /// <summary>Answers with <see cref="FakeBroker.Refusal"/> and writes nothing.</summary>
+    /// <summary>Responds with <see cref="FakeBroker.Refusal"/> and writes nothing.</summary>
     Refuse,
 
-    /// <summary>Appends and cuts the stream in place of an ack.</summary>
+    /// <summary>Appends, and breaks the stream instead of sending an ack.</summary>
     WriteAndCut,
 
-    /// <summary>Cuts the stream without writing.</summary>
+    /// <summary>Breaks the stream without writing.</summary>
     Cut,
 
-    /// <summary>Appends and says nothing at all.</summary>
+    /// <summary>Appends and never responds.</summary>
     WriteAndKeepSilent,
 
-    /// <summary>Appends and answers that the outcome is unknown.</summary>
+    /// <summary>Appends and reports an unknown outcome.</summary>
     WriteAndSayUnknown,
 
-    /// <summary>Answers that the outcome is unknown, and it was not written: a leader that resigned, and was outvoted.</summary>
+    /// <summary>Reports an unknown outcome without writing, like a leader that resigned and whose entry was discarded.</summary>
     SayUnknown,
 }
 
-/// <summary>
-/// A broker in memory behind the real gRPC server, that can be killed, restarted on its port, and told to misbehave.
-/// </summary>
+/// <summary>An in-memory broker on the real gRPC server. Tests can kill it, restart it on its port, and inject faults.</summary>
 internal sealed partial class FakeBroker : IAsyncDisposable
 {
     private readonly ConcurrentDictionary<string, FakePartition[]> _topics = new();
@@ -48,10 +46,10 @@ internal sealed partial class FakeBroker : IAsyncDisposable
     private long _lastProducerId;
     private int _topicsMade;
 
-    /// <summary>Asked for each batch, with its number from 1.</summary>
+    /// <summary>Chooses how to handle each batch. Batches are numbered from 1.</summary>
     public Func<int, FakePartition, Verdict> Judge { get; set; } = (_, _) => Verdict.Serve;
 
-    /// <summary>What refused batches are answered with.</summary>
+    /// <summary>The error to return for refused batches.</summary>
     public ErrorCode Refusal { get; set; } = ErrorCode.Busy;
 
     public ErrorCode MissingPartitionError { get; set; } = ErrorCode.UnknownTopicOrPartition;
@@ -64,7 +62,7 @@ internal sealed partial class FakeBroker : IAsyncDisposable
 
     public int NodeId { get; init; } = 1;
 
-    /// <summary>Who leads a partition; null for this node, in epoch 1.</summary>
+    /// <summary>The leader of a partition; null for this node, in epoch 1.</summary>
     public Func<int, (int NodeId, string Address, int Epoch)>? LeaderOf { get; set; }
 
     public FakeAccess Access { get; } = new();
@@ -104,7 +102,7 @@ internal sealed partial class FakeBroker : IAsyncDisposable
         return broker;
     }
 
-    /// <summary>Makes a topic, in place of one that has its name.</summary>
+    /// <summary>Creates a topic, and replaces any topic of the same name.</summary>
     public void AddTopic(string topic, int partitions)
     {
         string id = Interlocked.Increment(ref _topicsMade).ToString("x32", CultureInfo.InvariantCulture);
@@ -182,7 +180,7 @@ internal sealed partial class FakeBroker : IAsyncDisposable
                 ReceiveBytesMax = Limits.RequestBytesMax,
                 OffersDirectConnections = true,
 
-                // Calls that come through a TlsFront say https.
+                // Calls that come through a TlsProxy have the scheme https.
                 ConfigureListener = listen => listen.KestrelServerOptions.AllowAlternateSchemes = true,
             },
             services);
@@ -348,7 +346,7 @@ internal sealed partial class FakeBroker : IAsyncDisposable
         }
     }
 
-    /// <summary>False cuts the stream.</summary>
+    /// <summary>Returns false to break the stream.</summary>
     private bool Serve(
         ProduceBatch batch, HashSet<(string, int, long)> failed, System.Threading.Channels.ChannelWriter<ProduceResponse> acks)
     {
@@ -424,7 +422,7 @@ internal sealed partial class FakeBroker : IAsyncDisposable
         return true;
     }
 
-    /// <summary>Tests are in a hurry.</summary>
+    /// <summary>Removes the retry delay, so that tests run fast.</summary>
     private static Google.Rpc.Status WithoutWait(Google.Rpc.Status error)
     {
         if (error.Details.FirstOrDefault(d => d.TypeUrl.EndsWith("RetryInfo", StringComparison.Ordinal)) is { } wait)

@@ -3,8 +3,8 @@ using System.Globalization;
 namespace LogBroker.Client.Tests;
 
 /// <summary>
-/// Three fake brokers that share the committed records of one topic "t", as if replicated, and change leaders when told to. Epochs of a
-/// partition only grow. Node numbers are from 1; what a node says about leaders can be made to lag.
+/// Three fake brokers that share the committed records of one topic "t", as if replicated, and change leaders on request. A partition's
+/// epoch only grows. Nodes are numbered from 1, and their leader metadata can be made stale.
 /// </summary>
 internal sealed class FakeCluster : IAsyncDisposable
 {
@@ -27,7 +27,7 @@ internal sealed class FakeCluster : IAsyncDisposable
     /// <summary>True when refusals name the leader.</summary>
     public bool GivesHints { get; set; } = true;
 
-    /// <summary>What a node believes about a partition's leader; null for the truth.</summary>
+    /// <summary>The leader that a node reports for a partition; null for the real leader.</summary>
     public Func<int, int, (int Node, int Epoch)?> Belief { get; set; } = (_, _) => null;
 
     /// <summary>All bootstrap servers.</summary>
@@ -94,7 +94,7 @@ internal sealed class FakeCluster : IAsyncDisposable
         RetryBackoff = TimeSpan.FromMilliseconds(2),
         RetryBackoffMax = TimeSpan.FromMilliseconds(50),
 
-        // A dead node refuses at once; one that lives must not pass for dead because the machine is busy.
+        // A dead node refuses at once. A live node must not look dead because the machine is busy.
         ConnectTimeout = Clients.ConnectTimeMax,
         NodeConnectTimeout = Clients.ConnectTimeMax,
     });

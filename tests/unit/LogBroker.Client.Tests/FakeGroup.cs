@@ -13,32 +13,32 @@ internal sealed class FakeMember(string id)
 
     public JoinOpen Open { get; set; } = new();
 
-    /// <summary>What it may read.</summary>
+    /// <summary>The partitions that it may read.</summary>
     public HashSet<TopicPartition> Assigned { get; } = [];
 
-    /// <summary>What it is to let go of.</summary>
+    /// <summary>The partitions that it must release.</summary>
     public HashSet<TopicPartition> Revoking { get; } = [];
 
     public HashSet<TopicPartition> Target { get; set; } = [];
 
-    /// <summary>Messages on the way to its stream; completed with an exception to end it. Null while it has none.</summary>
+    /// <summary>Messages queued for its stream; completed with an exception to end it. Null while it has no stream.</summary>
     public ChannelWriter<JoinResponse>? Stream { get; set; }
 
-    /// <summary>Of the last assignment on its stream.</summary>
+    /// <summary>The number of the last assignment on its stream.</summary>
     public int Number { get; set; }
 
-    /// <summary>Of the streams that it has opened.</summary>
+    /// <summary>The attempt number of its latest stream.</summary>
     public int Attempt { get; set; }
 
     public int Heartbeats { get; set; }
 
-    /// <summary>What it said last that it holds, with the ids of the topics.</summary>
+    /// <summary>The partitions that it last reported as owned, with their topic ids.</summary>
     public IReadOnlyList<AssignedPartitions> Held { get; set; } = [];
 }
 
 /// <summary>
-/// One group by the rules of KIP-848, without a clock: members join, are given partitions only after others have let go of them, keep their
-/// epoch until they have let go of theirs, and are fenced when a test says so. Used under the lock of <see cref="FakeGroups"/>.
+/// A group that follows KIP-848, without a clock. Members get partitions only after others have released them, keep their epoch until they
+/// have released their own, and are fenced on a test's request. Used under the lock of <see cref="FakeGroups"/>.
 /// </summary>
 internal sealed class FakeGroup(string id)
 {
@@ -46,7 +46,7 @@ internal sealed class FakeGroup(string id)
 
     public int Epoch { get; private set; }
 
-    /// <summary>What topics are called besides their names.</summary>
+    /// <summary>Maps a topic name to its id.</summary>
     public Func<string, string> TopicIdOf { get; init; } = static _ => string.Empty;
 
     public SortedDictionary<string, FakeMember> Members { get; } = new(StringComparer.Ordinal);
@@ -75,7 +75,7 @@ internal sealed class FakeGroup(string id)
                 return ErrorCode.UnknownMember;
             }
 
-            // An epoch below its own is that of a member whose stream broke before it had heard of the latest.
+            // A lower epoch means that the member's stream broke before it received the latest one.
             HashSet<TopicPartition> held = Set(open.Held);
             if (open.MemberEpoch > member.Epoch || open.Attempt <= member.Attempt
                 || !held.All(p => member.Assigned.Contains(p) || member.Revoking.Contains(p)))
@@ -92,7 +92,7 @@ internal sealed class FakeGroup(string id)
         member ??= new FakeMember(open.MemberId);
         Members[open.MemberId] = member;
         Attach(member, open, stream);
-        member.Revoking.Clear(); // who joins anew holds nothing
+        member.Revoking.Clear(); // a rejoining member owns nothing
         Rebalance(all);
         if (member.Epoch == 0)
         {
@@ -103,7 +103,7 @@ internal sealed class FakeGroup(string id)
         return ErrorCode.None;
     }
 
-    /// <summary>Takes note of what a member has let go of.</summary>
+    /// <summary>Records which partitions a member has released.</summary>
     public void Heartbeat(FakeMember member, JoinHeartbeat beat)
     {
         member.Heartbeats++;
@@ -116,7 +116,7 @@ internal sealed class FakeGroup(string id)
         member.Stream?.TryWrite(new JoinResponse { Heartbeat = new GroupHeartbeat { MemberEpoch = member.Epoch } });
     }
 
-    /// <summary>Others get what a member was to let go of once it holds none of it.</summary>
+    /// <summary>Reassigns a member's revoked partitions once it has released all of them.</summary>
     private void LetGo(FakeMember member, HashSet<TopicPartition> held)
     {
         if (member.Revoking.Count > 0 && !member.Revoking.Overlaps(held))
@@ -140,7 +140,7 @@ internal sealed class FakeGroup(string id)
         }
     }
 
-    /// <summary>Deals out anew: everybody keeps what fits into an even share.</summary>
+    /// <summary>Reassigns partitions. Each member keeps as many as fit into an even share.</summary>
     public void Rebalance(IReadOnlyList<TopicPartition> all)
     {
         Epoch++;

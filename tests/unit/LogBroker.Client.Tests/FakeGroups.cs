@@ -10,7 +10,8 @@ using StatusDetails = LogBroker.Protocol.StatusDetails;
 namespace LogBroker.Client.Tests;
 
 /// <summary>
-/// The group coordinator of a fake broker, or of several that share it as if it were replicated: only the one that coordinates answers.
+/// The group coordinator of a fake broker. Several brokers can share it as if it were replicated, and only the coordinating one serves
+/// requests.
 /// </summary>
 internal sealed class FakeGroups
 {
@@ -27,25 +28,25 @@ internal sealed class FakeGroups
     /// <summary>The node that coordinates all groups.</summary>
     public FakeBroker Coordinator { get; private set; }
 
-    /// <summary>What the coordinator is told to advertise; null for where it is.</summary>
+    /// <summary>The address that the coordinator advertises; null for its real address.</summary>
     public string? Advertised { get; set; }
 
-    /// <summary>False keeps quiet about who coordinates when another node is asked.</summary>
+    /// <summary>When false, other nodes send no coordinator hint.</summary>
     public bool GivesHints { get; set; } = true;
 
-    /// <summary>An error in place of storing an offset.</summary>
+    /// <summary>The error to return instead of storing an offset.</summary>
     public Func<CommittedOffset, ErrorCode> CommitFault { get; set; } = _ => ErrorCode.None;
 
-    /// <summary>An error in place of saying what is committed.</summary>
+    /// <summary>The error to return instead of committed offsets.</summary>
     public Func<ErrorCode> CommittedFault { get; set; } = () => ErrorCode.None;
 
-    /// <summary>An error in place of taking a member.</summary>
+    /// <summary>The error to return instead of admitting a member.</summary>
     public Func<JoinOpen, ErrorCode> JoinFault { get; set; } = _ => ErrorCode.None;
 
-    /// <summary>What a method waits for, by its name, before it does anything.</summary>
+    /// <summary>Returns the task that a method, given by name, waits for before it runs.</summary>
     public Func<string, Task> AnswerGate { get; set; } = _ => Task.CompletedTask;
 
-    /// <summary>The names of methods that were asked for.</summary>
+    /// <summary>The names of the methods that were called.</summary>
     public ConcurrentQueue<string> Asked { get; } = new();
 
     public int CommitsSeen { get; private set; }
@@ -70,7 +71,7 @@ internal sealed class FakeGroups
         FakeGroupsAdmin.Add(services, broker);
     }
 
-    /// <summary>Adds a method whose answers wait for <see cref="AnswerGate"/>.</summary>
+    /// <summary>Adds a method whose responses wait for <see cref="AnswerGate"/>.</summary>
     public static void Unary<TRequest, TResponse>(
         GrpcServices services, FakeBroker broker, Rpc.Method<TRequest, TResponse> method, Func<TRequest, TResponse> response)
         where TRequest : class
@@ -127,7 +128,7 @@ internal sealed class FakeGroups
     public long CommittedOf(string group, string topic, int partition = 0) =>
         Look(group, g => g.Offsets.GetValueOrDefault(new TopicPartition(topic, partition))?.Offset ?? -1);
 
-    /// <summary>Ends a session: the member's partitions go to others at once, and it hears of it.</summary>
+    /// <summary>Ends a session: the member's partitions are reassigned at once, and the member is notified.</summary>
     public void Fence(string group, string memberId, ErrorCode code = ErrorCode.FencedMemberEpoch) => With(group, g =>
     {
         if (g.Members.TryGetValue(memberId, out FakeMember? member))
@@ -136,11 +137,11 @@ internal sealed class FakeGroups
         }
     });
 
-    /// <summary>32 hex digits that are others after each <see cref="Remake"/>; empty when there is no such topic.</summary>
+    /// <summary>32 hex digits that change with each <see cref="Remake"/>; empty when there is no such topic.</summary>
     public string TopicIdOf(string topic) =>
         _topics.TryGetTopic(topic, out FakePartition[] partitions) ? partitions[0].TopicId : string.Empty;
 
-    /// <summary>Deletes a topic and makes it again, empty: commits of it are gone. <see cref="TellMembers"/> says so.</summary>
+    /// <summary>Recreates a topic without records or commits. Call <see cref="TellMembers"/> to announce it.</summary>
     public void Remake(string topic)
     {
         lock (_lock)
@@ -153,7 +154,7 @@ internal sealed class FakeGroups
         }
     }
 
-    /// <summary>Sends the members that have partitions of a topic their assignment again, with its id of now.</summary>
+    /// <summary>Resends the assignment, with the current topic id, to the members that have partitions of a topic.</summary>
     public void TellMembers(string topic)
     {
         lock (_lock)
@@ -165,7 +166,7 @@ internal sealed class FakeGroups
         }
     }
 
-    /// <summary>Breaks the stream of every member, which keep their places.</summary>
+    /// <summary>Breaks the stream of every member. The members stay in the group.</summary>
     public void BreakStreams()
     {
         lock (_lock)
@@ -200,7 +201,7 @@ internal sealed class FakeGroups
         }
     }
 
-    /// <summary>As the real coordinator.</summary>
+    /// <summary>Enforces the real coordinator's limit per request.</summary>
     public static void RequireCount(string field, int count)
     {
         if (count > 10_000)
@@ -209,7 +210,7 @@ internal sealed class FakeGroups
         }
     }
 
-    /// <summary>The partitions of all topics that any member of a group asks for.</summary>
+    /// <summary>The partitions of all topics that any member of a group subscribes to.</summary>
     public IReadOnlyList<TopicPartition> Partitions(FakeGroup group) =>
     [
         .. _topics.TopicNames

@@ -7,7 +7,7 @@ using WireState = LogBroker.Protocol.V1.GroupState;
 
 namespace LogBroker.Client.Tests;
 
-/// <summary>What the fake coordinator says about groups, and how it changes them.</summary>
+/// <summary>The fake coordinator's admin methods, which describe and change groups.</summary>
 internal static class FakeGroupsAdmin
 {
     public static void Add(GrpcServices services, FakeBroker broker)

@@ -5,7 +5,7 @@ using WireReceipt = LogBroker.Protocol.V1.ProduceReceipt;
 
 namespace LogBroker.Client.Tests;
 
-/// <summary>A partition of the fake broker: a list of batches and the memory of producers, by the rules of the real one.</summary>
+/// <summary>A partition of the fake broker: a list of batches and the producer state, with the real broker's rules.</summary>
 internal sealed class FakePartition(string topic, int partition, string topicId)
 {
     private readonly Lock _lock = new();
@@ -13,7 +13,7 @@ internal sealed class FakePartition(string topic, int partition, string topicId)
     private readonly Dictionary<long, ProducerMemory> _producers = [];
     private TaskCompletionSource _grown = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>32 hex digits: others for each topic that gets the name.</summary>
+    /// <summary>32 hex digits that change when the topic is recreated.</summary>
     public string TopicId => topicId;
 
     public long LogStart { get; private set; }
@@ -143,7 +143,7 @@ internal sealed class FakePartition(string topic, int partition, string topicId)
         }
     }
 
-    /// <summary>Makes the last batch one that older brokers stored: its checksum is right, and it is not the gzip that it says.</summary>
+    /// <summary>Gives the last batch a valid checksum but invalid gzip, as older brokers could store it.</summary>
     public void MakeUnreadable()
     {
         lock (_lock)
@@ -153,7 +153,7 @@ internal sealed class FakePartition(string topic, int partition, string topicId)
         }
     }
 
-    /// <summary>What happens when producer state expires.</summary>
+    /// <summary>Simulates the expiry of producer state.</summary>
     public void ForgetProducers()
     {
         lock (_lock)

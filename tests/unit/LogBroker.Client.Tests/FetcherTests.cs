@@ -2,12 +2,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client.Tests;
 
-/// <summary>Fetch loops that meet what they cannot go on with: the caller is told, and the next ask reads everything.</summary>
+/// <summary>When a fetch loop fails, the caller gets the error and the next poll reads all records.</summary>
 public sealed class FetcherTests
 {
-    /// <summary>
-    /// The loop of a server ended, and its place was kept: whatever was to be read from that server again hung, the other partitions too.
-    /// </summary>
+    /// <summary>Regression: a server's fetch loop ended but stayed registered, so all later reads from that server hung.</summary>
     [Theory]
     [InlineData(ErrorCode.PartitionQuarantined)]
     [InlineData(ErrorCode.Internal)]
@@ -21,7 +19,7 @@ public sealed class FetcherTests
         using var seen = new Seen(consumer);
         await seen.ReadUntilAsync(6);
 
-        // The log start is never told: with it, a fetch that was refused before would rightly fail as out of range.
+        // The log start lookup never succeeds. Otherwise a fetch that was refused earlier would rightly fail as out of range.
         int asked = 0;
         broker.ListFault = _ => Interlocked.Increment(ref asked) > 0 ? code : ErrorCode.None;
         broker.FetchFault = p => p.Partition == 0 && Volatile.Read(ref asked) == 0 ? ErrorCode.OffsetOutOfRange : ErrorCode.None;
@@ -29,7 +27,7 @@ public sealed class FetcherTests
         Task reading = seen.ReadUntilAsync(12);
         await Wait.UntilAsync(() => Volatile.Read(ref asked) > 0);
 
-        // A topic that is not known is nothing to bother the caller with.
+        // An unknown topic is not reported to the caller.
         if (code != ErrorCode.UnknownTopicOrPartition)
         {
             Assert.Equal(code, (await Assert.ThrowsAsync<LogBrokerException>(() => reading)).Reason);
@@ -39,7 +37,7 @@ public sealed class FetcherTests
         await reading;
     }
 
-    /// <summary>The same, of an answer that ended the loop; and what had been handed over of it was given back under its reader.</summary>
+    /// <summary>Regression: a bad response ended the fetch loop, and its memory was released while the reader still used it.</summary>
     [Fact]
     public async Task AResponseForTheWrongPartitionFailsReadsFromThatServerAndTheNextPollResumes()
     {
@@ -72,7 +70,7 @@ public sealed class FetcherTests
         await ConsumerRun.ProduceAsync(client, from, 3, partition: 1);
     }
 
-    /// <summary>Which records a consumer has handed out.</summary>
+    /// <summary>Collects the records that a consumer has delivered.</summary>
     private sealed class Seen(Consumer consumer) : IDisposable
     {
         private readonly HashSet<(int, long)> _records = [];

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace LogBroker.Client.Tests;
 
-/// <summary>Groups looked at and changed from outside.</summary>
+/// <summary>Inspecting and changing groups through the admin client.</summary>
 public sealed class GroupsAdminTests
 {
     [Fact]
@@ -43,8 +43,7 @@ public sealed class GroupsAdminTests
     }
 
     /// <summary>
-    /// Deleted records were lag, and the age of the first of them could not be asked for: nothing was known of just the groups that were
-    /// furthest behind.
+    /// Regression: deleted records counted as lag, and looking up their age failed, so the lag of the slowest groups was unknown.
     /// </summary>
     [Fact]
     public async Task LagCountsFromTheLogStartWhenRetentionHasPassedTheCommittedOffset()
@@ -61,7 +60,9 @@ public sealed class GroupsAdminTests
         Assert.Equal(4, (await client.Groups.DescribeAsync("g")).Partitions[0].Lag);
     }
 
-    /// <summary>It was what the record itself says: years for imported history, nothing for a clock that is ahead.</summary>
+    /// <summary>
+    /// Regression: lag used the record's timestamp, which gave years for imported history and zero for a clock that is ahead.
+    /// </summary>
     [Fact]
     public async Task TimeLagCountsFromTheAppendTime()
     {
@@ -74,7 +75,7 @@ public sealed class GroupsAdminTests
         Assert.Equal(0, broker.FetchesSeen);
     }
 
-    /// <summary>Each eight partitions were given the whole time of a request, one after the other.</summary>
+    /// <summary>Regression: each set of eight partitions got a full request timeout, one after the other.</summary>
     [Fact]
     public async Task TimeLagLookupsForManyPartitionsShareOneDeadline()
     {
@@ -96,9 +97,7 @@ public sealed class GroupsAdminTests
         Assert.All(lag.Partitions, static p => Assert.Null(p.Time));
     }
 
-    /// <summary>
-    /// Through a port-forward: the broker advertises where it is within its cluster, and the first call of a client was for a group.
-    /// </summary>
+    /// <summary>As with a port-forward: the broker advertises its internal address, and the client's first call is a group call.</summary>
     [Fact]
     public async Task ACoordinatorIsReachedAtItsWorkingAddressInsteadOfItsAdvertisedOne()
     {

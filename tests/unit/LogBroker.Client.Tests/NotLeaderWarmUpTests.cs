@@ -1,6 +1,6 @@
 namespace LogBroker.Client.Tests;
 
-/// <summary>What a process runs once when it first writes to a replicated topic.</summary>
+/// <summary>The JIT warm-up that a process runs when it first writes to a replicated topic.</summary>
 public sealed class NotLeaderWarmUpTests
 {
     /// <summary>Anything else means that it ended early, and the rest of the code was not run.</summary>

@@ -1,8 +1,8 @@
 namespace LogBroker.Client.Tests;
 
 /// <summary>
-/// The time of a record begins when it is handed over. It used to begin when the topic was known, for which a server that hangs was
-/// waited for as long as any call may take.
+/// The delivery timeout starts when a record is passed to the producer. It used to start once metadata arrived, which could take a full
+/// request timeout with a server that hangs.
 /// </summary>
 public sealed class ProducerDeadlineTests
 {
@@ -31,7 +31,7 @@ public sealed class ProducerDeadlineTests
         }
         finally
         {
-            broker.Resume(); // or the producer would not end
+            broker.Resume(); // or disposing would hang
         }
 
         await using Producer later = client.CreateProducer();
@@ -59,11 +59,11 @@ public sealed class ProducerDeadlineTests
         }
         finally
         {
-            clock.Skip(TimeSpan.FromMinutes(5)); // or the producer would not end
+            clock.Skip(TimeSpan.FromMinutes(5)); // or disposing would hang
         }
     }
 
-    /// <summary>A call may take longer than all that is waited for here.</summary>
+    /// <summary>Creates a client whose request timeout is longer than every wait in these tests.</summary>
     private static LogBrokerClient ClientOf(FakeBroker broker, TimeProvider clock) => new(new LogBrokerClientOptions
     {
         Servers = broker.Address,
@@ -71,7 +71,7 @@ public sealed class ProducerDeadlineTests
         TimeProvider = clock,
     });
 
-    /// <summary>Time passes as always, and now and then much of it at once. Timers do not notice.</summary>
+    /// <summary>A real clock that can jump forward. Jumps do not affect timers.</summary>
     private sealed class SkippingClock : TimeProvider
     {
         private long _skipped;

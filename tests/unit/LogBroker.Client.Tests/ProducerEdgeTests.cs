@@ -3,12 +3,12 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client.Tests;
 
-/// <summary>Bad records, small windows, topics made anew: what goes wrong for one record must not harm the others.</summary>
+/// <summary>Bad records, small windows and recreated topics: one record's failure must not affect the others.</summary>
 public sealed class ProducerEdgeTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
-    /// <summary>The batch that was opened for such a record stayed, empty, and held up its partition until the delivery timeout.</summary>
+    /// <summary>Regression: the empty batch opened for such a record blocked its partition until the delivery timeout.</summary>
     [Theory]
     [InlineData("many")]
     [InlineData("null key")]
@@ -36,7 +36,7 @@ public sealed class ProducerEdgeTests
         Assert.Equal(0, producer.BufferedBytes);
     }
 
-    /// <summary>A batch that was held back unsent filled the window that the next one waited for.</summary>
+    /// <summary>Regression: an unsent batch filled the in-flight window that the next batch waited for.</summary>
     [Fact]
     public async Task AWindowOfOneBatchIsEnoughForManyPartitions()
     {
@@ -88,7 +88,7 @@ public sealed class ProducerEdgeTests
         Assert.Equal(0, producer.BufferedBytes);
     }
 
-    /// <summary>Its partition went while it waited for memory, which was given to it and never came back.</summary>
+    /// <summary>Regression: the partition was deleted while the record waited for memory, and that memory leaked.</summary>
     [Fact]
     public async Task ARecordWhosePartitionIsDeletedWhileItWaitsForMemoryReleasesTheMemory()
     {
@@ -120,7 +120,7 @@ public sealed class ProducerEdgeTests
 
     private static ProducerRecord Record(string value) => new(System.Text.Encoding.UTF8.GetBytes(value));
 
-    /// <summary>Good when it is looked at one by one, bad when it is copied: as a list that somebody changes meanwhile.</summary>
+    /// <summary>Headers that are valid when read one by one and invalid when copied, like a list that is modified concurrently.</summary>
     private sealed class ChangingHeaders : IReadOnlyList<RecordHeader>
     {
         public int Count => 1;

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace LogBroker.Client.Tests;
 
-/// <summary>Exactly once and in order, whatever happens on the way.</summary>
+/// <summary>Records are written exactly once and in order despite broker and network faults.</summary>
 public sealed class ProducerFaultTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
@@ -267,7 +267,7 @@ public sealed class ProducerFaultTests
         ValueTask<ProduceReceipt> second = producer.ProduceAsync("t", Record(1, 0));
         await Wait.UntilAsync(() => broker.BatchesSeen == 2);
 
-        // Now the answers come in order: the late good one for the first batch, then the refusal of the second.
+        // The responses now arrive in order: the late ack of the first batch, then the refusal of the second.
         broker.AckGate = null;
         gate.SetResult();
         var e = await Assert.ThrowsAsync<LogBrokerException>(async () => await second);

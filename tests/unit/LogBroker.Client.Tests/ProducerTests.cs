@@ -27,7 +27,7 @@ public sealed class ProducerTests
         await using Producer producer = client.CreateProducer();
         await producer.ProduceAsync("t", ProducerFaultTests.Record(0, 0));
 
-        // Nothing is acknowledged before all are handed over, however long that takes.
+        // Nothing is acknowledged until all records are enqueued, however long that takes.
         var handedOver = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         broker.AckGate = handedOver.Task;
         ValueTask<ProduceReceipt>[] waiting =

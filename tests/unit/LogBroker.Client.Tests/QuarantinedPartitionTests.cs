@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Client.Tests;
 
 /// <summary>
-/// A partition that is damaged has no leader, and waiting for one is in vain: readers and producers end at once with the reason.
+/// A quarantined partition has no leader and waiting does not help, so readers and producers fail at once with the reason.
 /// </summary>
 public sealed class QuarantinedPartitionTests
 {
@@ -36,7 +36,7 @@ public sealed class QuarantinedPartitionTests
             node.Damage = new BrokerError(ErrorCode.PartitionQuarantined, "partition t/0 is quarantined: bad crc");
         }
 
-        // The first answer must come within this time too, also on a loaded machine.
+        // The first response must arrive within this timeout too, even on a loaded machine.
         await using LogBrokerClient client = cluster.Client(new LogBrokerClientOptions { RequestTimeout = TimeSpan.FromSeconds(5) });
         LogBrokerException read = await Assert.ThrowsAsync<LogBrokerException>(
             async () => await client.ReadAsync("t", Position.Start, Position.End).CountAsync().AsTask().WaitAsync(Patience));

@@ -4,10 +4,10 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace LogBroker.Client.Tests;
 
-/// <summary>Assignments that come late, from streams that have ended or before a loss, and topics that take a name over.</summary>
+/// <summary>Stale assignments, from closed streams or from before a lost membership, and recreated topics.</summary>
 public sealed class RebalancerTests
 {
-    /// <summary>What was assigned on a stream that had broken was taken after the next one had been opened without it.</summary>
+    /// <summary>Regression: an assignment from a broken stream was applied after the next stream had been opened without it.</summary>
     [Fact]
     public async Task AnAssignmentFromAnEarlierStreamIsIgnoredOnceTheNextStreamIsOpen()
     {
@@ -22,7 +22,7 @@ public sealed class RebalancerTests
         Assert.False(acted);
     }
 
-    /// <summary>A loss took what had been assigned after it, so that the coordinator counted on a member that read nothing.</summary>
+    /// <summary>Regression: a lost membership also dropped later assignments, so the member did not read its partitions.</summary>
     [Fact]
     public async Task ALostMembershipDropsOnlyPartitionsAssignedBeforeTheLoss()
     {
@@ -41,7 +41,7 @@ public sealed class RebalancerTests
         Assert.False(acted);
     }
 
-    /// <summary>Without a word for a whole session everything is lost, once, and had again by the next stream.</summary>
+    /// <summary>After a session timeout all partitions are lost once, and the next stream gets them back.</summary>
     [Fact]
     public async Task ASessionTimeoutOpensANewStream()
     {
@@ -61,7 +61,7 @@ public sealed class RebalancerTests
         await run.HasSeenAsync(3);
         await Wait.UntilAsync(() =>
         {
-            // Once more if a heartbeat was answered meanwhile: then the session goes on.
+            // Repeat if a heartbeat response arrived meanwhile, because that extends the session.
             if (lost.IsEmpty && run.Consumer.Core.Partitions.All.Count > 0)
             {
                 clock.Advance(TimeSpan.FromSeconds(46));
@@ -71,7 +71,7 @@ public sealed class RebalancerTests
         });
         await Wait.UntilAsync(() =>
         {
-            // It waits before it opens the next one. No faster than real time, in which heartbeats are answered.
+            // The member backs off before the next stream. Advance no faster than real time, so that heartbeat responses can arrive.
             clock.Advance(TimeSpan.FromMilliseconds(1));
             return run.Seen.Count == 6;
         });
@@ -80,7 +80,7 @@ public sealed class RebalancerTests
     }
 
     /// <summary>
-    /// A topic was deleted and made again: the member took the new one's partition for the old one's, said that it held it, and was fenced.
+    /// Regression: the member confused a recreated topic's partition with the old one, reported it as owned, and was fenced.
     /// </summary>
     [Fact]
     public async Task PartitionsOfARecreatedTopicAreTreatedAsNew()
@@ -106,7 +106,7 @@ public sealed class RebalancerTests
         Assert.Equal([0, 1, 2, 3, 4, 0, 1, 2], run.OffsetsOf(0));
         Assert.Equal(["assigned t/0", "revoking t/0", "assigned t/0"], told);
 
-        // How far the old topic was handled is not committed for the new one.
+        // The old topic's offset is not committed for the new topic.
         Assert.Empty(broker.Groups.Stored);
         int joins = broker.Groups.JoinsSeen;
         broker.Groups.BreakStreams();
@@ -122,7 +122,9 @@ public sealed class RebalancerTests
         }
     }
 
-    /// <summary>The new topic had no such offset as the consumer wanted next, and that ended it before the group told it.</summary>
+    /// <summary>
+    /// Regression: the consumer's offset was out of range in the new topic, and it failed before the new assignment arrived.
+    /// </summary>
     [Fact]
     public async Task ARecreatedTopicDoesNotFailAConsumerThatAwaitsItsNewAssignment()
     {
@@ -136,7 +138,7 @@ public sealed class RebalancerTests
         broker.FetchTwist = fetched => Interlocked.Add(ref refused, fetched.Partitions.Count(static p => p.Error is not null));
         broker.Groups.Remake("t");
 
-        // It believes the second refusal; a fourth shows that it went on after that.
+        // The consumer acts on the second refusal. A fourth shows that it continued after that.
         await Wait.UntilAsync(() => Volatile.Read(ref refused) >= 4 || run.HasFailed);
         broker.Groups.TellMembers("t");
         await ConsumerRun.ProduceAsync(client, 5, 2);
@@ -149,7 +151,7 @@ public sealed class RebalancerTests
 
     private static PartitionKey Key(int partition) => new(new TopicPartition("t", partition), string.Empty);
 
-    /// <summary>A rebalancer that holds t/0 and is not done with revoking it before it may.</summary>
+    /// <summary>A rebalancer that owns t/0 and whose revocation blocks until the test allows it.</summary>
     private sealed class Held : IAsyncDisposable
     {
         private readonly TaskCompletionSource _isRevoking = new(TaskCreationOptions.RunContinuationsAsynchronously);

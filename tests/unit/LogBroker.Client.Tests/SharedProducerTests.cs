@@ -4,7 +4,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace LogBroker.Client.Tests;
 
-/// <summary>One producer that lives long, and that many requests share.</summary>
+/// <summary>One long-lived producer that many requests share.</summary>
 public sealed class SharedProducerTests : IAsyncLifetime
 {
     private static readonly ProducerRecord Order = new(new byte[] { 1 });
@@ -46,7 +46,7 @@ public sealed class SharedProducerTests : IAsyncLifetime
         await Assert.AllAsync(requests, request => Assert.ThrowsAsync<LogBrokerException>(() => request));
     }
 
-    /// <summary>Pulsar's flush went on throwing an old failure (apache/pulsar#14598).</summary>
+    /// <summary>Pulsar's flush kept throwing an old failure (apache/pulsar#14598).</summary>
     [Fact]
     public async Task AReportedFailureOfAHelpersRecordFailsNoLaterFlush()
     {

@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client.Tests;
 
-/// <summary>A compacted topic by key.</summary>
+/// <summary>Reading a compacted topic by key.</summary>
 public sealed class TableTests
 {
     [Fact]
@@ -26,7 +26,7 @@ public sealed class TableTests
         Assert.Equal(["pears 1", "apples -", "plums -", "pears 1"], many.Select(e => $"{e.Key} {(e.HasValue ? $"{e.Value}" : "-")}"));
     }
 
-    /// <summary>Values may be so large that one answer has no room for them: the call failed, though nobody asked for too much.</summary>
+    /// <summary>Regression: a call with a valid number of keys failed because the values did not fit in one response.</summary>
     [Fact]
     public async Task KeysAreRequestedInPartsWhenOneResponseCannotHoldAllValues()
     {

@@ -1,11 +1,11 @@
 namespace LogBroker.Client.Tests;
 
-/// <summary>A window of time has every record whose time lies in it.</summary>
+/// <summary>A time window includes every record whose timestamp lies in it.</summary>
 public sealed class TimeWindowTests
 {
     private static readonly long[] Times = [1_000, 2_000, 9_999_000, 3_000, 500, 4_000, 5_000, 2_500];
 
-    /// <summary>One producer's clock was ahead, and what came after its record was in no window.</summary>
+    /// <summary>Regression: one producer's clock was ahead, and the records after its record appeared in no window.</summary>
     [Theory]
     [InlineData("@1:@5", new long[] { 1_000, 2_000, 3_000, 4_000, 2_500 })]
     [InlineData("start:@3", new long[] { 1_000, 2_000, 500, 2_500 })]

@@ -2,10 +2,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client.Tests;
 
-/// <summary>Changes whose time ends without an answer.</summary>
+/// <summary>Admin changes that time out without a response.</summary>
 public sealed class UnansweredChangeTests
 {
-    /// <summary>Creating a topic was said to have failed, and it was there the next time.</summary>
+    /// <summary>Regression: creating a topic was reported as failed although the topic was created.</summary>
     [Fact]
     public async Task AChangeWithoutAResponseHasAnUnknownOutcome()
     {

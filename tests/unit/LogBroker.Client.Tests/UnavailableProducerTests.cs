@@ -6,14 +6,14 @@ using Microsoft.Extensions.Time.Testing;
 namespace LogBroker.Client.Tests;
 
 /// <summary>
-/// What a producer says at its deadline when nobody takes its records: <em>unavailable</em> of those that were never sent or refused
-/// each time, <em>unknown</em> of those that somebody has. It used to say TIMEOUT of all that were not sent.
+/// The error at the delivery deadline: <em>unavailable</em> for records that were never sent or always refused, and <em>unknown</em> for
+/// those that a broker may have written. All unsent records used to fail with TIMEOUT.
 /// </summary>
 public sealed class UnavailableProducerTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
-    /// <summary>Its time is enough for a first record when its client is connected.</summary>
+    /// <summary>A short timeout that suffices for a first record if the client is already connected.</summary>
     private static readonly ProducerOptions Hasty = new() { DeliveryTimeout = TimeSpan.FromSeconds(5), BatchesInFlightMax = 1 };
 
     private static readonly string InTime = $"within {Hasty.DeliveryTimeout.TotalSeconds} s";
@@ -63,12 +63,12 @@ public sealed class UnavailableProducerTests
         await Clients.ConnectAsync(client);
         await using Producer producer = client.CreateProducer(Hasty);
 
-        // A refusal that was overcome long ago is no reason of what follows.
+        // An old refusal that was resolved is not reported as the cause of a later failure.
         int refused = 0;
         cluster.Node(1).Leads = _ => Interlocked.Increment(ref refused) > 2;
         await producer.ProduceAsync("t", ProducerFaultTests.Record(0, 0)).AsTask().WaitAsync(Patience);
 
-        // What is sent again is refused, and nobody gives a new epoch: the second record never goes out.
+        // The retry is refused and no new producer epoch is available, so the second record is never sent.
         cluster.Controller = 0;
         cluster.Node(1).Refusal = ErrorCode.NotLeader;
         int seen = cluster.Node(1).BatchesSeen;
@@ -123,7 +123,7 @@ public sealed class UnavailableProducerTests
         Assert.Equal([known], cluster.Node(1).Partition("t").Values());
     }
 
-    /// <summary>Its stream ended after it had been chosen for the batch: that counted as an attempt, and the batch as sent.</summary>
+    /// <summary>Regression: a stream closed after it was chosen for a batch. That counted as an attempt, and the batch as sent.</summary>
     [Fact]
     public async Task ABatchThatNoStreamAcceptedCountsAsUnsent()
     {
@@ -133,7 +133,7 @@ public sealed class UnavailableProducerTests
         await using Producer owner = client.CreateProducer(Hasty with { EnableIdempotence = false });
         ProducerCore core = owner.Core;
 
-        // The sender of the producer is left in the middle of connecting, and this one does its work.
+        // The producer's own sender is stuck connecting, and this sender replaces it.
         using var deaf = new TcpListener(IPAddress.Loopback, 0);
         deaf.Start();
         string server = deaf.LocalEndpoint.ToString()!;
@@ -164,7 +164,9 @@ public sealed class UnavailableProducerTests
         return await FailsForSureAsync(producer, number);
     }
 
-    /// <summary>An attempt may be under way when the time is up, or the broker ends: then another is made.</summary>
+    /// <summary>
+    /// Produces until a record fails definitely. Tries again if an attempt was in flight at the timeout or when the broker stopped.
+    /// </summary>
     internal static async Task<LogBrokerException> FailsForSureAsync(Producer producer, int number)
     {
         for (int tries = 1; ; tries++)

@@ -4,7 +4,7 @@ using LogBroker.Client.Tests;
 
 namespace LogBroker.Client.Tests;
 
-/// <summary>One record through a client before all tests: no test's deadline has to cover that the code is compiled.</summary>
+/// <summary>Sends one record before all tests, so that JIT compilation does not count against any test's deadline.</summary>
 public sealed class WarmClient : IAsyncLifetime
 {
     public async ValueTask InitializeAsync()

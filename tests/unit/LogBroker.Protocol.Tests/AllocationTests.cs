@@ -4,8 +4,8 @@ using LogBroker.Protocol.V1;
 
 namespace LogBroker.Protocol.Tests;
 
-/// <summary>Records cost the codecs of batches and messages no memory of their own.</summary>
-/// <remarks>Runs alone: the runtime adds to a thread's count of allocated bytes at each collection that tests beside it cause.</remarks>
+/// <summary>The batch and message codecs allocate nothing per record.</summary>
+/// <remarks>Runs alone, because garbage collections caused by parallel tests add to a thread's count of allocated bytes.</remarks>
 [CollectionDefinition(nameof(AllocationTests), DisableParallelization = true)]
 [Collection(nameof(AllocationTests))]
 public sealed class AllocationTests

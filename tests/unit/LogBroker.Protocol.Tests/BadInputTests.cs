@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace LogBroker.Protocol.Tests;
 
-/// <summary>The rows that a batch alone can show; each test names its row.</summary>
+/// <summary>The bad inputs of docs/internals/faults.md that concern a single batch. Test names cite their numbers.</summary>
 public sealed class BadInputTests
 {
     private static readonly byte[] Valid = Batches.OfValues("one", "two", "three");
@@ -241,7 +241,7 @@ public sealed class BadInputTests
         }
     }
 
-    /// <summary>A record with a right length in front of this body; positions count from the record's start.</summary>
+    /// <summary>Checks a record with this body and a correct length prefix. Positions count from the record's start.</summary>
     private static void ExpectBody(string text, byte[] body, int at) => ExpectRecord(text, [.. Batches.Varint(body.Length), .. body], at);
 
     private static void ExpectRecord(string text, byte[] record, int at)

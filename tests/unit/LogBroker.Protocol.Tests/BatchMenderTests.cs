@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace LogBroker.Protocol.Tests;
 
-/// <summary>What Kafka mends in the batches of its clients is mended, to the same bytes each time; the rest is refused as ever.</summary>
+/// <summary>Client batches are normalized as in Kafka, always to the same bytes. Other faults are still refused.</summary>
 public sealed class BatchMenderTests
 {
     private static readonly BatchRules Rules = Batches.Rules with { IsFromKafka = true, TimestampMsMin = long.MinValue };
@@ -53,7 +53,7 @@ public sealed class BatchMenderTests
     public void Attributes_of_records_are_cleared()
     {
         byte[] right = Of(CompressionCodec.None, Batches.Now, Batches.Now);
-        byte[] batch = Batches.Patched(right, b => b[BatchHeader.Bytes + 2] = 5); // behind a length of two bytes
+        byte[] batch = Batches.Patched(right, b => b[BatchHeader.Bytes + 2] = 5); // after a two-byte length
         Assert.Equal(ErrorCode.CorruptBatch, Batches.Validate(batch)?.Code);
         Assert.Null(Batches.ReadAll(batch, []));
         Assert.Null(BatchMender.Check(batch, Rules, out _));
@@ -108,7 +108,7 @@ public sealed class BatchMenderTests
         Assert.Equal((ErrorCode.RecordWithoutKey, "3-4,9"), (error!.Code, error.Metadata[RefusedRecords.MetadataKey]));
     }
 
-    /// <summary>The default producers of kafkajs, aiokafka and sarama could not write a single record.</summary>
+    /// <summary>Regression: the default producers of kafkajs, aiokafka and sarama could not write a single record.</summary>
     [Theory]
     [InlineData(0, 0)]
     [InlineData(-1, 0)]

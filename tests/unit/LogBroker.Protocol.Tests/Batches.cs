@@ -3,7 +3,7 @@ using System.Text;
 
 namespace LogBroker.Protocol.Tests;
 
-/// <summary>Makes batches, whole and broken ones, for tests.</summary>
+/// <summary>Builds valid and damaged batches for tests.</summary>
 internal static class Batches
 {
     public const long Now = 1_700_000_000_000;
@@ -60,7 +60,7 @@ internal static class Batches
 
     public static BrokerError? Validate(byte[] batch) => BatchValidator.Check(batch, Rules, out _);
 
-    /// <summary>Reads all records, or answers with the error that ended it.</summary>
+    /// <summary>Reads all records, or returns the error that stopped the read.</summary>
     public static BrokerError? ReadAll(ReadOnlyMemory<byte> bytes, List<LogRecord> records)
     {
         while (bytes.Length > 0)

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace LogBroker.Protocol.Tests;
 
-/// <summary>What other people's encoders write is read, in all its forms, and nobody's bytes do harm.</summary>
+/// <summary>The output of other encoders is read in all its forms, and damaged input is handled safely.</summary>
 public sealed class CodecTests
 {
     private const int RecordsOfEach = 40;
@@ -95,7 +95,7 @@ public sealed class CodecTests
         }
     }
 
-    /// <summary>Blocks that refer to earlier ones, checksums, a size, and a frame that is none: no client writes them today.</summary>
+    /// <summary>Linked blocks, checksums, a content size and a skippable frame. No client writes them today.</summary>
     [Fact]
     public void Lz4_is_read_with_all_optional_frame_features()
     {

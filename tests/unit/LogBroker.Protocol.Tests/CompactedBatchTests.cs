@@ -2,7 +2,7 @@ using System.Text;
 
 namespace LogBroker.Protocol.Tests;
 
-/// <summary>What compaction makes of a batch.</summary>
+/// <summary>How compaction rewrites a batch.</summary>
 public sealed class CompactedBatchTests
 {
     private const string GoldenEmpty =

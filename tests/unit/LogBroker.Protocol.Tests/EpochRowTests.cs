@@ -61,12 +61,12 @@ public sealed class EpochRowTests
 
     [Theory]
     [InlineData("02" + "000000000000032C" + "01" + "00000001" + "00")] // a later version
-    [InlineData("01" + "FFFFFFFFFFFFFFFE" + "01" + "00000001" + "00")] // no change number
-    [InlineData("01" + "000000000000032C" + "00" + "01" + "00000001")] // nobody votes
+    [InlineData("01" + "FFFFFFFFFFFFFFFE" + "01" + "00000001" + "00")] // no reassignment id
+    [InlineData("01" + "000000000000032C" + "00" + "01" + "00000001")] // no voters
     [InlineData("01" + "000000000000032C" + "01" + "00000000" + "00")] // no node
     [InlineData("01" + "000000000000032C" + "02" + "0000000100000001" + "00")] // a node twice
-    [InlineData("01" + "000000000000032C" + "01" + "00000001" + "01")] // the new list is missing
-    [InlineData("01" + "000000000000032C" + "01" + "00000001" + "00" + "00000002")] // bytes behind the lists
+    [InlineData("01" + "000000000000032C" + "01" + "00000001" + "01")] // the target voter set is missing
+    [InlineData("01" + "000000000000032C" + "01" + "00000001" + "00" + "00000002")] // bytes after the voter sets
     public void Invalid_voter_sets_count_as_damage_despite_a_valid_checksum(string lists)
     {
         byte[] bytes = Convert.FromHexString(Golden + lists);

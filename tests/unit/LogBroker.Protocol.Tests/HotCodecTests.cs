@@ -7,7 +7,7 @@ using LogBroker.Protocol.V1;
 
 namespace LogBroker.Protocol.Tests;
 
-/// <summary>The hand codecs are equal to the generated ones: same bytes out, same fields in.</summary>
+/// <summary>The hand-written codecs match the generated ones: they write the same bytes and read the same fields.</summary>
 public sealed class HotCodecTests
 {
     private const int Runs = 500;
@@ -35,7 +35,7 @@ public sealed class HotCodecTests
     {
         Samples.Holds(Samples.Fields, AgreesOnProduce).Check(4 * Runs);
 
-        // Many of them are batches. Counted among fields that are the same each time: others have fewer now and then.
+        // Many samples must be batches. They are counted on fixed input, because random input sometimes has fewer.
         int batches = Samples.Fields.Sample(4 * Runs, new Rnd(1), 50).Count(static bytes =>
             TryParse(ProduceRequest.Parser, bytes, out ProduceRequest? request) && request.Batch is not null);
         Assert.InRange(batches, Runs / 5, 4 * Runs);
@@ -161,7 +161,9 @@ public sealed class HotCodecTests
         Frame = new ReadEvent.Types.ReadFrame { HighWatermark = p.HighWatermark, LeaderEpoch = p.LeaderEpoch, Batches = p.Batches },
     };
 
-    /// <summary>What the generated parser takes, ours takes with the same fields; ours may take more where it does not look.</summary>
+    /// <summary>
+    /// Our parser must read the same fields from all that the generated parser accepts. It may accept more in fields that it skips.
+    /// </summary>
     private static bool AgreesOnProduce(byte[] bytes)
     {
         bool isRead = ProduceCodec.TryParse(Cut(bytes), out ProduceRequestView view);
@@ -266,7 +268,7 @@ public sealed class HotCodecTests
         }
     }
 
-    /// <summary>Segments of seven bytes, so that every field straddles a border some time.</summary>
+    /// <summary>Splits into segments of seven bytes, so that every field crosses a segment boundary in some sample.</summary>
     private static ReadOnlySequence<byte> Cut(byte[] bytes) =>
         Sequences.Cut(bytes, [.. Enumerable.Range(1, Math.Max(0, (bytes.Length - 1) / 7)).Select(i => i * 7)]);
 

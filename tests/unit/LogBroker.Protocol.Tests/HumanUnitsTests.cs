@@ -1,9 +1,9 @@
 namespace LogBroker.Protocol.Tests;
 
-/// <summary>Sizes and lengths of time have one spelling in every part: what one prints, all read.</summary>
+/// <summary>Sizes and durations have one format: every component parses what any other prints.</summary>
 public sealed class HumanUnitsTests
 {
-    /// <summary>The broker printed 5min, which the command line refused; the command line 1d 1h, which the broker refused.</summary>
+    /// <summary>Regression: the command line refused the broker's "5min", and the broker refused the command line's "1d 1h".</summary>
     [Theory]
     [InlineData("5min", 300_000)]
     [InlineData("5m", 300_000)]
@@ -50,7 +50,7 @@ public sealed class HumanUnitsTests
         }
     }
 
-    /// <summary>People see 1.4 KiB.</summary>
+    /// <summary>Users copy printed sizes such as 1.4 KiB.</summary>
     [Fact]
     public void FractionalSizesAreRoundedWithAUnitAndRefusedWithoutOne()
     {

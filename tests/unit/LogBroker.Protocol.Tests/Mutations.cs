@@ -1,6 +1,6 @@
 namespace LogBroker.Protocol.Tests;
 
-/// <summary>Damages bytes in the ways in which inputs are wrong: flips, changed bytes, cuts, repeats, and nonsense.</summary>
+/// <summary>Damages input with bit flips, changed bytes, truncation, repetition and random bytes.</summary>
 internal static class Mutations
 {
     public static byte[] Of(byte[] seed, Random random)

@@ -6,7 +6,7 @@ using Wire = LogBroker.Protocol.Peer.V1;
 
 namespace LogBroker.Protocol.Tests;
 
-/// <summary>The hand codecs of frames between nodes are equal to the generated ones: same bytes out, same fields in.</summary>
+/// <summary>The hand-written codecs for peer frames match the generated ones: they write the same bytes and read the same fields.</summary>
 public sealed class PeerCodecTests
 {
     private const int Runs = 500;
@@ -189,7 +189,9 @@ public sealed class PeerCodecTests
         return bytes;
     }
 
-    /// <summary>What both take has the same fields in both; ours refuses ids of a wrong size, and looks less closely elsewhere.</summary>
+    /// <summary>
+    /// Input that both parsers accept gives the same fields. Ours refuses ids of a wrong size, and is less strict elsewhere.
+    /// </summary>
     private static bool Agrees(byte[] bytes)
     {
         bool isFetch = PeerFetchCodec.TryParse(Cut(bytes), out PeerFetch fetch);

@@ -3,7 +3,7 @@ using FsCheck.Fluent;
 
 namespace LogBroker.Protocol.Tests;
 
-/// <summary>Whatever is built is valid and reads back; whatever is damaged is refused and never throws.</summary>
+/// <summary>Built batches are valid and round-trip. Damaged batches are refused without an exception.</summary>
 public sealed class RecordPropertyTests
 {
     private static readonly FsCheck.Gen<RecordModel> Records =
@@ -127,7 +127,7 @@ public sealed class RecordPropertyTests
             bool isRepaired = bytes.Length >= BatchHeader.Bytes && random.Next(4) != 0;
             if (isRepaired)
             {
-                // Otherwise nearly everything ends at the length or the checksum.
+                // Otherwise nearly every sample fails at the length or the checksum.
                 int batchLength = bytes.Length - BatchHeader.LengthPrefixBytes;
                 BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(BatchHeader.BatchLengthAt), batchLength);
                 BatchHeader.StampCrc(bytes);
@@ -137,7 +137,7 @@ public sealed class RecordPropertyTests
             Assert.True(error is not null || facts.TotalBytes == bytes.Length);
             Assert.True(error is null || error.Code != ErrorCode.Internal);
             BrokerError? readError = Batches.ReadAll(bytes, []);
-            bool isReadable = readError is null || facts.Codec != CompressionCodec.None; // the inside is the reader's to judge
+            bool isReadable = readError is null || facts.Codec != CompressionCodec.None; // the reader validates the contents
             Assert.True(error is not null || isReadable, $"accepted but not readable: {readError}");
             EpochRow.TryRead(bytes, out _);
             if (RecordBatch.TryParse(bytes, Limits.BatchBytesMax, out RecordBatch batch) == BatchFault.None

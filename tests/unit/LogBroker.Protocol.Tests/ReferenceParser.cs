@@ -3,8 +3,8 @@ using System.Numerics;
 namespace LogBroker.Protocol.Tests;
 
 /// <summary>
-/// The record format read in the plainest way, from its description and sharing no code with the product: copies everything,
-/// throws <see cref="FormatException"/> at the first thing that is wrong. What the walk of the broker is compared with.
+/// A simple parser of the record format, for comparison with the broker's validation. It shares no code with the product, copies
+/// everything, and throws <see cref="FormatException"/> at the first error.
 /// </summary>
 internal sealed class ReferenceParser(byte[] bytes)
 {
@@ -15,7 +15,7 @@ internal sealed class ReferenceParser(byte[] bytes)
 
     public sealed record Entry(long TimestampDelta, int OffsetDelta, byte[]? Key, byte[]? Value, Header[] Headers);
 
-    /// <summary>All records, or null when they do not parse as exactly so many with offsets 0, 1, 2, …</summary>
+    /// <summary>Returns all records, or null unless they parse as exactly the given count with offsets 0, 1, 2, …</summary>
     public static List<Entry>? Parse(byte[] records, int count)
     {
         try

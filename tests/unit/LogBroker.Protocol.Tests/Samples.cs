@@ -5,7 +5,7 @@ using RpcStatus = Google.Rpc.Status;
 
 namespace LogBroker.Protocol.Tests;
 
-/// <summary>Random values for properties, with the edges more often than chance would have them.</summary>
+/// <summary>Random values for property tests, biased toward edge cases.</summary>
 internal static class Samples
 {
     public static Gen<long> Longs { get; } = Gen.OneOf(

@@ -5,7 +5,7 @@ namespace LogBroker.Protocol.Tests;
 /// <summary>Makes sequences of several segments, as a socket delivers them.</summary>
 internal static class Sequences
 {
-    /// <summary>The bytes cut at these ascending positions; positions may repeat, which gives empty segments.</summary>
+    /// <summary>Splits the bytes at these ascending positions. A repeated position gives an empty segment.</summary>
     public static ReadOnlySequence<byte> Cut(ReadOnlyMemory<byte> bytes, params ReadOnlySpan<int> cuts)
     {
         int start = 0;

@@ -91,7 +91,7 @@ public sealed class RoundTripTests
         return (message, branches);
     }
 
-    /// <summary>Draws a type, with what writes random values of it by Avro's specification.</summary>
+    /// <summary>Generates a type, and a writer of random values of it that follows Avro's specification.</summary>
     private sealed class RandomAvro(Random random)
     {
         private const int KindsWithoutMembers = 9;

@@ -4,7 +4,7 @@ using static LogBroker.Schemas.Tests.Samples;
 
 namespace LogBroker.Schemas.Tests;
 
-/// <summary>What holds for every schema, tried on seeded random ones.</summary>
+/// <summary>Properties of every schema, checked on seeded random schemas.</summary>
 public sealed partial class SchemaPropertyTests
 {
     public static TheoryData<SchemaFormat> Types => [.. Enum.GetValues<SchemaFormat>()];

@@ -3,7 +3,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Storage.Tests;
 
-/// <summary>When records were appended, whatever time they say themselves.</summary>
+/// <summary>The log tracks when records were appended, regardless of their own timestamps.</summary>
 public sealed class AppendTimesTests
 {
     private const long MinuteMs = 60_000;
@@ -57,7 +57,7 @@ public sealed class AppendTimesTests
             Enumerable.Range(0, 10).Select(o => world.Log.AppendedMsOf(new Offset(o), Old)));
     }
 
-    /// <summary>The log was written by a version that knew only of its segments.</summary>
+    /// <summary>The log was written by a version that stored append times only per segment.</summary>
     [Fact]
     public void Without_stored_append_times_the_segment_time_or_a_plausible_record_timestamp_is_used()
     {
@@ -112,7 +112,7 @@ public sealed class AppendTimesTests
         Assert.Equal(beganMs + (2 * MinuteMs), world.Log.AppendedMsOf(new Offset(5), Old));
     }
 
-    /// <summary>A wiped disk was filled again from the leader's: all of it had just been appended.</summary>
+    /// <summary>Regression: after a wiped replica was refilled from the leader, all its records looked newly appended.</summary>
     [Fact]
     public void A_replica_gets_the_append_times_of_its_source_log()
     {
@@ -140,7 +140,7 @@ public sealed class AppendTimesTests
             Enumerable.Range(0, 6).Select(o => copy.Log.AppendedMsOf(new Offset(o), Old)));
     }
 
-    /// <summary>A month of records in a kilobyte, each age to a quarter.</summary>
+    /// <summary>The append times of a month fit in a kilobyte, and each age is accurate to a quarter.</summary>
     [Fact]
     public void Append_times_are_stored_compactly_and_stay_approximately_right()
     {

@@ -3,7 +3,9 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Storage.Tests;
 
-/// <summary>The data directory while nodes come and go: who may open it, its format (R44), deleted replicas (R39).</summary>
+/// <summary>
+/// The data directory when cluster membership changes: which node may open it, its format (R44), and deleted replicas (R39).
+/// </summary>
 public sealed class ChangingNodesTests
 {
     private static readonly NodeId Self = new(1);
@@ -154,7 +156,7 @@ public sealed class ChangingNodesTests
 
         public string? Refusal(DataDirectoryOptions options) => Open(options).Error?.Message;
 
-        /// <summary>Runs a step with a crash at one of its operations. True when it has fewer.</summary>
+        /// <summary>Runs a step with a crash at the given operation. Returns true if the step finished before that operation.</summary>
         public bool Survives(int operation, LossMode mode, Action step)
         {
             Machine.CrashAt = Machine.Operations + operation;
@@ -176,7 +178,7 @@ public sealed class ChangingNodesTests
             return opening.Log!;
         }
 
-        /// <summary>Writes a log of two segments that begins behind a reset, and closes it; its end.</summary>
+        /// <summary>Writes a log of two segments after a reset, closes it, and returns its end.</summary>
         public LogPosition Write(DataDirectory directory, PartitionId id)
         {
             PartitionLog log = OpenLog(directory, id);

@@ -22,7 +22,7 @@ public sealed class ColdRangeTests
         Assert.False(world.Log.IsProbablyCold(slice.NextOffset, 1000));
     }
 
-    /// <summary>A follower that caught up from a cold disk was served a few pages at a time.</summary>
+    /// <summary>Regression: a follower that caught up from a cold disk was served a few pages at a time.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -50,7 +50,7 @@ public sealed class ColdRangeTests
         Assert.True(first > 0 && count >= 1_000, $"{count} bytes from {first} on");
     }
 
-    /// <summary>A filter of system calls made each range look as if it were in memory: readers of cold ones held everybody up.</summary>
+    /// <summary>Regression: a system call filter made every range look cached, so reads of cold ranges blocked all other work.</summary>
     [Fact]
     public void Without_residency_information_read_ranges_and_the_active_segment_count_as_cached()
     {

@@ -116,7 +116,7 @@ public sealed class CompactedReplicationTests
         }
     }
 
-    /// <summary>Everybody who is not away gets everything, and knows it to be committed.</summary>
+    /// <summary>Copies all entries to every available replica, and marks them as committed.</summary>
     private static void CopyToAll(KeyedLog[] logs, int leader, int away)
     {
         for (int i = 0; i < logs.Length; i++)
@@ -167,7 +167,9 @@ public sealed class CompactedReplicationTests
         }
     }
 
-    /// <summary>The same end and rows, the same newest value of every key, and the same records where both have them.</summary>
+    /// <summary>
+    /// Asserts the same end and epoch markers, the same newest value of every key, and the same records where both have them.
+    /// </summary>
     private static void RequireSame(KeyedLog leader, KeyedLog follower)
     {
         leader.World.Commit();

@@ -4,8 +4,8 @@ using LogBroker.TestKit;
 namespace LogBroker.Storage.Tests;
 
 /// <summary>
-/// A life with compactions, merges, tombstones that go, a log start that moves and an orderly restart, ended at every operation of the
-/// disk: the log opens, holds what was durable, and stands for the same table.
+/// Crashes at every disk operation of a scenario with compactions, merges, tombstone removal, a moving log start and a clean restart. The
+/// log must open, keep all durable records, and represent the same table.
 /// </summary>
 [Trait(TestTraits.Category, TestTraits.CrashPoints)]
 public sealed class CompactionCrashTests
@@ -108,7 +108,7 @@ public sealed class CompactionCrashTests
         log.Compact();
         log.World.NowMs += 100;
         Fill(log, batches: 10);
-        log.Compact(); // takes the tombstone, merges what is small
+        log.Compact(); // removes the tombstone and merges small segments
         log.World.Commit();
         log.Log.AdvanceLogStart(new Offset(log.Log.Bounds.End.Value / 3));
         Fill(log, batches: 4);

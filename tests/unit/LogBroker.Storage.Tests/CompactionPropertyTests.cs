@@ -5,7 +5,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Storage.Tests;
 
-/// <summary>Random lives of a compacted log, held against a fold over everything that was appended.</summary>
+/// <summary>Random operations on a compacted log, checked against a table built from all appended records.</summary>
 public sealed class CompactionPropertyTests
 {
     [Fact]
@@ -91,7 +91,7 @@ public sealed class CompactionPropertyTests
         producers.Append(log, records);
     }
 
-    /// <summary>A few producers that write in turn, and what is known of their last batches.</summary>
+    /// <summary>A few producers that write in turn, with the last batch of each.</summary>
     private sealed class RandomProducers(Random random)
     {
         private readonly Dictionary<long, (int Next, Offset Last, int LastSequence)> _known = [];
@@ -116,7 +116,7 @@ public sealed class CompactionPropertyTests
             return new KeptBatches(_known.Values.Select(k => k.Last).ToHashSet(), new Dictionary<ProducerId, Offset>());
         }
 
-        /// <summary>Whoever reads the log anew knows what each producer wrote last.</summary>
+        /// <summary>Asserts that each producer's last batch can be recovered from the log.</summary>
         public void RequireKept(KeyedLog log)
         {
             Dictionary<long, int> last = [];

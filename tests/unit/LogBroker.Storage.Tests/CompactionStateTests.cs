@@ -3,12 +3,12 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Storage.Tests;
 
-/// <summary>What the state store says of a log while a flush turn, a compaction, a deletion and a cut cross each other.</summary>
+/// <summary>A log's stored state when group commits, compactions, deletions and truncations interleave.</summary>
 public sealed class CompactionStateTests
 {
     /// <summary>
-    /// A compaction put in place between a flush turn and the owner's word of it took the turn's epoch rows back, and no later turn stored
-    /// them again: the log opened with a wrong epoch table.
+    /// Regression: a compaction that finished between a group commit and its notification reverted the stored epoch markers. No later
+    /// commit stored them again, so the log opened with a wrong epoch table.
     /// </summary>
     [Fact]
     public void A_compaction_between_a_group_commit_and_its_notification_leaves_no_stale_epoch_markers()
@@ -54,8 +54,8 @@ public sealed class CompactionStateTests
     }
 
     /// <summary>
-    /// Deletion took the first segment of a group that was to be merged, so the group stayed as it was, but counted as compacted: the
-    /// tombstone behind it went, and the key that it had deleted came back.
+    /// Regression: the first of several segments to be merged was deleted, so the others stayed unchanged but counted as compacted. The
+    /// tombstone after them was removed, and its key reappeared.
     /// </summary>
     [Fact]
     public void A_tombstone_stays_while_the_deleted_value_remains_in_segments_that_were_not_replaced()
@@ -78,8 +78,8 @@ public sealed class CompactionStateTests
     }
 
     /// <summary>
-    /// A follower cut what a flush turn had just stored as flushed, of which it had not been told: the cut looked like damage at the next
-    /// start, and the partition was quarantined.
+    /// Regression: a follower truncated entries before it was notified that a group commit had stored them as flushed. The next start
+    /// treated the truncation as damage and quarantined the partition.
     /// </summary>
     [Theory]
     [InlineData(LossMode.KeepAll)]
@@ -116,7 +116,7 @@ public sealed class CompactionStateTests
     }
 
     [Fact]
-    public void A_log_that_opens_shorter_than_its_compacted_range_resets_its_compaction_progress()
+    public void A_log_that_opens_shorter_than_its_compacted_range_lowers_its_compacted_offset()
     {
         var world = new LogWorld(KeyedLog.Compacted);
         world.Row(1);
@@ -149,7 +149,7 @@ public sealed class CompactionStateTests
         return log;
     }
 
-    /// <summary>Two segments that fit into one and hold an old value, and a full one behind them that deletes it.</summary>
+    /// <summary>Two segments that fit into one and hold an old value, followed by a full segment that deletes it.</summary>
     private static KeyedLog TwoSmallSegmentsAndOneBehind()
     {
         var log = new KeyedLog(KeyedLog.Compacted with

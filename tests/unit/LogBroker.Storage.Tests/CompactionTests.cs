@@ -77,7 +77,7 @@ public sealed class CompactionTests
         log.World.NowMs += 60_000;
         int segments = log.Log.SegmentCount;
         Assert.True(log.Log.MeasureDirty(log.World.NowMs).IsDue);
-        Assert.Equal(segments + 1, log.Log.SegmentCount); // the open one was rolled for it
+        Assert.Equal(segments + 1, log.Log.SegmentCount); // the active segment was rolled for it
         Assert.NotNull(log.Compact());
         Assert.Single(log.Check());
     }
@@ -314,7 +314,9 @@ public sealed class CompactionTests
         log.Check();
     }
 
-    /// <summary>All was written aside before anything was put in place: a table of more than half a disk was never compacted.</summary>
+    /// <summary>
+    /// Regression: all output was written before any segment was replaced, so a table larger than half the disk was never compacted.
+    /// </summary>
     [Fact]
     public void A_partial_compaction_on_a_full_disk_frees_space_for_the_rest()
     {
@@ -324,7 +326,7 @@ public sealed class CompactionTests
         var ends = new List<Offset>();
         while (log.CompactUnflushed() is { } result)
         {
-            // Who reads past the first end only does not have the newer records yet for whose sake older ones went.
+            // A reader that has passed only the first end offset still lacks the newer records that superseded the removed ones.
             Assert.True(ends.Count > 0 || log.Log.SupersededUpto > result.CleanedUpto);
             ends.Add(result.CleanedUpto);
             log.Check();
@@ -337,7 +339,7 @@ public sealed class CompactionTests
         log.RequireSound();
     }
 
-    /// <summary>A compaction that was due when its log was emptied by a reset ended the process.</summary>
+    /// <summary>Regression: a compaction that was due when a reset emptied its log ended the process.</summary>
     [Fact]
     public void A_log_that_was_emptied_has_nothing_to_compact()
     {
@@ -349,7 +351,7 @@ public sealed class CompactionTests
         Assert.Null(log.World.Failure.Cause);
     }
 
-    /// <summary>It filled the disk up to the last byte, and the next flush of the state store ended the node.</summary>
+    /// <summary>Regression: a compaction filled the disk completely, and the next flush of the state store stopped the node.</summary>
     [Fact]
     public void A_compaction_leaves_half_of_the_headroom_free()
     {
@@ -360,7 +362,7 @@ public sealed class CompactionTests
         Assert.Null(log.Compact());
         Assert.Null(log.World.Failure.Cause);
         Assert.DoesNotContain(log.World.Disk.AllFiles, f => f.EndsWith(".tmp", StringComparison.Ordinal));
-        log.Log.MayUseHeadroom = true; // the broker's own
+        log.Log.MayUseHeadroom = true; // an internal partition
         Assert.NotNull(log.Compact());
         log.Check();
     }
@@ -449,8 +451,8 @@ public sealed class CompactionTests
     }
 
     /// <summary>
-    /// A bit of a base offset had flipped, which no checksum covers: the compaction ended the process over it, and might have taken a newer
-    /// record for an older one (found by the simulator, compaction seed 100).
+    /// Regression: a flipped bit in a base offset, which no checksum covers, made the compaction end the process. It could also have
+    /// mistaken a newer record for an older one (found by the simulator, compaction seed 100).
     /// </summary>
     [Fact]
     public void A_compaction_detects_a_corrupt_base_offset_that_no_checksum_covers()

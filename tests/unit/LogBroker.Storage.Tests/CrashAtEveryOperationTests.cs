@@ -23,7 +23,7 @@ public sealed class CrashAtEveryOperationTests
             script.CheckRestarted($"{mode}, operation {at}");
             if (at % 2 == 0)
             {
-                // What a recovery calls durable is durable at once.
+                // Records that recovery reports as durable must survive an immediate second crash.
                 script.Crash(LossMode.LoseUnsynced, seed: at);
                 script.Open();
                 script.CheckRestarted($"{mode}, operation {at}, power cut behind the recovery");

@@ -1,8 +1,8 @@
 namespace LogBroker.Storage.Tests;
 
 /// <summary>
-/// What a log may be after a crash: a prefix of everything appended, at least as long as what was flushed, with a log start that was
-/// reached or asked for.
+/// The allowed states of a log after a crash: a prefix of all appended records that includes the flushed ones, with a log start that was
+/// reached or requested.
 /// </summary>
 internal sealed class CrashModel
 {
@@ -14,10 +14,10 @@ internal sealed class CrashModel
     /// <summary>The log start that was reached.</summary>
     public long Start { get; private set; }
 
-    /// <summary>The log start that was asked for last.</summary>
+    /// <summary>The log start that was requested last.</summary>
     public long StartAsked { get; private set; }
 
-    /// <summary>Whether topics exist: true and false for sure, null while it is being changed.</summary>
+    /// <summary>Whether each topic exists; null while it is being created or deleted.</summary>
     public Dictionary<string, bool?> Topics { get; } = [];
 
     public int End => _appended.Count;
@@ -34,7 +34,7 @@ internal sealed class CrashModel
 
     public void CutDone(int end) => _appended.RemoveRange(end, _appended.Count - end);
 
-    /// <summary>Compares a recovered log with what is allowed, and goes on from it.</summary>
+    /// <summary>Checks a recovered log against the allowed states, and continues from its state.</summary>
     public void Check(PartitionLog log, List<(long Offset, int Epoch, byte[] Value)> records, string when)
     {
         LogBounds bounds = log.Bounds;

@@ -6,8 +6,8 @@ using LogBroker.TestKit;
 namespace LogBroker.Storage.Tests;
 
 /// <summary>
-/// A node's storage life on a simulated machine: produces, rolls, flushes, retention, delete-records, truncation, orderly restarts,
-/// topics created and deleted, and voters that change from the third epoch on. What it was promised goes into the model.
+/// A storage scenario on a simulated machine: appends, rolls, flushes, retention, delete-records, truncation, clean restarts, topic
+/// creation and deletion, and voter changes from the third epoch on. The model records every acknowledged change.
 /// </summary>
 internal sealed class CrashScript : IFlushListener
 {
@@ -49,7 +49,7 @@ internal sealed class CrashScript : IFlushListener
 
     public SimDisk Disk => _disk;
 
-    /// <summary>Lives until the end or a crash.</summary>
+    /// <summary>Runs the scenario to its end or to a crash.</summary>
     public void Run()
     {
         Open();
@@ -71,7 +71,7 @@ internal sealed class CrashScript : IFlushListener
         Produce(groups: 2);
     }
 
-    /// <summary>Starts on what is there; the log must not be damaged.</summary>
+    /// <summary>Opens the existing files. The log must not be damaged.</summary>
     public void Open()
     {
         var options = new DataDirectoryOptions(new NodeId(1)) { NewId = () => MainId.Value };
@@ -156,7 +156,7 @@ internal sealed class CrashScript : IFlushListener
         return found;
     }
 
-    /// <summary>What must hold after a restart, whatever the crash left.</summary>
+    /// <summary>Checks the invariants that must hold after any crash and restart.</summary>
     public void CheckRestarted(string when)
     {
         Assert.True(Opening!.Damage is null, $"{when}: {Opening.Damage}");
@@ -242,7 +242,7 @@ internal sealed class CrashScript : IFlushListener
             cut = Log.Bounds.End - records;
         }
 
-        // Only whole batches go: the model learns the real place from the log.
+        // Truncation removes whole batches, so the model takes the actual offset from the log.
         Epoch epoch = Log.Epochs.At(cut);
         Model.CutBegins((int)cut.Value - 4);
         Log.Truncate(epoch, cut);

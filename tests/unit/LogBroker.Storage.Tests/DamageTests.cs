@@ -129,7 +129,7 @@ public sealed class DamageTests
             log.RaiseHighWatermark(log.Bounds.End);
             if (at < EpochRow.Bytes && ReadUntilError(log) is null)
             {
-                // The restated row is served to nobody.
+                // The restated epoch marker is never served.
                 Assert.Equal(due, world.ReadAll(), new RecordComparer());
                 continue;
             }
@@ -303,7 +303,7 @@ public sealed class DamageTests
         Assert.Equal(ErrorCode.PartitionQuarantined, ReadUntilError(world.Log)!.Code);
     }
 
-    /// <summary>True when all bytes up to a place are as they were: a batch may end with zeros of its own.</summary>
+    /// <summary>True when all bytes up to a position are unchanged. A batch may itself end with zeros.</summary>
     private static bool IsWhole(byte[][] batches, int upto, int left, bool byZeros)
     {
         byte[] all = [.. batches.SelectMany(b => b)];

@@ -2,7 +2,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Storage.Tests;
 
-/// <summary>What every form of <see cref="IDisk"/> does.</summary>
+/// <summary>The contract of every <see cref="IDisk"/> implementation.</summary>
 public abstract class DiskContractTests : IDisposable
 {
     protected abstract IDisk Disk { get; }

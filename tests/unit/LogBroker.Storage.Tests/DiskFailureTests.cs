@@ -43,7 +43,7 @@ public sealed class DiskFailureTests
         Assert.Throws<DiskFailedException>(world.Flush);
         world.Disk.Fault = null;
 
-        // The page cache shows the batch and takes it for clean: a plain sync would not write it.
+        // The page cache holds the batch but marks it as clean, so a plain sync would not write it.
         world.Restart(LossMode.KeepAll);
         Assert.True(world.Opening.Report.RewrittenBytes > 0);
         Assert.Equal(3, world.Log.Bounds.Flushed.Value);
@@ -95,7 +95,7 @@ public sealed class DiskFailureTests
         Assert.Equal(accepted, world.ReadAll().Count);
         Assert.Null(world.Failure.Cause);
 
-        // What was refused is not there after a crash either.
+        // The refused batch is also absent after a crash.
         world.Restart(LossMode.KeepAll);
         Assert.Equal(accepted, world.Log.Bounds.End.Value);
         Assert.Null(world.Opening.Report.Truncation);
@@ -115,7 +115,7 @@ public sealed class DiskFailureTests
             world.Commit();
             world.Disk.TotalBytes = 4096 * (1 + room);
 
-            // The second group has room for some of its batches on the disk: all of them are refused.
+            // Only some batches of the second group fit on the disk, so all of them are refused.
             byte[][] group = [.. Enumerable.Range(0, 20).Select(i => TestBatches.Of(1, 2_000, fill: i))];
             AppendOutcome outcome = world.TryAppend(group);
             Assert.Equal((0, ErrorCode.DiskFull), (outcome.Count, outcome.Error!.Code));

@@ -51,7 +51,9 @@ public sealed class DiskPacerTests
         Assert.Equal((false, false, true), (first.WasLimited, second.WasLimited, third.WasLimited));
     }
 
-    /// <summary>Keeps a whole window at a modelled disk, with small syncs beside it. Returns the milliseconds of work there.</summary>
+    /// <summary>
+    /// Keeps a full window queued at a modelled disk, with concurrent small syncs. Returns the queued work in milliseconds.
+    /// </summary>
     private static double Saturate(PacingWindow window, double latencyMs, int megabytesPerSecond)
     {
         double queueMs = 0;

@@ -4,8 +4,8 @@ using LogBroker.TestKit;
 namespace LogBroker.Storage.Tests;
 
 /// <summary>
-/// A power cut kept the name of a second segment and lost that of the first. Recovery took it for the log start, the leader took that over,
-/// and the records in front were deleted on all replicas.
+/// Regression: a power cut kept the second segment's file but lost the first. Recovery used the second as the log start, the leader adopted
+/// it, and all replicas deleted the earlier records.
 /// </summary>
 public sealed class FirstSegmentTests
 {

@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Storage.Tests;
 
-/// <summary>When <c>journal/</c> was a link, the start emptied its target.</summary>
+/// <summary>Regression: when <c>journal/</c> was a link, startup emptied its target.</summary>
 public sealed class ForeignFileTests : IDisposable
 {
     private static readonly DataDirectoryOptions Options = new(new NodeId(1));

@@ -2,10 +2,10 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Storage.Tests;
 
-/// <summary>What a flush turn does with logs that went away after they asked.</summary>
+/// <summary>Group commits of logs that were closed after they requested a flush.</summary>
 public sealed class GroupFsyncTests
 {
-    /// <summary>A topic deleted between its append and the flush turn once ended the whole broker.</summary>
+    /// <summary>Regression: deleting a topic between its append and the group commit stopped the broker.</summary>
     [Fact]
     public void AGroupCommitOfOnlyClosedLogsSyncsNothingAndTheNextOneWorks()
     {

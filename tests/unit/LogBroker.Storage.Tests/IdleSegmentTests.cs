@@ -4,8 +4,8 @@ using LogBroker.TestKit;
 namespace LogBroker.Storage.Tests;
 
 /// <summary>
-/// An open segment that ends with epoch rows, as each does after a start, and that nothing is appended to: what has expired or was deleted
-/// goes all the same, and no row or position is lost.
+/// An idle active segment that ends with epoch markers, as it does after every start. Expired and deleted records are still removed, and no
+/// marker or position is lost.
 /// </summary>
 public sealed class IdleSegmentTests
 {
@@ -143,7 +143,7 @@ public sealed class IdleSegmentTests
         world.Commit();
     }
 
-    /// <summary>The rows behind the records lie across a border of pages: a cut there may tear.</summary>
+    /// <summary>The epoch markers after the records cross a page boundary, so a truncation there may be torn.</summary>
     private static LogWorld Idle(int rows, TopicCleanup cleanup = TopicCleanup.Delete)
     {
         var config = new TopicConfig { SegmentBytesMax = 1 << 16, RetentionMs = HourMs, SegmentAgeMsMax = 1, Cleanup = cleanup };

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace LogBroker.Storage.Tests;
 
-/// <summary>A data directory with a journal and a few logs on a simulated machine, and what was promised about each log.</summary>
+/// <summary>A data directory with a journal and a few logs on a simulated machine. Tracks what each log has acknowledged.</summary>
 internal sealed class JournalNode : IFlushListener
 {
     public const string JournalPath = "/data/journal";
@@ -40,7 +40,7 @@ internal sealed class JournalNode : IFlushListener
 
     public int OpenFilesMax { get; init; } = LogEnvironment.OpenFilesMaxDefault;
 
-    /// <summary>Stands still unless a test moves it.</summary>
+    /// <summary>Frozen unless a test advances it.</summary>
     public FakeTimeProvider Time { get; } = new();
 
     public bool IsInCluster { get; init; }
@@ -53,7 +53,7 @@ internal sealed class JournalNode : IFlushListener
 
     public FlushQueue Flushes { get; private set; } = null!;
 
-    /// <summary>True if the last start took the replicas' votes.</summary>
+    /// <summary>True if the replicas lost their votes at the last start.</summary>
     public bool LostVotes { get; private set; }
 
     public string PathOf(int log) => Directory.PathOf("t", Topic, log);

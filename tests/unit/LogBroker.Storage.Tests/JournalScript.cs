@@ -3,8 +3,8 @@ using LogBroker.TestKit;
 namespace LogBroker.Storage.Tests;
 
 /// <summary>
-/// The life of a node with a journal, stopped at any operation. Each change of a file comes right after commits that put bytes of that file
-/// into the journal, and other bytes then take their place.
+/// A scenario for a node with a journal, which can crash at any operation. Each file is changed right after commits put its bytes into the
+/// journal, and other bytes then replace them.
 /// </summary>
 internal static class JournalScript
 {

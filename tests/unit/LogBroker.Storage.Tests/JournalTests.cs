@@ -10,7 +10,7 @@ public sealed class JournalTests
     private const string FirstFile = JournalNode.JournalPath + "/0000.journal";
     private const int Block = 4096;
 
-    /// <summary>No test fills a file of it, and no checkpoint runs. Commits 1 and 2 count its two files.</summary>
+    /// <summary>A journal so large that no test fills a file and no checkpoint runs. Commits 1 and 2 count its two files.</summary>
     private static readonly JournalSettings Roomy =
         JournalNode.Small with { FileBytes = 256 * 1024, BytesMax = 1 << 20, CheckpointInterval = TimeSpan.MaxValue };
 

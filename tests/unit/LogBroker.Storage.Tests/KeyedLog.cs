@@ -4,10 +4,10 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Storage.Tests;
 
-/// <summary>A record as it was appended, or is found again.</summary>
+/// <summary>A record that was appended or read back.</summary>
 internal sealed record KeyedRecord(long Offset, int Epoch, string Key, string? Value, long TimestampMs);
 
-/// <summary>A compacted log with everything that was ever appended to it, and what compaction may take of that.</summary>
+/// <summary>A compacted log that remembers every appended record, to check what compaction removes.</summary>
 internal sealed class KeyedLog
 {
     public const long DayMs = 24L * 3600 * 1000;
@@ -46,7 +46,7 @@ internal sealed class KeyedLog
         Offset at = Log.Bounds.End;
         for (int i = 0; i < records.Length; i++)
         {
-            // In front of the write: a crash in the middle of it may leave the batch.
+            // Recorded before the write, because a crash during the write may leave the batch on disk.
             Appended.Add(new KeyedRecord(at.Value + i, Log.Epochs.Last.Value, records[i].Key, records[i].Value, timestampMs + i));
         }
 
@@ -54,7 +54,7 @@ internal sealed class KeyedLog
         return at;
     }
 
-    /// <summary>Appends records of a key of their own until another segment is begun.</summary>
+    /// <summary>Appends records with a separate key until the log rolls.</summary>
     public void Roll(string key = "filler")
     {
         for (int segments = Log.SegmentCount; Log.SegmentCount == segments;)
@@ -80,7 +80,7 @@ internal sealed class KeyedLog
         return result is not null && Log.FinishCompaction(result) ? result : null;
     }
 
-    /// <summary>Starts again after a crash or as it is, forgets what was lost, and takes what is there for committed.</summary>
+    /// <summary>Restarts, with or without a crash. Forgets lost records, and marks the remaining ones as committed.</summary>
     public void Restart(LossMode mode, int seed = 0)
     {
         Offset durable = Log.Bounds.Flushed;
@@ -91,7 +91,7 @@ internal sealed class KeyedLog
         Log.RaiseHighWatermark(Log.Bounds.End);
     }
 
-    /// <summary>Closes in good order and opens again.</summary>
+    /// <summary>Closes cleanly and reopens.</summary>
     public void Reopen()
     {
         World.Commit();
@@ -100,7 +100,7 @@ internal sealed class KeyedLog
         Log.RaiseHighWatermark(Log.Bounds.End);
     }
 
-    /// <summary>The table that the log stands for is as if nothing had ever been compacted, and what is gone may be.</summary>
+    /// <summary>Asserts that compaction has not changed the table, and has removed only records that it may remove.</summary>
     public void RequireSameTable()
     {
         Dictionary<string, string> due = Fold(Appended.Where(r =>
@@ -109,7 +109,7 @@ internal sealed class KeyedLog
         Assert.Equal(due.OrderBy(e => e.Key, StringComparer.Ordinal), found.OrderBy(e => e.Key, StringComparer.Ordinal));
     }
 
-    /// <summary>The records that can be read, front to back; batches must lie side by side.</summary>
+    /// <summary>Reads all records in order. Batches must be contiguous.</summary>
     public List<KeyedRecord> ReadAll(int bytesMax = 900)
     {
         var found = new List<KeyedRecord>();
@@ -139,7 +139,7 @@ internal sealed class KeyedLog
         return found;
     }
 
-    /// <summary>The records of batches that begin at an offset and lie side by side.</summary>
+    /// <summary>The records of contiguous batches that begin at an offset.</summary>
     public static List<KeyedRecord> Records(ReadOnlyMemory<byte> bytes, ref Offset next)
     {
         var found = new List<KeyedRecord>();
@@ -167,8 +167,8 @@ internal sealed class KeyedLog
     }
 
     /// <summary>
-    /// What can be read was appended there, and what is gone is superseded by a newer record of its key; or is a tombstone, where they may
-    /// go.
+    /// Asserts that each readable record was appended at its offset, and that each missing record was superseded or, if allowed, was a
+    /// tombstone.
     /// </summary>
     public List<KeyedRecord> Check(bool mayLoseTombstones = false)
     {
@@ -216,7 +216,7 @@ internal sealed class KeyedLog
         return fold;
     }
 
-    /// <summary>Every batch and row of the files, in order.</summary>
+    /// <summary>Every batch and epoch marker in the files, in order.</summary>
     public List<DumpedBatch> Dump() => [.. LogVerifier.Verify(World.Disk, LogWorld.Directory)
         .SelectMany(r => LogVerifier.Dump(World.Disk, r.File))];
 

@@ -4,8 +4,8 @@ using LogBroker.TestKit;
 namespace LogBroker.Storage.Tests;
 
 /// <summary>
-/// Fault 11 on file systems that copy on write: btrfs answers "no space left" also to a file that is cut, renamed or written over. The
-/// process once ended there.
+/// Fault 11 on copy-on-write file systems: btrfs also returns "no space left" when a file is truncated, renamed or overwritten. That used
+/// to end the process.
 /// </summary>
 public sealed class LackOfSpaceTests
 {
@@ -93,13 +93,13 @@ public sealed class LackOfSpaceTests
         Assert.True(guard.IsFull);
         disk.TotalBytes = 2 << 20;
         Assert.False(guard.IsFull);
-        guard.OnFull(); // the file system said no though it shows room: a quota
+        guard.OnFull(); // refused despite free space, as with a quota
         Assert.True(guard.IsFull);
         disk.TotalBytes = 4 << 20;
         Assert.False(guard.IsFull);
     }
 
-    /// <summary>A log with a committed record, and a group that finds room for some of its batches only.</summary>
+    /// <summary>A log with one committed record, and a group of batches of which only some fit on the disk.</summary>
     private static LogWorld WithOneRecord(out byte[][] group)
     {
         var world = new LogWorld(new TopicConfig { SegmentBytesMax = 1024 * 1024 });

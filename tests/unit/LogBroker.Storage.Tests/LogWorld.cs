@@ -40,7 +40,7 @@ internal sealed class LogWorld : IFlushListener
     /// <summary>Takes effect at the next start.</summary>
     public TimeProvider Time { get; set; } = TimeProvider.System;
 
-    /// <summary>Stands for the data directory; takes effect at the next start.</summary>
+    /// <summary>Replaces the data directory's format upgrade; takes effect at the next start.</summary>
     public Action? RaiseFormat { get; set; }
 
     /// <summary>Takes effect at the next start.</summary>
@@ -83,7 +83,7 @@ internal sealed class LogWorld : IFlushListener
 
     public void Row(int epoch, VoterLists? lists = null) => Assert.Null(Log.AppendMarker(new Epoch(epoch), NowMs, lists));
 
-    /// <summary>Appends batches as one group; the base offset.</summary>
+    /// <summary>Appends batches as one group and returns the base offset.</summary>
     public Offset Append(params byte[][] batches)
     {
         AppendOutcome outcome = TryAppend(batches);
@@ -101,7 +101,7 @@ internal sealed class LogWorld : IFlushListener
         _ = Flushes.RunFlush();
     }
 
-    /// <summary>Flushes, and takes everything flushed for committed.</summary>
+    /// <summary>Flushes, and marks all flushed records as committed.</summary>
     public void Commit()
     {
         Flush();

@@ -4,8 +4,8 @@ using LogBroker.TestKit;
 namespace LogBroker.Storage.Tests;
 
 /// <summary>
-/// Fifty times as many segments as files may be open or mapped, with real descriptors, threads that read all over the log, and a writer
-/// and a retention beside them. 100,000 segments used to need as many mappings, and the system allows 65,530.
+/// Fifty times as many segments as may be open or mapped, with real descriptors and concurrent readers, appends and retention. 100,000
+/// segments used to need as many mappings, and the system allows 65,530.
 /// </summary>
 public sealed class ManySegmentsTests : IDisposable, IFlushListener
 {
@@ -14,7 +14,7 @@ public sealed class ManySegmentsTests : IDisposable, IFlushListener
 
     private static readonly PartitionId Id = new(new TopicId(Guid.Parse("0f0f0f0f-3333-4444-5555-666677778888")), 0);
 
-    // In memory where there is such a directory: it is about descriptors, and a disk would be asked for thousands of syncs.
+    // Uses memory if possible: the test is about descriptors, and a disk would need thousands of syncs.
     private readonly string _root = Directory.Exists("/dev/shm")
         ? Directory.CreateDirectory($"/dev/shm/logbroker-many-{Guid.NewGuid():N}").FullName
         : Directory.CreateTempSubdirectory("logbroker-many-").FullName;
@@ -75,7 +75,7 @@ public sealed class ManySegmentsTests : IDisposable, IFlushListener
         log.RaiseHighWatermark(log.Bounds.Flushed);
     }
 
-    /// <summary>Reads single places until it has seen many; what was deleted meanwhile is no failure.</summary>
+    /// <summary>Reads at many random offsets. Records that were deleted meanwhile do not count as failures.</summary>
     private static int ReadAnywhere(PartitionLog log, long end, Random random)
     {
         int found = 0;

@@ -4,8 +4,8 @@ using LogBroker.TestKit;
 namespace LogBroker.Storage.Tests;
 
 /// <summary>
-/// More segments than files may be open. Each open segment of each partition had a descriptor and a mapping for good, and the process
-/// ended when the system gave it no more.
+/// More segments than the limit of open files. Each opened segment used to keep a descriptor and a mapping permanently, and the process
+/// ended when they ran out.
 /// </summary>
 public sealed class OpenFilesTests
 {
@@ -26,7 +26,7 @@ public sealed class OpenFilesTests
         Assert.Equal(expected, few.ReadAll(bytesMax), new RecordComparer());
         Assert.InRange(few.Disk.OpenFiles, 1, FilesMax);
 
-        // Recovered segments, which nothing has verified yet, too.
+        // The same holds for recovered segments, which are not verified yet.
         few.Log.Close();
         few.Restart(LossMode.LoseUnsynced);
         Assert.InRange(few.Env.Files.Count, 1, FilesMax);
@@ -37,7 +37,7 @@ public sealed class OpenFilesTests
         Assert.Null(few.Failure.Cause);
     }
 
-    /// <summary>The kernel tells of a failed write-back whoever has the file open; nobody may have.</summary>
+    /// <summary>The kernel reports a failed write-back through open descriptors, so the error could be lost after a close.</summary>
     [Fact]
     public void A_file_is_synced_before_it_is_closed_and_a_failed_sync_ends_the_process()
     {
@@ -46,7 +46,7 @@ public sealed class OpenFilesTests
         written.Write(0, "abc"u8);
         int syncs = world.Disk.Syncs;
         SegmentFile[] others = [.. "bcd".Select(name => world.Env.Files.Open($"{LogWorld.Directory}/{name}", DiskAccess.CreateNew))];
-        Assert.Equal(syncs, world.Disk.Syncs); // those without changes go first
+        Assert.Equal(syncs, world.Disk.Syncs); // unchanged files are closed first
         Assert.True(written.IsOpen);
         Array.ForEach(others, file => file.Write(0, "x"u8));
         Assert.True(world.Disk.Syncs > syncs);
@@ -141,7 +141,7 @@ public sealed class OpenFilesTests
         Assert.Equal(world.Log.Bounds.End.Value, world.ReadAll().Count);
     }
 
-    /// <summary>What existed before must start again, whatever the limit is.</summary>
+    /// <summary>Existing data must not prevent a restart, whatever the limit is.</summary>
     [Fact]
     public void A_start_without_descriptors_defers_opening_the_partition()
     {

@@ -6,7 +6,7 @@ using LogBroker.TestKit;
 namespace LogBroker.Storage.Tests;
 
 /// <summary>The log on the disk of the machine, with the real flush thread and concurrent readers.</summary>
-/// <remarks>Runs alone: the runtime adds to a thread's count of allocated bytes at each collection that tests beside it cause.</remarks>
+/// <remarks>Runs alone, because garbage collections caused by parallel tests add to a thread's count of allocated bytes.</remarks>
 [CollectionDefinition(nameof(OsLogTests), DisableParallelization = true)]
 [Collection(nameof(OsLogTests))]
 public sealed class OsLogTests : IDisposable, IFlushListener
@@ -106,7 +106,9 @@ public sealed class OsLogTests : IDisposable, IFlushListener
         log.Dispose();
     }
 
-    /// <summary>Each flush copied and compared all epoch rows, so a partition became slower with each election and move.</summary>
+    /// <summary>
+    /// Regression: each flush copied and compared all epoch markers, so a partition became slower with each election and move.
+    /// </summary>
     [Fact]
     public void A_flush_allocates_no_more_after_a_thousand_epochs()
     {

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 
 namespace LogBroker.Storage.Tests;
 
-/// <summary>What is loaded into the page cache, by the kernel's own word.</summary>
+/// <summary>Loading into the page cache, checked against what the kernel reports.</summary>
 public sealed partial class PageLoaderTests : IDisposable
 {
     private const int Bytes = 3 * 1024 * 1024;

@@ -4,8 +4,8 @@ using LogBroker.TestKit;
 namespace LogBroker.Storage.Tests;
 
 /// <summary>
-/// Tombstones of a log to which nobody writes any more. They stayed for ever: in the open segment, in a part that was too small to be
-/// compacted, and in the compacted part, which nothing new made dirty.
+/// Tombstones in an idle log. They used to stay forever: in the active segment, in a range too small to compact, or in the compacted range,
+/// which no new record made dirty.
 /// </summary>
 public sealed class QuietLogTests
 {
@@ -49,7 +49,7 @@ public sealed class QuietLogTests
         log.RequireSound();
     }
 
-    /// <summary>Compacted by a version that did not note when its tombstones end.</summary>
+    /// <summary>The log was compacted by a version that did not store when its tombstones expire.</summary>
     [Fact]
     public void An_older_log_without_a_stored_tombstone_expiry_is_compacted_once_to_find_it()
     {
@@ -71,7 +71,7 @@ public sealed class QuietLogTests
         Assert.Equal(["b=1"], Left(log));
     }
 
-    /// <summary>A view of the keys that has not read it yet would keep its key for ever.</summary>
+    /// <summary>A materialized table that has not read the tombstone yet would keep its key forever.</summary>
     [Fact]
     public void A_tombstone_that_is_still_needed_is_checked_again_a_minute_later()
     {
@@ -112,7 +112,7 @@ public sealed class QuietLogTests
         return log;
     }
 
-    /// <summary>As the broker does it: what was closed is flushed before it counts.</summary>
+    /// <summary>As in the broker, a rolled segment is flushed before it counts for compaction.</summary>
     private static DirtyStats LookAndFlush(KeyedLog log)
     {
         _ = log.Log.MeasureDirty(log.World.NowMs);

@@ -3,7 +3,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Storage.Tests;
 
-/// <summary>What another thread may do in the middle of a step, played on one thread: by a clock or a disk that calls back.</summary>
+/// <summary>Races, reproduced on one thread by a clock or a disk that calls back in the middle of an operation.</summary>
 public sealed class RaceTests
 {
     [Fact]
@@ -25,7 +25,7 @@ public sealed class RaceTests
         LogWorld world = Rolled(clock);
         clock.Next = () =>
         {
-            // The advance is stopped when its rows are published and its first file is about to go.
+            // The advance is stopped after it publishes its epoch markers and before it deletes its first file.
             world.Disk.Fault = (operation, _) => operation == "unlink" ? throw world.Machine.Stopped() : null;
             Assert.Throws<SimulatedCrashException>(() => world.Log.AdvanceLogStart(new Offset(100)));
             world.Disk.Fault = null;
@@ -132,7 +132,7 @@ public sealed class RaceTests
         Assert.DoesNotContain(world.Disk.AllFiles, f => f.StartsWith(Gone, StringComparison.Ordinal));
     }
 
-    /// <summary>Catching up read a deleted partition for ever: a closed log has no segment to lease, and was asked over and over.</summary>
+    /// <summary>Regression: catch-up reads of a deleted partition retried forever, because a closed log has no segment to read.</summary>
     [Fact]
     public async Task A_closed_log_returns_no_entries()
     {
@@ -143,7 +143,7 @@ public sealed class RaceTests
         Assert.Equal(0, read.Value.Length);
     }
 
-    /// <summary>A look-up by time took segments that compaction had replaced for deleted ones, and answered a later offset.</summary>
+    /// <summary>Regression: a lookup by time treated segments replaced by compaction as deleted, and returned a later offset.</summary>
     [Fact]
     public void A_search_by_time_continues_in_the_segments_that_compaction_swapped_in()
     {
@@ -229,7 +229,7 @@ public sealed class RaceTests
         return world;
     }
 
-    /// <summary>Runs something once at the next look at the clock.</summary>
+    /// <summary>Runs an action once, the next time that the clock is read.</summary>
     private sealed class CallingClock : TimeProvider
     {
         public Action? Next { get; set; }

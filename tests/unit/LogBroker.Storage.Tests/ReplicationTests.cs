@@ -3,7 +3,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Storage.Tests;
 
-/// <summary>R9, R10 and R15 (e) at the log: what a leader reads out, a follower takes over.</summary>
+/// <summary>R9, R10 and R15 (e) at the log level: a follower appends the entries that a leader reads.</summary>
 public sealed class ReplicationTests
 {
     [Fact]

@@ -4,7 +4,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Storage.Tests;
 
-/// <summary>Faults 13 and 14 for the small files beside the logs: who notices a flipped bit in them, and what follows.</summary>
+/// <summary>Faults 13 and 14 for the small files beside the logs: how a flipped bit is detected and handled.</summary>
 public sealed class SmallFileDamageTests
 {
     private static readonly DataDirectoryOptions Node1 = new(new NodeId(1));

@@ -13,7 +13,7 @@ public sealed class StateGroupCommitTests
         Assert.Equal([1, 1 + Writers], store.WrittenAtSyncs);
     }
 
-    /// <summary>In facebook/rocksdb#3096, only one writer of a group was told of its failure.</summary>
+    /// <summary>In facebook/rocksdb#3096, only one writer of a group was notified of its failure.</summary>
     [Fact(Timeout = 60_000)]
     public async Task A_failed_sync_fails_all_its_writers_and_is_not_repeated()
     {

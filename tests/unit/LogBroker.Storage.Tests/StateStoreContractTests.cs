@@ -2,7 +2,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Storage.Tests;
 
-/// <summary>What every form of <see cref="IStateStore"/> does.</summary>
+/// <summary>The contract of every <see cref="IStateStore"/> implementation.</summary>
 public abstract class StateStoreContractTests : IDisposable
 {
     protected abstract IStateStore Store { get; }

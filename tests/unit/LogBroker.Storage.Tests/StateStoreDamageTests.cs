@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace LogBroker.Storage.Tests;
 
 /// <summary>
-/// Faults 13 and 14 for the RocksDB of the state store: whatever is wrong with one of its files after a <c>kill -9</c>, it opens with every
-/// batch that was synced, or says that it is damaged.
+/// Faults 13 and 14 for the state store's RocksDB: with any one file damaged after a <c>kill -9</c>, it either opens with every synced
+/// batch or reports the damage.
 /// </summary>
 public sealed class StateStoreDamageTests : IDisposable
 {
@@ -13,7 +13,7 @@ public sealed class StateStoreDamageTests : IDisposable
     private readonly string _root = Directory.CreateTempSubdirectory("logbroker-damage-").FullName;
     private readonly string _killed;
 
-    /// <summary>Some of it in a table file, some in the log; unsynced batches between synced ones and behind them.</summary>
+    /// <summary>Writes some state to a table file and some to the log, with unsynced batches between and after the synced ones.</summary>
     public StateStoreDamageTests()
     {
         string state = _root + "/state";

@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Storage.Tests;
 
-/// <summary>What every form of <see cref="ITableStore"/> does.</summary>
+/// <summary>The contract of every <see cref="ITableStore"/> implementation.</summary>
 public abstract class TableStoreContractTests : IDisposable
 {
     protected abstract ITableStore Store { get; }

@@ -2,10 +2,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Storage.Tests;
 
-/// <summary>Voter lists that follow from an epoch, so that a test can tell whether a row has the right ones.</summary>
+/// <summary>Derives voter sets from an epoch, so that a test can check those of any epoch marker.</summary>
 internal static class TestLists
 {
-    /// <summary>None before epoch 3. From then on of changing length; every third epoch repeats those in front.</summary>
+    /// <summary>None before epoch 3. Later sets vary in size, and every third epoch repeats the previous ones.</summary>
     public static VoterLists? Of(int epoch) => epoch < 3 ? null : (epoch % 3) switch
     {
         0 => new VoterLists(Nodes(1, 1 + (epoch % 5)), Nodes(4, 3), Change: epoch),
@@ -13,7 +13,7 @@ internal static class TestLists
         _ => Of(epoch - 1),
     };
 
-    /// <summary>Every row of a log has the lists of its epoch.</summary>
+    /// <summary>Asserts that every epoch marker of a log has the voter sets of its epoch.</summary>
     public static void Check(PartitionLog log) => Assert.All(log.Epochs.Markers, row => Assert.Equal(Of(row.Epoch.Value), row.Lists));
 
     private static NodeId[] Nodes(int first, int count) => [.. Enumerable.Range(first, count).Select(n => new NodeId(n))];

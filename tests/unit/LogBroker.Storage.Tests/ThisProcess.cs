@@ -1,6 +1,6 @@
 namespace LogBroker.Storage.Tests;
 
-/// <summary>What the kernel says that this process holds under a directory.</summary>
+/// <summary>The descriptors and mappings that this process holds under a directory, read from /proc.</summary>
 internal static class ThisProcess
 {
     public static int DescriptorsUnder(string root) =>
@@ -9,7 +9,7 @@ internal static class ThisProcess
     public static IEnumerable<string> MapsUnder(string root) =>
         File.ReadLines("/proc/self/maps").Where(line => line.Contains(root, StringComparison.Ordinal));
 
-    /// <summary>The file behind a descriptor of this process; "" for one that another test closed meanwhile.</summary>
+    /// <summary>The file that a descriptor refers to; "" if another test has closed it meanwhile.</summary>
     private static string TargetOf(string link)
     {
         try

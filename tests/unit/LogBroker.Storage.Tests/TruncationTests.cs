@@ -3,7 +3,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Storage.Tests;
 
-/// <summary>R17 and R26 at the log: which items a cut keeps, with the regression scripts that concern files.</summary>
+/// <summary>R17 and R26 at the log level: which entries a truncation keeps, with the regression scripts that concern files.</summary>
 public sealed class TruncationTests
 {
     [Fact]
@@ -32,7 +32,7 @@ public sealed class TruncationTests
     }
 
     /// <summary>
-    /// A bit had flipped in what a cut keeps, and the process ended itself over it (found by the simulator, compaction seed 1106).
+    /// Regression: a flipped bit before the truncation offset ended the process (found by the simulator, compaction seed 1106).
     /// </summary>
     [Fact]
     public void Damage_before_the_truncation_offset_quarantines_the_partition_and_nothing_is_truncated()
@@ -50,7 +50,7 @@ public sealed class TruncationTests
         Assert.Equal(before, world.Disk.ReadAll(file));
     }
 
-    /// <summary>A follower could not read the segment that it had to truncate, and the error ended its process.</summary>
+    /// <summary>Regression: a follower could not read the segment that it had to truncate, and the error ended its process.</summary>
     [Fact]
     public void A_read_error_before_a_truncation_quarantines_the_partition_and_changes_nothing()
     {

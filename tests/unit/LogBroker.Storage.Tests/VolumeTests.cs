@@ -3,7 +3,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Storage.Tests;
 
-/// <summary>A data directory at the root of a volume, with what file systems, storage boxes and Kubernetes put there.</summary>
+/// <summary>A data directory at the root of a volume, beside the files that file systems, NAS devices and Kubernetes put there.</summary>
 public sealed class VolumeTests
 {
     private static readonly DataDirectoryOptions Node1 = new(new NodeId(1));
@@ -29,7 +29,7 @@ public sealed class VolumeTests
             Assert.Equal(StateCondition.New, first.Attach(_state));
             first.CreatePartition("orders", Id, 0);
 
-            // Storage boxes index every directory, also those of topics.
+            // NAS devices index every directory, including those of topics.
             _disk.CreateDirectory($"/data/topics/{name}");
             _disk.CreateDirectory($"/data/topics/{name}/0");
             _disk.CreateDirectory($"/data/topics/orders~01234567/{name}");
@@ -80,7 +80,7 @@ public sealed class VolumeTests
         Assert.Equal(["/data/meta.json"], _disk.AllFiles);
     }
 
-    /// <summary>squashfs and autofs answer EINVAL, a read-only file system EROFS, some of a network ENOTSUP.</summary>
+    /// <summary>squashfs and autofs return EINVAL, a read-only file system EROFS, and some network file systems ENOTSUP.</summary>
     [Theory]
     [InlineData(22, true)]
     [InlineData(30, true)]

@@ -3,7 +3,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Storage.Tests;
 
-/// <summary>R31 and R44 in the files: whatever is done to a log, each row has the voter lists of its epoch.</summary>
+/// <summary>R31 and R44 in the files: after any operation on a log, each epoch marker has the voter sets of its epoch.</summary>
 public sealed class VoterListsTests
 {
     private const int Epochs = 9;
@@ -132,7 +132,7 @@ public sealed class VoterListsTests
         Assert.Equal([new EpochRow(LeadersStart.Epoch, LeadersStart.Offset)], world.Log.Epochs.Markers);
     }
 
-    /// <summary>An empty log at the old start would believe in the voters of the forming, and could elect one of them.</summary>
+    /// <summary>An empty log at the old start would use the voters from cluster bootstrap, and could elect one of them.</summary>
     [Theory]
     [InlineData(LossMode.KeepAll)]
     [InlineData(LossMode.LoseUnsynced)]
@@ -144,7 +144,7 @@ public sealed class VoterListsTests
         {
             var world = new LogWorld();
             world.Row(3, TestLists.Of(3));
-            Fill(world, batches: 25); // reaches behind the leader's log start, with other records
+            Fill(world, batches: 25); // extends past the leader's log start, with other records
             world.Flush();
             LogPosition before = world.Log.Bounds.Appended;
             world.Machine.CrashAt = world.Machine.Operations + ++crashes;

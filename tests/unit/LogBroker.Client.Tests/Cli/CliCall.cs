@@ -6,13 +6,13 @@ namespace LogBroker.Client.Tests;
 /// <summary>One run of the command line inside the test process, pointed at a fake broker.</summary>
 internal sealed record CliCall(int ExitCode, string Output, string Error)
 {
-    /// <summary>Runs it.</summary>
+    /// <summary>Runs the command.</summary>
     /// <param name="broker">The server.</param>
     /// <param name="args">The arguments.</param>
     /// <param name="interrupted">Ctrl-C.</param>
-    /// <param name="input">What stdin says.</param>
-    /// <param name="stdout">Takes what is written, in place of memory that is looked at at the end.</param>
-    /// <param name="stdin">Says it in place of <paramref name="input"/>.</param>
+    /// <param name="input">The text on stdin.</param>
+    /// <param name="stdout">Receives the output; by default it is captured in memory.</param>
+    /// <param name="stdin">The stream to read instead of <paramref name="input"/>.</param>
     /// <param name="time">The clock; null for the real one.</param>
     public static async Task<CliCall> RunAsync(
         FakeBroker broker, string[] args, CancellationToken interrupted = default, string input = "", MemoryStream? stdout = null,
@@ -34,7 +34,7 @@ internal sealed record CliCall(int ExitCode, string Output, string Error)
             {
                 "LOGBROKER_SERVERS" => broker.Address,
 
-                // Without it there are two seconds to connect: too few on a busy machine.
+                // The default of two seconds to connect is too short on a busy machine.
                 "LOGBROKER_TIMEOUT" => "2m",
                 _ => null,
             },
@@ -43,7 +43,7 @@ internal sealed record CliCall(int ExitCode, string Output, string Error)
         return new CliCall(exit, Encoding.UTF8.GetString(stdout.ToArray()), stderr.ToString());
     }
 
-    /// <summary>Itself, when it went well.</summary>
+    /// <summary>Asserts that the command succeeded, and returns this result.</summary>
     public CliCall MustSucceed()
     {
         Assert.True(ExitCode == 0, $"exit code {ExitCode}\n{Output}\n{Error}");

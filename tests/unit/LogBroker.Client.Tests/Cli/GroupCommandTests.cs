@@ -85,7 +85,7 @@ public sealed class GroupCommandTests
         never.SetResult();
     }
 
-    /// <summary>The same without --apply, which never asks for a change.</summary>
+    /// <summary>Without --apply, the command never requests a change.</summary>
     [Fact]
     public async Task CtrlCInAPlanChangesNothing()
     {
@@ -147,7 +147,7 @@ public sealed class GroupCommandTests
         (await RunAsync(broker, "group", "delete", "g", "--yes", "--if-exists")).MustSucceed();
     }
 
-    /// <summary>A misspelled group was an empty plan that succeeded, or the advice to name topics.</summary>
+    /// <summary>Regression: a misspelled group gave an empty plan that succeeded, or the advice to name topics.</summary>
     [Fact]
     public async Task AResetFromASourceWithoutOffsetsIsRefused()
     {
@@ -163,7 +163,7 @@ public sealed class GroupCommandTests
         Assert.Contains("there are no offsets of other in -", file.Error);
     }
 
-    /// <summary>Lag in records and lag in time stood under the same heading.</summary>
+    /// <summary>Regression: lag in records and lag in time had the same heading.</summary>
     [Fact]
     public async Task ColumnHeadingsAreUnique()
     {
@@ -174,7 +174,7 @@ public sealed class GroupCommandTests
         Assert.Matches(@"\nlag +10\nlag time +", shown);
     }
 
-    /// <summary>A group drained its backlog, and nothing was shown of it.</summary>
+    /// <summary>Regression: the output did not change while a group drained its backlog.</summary>
     [Fact]
     public async Task WatchingShowsWhatChanges()
     {
@@ -195,7 +195,7 @@ public sealed class GroupCommandTests
         Assert.Equal([3, 0], looks.Select(static l => JsonDocument.Parse(l).RootElement.GetProperty("lag").GetInt64()));
     }
 
-    /// <summary>The sentence about what is waited for counts down, so that everything was shown each second.</summary>
+    /// <summary>Regression: the status message contains a countdown, so the whole output was reprinted every second.</summary>
     [Theory]
     [InlineData("member a to revoke t/0; it is fenced in 4000 ms", "member a to revoke t/0; it is fenced in 3000 ms", true)]
     [InlineData("member a to revoke t/0; it is fenced in 4000 ms", "member b to revoke t/0; it is fenced in 4000 ms", false)]
@@ -203,7 +203,7 @@ public sealed class GroupCommandTests
     public void WatchingDoesNotReprintWhenOnlyACountdownChanges(string before, string after, bool isSame) =>
         Assert.Equal(isSame, GroupRecords.Fingerprint(Waiting(before)) == GroupRecords.Fingerprint(Waiting(after)));
 
-    /// <summary>The whole plan was refused for one offset whose records retention had deleted since the export.</summary>
+    /// <summary>Regression: the whole plan was refused because retention had deleted the records at one offset since the export.</summary>
     [Fact]
     public async Task AnOldExportIsRestoredAlthoughSomeOfItsRecordsWereDeleted()
     {
@@ -249,7 +249,7 @@ public sealed class GroupCommandTests
         Assert.Contains("cleanup.policy=compact", refused.Error);
     }
 
-    /// <summary>A key that is no text was shown as 0xff006b, and nobody could ask for it.</summary>
+    /// <summary>Regression: a binary key was printed as 0xff006b, but could not be looked up in that form.</summary>
     [Fact]
     public async Task ABinaryKeyCanBeLookedUpInItsPrintedForm()
     {
@@ -291,7 +291,7 @@ public sealed class GroupCommandTests
         Rebalances = 0,
     };
 
-    /// <summary>A stdout that counts lines while they are written; the end of one comes by itself.</summary>
+    /// <summary>A stdout that counts lines as they are written. Each line end arrives in a separate write.</summary>
     private sealed class Looks : MemoryStream
     {
         private volatile int _count;

@@ -3,10 +3,12 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace LogBroker.Client.Tests;
 
-/// <summary><c>consume -g</c> and what becomes of its output, and files of offsets that say something else.</summary>
+/// <summary>How <c>consume -g</c> handles failures while it prints, and how invalid offsets files are reported.</summary>
 public sealed class GroupOutputTests
 {
-    /// <summary>The count ended within a batch: its records were committed although stdout had refused them.</summary>
+    /// <summary>
+    /// Regression: when the record limit was reached inside a batch, its records were committed although stdout had failed.
+    /// </summary>
     [Fact]
     public async Task RecordsThatCannotBeWrittenToStdoutAreNotCommitted()
     {
@@ -18,7 +20,9 @@ public sealed class GroupOutputTests
         Assert.Equal(1, broker.Groups.CommittedOf("g", "t"));
     }
 
-    /// <summary>The count ended within a batch of a partition that had just been taken away; the run failed for that.</summary>
+    /// <summary>
+    /// Regression: the command failed when the record limit was reached inside a batch of a partition that was just revoked.
+    /// </summary>
     [Fact]
     public async Task APartitionRevokedDuringTheLastBatchDoesNotFailTheCommand()
     {
@@ -60,7 +64,7 @@ public sealed class GroupOutputTests
         Assert.Contains("--to-file: " + message, refused.Error);
     }
 
-    /// <summary>One record, which is written by itself, then five at once, of which the count takes two.</summary>
+    /// <summary>Consumes one record, which is printed alone, and then two of a batch of five.</summary>
     private static async Task<CliCall> ConsumeThreeOfSixAsync(FakeBroker broker, LogBrokerClient client, SecondWrite stdout)
     {
         await ConsumerRun.ProduceAsync(client, 0, 1);
@@ -68,7 +72,7 @@ public sealed class GroupOutputTests
         Task<CliCall> running = CliCall.RunAsync(broker, ["consume", "t", "-g", "g", "-n", "3"], stdout: stdout, time: clock);
         await Wait.UntilAsync(() =>
         {
-            // A second try to connect needs it. From the first record on it stands, so that nothing is committed before the end.
+            // A second connection attempt needs the clock. It is frozen from the first record on, so nothing is committed before the end.
             clock.Advance(TimeSpan.FromMilliseconds(2));
             return stdout.HasBegun || running.IsCompleted;
         });
@@ -82,7 +86,7 @@ public sealed class GroupOutputTests
         return await running.WaitAsync(TimeSpan.FromSeconds(30));
     }
 
-    /// <summary>A stdout that does something else when it is written to once more.</summary>
+    /// <summary>A stdout that runs an action at its second write.</summary>
     private sealed class SecondWrite(Action otherwise) : MemoryStream
     {
         private volatile bool _hasBegun;

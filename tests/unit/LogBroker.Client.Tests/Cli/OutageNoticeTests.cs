@@ -4,13 +4,13 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace LogBroker.Client.Tests;
 
-/// <summary>What a run that outlasts outages says about them.</summary>
+/// <summary>How long-running commands report broker outages.</summary>
 public sealed class OutageNoticeTests
 {
     private readonly FakeTimeProvider _time = new();
     private readonly StringWriter _stderr = new();
 
-    /// <summary>A broker was stopped, and who produced or consumed saw nothing at all for two minutes.</summary>
+    /// <summary>Regression: when a broker stopped, produce and consume printed nothing for two minutes.</summary>
     [Fact]
     public void ALongOutageIsReportedOnce()
     {

@@ -3,7 +3,7 @@ using LogBroker.Cli;
 
 namespace LogBroker.Client.Tests;
 
-/// <summary>What <c>produce</c> reads, in the forms in which people, Windows and spreadsheets save it.</summary>
+/// <summary>The input of <c>produce</c>, in the encodings that editors, Windows and spreadsheets use.</summary>
 public sealed class TextFileInputTests
 {
     private const string Lines = "k1:v1\nk2:grüß\n\nk3:\n";
@@ -15,12 +15,12 @@ public sealed class TextFileInputTests
         Encoding.BigEndianUnicode.GetBytes('\ufeff' + Lines),
         Encoding.UTF8.GetBytes('\ufeff' + Lines.Replace("\nk", "\n\ufeffk")));
 
-    /// <summary>The first key had a byte-order mark in front, and nobody saw why it was not found.</summary>
+    /// <summary>Regression: the first key began with an invisible byte-order mark, so lookups did not find it.</summary>
     [Theory]
     [MemberData(nameof(Texts))]
     public async Task TextWithAByteOrderMarkIsReadLikePlainText(byte[] saved)
     {
-        // In pieces of any length, for a pipe gives what it has.
+        // Reads in pieces of several lengths, because a pipe returns whatever is available.
         foreach (int piece in (int[])[1, 2, 3, 1000])
         {
             Assert.Equal(Lines, Encoding.UTF8.GetString(await ReadAsync(saved, piece, isJson: false)));
@@ -96,7 +96,7 @@ public sealed class TextFileInputTests
         await Assert.ThrowsAsync<CliException>(async () => await source.ReadAsync(default));
     }
 
-    /// <summary>The return is the user's, who may not know of it.</summary>
+    /// <summary>The carriage return is kept as part of the value, but the user may not know that it is there.</summary>
     [Fact]
     public async Task CarriageReturnsLeftInValuesCauseAWarning()
     {

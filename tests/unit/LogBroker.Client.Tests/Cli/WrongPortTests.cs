@@ -3,14 +3,14 @@ using LogBroker.Rpc.Server;
 
 namespace LogBroker.Client.Tests;
 
-/// <summary>Who asks at the wrong door is told which one it is.</summary>
+/// <summary>The error for a client that connects to the wrong listener identifies that listener.</summary>
 public sealed class WrongPortTests
 {
-    /// <summary>The advice was to upgrade the older side.</summary>
+    /// <summary>Regression: the error advised upgrading the older side.</summary>
     [Fact]
     public async Task ConnectingToThePeerPortIsReportedAsTheWrongPort()
     {
-        // Nodes offer each other services of their own, and none of those for clients.
+        // The peer listener serves only the services between nodes, and no client services.
         await using var peers = new GrpcServer(
             new GrpcServerOptions { EndPoints = [new IPEndPoint(IPAddress.Loopback, 0)] }, new GrpcServices());
         await peers.StartAsync();

@@ -91,7 +91,7 @@ public sealed class RegistrationTests
         Assert.Equal("billing", consumer.Options.GroupId);
     }
 
-    /// <summary>An option that can be set in code and is no setting would be refused as a key that means nothing.</summary>
+    /// <summary>An option without a matching setting would be refused as an unknown configuration key.</summary>
     [Theory]
     [InlineData("Consumers:c", typeof(ConsumerOptions), "OnAssigned,OnRevoking,OnLost")]
     [InlineData("Consumers:c:Read", typeof(ReadOptions), "StartPositions")] // a group refuses those
@@ -201,7 +201,9 @@ public sealed class RegistrationTests
         Assert.Throws<ArgumentException>(() => new LogBrokerHealthOptions { LagDegraded = -1 }.Validate());
     }
 
-    /// <summary>Its handler threw on the first record, so that nothing was ever committed; that was no lag, and healthy.</summary>
+    /// <summary>
+    /// Regression: a group whose handler threw on the first record never committed, and was reported as healthy with no lag.
+    /// </summary>
     [Fact]
     public async Task AGroupWithoutCommitsLagsByAllRecords()
     {
@@ -226,7 +228,7 @@ public sealed class RegistrationTests
         Assert.Contains("partitions\tt\t0\t-1\t10\t8\t", described.Output);
     }
 
-    /// <summary>A partition whose end could not be asked for was no lag either.</summary>
+    /// <summary>Regression: a partition whose end offset could not be fetched counted as having no lag.</summary>
     [Fact]
     public async Task AnUnknownLagIsReportedAsDegraded()
     {

@@ -7,7 +7,7 @@ public sealed class WorkerPartitionTests
     private readonly WorkerPartition _partition = new(new Protocol.TopicPartition("jobs", 0));
 
     [Fact]
-    public void After_a_broken_stream_settlements_except_give_backs_are_resent_and_other_leases_are_renewed()
+    public void After_a_broken_stream_settlements_except_give_backs_are_resent_and_other_locks_are_renewed()
     {
         LockedRecords delivery = Deliver(last: 5, attempt: 1);
         Array.ForEach([2, 0, 1], i => _partition.Settle(delivery, i, Disposition.Accept));

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace LogBroker.Client.Tests;
 
-/// <summary>The profile file, and what goes before it. Nothing here connects.</summary>
+/// <summary>The profile file, and the settings that override it. No test here connects.</summary>
 public sealed class ProfileTests : IAsyncLifetime
 {
     private const string Profiles = ".config/logbroker/profiles.json";

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace LogBroker.Client.Tests;
 
-/// <summary>A refusal ends what was refused at once, and nothing else.</summary>
+/// <summary>A refusal fails the refused operation at once, and nothing else.</summary>
 public sealed class RefusedCallerTests
 {
     [Theory]

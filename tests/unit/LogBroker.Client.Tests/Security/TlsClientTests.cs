@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client.Tests;
 
-/// <summary>Certificates and credentials on their way to a server.</summary>
+/// <summary>How the client sends certificates and credentials to a server.</summary>
 public sealed class TlsClientTests : IDisposable
 {
     private readonly UserHome _home = new();

@@ -6,7 +6,9 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace LogBroker.Client.Tests;
 
-/// <summary>TLS in front of a fake broker. It takes any client certificate, and answers plaintext with an alert, as brokers do.</summary>
+/// <summary>
+/// A TLS proxy for a fake broker. It accepts any client certificate, and responds to plaintext with an alert, as brokers do.
+/// </summary>
 internal sealed class TlsFront : IDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);

@@ -4,7 +4,7 @@ using LogBroker.Kafka;
 
 namespace LogBroker.Protocol.Tests;
 
-/// <summary>Every generated message in every version: what is written is read again, and nothing else is.</summary>
+/// <summary>Every generated message round-trips in every version, and invalid bytes are refused.</summary>
 public sealed class MessageTests
 {
     private delegate IKafkaMessage Reading(byte[] bytes, short version);
@@ -34,7 +34,7 @@ public sealed class MessageTests
         }
     }
 
-    /// <summary>A reader that is given nonsense says so, and never takes more memory than a full frame could need.</summary>
+    /// <summary>A reader refuses malformed input, and never allocates more than a full frame could need.</summary>
     [HeavyTheory]
     [MemberData(nameof(Messages))]
     public void Mutated_bytes_are_read_or_refused(Type type)
@@ -58,7 +58,7 @@ public sealed class MessageTests
                 }
                 catch (KafkaFormatException)
                 {
-                    // The right answer to nonsense.
+                    // Expected for malformed input.
                 }
 
                 Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, (bytes.Length * 100) + 10_000);

@@ -4,7 +4,7 @@ using LogBroker.Testing;
 
 namespace LogBroker.Storage.Tests.ObjectStores;
 
-/// <summary>One MinIO for all tests, if there is such a program. Without it they are skipped, and say so.</summary>
+/// <summary>One MinIO server for all tests. If MinIO is not installed, they are skipped with a reason.</summary>
 [CollectionDefinition(nameof(MinioFixture))]
 public sealed class MinioFixture : IAsyncLifetime, ICollectionFixture<MinioFixture>
 {

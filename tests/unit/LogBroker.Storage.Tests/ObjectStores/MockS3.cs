@@ -7,7 +7,7 @@ using LogBroker.Archive.S3;
 
 namespace LogBroker.Storage.Tests.ObjectStores;
 
-/// <summary>An HTTP server on loopback that handles each request as a test says, and then closes its connection.</summary>
+/// <summary>An HTTP server on loopback that passes each request to the test's handler, and then closes the connection.</summary>
 internal sealed class MockS3 : IDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);

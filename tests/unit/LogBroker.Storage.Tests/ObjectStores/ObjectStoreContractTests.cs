@@ -3,7 +3,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Storage.Tests.ObjectStores;
 
-/// <summary>What every <see cref="IObjectStore"/> does. Each test gets an empty store.</summary>
+/// <summary>The contract of every <see cref="IObjectStore"/> implementation. Each test gets an empty store.</summary>
 public abstract class ObjectStoreContractTests : IDisposable
 {
     private IObjectStore? _store;
