@@ -16,7 +16,7 @@ internal static class ConfigTable
     { Min = 1, Max = int.MaxValue, ShortFlag = "--node-id", Sets = (s, n) => s with { NodeId = new NodeId((int)n) } };
 
     public static readonly ConfigKey NodeRack = new("Node:Rack", ConfigType.Text, "",
-        "The rack of this node, reported to clients. Kafka calls this broker.rack.")
+        "The rack of this node, reported to clients. A partition's replicas are spread over racks. Kafka calls this broker.rack.")
     { AllowsEmpty = true, Max = 255 };
 
     public static readonly ConfigKey NodeHost = new("Node:Host", ConfigType.Text, "",
@@ -120,7 +120,7 @@ internal static class ConfigTable
 
     public static readonly ConfigKey MetadataSnapshotBytes = new("Storage:MetadataSnapshotBytes", ConfigType.Bytes, "32MiB",
         "The size of changes to the cluster's metadata after which the controller replaces them by a snapshot. After the first snapshot, "
-        + "versions without this setting can no longer run.")
+        + "versions without this setting can no longer run. If the last snapshot is larger than this, its size applies instead.")
     { Min = 1024, Sets = (s, n) => s with { MetadataSnapshotBytes = n } };
 
     public static readonly ConfigKey CleanerRate = new("Storage:CleanerBytesPerSecond", ConfigType.Bytes, "0",

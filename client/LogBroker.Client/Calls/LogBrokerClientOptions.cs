@@ -25,7 +25,7 @@ public sealed record LogBrokerClientOptions
     /// <summary>Allows <see cref="Credentials"/> without TLS, for SASL_PLAINTEXT on an encrypted network. Default false.</summary>
     public bool SaslPlaintext { get; init; }
 
-    /// <summary>Names this program in logs and quotas; at most 255 bytes of UTF-8. Default: the name of the process.</summary>
+    /// <summary>Names this program in logs and quotas; 1 to 255 bytes of UTF-8. Default: the name of the entry assembly.</summary>
     public string ClientId { get; init; } = AppDomain.CurrentDomain.FriendlyName;
 
     /// <summary>

@@ -125,12 +125,14 @@ public sealed record ConsumerOptions
     /// <summary>When offsets are committed. Default <see cref="CommitMode.Auto"/>.</summary>
     public CommitMode CommitMode { get; init; }
 
-    /// <summary>The interval of commits in the background. Default 5 s; 10 ms to 1 h.</summary>
+    /// <summary>
+    /// The interval of commits in the background. Default 5 s; 10 ms to 1 h. An exactly-once handler shortens it to at most 100 ms.
+    /// </summary>
     public TimeSpan CommitInterval { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
     /// The prefetch settings. <see cref="ReadOptions.UnreachableTimeout"/> applies per partition: while one cannot be read, the others
-    /// continue. By default the consumer never gives up.
+    /// continue. If this is not set, the consumer never gives up; a new <see cref="ReadOptions"/> has a timeout of 2 minutes.
     /// </summary>
     public ReadOptions Read { get; init; } = new() { UnreachableTimeout = Timeout.InfiniteTimeSpan };
 

@@ -26,7 +26,10 @@ public enum FailurePolicy
     KeepTrying = 1,
 }
 
-/// <summary>The concurrency, retry and dead-letter settings of a handler, in a group or on a queue.</summary>
+/// <summary>
+/// The concurrency, retry and dead-letter settings of a handler, in a group or on a queue. An existing queue keeps its own order, attempts,
+/// backoff and dead-letter topic.
+/// </summary>
 public sealed record HandlerOptions
 {
     private readonly int? _pendingRecordsMax;
@@ -34,7 +37,9 @@ public sealed record HandlerOptions
     /// <summary>How many calls of the handler may run at once. Default 8; 1 to 10,000.</summary>
     public int Concurrency { get; init; } = 8;
 
-    /// <summary>The ordering guarantee. Default <see cref="HandlingOrder.Key"/>.</summary>
+    /// <summary>
+    /// The ordering guarantee. Default <see cref="HandlingOrder.Key"/>. A batch handler always uses <see cref="HandlingOrder.Partition"/>.
+    /// </summary>
     public HandlingOrder Order { get; init; }
 
     /// <summary>
@@ -49,11 +54,13 @@ public sealed record HandlerOptions
     /// <summary>
     /// True commits the records that the handler writes, and its dead letters, in one transaction with the offsets, so committed readers
     /// see them once. That covers all producers and tables of the same client. Their calls return before the record is written, with offset
-    /// -1. The handler may still be called again for a record, so it should have no other effects. Default false.
+    /// -1. The handler may still be called again for a record, so it should have no other effects. Not available on a queue. Default false.
     /// </summary>
     public bool ExactlyOnce { get; init; }
 
-    /// <summary>How often the handler is called for a record, the first time included. Default 5; at least 1.</summary>
+    /// <summary>
+    /// How often the handler is called for a record, the first time included. Default 5; at least 1, and on a queue at most 32,767.
+    /// </summary>
     public int Attempts { get; init; } = 5;
 
     /// <summary>
@@ -88,7 +95,8 @@ public sealed record HandlerOptions
 
     /// <summary>
     /// While this many records are pending, each partition is read only until it has one pending record, or one batch. Default 1,000; 1 to
-    /// 1,000,000. Unless it is set, a queue's worker whose calls are short holds up to 4,000.
+    /// 1,000,000. Unless it is set, a queue's worker whose calls are short holds up to 4,000, or twice <see cref="Concurrency"/> if that is
+    /// more. A worker holds at most 25,000.
     /// </summary>
     public int PendingRecordsMax
     {

@@ -35,7 +35,8 @@ public sealed record ReadOptions
     /// <summary>
     /// True: reading fails with <see cref="ErrorCode.OffsetOutOfRange"/> when records were deleted before the reader got to them. False
     /// (the default): it continues at the new start, with a warning in the log and an event <see cref="ReadEventKind.Truncated"/>. A read
-    /// that begins at a deleted offset always fails, and the error names the earliest offset.
+    /// that begins at a deleted offset always fails, and the error names the earliest offset. A consumer with <c>AutoOffsetReset.None</c>
+    /// always uses true.
     /// </summary>
     public bool FailOnTruncation { get; init; }
 

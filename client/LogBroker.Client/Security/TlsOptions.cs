@@ -11,7 +11,9 @@ public sealed record TlsOptions
     /// <summary>The certificate authorities (CAs) that issue the brokers' certificates. Default null: those of the system.</summary>
     public string? AuthorityFile { get; init; }
 
-    /// <summary>The client's certificate, followed by intermediate ones. Its common name is the user. Default null: none.</summary>
+    /// <summary>
+    /// The client's certificate, followed by intermediate ones. By default its common name is the user. Default null: none.
+    /// </summary>
     public string? CertificateFile { get; init; }
 
     /// <summary>The private key of <see cref="CertificateFile"/>, without a passphrase.</summary>

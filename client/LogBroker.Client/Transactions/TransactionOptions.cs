@@ -11,7 +11,7 @@ public sealed record TransactionOptions
 
     /// <summary>
     /// The broker aborts a transaction that stays open for longer. Until then, a crashed producer holds up the readers of its partitions.
-    /// Default 1 minute; the broker allows 15 minutes at most.
+    /// Default 1 minute; at most the broker's <c>Transactions:MaxTimeout</c> (15 minutes by default).
     /// </summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromMinutes(1);
 
