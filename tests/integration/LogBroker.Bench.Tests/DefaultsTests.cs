@@ -10,14 +10,14 @@ namespace LogBroker.Bench.Tests;
 public sealed class DefaultsTests
 {
     [Fact]
-    public void Disk_writes_are_requests_and_sectors() =>
+    public void Disk_writes_are_read_as_counts_of_requests_and_sectors() =>
         Assert.Equal(new DiskWrites(50, 7 * 512), DiskCounters.Parse("   10  20  30  40   50  60   7  80 0 1 2\n"));
 
     [Theory]
     [InlineData(50_000, 200_000, 80_000, 40_000)]
     [InlineData(50_000, 2_000_000, 60_000, 40_000)]
     [InlineData(1_000, 2_000_000, 10_000, null)]
-    public async Task A_ladder_ends_after_two_rates_that_are_not_held_or_one_that_is_hopeless(
+    public async Task A_rate_ladder_ends_after_two_missed_rates_or_one_that_is_missed_by_far(
         int capacity, double overloadedP50, int lastRate, int? heldRate)
     {
         ClientResult result = await RateLadder.ClimbAsync(
@@ -30,7 +30,7 @@ public sealed class DefaultsTests
     }
 
     [Fact]
-    public async Task A_ladder_that_runs_out_of_bytes_says_that_it_saturated_nothing()
+    public async Task A_rate_ladder_that_reaches_its_byte_limit_reports_no_saturation()
     {
         Scenario small = DefaultsScenarios.Ladder with { BytesWrittenMax = 60_000_000 };
         ClientResult result = await RateLadder.ClimbAsync(small, step => Offered(step, 1_000));
@@ -40,7 +40,7 @@ public sealed class DefaultsTests
     }
 
     [Fact]
-    public void Without_kgo_bench_Kafkas_own_tools_run_them_and_that_is_said()
+    public void Without_kgo_bench_the_scenarios_use_Kafkas_own_tools_with_a_notice()
     {
         var clients = new KafkaClients("k", null);
         Scenario[] defaults = [.. WorkloadCatalogue.All.SelectMany(w => w.Scenarios).Where(s => s.IsRoundRobin || s.Workload == "BULK")];
@@ -65,7 +65,7 @@ public sealed class DefaultsTests
     }
 
     [Fact]
-    public async Task A_load_that_outlasts_its_limit_is_a_result_and_an_interrupted_one_is_not()
+    public async Task A_load_that_exceeds_its_time_limit_gives_a_result_and_an_interrupted_one_does_not()
     {
         ClientResult result = await FixedRateLimit.RunAsync(DefaultsScenarios.Keyed, TimeSpan.Zero, Endless, CancellationToken.None);
         Assert.Equal("stopped after 0 s", result.Overload);

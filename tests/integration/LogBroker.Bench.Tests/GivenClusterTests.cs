@@ -22,7 +22,7 @@ public sealed class GivenClusterTests : IAsyncDisposable
     }
 
     [Fact]
-    public void What_needs_control_of_the_brokers_is_skipped_with_a_notice()
+    public void Scenarios_that_need_control_of_the_brokers_are_skipped_with_a_notice()
     {
         RunPlan plan = RunPlan.Create(new RunOptions { Full = true }, [Cluster("127.0.0.1:9")]);
 

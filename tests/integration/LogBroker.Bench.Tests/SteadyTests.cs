@@ -65,7 +65,7 @@ public sealed class SteadyTests : IAsyncDisposable
     }
 
     [Fact]
-    public void The_report_has_the_rare_waits_and_the_disk_has_room_for_the_baseline() => Assert.All(SteadyScenarios.Long, scenario =>
+    public void The_report_has_tail_latencies_and_the_disk_space_covers_the_baseline() => Assert.All(SteadyScenarios.Long, scenario =>
     {
         Assert.Contains(Figures.EndToEndP999, Figures.Of(scenario, []));
         Assert.InRange(SingleRun.BytesNeeded(scenario), 14_000_000_000, 15_000_000_000);

@@ -7,7 +7,7 @@ namespace LogBroker.EndToEnd.Tests;
 public sealed partial class ReadmeTests
 {
     [Fact]
-    public async Task The_example_does_what_the_readme_says()
+    public async Task The_example_behaves_as_the_readme_describes()
     {
         await using ServerProcess server = await ServerProcess.StartAsync();
         string[] output = await RunExampleAsync(server.GrpcAddress);
@@ -16,7 +16,7 @@ public sealed partial class ReadmeTests
     }
 
     [Fact]
-    public void The_example_is_the_readmes()
+    public void The_example_matches_the_code_in_the_readme()
     {
         string readme = File.ReadAllText(Path.Combine(RepositoryRoot.Path, "README.md"));
         string source = File.ReadAllText(Path.Combine(RepositoryRoot.Path, "tests/integration/LogBroker.EndToEnd.Tests/ReadmeTests.cs"));

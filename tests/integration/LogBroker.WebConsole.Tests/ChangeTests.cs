@@ -103,7 +103,7 @@ public sealed class ChangeTests(Chromium browser, Shop shop)
 
     /// <summary>7 and Enter, meant as days, emptied the topic.</summary>
     [HeavyFact]
-    public async Task A_setting_that_deletes_records_shows_them_and_asks_again()
+    public async Task A_setting_that_deletes_records_shows_them_and_needs_a_second_confirmation()
     {
         string site = await shop.SiteAsync();
         await Shop.WriteAsync(shop.Client, "receipts", 2, Enumerable.Range(0, 60).Select(Shop.Order));
@@ -167,7 +167,7 @@ public sealed class ChangeTests(Chromium browser, Shop shop)
     }
 
     [HeavyFact]
-    public async Task A_group_says_what_its_rebalance_waits_for()
+    public async Task A_group_shows_what_its_rebalance_waits_for()
     {
         await using Tab tab = await browser.OpenAsync(await shop.SiteAsync(), "/console/group?id=shipping");
         var slow = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -11,7 +11,7 @@ public sealed class ClusterTests(Chromium browser) : IAsyncDisposable
     private readonly List<ServerProcess> _nodes = [];
 
     [HeavyFact]
-    public async Task A_killed_node_is_named_with_what_follows_from_it_and_the_tail_goes_on()
+    public async Task A_killed_node_is_shown_with_its_consequences_and_the_live_tail_continues()
     {
         CancellationToken cancellation = TestContext.Current.CancellationToken;
         string peers = string.Join(',', _ports.Numbers.Take(3).Select((port, i) => $"{i + 1}@127.0.0.1:{port}"));

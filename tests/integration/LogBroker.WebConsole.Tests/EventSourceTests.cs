@@ -16,7 +16,7 @@ public sealed class EventSourceTests(Chromium browser)
 
     /// <summary>A quota makes the node as busy as a start does, for as long as the test needs.</summary>
     [HeavyFact]
-    public async Task It_connects_again_after_the_node_was_busy()
+    public async Task An_EventSource_reconnects_after_the_node_was_busy()
     {
         await using ServerProcess node = await ServerProcess.StartAsync();
         await using var client = new LogBrokerClient(node.GrpcAddress);

@@ -8,7 +8,7 @@ namespace LogBroker.WebConsole.Tests;
 public sealed class HabitTests(Chromium browser, Shop shop)
 {
     [HeavyFact]
-    public async Task An_order_is_found_without_a_click()
+    public async Task An_order_is_found_with_the_keyboard_only()
     {
         await using Tab tab = await browser.OpenAsync(await shop.SiteAsync(), "/console/settings");
         IKeyboard keys = tab.Page.Keyboard;

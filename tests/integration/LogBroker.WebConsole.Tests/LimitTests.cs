@@ -28,7 +28,7 @@ public sealed class LimitTests(Shop shop)
     }
 
     [Fact]
-    public async Task One_session_too_many_ends_the_oldest_of_the_same_user_and_nobody_elses()
+    public async Task A_session_over_the_limit_ends_only_the_oldest_one_of_the_same_user()
     {
         var time = new FakeTimeProvider { AutoAdvanceAmount = TimeSpan.FromMilliseconds(1) };
         await using var console = new ConsoleApplication(new TrustingNode(), time, NullLogger.Instance);

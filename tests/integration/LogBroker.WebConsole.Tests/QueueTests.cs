@@ -12,7 +12,7 @@ public sealed class QueueTests(Chromium browser, Shop shop)
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [HeavyFact]
-    public async Task A_queue_says_why_nothing_moves_and_its_dead_letters_are_redriven()
+    public async Task A_stalled_queue_shows_the_reason_and_its_dead_letters_are_redriven()
     {
         string site = await shop.SiteAsync();
         await Shop.WriteAsync(shop.Client, "parcels", 2, Enumerable.Range(0, 100).Select(n => Shop.Order(n) with { Partition = n % 2 }));

@@ -91,7 +91,7 @@ public sealed class RecordTests(Chromium browser, Shop shop)
     }
 
     [HeavyFact]
-    public async Task A_bar_narrows_a_search_and_an_earlier_versions_link_means_what_it_meant()
+    public async Task A_bar_narrows_a_search_and_links_of_an_earlier_version_keep_their_meaning()
     {
         await using Tab tab = await browser.OpenAsync(await shop.SiteAsync(), "/console/topics/orders/records?query=refunded");
         await tab.SeesAsync("6 matches in all, up to 1 per minute");
@@ -140,7 +140,7 @@ public sealed class RecordTests(Chromium browser, Shop shop)
     }
 
     [HeavyFact]
-    public async Task What_records_hold_stays_text_and_exact()
+    public async Task Record_contents_are_shown_exactly_and_only_as_text()
     {
         const string Markup = "<img src=x onerror=alert(1)><script>alert(2)</script></pre><b>bold</b>";
         const string Numbers = """{"9":9007199254740993,"1":1.10,"1":"</span><i>"}""";

@@ -8,7 +8,7 @@ namespace LogBroker.WebConsole.Tests;
 public sealed class SignInTests(Chromium browser)
 {
     [HeavyFact]
-    public async Task A_user_signs_in_has_its_own_rights_and_is_signed_out_with_its_password()
+    public async Task A_user_logs_in_has_its_own_permissions_and_is_logged_out_when_its_password_changes()
     {
         CancellationToken cancellation = TestContext.Current.CancellationToken;
         using var directory = new TestDirectory();

@@ -20,7 +20,7 @@ public sealed class FeatureSystemTests : IAsyncDisposable
     private readonly string _directory = Directory.CreateTempSubdirectory("logbroker-bench-").FullName;
 
     [Fact]
-    public void Other_scenarios_go_to_the_system_itself()
+    public void Scenarios_without_a_feature_are_delegated_to_the_wrapped_system()
     {
         Scenario plain = WorkloadCatalogue.All.SelectMany(w => w.Scenarios).First(s => s.Feature == Feature.None);
         Assert.Equal(["its own"], SystemOf("logbroker", OnlyOurs).ClientsFor(plain));

@@ -18,14 +18,14 @@ public sealed class CommandTests
     [InlineData(1)]
     [InlineData(16)]
     [InlineData(256)]
-    public void The_buffer_of_singles_holds_as_many_as_are_in_flight_and_no_more(int inFlight)
+    public void The_Java_buffer_for_unbatched_records_holds_exactly_the_records_in_flight(int inFlight)
     {
         const int BatchOfOneRecord = 61 + 21 + 1 + 2 + 1024 + 1; // what the Java client takes from its buffer for 1024 bytes
         Assert.Equal(inFlight, JavaCommands.SinglesBufferBytes(1024, inFlight) / BatchOfOneRecord);
     }
 
     [Fact]
-    public void Singles_of_java_are_batches_of_one() =>
+    public void Java_sends_unbatched_records_with_a_batch_size_of_one() =>
         Assert.Contains("batch.size=1", JavaCommands.Produce("127.0.0.1:9", "t", "p", Named("W7-B-256"), 100, 10, -1));
 
     [Fact]
@@ -39,7 +39,7 @@ public sealed class CommandTests
     }
 
     [Fact]
-    public void Kgo_holds_as_many_singles_as_are_in_flight() =>
+    public void Kgo_buffers_as_many_unbatched_records_as_are_in_flight() =>
         Assert.EndsWith(
             "-buffered 256", string.Join(' ', KgoCommands.Throughput(Target("W7-B-256"), Named("W7-B-256"), 100)));
 
@@ -58,7 +58,7 @@ public sealed class CommandTests
     }
 
     [Fact]
-    public void Values_are_of_their_size_and_half_random()
+    public void Values_have_the_requested_size_and_are_half_random()
     {
         string[] values = PayloadFile.Text(1024).Split('\n', StringSplitOptions.RemoveEmptyEntries);
         Assert.Equal(PayloadFile.Values, values.Length);
@@ -68,7 +68,7 @@ public sealed class CommandTests
     }
 
     [Fact]
-    public void Cpu_seconds_are_user_and_system() =>
+    public void Cpu_seconds_are_the_sum_of_user_and_system_time() =>
         Assert.Equal(3.27, ProcessCpu.SecondsOf("4711 (a (b) c) S 1 4711 4711 0 -1 4194560 1 0 0 0 300 27 5 6 20 0 30 0 99 1 1"));
 
     private static KafkaTarget Target(string name) => new("127.0.0.1:9", "bench", KafkaProperties.Topic(Named(name).Class));

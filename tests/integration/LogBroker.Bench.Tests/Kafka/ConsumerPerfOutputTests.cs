@@ -16,7 +16,7 @@ public sealed class ConsumerPerfOutputTests
         + "rebalance.time.ms, fetch.time.ms, fetch.MB.sec, fetch.nMsg.sec";
 
     [Fact]
-    public void The_time_to_join_is_apart_from_the_time_to_fetch()
+    public void Join_time_and_fetch_time_are_parsed_separately()
     {
         ConsumerSummary summary = ConsumerPerfOutput.Summary(Summary);
         Assert.Equal(900_044, summary.Records);

@@ -6,7 +6,7 @@ namespace LogBroker.Bench.Tests.Kafka;
 public sealed class KafkaSystemTests
 {
     [Fact]
-    public void Without_a_home_it_is_absent_and_says_which_option_it_wants() =>
+    public void Without_a_Kafka_home_the_system_is_unavailable_and_names_the_missing_option() =>
         Assert.Contains("--kafka-home", new KafkaSystem(null, null).WhyAbsent());
 
     [Fact]
@@ -28,7 +28,7 @@ public sealed class KafkaSystemTests
     [InlineData("BULK-perf-test", false)]
     [InlineData("W11-kill", false)]
     [InlineData("W12-idle-256", false)]
-    public void Kgo_bench_is_used_where_it_does_the_same(string name, bool isUsed)
+    public void Kgo_bench_is_used_only_where_it_generates_the_same_load(string name, bool isUsed)
     {
         Scenario scenario = WorkloadCatalogue.All.SelectMany(w => w.Scenarios).Single(s => s.Name == name);
         Assert.Equal(isUsed, new KafkaSystem("k", "kgo-bench").ClientsFor(scenario).Contains("franz-go"));
@@ -46,7 +46,7 @@ public sealed class KafkaSystemTests
         Assert.Equal(@"log.dirs=/home/m\u00fcller/\u53f0", KafkaProperties.Escape("log.dirs=/home/müller/台"));
 
     [Fact]
-    public void The_broker_takes_the_batches_of_the_scenario()
+    public void The_broker_accepts_the_batch_size_of_the_scenario()
     {
         Scenario scenario = WorkloadCatalogue.All[0].Scenarios[0];
         var alone = new KafkaMembers([1], [2]);

@@ -19,7 +19,7 @@ public sealed class MeasuredWindowsTests
     }
 
     [Fact]
-    public void A_load_that_ended_early_counts_as_far_as_it_went()
+    public void A_load_that_ended_early_is_measured_up_to_its_end()
     {
         MeasuredWindows measured = MeasuredWindows.Of(Windows(5), 100, 2 * Second, 10 * Second);
         Assert.Equal(2, measured.Seconds);
@@ -27,7 +27,7 @@ public sealed class MeasuredWindowsTests
     }
 
     [Fact]
-    public void A_load_that_ended_in_the_warm_up_leaves_its_later_half()
+    public void A_load_that_ended_in_the_warm_up_is_measured_by_its_second_half()
     {
         MeasuredWindows measured = MeasuredWindows.Of(Windows(4), 100, 60 * Second, 10 * Second);
         Assert.Equal(2, measured.Seconds);
@@ -42,7 +42,7 @@ public sealed class MeasuredWindowsTests
     }
 
     [Fact]
-    public void A_single_window_is_no_measurement() =>
+    public void A_single_window_is_too_few_for_a_measurement() =>
         Assert.Throws<BenchException>(() => MeasuredWindows.Of(Windows(1), 100, Second, Second));
 
     /// <summary>One a second from 100 s on, with 1, 2, 3 … records and half a second of CPU each.</summary>

@@ -34,14 +34,14 @@ public sealed class ProducerPerfOutputTests
     [InlineData(Overall)]
     [InlineData(Steady)]
     [InlineData("0 records sent, 0.0 records/sec (0.00 MB/sec), NaN ms avg latency, 0.0 ms max latency.")]
-    public void Other_lines_are_no_windows(string line) => Assert.Null(ProducerPerfOutput.Window(line));
+    public void Other_lines_are_not_parsed_as_windows(string line) => Assert.Null(ProducerPerfOutput.Window(line));
 
     [Fact]
     public void The_total_time_includes_the_warm_up() =>
         Assert.Equal(11.34, ProducerPerfOutput.TotalSeconds($"In steady state.\n{Window}\n{Overall}\n{Steady}\n"), 3);
 
     [Fact]
-    public void The_summary_is_that_behind_the_warm_up()
+    public void The_summary_covers_only_the_records_after_the_warm_up()
     {
         ProducerSummary summary = ProducerPerfOutput.Summary($"In steady state.\n{Window}\n{Overall}\n{Steady}\n");
         Assert.Equal(300_000, summary.Records);
@@ -56,7 +56,7 @@ public sealed class ProducerPerfOutputTests
     }
 
     [Fact]
-    public void Without_a_warm_up_the_summary_is_that_of_all()
+    public void Without_a_warm_up_the_summary_covers_all_records()
     {
         ProducerSummary summary = ProducerPerfOutput.Summary($"{Window}\n{Overall}\n");
         Assert.Equal(600_000, summary.Records);

@@ -9,7 +9,7 @@ public sealed class LatencyRecorderTests
     private const long Start = 1_000_000_000_000;
 
     [Fact]
-    public void Percentiles_are_in_microseconds_and_good_to_a_thousandth()
+    public void Percentiles_are_in_microseconds_with_three_significant_digits()
     {
         var recorder = new LatencyRecorder(Start, TimeSpan.FromSeconds(10));
         for (int i = 1; i <= 10_000; i++)
@@ -43,7 +43,7 @@ public sealed class LatencyRecorderTests
     }
 
     [Fact]
-    public void Percentiles_beyond_the_number_of_values_are_not_invented()
+    public void Percentiles_that_need_more_samples_are_omitted()
     {
         var recorder = new LatencyRecorder(Start, TimeSpan.FromSeconds(1));
         for (int i = 0; i < 999; i++)
@@ -58,7 +58,7 @@ public sealed class LatencyRecorderTests
     }
 
     [Fact]
-    public void What_was_due_outside_of_the_measured_part_leaves_no_trace()
+    public void Records_due_outside_the_measured_span_are_ignored()
     {
         var recorder = new LatencyRecorder(Start, TimeSpan.FromSeconds(1));
         recorder.Record(Start - 1, Start + Ticks(1_000));
@@ -69,7 +69,7 @@ public sealed class LatencyRecorderTests
     }
 
     [Fact]
-    public void Points_over_time_are_by_the_second_in_which_a_record_was_due()
+    public void The_time_series_groups_records_by_the_second_in_which_they_were_due()
     {
         var recorder = new LatencyRecorder(Start, TimeSpan.FromSeconds(3));
         recorder.Record(Start, Start + (2 * Stopwatch.Frequency));
@@ -81,7 +81,7 @@ public sealed class LatencyRecorderTests
     }
 
     [Fact]
-    public void Hours_are_cut_in_the_percentiles_and_kept_in_the_maximum()
+    public void A_latency_of_hours_is_capped_in_the_percentiles_and_exact_in_the_maximum()
     {
         var recorder = new LatencyRecorder(Start, TimeSpan.FromSeconds(1));
         recorder.Record(Start, Start + (7_200 * Stopwatch.Frequency));

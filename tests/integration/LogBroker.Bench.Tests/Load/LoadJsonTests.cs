@@ -8,13 +8,13 @@ namespace LogBroker.Bench.Tests.Load;
 public sealed class LoadJsonTests
 {
     [Fact]
-    public void Every_scenario_of_the_catalogue_survives() =>
+    public void Every_scenario_of_the_catalogue_round_trips_through_JSON() =>
         Assert.All(
             WorkloadCatalogue.All.SelectMany(w => w.Scenarios),
             s => Assert.Equal(s, LoadJson.Read<Scenario>(LoadJson.Write(s))));
 
     [Fact]
-    public void A_result_survives_on_one_line()
+    public void A_result_round_trips_through_one_line_of_JSON()
     {
         var result = new ClientResult
         {

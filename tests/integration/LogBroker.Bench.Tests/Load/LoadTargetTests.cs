@@ -41,11 +41,11 @@ public sealed class LoadTargetTests
     }
 
     [Fact]
-    public void A_value_without_room_for_its_head_is_refused() =>
+    public void A_value_too_small_for_its_header_is_refused() =>
         Assert.Throws<BenchException>(() => Target(WorkloadCatalogue.All[0].Scenarios[0] with { ValueBytes = 8 }).Check());
 
     [Fact]
-    public void Fewer_or_other_records_than_acknowledged_are_not_complete()
+    public void Verification_fails_if_records_are_missing_or_differ_from_those_acknowledged()
     {
         var written = new ClientResult { Client = "sdk", RecordsAcknowledged = 10, ValuesChecksum = 5 };
         Assert.True(VerifyLoad.Compare(written, 10, 5).IsComplete);

@@ -25,7 +25,7 @@ public sealed class LogBrokerSystemTests : IAsyncDisposable
     [HeavyData(LoadKind.Tail)]
     [InlineData(LoadKind.FixedRate)]
     [HeavyData(LoadKind.Singles)]
-    public async Task What_a_load_wrote_is_found_again(LoadKind kind)
+    public async Task The_records_that_a_load_wrote_are_read_back(LoadKind kind)
     {
         Scenario scenario = Shape(kind);
         await using IRunningSystem running = await StartAsync(scenario);
@@ -58,7 +58,7 @@ public sealed class LogBrokerSystemTests : IAsyncDisposable
     [Theory]
     [InlineData("CLIENTS-write", true)]
     [HeavyData("BULK-write-3-nodes-tls", null)]
-    public async Task What_Confluent_Kafka_wrote_is_found_again(string name, bool? checksumMatches)
+    public async Task The_records_that_Confluent_Kafka_wrote_are_read_back(string name, bool? checksumMatches)
     {
         Scenario scenario = Report.SampleResults.Scenario(name) with { BytesWrittenMax = 3_000_000 };
         await using IRunningSystem running = await StartAsync(scenario);
@@ -85,7 +85,7 @@ public sealed class LogBrokerSystemTests : IAsyncDisposable
     }
 
     [HeavyFact]
-    public async Task An_idle_run_moves_nothing()
+    public async Task An_idle_run_transfers_no_records()
     {
         Scenario scenario = Shape(LoadKind.Idle) with { Duration = TimeSpan.Zero };
         await using IRunningSystem running = await StartAsync(scenario);
@@ -96,7 +96,7 @@ public sealed class LogBrokerSystemTests : IAsyncDisposable
     }
 
     [Fact]
-    public void A_broker_that_is_not_built_is_absent()
+    public void A_broker_that_is_not_built_is_reported_as_unavailable()
     {
         var system = new LogBrokerSystem(Path.Combine(_directory, "logbrokerd"));
         Assert.Contains("does not exist", system.WhyAbsent(), StringComparison.Ordinal);

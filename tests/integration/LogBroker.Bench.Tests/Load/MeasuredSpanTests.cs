@@ -42,7 +42,7 @@ public sealed class MeasuredSpanTests
     }
 
     [Fact]
-    public void It_begins_once()
+    public void A_second_Begin_keeps_the_first_start_time()
     {
         MeasuredSpan span = Shape.SpanFrom(Start);
         Assert.False(span.HasStarted);

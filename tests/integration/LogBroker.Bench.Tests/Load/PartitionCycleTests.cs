@@ -22,6 +22,6 @@ public sealed class PartitionCycleTests
     [InlineData(256 * 1024, 1024, 253)]
     [InlineData(256 * 1024, 100, 2382)]
     [InlineData(1024, 4096, 1)]
-    public void A_turn_is_a_batch_of_records(int batchBytes, int valueBytes, int records) =>
+    public void Records_per_batch_follow_from_the_batch_size_and_the_value_size(int batchBytes, int valueBytes, int records) =>
         Assert.Equal(records, PartitionCycle.RecordsPerBatch(batchBytes, valueBytes));
 }

@@ -7,7 +7,7 @@ public sealed class ScheduleTests
     private const long Start = 5_000_000_000;
 
     [Fact]
-    public void Records_are_due_at_start_plus_number_by_rate()
+    public void A_record_is_due_at_the_start_plus_its_number_divided_by_the_rate()
     {
         var schedule = new Schedule(Start, 5_000, 0, 1);
         Assert.Equal(Start, schedule.DueTicks(0));
@@ -16,14 +16,14 @@ public sealed class ScheduleTests
     }
 
     [Fact]
-    public void Rounding_does_not_add_up()
+    public void Rounding_errors_do_not_accumulate()
     {
         var schedule = new Schedule(Start, 7, 0, 1);
         Assert.Equal(Start + (1_000_000 * Stopwatch.Frequency), schedule.DueTicks(7_000_000));
     }
 
     [Fact]
-    public void Producers_take_turns()
+    public void The_due_times_of_producers_are_interleaved()
     {
         Schedule[] both = [new(Start, 1_000, 0, 2), new(Start, 1_000, 1, 2)];
         long[] due = [both[0].DueTicks(0), both[1].DueTicks(0), both[0].DueTicks(1), both[1].DueTicks(1)];

@@ -7,7 +7,7 @@ public sealed class ValueChecksumTests
     [InlineData(100)]
     [InlineData(1024)]
     [InlineData(1027)]
-    public void What_the_generator_knows_beforehand_is_the_hash_of_the_whole_value(int valueBytes)
+    public void The_precomputed_checksum_equals_the_hash_of_the_whole_value(int valueBytes)
     {
         var source = new ValueSource(valueBytes, producer: 3);
         for (int i = 0; i < 3_000; i++)
@@ -19,7 +19,7 @@ public sealed class ValueChecksumTests
     }
 
     [Fact]
-    public void Every_byte_counts()
+    public void Changing_any_byte_changes_the_checksum()
     {
         byte[] value = new ValueSource(100, 0).Next(1);
         ulong hash = ValueChecksum.Of(value);
@@ -47,6 +47,6 @@ public sealed class ValueChecksumTests
     }
 
     [Fact]
-    public void A_value_without_room_for_its_head_is_refused() =>
+    public void A_value_too_small_for_its_header_is_refused() =>
         Assert.Throws<ArgumentOutOfRangeException>(() => ValueChecksum.Of(new byte[15]));
 }

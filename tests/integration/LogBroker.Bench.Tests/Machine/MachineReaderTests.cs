@@ -19,7 +19,7 @@ public sealed class MachineReaderTests
     public void The_model_of_the_first_core_is_taken() => Assert.Equal("AMD EPYC", MachineReader.Cpu(CpuInfo));
 
     [Fact]
-    public void Without_a_model_there_is_none() => Assert.Null(MachineReader.Cpu("processor\t: 0\nBogoMIPS\t: 50.00\n"));
+    public void The_cpu_model_is_unknown_if_cpuinfo_has_none() => Assert.Null(MachineReader.Cpu("processor\t: 0\nBogoMIPS\t: 50.00\n"));
 
     [Fact]
     public void Memory_is_in_bytes() =>
@@ -32,11 +32,11 @@ public sealed class MachineReaderTests
     [InlineData("/database", "ext4")]
     [InlineData("/dev/shm/x", "tmpfs")]
     [InlineData("/my disk/x", "btrfs")]
-    public void The_longest_mount_point_above_counts(string path, string type) =>
+    public void The_file_system_is_that_of_the_longest_matching_mount_point(string path, string type) =>
         Assert.Equal(type, MachineReader.FileSystem(MountInfo, path));
 
     [Fact]
-    public void No_mount_no_type() => Assert.Null(MachineReader.FileSystem("", "/data"));
+    public void The_file_system_is_unknown_without_a_matching_mount_point() => Assert.Null(MachineReader.FileSystem("", "/data"));
 
     [Fact]
     public void This_machine_can_be_read()

@@ -40,11 +40,11 @@ public sealed class ProbeTests : IDisposable
     }
 
     [Fact]
-    public void A_directory_that_is_missing_is_said() =>
+    public void A_missing_directory_is_reported() =>
         Assert.Throws<DirectoryNotFoundException>(() => FsyncProbe.Run(Path.Combine(_directory, "none"), TimeSpan.Zero));
 
     [Fact]
-    public void A_program_is_found_on_the_path_or_not()
+    public void A_program_is_found_only_if_it_is_on_the_path()
     {
         Assert.Equal("/bin/sh", ProgramPath.Find("sh", "/nowhere:/bin"));
         Assert.Null(ProgramPath.Find("sh", "/nowhere"));

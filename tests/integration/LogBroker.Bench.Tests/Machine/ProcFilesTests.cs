@@ -12,7 +12,7 @@ public sealed class ProcFilesTests
     private const string Io = "rchar: 6976\nwchar: 12\nsyscr: 10\nsyscw: 0\nread_bytes: 0\nwrite_bytes: 4096\ncancelled_write_bytes: 7\n";
 
     [Fact]
-    public void Cpu_ticks_are_found_behind_a_name_with_parentheses() => Assert.Equal(427 + 123, ProcFiles.CpuTicks(Stat));
+    public void Cpu_ticks_are_parsed_after_a_process_name_with_parentheses() => Assert.Equal(427 + 123, ProcFiles.CpuTicks(Stat));
 
     [Fact]
     public void Memory_is_given_in_bytes()
@@ -22,12 +22,12 @@ public sealed class ProcFilesTests
     }
 
     [Fact]
-    public void What_is_missing_is_null()
+    public void A_missing_field_is_null()
     {
         Assert.Null(ProcFiles.StatusBytes("Name:\tx\nState:\tZ (zombie)\n", "VmRSS"));
         Assert.Null(ProcFiles.IoBytes("", "write_bytes"));
     }
 
     [Fact]
-    public void Written_bytes_are_not_the_cancelled_ones() => Assert.Equal(4096, ProcFiles.IoBytes(Io, "write_bytes"));
+    public void Written_bytes_are_not_confused_with_cancelled_writes() => Assert.Equal(4096, ProcFiles.IoBytes(Io, "write_bytes"));
 }

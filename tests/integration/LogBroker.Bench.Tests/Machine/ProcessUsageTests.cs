@@ -7,7 +7,7 @@ public sealed class ProcessUsageTests
     private readonly ProcessUsage _usage = new();
 
     [Fact]
-    public void Processes_are_added_up_from_their_first_look()
+    public void Usage_is_summed_over_processes_from_their_first_sample()
     {
         _usage.Add(0, new Dictionary<int, ProcessSample> { [1] = new(10, 100, 50, 1000), [2] = new(1, 10, 5, 0) });
         _usage.Add(1, new Dictionary<int, ProcessSample> { [1] = new(12, 300, 60, 1500), [2] = new(1.5, 20, 6, 100) });
@@ -19,7 +19,7 @@ public sealed class ProcessUsageTests
     }
 
     [Fact]
-    public void One_that_has_ended_keeps_what_it_used()
+    public void The_usage_of_a_process_that_has_exited_is_kept()
     {
         _usage.Add(0, new Dictionary<int, ProcessSample> { [1] = new(0, 100, 50, 0) });
         _usage.Add(1, new Dictionary<int, ProcessSample> { [1] = new(3, 100, 50, 70) });
@@ -31,7 +31,7 @@ public sealed class ProcessUsageTests
     }
 
     [Fact]
-    public void Peaks_are_those_of_the_sum_at_one_time()
+    public void A_peak_is_the_largest_sum_within_one_sample()
     {
         _usage.Add(0, new Dictionary<int, ProcessSample> { [1] = new(0, 100, 100, 0), [2] = new(0, 1, 1, 0) });
         _usage.Add(1, new Dictionary<int, ProcessSample> { [1] = new(0, 1, 1, 0), [2] = new(0, 90, 90, 0) });
@@ -51,7 +51,7 @@ public sealed class ProcessUsageTests
     }
 
     [Fact]
-    public void Bytes_written_are_null_when_one_may_not_be_read()
+    public void Bytes_written_are_null_if_one_process_cannot_be_read()
     {
         _usage.Add(0, new Dictionary<int, ProcessSample> { [1] = new(0, 0, 0, null), [2] = new(0, 0, 0, 5) });
 

@@ -31,7 +31,7 @@ public sealed class ClusterSettingsTests
     }
 
     [Fact]
-    public void A_kafka_alone_is_as_it_was()
+    public void A_single_Kafka_node_needs_only_one_in_sync_replica()
     {
         string[] lines = KafkaProperties.Broker(new KafkaMembers([1], [4]), 0, "d", Named("W1-A")).Split('\n');
         Assert.Contains("controller.quorum.bootstrap.servers=127.0.0.1:4", lines);
@@ -49,7 +49,7 @@ public sealed class ClusterSettingsTests
     }
 
     [Fact]
-    public void Our_nodes_know_each_other()
+    public void LogBroker_nodes_are_configured_with_all_their_peers()
     {
         IReadOnlyList<string> second = LogBrokerNodes.ClusterArguments(3, [1, 2, 3, 4, 5, 6, 7, 8, 9], "s")[1];
         Assert.Equal(
@@ -58,7 +58,7 @@ public sealed class ClusterSettingsTests
     }
 
     [Fact]
-    public void Ports_of_nodes_are_not_those_of_outgoing_connections()
+    public void Node_ports_are_outside_the_ephemeral_range()
     {
         int[] ports = FreePorts.Take(9);
         Assert.Equal(9, ports.Distinct().Count());

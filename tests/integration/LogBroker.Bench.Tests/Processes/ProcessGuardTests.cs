@@ -56,7 +56,7 @@ public sealed class ProcessGuardTests : IDisposable
     }
 
     [Fact]
-    public async Task Only_directories_of_the_bench_are_taken()
+    public async Task A_directory_that_does_not_belong_to_the_bench_is_refused()
     {
         await using ProcessGuard guard = ProcessGuard.Start();
         Assert.Throws<ArgumentException>(() => guard.AddDirectory(_parent.FullName));

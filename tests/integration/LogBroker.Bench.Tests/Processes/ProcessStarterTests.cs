@@ -45,7 +45,7 @@ public sealed class ProcessStarterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_process_that_ignores_the_polite_signal_is_killed()
+    public async Task A_process_that_ignores_SIGTERM_is_killed()
     {
         var ready = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         IRunningProcess process = _starter.Start(
@@ -58,7 +58,7 @@ public sealed class ProcessStarterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_polite_signal_lets_the_process_say_goodbye()
+    public async Task SIGTERM_lets_the_process_shut_down_cleanly()
     {
         var ready = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var patient = new ProcessStarter(Patience);
@@ -101,7 +101,7 @@ public sealed class ProcessStarterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_failed_run_says_which_program_its_code_and_what_it_printed()
+    public async Task A_failed_run_reports_the_program_its_exit_code_and_its_output()
     {
         BenchException e = await Assert.ThrowsAsync<BenchException>(
             () => _starter.RunAsync("sh", ["-c", "echo no luck >&2; exit 3"], null, TestContext.Current.CancellationToken));
@@ -109,7 +109,7 @@ public sealed class ProcessStarterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_program_that_is_not_there_is_named()
+    public async Task A_missing_program_is_named_in_the_error()
     {
         BenchException e = await Assert.ThrowsAsync<BenchException>(
             () => _starter.RunAsync("no-such-program", [], null, TestContext.Current.CancellationToken));

@@ -109,7 +109,7 @@ public sealed class PublicationTests : IDisposable
     }
 
     [Fact]
-    public void The_SDK_stands_beside_Confluent_Kafka_and_needs_no_run_of_Kafka()
+    public void The_SDK_is_compared_with_Confluent_Kafka_without_a_run_of_Kafka()
     {
         RunResult[] withSdk = [.. Full().Runs, .. Rounds("sdk", cpuSeconds: 3, allocatedBytes: 20)];
         AssertRefused("Confluent.Kafka in 0 rounds", SampleResults.File(withSdk) with { Arguments = "--full" });

@@ -14,7 +14,7 @@ public sealed class ComparisonTests
     }
 
     [Fact]
-    public void Ratios_are_of_the_same_round()
+    public void Ratios_compare_runs_of_the_same_round()
     {
         Comparison row = Compare(
             Ours("W1-A", 1, 200), Theirs("W1-A", "java", 1, 100), Ours("W1-A", 2, 300), Theirs("W1-A", "java", 2, 200),
@@ -24,7 +24,7 @@ public sealed class ComparisonTests
     }
 
     [Fact]
-    public void The_other_system_counts_with_its_better_client()
+    public void The_other_system_is_represented_by_its_better_client()
     {
         Comparison rate = Compare(Ours("W1-A", 1, 150), Theirs("W1-A", "java", 1, 100), Theirs("W1-A", "franz-go", 1, 200));
         Assert.Equal("franz-go", rate.Theirs!.Contender.Client);
@@ -54,7 +54,7 @@ public sealed class ComparisonTests
     }
 
     [Fact]
-    public void Failed_runs_have_no_part()
+    public void Failed_runs_are_excluded()
     {
         Comparison row = Compare(
             Ours("W1-A", 1, 400), Theirs("W1-A", "java", 1, 200), Ours("W1-A", 2, 400),
@@ -100,7 +100,7 @@ public sealed class ComparisonTests
     [InlineData(301_400_000, Unit.Bytes, "300 MB")]
     [InlineData(0.31, Unit.Seconds, "310 ms")]
     [InlineData(0.0351, Unit.Ratio, "0.035×")]
-    public void Numbers_are_written_for_people(double value, Unit unit, string text) => Assert.Equal(text, Quantity.Text(value, unit));
+    public void Numbers_are_formatted_readably(double value, Unit unit, string text) => Assert.Equal(text, Quantity.Text(value, unit));
 
     private static Comparison Compare(params RunResult[] runs) => Section.AllOf(Set(runs))[0].Comparisons[0];
 }

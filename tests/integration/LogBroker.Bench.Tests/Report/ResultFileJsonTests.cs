@@ -7,7 +7,7 @@ namespace LogBroker.Bench.Tests.Report;
 public sealed class ResultFileJsonTests
 {
     [Fact]
-    public void What_is_written_is_read_again()
+    public void A_result_file_round_trips_through_JSON()
     {
         string text = ResultFileJson.Serialize(Full());
         ResultFile read = ResultFileJson.Parse(text, "x.json");
@@ -22,7 +22,7 @@ public sealed class ResultFileJsonTests
     }
 
     [Fact]
-    public void Pauses_and_measurements_are_read_again()
+    public void Pauses_and_measurements_round_trip_through_JSON()
     {
         ResultFile file = File(
             Made("W11-kill", "logbroker", "java", 1, new ClientResult { Client = "java", PauseSeconds = 0.5 }),
@@ -33,7 +33,7 @@ public sealed class ResultFileJsonTests
     }
 
     [Fact]
-    public void It_is_camel_case_with_names_of_enums_compact_curves_and_no_nulls()
+    public void The_JSON_has_camel_case_enum_names_compact_curves_and_no_nulls()
     {
         string text = ResultFileJson.Serialize(Full());
         Assert.Contains("\n      \"class\": \"A\",\n", text, StringComparison.Ordinal);
@@ -49,7 +49,7 @@ public sealed class ResultFileJsonTests
     [InlineData("[1]", "x.json: no result file: there is no number 'format' in it")]
     [InlineData("{\"format\": 2}", "x.json: no result file")]
     [InlineData("not JSON", "x.json: no result file")]
-    public void Another_text_is_refused_by_name(string json, string message) => Assert.StartsWith(
+    public void A_file_that_holds_no_results_is_refused_and_named(string json, string message) => Assert.StartsWith(
         message, Assert.Throws<BenchException>(() => ResultFileJson.Parse(json, "x.json")).Message, StringComparison.Ordinal);
 
     [Fact]

@@ -52,7 +52,7 @@ public sealed class BenchAppTests : IDisposable
     }
 
     [Fact]
-    public async Task A_failure_is_recorded_and_the_next_run_comes()
+    public async Task A_failure_is_recorded_and_the_next_run_starts()
     {
         var bad = new FakeSystem("kafka", "java") { OnLoad = (_, _, _) => throw new BenchException("no\nluck"), LeavesProcess = true };
         var good = new FakeSystem("logbroker", "sdk");
@@ -98,7 +98,7 @@ public sealed class BenchAppTests : IDisposable
     }
 
     [Fact]
-    public async Task A_complaint_of_a_system_that_is_stopped_under_its_load_is_no_failure()
+    public async Task An_error_caused_by_interrupting_the_load_is_not_recorded_as_a_failure()
     {
         using var interrupt = new CancellationTokenSource();
         var system = new FakeSystem("logbroker", "sdk")
@@ -114,7 +114,7 @@ public sealed class BenchAppTests : IDisposable
     }
 
     [Fact]
-    public async Task Resuming_does_what_is_missing_or_failed_with_the_options_of_the_file()
+    public async Task Resuming_repeats_missing_and_failed_runs_with_the_options_of_the_file()
     {
         bool isBad = true;
         var ours = new FakeSystem("logbroker", "sdk");
@@ -168,7 +168,7 @@ public sealed class BenchAppTests : IDisposable
     }
 
     [Fact]
-    public async Task Kept_data_stays()
+    public async Task The_data_directory_is_kept_on_request()
     {
         var system = new FakeSystem("logbroker", "sdk");
         await RunAsync([system], "compare", "--scenarios", "W1-A", "--rounds", "1", "--keep-data");
@@ -188,7 +188,7 @@ public sealed class BenchAppTests : IDisposable
     [InlineData("--kafka-home: there is no directory '/no/such'", "--kafka-home", "/no/such")]
     [InlineData("--resume: there is no file '/no/such'", "--resume", "/no/such")]
     [InlineData("'--frobnicate'", "--frobnicate")]
-    public async Task What_cannot_be_is_said_on_one_line(string expected, params string[] arguments)
+    public async Task Invalid_arguments_are_reported_on_one_line(string expected, params string[] arguments)
     {
         int exit = await RunAsync([new FakeSystem("logbroker", "sdk")], ["compare", .. arguments]);
 

@@ -14,7 +14,7 @@ public sealed class RunPlanTests
     ];
 
     [Fact]
-    public void Rounds_of_a_scenario_stand_next_to_each_other_and_even_ones_run_backwards()
+    public void Rounds_of_a_scenario_are_adjacent_and_even_ones_run_in_reverse_order()
     {
         RunPlan plan = RunPlan.Create(new RunOptions { Workloads = ["W1"], Rounds = 2 }, Systems);
         string[] expected =
@@ -39,7 +39,7 @@ public sealed class RunPlanTests
     }
 
     [Fact]
-    public void A_resumed_run_tells_the_two_columns_of_a_broker_apart()
+    public void A_resumed_run_distinguishes_the_two_columns_of_a_broker()
     {
         IReadOnlyList<PlannedRun> runs = FourColumns();
         var log = new ResultLog(Report.SampleResults.File(), _ => { });
@@ -78,7 +78,7 @@ public sealed class RunPlanTests
     }
 
     [Fact]
-    public void A_system_that_is_absent_is_left_out_with_why()
+    public void An_unavailable_system_is_skipped_with_the_reason()
     {
         RunPlan plan = RunPlan.Create(new RunOptions { Scenarios = ["W1-A"] }, Systems);
         Assert.Equal(["other: no file"], plan.LeftOut);
@@ -87,7 +87,7 @@ public sealed class RunPlanTests
     }
 
     [Fact]
-    public void The_quick_plan_is_one_short_round_of_ours_and_Kafka_with_its_better_client()
+    public void The_quick_plan_is_one_short_round_of_LogBroker_and_Kafka_with_its_better_client()
     {
         RunPlan plan = RunPlan.Create(new RunOptions { Quick = true }, Systems);
         Assert.Equal(WorkloadCatalogue.Quick, plan.Scenarios.Select(s => s.Name));
@@ -97,7 +97,7 @@ public sealed class RunPlanTests
     }
 
     [Fact]
-    public void Given_times_replace_those_of_scenarios_that_time_bounds()
+    public void Duration_options_apply_only_to_scenarios_that_are_bounded_by_time()
     {
         RunPlan plan = RunPlan.Create(new RunOptions { Scenarios = ["W1-A", "W8-warm-1"], Seconds = 3, WarmupSeconds = 0 }, Systems);
         Assert.Equal(TimeSpan.FromSeconds(3), plan.Scenarios[0].Duration);

@@ -33,7 +33,7 @@ public sealed class SingleRunTests
     }
 
     [Fact]
-    public void What_must_be_there_is_the_preload_and_the_load()
+    public void The_expected_records_are_the_preload_plus_the_load()
     {
         var prepared = new ClientResult { Client = "sdk", RecordsAcknowledged = 10, ValuesChecksum = ulong.MaxValue };
         var load = new ClientResult { Client = "sdk", RecordsAcknowledged = 5, ValuesChecksum = 3 };
@@ -47,7 +47,7 @@ public sealed class SingleRunTests
     }
 
     [Fact]
-    public void Space_is_asked_for_what_a_run_can_write()
+    public void The_required_disk_space_covers_all_that_a_run_can_write()
     {
         Assert.Equal(3_750_000_000, SingleRun.BytesNeeded(Ingest));
         Assert.Equal(

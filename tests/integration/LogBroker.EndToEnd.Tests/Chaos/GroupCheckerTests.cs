@@ -11,7 +11,7 @@ public sealed class GroupCheckerTests
     private static readonly GroupCheckOptions Options = new() { SessionNs = 6 * Second, HeartbeatNs = 2 * Second };
 
     [Fact]
-    public void A_hand_over_in_good_order_is_clean()
+    public void An_orderly_partition_transfer_has_no_anomaly()
     {
         GroupEvent[] log =
         [
@@ -24,7 +24,7 @@ public sealed class GroupCheckerTests
     }
 
     [Fact]
-    public void A_record_that_nobody_handled_is_found_within_and_at_the_end()
+    public void An_unhandled_record_is_detected_in_the_middle_and_at_the_end()
     {
         Found("by nobody before", At(1, 1, GroupEventKind.Assigned), Handled(2, 1, 0), Handled(3, 1, 2));
         var values = new[] { Value(0), Value(1) };
@@ -35,7 +35,7 @@ public sealed class GroupCheckerTests
     }
 
     [Fact]
-    public void A_record_comes_again_only_where_no_commit_had_been_answered()
+    public void A_record_may_be_redelivered_only_if_its_commit_was_not_acknowledged()
     {
         GroupEvent[] begin = [At(1, 1, GroupEventKind.Assigned), Handled(2, 1, 0), At(3, 1, GroupEventKind.Killed)];
         Clean([.. begin, At(9, 2, GroupEventKind.Assigned), Handled(10, 2, 0)]);
@@ -45,7 +45,7 @@ public sealed class GroupCheckerTests
     }
 
     [Fact]
-    public void Two_owners_are_found_unless_the_first_was_silent_for_its_session()
+    public void Two_owners_are_an_anomaly_unless_the_session_of_the_first_had_expired()
     {
         Found("while member 1 had it, which was never silent", At(1, 1, GroupEventKind.Assigned), At(30, 2, GroupEventKind.Assigned));
         GroupEvent[] paused = [At(1, 1, GroupEventKind.Assigned), At(10, 1, GroupEventKind.Paused)];
@@ -63,7 +63,7 @@ public sealed class GroupCheckerTests
     }
 
     [Fact]
-    public void What_a_busy_machine_delays_is_silence_too()
+    public void A_stall_on_a_busy_machine_counts_towards_the_session_timeout()
     {
         GroupEvent[] stalled = [At(1, 1, GroupEventKind.Assigned), At(10, 1, GroupEventKind.Stalled), At(16, 1, GroupEventKind.Resumed)];
         Clean([.. stalled, At(15, 2, GroupEventKind.Assigned)]);
@@ -77,7 +77,7 @@ public sealed class GroupCheckerTests
     }
 
     [Fact]
-    public void A_commit_of_a_zombie_is_found_when_it_was_sent_after_another_had_the_partition()
+    public void A_zombie_commit_is_detected_if_it_was_sent_after_another_member_got_the_partition()
     {
         GroupEvent[] taken =
         [
@@ -91,7 +91,7 @@ public sealed class GroupCheckerTests
     }
 
     [Fact]
-    public void An_assignment_that_is_announced_after_a_pause_counts_once_the_group_takes_a_commit_for_it()
+    public void An_assignment_announced_after_a_pause_counts_once_the_group_accepts_a_commit_for_it()
     {
         GroupEvent[] late =
         [
@@ -106,7 +106,7 @@ public sealed class GroupCheckerTests
     }
 
     [Fact]
-    public void Committed_offsets_go_neither_back_nor_in_front_of_what_was_handled()
+    public void Committed_offsets_neither_decrease_nor_pass_the_handled_records()
     {
         GroupEvent[] begin = [At(1, 1, GroupEventKind.Assigned), Handled(2, 1, 0), Handled(3, 1, 1), Committed(4, 1, 2)];
         Clean([.. begin, Asked(5, 2)]);
@@ -119,7 +119,7 @@ public sealed class GroupCheckerTests
     }
 
     [Fact]
-    public void Other_bytes_and_a_run_that_shows_nothing_are_found()
+    public void Wrong_values_and_a_run_with_too_few_events_are_detected()
     {
         var wrong = new[] { Value(7) };
         GroupEvent[] all = [At(1, 1, GroupEventKind.Assigned), Handled(2, 1, 0), Committed(3, 1, 1), Asked(4, 1)];
@@ -130,7 +130,7 @@ public sealed class GroupCheckerTests
     }
 
     [Fact]
-    public void A_line_of_a_member_says_all_of_an_event_and_half_a_line_is_none()
+    public void A_member_event_round_trips_through_its_line_and_a_partial_line_is_rejected()
     {
         var e = new GroupEvent(17, 3, GroupEventKind.Processed, 2, 40) { Value = Value(9), InvokedNs = 5 };
         Assert.True(MemberLine.TryParse(MemberLine.Of(e), 3, out var read));

@@ -14,7 +14,7 @@ public sealed class HarnessTests
     private static readonly TimeSpan Silence = TimeSpan.FromMilliseconds(200);
 
     [Fact]
-    public void Values_survive_coding_and_any_change_is_noticed()
+    public void Values_round_trip_and_any_corruption_is_detected()
     {
         for (int i = 0; i < 1000; i++)
         {
@@ -31,7 +31,7 @@ public sealed class HarnessTests
     }
 
     [Fact]
-    public async Task A_closed_valve_holds_one_direction_and_lets_it_go_late()
+    public async Task A_closed_valve_holds_one_direction_and_delivers_its_data_when_it_opens()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
@@ -51,7 +51,7 @@ public sealed class HarnessTests
     }
 
     [Fact]
-    public async Task A_reset_ends_connections_and_a_refusing_proxy_takes_no_new_ones()
+    public async Task A_reset_ends_connections_and_a_refusing_proxy_accepts_no_new_ones()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
@@ -72,7 +72,7 @@ public sealed class HarnessTests
     }
 
     [Fact]
-    public async Task A_node_that_is_cut_off_loses_the_links_that_it_has_dialed()
+    public async Task An_isolated_node_loses_its_outgoing_connections()
     {
         await using var network = new GrowingNetwork(servesKafka: false);
         network.Started(7, Environment.ProcessId);

@@ -16,7 +16,7 @@ public sealed class JobCheckerTests
     [InlineData("L02 L14", "job 0/0 was dead-lettered after 2 attempts")]
     [InlineData("S02 S01 D01 L14", "job 0/0 had attempts 2 1")]
     [InlineData("L04 L14 L24", "job 0/2 is not in the topic")]
-    public void A_history_is_judged(string history, string verdict)
+    public void Each_history_gets_the_expected_verdict(string history, string verdict)
     {
         var words = history.Split(' ').Select(w => (Step: "SDA".IndexOf(w[0]), Job: new JobId(0, w[1] - '0'), Attempt: w[2] - '0'));
         Assert.Equal(verdict, string.Concat(JobChecker.Check(

@@ -30,7 +30,7 @@ public sealed class KilledNodesTests
         });
 
     [HeavyFact]
-    public Task With_two_of_three_killed_a_produce_is_unavailable_in_time_and_what_was_acknowledged_is_on_each_replica_later() =>
+    public Task With_two_of_three_killed_a_produce_fails_in_time_and_acknowledged_records_reach_every_replica_later() =>
         ScenarioTest.RunAsync(ScenarioTest.Small, faults: 1, leaderChanges: 0, async scenario =>
         {
             await scenario.ProgressAsync(150);

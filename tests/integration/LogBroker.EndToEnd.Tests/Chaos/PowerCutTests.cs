@@ -54,7 +54,7 @@ public sealed class PowerCutTests
     /// checker says so.
     /// </summary>
     [HeavyFact]
-    public async Task Disks_that_lie_about_syncs_are_found_out_by_a_power_cut()
+    public async Task A_power_cut_exposes_disks_that_ignore_syncs()
     {
         const int TriesMax = 5;
         int tries = 1;

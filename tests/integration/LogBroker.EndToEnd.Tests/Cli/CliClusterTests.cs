@@ -12,7 +12,7 @@ public sealed class CliClusterTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Fact]
-    public async Task All_nodes_are_found_from_any_one_and_the_leaders_word_is_shown()
+    public async Task All_nodes_are_discovered_from_any_one_and_the_leaders_report_is_shown()
     {
         CliRun partitions = (await Run("cluster", "partitions")).MustSucceed();
         Assert.Equal(
@@ -30,7 +30,7 @@ public sealed class CliClusterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_health_is_a_sentence_and_an_exit_code()
+    public async Task Health_prints_one_sentence_and_sets_the_exit_code()
     {
         CliRun warning = await Run("cluster", "health");
         Assert.Equal(10, warning.ExitCode);
@@ -52,7 +52,7 @@ public sealed class CliClusterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Waiting_ends_when_it_is_healthy()
+    public async Task Waiting_ends_when_the_cluster_is_healthy()
     {
         Task<CliRun> waiting = Run("cluster", "health", "--wait-healthy", "--timeout", "60s");
         _cluster[1] = 1;
@@ -61,7 +61,7 @@ public sealed class CliClusterTests : IAsyncLifetime
 
     /// <summary>It ended when a node answered one question and then none: some are slow to start, and it is there to wait.</summary>
     [Fact]
-    public async Task Waiting_outlasts_a_node_that_answers_only_in_part()
+    public async Task Waiting_continues_if_a_node_responds_to_only_some_requests()
     {
         _cluster[1] = 1;
         StubBroker starting = _cluster.Nodes[0].Broker;
@@ -74,7 +74,7 @@ public sealed class CliClusterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_node_that_does_not_answer_is_said_so()
+    public async Task An_unreachable_node_is_reported()
     {
         await _cluster.Nodes[1].DisposeAsync();
         _cluster.Nodes[0].Broker.Cluster = Deaf(_cluster.Nodes[0].Broker.Cluster);
@@ -96,7 +96,7 @@ public sealed class CliClusterTests : IAsyncLifetime
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_transfer_finds_the_leader_wherever_it_went(bool tellsAddresses)
+    public async Task A_transfer_finds_the_leader_after_leadership_has_moved(bool tellsAddresses)
     {
         _cluster.TellsAddresses = tellsAddresses;
 
@@ -114,7 +114,7 @@ public sealed class CliClusterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_topic_is_described_in_the_words_of_the_leaders_of_its_partitions()
+    public async Task A_topic_is_described_with_the_data_of_its_partition_leaders()
     {
         // Each leader knows of 100 records, all others of 90.
         using JsonDocument topic = JsonDocument.Parse((await RunAt([3], "topic", "describe", "orders", "-o", "json")).MustSucceed().Output);
@@ -138,7 +138,7 @@ public sealed class CliClusterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Draining_is_told_to_the_controller_and_waits_until_the_node_leads_nothing()
+    public async Task Drain_is_sent_to_the_controller_and_waits_until_the_node_leads_no_partition()
     {
         CliRun drained = (await RunAt([3], "cluster", "drain", "2", "--wait")).MustSucceed();
         Assert.Equal("node 2 leads nothing\n", drained.Error);
@@ -150,7 +150,7 @@ public sealed class CliClusterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Nodes_of_two_clusters_are_told_apart()
+    public async Task Nodes_of_two_clusters_are_distinguished()
     {
         await using StubNode other = await StubNode.StartAsync(1);
         other.Broker.Cluster = other.Broker.Cluster with { Cluster = new(Guid.Parse("00000000-0000-0000-0000-0000000000ff")) };
@@ -170,7 +170,7 @@ public sealed class CliClusterTests : IAsyncLifetime
     [InlineData("cluster", "status", "--watch", "-o", "json")]
     [InlineData("dev", "kill", "two", "--dir", "/nowhere")]
     [InlineData("dev", "up", "--nodes", "0")]
-    public async Task What_makes_no_sense_is_refused(params string[] args)
+    public async Task Invalid_arguments_are_refused(params string[] args)
     {
         CliRun run = await Run(args);
         Assert.True(run.ExitCode is 2 or 3, $"{run.ExitCode}: {run.Error}");
@@ -193,7 +193,7 @@ public sealed class CliClusterTests : IAsyncLifetime
     [InlineData("health")]
     [InlineData("nodes")]
     [InlineData("partitions")]
-    public async Task Every_shape_is_written(string command)
+    public async Task Every_output_format_is_supported(string command)
     {
         foreach (string format in (string[])["table", "tsv", "json", "jsonl"])
         {

@@ -17,11 +17,11 @@ public sealed class CliCompletionTests(CliBroker broker)
     [InlineData("logbroker certs list --dir ", "directories")]
     [InlineData("logbroker topic create ", "words")]
     [InlineData("logbroker nonsense ", "words")]
-    public async Task Commands_options_and_values_come_from_the_tree(string line, string expected) =>
+    public async Task Commands_options_and_values_are_completed_from_the_command_tree(string line, string expected) =>
         Assert.Equal(expected, (await CliRun.Of("__complete", "bash", line)).MustSucceed().Output.Replace('\n', ' ').Trim());
 
     [Fact]
-    public async Task Names_come_from_the_broker_of_the_line_and_cannot_run_in_a_shell()
+    public async Task Names_come_from_the_broker_on_the_command_line_and_cannot_run_in_a_shell()
     {
         string topic = await broker.NewTopic();
         (await broker.RunWith("a\n", "produce", topic)).MustSucceed();
@@ -45,7 +45,7 @@ public sealed class CliCompletionTests(CliBroker broker)
     [InlineData("--user shop")]
     [InlineData("--profile none")]
     [InlineData("--timeout soon")]
-    public async Task A_broker_that_cannot_be_asked_gives_no_names_and_no_message(string options)
+    public async Task An_unreachable_broker_gives_no_completions_and_no_message(string options)
     {
         using var ports = new Testing.HeldPorts(1);
         CliRun run = await CliRun.Of("__complete", "bash", $"logbroker -s 127.0.0.1:{ports.Numbers[0]} {options} consume ");
@@ -53,7 +53,7 @@ public sealed class CliCompletionTests(CliBroker broker)
     }
 
     [HeavyFact]
-    public async Task Bash_runs_its_script()
+    public async Task The_completion_script_works_in_bash()
     {
         const string Script = """
             source <("$0" completion bash); COMP_LINE='logbroker produce a --acks=q'; COMP_POINT=${#COMP_LINE}
@@ -64,7 +64,7 @@ public sealed class CliCompletionTests(CliBroker broker)
     }
 
     [Fact]
-    public async Task The_manual_page_has_every_command_and_only_requests_that_are_meant()
+    public async Task The_manual_page_has_every_command_and_no_unintended_roff_requests()
     {
         string page = (await CliRun.With(["man"], environment: new() { ["SOURCE_DATE_EPOCH"] = "86400" })).MustSucceed().Output;
         Assert.StartsWith(".TH LOGBROKER 1 1970-01-02 ", page);

@@ -30,7 +30,7 @@ public sealed class CliCopyTests(CliBroker broker)
     }
 
     [Fact]
-    public async Task A_range_goes_to_other_partitions_only_when_asked()
+    public async Task A_range_is_repartitioned_only_on_request()
     {
         string topic = await MixedTopic();
         string narrow = await broker.NewTopic();
@@ -40,7 +40,7 @@ public sealed class CliCopyTests(CliBroker broker)
     }
 
     [Fact]
-    public async Task After_a_time_the_next_copy_begins_at_that_time()
+    public async Task A_copy_that_ends_at_a_time_is_continued_from_that_time()
     {
         string topic = await MixedTopic();
         CliRun first = (await broker.Run("topic", "copy", topic, topic + "-copy", "--until", "@3", "-o", "json")).MustSucceed();
@@ -54,7 +54,7 @@ public sealed class CliCopyTests(CliBroker broker)
     }
 
     [Fact]
-    public async Task The_command_that_goes_on_between_two_times_keeps_both()
+    public async Task The_resume_command_for_a_time_range_keeps_both_bounds()
     {
         string topic = await broker.NewTopic();
         string target = await broker.NewTopic();
@@ -90,7 +90,7 @@ public sealed class CliCopyTests(CliBroker broker)
     }
 
     [Fact]
-    public async Task A_refused_record_ends_the_copy_in_front_of_itself()
+    public async Task The_copy_stops_just_before_a_refused_record()
     {
         string topic = await broker.NewTopic();
         (await broker.RunWith($"a\n{Incompressible(5000)}\nc\n", "produce", topic)).MustSucceed();
@@ -210,7 +210,7 @@ public sealed class CliCopyTests(CliBroker broker)
     }
 
     [Fact]
-    public async Task A_damaged_file_of_profiles_is_passed_over_only_where_no_TLS_can_be_lost()
+    public async Task A_damaged_profiles_file_is_ignored_only_if_that_cannot_disable_TLS()
     {
         using var directory = new TestDirectory();
         Dictionary<string, string> environment = new() { ["LOGBROKER_PROFILES"] = directory.File("profiles.json") };

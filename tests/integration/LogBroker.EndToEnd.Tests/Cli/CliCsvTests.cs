@@ -53,7 +53,7 @@ public sealed class CliCsvTests(CliBroker broker)
     }
 
     [Fact]
-    public async Task What_cannot_be_read_is_named_and_nothing_is_guessed()
+    public async Task Unreadable_input_is_reported_and_not_guessed_at()
     {
         (string File, string Message)[] wrong =
         [
@@ -124,7 +124,7 @@ public sealed class CliCsvTests(CliBroker broker)
     }
 
     [Fact]
-    public async Task An_empty_value_of_jsonl_is_no_empty_line()
+    public async Task An_empty_jsonl_value_is_not_treated_as_an_empty_line()
     {
         string topic = await broker.NewTopic();
         CliRun run = await broker.RunWith("""{"key":"k","value":""}""", "produce", topic, "-i", "jsonl", "--key-field", "id");
@@ -133,7 +133,7 @@ public sealed class CliCsvTests(CliBroker broker)
     }
 
     [Fact]
-    public async Task Reading_goes_on_behind_a_row_or_line_that_is_too_long()
+    public async Task Reading_continues_after_a_row_or_line_that_is_too_long()
     {
         byte[] file = Encoding.UTF8.GetBytes($"id,n\r\n1,{new string('x', 300_000)}\r\n2,b\r\nbroken\r\n");
         CancellationToken ct = TestContext.Current.CancellationToken;
@@ -169,7 +169,7 @@ public sealed class CliCsvTests(CliBroker broker)
     [InlineData("a\né\n", "--encoding=ansi", """{"a":"Ã©"}""", "warning: the input looks like UTF-8")]
     [InlineData("1,x\n2,y\n", "", """{"1":"2","x":"y"}""", "warning: line 1 is the header")]
     [InlineData("a,b,c\nTotal,,5\n", "", """{"a":"Total","b":"","c":"5"}""", "warning: line 2 looks like a row of totals")]
-    public async Task Doubtful_files_are_read_right_or_with_a_note(string file, string option, string records, string note)
+    public async Task Ambiguous_files_are_read_correctly_or_with_a_note(string file, string option, string records, string note)
     {
         string topic = await broker.NewTopic();
         Assert.StartsWith(note, (await Produce(topic, Encoding.UTF8.GetBytes(file), option == "" ? [] : [option])).MustSucceed().Error);
@@ -206,7 +206,7 @@ public sealed class CliCsvTests(CliBroker broker)
     }
 
     [Fact]
-    public async Task A_very_wide_row_comes_back_as_it_was()
+    public async Task A_very_wide_row_round_trips_unchanged()
     {
         string topic = await broker.NewTopic();
         IEnumerable<int> columns = Enumerable.Range(0, 50_000);

@@ -7,7 +7,7 @@ namespace LogBroker.EndToEnd.Tests.Cli;
 public sealed class CliDataTests(CliBroker broker)
 {
     [Fact]
-    public async Task Lines_go_in_and_come_out()
+    public async Task Produced_lines_are_consumed_unchanged()
     {
         string topic = await broker.NewTopic();
         CliRun produced = (await broker.RunWith("one\n\nthree", "produce", topic)).MustSucceed();
@@ -19,7 +19,7 @@ public sealed class CliDataTests(CliBroker broker)
     }
 
     [Fact]
-    public async Task A_missing_topic_is_an_error_even_of_nothing()
+    public async Task A_missing_topic_is_an_error_even_with_empty_input()
     {
         string topic = await broker.NewTopic();
         Assert.StartsWith("acknowledged 0 records", (await broker.RunWith("", "produce", topic)).MustSucceed().Error);
@@ -29,7 +29,7 @@ public sealed class CliDataTests(CliBroker broker)
     }
 
     [Fact]
-    public async Task The_http_port_is_named()
+    public async Task Connecting_to_the_http_port_reports_that_it_is_the_wrong_port()
     {
         CliRun run = await broker.Run("topic", "list", "-s", broker.Server.HttpAddress);
         Assert.Equal(6, run.ExitCode);
@@ -37,7 +37,7 @@ public sealed class CliDataTests(CliBroker broker)
     }
 
     [Fact]
-    public async Task A_time_without_a_zone_is_said_to_be_utc()
+    public async Task A_time_without_a_zone_is_reported_as_utc()
     {
         string topic = await broker.NewTopic();
         CliRun run = (await broker.Run("consume", topic, "--from", "2026-02-14 08:30")).MustSucceed();
@@ -47,7 +47,7 @@ public sealed class CliDataTests(CliBroker broker)
     }
 
     [Fact]
-    public async Task A_node_alone_is_not_drained_and_may_be_told_so()
+    public async Task A_single_node_cluster_refuses_drain_and_accepts_undrain()
     {
         Assert.Contains("no other node could lead", (await broker.Run("cluster", "drain", "1")).Error);
         (await broker.Run("cluster", "undrain", "1")).MustSucceed();
@@ -55,7 +55,7 @@ public sealed class CliDataTests(CliBroker broker)
     }
 
     [Fact]
-    public async Task Delimiters_are_the_same_both_ways()
+    public async Task Delimiters_mean_the_same_in_produce_and_consume()
     {
         string topic = await broker.NewTopic();
         const string Stanzas = "a=1\nmore\n\nb=2\n\na=3\n\n";
@@ -141,7 +141,7 @@ public sealed class CliDataTests(CliBroker broker)
     }
 
     [Fact]
-    public async Task Several_topics_and_offsets_by_partition()
+    public async Task Consume_accepts_several_topics_and_offsets_by_partition()
     {
         string first = await broker.NewTopic(2);
         string second = await broker.NewTopic();
@@ -158,7 +158,7 @@ public sealed class CliDataTests(CliBroker broker)
     }
 
     [Fact]
-    public async Task Receipts_and_summaries_are_data()
+    public async Task Receipts_and_summaries_are_machine_readable()
     {
         string topic = await broker.NewTopic();
         CliRun receipts = (await broker.RunWith("a\nb\n", "produce", topic, "-o", "jsonl", "-q")).MustSucceed();
@@ -194,7 +194,7 @@ public sealed class CliDataTests(CliBroker broker)
     }
 
     [Fact]
-    public async Task Bad_input_in_the_middle_keeps_what_came_before()
+    public async Task Bad_input_in_the_middle_keeps_the_earlier_records()
     {
         string topic = await broker.NewTopic();
         CliRun run = await broker.RunWith("{\"value\":\"a\"}\nnonsense\n{\"value\":\"b\"}\n", "produce", topic, "-i", "jsonl");
@@ -216,7 +216,7 @@ public sealed class CliDataTests(CliBroker broker)
     }
 
     [Fact]
-    public async Task Input12_33_places_that_are_not_there()
+    public async Task Input12_33_unknown_partitions_offsets_and_files_are_errors()
     {
         string topic = await broker.NewTopic();
         Assert.Equal(3, (await broker.Run("consume", topic, "-p", "7")).ExitCode);
@@ -228,7 +228,7 @@ public sealed class CliDataTests(CliBroker broker)
     }
 
     [Fact]
-    public async Task Trimming_deletes_from_the_front()
+    public async Task Trimming_deletes_the_oldest_records()
     {
         string topic = await broker.NewTopic(2);
         (await broker.RunWith("a\nb\nc\n", "produce", topic, "-p", "0")).MustSucceed();
@@ -252,7 +252,7 @@ public sealed class CliDataTests(CliBroker broker)
     [InlineData("9999999999999999")]
     [InlineData("253402300799000")]
     [InlineData("4102444800000")]
-    public async Task Input26_a_time_that_cannot_be(string timestampMs)
+    public async Task Input26_an_invalid_timestamp_is_refused(string timestampMs)
     {
         string topic = await broker.NewTopic();
         CliRun run = await broker.RunWith(

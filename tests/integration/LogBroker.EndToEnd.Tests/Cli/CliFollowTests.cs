@@ -27,7 +27,7 @@ public sealed class CliFollowTests(CliBroker broker) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Half_lines_wait_and_rotation_loses_nothing()
+    public async Task Partial_lines_are_held_back_and_rotation_loses_nothing()
     {
         Follow();
         File.AppendAllText(Log, "1\nhal");
@@ -54,7 +54,7 @@ public sealed class CliFollowTests(CliBroker broker) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_state_goes_on_in_a_file_that_was_rotated_meanwhile()
+    public async Task A_state_file_resumes_in_a_file_that_was_rotated_meanwhile()
     {
         string[] options = ["--state", State, "-i", "csv", "--key-field", "id"];
         File.WriteAllText(Log, "id,n\n1,a\nbroken\n2,b\n");
@@ -112,7 +112,7 @@ public sealed class CliFollowTests(CliBroker broker) : IAsyncLifetime
     [Theory]
     [InlineData("skipped: record 2", "-K", ";")]
     [InlineData("skipped: ")]
-    public async Task A_mistyped_or_forgotten_key_leaves_the_records_for_the_mended_command(string said, params string[] key)
+    public async Task A_mistyped_or_forgotten_key_leaves_the_records_for_the_corrected_command(string said, params string[] key)
     {
         _topic += "-compacted";
         Assert.Equal(0, (await broker.Run("topic", "create", _topic, "-p", "1", "-c", "cleanup.policy=compact")).ExitCode);
@@ -145,7 +145,7 @@ public sealed class CliFollowTests(CliBroker broker) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_first_state_knows_where_the_old_lines_end()
+    public async Task Resuming_with_from_end_still_skips_the_lines_that_existed_at_first()
     {
         File.WriteAllText(Log, "old\nolder\n");
         Follow("--from", "end", "--state", State);
@@ -182,7 +182,7 @@ public sealed class CliFollowTests(CliBroker broker) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_file_that_is_no_state_is_not_replaced()
+    public async Task A_file_that_is_not_a_state_file_is_not_overwritten()
     {
         string other = _directory.File("notes.json");
         File.WriteAllText(Log, "1\n");

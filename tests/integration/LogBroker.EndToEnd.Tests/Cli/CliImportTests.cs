@@ -42,7 +42,7 @@ public sealed class CliImportTests(CliBroker broker)
     [Theory]
     [InlineData(10, "", "is truncated or damaged")]
     [InlineData(0, "appended\n", "has other data after its gzip data")]
-    public async Task A_damaged_gzip_file_fails_and_no_half_line_is_written(int missingBytes, string appended, string message)
+    public async Task A_damaged_gzip_file_fails_and_no_partial_line_is_written(int missingBytes, string appended, string message)
     {
         using var directory = new TestDirectory();
         (string topic, string path) = (await broker.NewTopic(), directory.File("in.gz"));
@@ -59,7 +59,7 @@ public sealed class CliImportTests(CliBroker broker)
     [InlineData("a\r\nb\nc\r\n", "a\nb\nc\n", "record 2 has several lines", "\\r\\n")]
     [InlineData("a\n\n", "a\n\n", "record 2 is a blank line")]
     [InlineData("a\0\u001a", "a\0\u001a\n", "record 1 is not UTF-8 text")]
-    public async Task Doubtful_text_gets_a_note(string input, string records, string note, string delimiter = "\\n")
+    public async Task Suspicious_text_gets_a_note(string input, string records, string note, string delimiter = "\\n")
     {
         string topic = await broker.NewTopic();
         Assert.Contains(note, (await broker.RunWith(input, "produce", topic, "-D", delimiter)).MustSucceed().Error);

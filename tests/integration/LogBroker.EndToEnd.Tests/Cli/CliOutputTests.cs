@@ -49,7 +49,7 @@ public sealed class CliOutputTests
         Assert.Equal("or\\tders\t2048\t1,2\t\n", Written(OutputFormat.Tsv, o => o.List("topics", [Sample])));
 
     [Fact]
-    public void Tsv_of_one_thing_names_its_values() => Assert.Equal(
+    public void Tsv_of_a_single_item_has_one_named_field_per_line() => Assert.Equal(
         "name\tor\\tders\nsizeBytes\t2048\nsecret\ttrue\nreplicaNodeIds\t1,2\ndetail\t\nconfig\tk\t7\n",
         Written(OutputFormat.Tsv, o => o.Single(Sample)));
 
@@ -81,7 +81,7 @@ public sealed class CliOutputTests
     public void Control_characters_do_not_reach_the_terminal() => Assert.Equal("a\\x1b[2J\\n", OutputText.EscapeControlChars("a\e[2J\n"));
 
     [Fact]
-    public void Topics_have_the_names_of_the_proto()
+    public void Topic_fields_have_the_names_of_the_proto()
     {
         var topic = new TopicDescription(
             "orders",
@@ -95,7 +95,7 @@ public sealed class CliOutputTests
     }
 
     [Fact]
-    public void Clusters_have_the_names_of_the_proto()
+    public void Cluster_fields_have_the_names_of_the_proto()
     {
         SurveyView view = ClusterMerge.Merge(Sayings.Healthy, []);
         MessageDescriptor status = V1.GetStatusResponse.Descriptor;
@@ -121,7 +121,7 @@ public sealed class CliOutputTests
             .Except(own));
 
     [Fact]
-    public void Configuration_has_the_names_of_the_proto() =>
+    public void Configuration_fields_have_the_names_of_the_proto() =>
         AssertNames(
             ConfigCommands.ToRecord(new NodeConfigEntry("k", "v", "default", "d", "ms")), V1.NodeConfigEntry.Descriptor, isWhole: true);
 

@@ -11,7 +11,7 @@ public sealed class CliPerfTests(CliBroker broker)
     [InlineData("--warmup 0", 3_001)]
     [InlineData("--warmup 1h --producers 3 --readers 2", 2_001)]
     [InlineData("--warmup 0 --rate 100k --producers 2", 3_001)]
-    public async Task It_stops_at_the_size_and_reads_each_measured_record(string options, long records)
+    public async Task A_run_stops_at_the_size_limit_and_reads_each_measured_record(string options, long records)
     {
         JsonNode report = await Report($"--record-size 100 --max-size 300199 --duration 1d {options}");
         Assert.Equal("size", (string?)report["stoppedBy"]);
@@ -22,7 +22,7 @@ public sealed class CliPerfTests(CliBroker broker)
 
     // nats-io/nats.java#315: one message was reported as hundreds a second.
     [Fact]
-    public async Task One_record_is_no_faster_than_its_rate_and_has_no_tail()
+    public async Task A_run_of_one_record_does_not_exceed_its_rate_and_has_no_tail_latencies()
     {
         JsonNode report = await Report("--rate 1 --max-size 1KiB --duration 1h --readers 0");
         JsonNode written = Assert.Single(report["results"]!.AsArray())!;

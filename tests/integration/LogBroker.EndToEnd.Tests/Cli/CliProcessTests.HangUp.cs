@@ -4,7 +4,7 @@ public sealed partial class CliProcessTests
 {
     /// <summary>The partitions of a member whose terminal was closed were idle until its session ended.</summary>
     [Fact]
-    public async Task A_closed_terminal_leaves_the_group_unless_nohup_says_otherwise()
+    public async Task A_closed_terminal_makes_the_consumer_leave_its_group_except_under_nohup()
     {
         string topic = await broker.NewTopic();
         (await broker.RunWith("a\n", "produce", topic)).MustSucceed();

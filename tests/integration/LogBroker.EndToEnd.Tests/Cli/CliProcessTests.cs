@@ -14,7 +14,7 @@ public sealed partial class CliProcessTests(CliBroker broker)
     [Theory]
     [InlineData("")]
     [InlineData(" --from-followers")]
-    public async Task Ctrl_C_says_how_to_go_on(string whence)
+    public async Task Ctrl_C_prints_how_to_resume(string whence)
     {
         string topic = await broker.NewTopic();
         (await broker.RunWith("a\nb\nc\n", "produce", topic)).MustSucceed();
@@ -51,7 +51,7 @@ public sealed partial class CliProcessTests(CliBroker broker)
     [Theory]
     [InlineData("consume \"$1\" | head -n 1")]
     [InlineData("consume \"$1\" --follow | head -n 1")]
-    public async Task Input52_a_broken_pipe_is_a_quiet_end(string command)
+    public async Task Input52_a_broken_pipe_ends_the_command_without_a_message(string command)
     {
         string topic = await broker.NewTopic();
         (await broker.RunWith(string.Join('\n', Enumerable.Range(0, 50_000)), "produce", topic)).MustSucceed();
@@ -67,7 +67,7 @@ public sealed partial class CliProcessTests(CliBroker broker)
     [InlineData("consume \"$1\"")]
     [InlineData("consume --help")]
     [InlineData("version")]
-    public async Task A_full_disk_behind_stdout_is_one_line(string command)
+    public async Task Stdout_on_a_full_disk_gives_a_one_line_error(string command)
     {
         string topic = await broker.NewTopic();
         (await broker.RunWith("a\n", "produce", topic)).MustSucceed();
@@ -108,7 +108,7 @@ public sealed partial class CliProcessTests(CliBroker broker)
     }
 
     [Fact]
-    public async Task A_data_directory_is_listed_dumped_and_verified_at_rest()
+    public async Task A_data_directory_is_listed_dumped_and_verified_offline()
     {
         using var directory = new TestDirectory();
         string data = directory.File("data");

@@ -36,7 +36,7 @@ public sealed class CliQueueTests(CliBroker broker) : IClassFixture<CliBroker>
     }
 
     [Fact]
-    public async Task Describe_and_list_say_why_nothing_moves_and_peek_takes_nothing()
+    public async Task Describe_and_list_explain_a_stalled_queue_and_peek_acquires_nothing()
     {
         CliQueue queue = await CliQueue.With(broker, "a\nb\n");
         await queue.Until("ready", 2);
@@ -145,7 +145,7 @@ public sealed class CliQueueTests(CliBroker broker) : IClassFixture<CliBroker>
     [InlineData("queue reset mail", "--to is missing")]
     [InlineData("queue alter mail", "nothing to change")]
     [InlineData("queue describe ", "0 bytes")]
-    public async Task A_wrong_line_is_a_usage_error(string line, string message)
+    public async Task An_invalid_command_line_is_a_usage_error(string line, string message)
     {
         CliRun run = await broker.Run(line.Split(' '));
         Assert.Contains(message, run.Error);

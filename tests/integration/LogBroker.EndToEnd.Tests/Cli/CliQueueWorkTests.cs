@@ -51,7 +51,7 @@ public sealed class CliQueueWorkTests(CliBroker broker) : IClassFixture<CliBroke
     }
 
     [Fact]
-    public async Task A_command_that_cannot_be_started_costs_no_attempt()
+    public async Task A_command_that_cannot_be_started_does_not_count_as_an_attempt()
     {
         using var directory = new TestDirectory();
         string script = directory.File("job");
@@ -78,7 +78,7 @@ public sealed class CliQueueWorkTests(CliBroker broker) : IClassFixture<CliBroke
     [Theory]
     [InlineData(true, "10m")]
     [InlineData(false, "100ms")]
-    public async Task An_interrupted_command_ends_and_costs_no_attempt(bool signalsGroup, string drainTimeout)
+    public async Task An_interrupted_command_ends_and_does_not_count_as_an_attempt(bool signalsGroup, string drainTimeout)
     {
         CliQueue queue = await CliQueue.With(broker, "a\nb\n", "--attempts", "1");
         await using ProgramRun worker = Start(queue, drainTimeout, "echo $$; exec sleep 600");

@@ -19,7 +19,7 @@ public sealed class CliRecordTests
     [InlineData("a\n\nb\n", "\n", "a||b")]
     [InlineData("one\nmore\n\ntwo\n\n", "\n\n", "one\nmore|two")]
     [InlineData("one\n\ntwo\n", "\n\n", "one|two\n")]
-    public async Task Input_is_cut_at_the_delimiter(string input, string delimiter, string expected)
+    public async Task Input_is_split_at_the_delimiter(string input, string delimiter, string expected)
     {
         foreach (int readSize in new[] { 1, 2, 3, 1000 })
         {
@@ -31,7 +31,7 @@ public sealed class CliRecordTests
     }
 
     [Fact]
-    public async Task A_record_larger_than_the_buffer_comes_whole_and_one_beyond_the_limit_is_refused()
+    public async Task A_record_larger_than_the_buffer_is_read_whole_and_one_beyond_the_limit_is_refused()
     {
         string big = new('x', 300_000);
         Assert.Equal([big, "y"], (await All(Source(big + "\ny\n", "\n", 70_000, new RecordTemplate()))).Select(r => Text(r.Value)!));
@@ -64,7 +64,7 @@ public sealed class CliRecordTests
     }
 
     [Fact]
-    public async Task A_line_without_a_key_is_refused_by_number()
+    public async Task A_line_without_a_key_is_refused_with_its_line_number()
     {
         var split = new DelimitedRecordSource(Chunks("a=b\nnothing\n"), new RecordTemplate(), "="u8.ToArray(), null);
         await split.ReadAsync(None);
@@ -72,7 +72,7 @@ public sealed class CliRecordTests
     }
 
     [Fact]
-    public async Task Jsonl_gives_back_every_record_exactly()
+    public async Task Every_record_round_trips_through_jsonl()
     {
         var random = new Random(20260214);
         var records = new List<ShownRecord>();
@@ -113,7 +113,7 @@ public sealed class CliRecordTests
     [InlineData("""{"value":42}""", null, "42")]
     [InlineData("""{"key":"k"}""", "k", null)]
     [InlineData("""{"valueBase64":"AAE=","topic":"other","offset":7}""", null, "\0\u0001")]
-    public async Task Jsonl_is_easy_to_write_by_hand(string line, string? key, string? value)
+    public async Task Short_hand_written_jsonl_is_accepted(string line, string? key, string? value)
     {
         ProducerRecord record = (await Jsonl(line).ReadAsync(None))!.Value;
         Assert.Equal((key, value), (Text(record.Key), Text(record.Value)));
@@ -129,7 +129,7 @@ public sealed class CliRecordTests
     [InlineData("""{"valueBase64":"?"}""")]
     [InlineData("""{"value":"x","timestampMs":99999999999999999999}""")]
     [InlineData("""{"headers":[{"value":"x"}]}""")]
-    public async Task Bad_jsonl_is_refused_by_line(string line)
+    public async Task Bad_jsonl_is_refused_with_its_line_number(string line)
     {
         CliException refused = await Assert.ThrowsAsync<CliException>(() => Jsonl("\n" + line).ReadAsync(None).AsTask());
         Assert.StartsWith("line 2 is not a record", refused.Message);

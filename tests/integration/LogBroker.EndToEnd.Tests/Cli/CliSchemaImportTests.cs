@@ -81,7 +81,7 @@ public sealed class CliSchemaImportTests : IAsyncLifetime
 
     /// <summary>An import must not give an existing version another schema (Aiven-Open/karapace#1361).</summary>
     [Fact]
-    public async Task What_cannot_be_imported_stops_the_import_before_it_writes()
+    public async Task A_schema_that_cannot_be_imported_stops_the_import_before_it_writes()
     {
         (await _target.RunWith("\"double\"", "schema", "register", "here", "-", "--type", "avro")).MustSucceed();
         string before = await SubjectsAsync();

@@ -117,7 +117,7 @@ public sealed class CliTextTests
         Assert.Throws<CliException>(() => ConsumePlan.Parse(from, until, [], follows, TimeProvider.System));
 
     [Fact]
-    public void The_resume_hint_is_what_from_reads()
+    public void The_resume_hint_is_a_valid_value_for_the_from_option()
     {
         Assert.Equal("12345", ConsumeRun.ResumeFrom(new Dictionary<int, long> { [0] = 12345 }, 1, Position.Start));
         Assert.Equal("0=5,2=7,start", ConsumeRun.ResumeFrom(new Dictionary<int, long> { [2] = 7, [0] = 5 }, 3, Position.Start));

@@ -11,7 +11,7 @@ namespace LogBroker.EndToEnd.Tests.Cli;
 public sealed partial class CliTopTests(CliBroker broker)
 {
     [Fact]
-    public void A_late_number_and_a_new_partition_are_no_growth()
+    public void A_stale_offset_and_a_new_partition_do_not_count_as_growth()
     {
         var time = new FakeTimeProvider();
         var growth = new RateTracker(time, mayShrink: false);
@@ -29,7 +29,7 @@ public sealed partial class CliTopTests(CliBroker broker)
     }
 
     [Fact]
-    public async Task Without_a_terminal_one_look_is_written()
+    public async Task Without_a_terminal_one_snapshot_is_printed()
     {
         string topic = await broker.NewTopic();
         (await broker.RunWith("a\nb\nc\n", "produce", topic)).MustSucceed();
@@ -45,7 +45,7 @@ public sealed partial class CliTopTests(CliBroker broker)
     }
 
     [Fact]
-    public async Task The_screen_follows_keys_and_its_size_and_is_given_back()
+    public async Task The_screen_reacts_to_keys_and_resizing_and_is_restored_on_exit()
     {
         (await broker.Run("topic", "create", "zzz-last-by-name", "-p", "1")).MustSucceed();
         var screen = new Screen();

@@ -7,7 +7,7 @@ namespace LogBroker.EndToEnd.Tests.Cli;
 public sealed class CliTopicTests(CliBroker broker)
 {
     [Fact]
-    public async Task A_topic_is_created_looked_at_changed_and_deleted()
+    public async Task A_topic_is_created_described_changed_and_deleted()
     {
         string topic = await broker.NewTopic(3);
         Assert.Contains($"{topic}\t3\t1\t0\t", (await broker.Run("topic", "list")).MustSucceed().Output);
@@ -58,7 +58,7 @@ public sealed class CliTopicTests(CliBroker broker)
     [InlineData("yes\n", 0, "deleted 1 topic")]
     [InlineData("n\n", 1, "nothing was changed")]
     [InlineData("", 1, "nothing was changed")]
-    public async Task On_a_terminal_it_asks(string response, int exitCode, string words)
+    public async Task Delete_prompts_for_confirmation_on_a_terminal(string response, int exitCode, string words)
     {
         string topic = await broker.NewTopic();
         CliRun run = await CliRun.With(["topic", "delete", topic], response, isTerminal: true, environment: broker.Environment);
@@ -69,7 +69,7 @@ public sealed class CliTopicTests(CliBroker broker)
     }
 
     [Fact]
-    public async Task Creating_again_is_a_conflict_unless_it_may_exist()
+    public async Task Creating_an_existing_topic_is_a_conflict_except_with_if_not_exists()
     {
         string topic = await broker.NewTopic(2);
         CliRun again = await broker.Run("topic", "create", topic);
@@ -92,7 +92,7 @@ public sealed class CliTopicTests(CliBroker broker)
     [InlineData("Input 9", 2, "replication", "topic", "create", "topic-9", "-r", "3")]
     [InlineData("Input 11", 2, "did you mean retention.ms", "topic", "create", "misspelt", "-c", "retention.m=1", "-c", "segment.bytes=1")]
     [InlineData("Input 12", 3, "does not exist", "topic", "add-partitions", "never-made", "3", "--yes")]
-    public async Task Input1_to_12_bad_topics(string input, int exitCode, string words, params string[] args)
+    public async Task Input1_to_12_invalid_topic_commands_are_refused(string input, int exitCode, string words, params string[] args)
     {
         CliRun run = await broker.Run(args);
         Assert.True(run.ExitCode == exitCode, $"{input}: exit code {run.ExitCode}: {run.Error}");
@@ -101,7 +101,7 @@ public sealed class CliTopicTests(CliBroker broker)
     }
 
     [Fact]
-    public async Task Input4_a_name_of_250_characters()
+    public async Task Input4_a_name_of_250_characters_is_refused()
     {
         CliRun run = await broker.Run("topic", "create", new string('x', 250));
         Assert.Equal(2, run.ExitCode);
@@ -111,7 +111,7 @@ public sealed class CliTopicTests(CliBroker broker)
     [Theory]
     [InlineData("row7.a_b", "row7_a.b")]
     [InlineData("row7_c_d", "row7.c.d")]
-    public async Task Input7_a_name_that_differs_only_in_dots_and_underscores(string first, string second)
+    public async Task Input7_a_name_that_differs_only_in_dots_and_underscores_is_refused(string first, string second)
     {
         (await broker.Run("topic", "create", first)).MustSucceed();
         CliRun run = await broker.Run("topic", "create", second);
@@ -135,7 +135,7 @@ public sealed class CliTopicTests(CliBroker broker)
     }
 
     [Fact]
-    public async Task The_status_is_a_sentence_and_facts()
+    public async Task Status_prints_a_summary_and_details()
     {
         using JsonDocument status = Json(await broker.Run("cluster", "status", "-o", "json"));
         Assert.True(status.RootElement.GetProperty("healthy").GetBoolean());
@@ -171,7 +171,7 @@ public sealed class CliTopicTests(CliBroker broker)
     [InlineData("config", "list")]
     [InlineData("config", "explain", "retention.ms", "segment.bytes")]
     [InlineData("version")]
-    public async Task Every_look_is_json_when_asked(params string[] args)
+    public async Task Read_only_commands_support_json_and_jsonl(params string[] args)
     {
         Json(await broker.Run([.. args, "-o", "json"])).Dispose();
         CliRun lines = (await broker.Run([.. args, "-o", "jsonl"])).MustSucceed();

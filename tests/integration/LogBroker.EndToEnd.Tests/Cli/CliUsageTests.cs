@@ -18,7 +18,7 @@ public sealed class CliUsageTests
     [InlineData("json", "version", "-o", "jsn")]
     [InlineData("--from start", "consume", "orders", "--from-beginning")]
     [InlineData("--servers", "topic", "list", "--bootstrap-server", "localhost:9092")]
-    public async Task Input52_a_wrong_word_is_answered_with_the_right_one(string meant, params string[] args)
+    public async Task Input52_a_mistyped_word_gets_a_suggestion(string meant, params string[] args)
     {
         CliRun run = await CliRun.Of(args);
         Assert.Equal(2, run.ExitCode);
@@ -125,7 +125,7 @@ public sealed class CliUsageTests
     [Theory]
     [InlineData("HTTP/1.1 400 Bad Request\r\n\r\n")]
     [InlineData("")]
-    public async Task A_server_that_is_no_broker_is_named_and_nothing_is_to_be_reported(string response)
+    public async Task A_server_that_is_not_a_broker_is_named_without_a_request_for_a_bug_report(string response)
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
@@ -180,7 +180,7 @@ public sealed class CliUsageTests
     }
 
     [Fact]
-    public async Task Every_command_takes_every_shape()
+    public async Task Every_command_accepts_every_output_format()
     {
         foreach (string[] path in Leaves())
         {
@@ -213,7 +213,7 @@ public sealed class CliUsageTests
     }
 
     [Fact]
-    public void Colours_are_not_wanted_by_everybody()
+    public void NO_COLOR_and_a_dumb_terminal_disable_colours()
     {
         Assert.True(CliHost.AllowsColor(_ => null));
         Assert.False(CliHost.AllowsColor(name => name == "NO_COLOR" ? "1" : null));

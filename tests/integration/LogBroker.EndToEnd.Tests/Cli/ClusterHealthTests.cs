@@ -10,7 +10,7 @@ public sealed class ClusterHealthTests
     private static readonly NodeDescription[] ThirdIsSilent = [Sayings.Node(1), Sayings.Node(2), Sayings.Node(3, NodeState.Silent, 12_000)];
 
     [Fact]
-    public void All_well()
+    public void A_healthy_cluster_has_no_findings()
     {
         ClusterHealth health = Sayings.HealthOf(Sayings.Healthy);
         Assert.Equal("healthy: 3 nodes, 1 topic, 2 partitions, all with a leader and in sync", health.Summary);
@@ -47,7 +47,7 @@ public sealed class ClusterHealthTests
     [Theory]
     [InlineData(2, "2 replicas is unavailable when either node fails: orders/0")]
     [InlineData(4, "4 replicas survives the failure of only 1 node: orders/0")]
-    public void What_an_even_number_of_replicas_survives_is_noted(int replicas, string expected)
+    public void The_summary_notes_the_fault_tolerance_of_an_even_number_of_replicas(int replicas, string expected)
     {
         NodeReport[] responses = Sayings.Healthy;
         ClusterPartition even = Sayings.Led("orders", 0, 1) with { ReplicaNodeIds = [.. Enumerable.Range(1, replicas)] };
@@ -58,7 +58,7 @@ public sealed class ClusterHealthTests
     }
 
     [Fact]
-    public void An_open_port_is_named_and_is_no_problem()
+    public void An_insecure_port_is_mentioned_but_is_not_a_problem()
     {
         NodeReport[] responses = Sayings.Healthy;
         responses[1] = responses[1] with { Status = responses[1].Status with { OpenPorts = ["gRPC has no TLS"] } };
@@ -68,7 +68,7 @@ public sealed class ClusterHealthTests
     }
 
     [Fact]
-    public void A_removed_node_that_still_answers_has_no_say()
+    public void The_report_of_a_removed_node_is_ignored()
     {
         NodeReport[] responses = Sayings.Healthy;
         responses[0] =
@@ -78,14 +78,14 @@ public sealed class ClusterHealthTests
     }
 
     [Fact]
-    public void A_node_alone()
+    public void A_single_node_cluster_is_healthy()
     {
         ClusterHealth health = Sayings.HealthOf([Sayings.Answer(1, [Sayings.Node(1)], [Sayings.Led("orders", 0, 1)])]);
         Assert.Equal("healthy: 1 node, 1 topic, 1 partition, all online", health.Summary);
     }
 
     [Fact]
-    public void One_node_is_silent()
+    public void One_unreachable_node_is_a_warning()
     {
         ClusterHealth health = Sayings.HealthOf(
             [
@@ -102,7 +102,7 @@ public sealed class ClusterHealthTests
     }
 
     [Fact]
-    public void A_node_that_never_came()
+    public void A_node_that_was_never_reachable_is_reported()
     {
         NodeDescription[] nodes = [Sayings.Node(1), Sayings.Node(2), Sayings.Node(3, NodeState.NeverHeard) with { Address = "" }];
         ClusterHealth health = Sayings.HealthOf(
@@ -111,7 +111,7 @@ public sealed class ClusterHealthTests
     }
 
     [Fact]
-    public void A_cut_between_two_nodes()
+    public void A_network_partition_between_two_nodes_is_a_warning()
     {
         ClusterHealth health = Sayings.HealthOf(
             [Sayings.Answer(1, ThirdIsSilent, [.. Sayings.Healthy[0].Partitions]), .. Sayings.Healthy[1..]]);
@@ -120,7 +120,7 @@ public sealed class ClusterHealthTests
     }
 
     [Fact]
-    public void A_node_that_only_we_cannot_reach()
+    public void A_node_that_only_the_client_cannot_reach_is_reported_as_such()
     {
         ClusterHealth health = Sayings.HealthOf(Sayings.Healthy[..2], Sayings.Silence(3, "no answer in time"));
         Assert.StartsWith(
@@ -128,7 +128,7 @@ public sealed class ClusterHealthTests
     }
 
     [Fact]
-    public void No_cluster_yet()
+    public void A_cluster_that_is_not_bootstrapped_is_critical()
     {
         NodeDescription[] nodes = [Sayings.Node(1), Sayings.Node(2, NodeState.NeverHeard), Sayings.Node(3, NodeState.NeverHeard)];
         ClusterHealth health = Sayings.HealthOf([Sayings.Answer(1, nodes, [], cluster: "")]);
@@ -137,7 +137,7 @@ public sealed class ClusterHealthTests
     }
 
     [Fact]
-    public void No_majority()
+    public void A_lost_majority_is_critical()
     {
         NodeDescription[] nodes = [Sayings.Node(1, NodeState.Silent, 3_000), Sayings.Node(2), Sayings.Node(3, NodeState.Silent, 4_000)];
         ClusterHealth health = Sayings.HealthOf(
@@ -153,7 +153,7 @@ public sealed class ClusterHealthTests
     }
 
     [Fact]
-    public void Partitions_without_a_leader_are_named_up_to_three()
+    public void Up_to_three_leaderless_partitions_are_named()
     {
         ClusterPartition[] partitions = [.. Enumerable.Range(0, 5).Select(i => Sayings.Followed("orders", i, 0))];
         ClusterHealth health = Sayings.HealthOf(
@@ -187,7 +187,7 @@ public sealed class ClusterHealthTests
     }
 
     [Fact]
-    public void Nodes_that_disagree_are_named_with_the_one_that_is_right()
+    public void Nodes_that_both_claim_to_lead_are_named_with_the_actual_leader()
     {
         ClusterHealth health = Sayings.HealthOf(
             [
@@ -201,7 +201,7 @@ public sealed class ClusterHealthTests
     }
 
     [Fact]
-    public void A_server_of_another_cluster()
+    public void A_server_of_another_cluster_is_reported()
     {
         ClusterHealth health = Sayings.HealthOf(
             [.. Sayings.Healthy, Sayings.Answer(1, [Sayings.Node(1)], [], cluster: "c2") with { Server = "other:7070" }]);
@@ -209,7 +209,7 @@ public sealed class ClusterHealthTests
     }
 
     [Fact]
-    public void A_full_disk_is_told_by_its_node_and_what_a_node_sees_of_the_cluster_is_not_told_twice()
+    public void A_full_disk_is_reported_for_its_node_and_cluster_problems_are_not_repeated()
     {
         NodeReport[] responses = Sayings.Healthy;
         responses[1] = Sayings.Answer(
@@ -226,7 +226,7 @@ public sealed class ClusterHealthTests
     }
 
     [Fact]
-    public void What_is_whole_may_have_a_disk_that_is_nearly_full()
+    public void A_dev_cluster_is_ready_only_when_all_its_nodes_respond()
     {
         Assert.True(DevUpCommand.IsReady(ClusterMerge.Merge(Sayings.Healthy, []), 3));
         Assert.False(DevUpCommand.IsReady(ClusterMerge.Merge(Sayings.Healthy[..2], [Sayings.Silence(3)]), 3));

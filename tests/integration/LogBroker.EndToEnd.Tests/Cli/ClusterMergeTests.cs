@@ -7,7 +7,7 @@ namespace LogBroker.EndToEnd.Tests.Cli;
 public sealed class ClusterMergeTests
 {
     [Fact]
-    public void The_leaders_word_about_a_partition_counts()
+    public void The_leaders_report_of_a_partition_takes_precedence()
     {
         SurveyView view = ClusterMerge.Merge(Sayings.Healthy, []);
         Assert.Equal(["__cluster_metadata/0", "orders/0", "orders/1"], view.Partitions.Select(p => p.Name));
@@ -19,7 +19,7 @@ public sealed class ClusterMergeTests
     }
 
     [Fact]
-    public void Of_two_leaders_the_one_of_the_newer_epoch_counts_and_both_are_named()
+    public void Of_two_leaders_the_one_with_the_newer_epoch_wins_and_both_are_named()
     {
         SurveyView view = ClusterMerge.Merge(
             [
@@ -47,7 +47,7 @@ public sealed class ClusterMergeTests
     }
 
     [Fact]
-    public void A_leader_that_only_we_cannot_reach_still_leads_and_nothing_is_known_of_its_replicas()
+    public void A_leader_that_only_the_client_cannot_reach_still_leads_and_its_replicas_are_unknown()
     {
         SurveyView view = ClusterMerge.Merge(
             [Sayings.Answer(1, Sayings.Three, [Sayings.Followed("orders", 0, leader: 2)])], [Sayings.Silence(2), Sayings.Silence(3)]);
@@ -61,7 +61,7 @@ public sealed class ClusterMergeTests
     }
 
     [Fact]
-    public void A_leader_that_nobody_hears_is_none()
+    public void A_partition_whose_leader_no_node_can_reach_is_leaderless()
     {
         NodeDescription[] nodes = [Sayings.Node(1), Sayings.Node(2, NodeState.Silent, 700), Sayings.Node(3)];
         NodeDescription[] later = [nodes[0], Sayings.Node(2, NodeState.Silent, 500), nodes[2]];
@@ -79,7 +79,7 @@ public sealed class ClusterMergeTests
     }
 
     [Fact]
-    public void A_node_that_answers_and_that_another_does_not_hear_is_partly_there()
+    public void A_responding_node_that_a_peer_cannot_reach_is_partially_reachable()
     {
         SurveyView view = ClusterMerge.Merge(
             [
@@ -93,7 +93,7 @@ public sealed class ClusterMergeTests
     }
 
     [Fact]
-    public void The_controller_says_who_is_draining()
+    public void The_draining_state_comes_from_the_controller()
     {
         SurveyView view = ClusterMerge.Merge(
             [
@@ -106,7 +106,7 @@ public sealed class ClusterMergeTests
     }
 
     [Fact]
-    public void One_node_asked_by_two_names_is_one_node()
+    public void A_node_reached_by_two_addresses_is_listed_once()
     {
         NodeReport first = Sayings.Healthy[0];
         SurveyView view = ClusterMerge.Merge([first, first with { Server = "localhost:7001" }], []);
@@ -115,7 +115,7 @@ public sealed class ClusterMergeTests
     }
 
     [Fact]
-    public void Nodes_of_another_cluster_have_no_say()
+    public void Reports_from_nodes_of_another_cluster_are_ignored()
     {
         SurveyView view = ClusterMerge.Merge(
             [.. Sayings.Healthy, Sayings.Answer(1, [Sayings.Node(1)], [Sayings.Led("orders", 0, 1, epoch: 99)], cluster: "other")], []);
@@ -125,7 +125,7 @@ public sealed class ClusterMergeTests
     }
 
     [Fact]
-    public void A_node_that_has_not_joined_is_seen_and_says_nothing_about_partitions()
+    public void A_node_that_has_not_joined_is_listed_and_contributes_no_partitions()
     {
         SurveyView view = ClusterMerge.Merge(
             [Sayings.Healthy[0], Sayings.Healthy[1], Sayings.Answer(3, Sayings.Three, [Sayings.Led("orders", 0, 3, 50)], cluster: "")], []);
@@ -134,7 +134,7 @@ public sealed class ClusterMergeTests
     }
 
     [Fact]
-    public void A_node_that_never_registered_has_not_joined_unless_it_is_alone()
+    public void An_unregistered_node_counts_as_joined_only_in_a_single_node_cluster()
     {
         NodeDescription[] nodes = [Sayings.Node(1), Sayings.Node(2) with { DirectoryId = "" }];
         SurveyView two = ClusterMerge.Merge([Sayings.Answer(1, nodes, []), Sayings.Answer(2, nodes, [])], []);
@@ -152,7 +152,7 @@ public sealed class ClusterMergeTests
     }
 
     [Fact]
-    public void A_damaged_follower_is_no_damaged_partition()
+    public void A_damaged_follower_does_not_mark_its_partition_as_damaged()
     {
         ClusterPartition damaged = Sayings.Followed("orders", 0, 1) with { State = PartitionState.Quarantined, Detail = "bad checksum" };
         PartitionView follower = Assert.Single(ClusterMerge.Merge(

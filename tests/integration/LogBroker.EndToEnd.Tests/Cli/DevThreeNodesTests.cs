@@ -22,7 +22,7 @@ public sealed class DevThreeNodesTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_health_tells_the_truth_while_nodes_die_hang_drain_and_come_back()
+    public async Task Health_stays_accurate_while_nodes_die_hang_drain_and_return()
     {
         (await Run("topic", "create", "orders", "-p", "3")).MustSucceed();
         (await Run("cluster", "health", "--wait-healthy", "--timeout", "2m")).MustSucceed();
@@ -51,7 +51,7 @@ public sealed class DevThreeNodesTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task With_two_of_three_killed_a_produce_is_unavailable_in_time_and_each_replica_has_what_was_acknowledged()
+    public async Task With_two_of_three_killed_a_produce_fails_in_time_and_each_replica_has_the_acknowledged_records()
     {
         const int Partitions = 3;
         string[] acknowledged = [.. Enumerable.Range(0, 300).Select(static n => $"record {n}").Order(StringComparer.Ordinal)];

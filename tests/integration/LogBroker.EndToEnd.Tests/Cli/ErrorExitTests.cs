@@ -17,7 +17,7 @@ public sealed class ErrorExitTests
 
     [Theory]
     [MemberData(nameof(Codes))]
-    public void An_error_ends_with_the_exit_code_of_its_row(ErrorCode code)
+    public void Each_error_exits_with_the_code_from_the_error_catalogue(ErrorCode code)
     {
         ExitCode exit = ErrorText.ExitOf(new LogBrokerException(code, "said by the broker"));
         Assert.Equal(ErrorCatalogue.Get(code).Exit, exit);

@@ -10,7 +10,7 @@ public sealed class ServerLocatorTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public void What_is_said_comes_before_what_is_found()
+    public void The_option_and_the_variable_take_precedence_over_the_search()
     {
         string said = Program("said");
         string variable = Program("variable");
@@ -62,7 +62,7 @@ public sealed class ServerLocatorTests : IDisposable
     }
 
     [Fact]
-    public void When_it_is_nowhere_all_places_are_named()
+    public void If_the_server_is_not_found_all_searched_paths_are_named()
     {
         CliException failure = Assert.Throws<CliException>(() => ServerLocator.Find(null, _ => null, _directory.Path, "/nowhere"));
         Assert.Equal(3, (int)failure.Exit);

@@ -79,7 +79,7 @@ public sealed class DamagedFilesTests(WrittenDirectory written) : IClassFixture<
     [Theory]
     [InlineData("cut")]
     [InlineData("remove")]
-    public async Task Fault14_a_closed_segment_that_is_cut_or_gone_is_never_skipped(string how)
+    public async Task Fault14_a_truncated_or_missing_closed_segment_is_never_skipped(string how)
     {
         using var directory = written.Copy();
         string data = directory.File("data");

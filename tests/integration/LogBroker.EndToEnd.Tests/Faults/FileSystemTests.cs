@@ -71,7 +71,7 @@ public sealed class FileSystemTests : IDisposable
     [Theory]
     [InlineData("auto")]
     [InlineData("portable")]
-    public async Task Fault42_negative_free_space_is_a_full_disk_until_it_is_over(string disk)
+    public async Task Fault42_negative_free_space_counts_as_a_full_disk_while_it_lasts(string disk)
     {
         await using var server = await StartAsync("--storage:disk", disk);
         await using var client = new TestClient(server);
@@ -88,7 +88,7 @@ public sealed class FileSystemTests : IDisposable
     }
 
     [Fact]
-    public async Task Fault42_the_broker_does_without_calls_that_are_not_supported()
+    public async Task Fault42_the_broker_works_without_unsupported_system_calls()
     {
         Inject("unsupported");
         await using var server = await StartAsync();

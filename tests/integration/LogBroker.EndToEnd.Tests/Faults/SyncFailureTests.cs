@@ -91,7 +91,7 @@ public sealed class SyncFailureTests
     }
 
     [HeavyFact]
-    public async Task Fault18_slow_syncs_make_late_acknowledgements_and_leave_memory_topics_alone()
+    public async Task Fault18_slow_syncs_delay_acknowledgements_except_for_memory_topics()
     {
         const int DelayMs = 600;
         const int BatchesCount = 20;

@@ -13,7 +13,7 @@ public sealed class DirectoryBeforeGroupsTests
     private const string Nodes = "before-groups/nodes";
 
     [Fact]
-    public async Task One_node_reads_goes_on_with_producers_and_makes_groups()
+    public async Task One_node_reads_old_records_resumes_producers_and_creates_groups()
     {
         using var directory = GoldenDirectory.Copy(Lone);
         await using var server = await ServerProcess.StartAsync(directory.File("data"), [GoldenDirectory.NeverForget]);
@@ -44,7 +44,7 @@ public sealed class DirectoryBeforeGroupsTests
     }
 
     [HeavyFact]
-    public async Task Three_nodes_read_on_each_replica_go_on_with_a_producer_and_make_groups()
+    public async Task Three_nodes_read_old_records_on_each_replica_resume_a_producer_and_create_groups()
     {
         using var directory = new TestDirectory();
         GoldenDirectory.CopyTree(GoldenDirectory.PathOf(Nodes), directory.Path);

@@ -16,7 +16,7 @@ public sealed class CoordinatorFailoverTests
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     [HeavyFact]
-    public async Task A_killed_coordinator_is_replaced_within_30_s_and_nobody_loses_a_partition_or_an_offset()
+    public async Task A_killed_coordinator_is_replaced_within_30_s_and_no_member_loses_a_partition_or_an_offset()
     {
         var settings = new StormSettings { Seed = 1, Time = TimeSpan.FromSeconds(5), NodesCount = 3, SessionSeconds = 15 };
         await using var scenario = await StormScenario.StartAsync(settings, Members);

@@ -7,7 +7,7 @@ namespace LogBroker.EndToEnd.Tests.Groups;
 public sealed class GroupLatencyTests
 {
     [Fact]
-    public async Task The_first_record_comes_without_a_wait()
+    public async Task The_first_record_arrives_without_waiting_for_a_timer()
     {
         await using ServerProcess server = await ServerProcess.StartAsync();
         await using var client = new LogBrokerClient(server.GrpcAddress);

@@ -13,7 +13,7 @@ public sealed class GroupProcessTests(Cli.CliBroker broker)
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
 
     [Fact]
-    public async Task A_second_member_takes_half_and_its_kill_gives_it_back_without_a_loss()
+    public async Task A_second_member_gets_half_of_the_partitions_and_killing_it_loses_no_record()
     {
         string topic = await broker.NewTopic(4);
         string group = "killed-" + topic;
@@ -37,7 +37,7 @@ public sealed class GroupProcessTests(Cli.CliBroker broker)
     }
 
     [Fact]
-    public async Task A_clean_leave_hands_over_at_once()
+    public async Task A_clean_leave_reassigns_the_partitions_at_once()
     {
         string topic = await broker.NewTopic(2);
         string group = "left-" + topic;
@@ -92,7 +92,7 @@ public sealed class GroupProcessTests(Cli.CliBroker broker)
     }
 
     [Fact]
-    public async Task A_reset_is_refused_while_somebody_reads_and_says_who()
+    public async Task A_reset_is_refused_while_the_group_has_members_and_names_them()
     {
         string topic = await broker.NewTopic();
         string group = "reset-" + topic;

@@ -11,7 +11,7 @@ public sealed class GroupRemadeTopicTests(Cli.CliBroker broker)
 
     /// <summary>The member said that it held the new topic's partitions before they were its own, was fenced, and lost all.</summary>
     [Fact]
-    public async Task Its_member_reads_the_new_one_from_its_start_and_loses_nothing()
+    public async Task A_member_reads_a_recreated_topic_from_its_start_and_loses_nothing()
     {
         string topic = await broker.NewTopic();
         string other = await broker.NewTopic();

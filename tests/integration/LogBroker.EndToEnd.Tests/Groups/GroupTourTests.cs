@@ -8,7 +8,7 @@ namespace LogBroker.EndToEnd.Tests.Groups;
 public sealed partial class GroupTourTests(Cli.CliBroker broker)
 {
     [Fact]
-    public async Task The_example_does_what_the_tour_says()
+    public async Task The_example_behaves_as_the_tour_describes()
     {
         await using var client = new LogBrokerClient(broker.Server.GrpcAddress);
         await client.Topics.EnsureAsync("greetings", static topic => topic.Partitions = 3);
@@ -25,7 +25,7 @@ public sealed partial class GroupTourTests(Cli.CliBroker broker)
     }
 
     [Fact]
-    public void The_example_is_the_tours()
+    public void The_example_matches_the_code_in_the_tour()
     {
         string tour = File.ReadAllText(Path.Combine(RepositoryRoot.Path, "docs/start/tour.md"));
         string source = File.ReadAllText(
@@ -40,7 +40,7 @@ public sealed partial class GroupTourTests(Cli.CliBroker broker)
     }
 
     [Fact]
-    public async Task The_commands_of_the_tour_do_what_it_says()
+    public async Task The_commands_behave_as_the_tour_describes()
     {
         string tour = File.ReadAllText(Path.Combine(RepositoryRoot.Path, "docs/start/tour.md"));
         string section = tour[tour.IndexOf("## Consumer groups", StringComparison.Ordinal)..];

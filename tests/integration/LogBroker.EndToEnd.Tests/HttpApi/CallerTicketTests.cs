@@ -32,7 +32,7 @@ public sealed class CallerTicketTests : IDisposable
     }
 
     [Fact]
-    public async Task A_ticket_stands_for_its_caller_until_the_session_ends()
+    public async Task A_ticket_identifies_its_caller_until_the_session_ends()
     {
         var identity = new Identity("shop", Identity.ByToken) { ExpiresAt = DateTimeOffset.MaxValue };
         string ticket;
@@ -51,7 +51,7 @@ public sealed class CallerTicketTests : IDisposable
     [InlineData("shop", Identity.ByToken, "Bearer own")]
     [InlineData("shop", Identity.ByCertificate, "Ticket ")]
     [InlineData("roamer", Identity.ByToken, "Ticket ")]
-    public void Older_nodes_get_the_header_of_the_caller_only_if_that_checks_the_same(string user, string method, string sent)
+    public void Older_nodes_get_the_callers_own_header_only_if_it_authenticates_the_same_way(string user, string method, string sent)
     {
         using IForwardedCaller forwarded = Forward(new Identity(user, method));
         _members.HasOlder = true;

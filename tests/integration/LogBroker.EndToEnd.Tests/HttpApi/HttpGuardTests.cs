@@ -55,7 +55,7 @@ public sealed class HttpGuardTests(ServerFixture fixture) : HttpScenario(fixture
     }
 
     [HeavyFact]
-    public async Task A_node_that_serves_no_records_says_how_to_enable_them()
+    public async Task A_node_with_record_routes_disabled_explains_how_to_enable_them()
     {
         await using ServerProcess server = await ServerProcess.StartAsync(arguments: ["--http:records", "false"]);
         using var http = new HttpCaller(server.HttpAddress);

@@ -14,7 +14,7 @@ public sealed class KafkaErrorsTests
     };
 
     [Fact]
-    public void A_wrong_checksum_is_told_from_a_malformed_batch()
+    public void A_wrong_checksum_is_distinguished_from_a_malformed_batch()
     {
         Assert.Equal(KafkaError.CorruptMessage, Of(b => b[^1] ^= 1, isSealed: false));
         Assert.Equal(KafkaError.InvalidRecord, Of(b => b[BatchHeader.RecordsCountAt + 3] = 9));

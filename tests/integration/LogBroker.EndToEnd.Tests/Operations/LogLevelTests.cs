@@ -9,7 +9,7 @@ public sealed partial class LogLevelTests
     private const int Groups = 40;
 
     [HeavyFact]
-    public async Task A_node_alone_warns_of_its_kill_and_nothing_else_and_says_its_groups_together()
+    public async Task A_single_node_warns_only_of_its_unclean_stop_and_logs_its_groups_in_one_line()
     {
         await using var cluster = new LocalCluster();
         await cluster.UpAsync(nodes: 1);
@@ -31,7 +31,7 @@ public sealed partial class LogLevelTests
     }
 
     [HeavyFact]
-    public async Task A_killed_node_is_one_warning_of_each_other_node_and_its_return_is_said()
+    public async Task Each_peer_warns_once_of_a_killed_node_and_logs_its_return()
     {
         await using var cluster = new LocalCluster();
         await cluster.UpAsync(nodes: 3);

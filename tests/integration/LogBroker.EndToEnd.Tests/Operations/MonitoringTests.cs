@@ -65,7 +65,7 @@ public sealed class MonitoringTests(SecuredServer secured)
     [InlineData("a_total{group=\"x\"}", "", "a_total has no label group")]
     [InlineData("sum by (job, peer) (a_total)", "", "no metric has the label peer")]
     [InlineData("a_total", "{{ $value }} at {{ $labels.node }}", "no metric has the label node")]
-    public void A_name_that_is_not_served_is_found(string expression, string texts, string fault)
+    public void A_query_for_a_name_that_is_not_served_is_detected(string expression, string texts, string fault)
     {
         IEnumerable<string> faults = new MonitoringQuery(expression, texts).Faults(LabelsOf("a_total{topic=\"t\"} 1\n"));
 

@@ -12,7 +12,7 @@ public sealed class OperationsPageTests
     public Task Fault34_a_dead_machine_is_replaced_in_three_commands_and_another_may_fail_then() => TypeAsync("dead");
 
     [HeavyFact]
-    public Task Machines_and_a_rack_come_and_go_and_one_node_becomes_three_and_one_again() => TypeAsync("others");
+    public Task Machines_and_a_rack_are_added_and_removed_and_one_node_becomes_three_and_one_again() => TypeAsync("others");
 
     private static async Task TypeAsync(string part)
     {

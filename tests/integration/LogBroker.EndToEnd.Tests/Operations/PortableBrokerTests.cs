@@ -12,7 +12,7 @@ public sealed class PortableBrokerTests
     private static readonly string[] Portable = ["--storage:disk", "portable"];
 
     [Fact]
-    public async Task It_makes_no_call_of_libc()
+    public async Task A_portable_broker_makes_no_libc_call()
     {
         string[] calls = await NativeCallsAsync(Portable);
 
@@ -20,7 +20,7 @@ public sealed class PortableBrokerTests
     }
 
     [Fact]
-    public async Task Without_the_setting_the_same_watch_sees_calls_of_libc()
+    public async Task Without_the_setting_the_same_trace_shows_libc_calls()
     {
         string[] calls = await NativeCallsAsync([]);
 

@@ -17,7 +17,8 @@ public sealed class SafeToStopTests
     [InlineData("234", "23", "", "123", true)]
     [InlineData("234", "234", "123", "1234", false)]
     [InlineData("12", "12", "", "123", true)]
-    public void Node_1_may_stop_unless_waiting_saves_a_majority(string replicas, string? inSync, string target, string running, bool isSafe)
+    public void Node_1_may_stop_unless_waiting_would_preserve_a_majority(
+        string replicas, string? inSync, string target, string running, bool isSafe)
     {
         static int[] Ids(string digits) => [.. digits.Select(digit => digit - '0')];
         var risk = new StopRisk(Ids(replicas), inSync is null ? null : Ids(inSync), Ids(target));

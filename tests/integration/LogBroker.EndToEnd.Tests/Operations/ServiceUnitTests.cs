@@ -54,7 +54,7 @@ public sealed class ServiceUnitTests
     }
 
     [Fact]
-    public async Task A_reload_to_a_higher_level_is_the_last_line_below_it()
+    public async Task A_reload_to_a_higher_log_level_is_logged_before_it_takes_effect()
     {
         await using var server = await ServerProcess.StartAsync();
         Assert.Equal(0, (await ReloadAsync(server.HttpAddress, "None")).ExitCode);

@@ -40,7 +40,7 @@ public sealed class ClusterConfigurationTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Faults))]
-    public void Input50_what_cannot_be_a_cluster_is_refused(string what, string[] flags, string said)
+    public void Input50_an_invalid_cluster_configuration_is_refused(string what, string[] flags, string said)
     {
         Assert.NotEmpty(what);
         Assert.Null(ServerFlags.Read(flags, out var faults));
@@ -48,7 +48,7 @@ public sealed class ClusterConfigurationTests : IDisposable
     }
 
     [Fact]
-    public void The_own_entry_says_where_to_listen_unless_it_is_said_apart()
+    public void A_node_listens_at_its_entry_in_the_peer_list_unless_the_peer_flag_is_set()
     {
         var two = ServerFlags.Read(["--cluster", Three, "--node-id", "2"], out _)!.Cluster!;
         Assert.Equal(["1", "2", "3"], two.Nodes.Select(n => n.Node.ToString()));
@@ -62,7 +62,7 @@ public sealed class ClusterConfigurationTests : IDisposable
     }
 
     [Fact]
-    public void A_node_that_joins_listens_where_the_cluster_says_unless_it_is_said_apart()
+    public void A_joining_node_listens_at_the_address_from_the_cluster_unless_the_peer_flag_is_set()
     {
         var learning = ServerFlags.Read(["--node-id", "4", "--join", "127.0.0.1, 2@localhost:17072,127.0.0.1:7071"], out _)!.Cluster!;
         Assert.Equal(["127.0.0.1:7071", "localhost:17072"], learning.Join);
@@ -74,7 +74,7 @@ public sealed class ClusterConfigurationTests : IDisposable
     }
 
     [Fact]
-    public void A_peer_port_that_is_bound_later_is_named_as_open_from_then_on()
+    public void A_peer_port_that_is_bound_later_is_reported_as_insecure_from_then_on()
     {
         string secret = Secret("0123456789abcdef", UnixFileMode.UserRead);
         System.Net.IPEndPoint[] bound = [];
@@ -86,7 +86,7 @@ public sealed class ClusterConfigurationTests : IDisposable
     }
 
     [Fact]
-    public void Even_numbers_and_open_secrets_are_warned_about()
+    public void An_even_node_count_and_a_world_readable_secret_cause_warnings()
     {
         string file = Secret("  0123456789abcdef\n", UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.OtherRead);
         string[] flags = ["--cluster", "1@192.0.2.1:17071,2@192.0.2.2:17071", "--peer", "0.0.0.0:17071", "--peer-secret-file", file];
@@ -113,7 +113,7 @@ public sealed class ClusterConfigurationTests : IDisposable
     }
 
     [Fact]
-    public async Task Input50_a_peer_port_that_is_in_use()
+    public async Task Input50_a_peer_port_that_is_in_use_fails_the_start()
     {
         using var taken = new System.Net.Sockets.TcpListener(System.Net.IPAddress.Loopback, 0);
         taken.Start();

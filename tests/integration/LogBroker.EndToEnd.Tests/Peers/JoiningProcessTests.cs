@@ -53,7 +53,7 @@ public sealed class JoiningProcessTests : IAsyncDisposable
 
     /// <summary>The founder's command line names nobody else: only the calls of the others keep it from forming a second cluster.</summary>
     [HeavyFact]
-    public async Task A_wiped_founder_and_a_wiped_added_node_come_back_as_themselves()
+    public async Task A_wiped_first_node_and_a_wiped_added_node_rejoin_with_their_ids()
     {
         await StartAsync(1);
         await StartAsync(2);

@@ -10,7 +10,7 @@ namespace LogBroker.EndToEnd.Tests;
 public sealed class OneMemberClusterTests
 {
     [Fact]
-    public async Task A_cluster_of_one_configured_node_forms_and_serves_before_and_after_a_restart()
+    public async Task A_cluster_of_one_configured_node_bootstraps_and_serves_before_and_after_a_restart()
     {
         using var ports = new HeldPorts(1);
         string peer = $"127.0.0.1:{ports.Numbers[0]}";

@@ -24,7 +24,7 @@ public sealed partial class SharedSettingTests : IDisposable
     }
 
     [Fact]
-    public void Every_setting_that_the_manual_calls_the_same_is_compared()
+    public void Every_setting_that_the_manual_requires_to_be_equal_is_compared()
     {
         // The members come from the metadata after bootstrap, and the handshake compares the secret.
         string[] checkedElsewhere = ["Cluster:Peers", "Cluster:PeerSecretFile"];
@@ -44,7 +44,7 @@ public sealed partial class SharedSettingTests : IDisposable
     [InlineData("Console:SampleInterval", "", "--console:sampleinterval 1s")]
     [InlineData("Listeners:Grpc", "", "--grpc-listeners PLAINTEXT://127.0.0.1:17170")]
     [InlineData("Listeners:Kafka", "", "--kafka-listeners PLAINTEXT://127.0.0.1:19192")]
-    public void A_difference_is_named_and_the_command_for_a_new_node_has_none(string key, string common, string flags)
+    public void A_differing_setting_is_reported_and_the_command_for_a_new_node_copies_it(string key, string common, string flags)
     {
         BrokerOptions member = OptionsOf($"{First} {common} {flags}");
         NodeConfigEntry[] config =

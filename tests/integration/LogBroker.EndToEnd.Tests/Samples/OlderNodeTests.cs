@@ -13,7 +13,7 @@ public sealed class OlderNodeTests
     [Theory]
     [InlineData("topics")]
     [InlineData("connections")]
-    public async Task A_list_says_that_a_node_has_no_samples(string list)
+    public async Task A_list_reports_that_an_older_node_has_no_samples(string list)
     {
         await using StubNode node = await StubNode.StartAsync(1);
         node.Broker.Cluster = node.Broker.Cluster with { Nodes = [new(new NodeId(1), null, "", true, 0, false)] };

@@ -56,7 +56,7 @@ public sealed class SampleServiceTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_transaction_marker_is_no_lag()
+    public async Task A_transaction_marker_does_not_count_as_lag()
     {
         using (var producer = new ProducerBuilder<Null, string>(new ProducerConfig(Config("till")) { TransactionalId = "t" }).Build())
         {
@@ -78,7 +78,7 @@ public sealed class SampleServiceTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_bad_request_is_told_what_is_allowed()
+    public async Task The_error_for_a_bad_request_names_the_allowed_values()
     {
         (GetSampleHistoryRequest Request, string Message)[] cases =
         [

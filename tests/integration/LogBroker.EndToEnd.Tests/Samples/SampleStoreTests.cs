@@ -25,7 +25,7 @@ public sealed class SampleStoreTests
     }
 
     [Fact]
-    public void A_value_that_changes_for_the_first_time_keeps_its_past()
+    public void A_value_that_changes_for_the_first_time_keeps_its_history()
     {
         for (int i = 0; i < 20; i++)
         {
@@ -60,7 +60,7 @@ public sealed class SampleStoreTests
     }
 
     [Fact]
-    public void A_nodes_lag_is_unknown_to_a_caller_who_may_not_describe_one_of_its_groups()
+    public void A_nodes_lag_is_hidden_from_a_caller_that_may_not_describe_one_of_its_groups()
     {
         Assert.True(_store.Begin(Start));
         _store.Add(_store.Find(SampleKind.Group, "g", "t"), 5, 0, 0, 1);

@@ -11,7 +11,7 @@ public sealed class ConsoleSessionTests(SecuredServer secured)
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_session_has_the_rights_of_its_user_and_ends_with_signing_out()
+    public async Task A_session_has_the_permissions_of_its_user_and_ends_at_logout()
     {
         string user = await secured.UserAsync("console-reader");
         await secured.Admin.Topics.EnsureAsync("console-secret", cancellationToken: Cancellation);
@@ -31,7 +31,7 @@ public sealed class ConsoleSessionTests(SecuredServer secured)
     }
 
     [Fact]
-    public async Task A_certificate_needs_no_sign_in()
+    public async Task A_client_certificate_needs_no_login()
     {
         string user = await secured.UserAsync("console-holder");
         using HttpClient http = secured.Http(secured.Authority.Issue(user));
@@ -42,7 +42,7 @@ public sealed class ConsoleSessionTests(SecuredServer secured)
     }
 
     [Fact]
-    public async Task A_rule_for_a_host_applies_to_the_address_of_the_browser()
+    public async Task An_ACL_for_a_host_applies_to_the_address_of_the_browser()
     {
         string user = await secured.UserAsync("console-roamer");
         var rule = new AccessRule("User:" + user, AccessOperation.Read, AccessResource.Topic, user);

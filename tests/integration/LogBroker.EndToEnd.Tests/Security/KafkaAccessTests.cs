@@ -14,7 +14,7 @@ namespace LogBroker.EndToEnd.Tests;
 public sealed class KafkaAccessTests(SecuredServer secured)
 {
     [Fact]
-    public async Task Confluent_signs_in_with_a_token_and_administers_users_and_rules()
+    public async Task Confluent_authenticates_with_a_token_and_administers_users_and_ACLs()
     {
         var config = new AdminClientConfig
         {
@@ -51,7 +51,7 @@ public sealed class KafkaAccessTests(SecuredServer secured)
     }
 
     [Fact]
-    public async Task A_new_password_ends_that_of_user_set_and_single_credentials_stay_independent()
+    public async Task A_new_password_revokes_the_one_from_user_set_and_other_SCRAM_credentials_stay_independent()
     {
         await secured.Admin.Access.SetUserAsync("rotated", SecuredServer.Password);
         await using KafkaConnection admin = await secured.KafkaAsync(secured.Authority.Issue("admin"));
@@ -111,7 +111,7 @@ public sealed class KafkaAccessTests(SecuredServer secured)
     }
 
     [Fact]
-    public async Task The_most_specific_quota_counts()
+    public async Task The_most_specific_quota_applies()
     {
         await using KafkaConnection admin = await secured.KafkaAsync(secured.Authority.Issue("admin"));
         AlterClientQuotasRequest.EntryData Entry(string? clientId, string key, double value) => new()
@@ -137,7 +137,7 @@ public sealed class KafkaAccessTests(SecuredServer secured)
     }
 
     [Fact]
-    public async Task The_fetch_session_of_another_user_does_not_exist()
+    public async Task The_fetch_session_of_another_user_is_not_found()
     {
         string topic = await secured.UserAsync("session");
         await using KafkaConnection owner = await secured.KafkaAsync(secured.Authority.Issue(topic));

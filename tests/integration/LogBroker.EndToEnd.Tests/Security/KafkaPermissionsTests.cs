@@ -9,10 +9,10 @@ namespace LogBroker.EndToEnd.Tests;
 public sealed class KafkaPermissionsTests
 {
     [Fact]
-    public void Every_api_has_a_row() => Assert.All(KafkaApis.All, versions => KafkaPermissions.Of(versions.Api));
+    public void Every_api_is_in_the_permissions_table() => Assert.All(KafkaApis.All, versions => KafkaPermissions.Of(versions.Api));
 
     [Fact]
-    public void An_api_without_a_row_is_an_error() =>
+    public void An_api_missing_from_the_permissions_table_is_an_error() =>
         Assert.Throws<InvalidOperationException>(() => KafkaPermissions.Of((KafkaApi)short.MaxValue));
 
     [Fact]

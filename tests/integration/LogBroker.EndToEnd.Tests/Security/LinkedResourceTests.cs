@@ -23,13 +23,14 @@ public sealed class LinkedResourceTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _secured.DisposeAsync();
 
     [Fact]
-    public Task Hidden_resources_stay_hidden_and_schemas_stay_usable() => After_an_event_too("nothing");
+    public Task Hidden_resources_stay_hidden_and_schemas_stay_usable() =>
+        Hidden_resources_stay_hidden_and_schemas_stay_usable_after_each_event("nothing");
 
     [HeavyTheory]
     [InlineData("topics created again")]
     [InlineData("kill")]
     [InlineData("full disk")]
-    public async Task After_an_event_too(string happening)
+    public async Task Hidden_resources_stay_hidden_and_schemas_stay_usable_after_each_event(string happening)
     {
         var resources = new LinkedResources(_secured);
         await resources.CreateAsync();

@@ -27,7 +27,7 @@ public sealed class ListenerSecurityTests(SecuredServer secured)
     }
 
     [Fact]
-    public async Task A_password_travels_without_TLS_only_when_both_sides_ask_for_it()
+    public async Task A_password_is_sent_without_TLS_only_if_both_sides_allow_it()
     {
         string user = await secured.UserAsync("in-the-mesh");
         await WriteAsync("mesh", SecurityProtocol.SaslPlaintext, user);

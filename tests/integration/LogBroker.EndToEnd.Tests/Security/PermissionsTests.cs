@@ -19,12 +19,12 @@ public sealed class PermissionsTests(SecuredServer secured)
     private static readonly string[] Everything = ["All topic", "All group", "All cluster", "All transactionalid"];
 
     [Fact]
-    public async Task Every_call_has_a_row_and_every_row_a_call() =>
+    public async Task The_permissions_table_lists_exactly_the_calls_that_are_served() =>
         Assert.Equal(Table.Keys.Order(), (await AllAsync(secured)).Select(call => call.Name).Distinct().Order());
 
     /// <summary>The roles: nobody, a user without rights, one with the rights of each row, and one with all but each right.</summary>
     [Fact]
-    public async Task Each_role_may_do_what_the_table_says_and_nothing_else()
+    public async Task Each_role_may_do_only_what_the_table_allows()
     {
         string[][] rows = [.. Table.Values.Where(needs => needs[0].Split(' ').Length == 2).DistinctBy(needs => string.Concat(needs))];
         Role[] roles =
@@ -68,7 +68,7 @@ public sealed class PermissionsTests(SecuredServer secured)
     }
 
     [Fact]
-    public async Task What_may_not_be_seen_is_answered_like_what_does_not_exist_and_is_in_no_list()
+    public async Task A_hidden_resource_looks_like_a_missing_one_and_is_not_listed()
     {
         string[] rights = ["All topic", "All group", "Alter cluster", "AlterConfigs cluster"];
         await secured.Admin.Access.CreateRulesAsync(new Role("role-outside", rights, []).Rules);
@@ -137,7 +137,7 @@ public sealed class PermissionsTests(SecuredServer secured)
     }
 
     [Fact]
-    public async Task Writing_in_a_transaction_needs_its_id()
+    public async Task Writing_in_a_transaction_needs_permission_for_its_id()
     {
         await secured.Admin.Access.CreateRulesAsync(new Role("role-plain", Everything, ["Write transactionalid"]).Rules);
         SampleRequests samples = await CreateAsync("walked-in-a-transaction") with { IsTransactional = true };

@@ -49,7 +49,7 @@ public sealed class PrincipalTests
     [InlineData("DEFAULT", "emailAddress=a@b,CN=shop", true)]
     [InlineData("RULE:^CN=(.*)$/$1/,DEFAULT", "CN=shop", true)]
     [InlineData("RULE:^(CN=.*),O=x$/$1/", "CN=shop", false)]
-    public void A_subject_that_matches_nobody_is_refused_but_can_be_deleted(string rules, string user, bool isRefused)
+    public void A_subject_that_matches_no_user_is_refused_but_can_be_deleted(string rules, string user, bool isRefused)
     {
         var options = new SecurityOptions { Methods = [Identity.ByCertificate], Principals = new(rules) };
         var checks = new PrincipalChecks(options, () => AccessState.Empty, NullLogger.Instance);

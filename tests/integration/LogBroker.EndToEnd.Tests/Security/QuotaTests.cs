@@ -12,7 +12,7 @@ namespace LogBroker.EndToEnd.Tests;
 public sealed class QuotaTests(SecuredServer secured)
 {
     [Fact]
-    public async Task A_producer_over_its_quota_waits_at_both_doors_and_others_do_not()
+    public async Task A_producer_over_its_quota_waits_on_both_listeners_and_others_do_not()
     {
         string user = await secured.UserAsync("loud");
         await secured.Admin.Access.SetQuotaAsync(new(user), QuotaKeys.ProducerByteRate, 10);
@@ -58,7 +58,7 @@ public sealed class QuotaTests(SecuredServer secured)
     }
 
     [Fact]
-    public async Task A_search_pays_for_what_it_looks_through_and_waits_as_a_reader_does()
+    public async Task A_search_is_charged_for_the_bytes_it_scans_and_is_throttled_like_a_reader()
     {
         string user = await secured.UserAsync("curious");
         await using var producer = secured.Admin.CreateProducer<string, string>(user);
@@ -75,7 +75,7 @@ public sealed class QuotaTests(SecuredServer secured)
     }
 
     [Fact]
-    public async Task Requests_wait_when_their_time_is_used_up()
+    public async Task Requests_wait_when_the_request_time_quota_is_used_up()
     {
         var entity = new QuotaEntity(ClientId: "chatty");
         await secured.Admin.Access.SetQuotaAsync(entity, QuotaKeys.RequestPercentage, 1e-9);
@@ -93,7 +93,7 @@ public sealed class QuotaTests(SecuredServer secured)
     [Theory]
     [InlineData(QuotaKeys.MaxConnections, 1)]
     [InlineData(QuotaKeys.ConnectionCreationRate, 0.001)]
-    public async Task One_connection_too_many_is_turned_away(string key, double limit)
+    public async Task A_connection_over_the_quota_is_refused(string key, double limit)
     {
         await secured.Admin.Access.SetQuotaAsync(new(User: key), key, limit);
         await using KafkaConnection first = await secured.KafkaAsync(secured.Authority.Issue(key));

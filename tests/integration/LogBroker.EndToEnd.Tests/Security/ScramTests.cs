@@ -20,7 +20,7 @@ public sealed class ScramTests
     private static readonly AccessState State = AccessState.Empty.With([new AccessChange.OfUser("user", Scram, Credential)]);
 
     [Fact]
-    public async Task The_example_of_the_RFC()
+    public async Task The_exchange_matches_the_example_of_the_RFC()
     {
         (string response, AuthResult? proof) = await FinishAsync($"c=biws,r={Own}{Servers},p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=");
         Assert.Equal(("v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=", "User:user"), (response, proof!.Identity!.Principal));
@@ -32,7 +32,7 @@ public sealed class ScramTests
     [InlineData($"c=biws,r={Own}{Servers}", "eraser", false)]
     [InlineData($"c=biws,r={Own}", "pencil", false)]
     [InlineData($"c=eSws,r={Own}{Servers}", "pencil", false)]
-    public async Task The_last_message_must_fit_the_first(string last, string password, bool isTaken)
+    public async Task The_final_message_must_match_the_first(string last, string password, bool isTaken)
     {
         byte[] salted = System.Security.Cryptography.Rfc2898DeriveBytes.Pbkdf2(password, Credential.Salt, 4096, Scram.Algorithm, 32);
         byte[] key = Scram.Hmac(salted, "Client Key"u8);
@@ -46,7 +46,7 @@ public sealed class ScramTests
     [InlineData("n,,n=,r=abc")]
     [InlineData("n,a=admin,n=user,r=abc")]
     [InlineData("p=tls-unique,,n=user,r=abc")]
-    public async Task A_malformed_first_message_is_answered(string message) =>
+    public async Task A_malformed_first_message_gets_an_error_response(string message) =>
         Assert.Contains("must be n,,n=USER", (await Exchange().StepAsync(message, default)).Proof!.Problem, StringComparison.Ordinal);
 
     [Fact]
@@ -97,7 +97,8 @@ public sealed class ScramTests
     [InlineData("nobody", "guess-1 guess-2 guess-1 guess-2 guess-1 guess-2", false)]
     [InlineData("user", "guess-1 previous guess-2 guess-1 guess-3", true)]
     [InlineData("nobody", "guess-1 previous guess-2", true)]
-    public async Task The_previous_password_and_a_repeated_one_are_refused_but_are_no_failures(string user, string tried, bool isLimited)
+    public async Task The_previous_password_and_a_repeated_one_are_refused_but_not_counted_as_failures(
+        string user, string tried, bool isLimited)
     {
         var time = new FakeTimeProvider();
         ScramCredential previous = Scram.CredentialOf("previous");

@@ -71,7 +71,7 @@ public sealed class SecurityFilesTests : IDisposable
     [InlineData("--tls-dir ./good --auth:tokenkeys ./cut.key", "without Auth:TokenIssuer")]
     [InlineData("--tls-dir ./good --auth:tokenissuer https://login.example --auth:tokenkeys ./cut.key", "not a JSON Web Key Set")]
     [InlineData("--tls-dir ./good --auth:tokenissuer https://login.example --auth:tokenkeys http://login.example", "https")]
-    public void What_would_not_be_secure_or_would_not_work_is_refused(string flags, string said)
+    public void An_insecure_or_unworkable_configuration_is_refused(string flags, string said)
     {
         Assert.Null(From(flags, out IReadOnlyList<ConfigError> faults));
         Assert.Contains(said, Assert.Single(faults).ToString(), StringComparison.Ordinal);
@@ -86,7 +86,7 @@ public sealed class SecurityFilesTests : IDisposable
     }
 
     [Fact]
-    public void Ports_beyond_loopback_are_secured_or_named_as_open()
+    public void Ports_beyond_loopback_are_secured_or_reported_as_insecure()
     {
         Assert.Empty(From($"--tls-dir ./good --http 0.0.0.0:7080 --peer 0.0.0.0:17071 {Cluster}", out _)!.InsecurePorts);
         Assert.Equal(
@@ -97,7 +97,7 @@ public sealed class SecurityFilesTests : IDisposable
     [Theory]
     [InlineData("utf-8")]
     [InlineData("utf-16")]
-    public void Files_as_Windows_saves_them(string encoding)
+    public void Files_saved_on_Windows_are_read(string encoding)
     {
         foreach (string file in Directory.GetFiles(_directory.File("good")))
         {
@@ -109,7 +109,7 @@ public sealed class SecurityFilesTests : IDisposable
 
     /// <summary>Kubernetes swaps a link, which other brokers have missed until the certificate expired (redpanda #9976).</summary>
     [Fact]
-    public void A_swapped_link_renews_and_bad_files_change_nothing()
+    public void A_swapped_symlink_renews_the_certificate_and_bad_files_change_nothing()
     {
         string link = _directory.File("link");
         Directory.CreateSymbolicLink(link, "good");
@@ -148,7 +148,7 @@ public sealed class SecurityFilesTests : IDisposable
     }
 
     [Fact]
-    public void A_subject_is_one_super_user_and_needs_rules_that_keep_it()
+    public void A_subject_with_commas_is_one_super_user_and_needs_mapping_rules_that_keep_it_whole()
     {
         const string Flags = "--tls-dir ./good --super-user User:CN=a,O=x;CN=b,admin";
         SecurityOptions security = From(Flags, out _)!.Security;

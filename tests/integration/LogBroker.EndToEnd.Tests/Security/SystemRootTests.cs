@@ -11,7 +11,7 @@ public sealed class SystemRootTests : IDisposable
     private readonly TestDirectory _directory = new();
 
     [Fact]
-    public async Task It_issues_no_users_when_peers_have_their_own_files()
+    public async Task A_system_root_issues_no_users_when_peers_have_their_own_files()
     {
         await using ServerProcess server = await StartAsync("--peer-tls-dir", NodeFiles(new TestAuthority("peers")));
         var refusal = await Assert.ThrowsAnyAsync<LogBrokerException>(() => PrincipalAsync(server));
@@ -20,7 +20,7 @@ public sealed class SystemRootTests : IDisposable
     }
 
     [Fact]
-    public async Task It_issues_users_when_the_operator_names_it()
+    public async Task A_system_root_issues_users_when_the_operator_names_it()
     {
         await using ServerProcess server = await StartAsync(
             "--peer-tls-dir", NodeFiles(new TestAuthority("peers")), "--tls-ca", NodeFiles(Root) + "/ca.crt");
@@ -29,7 +29,7 @@ public sealed class SystemRootTests : IDisposable
 
     /// <summary>An upgrade must not lock out the clients of a company that has added its root to the system.</summary>
     [Fact]
-    public async Task It_issues_users_with_a_warning_in_a_configuration_of_the_released_version()
+    public async Task A_system_root_issues_users_with_a_warning_in_a_configuration_of_the_released_version()
     {
         await using ServerProcess server = await StartAsync();
         Assert.Equal("User:admin", await PrincipalAsync(server));

@@ -17,7 +17,7 @@ public sealed class TlsTests(SecuredServer secured)
     [Theory]
     [InlineData(SslProtocols.Tls12)]
     [InlineData(SslProtocols.Tls13)]
-    public Task Every_door_speaks(SslProtocols version) => Assert.AllAsync(Doors, async listener =>
+    public Task Every_listener_supports_the_TLS_version(SslProtocols version) => Assert.AllAsync(Doors, async listener =>
     {
         SslClientAuthenticationOptions tls = secured.Tls();
         tls.EnabledSslProtocols = version;
@@ -31,7 +31,7 @@ public sealed class TlsTests(SecuredServer secured)
     [InlineData("is self-signed")]
     [InlineData("is not a trusted authority")]
     [InlineData("must have one common name")]
-    public async Task A_bad_certificate_of_a_super_user_is_refused_with_its_fault(string fault)
+    public async Task A_bad_certificate_of_a_super_user_is_refused_with_the_reason(string fault)
     {
         X509Certificate2 bad = fault switch
         {
@@ -52,7 +52,7 @@ public sealed class TlsTests(SecuredServer secured)
     }
 
     [Fact]
-    public async Task A_certificate_that_only_claims_the_authority_gets_nothing()
+    public async Task A_certificate_that_only_claims_to_be_from_the_CA_is_refused()
     {
         using HttpClient http = secured.Http(new TestAuthority("issuing authority").Issue("admin"));
         await Assert.ThrowsAsync<HttpRequestException>(() => http.GetStringAsync("/metrics"));
@@ -60,7 +60,7 @@ public sealed class TlsTests(SecuredServer secured)
     }
 
     [Fact]
-    public Task Plaintext_on_a_port_with_TLS_is_named() => Assert.AllAsync(Doors, async listener =>
+    public Task Plaintext_on_a_TLS_port_is_reported() => Assert.AllAsync(Doors, async listener =>
     {
         await using NetworkStream stream = await SecuredServer.ConnectAsync(secured.Server.Ready.Fields[listener]);
         await stream.WriteAsync("GET / HTTP/1.1\r\n\r\n"u8.ToArray());
@@ -68,7 +68,7 @@ public sealed class TlsTests(SecuredServer secured)
     });
 
     [Fact]
-    public async Task TLS_on_a_port_without_is_named()
+    public async Task TLS_on_a_plaintext_port_is_reported()
     {
         await using ServerProcess plain = await ServerProcess.StartAsync();
         await Assert.AllAsync(
@@ -78,7 +78,7 @@ public sealed class TlsTests(SecuredServer secured)
     }
 
     [Fact]
-    public Task Half_a_handshake_is_ended_and_holds_nobody_up() => Task.WhenAll(Doors.Select(async listener =>
+    public Task An_unfinished_handshake_times_out_and_does_not_block_others() => Task.WhenAll(Doors.Select(async listener =>
     {
         await using NetworkStream stream = await SecuredServer.ConnectAsync(secured.Server.Ready.Fields[listener]);
         await stream.WriteAsync(new byte[] { 0x16, 0x03, 0x01, 0x02, 0x00, 0x01 });

@@ -22,7 +22,7 @@ public sealed class TokenTests(SecuredServer secured)
     [InlineData("has no expiry")]
     [InlineData("has no claim")]
     [InlineData("is not a JSON Web Token")]
-    public async Task A_bad_token_of_a_super_user_is_refused_with_its_fault(string fault)
+    public async Task A_bad_token_of_a_super_user_is_refused_with_the_reason(string fault)
     {
         string token = fault switch
         {
@@ -48,7 +48,7 @@ public sealed class TokenTests(SecuredServer secured)
     }
 
     [Fact]
-    public async Task Known_keys_outlast_the_provider_and_a_new_key_works_at_once()
+    public async Task Known_keys_survive_a_provider_outage_and_a_new_key_works_at_once()
     {
         string old = Provider.Token("admin", ("nbf", TestProvider.In(20)));
         Assert.Equal(HttpStatusCode.OK, await StatusAsync(old));
@@ -71,7 +71,7 @@ public sealed class TokenTests(SecuredServer secured)
     }
 
     [Fact]
-    public async Task A_session_ends_with_its_token_unless_the_same_user_brings_another()
+    public async Task A_session_ends_with_its_token_unless_the_same_user_presents_another()
     {
         await using KafkaConnection renewed = await secured.KafkaAsync();
         await using KafkaConnection expiring = await secured.KafkaAsync();

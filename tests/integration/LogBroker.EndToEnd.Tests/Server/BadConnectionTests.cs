@@ -40,7 +40,7 @@ public sealed class BadConnectionTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Input49_a_silent_connection_is_closed() => await ClosesAsync(fixture.Server.GrpcAddress, []);
+    public async Task Input49_a_connection_that_sends_nothing_is_closed() => await ClosesAsync(fixture.Server.GrpcAddress, []);
 
     [Fact]
     public async Task Input21_compressed_messages_are_refused()
@@ -72,7 +72,7 @@ public sealed class BadConnectionTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Input23_ten_thousand_headers_and_a_huge_one()
+    public async Task Input23_ten_thousand_headers_or_a_huge_one_are_refused()
     {
         foreach (int count in (int[])[10_000, 1])
         {

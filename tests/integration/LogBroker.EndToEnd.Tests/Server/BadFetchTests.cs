@@ -10,7 +10,7 @@ public sealed class BadFetchTests(ServerFixture fixture) : IAsyncDisposable
     private readonly TestClient _client = new(fixture.Server);
 
     [Fact]
-    public async Task Input33_offsets_outside_the_log()
+    public async Task Input33_offsets_outside_the_log_are_refused()
     {
         string topic = await TopicWithAsync(3);
         foreach (long offset in (long[])[-5, 4, long.MaxValue])
@@ -29,7 +29,7 @@ public sealed class BadFetchTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Input34_offsets_that_were_deleted()
+    public async Task Input34_deleted_offsets_are_refused()
     {
         string topic = await TopicWithAsync(5);
         var request = new DeleteRecordsRequest { Topic = topic };
@@ -44,7 +44,7 @@ public sealed class BadFetchTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Input35_limits_of_bytes_and_waits()
+    public async Task Input35_byte_and_wait_limits_are_enforced()
     {
         string topic = await TopicWithAsync(3);
         foreach (int bytes in (int[])[0, 1, int.MaxValue])
@@ -63,7 +63,7 @@ public sealed class BadFetchTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Input36_a_hundred_thousand_partitions_at_once()
+    public async Task Input36_a_hundred_thousand_partitions_at_once_are_refused()
     {
         var request = new FetchRequest();
         for (int i = 0; i < 100_000; i++)
@@ -84,7 +84,7 @@ public sealed class BadFetchTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Input41_delete_records_behind_the_high_watermark()
+    public async Task Input41_deleting_records_after_the_high_watermark_is_refused()
     {
         string topic = await TopicWithAsync(3);
         var request = new DeleteRecordsRequest { Topic = topic };
@@ -103,7 +103,7 @@ public sealed class BadFetchTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Fetches_answer_many_partitions_in_the_order_of_the_request()
+    public async Task A_fetch_returns_many_partitions_in_request_order()
     {
         string topic = (await _client.CreateTopicAsync("t-" + Guid.NewGuid().ToString("N"), 3)).Name;
         for (int partition = 0; partition < 3; partition++)
@@ -125,7 +125,7 @@ public sealed class BadFetchTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Large_answers_come_whole()
+    public async Task Large_responses_arrive_complete()
     {
         string topic = (await _client.CreateTopicAsync("t-" + Guid.NewGuid().ToString("N"))).Name;
         string body = new('x', 300_000);
@@ -163,7 +163,7 @@ public sealed class BadFetchTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Read_refuses_positions_that_are_none()
+    public async Task Read_refuses_invalid_positions()
     {
         string topic = await TopicWithAsync(1);
         (Position?, string)[] positions =
@@ -182,7 +182,7 @@ public sealed class BadFetchTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Offsets_by_position()
+    public async Task Positions_are_resolved_to_offsets()
     {
         string topic = await TopicWithAsync(4);
         var request = new ListOffsetsRequest();

@@ -10,7 +10,7 @@ public sealed class BadGroupTests(ServerFixture fixture) : IAsyncDisposable
     private readonly TestClient _client = new(fixture.Server);
 
     [Fact]
-    public async Task Input37_offsets_outside_the_log_and_partitions_of_others()
+    public async Task Input37_commits_outside_the_log_or_for_unassigned_partitions_are_refused()
     {
         await _client.CreateTopicAsync("row37", 2);
         await _client.CreateTopicAsync("row37-other");
@@ -55,7 +55,7 @@ public sealed class BadGroupTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Input39_group_ids()
+    public async Task Input39_group_ids_are_validated()
     {
         foreach (string id in (string[])["", new string('g', 1025), new string('g', 1 << 20)])
         {
@@ -73,7 +73,7 @@ public sealed class BadGroupTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Input40_session_timeouts_and_metadata()
+    public async Task Input40_session_timeouts_and_metadata_are_validated()
     {
         await _client.CreateTopicAsync("row40");
         await PlaceAsync("g40");
@@ -96,7 +96,7 @@ public sealed class BadGroupTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Input40_a_group_that_is_full()
+    public async Task Input40_a_full_group_refuses_new_members()
     {
         await using var server = await ServerProcess.StartAsync(arguments: ["--groups:maxmembers", "1"]);
         await using var client = new TestClient(server);
@@ -113,7 +113,7 @@ public sealed class BadGroupTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Input41_a_topic_that_a_group_reads_is_deleted()
+    public async Task Input41_a_group_survives_the_deletion_of_a_topic_that_it_reads()
     {
         var topic = await _client.CreateTopicAsync("row41");
         await _client.ProduceAsync("row41", 0, "a");

@@ -14,7 +14,7 @@ public sealed class BadProduceTests(ServerFixture fixture) : IAsyncDisposable
     private readonly TestClient _client = new(fixture.Server);
 
     [Fact]
-    public async Task Input15_a_batch_without_records()
+    public async Task Input15_a_batch_without_records_is_refused()
     {
         string topic = await TopicAsync();
         Assert.Equal("EMPTY_BATCH", (await RefusedAsync(topic, ByteString.Empty)).Reason);
@@ -26,7 +26,7 @@ public sealed class BadProduceTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Input16_a_batch_over_the_limit_of_its_topic()
+    public async Task Input16_a_batch_over_the_limit_of_its_topic_is_refused()
     {
         string topic = await TopicAsync(("max.message.bytes", "1000"));
         var (reason, message) = await RefusedAsync(topic, TestClient.Batch(new string('x', 2000)));
@@ -36,7 +36,7 @@ public sealed class BadProduceTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Input17_counts_and_lengths_that_lie()
+    public async Task Input17_wrong_counts_and_lengths_are_refused()
     {
         string topic = await TopicAsync();
         byte[] good = TestClient.Batch("a", "b", "c").ToByteArray();
@@ -72,7 +72,7 @@ public sealed class BadProduceTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Input19_unknown_codecs_and_versions()
+    public async Task Input19_unknown_codecs_and_versions_are_refused()
     {
         string topic = await TopicAsync();
         foreach (int codec in (int[])[5, 6, 7])
@@ -91,7 +91,7 @@ public sealed class BadProduceTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Input20_a_batch_that_no_reader_would_inflate()
+    public async Task Input20_a_batch_that_no_reader_would_decompress_is_refused()
     {
         string topic = await TopicAsync();
         byte[] plain = TestClient.Batch(new string('x', 8 << 20)).ToByteArray();
@@ -112,7 +112,7 @@ public sealed class BadProduceTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Input24_messages_without_a_known_member_and_streams_that_do_not_open()
+    public async Task Input24_messages_of_unknown_kind_and_streams_without_an_open_message_are_refused()
     {
         ProduceRequest open = new() { Open = new ProduceOpen { ClientId = "t" } };
         ProduceRequest batch = new() { Batch = new ProduceBatch { Topic = "x" } };
@@ -134,7 +134,7 @@ public sealed class BadProduceTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Input25_null_and_empty_come_back_as_they_went_in()
+    public async Task Input25_null_and_empty_round_trip_unchanged()
     {
         string topic = await TopicAsync();
         long now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
@@ -158,7 +158,7 @@ public sealed class BadProduceTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Input26_timestamps_outside_the_window()
+    public async Task Input26_timestamps_outside_the_window_are_refused()
     {
         string topic = await TopicAsync();
         long now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
@@ -173,7 +173,7 @@ public sealed class BadProduceTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Input27_a_gap_in_the_sequences()
+    public async Task Input27_a_sequence_gap_is_refused()
     {
         string topic = await TopicAsync();
         var producer = await NewProducerAsync();
@@ -186,7 +186,7 @@ public sealed class BadProduceTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Input28_a_duplicate_is_answered_with_its_first_offset()
+    public async Task Input28_a_duplicate_is_acknowledged_with_its_original_offset()
     {
         string topic = await TopicAsync();
         var producer = await NewProducerAsync();
@@ -200,7 +200,7 @@ public sealed class BadProduceTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Input29_a_duplicate_older_than_the_window()
+    public async Task Input29_a_duplicate_older_than_the_window_is_refused()
     {
         string topic = await TopicAsync();
         var producer = await NewProducerAsync();
@@ -216,7 +216,7 @@ public sealed class BadProduceTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Input30_another_batch_with_the_same_sequence()
+    public async Task Input30_another_batch_with_the_same_sequence_is_refused()
     {
         string topic = await TopicAsync();
         var producer = await NewProducerAsync();
@@ -225,7 +225,7 @@ public sealed class BadProduceTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Input31_old_epochs_and_unknown_producers()
+    public async Task Input31_old_epochs_and_unknown_producers_are_refused()
     {
         string topic = await TopicAsync();
         var producer = await NewProducerAsync();
@@ -251,7 +251,7 @@ public sealed class BadProduceTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Input32_unknown_acks_and_other_fields_out_of_range()
+    public async Task Input32_unknown_acks_and_other_fields_out_of_range_are_refused()
     {
         string topic = await TopicAsync();
         var acks = new ProduceBatch { Topic = topic, Acks = (RequiredAcks)9, Records = TestClient.Batch("x") };

@@ -21,7 +21,7 @@ public sealed class BadTopicTests(ServerFixture fixture) : IAsyncDisposable
     [InlineData("a\nb", "\\u000A")]
     [InlineData("\u0442opic", "\\u0442")]
     [InlineData("a\u202Eb", "\\u202E")]
-    public async Task Input1_2_3_5_topic_names_that_are_no_names(string name, string said)
+    public async Task Input1_2_3_5_invalid_topic_names_are_refused(string name, string said)
     {
         var (code, reason, message) = await _client.RefusedAsync(TopicMethods.CreateTopic, new CreateTopicRequest { Name = name });
         Assert.Equal((StatusCode.InvalidArgument, "INVALID_TOPIC"), (code, reason));
@@ -29,7 +29,7 @@ public sealed class BadTopicTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Input4_a_name_of_250_characters()
+    public async Task Input4_a_name_of_250_characters_is_refused()
     {
         var request = new CreateTopicRequest { Name = new string('a', 250) };
         var (_, reason, message) = await _client.RefusedAsync(TopicMethods.CreateTopic, request);
@@ -39,7 +39,7 @@ public sealed class BadTopicTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Input6_internal_names_are_the_brokers()
+    public async Task Input6_internal_names_are_reserved()
     {
         foreach (string name in (string[])["__consumer_offsets", "__transaction_state", "__share_group_state", "__cluster_metadata"])
         {
@@ -66,7 +66,7 @@ public sealed class BadTopicTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Input7_names_that_collide()
+    public async Task Input7_colliding_names_are_refused()
     {
         await _client.CreateTopicAsync("col.lide");
         var (code, reason, message) = await _client.RefusedAsync(TopicMethods.CreateTopic, new CreateTopicRequest { Name = "col_lide" });
@@ -78,7 +78,7 @@ public sealed class BadTopicTests(ServerFixture fixture) : IAsyncDisposable
     [InlineData(-1)]
     [InlineData(int.MaxValue)]
     [InlineData(10_001)]
-    public async Task Input8_partition_counts(int partitions)
+    public async Task Input8_invalid_partition_counts_are_refused(int partitions)
     {
         var request = new CreateTopicRequest { Name = "row8", Partitions = partitions };
         var (code, reason, message) = await _client.RefusedAsync(TopicMethods.CreateTopic, request);
@@ -87,7 +87,7 @@ public sealed class BadTopicTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Input8_partitions_cannot_become_fewer()
+    public async Task Input8_the_partition_count_cannot_shrink()
     {
         await _client.CreateTopicAsync("row8b", 3);
         foreach (int partitions in (int[])[0, -1, 2, 10_001])
@@ -104,7 +104,7 @@ public sealed class BadTopicTests(ServerFixture fixture) : IAsyncDisposable
     [InlineData(-1)]
     [InlineData(2)]
     [InlineData(4)]
-    public async Task Input9_replication_factors(int factor)
+    public async Task Input9_invalid_replication_factors_are_refused(int factor)
     {
         var request = new CreateTopicRequest { Name = "row9", ReplicationFactor = factor };
         var (code, reason, message) = await _client.RefusedAsync(TopicMethods.CreateTopic, request);
@@ -113,7 +113,7 @@ public sealed class BadTopicTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Input10_create_twice()
+    public async Task Input10_creating_a_topic_twice_fails_unless_it_is_a_retry_of_the_same_request()
     {
         var request = new CreateTopicRequest { Name = "row10", Partitions = 2, RequestId = "r1" };
         var first = await _client.CallAsync(TopicMethods.CreateTopic, request);
@@ -127,7 +127,7 @@ public sealed class BadTopicTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Input11_all_faults_of_a_configuration_at_once()
+    public async Task Input11_all_errors_of_a_configuration_are_reported_at_once()
     {
         var request = new CreateTopicRequest { Name = "row11" };
         request.Config["retention.msec"] = "1";
@@ -143,7 +143,7 @@ public sealed class BadTopicTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Input12_unknown_topics_and_partitions()
+    public async Task Input12_unknown_topics_and_partitions_are_refused()
     {
         await _client.CreateTopicAsync("row12", 2);
         var (code, reason, message) = await _client.RefusedAsync(TopicMethods.GetTopic, new GetTopicRequest { Name = "nowhere" });
@@ -181,7 +181,7 @@ public sealed class BadTopicTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Lists_come_in_pages()
+    public async Task Lists_are_paginated()
     {
         foreach (string name in (string[])["page.a", "page.b", "page.c"])
         {

@@ -114,7 +114,7 @@ public sealed class ClusterServiceTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Leaders_move_where_they_are_and_elsewhere_the_leader_is_named()
+    public async Task The_leader_carries_out_a_transfer_and_other_nodes_name_the_leader()
     {
         Assert.Equal(3, (await Call(
             ClusterMethods.TransferLeader, new TransferLeaderRequest { Topic = "orders", Partition = 1, ToNodeId = 3 })).LeaderNodeId);

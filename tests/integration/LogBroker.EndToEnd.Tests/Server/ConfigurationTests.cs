@@ -106,7 +106,7 @@ public sealed class ConfigurationTests
     [InlineData("{ \"Listen\": ", "is not valid JSON at line 1")]
     [InlineData("[]", "is neither text, number nor true/false")]
     [InlineData("{ \"Node\": { \"Id\": 1, \"Id\": 2 } }", "is not valid JSON")]
-    public void Input50_files_that_are_no_configuration_are_refused(string content, string said)
+    public void Input50_files_that_are_not_a_configuration_are_refused(string content, string said)
     {
         using var directory = new TestDirectory();
         string file = directory.File("broker.json");
@@ -211,7 +211,7 @@ public sealed class ConfigurationTests
     }
 
     [Fact]
-    public async Task Config_explain_and_validate_say_what_is_wrong()
+    public async Task Config_explain_and_validate_report_mistakes()
     {
         var explained = await ServerProcess.RunAsync(["config", "explain", "retention.ms"]);
         Assert.Equal(0, explained.ExitCode);

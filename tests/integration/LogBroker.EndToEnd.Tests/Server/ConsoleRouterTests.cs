@@ -34,7 +34,7 @@ public sealed class ConsoleRouterTests(ServerFixture fixture)
     [InlineData("/console/api/topics", "Host: [::1]:1", 200, "[")]
     [InlineData("/console/api/record?topic=t&partition=-1&offset=0", "", 400, "must be a whole number from 0")]
     [InlineData("/console/assets/missing.js", "", 404, "")]
-    public async Task A_request_is_judged_by_its_headers(string path, string headers, int status, string text)
+    public async Task A_request_is_allowed_or_refused_by_its_headers(string path, string headers, int status, string text)
     {
         (int told, string body) = await GetAsync(fixture.Server, path, headers);
         Assert.Equal(status, told);
@@ -62,7 +62,7 @@ public sealed class ConsoleRouterTests(ServerFixture fixture)
     [InlineData("/console/api/topic?topic=t", "application/json", 200_000)]
     [InlineData("/console/api/nothing", "application/json", 2)]
     [InlineData("/metrics", "application/json", 2)]
-    public async Task An_answer_to_a_body_that_is_not_read_says_that_the_connection_ends(string path, string type, int bytes)
+    public async Task The_response_to_an_unread_body_announces_that_the_connection_closes(string path, string type, int bytes)
     {
         using var http = new HttpClient();
         using var body = new StringContent("{}".PadRight(bytes), null, type);
@@ -75,7 +75,7 @@ public sealed class ConsoleRouterTests(ServerFixture fixture)
 
     /// <summary>The advertised address is one where nobody listens, as behind the published port of a container.</summary>
     [Fact]
-    public async Task The_console_is_loaded_by_the_first_browser_and_reaches_its_node_whatever_clients_are_told()
+    public async Task The_console_is_loaded_by_the_first_browser_and_reaches_its_node_whatever_address_is_advertised()
     {
         using var unused = new HeldPorts(1);
         await using ServerProcess server = await ServerProcess.StartAsync(
@@ -110,7 +110,7 @@ public sealed class ConsoleRouterTests(ServerFixture fixture)
     [InlineData("127.0.0.1:7080", null, "at http://127.0.0.1:7080")]
     [InlineData("0.0.0.0:7080", null, "off, because")]
     [InlineData("0.0.0.0:7080", "true", "at http://broker.example:7080")]
-    public void Beyond_loopback_a_console_without_identities_must_be_asked_for(string http, string? enabled, string said)
+    public void Beyond_loopback_a_console_without_authentication_must_be_enabled_explicitly(string http, string? enabled, string said)
     {
         RawConfigValue Flag(string key, string text) => new(key, text, LogBroker.Server.Configuration.ConfigOrigin.Flag, "a flag");
         RawConfigValue[] asked = enabled is null ? [] : [Flag("Console:Enabled", enabled)];

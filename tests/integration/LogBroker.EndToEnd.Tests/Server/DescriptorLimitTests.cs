@@ -42,7 +42,7 @@ public sealed class DescriptorLimitTests
     }
 
     [Fact]
-    public async Task Input50_a_limit_of_open_files_that_no_broker_can_live_with()
+    public async Task Input50_an_open_file_limit_that_is_too_low_fails_the_start()
     {
         if (!File.Exists(Limiter))
         {

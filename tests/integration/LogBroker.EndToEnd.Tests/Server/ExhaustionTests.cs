@@ -18,7 +18,7 @@ public sealed class ExhaustionTests
 
     /// <summary>.NET cannot make a thread without a pipe, and ends the process as out of memory: then the scenario is made anew.</summary>
     [Fact]
-    public async Task Fault30_without_file_descriptors_those_connected_are_served_and_it_recovers()
+    public async Task Fault30_without_file_descriptors_the_broker_serves_connected_clients_and_recovers()
     {
         if (!File.Exists("/usr/bin/prlimit"))
         {

@@ -58,7 +58,7 @@ public sealed class GroupsServiceTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Bad_requests_are_refused_by_name()
+    public async Task Bad_requests_are_refused_with_the_reason()
     {
         await _client.CreateTopicAsync("refusing", 1);
         var bad = new FindCoordinatorRequest { Group = new string('g', 1_025) };
@@ -72,7 +72,7 @@ public sealed class GroupsServiceTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_stopping_node_says_go_away_to_members()
+    public async Task A_stopping_node_sends_GoAway_to_members()
     {
         await using var server = await ServerProcess.StartAsync();
         await using var client = new TestClient(server);

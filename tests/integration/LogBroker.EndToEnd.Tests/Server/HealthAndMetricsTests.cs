@@ -43,7 +43,7 @@ public sealed class HealthAndMetricsTests(ServerFixture fixture) : IClassFixture
     [InlineData("/healthz/live", "live")]
     [InlineData("/healthz/ready", "ready")]
     [InlineData("/healthz/startup", "100%")]
-    public async Task Probes_are_well(string path, string said)
+    public async Task Probes_of_a_healthy_broker_return_OK(string path, string said)
     {
         using var response = await _http.GetAsync(fixture.Server.HttpUri(path));
         Assert.Equal(HttpStatusCode.OK, response.StatusCode);
@@ -117,7 +117,7 @@ public sealed class HealthAndMetricsTests(ServerFixture fixture) : IClassFixture
     }
 
     [Fact]
-    public async Task What_compaction_reads_writes_and_removes_is_counted()
+    public async Task Compaction_reads_writes_and_removals_are_counted()
     {
         await using var server = await ServerProcess.StartAsync(arguments: ["--storage:cleanerinterval", "50ms"]);
         await using var client = new LogBrokerClient(server.GrpcAddress);
@@ -147,7 +147,7 @@ public sealed class HealthAndMetricsTests(ServerFixture fixture) : IClassFixture
     }
 
     [Fact]
-    public async Task What_never_happened_is_counted_as_0()
+    public async Task Counters_without_events_are_exported_as_0()
     {
         var samples = await ScrapeAsync("/metrics");
         string[] never =
@@ -177,7 +177,7 @@ public sealed class HealthAndMetricsTests(ServerFixture fixture) : IClassFixture
     }
 
     [Fact]
-    public async Task Detail_has_every_partition()
+    public async Task Detailed_metrics_have_every_partition()
     {
         await _client.CreateTopicAsync("detailed", 2);
         await _client.ProduceAsync("detailed", 1, "a", "b");

@@ -7,7 +7,7 @@ public sealed class MemoryBudgetTests
     [InlineData(128, "32MiB")]
     [InlineData(512, "64MiB")]
     [InlineData(8192, "256MiB")]
-    public async Task A_default_follows_the_limit_and_a_chosen_value_stays(long containerMiB, string inFlight)
+    public async Task A_default_follows_the_heap_limit_and_a_configured_value_stays(long containerMiB, string inFlight)
     {
         ProgramResult listed = await ServerProcess.RunAsync(
             ["config", "list", "--storage:cleanermemory", "100MiB"],

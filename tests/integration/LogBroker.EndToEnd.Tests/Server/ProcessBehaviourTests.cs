@@ -9,7 +9,7 @@ public sealed class ProcessBehaviourTests
     private static readonly TimeSpan EndTime = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public async Task Quiet_streams_get_heartbeats()
+    public async Task Idle_streams_get_heartbeats()
     {
         await using var server = await ServerProcess.StartAsync(arguments: ["--limits:heartbeatinterval", "200ms"]);
         await using var client = new TestClient(server);
@@ -52,7 +52,7 @@ public sealed class ProcessBehaviourTests
     }
 
     [Fact]
-    public async Task A_second_signal_ends_it_at_once_and_nothing_acknowledged_is_lost()
+    public async Task A_second_signal_ends_the_broker_at_once_and_nothing_acknowledged_is_lost()
     {
         using var directory = new TestDirectory();
         string data = directory.File("data");

@@ -19,7 +19,7 @@ public sealed class SavedConfigurationTests
     /// <summary>Notepad's byte-order mark was "not valid JSON at line 1, byte 1".</summary>
     [Theory]
     [MemberData(nameof(Saved))]
-    public void EveryFormIsRead(byte[] content)
+    public void EveryEncodingIsRead(byte[] content)
     {
         var config = Load(content, out var faults);
         Assert.Empty(faults);
@@ -31,14 +31,14 @@ public sealed class SavedConfigurationTests
     [InlineData("{ \u201cNode\u201d: {} }", "quotation mark")]
     [InlineData("{}\ufeff{}", "files were joined")]
     [InlineData("\ufeff\r\n", "is empty")]
-    public void WhatNobodySeesIsNamed(string content, string said)
+    public void InvisibleCharactersAreNamedInTheError(string content, string said)
     {
         Load(Encoding.UTF8.GetBytes(content), out var faults);
         Assert.Contains(said, Assert.Single(faults).ToString(), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void TheFirstVariableOfAFileMayHaveItsMark()
+    public void TheFirstVariableOfAFileMayHaveAByteOrderMark()
     {
         var variables = new Hashtable { ["\ufeffLOGBROKER__Node__Rack"] = "r1\r" };
         var config = ConfigLoader.Load(null, variables, [], out var faults);
@@ -48,7 +48,7 @@ public sealed class SavedConfigurationTests
 
     /// <summary>Nodes whose files differ in it refuse each other, and the files look the same.</summary>
     [Fact]
-    public void AMarkInASecretIsSeen()
+    public void AByteOrderMarkInASecretIsDetected()
     {
         using var directory = new TestDirectory();
         string file = directory.File("secret");

@@ -15,7 +15,7 @@ namespace LogBroker.EndToEnd.Tests;
 public sealed class SearchServiceTests(ServerFixture fixture)
 {
     [Fact]
-    public async Task A_search_goes_on_at_the_offset_that_it_named_and_a_bad_partition_fails_alone()
+    public async Task A_search_resumes_at_the_offset_that_it_returned_and_a_bad_partition_fails_alone()
     {
         await using var client = new TestClient(fixture.Server);
         await client.CreateTopicAsync("searched");
@@ -72,7 +72,7 @@ public sealed class SearchServiceTests(ServerFixture fixture)
 
     /// <summary>It was called done at the high watermark that a new leader had as a follower, and missed the matches behind it.</summary>
     [Fact]
-    public async Task A_leader_that_does_not_know_its_end_yet_does_not_end_a_search()
+    public async Task A_leader_that_does_not_know_its_high_watermark_yet_does_not_end_a_search()
     {
         var asked = new SearchPartition { FromOffset = 900, UntilOffset = 1000 };
         var request = new SearchRequest { Topic = "t" };

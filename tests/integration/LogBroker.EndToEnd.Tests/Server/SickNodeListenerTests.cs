@@ -24,7 +24,7 @@ public sealed class SickNodeListenerTests
     private readonly StubBroker _broker = new(1);
 
     [Fact]
-    public void Probes_are_about_this_node()
+    public void Probes_reflect_the_health_of_the_node_and_not_of_the_cluster()
     {
         var health = new NodeHealth(new HealthServiceImpl());
         health.Serving(_broker);
@@ -37,7 +37,7 @@ public sealed class SickNodeListenerTests
     }
 
     [Fact]
-    public async Task Probes_are_answered_when_idle_connections_fill_the_port()
+    public async Task Probes_get_a_response_when_idle_connections_fill_the_port()
     {
         await using var server = await ServerProcess.StartAsync(arguments: ["--limits:maxhttpconnections", "2"]);
         using var http = new HttpClient();
@@ -58,7 +58,7 @@ public sealed class SickNodeListenerTests
     }
 
     [Fact]
-    public async Task Kafka_clients_are_sent_away_by_a_node_that_cannot_help_them()
+    public async Task Kafka_clients_are_disconnected_by_a_node_that_cannot_serve_them()
     {
         await using var server = await TestKafkaServer.StartAsync(
             MetadataReadyGuard.Guard(new MetadataHandler(new KafkaCluster(_broker), null), _broker));
@@ -78,7 +78,7 @@ public sealed class SickNodeListenerTests
     [Theory]
     [InlineData(3, ServerExit.Ok)]
     [InlineData(int.MaxValue, ServerExit.Failed)]
-    public async Task A_name_that_does_not_resolve_yet_is_waited_for(int failures, int exitCode)
+    public async Task The_listener_waits_for_a_host_name_that_does_not_resolve_yet(int failures, int exitCode)
     {
         var time = new FakeTimeProvider();
         using var errors = new StringWriter();

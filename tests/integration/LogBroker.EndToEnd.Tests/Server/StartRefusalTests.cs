@@ -11,7 +11,7 @@ public sealed class StartRefusalTests
     [InlineData("--grpc")]
     [InlineData("--http")]
     [InlineData("--kafka")]
-    public async Task Input50_a_port_that_is_in_use(string flag)
+    public async Task Input50_a_port_that_is_in_use_fails_the_start(string flag)
     {
         using var directory = new TestDirectory();
         using var taken = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
@@ -29,7 +29,7 @@ public sealed class StartRefusalTests
     }
 
     [Fact]
-    public async Task Input50_a_data_directory_that_cannot_be_made()
+    public async Task Input50_a_data_directory_that_cannot_be_created_fails_the_start()
     {
         using var directory = new TestDirectory();
         File.WriteAllText(directory.File("file"), "x");

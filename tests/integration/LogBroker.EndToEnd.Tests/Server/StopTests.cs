@@ -14,7 +14,7 @@ public sealed class StopTests
     [Theory]
     [InlineData(15)]
     [InlineData(2)]
-    public async Task A_signal_stops_within_ten_seconds_and_trims(int signal)
+    public async Task A_signal_stops_the_broker_within_ten_seconds_and_trims_its_logs(int signal)
     {
         using var directory = new TestDirectory();
         string data = directory.File("data");
@@ -32,7 +32,7 @@ public sealed class StopTests
     }
 
     [Fact]
-    public async Task Streams_get_a_go_away_and_their_answers()
+    public async Task Streams_get_a_GoAway_and_their_pending_responses()
     {
         await using var server = await ServerProcess.StartAsync(arguments: ["--node:stoptimeout", "60s"]);
         await using var client = new TestClient(server);
@@ -66,7 +66,7 @@ public sealed class StopTests
     }
 
     [Fact]
-    public async Task Probes_say_that_a_stopping_node_takes_no_more_work()
+    public async Task Probes_report_that_a_stopping_node_is_not_ready()
     {
         await using var server = await ServerProcess.StartAsync(arguments: ["--node:stoptimeout", "60s"]);
         await using var client = new TestClient(server);
@@ -120,7 +120,7 @@ public sealed class StopTests
     }
 
     [Fact]
-    public async Task Clients_that_do_not_go_do_not_hold_the_stop_up()
+    public async Task Clients_that_stay_connected_do_not_block_the_stop()
     {
         await using var server = await ServerProcess.StartAsync();
         await using var client = new TestClient(server);

@@ -14,7 +14,7 @@ public sealed class StoppedJoinTests
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public async Task What_is_being_said_is_said_to_its_end_and_then_goodbye()
+    public async Task A_write_in_progress_completes_before_GoAway_is_sent()
     {
         using var stopping = new CancellationTokenSource();
         var member = new SlowMember();

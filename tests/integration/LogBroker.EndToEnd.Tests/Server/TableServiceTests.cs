@@ -35,7 +35,7 @@ public sealed class TableServiceTests
     }
 
     [Fact]
-    public async Task Bad_questions_are_refused()
+    public async Task Invalid_requests_are_refused()
     {
         await using var server = await ServerProcess.StartAsync();
         await using var client = new TestClient(server);

@@ -15,7 +15,7 @@ public sealed class TelemetryTests
     private static readonly TimeSpan ArriveTime = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public async Task Otlp_over_http()
+    public async Task Telemetry_is_exported_by_otlp_over_http()
     {
         var sink = new Sink();
         var builder = WebApplication.CreateSlimBuilder();
@@ -41,7 +41,7 @@ public sealed class TelemetryTests
     }
 
     [Fact]
-    public async Task Otlp_over_grpc()
+    public async Task Telemetry_is_exported_by_otlp_over_grpc()
     {
         var sink = new Sink();
         var services = new GrpcServices();

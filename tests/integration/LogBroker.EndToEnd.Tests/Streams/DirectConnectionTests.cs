@@ -10,7 +10,7 @@ namespace LogBroker.EndToEnd.Tests;
 public sealed class DirectConnectionTests(ServerFixture fixture)
 {
     [Fact]
-    public async Task A_ticket_is_valid_once_while_its_call_runs_and_moves_nothing_by_itself()
+    public async Task A_ticket_is_valid_once_while_its_call_runs_and_does_not_switch_the_call_by_itself()
     {
         await using var client = new TestClient(fixture.Server);
         using RawFetchStream first = await WithTicketAsync(client), second = await WithTicketAsync(client);
@@ -29,7 +29,7 @@ public sealed class DirectConnectionTests(ServerFixture fixture)
     }
 
     [Fact]
-    public async Task A_direct_call_ends_with_its_status_and_a_cut_one_never_with_OK()
+    public async Task A_direct_call_ends_with_its_status_and_a_broken_one_never_with_OK()
     {
         using var proxy = new DirectProxy(fixture.Server, ProxyManner.Forwards);
         await using var channel = GrpcChannel.ForAddress("http://" + proxy.Address);
@@ -43,7 +43,7 @@ public sealed class DirectConnectionTests(ServerFixture fixture)
     }
 
     [Fact]
-    public async Task A_connection_that_never_reads_delays_nobody_and_is_closed_at_its_time_limit()
+    public async Task A_connection_that_never_reads_does_not_delay_others_and_is_closed_at_its_time_limit()
     {
         await using ServerProcess server = await ServerProcess.StartAsync(arguments: ["--limits:messagewritetimeout", "3s"]);
         await using var client = new TestClient(server);

@@ -38,7 +38,7 @@ public sealed class SecuredStreamTests(SecuredServer secured)
     }
 
     [Fact]
-    public async Task Its_bytes_count_against_the_quota_of_the_caller()
+    public async Task Stream_bytes_count_against_the_quota_of_the_caller()
     {
         string user = await secured.UserAsync("direct-greedy");
         await secured.Admin.Access.SetQuotaAsync(new(user), QuotaKeys.ConsumerByteRate, 1);

@@ -52,7 +52,7 @@ public sealed class StreamFetchTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_partition_leaves_with_its_error_or_at_its_end()
+    public async Task A_partition_is_removed_from_the_stream_on_an_error_or_at_its_end_offset()
     {
         using RawFetchStream stream = await OpenAsync();
         await _client.ProduceAsync(_topic, 0, "a");

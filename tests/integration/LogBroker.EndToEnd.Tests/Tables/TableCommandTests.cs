@@ -8,7 +8,7 @@ namespace LogBroker.EndToEnd.Tests.Tables;
 public sealed class TableCommandTests(Cli.CliBroker broker)
 {
     [Fact]
-    public async Task What_was_put_is_found_by_the_sdk_and_by_the_command_line()
+    public async Task Written_keys_are_found_by_the_sdk_and_by_the_command_line()
     {
         await using var client = new LogBrokerClient(broker.Server.GrpcAddress);
         await client.Topics.CreateAsync("stock", static t =>
@@ -43,7 +43,7 @@ public sealed class TableCommandTests(Cli.CliBroker broker)
     }
 
     [Fact]
-    public async Task A_topic_that_is_not_compacted_is_no_table()
+    public async Task A_topic_that_is_not_compacted_cannot_be_read_as_a_table()
     {
         string topic = await broker.NewTopic();
         CliRun refused = await broker.Run("table", "get", topic, "k");

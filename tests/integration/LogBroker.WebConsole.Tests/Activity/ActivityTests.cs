@@ -125,7 +125,7 @@ public sealed class ActivityTests(Chromium browser)
     }
 
     [HeavyFact]
-    public async Task A_user_sees_the_flow_and_the_connections_only_of_what_it_may_describe()
+    public async Task A_user_sees_traffic_and_connections_only_for_resources_that_it_may_describe()
     {
         using var directory = new TestDirectory();
         var authority = new TestAuthority();
@@ -166,7 +166,7 @@ public sealed class ActivityTests(Chromium browser)
 
     /// <summary>Makes docs/guides/console.png, if LOGBROKER_PICTURE names a file.</summary>
     [HeavyFact]
-    public async Task The_picture_of_the_first_page()
+    public async Task The_screenshot_of_the_first_page_is_saved_on_request()
     {
         string? path = Environment.GetEnvironmentVariable("LOGBROKER_PICTURE");
         Assert.SkipWhen(path is null, "LOGBROKER_PICTURE is not set");

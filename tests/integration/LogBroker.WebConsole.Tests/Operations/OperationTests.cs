@@ -195,7 +195,7 @@ public sealed class OperationTests(Chromium browser, SecuredCluster cluster)
     }
 
     [HeavyFact]
-    public async Task A_missing_permission_and_a_node_that_is_down_give_a_sentence()
+    public async Task A_missing_permission_and_a_node_that_is_down_give_a_readable_error()
     {
         await using Tab guest = await cluster.SignInAsync(browser, "guest", "/console/topics");
         foreach (string page in (string[])["access", "user?user=admin", "acls", "quotas", "reassignments", "transaction?id=pay"])

@@ -32,7 +32,7 @@ public sealed class ClusterApiTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Sizes_are_told_for_all_partitions_or_those_asked_for()
+    public async Task Sizes_are_returned_for_all_partitions_or_the_requested_ones()
     {
         DescribeLogDirsResponse all = await _listener.AskAsync<DescribeLogDirsResponse>(
             KafkaApi.DescribeLogDirs, 5, new DescribeLogDirsRequest { Topics = null });
@@ -57,7 +57,7 @@ public sealed class ClusterApiTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_quorum_of_the_metadata_is_described_and_no_other()
+    public async Task Only_the_metadata_quorum_is_described()
     {
         DescribeQuorumResponse response = await _listener.AskAsync<DescribeQuorumResponse>(
             KafkaApi.DescribeQuorum, 2, new DescribeQuorumRequest
@@ -75,7 +75,7 @@ public sealed class ClusterApiTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Nobody_is_elected_where_the_preferred_leader_leads()
+    public async Task No_election_is_held_if_the_preferred_leader_already_leads()
     {
         var request = new ElectLeadersRequest
         {
@@ -100,7 +100,7 @@ public sealed class ClusterApiTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Replicas_stay_where_they_are()
+    public async Task On_a_single_node_only_a_reassignment_to_the_same_replica_is_accepted()
     {
         (string Case, int Code, int Partition, int[]? Replicas)[] rows =
         [
@@ -143,7 +143,7 @@ public sealed class ClusterApiTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Access_rules_are_said_to_be_switched_off()
+    public async Task ACL_requests_report_that_security_is_disabled()
     {
         DescribeAclsResponse response = await _listener.AskAsync<DescribeAclsResponse>(
             KafkaApi.DescribeAcls,

@@ -9,7 +9,7 @@ public sealed class ConfigApiTests
     private const sbyte Node = 4;
 
     [Fact]
-    public async Task A_value_is_told_with_where_it_comes_from_and_what_would_stand_without_it()
+    public async Task A_value_is_returned_with_its_source_and_its_synonyms()
     {
         await using AdminListener listener = await AdminListener.OpenAsync(("TopicDefaults:RetentionTime", "1h"));
         await listener.CreateAsync("t", config: [("retention.ms", "5000"), ("cleanup.policy", "compact")]);
@@ -46,7 +46,7 @@ public sealed class ConfigApiTests
     }
 
     [Fact]
-    public async Task Keys_are_set_taken_back_and_edited_as_lists()
+    public async Task Keys_are_set_deleted_and_edited_as_lists()
     {
         await using AdminListener listener = await AdminListener.OpenAsync();
         await listener.CreateAsync("t", config: ("segment.ms", "5000"));
@@ -80,7 +80,7 @@ public sealed class ConfigApiTests
     }
 
     [Fact]
-    public async Task The_older_api_replaces_everything()
+    public async Task The_older_api_replaces_the_whole_configuration()
     {
         await using AdminListener listener = await AdminListener.OpenAsync();
         await listener.CreateAsync("t", config: [("segment.ms", "5000"), ("retention.ms", "7000")]);
@@ -103,7 +103,7 @@ public sealed class ConfigApiTests
     }
 
     [Fact]
-    public async Task Kafkas_other_keys_are_kept_and_shown_and_promises_that_cannot_be_kept_are_refused()
+    public async Task Kafkas_other_keys_are_stored_and_shown_and_unsupported_guarantees_are_refused()
     {
         await using AdminListener listener = await AdminListener.OpenAsync();
         (string Key, string Value)[] kept =
@@ -148,7 +148,7 @@ public sealed class ConfigApiTests
     }
 
     [Fact]
-    public async Task What_has_a_configuration_is_listed()
+    public async Task Config_resources_are_listed()
     {
         await using AdminListener listener = await AdminListener.OpenAsync();
         await listener.CreateAsync("t");

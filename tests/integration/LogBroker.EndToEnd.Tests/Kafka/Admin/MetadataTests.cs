@@ -41,7 +41,7 @@ public sealed class MetadataTests
     }
 
     [Fact]
-    public async Task All_topics_are_an_empty_list_in_version_0_and_null_later_and_an_empty_list_is_none()
+    public async Task An_empty_list_means_all_topics_in_version_0_and_none_in_later_versions_where_null_means_all()
     {
         await using AdminListener listener = await AdminListener.OpenAsync();
         await listener.CreateAsync("a");
@@ -54,7 +54,7 @@ public sealed class MetadataTests
     }
 
     [Fact]
-    public async Task Errors_are_told_for_each_topic()
+    public async Task Errors_are_returned_per_topic()
     {
         await using AdminListener listener = await AdminListener.OpenAsync();
         TopicDescription topic = await listener.CreateAsync("known");
@@ -79,7 +79,7 @@ public sealed class MetadataTests
     }
 
     [Fact]
-    public async Task A_topic_that_does_not_exist_is_there_at_a_later_try()
+    public async Task A_missing_topic_is_auto_created_and_appears_on_a_retry()
     {
         await using AdminListener listener = await AdminListener.OpenAsync();
         MetadataResponse first = await AskAsync(listener, 12, "new");
@@ -95,7 +95,7 @@ public sealed class MetadataTests
     }
 
     [Fact]
-    public async Task Nothing_is_created_where_that_is_switched_off()
+    public async Task No_topic_is_created_if_auto_creation_is_disabled()
     {
         await using AdminListener listener = await AdminListener.OpenAsync(("Kafka:AutoCreateTopics", "false"));
         Assert.Equal(3, (await AskAsync(listener, 12, "new")).Topics[0].ErrorCode);
@@ -103,7 +103,7 @@ public sealed class MetadataTests
     }
 
     [Fact]
-    public async Task Operations_are_told_when_they_are_asked_for()
+    public async Task Authorized_operations_are_returned_on_request()
     {
         await using AdminListener listener = await AdminListener.OpenAsync();
         await listener.CreateAsync("a");
@@ -120,7 +120,7 @@ public sealed class MetadataTests
     }
 
     [Fact]
-    public async Task Cluster_is_described_and_controllers_are_elsewhere()
+    public async Task DescribeCluster_lists_brokers_and_refuses_the_controller_endpoint_type()
     {
         await using AdminListener listener = await AdminListener.OpenAsync();
         DescribeClusterResponse response = await listener.AskAsync<DescribeClusterResponse>(

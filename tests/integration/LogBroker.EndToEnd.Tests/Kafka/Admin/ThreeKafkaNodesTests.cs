@@ -7,7 +7,7 @@ namespace LogBroker.EndToEnd.Tests;
 public sealed class ThreeKafkaNodesTests
 {
     [Fact]
-    public async Task Any_node_carries_out_any_change_and_all_tell_the_same()
+    public async Task Any_node_carries_out_any_change_and_all_return_the_same_metadata()
     {
         await using ThreeKafkaNodes cluster = await ThreeKafkaNodes.StartAsync();
         for (int at = 0; at < 3; at++)
@@ -54,7 +54,7 @@ public sealed class ThreeKafkaNodesTests
     }
 
     [Fact]
-    public async Task A_dead_node_is_in_no_list_and_comes_back_into_all()
+    public async Task A_dead_node_is_omitted_from_metadata_until_it_returns()
     {
         await using ThreeKafkaNodes cluster = await ThreeKafkaNodes.StartAsync();
         Assert.Equal(0, (await cluster.AskAsync<CreateTopicsResponse>(0, Topic("t", [3, 1, 2]), 7)).Topics[0].ErrorCode);

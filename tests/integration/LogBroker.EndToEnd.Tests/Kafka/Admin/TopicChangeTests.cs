@@ -14,7 +14,7 @@ public sealed class TopicChangeTests : IAsyncLifetime
 
     /// <summary>Wolverine 5 did not start a second time.</summary>
     [Fact]
-    public async Task Errors_that_frameworks_know_by_their_text_have_Kafka_s()
+    public async Task Errors_that_frameworks_match_by_text_have_Kafkas_wording()
     {
         await CreateAsync(7, Topic("orders", 1));
         Assert.Equal("Topic 'orders' already exists.", Assert.Single(await CreateAsync(7, Topic("orders", 1))).ErrorMessage);
@@ -117,7 +117,7 @@ public sealed class TopicChangeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Partitions_become_more_and_never_fewer()
+    public async Task The_partition_count_can_grow_but_not_shrink()
     {
         await _listener.CreateAsync("t", 2);
         (string Case, int Code, CreatePartitionsRequest.CreatePartitionsTopic Topic)[] rows =

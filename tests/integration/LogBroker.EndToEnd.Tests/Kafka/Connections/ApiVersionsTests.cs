@@ -12,7 +12,7 @@ public sealed class ApiVersionsTests
     [InlineData(1)]
     [InlineData(3)]
     [InlineData(4)]
-    public async Task Every_version_lists_what_is_served(short version)
+    public async Task Every_version_lists_the_supported_apis(short version)
     {
         await using TestKafkaServer server = await TestKafkaServer.StartAsync(TestKafkaServer.Echo());
         await using KafkaConnection client = await server.ConnectAsync();
@@ -29,7 +29,7 @@ public sealed class ApiVersionsTests
     [InlineData(5)]
     [InlineData(99)]
     [InlineData(-1)]
-    public async Task A_version_that_nobody_knows_is_answered_in_version_0(short version)
+    public async Task An_unknown_version_gets_a_response_in_version_0(short version)
     {
         await using TestKafkaServer server = await TestKafkaServer.StartAsync(TestKafkaServer.Echo());
         await using KafkaConnection client = await server.ConnectAsync();

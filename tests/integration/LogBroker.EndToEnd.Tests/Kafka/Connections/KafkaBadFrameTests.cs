@@ -29,7 +29,7 @@ public sealed class KafkaBadFrameTests
 
     [Theory]
     [MemberData(nameof(Frames))]
-    public async Task Closes_the_connection_and_says_why(string what, byte[] bytes, string reason)
+    public async Task A_bad_frame_closes_the_connection_and_logs_the_reason(string what, byte[] bytes, string reason)
     {
         await using TestKafkaServer server = await TestKafkaServer.StartAsync(
             options => options with { RequestBytesMax = RequestBytesMax }, TestKafkaServer.Echo());
@@ -43,7 +43,7 @@ public sealed class KafkaBadFrameTests
     }
 
     [Fact]
-    public async Task Bytes_behind_a_request_are_ignored()
+    public async Task Trailing_bytes_after_a_request_are_ignored()
     {
         await using TestKafkaServer server = await TestKafkaServer.StartAsync(TestKafkaServer.Echo());
         await using KafkaConnection client = await server.ConnectAsync();
@@ -55,7 +55,7 @@ public sealed class KafkaBadFrameTests
     }
 
     [Fact]
-    public async Task Random_and_mutated_frames_leave_the_server_as_it_was()
+    public async Task Random_and_mutated_frames_do_not_harm_the_server()
     {
         await using TestKafkaServer server = await TestKafkaServer.StartAsync(
             options => options with { RequestBytesMax = RequestBytesMax }, TestKafkaServer.Echo());

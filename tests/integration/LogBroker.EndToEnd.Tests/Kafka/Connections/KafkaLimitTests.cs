@@ -38,7 +38,7 @@ public sealed class KafkaLimitTests
     }
 
     [Fact]
-    public async Task An_idle_connection_is_closed_without_a_word()
+    public async Task An_idle_connection_is_closed_without_a_log_line()
     {
         await using TestKafkaServer server = await TestKafkaServer.StartAsync(options => options with { IdleTimeout = Short });
         await using KafkaConnection client = await server.ConnectAsync();
@@ -47,7 +47,7 @@ public sealed class KafkaLimitTests
     }
 
     [Fact]
-    public async Task A_connection_that_waits_for_an_answer_is_not_idle()
+    public async Task A_connection_that_waits_for_a_response_is_not_idle()
     {
         var response = new TaskCompletionSource<IKafkaMessage?>(TaskCreationOptions.RunContinuationsAsynchronously);
         var handler = new TestHandler((_, _) => response.Task);
@@ -64,7 +64,7 @@ public sealed class KafkaLimitTests
     }
 
     [Fact]
-    public async Task Half_a_request_is_waited_for_only_so_long()
+    public async Task A_partial_request_times_out()
     {
         await using TestKafkaServer server = await TestKafkaServer.StartAsync(options => options with { ReadTimeout = Short });
         await using KafkaConnection client = await server.ConnectAsync();
@@ -74,7 +74,7 @@ public sealed class KafkaLimitTests
     }
 
     [Fact]
-    public async Task A_client_that_does_not_read_is_closed_and_holds_nobody_up()
+    public async Task A_client_that_does_not_read_is_closed_and_does_not_block_others()
     {
         var large = new FetchResponse
         {
@@ -102,7 +102,7 @@ public sealed class KafkaLimitTests
     }
 
     [Fact]
-    public async Task With_too_much_in_memory_large_requests_wait_and_small_ones_pass()
+    public async Task Over_the_memory_limit_large_requests_wait_and_small_ones_pass()
     {
         const int Bytes = 100_000;
         var responses = new TaskCompletionSource<IKafkaMessage?>(TaskCreationOptions.RunContinuationsAsynchronously);

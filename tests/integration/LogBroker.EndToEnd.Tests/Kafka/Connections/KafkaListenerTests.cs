@@ -20,7 +20,8 @@ public sealed class KafkaListenerTests
     [Theory]
     [InlineData("", false)]
     [InlineData("1@127.0.0.1:7071,2@127.0.0.1:7072,3@127.0.0.1:7073", true)]
-    public async Task With_the_usual_port_taken_a_node_alone_does_without_and_one_of_a_cluster_takes_another(string peers, bool isServed)
+    public async Task If_the_default_port_is_taken_a_single_node_skips_the_listener_and_a_cluster_node_picks_another_port(
+        string peers, bool isServed)
     {
         using Socket? taken = Take(UsualPort);
         using var metrics = new ServerMetrics(TimeProvider.System);
@@ -36,7 +37,7 @@ public sealed class KafkaListenerTests
     }
 
     [Fact]
-    public async Task An_address_that_somebody_chose_must_be_free()
+    public async Task A_configured_address_must_be_free()
     {
         using Socket taken = Take(0)!;
         using var metrics = new ServerMetrics(TimeProvider.System);
@@ -47,7 +48,7 @@ public sealed class KafkaListenerTests
     }
 
     [Fact]
-    public async Task It_opens_again_at_the_same_address()
+    public async Task The_listener_reopens_at_the_same_address()
     {
         using var metrics = new ServerMetrics(TimeProvider.System);
         await using var listener = new KafkaListeners(
@@ -62,7 +63,7 @@ public sealed class KafkaListenerTests
     }
 
     [Fact]
-    public async Task Clients_are_told_the_advertised_address()
+    public async Task Clients_get_the_advertised_address()
     {
         using var metrics = new ServerMetrics(TimeProvider.System);
         BrokerOptions options = OptionsOf(("Listen:Kafka", "127.0.0.1:0"), ("Node:AdvertisedKafka", "broker.example:9092"));
@@ -72,7 +73,7 @@ public sealed class KafkaListenerTests
     }
 
     [Fact]
-    public async Task Switched_off_it_stays_closed()
+    public async Task A_disabled_listener_stays_closed()
     {
         using var metrics = new ServerMetrics(TimeProvider.System);
         await using var listener = new KafkaListeners(OptionsOf(("Listen:Kafka", "")), OpenGate.Gate, metrics, NullLoggerFactory.Instance);

@@ -8,7 +8,7 @@ namespace LogBroker.EndToEnd.Tests;
 public sealed class KafkaOrderTests
 {
     [Fact]
-    public async Task Answers_leave_in_the_order_of_the_requests_whatever_is_ready_first()
+    public async Task Responses_are_sent_in_request_order_whichever_is_ready_first()
     {
         var ends = new ConcurrentDictionary<string, TaskCompletionSource<IKafkaMessage?>>();
         var handler = new TestHandler((request, call) =>
@@ -38,7 +38,7 @@ public sealed class KafkaOrderTests
     }
 
     [Fact]
-    public async Task The_next_request_begins_when_the_one_before_has_its_answer()
+    public async Task The_next_request_begins_when_the_previous_one_has_its_response()
     {
         var steps = new ConcurrentQueue<string>();
         var handler = new TestHandler(async (request, _) =>
@@ -65,7 +65,7 @@ public sealed class KafkaOrderTests
     }
 
     [Fact]
-    public async Task A_request_without_an_answer_leaves_no_gap()
+    public async Task A_request_without_a_response_does_not_block_later_ones()
     {
         var handler = new TestHandler((request, _) =>
             Task.FromResult<IKafkaMessage?>(request.GroupId == "silent" ? null : new HeartbeatResponse { ErrorCode = 25 }));
@@ -78,7 +78,7 @@ public sealed class KafkaOrderTests
     }
 
     [Fact]
-    public async Task A_failed_handler_closes_the_connection_behind_the_answers_in_front_of_it()
+    public async Task A_failed_handler_closes_the_connection_after_the_earlier_responses()
     {
         var first = new TaskCompletionSource<IKafkaMessage?>(TaskCreationOptions.RunContinuationsAsynchronously);
         var handler = new TestHandler((request, call) =>
@@ -99,7 +99,7 @@ public sealed class KafkaOrderTests
     }
 
     [Fact]
-    public async Task A_stop_lets_what_is_in_flight_finish_and_begins_nothing_more()
+    public async Task A_stop_finishes_requests_in_flight_and_starts_no_new_ones()
     {
         var first = new TaskCompletionSource<IKafkaMessage?>(TaskCreationOptions.RunContinuationsAsynchronously);
         var stopping = new TaskCompletionSource();
@@ -123,7 +123,7 @@ public sealed class KafkaOrderTests
     }
 
     [Fact]
-    public async Task A_stop_ends_what_does_not_finish_in_time()
+    public async Task A_stop_cancels_requests_that_do_not_finish_in_time()
     {
         var handler = new TestHandler(async (_, call) =>
         {
@@ -139,7 +139,7 @@ public sealed class KafkaOrderTests
     }
 
     [Fact]
-    public async Task A_handler_hears_that_its_client_has_gone()
+    public async Task A_handler_is_notified_when_its_client_disconnects()
     {
         var gone = new TaskCompletionSource();
         var disposed = new TaskCompletionSource();

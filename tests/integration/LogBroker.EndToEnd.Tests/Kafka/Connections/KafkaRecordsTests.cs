@@ -16,7 +16,7 @@ public sealed class KafkaRecordsTests
     private static readonly int[] Sizes = [0, 1, 4095, 4096, 4097, 16 * 1024, (16 * 1024) + 1, 1024 * 1024, (1024 * 1024) + 1, 3_000_000];
 
     [Fact]
-    public async Task Records_stay_as_they_came_until_the_last_batch_is_given_back()
+    public async Task Request_buffers_stay_intact_until_the_last_batch_is_released()
     {
         var kept = new ConcurrentQueue<BatchBuffer>();
         var handler = new TestProduceHandler((request, call) =>
@@ -54,7 +54,7 @@ public sealed class KafkaRecordsTests
     }
 
     [Fact]
-    public async Task An_answer_has_the_bytes_of_the_log_in_their_places()
+    public async Task A_response_has_the_log_bytes_at_the_correct_positions()
     {
         var handler = new TestFetchHandler((request, call) => AnswerOf([.. Sizes.Select(size => Slice(call, size, request.MaxWaitMs))]));
         await using TestKafkaServer server = await TestKafkaServer.StartAsync(handler);
@@ -69,7 +69,7 @@ public sealed class KafkaRecordsTests
     }
 
     [Fact]
-    public async Task A_long_piece_of_the_log_goes_from_its_file_to_the_socket()
+    public async Task A_large_log_slice_is_sent_from_its_file_to_the_socket()
     {
         byte[] bytes = Bytes(8_000_000, seed: 1);
         string path = Path.Combine(Path.GetTempPath(), Guid.NewGuid().ToString("N"));

@@ -9,7 +9,7 @@ namespace LogBroker.EndToEnd.Tests;
 public sealed class FetchApiTests
 {
     [Fact]
-    public async Task Limits_of_0_and_1_bring_one_whole_batch_of_the_first_partition_that_has_one()
+    public async Task Limits_of_0_and_1_return_one_whole_batch_of_the_first_partition_that_has_one()
     {
         await using KafkaNode node = await KafkaNode.StartAsync();
         await node.CreateAsync("orders", 2);
@@ -30,7 +30,7 @@ public sealed class FetchApiTests
     }
 
     [Fact]
-    public async Task An_answer_begins_with_the_batch_that_holds_the_offset()
+    public async Task A_response_begins_with_the_batch_that_holds_the_offset()
     {
         await using KafkaNode node = await KafkaNode.StartAsync();
         await node.CreateAsync("orders");
@@ -88,7 +88,7 @@ public sealed class FetchApiTests
     }
 
     [Fact]
-    public async Task A_fetch_waits_for_records_and_holds_back_what_comes_behind_it()
+    public async Task A_fetch_waits_for_records_and_delays_later_requests()
     {
         await using KafkaNode node = await KafkaNode.StartAsync();
         await node.CreateAsync("orders");
@@ -105,7 +105,7 @@ public sealed class FetchApiTests
 
     /// <summary>kafkajs asked for the same offset 60 times a second, and programs that read up to the end waited for ever.</summary>
     [Fact]
-    public async Task A_session_tells_only_what_is_new()
+    public async Task A_session_returns_only_changes()
     {
         await using KafkaNode node = await KafkaNode.StartAsync();
         await node.CreateAsync("orders", 3);

@@ -14,7 +14,7 @@ public sealed class FetchSessionTests
 
     /// <summary>Put together, the answers of a session say what one answer without a session says, whatever happens in between.</summary>
     [Fact]
-    public void A_session_ends_up_at_what_a_full_fetch_says()
+    public void Incremental_fetches_add_up_to_the_result_of_a_full_fetch()
     {
         for (int seed = 0; seed < 300; seed++)
         {
@@ -36,7 +36,7 @@ public sealed class FetchSessionTests
     }
 
     [Fact]
-    public void A_full_cache_keeps_what_is_in_use_and_gives_up_small_old_sessions_for_larger_ones()
+    public void A_full_cache_keeps_active_sessions_and_evicts_small_old_ones_for_larger_ones()
     {
         var time = new FakeTimeProvider();
         var sessions = new FetchSessions(time, sessionsMax: 2, partitionsMax: 10);

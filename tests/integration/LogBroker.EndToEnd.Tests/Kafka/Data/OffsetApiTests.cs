@@ -79,7 +79,7 @@ public sealed class OffsetApiTests
     }
 
     [Fact]
-    public async Task The_end_of_an_epoch_is_never_in_front_of_what_was_read_in_it()
+    public async Task The_end_offset_of_an_epoch_is_never_before_a_record_read_in_it()
     {
         await using KafkaNode node = await KafkaNode.StartAsync();
         await node.CreateAsync("orders");
@@ -104,7 +104,7 @@ public sealed class OffsetApiTests
     }
 
     [Fact]
-    public async Task Records_are_deleted_up_to_an_offset_that_is_there()
+    public async Task Records_are_deleted_only_up_to_an_existing_offset()
     {
         await using KafkaNode node = await KafkaNode.StartAsync();
         await node.CreateAsync("orders");

@@ -57,7 +57,7 @@ public sealed class ProduceApiTests
     }
 
     [Fact]
-    public async Task Every_partition_of_a_request_has_an_answer_of_its_own()
+    public async Task Every_partition_of_a_request_has_its_own_response()
     {
         await using KafkaNode node = await KafkaNode.StartAsync();
         TopicId id = (await node.CreateAsync("orders", 2)).Id;
@@ -96,7 +96,7 @@ public sealed class ProduceApiTests
     }
 
     [Fact]
-    public async Task Requests_are_taken_before_earlier_ones_are_answered_and_answers_keep_their_order()
+    public async Task Requests_are_pipelined_and_responses_keep_their_order()
     {
         await using KafkaNode node = await KafkaNode.StartAsync();
         await node.CreateAsync("orders");
@@ -115,7 +115,7 @@ public sealed class ProduceApiTests
     }
 
     [Fact]
-    public async Task Without_acks_there_is_no_answer_and_an_error_closes_the_connection()
+    public async Task Without_acks_there_is_no_response_and_an_error_closes_the_connection()
     {
         await using KafkaNode node = await KafkaNode.StartAsync();
         await node.CreateAsync("orders");
@@ -126,7 +126,7 @@ public sealed class ProduceApiTests
     }
 
     [Fact]
-    public async Task Versions_that_are_shown_only_for_old_clients_close_the_connection()
+    public async Task Versions_that_are_advertised_only_for_old_clients_close_the_connection()
     {
         await using KafkaNode node = await KafkaNode.StartAsync();
         byte[] frame = KafkaConnection.FrameOf(
@@ -136,7 +136,7 @@ public sealed class ProduceApiTests
     }
 
     [Fact]
-    public async Task An_idempotent_producer_is_told_what_it_can_go_on_from()
+    public async Task An_idempotent_producer_gets_Kafkas_codes_for_duplicates_gaps_and_old_epochs()
     {
         await using KafkaNode node = await KafkaNode.StartAsync();
         await node.CreateAsync("orders");
@@ -163,7 +163,7 @@ public sealed class ProduceApiTests
 
     /// <summary>For 59 librdkafka gives up when others are in flight; after 45 it sends again what is to follow.</summary>
     [Fact]
-    public async Task What_follows_a_refused_batch_is_out_of_order_and_not_of_an_unknown_producer()
+    public async Task The_batch_after_a_refused_one_fails_as_out_of_order_and_not_as_unknown_producer()
     {
         await using KafkaNode node = await KafkaNode.StartAsync();
         await node.CreateAsync("orders", config: ("max.message.bytes", "1000"));

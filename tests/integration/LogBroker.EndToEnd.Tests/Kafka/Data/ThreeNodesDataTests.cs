@@ -50,7 +50,7 @@ public sealed class ThreeNodesDataTests
     }
 
     [Fact]
-    public async Task What_was_read_from_a_dead_leader_is_no_truncation_to_the_next_one()
+    public async Task Records_read_from_a_dead_leader_are_not_reported_as_truncated_by_the_next_one()
     {
         await using ThreeKafkaNodes cluster = await ThreeKafkaNodes.StartAsync();
         int epoch = await CreateAsync(cluster, leader: 3);

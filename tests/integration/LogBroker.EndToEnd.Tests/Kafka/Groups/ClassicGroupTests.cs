@@ -73,7 +73,7 @@ public sealed class ClassicGroupTests(GroupListener listener)
     }
 
     [Fact]
-    public async Task A_newcomer_waits_until_the_others_have_joined_again()
+    public async Task A_new_member_waits_until_the_others_have_rejoined()
     {
         string group = await listener.GroupAsync();
         await using ClassicClient first = new(await listener.ConnectAsync(), group) { Protocols = ["range", "sticky"] };
@@ -93,7 +93,7 @@ public sealed class ClassicGroupTests(GroupListener listener)
     }
 
     [Fact]
-    public async Task Followers_get_what_the_leader_brings()
+    public async Task Followers_get_the_assignment_that_the_group_leader_sends()
     {
         string group = await listener.GroupAsync();
         await using ClassicClient first = await listener.MemberAsync(group);
@@ -157,7 +157,7 @@ public sealed class ClassicGroupTests(GroupListener listener)
 
     /// <summary>A client that goes while its join is held back frees the connection, and nobody else waits for it for ever.</summary>
     [Fact]
-    public async Task A_held_join_ends_with_its_client()
+    public async Task A_pending_join_ends_when_its_client_disconnects()
     {
         string group = await listener.GroupAsync();
         await using ClassicClient first = await listener.MemberAsync(group);

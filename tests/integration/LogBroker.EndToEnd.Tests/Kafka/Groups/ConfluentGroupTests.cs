@@ -16,7 +16,7 @@ public sealed class ConfluentGroupTests(GroupListener listener)
 
     [Theory]
     [MemberData(nameof(Protocols))]
-    public async Task A_consumer_goes_on_where_the_one_before_has_committed(string protocol)
+    public async Task A_consumer_resumes_at_the_offset_that_its_predecessor_committed(string protocol)
     {
         (string group, string topic) = (await listener.GroupAsync(), await listener.TopicAsync(Partitions));
         await ProduceAsync(topic, 0, 100);
@@ -33,7 +33,7 @@ public sealed class ConfluentGroupTests(GroupListener listener)
 
     [Theory]
     [MemberData(nameof(Protocols))]
-    public async Task Members_that_come_and_go_share_the_partitions(string protocol)
+    public async Task Members_that_join_and_leave_share_the_partitions(string protocol)
     {
         (string group, string topic) = (await listener.GroupAsync(), await listener.TopicAsync(Partitions));
         await using ConfluentReader first = Reader(protocol, group, topic);
@@ -59,7 +59,7 @@ public sealed class ConfluentGroupTests(GroupListener listener)
 
     [Theory]
     [MemberData(nameof(Protocols))]
-    public async Task A_static_member_restarts_and_nobody_else_notices(string protocol)
+    public async Task A_static_member_restarts_without_affecting_the_others(string protocol)
     {
         (string group, string topic) = (await listener.GroupAsync(), await listener.TopicAsync(Partitions));
         await using ConfluentReader other = Reader(protocol, group, topic, "other");

@@ -27,7 +27,7 @@ public sealed class ConsumerGroupTests(GroupListener listener)
         new(await listener.ConnectAsync(), group, topic) { InstanceId = instance };
 
     [Fact]
-    public async Task An_assignment_is_said_when_it_is_new_or_everything_was_asked()
+    public async Task An_assignment_is_sent_when_it_is_new_or_the_heartbeat_is_a_full_one()
     {
         string topic = await listener.TopicAsync(2);
         await using NewClient member = await MemberAsync(await listener.GroupAsync(), topic);
@@ -75,7 +75,7 @@ public sealed class ConsumerGroupTests(GroupListener listener)
     [InlineData(Heartbeat, "45000", "allowed: 100 to 44999")]
     [InlineData("consumer.session.timeout", "50000", "consumer groups have " + Session)]
     [InlineData("streams.session.timeout.ms", "50000", "is not supported")]
-    public async Task A_bad_setting_is_refused_as_one_of_consumer_groups(string key, string value, string expected) =>
+    public async Task An_invalid_setting_is_refused_as_a_consumer_group_setting(string key, string value, string expected) =>
         Assert.Contains(expected, await SetAsync(listener.Name("readers"), key, value), StringComparison.Ordinal);
 
     [Fact]
@@ -120,7 +120,7 @@ public sealed class ConsumerGroupTests(GroupListener listener)
     }
 
     [Fact]
-    public async Task A_classic_member_that_is_no_consumer_is_refused_while_members_of_the_new_protocol_are_there()
+    public async Task A_classic_member_of_another_protocol_type_is_refused_in_a_group_of_the_new_protocol()
     {
         string group = await listener.GroupAsync();
         await using NewClient member = await MemberAsync(group, await listener.TopicAsync());
@@ -130,7 +130,7 @@ public sealed class ConsumerGroupTests(GroupListener listener)
     }
 
     [Fact]
-    public async Task The_broker_makes_the_id_for_version_0()
+    public async Task The_broker_generates_the_member_id_for_version_0()
     {
         await using NewClient member = await MemberAsync(await listener.GroupAsync(), await listener.TopicAsync());
         member.Id = "";
@@ -229,7 +229,7 @@ public sealed class ConsumerGroupTests(GroupListener listener)
     }
 
     [Fact]
-    public async Task Such_a_group_is_described_by_the_newer_call()
+    public async Task ConsumerGroupDescribe_describes_a_group_of_the_new_protocol()
     {
         (string group, string topic) = (await listener.GroupAsync(), await listener.TopicAsync());
         await using NewClient member = await MemberAsync(group, topic);

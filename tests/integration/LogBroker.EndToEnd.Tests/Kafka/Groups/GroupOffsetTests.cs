@@ -13,7 +13,7 @@ public sealed class GroupOffsetTests(GroupListener listener)
     [InlineData(2)]
     [InlineData(8)]
     [InlineData(9)]
-    public async Task Who_is_no_member_commits_to_a_group_without_members(short version)
+    public async Task A_non_member_can_commit_to_an_empty_group(short version)
     {
         string group = await listener.GroupAsync();
         string topic = await listener.TopicAsync(2);
@@ -80,7 +80,7 @@ public sealed class GroupOffsetTests(GroupListener listener)
     }
 
     [Fact]
-    public async Task Topics_go_by_their_ids_from_version_10_on()
+    public async Task Topics_are_identified_by_id_from_version_10_on()
     {
         string group = await listener.GroupAsync();
         string topic = await listener.TopicAsync(2);
@@ -113,7 +113,7 @@ public sealed class GroupOffsetTests(GroupListener listener)
     }
 
     [Fact]
-    public async Task Offsets_of_topics_that_are_read_stay()
+    public async Task Offsets_of_subscribed_topics_cannot_be_deleted()
     {
         string group = await listener.GroupAsync();
         string topic = await listener.TopicAsync();

@@ -7,7 +7,7 @@ namespace LogBroker.EndToEnd.Tests;
 public sealed class GroupProtocolCommandTests(GroupListener listener)
 {
     [Fact]
-    public async Task A_classic_group_is_one()
+    public async Task A_classic_group_is_shown_with_the_classic_protocol()
     {
         string group = await listener.GroupAsync();
         await using ClassicClient member = await listener.MemberAsync(group);
@@ -18,7 +18,7 @@ public sealed class GroupProtocolCommandTests(GroupListener listener)
     }
 
     [Fact]
-    public async Task A_consumer_group_is_one()
+    public async Task A_consumer_group_is_shown_with_the_consumer_protocol()
     {
         string group = await listener.GroupAsync();
         await using NewClient member = new(await listener.ConnectAsync(), group, await listener.TopicAsync());

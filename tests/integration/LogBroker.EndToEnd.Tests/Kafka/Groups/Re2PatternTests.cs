@@ -37,7 +37,7 @@ public sealed class Re2PatternTests
     [InlineData(@"a\", "backslash")]
     [InlineData(@"\x{110000}", "hex digits")]
     [InlineData("[[:odd:]]", "[:odd:]")]
-    public void What_RE2_does_not_have_is_named(string re2, string problem)
+    public void Syntax_that_RE2_lacks_is_named_in_the_error(string re2, string problem)
     {
         Assert.False(Re2Pattern.TryTranslate(re2, out _, out string said));
         Assert.Contains(problem, said, StringComparison.Ordinal);

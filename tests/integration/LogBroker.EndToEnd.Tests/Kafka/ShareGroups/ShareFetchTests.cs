@@ -73,7 +73,7 @@ public sealed class ShareFetchTests : ShareGroupTestBase
     }
 
     [Fact]
-    public async Task A_member_that_asks_for_everything_leaves_records_for_others()
+    public async Task A_member_that_requests_everything_leaves_records_for_others()
     {
         await StartAsync(3_000);
         Assert.StartsWith("0-", await First.TakeAsync(int.MaxValue), StringComparison.Ordinal);
