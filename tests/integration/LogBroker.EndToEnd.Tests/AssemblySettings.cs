@@ -2,7 +2,7 @@ using LogBroker.EndToEnd.Tests;
 using Xunit.Sdk;
 using Xunit.v3;
 
-// Most of the time they wait for elections, sessions and timeouts of brokers: a few classes do so beside each other.
+// The tests mostly wait for elections, sessions and timeouts, so a few classes run in parallel.
 [assembly: CollectionBehavior(MaxParallelThreads = 4)]
 [assembly: TestCollectionOrderer(typeof(SharersFirst))]
 [assembly: AssemblyFixture(typeof(IdleStages))]

@@ -3,7 +3,7 @@ using LogBroker.Client;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>The C# of the README's first screen, run as it stands there against a real broker.</summary>
+/// <summary>Runs the README's first C# example as printed, against a real broker.</summary>
 public sealed partial class ReadmeTests
 {
     [Fact]

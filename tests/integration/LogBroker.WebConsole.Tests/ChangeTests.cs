@@ -5,7 +5,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace LogBroker.WebConsole.Tests;
 
-/// <summary>Topics, new records, groups and settings. Every change asks first.</summary>
+/// <summary>Topics, new records, groups and settings. Every change needs a confirmation.</summary>
 public sealed class ChangeTests(Chromium browser, Shop shop)
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
@@ -101,7 +101,7 @@ public sealed class ChangeTests(Chromium browser, Shop shop)
         await tab.LookAsync("mirror-topic");
     }
 
-    /// <summary>7 and Enter, meant as days, emptied the topic.</summary>
+    /// <summary>Typing 7, meant as days, and pressing Enter used to empty the topic.</summary>
     [HeavyFact]
     public async Task A_setting_that_deletes_records_shows_them_and_needs_a_second_confirmation()
     {

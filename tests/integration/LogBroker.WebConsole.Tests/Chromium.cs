@@ -16,7 +16,7 @@ public sealed class Chromium : IAsyncDisposable
 
     public Chromium()
     {
-        // Brokers on a rather full disk are healthy too, and live too briefly to gain from compiling anew.
+        // Brokers must be healthy on a nearly full disk too, and run too briefly to gain from JIT recompilation.
         Environment.SetEnvironmentVariable("LOGBROKER__Storage__DiskLowWatermark", "1%");
         Environment.SetEnvironmentVariable("DOTNET_TC_CallCountThreshold", "1000");
     }
@@ -56,7 +56,7 @@ public sealed class Chromium : IAsyncDisposable
         _playwright?.Dispose();
     }
 
-    /// <summary>The headless shell is cheaper: the whole browser builds a window for each test, though nobody sees it.</summary>
+    /// <summary>The headless shell is cheaper, because the full browser builds an invisible window for each test.</summary>
     private static string FindProgram() => ((string[])["chromium-headless-shell", "chromium"])
         .SelectMany(name => (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator).Select(d => Path.Combine(d, name)))
         .FirstOrDefault(File.Exists)

@@ -7,7 +7,7 @@ using LogBroker.Bench.Tests.Run;
 
 namespace LogBroker.Bench.Tests.Features;
 
-/// <summary>Which runs the workloads of features have, and short real ones: what they count and report, not how fast they are.</summary>
+/// <summary>The plans of the feature workloads, and short real runs. Checks their counts and reports, not their speed.</summary>
 public sealed class FeatureSystemTests : IAsyncDisposable
 {
     private static readonly FeaturePrograms Built = new(

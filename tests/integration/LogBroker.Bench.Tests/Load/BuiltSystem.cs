@@ -2,7 +2,7 @@ using LogBroker.Bench.Systems.LogBroker;
 
 namespace LogBroker.Bench.Tests.Load;
 
-/// <summary>Our system with the broker of the same configuration as these tests, which the bench's project has built.</summary>
+/// <summary>LogBroker as a benchmarked system. The bench project builds its broker in the same configuration as these tests.</summary>
 internal static class BuiltSystem
 {
     private static readonly DirectoryInfo Output = new(AppContext.BaseDirectory);

@@ -8,8 +8,8 @@ using LogBroker.Bench.Systems.LogBroker;
 namespace LogBroker.Bench.Tests.Load;
 
 /// <summary>
-/// Small loads, bounded by bytes, against a real broker: what is counted and verified, not how fast it is. One of each sort runs always,
-/// the others with more effort.
+/// Small loads, bounded by bytes, against a real broker. Checks counts and verification, not speed. One load of each kind always runs;
+/// the others need a higher test effort.
 /// </summary>
 public sealed class LogBrokerSystemTests : IAsyncDisposable
 {

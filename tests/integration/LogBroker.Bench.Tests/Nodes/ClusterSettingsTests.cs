@@ -5,7 +5,7 @@ using LogBroker.Bench.Systems.Nodes;
 
 namespace LogBroker.Bench.Tests.Nodes;
 
-/// <summary>How each system is told that it is a cluster.</summary>
+/// <summary>The cluster configuration that the bench generates for each system.</summary>
 public sealed class ClusterSettingsTests
 {
     private static Scenario Named(string name) => WorkloadCatalogue.All.SelectMany(w => w.Scenarios).Single(s => s.Name == name);

@@ -4,7 +4,7 @@ using LogBroker.Bench.Systems;
 
 namespace LogBroker.Bench.Tests.Processes;
 
-/// <summary>Closing the guard's standard input is what the death of the harness does.</summary>
+/// <summary>The tests close the guard's standard input, as happens when the harness dies.</summary>
 public sealed class ProcessGuardTests : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);

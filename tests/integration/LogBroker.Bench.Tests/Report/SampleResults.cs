@@ -4,7 +4,7 @@ using LogBroker.Bench.Results;
 
 namespace LogBroker.Bench.Tests.Report;
 
-/// <summary>Small results made by hand: only what a test says is in them.</summary>
+/// <summary>Small hand-made results that contain only the values that a test passes in.</summary>
 internal static class SampleResults
 {
     public static readonly MachineInfo SomeMachine = new("Some CPU", 2, 16_000_000_000, "6.1", "ext4", ".NET 10");

@@ -3,7 +3,7 @@ using LogBroker.Bench.Run;
 
 namespace LogBroker.Bench.Tests.Run;
 
-/// <summary>Instruments that show how often they were asked.</summary>
+/// <summary>Instruments whose readings show how often they were called.</summary>
 internal sealed class FakeInstruments : IInstruments
 {
     public int FsyncProbes { get; private set; }

@@ -11,7 +11,7 @@ internal sealed class FakeSystem(string name, params string[] clients) : IBenche
 
     public string? Absence { get; init; }
 
-    /// <summary>Called with the data directory at the place of the load.</summary>
+    /// <summary>Called instead of the load, with the data directory.</summary>
     public Func<Scenario, string, CancellationToken, Task> OnLoad { get; init; } = (_, _, _) => Task.CompletedTask;
 
     /// <summary>Added to the records that were acknowledged.</summary>

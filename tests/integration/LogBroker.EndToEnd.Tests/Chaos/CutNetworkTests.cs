@@ -2,7 +2,7 @@ using LogBroker.Chaos;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>Faults 21 to 27: networks that are cut, in namespaces and by proxies.</summary>
+/// <summary>Faults 21 to 27: network partitions, made with namespaces and proxies.</summary>
 [Collection(ScenarioDefinition.Name)]
 public sealed class CutNetworkTests
 {

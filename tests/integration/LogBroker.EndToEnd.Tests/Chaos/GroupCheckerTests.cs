@@ -3,7 +3,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>The checker of groups finds each anomaly that a history can have, and takes what is next to it.</summary>
+/// <summary>The group checker detects each kind of anomaly, and accepts similar histories that are valid.</summary>
 public sealed class GroupCheckerTests
 {
     private const long Second = 1_000_000_000;
@@ -53,7 +53,7 @@ public sealed class GroupCheckerTests
         Found("while member 1 had it, which was silent since 3.000 s", [.. paused, At(13, 2, GroupEventKind.Assigned)]);
         Found("while member 1 had it", [.. paused, At(11, 1, GroupEventKind.Killed), At(13, 2, GroupEventKind.Assigned)]);
 
-        // What a member was before it got the partition is no excuse.
+        // A pause before the member got the partition does not justify a second owner.
         Found(
             "while member 1 had it",
             At(1, 1, GroupEventKind.Paused),

@@ -7,7 +7,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>The means of the chaos tests do what they say: a fault that does nothing would prove everything.</summary>
+/// <summary>Checks that the chaos harness really injects its faults. Otherwise every chaos test would pass.</summary>
 public sealed class HarnessTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
@@ -135,7 +135,7 @@ public sealed class HarnessTests
     private static Task UntilHeardAsync(NamespaceNetwork network, int from, int to) => Wait.UntilAsync(
         () => HearsAsync(network, from, to), TimeSpan.FromSeconds(30), () => $"node {from} reaches node {to}");
 
-    // Nobody listens: a node that is reached refuses at once, one that is not says nothing.
+    // The port is closed, so a reachable node refuses at once and an unreachable one does not respond.
     private static async Task<bool> HearsAsync(NamespaceNetwork network, int from, int to)
     {
         const int TimedOut = 124;

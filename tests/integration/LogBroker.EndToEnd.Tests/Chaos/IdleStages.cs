@@ -3,15 +3,15 @@ using LogBroker.Chaos;
 namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>
-/// Three nodes that a scenario left whole, for the next one: they have started, compiled what they run, and know each other. The last ones
-/// end with the tests.
+/// A pool of healthy three-node clusters that scenarios reuse, to save startup, JIT compilation and bootstrap. The remaining clusters
+/// stop when the tests end.
 /// </summary>
 public sealed class IdleStages : IAsyncDisposable
 {
     private static readonly Lock Gate = new();
     private static readonly List<ChaosEnvironment> Idle = [];
 
-    /// <summary>One that suits, or a new one.</summary>
+    /// <summary>Returns a matching idle cluster, or starts a new one.</summary>
     internal static async Task<ChaosEnvironment> TakeAsync(ScenarioSettings settings)
     {
         lock (Gate)
@@ -26,7 +26,7 @@ public sealed class IdleStages : IAsyncDisposable
         return await ChaosEnvironment.StartAsync(settings);
     }
 
-    /// <summary>Only a scenario that ended well gives its stage back.</summary>
+    /// <summary>Returns a cluster to the pool. Only a scenario that passed may do so.</summary>
     internal static void GiveBack(ChaosEnvironment stage)
     {
         lock (Gate)
@@ -44,7 +44,7 @@ public sealed class IdleStages : IAsyncDisposable
     }
 }
 
-/// <summary>Scenarios that can be played on one stage, one after the other.</summary>
+/// <summary>Scenarios that can run on the same cluster, one after the other.</summary>
 [CollectionDefinition(Name)]
 public sealed class ScenarioDefinition
 {

@@ -10,8 +10,8 @@ using LogBroker.TestKit;
 namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>
-/// Three nodes with tiny segments and a hasty cleaner, one topic, and an idempotent producer that writes few keys again and again; knows
-/// the place of everything that was acknowledged. One thread drives it, the writer is another.
+/// Three nodes with tiny segments and frequent cleaning, one topic, and an idempotent producer that keeps overwriting a few keys. Tracks
+/// the partition and offset of every acknowledged record. One thread drives it, and another one writes.
 /// </summary>
 internal sealed class KeyedLoad : IAsyncDisposable
 {
@@ -47,7 +47,7 @@ internal sealed class KeyedLoad : IAsyncDisposable
 
     public LoadContext Load { get; }
 
-    /// <summary>What was acknowledged, by place.</summary>
+    /// <summary>The acknowledged records, by partition and offset.</summary>
     public ConcurrentDictionary<(int Partition, long Offset), (string Key, string Value)> Acked { get; } = [];
 
     /// <summary>The newest acknowledged offset of each key.</summary>
@@ -71,7 +71,7 @@ internal sealed class KeyedLoad : IAsyncDisposable
         return load;
     }
 
-    /// <summary>Kills the leader of a partition, lets the others go on for a while, starts it again.</summary>
+    /// <summary>Kills the leader of a partition, lets the other nodes run for a while, and restarts it.</summary>
     public async Task KillLeaderAsync(int partition, int records)
     {
         int leader = 0;
@@ -85,7 +85,7 @@ internal sealed class KeyedLoad : IAsyncDisposable
         await ProgressAsync(records);
     }
 
-    /// <summary>Waits until so many more are acknowledged.</summary>
+    /// <summary>Waits until this many more records are acknowledged.</summary>
     public Task ProgressAsync(int records)
     {
         int goal = Acked.Count + records;
@@ -100,7 +100,7 @@ internal sealed class KeyedLoad : IAsyncDisposable
         await Task.WhenAll(_sent).WaitAsync(Patience);
     }
 
-    /// <summary>All that a node has of a partition from its log start on, by offset, and that start, when it has caught up.</summary>
+    /// <summary>Waits until a replica has caught up, and returns its log start and its records by offset.</summary>
     public async Task<(long LogStart, SortedDictionary<long, (string Key, string Value)> Records)> ReplicaAsync(int node, int partition)
     {
         long end = Acked.Keys.Where(place => place.Partition == partition).Max(place => place.Offset) + 1;
@@ -118,7 +118,7 @@ internal sealed class KeyedLoad : IAsyncDisposable
                 async () => (more = await FetchAsync(node, partition, next)) is not null, Patience, () => $"node {node} answers");
             if (more?.Error is not null && more.LogStartOffset > next)
             {
-                // It was deleted meanwhile: from the new start on.
+                // The offset was deleted meanwhile, so continue at the new log start.
                 records.Clear();
                 next = start = more.LogStartOffset;
                 continue;
@@ -131,7 +131,7 @@ internal sealed class KeyedLoad : IAsyncDisposable
         return (start, records);
     }
 
-    /// <summary>A replica's answer from an offset on, whatever it is; null when there is none.</summary>
+    /// <summary>Fetches from a replica. Returns the response even if it has an error, or null if there is no response.</summary>
     public async Task<FetchedPartition?> FetchAsync(int node, int partition, long offset)
     {
         try

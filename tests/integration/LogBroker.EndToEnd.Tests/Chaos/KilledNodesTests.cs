@@ -8,7 +8,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>Fault 1 on three nodes, and what two dead nodes of three mean.</summary>
+/// <summary>Fault 1 on three nodes, and the loss of two nodes of three.</summary>
 [Collection(ScenarioDefinition.Name)]
 public sealed class KilledNodesTests
 {
@@ -44,7 +44,7 @@ public sealed class KilledNodesTests
             Assert.Equal(acknowledged, scenario.Load.Acked);
         });
 
-    // Whoever asks the survivor itself hears that it does not lead.
+    // A direct request to the surviving node is refused, because it does not lead.
     private static async Task ResignsAsync(ChaosScenario scenario, int survivor)
     {
         await using var client = new NodeClient(scenario.Cluster.Network.ClientAddress(survivor));
@@ -57,7 +57,7 @@ public sealed class KilledNodesTests
         Assert.Equal("NOT_LEADER", TestClient.Explain(response.Error).Reason);
     }
 
-    // Until the survivor has noticed, the outcome is unknown; from then on the refusal is definite. Acknowledged is nothing.
+    // The result is unknown until the survivor notices, and a definite refusal afterwards. Nothing is acknowledged.
     private static async Task RefuseAsync(ChaosScenario scenario, int writer)
     {
         var deadline = TimeSpan.FromSeconds(3);

@@ -8,7 +8,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>Faults 26 and 27, one record at a time: an answer that is lost, and a request that comes when it is long done.</summary>
+/// <summary>Faults 26 and 27, one record at a time: a lost acknowledgement, and a request that arrives long after its retry.</summary>
 [Collection(ScenarioDefinition.Name)]
 public sealed class LateDuplicateTests
 {
@@ -42,7 +42,7 @@ public sealed class LateDuplicateTests
                 await scenario.Cluster.Network.HealAsync(isLate: false);
                 Assert.Equal(committed, (await sending).Offset);
 
-                // Only another leader's answer can have come.
+                // The acknowledgement can only have come from another leader.
                 if (!isLost)
                 {
                     await Wait.UntilAsync(() => scenario.Leaders.EpochOf(0) != epoch, Patience, () => "another one leads");
@@ -64,8 +64,8 @@ public sealed class LateDuplicateTests
         });
 
     /// <summary>
-    /// The request waits in a proxy, not for the 60 s of the table but until what matters has happened: others lead, the same request was
-    /// written by them, and more of its producer than the window of sequences remembers.
+    /// A proxy holds the request until another node leads, has written the same request, and has written more batches of that producer
+    /// than the sequence window holds. The test waits for these events instead of a fixed 60 s.
     /// </summary>
     [HeavyFact]
     public Task Fault27_a_request_held_until_after_a_failover_is_written_once_and_refused_when_older_than_the_window() =>
@@ -76,7 +76,7 @@ public sealed class LateDuplicateTests
             var producer = await scenario.Cluster.InitProducerAsync();
             int process = scenario.Recorder.NewProcess();
             await using var oldClient = new NodeClient(scenario.Cluster.Network.ClientAddress(old), isPinged: false);
-            await NodeClient.AnswerAsync(() => oldClient.GetMetadataAsync(CallTime), Patience); // there is a connection before it is held
+            await NodeClient.AnswerAsync(() => oldClient.GetMetadataAsync(CallTime), Patience); // opens the connection before the proxy holds it
             scenario.Note("fault 27: a request to the leader is held, and the leader isolated");
             await scenario.Cluster.Network.HoldRequestsAsync(old);
             var held = oldClient.ProduceAsync(Batch(scenario, producer, 0), HeldTime);
@@ -116,7 +116,7 @@ public sealed class LateDuplicateTests
             await scenario.ProgressAsync(150);
         });
 
-    // It leads again, or not; in no case is it written.
+    // Whether or not the node leads again, the batch is not written.
     private static void CheckLate(ProduceAck late, long first)
     {
         if (late.Receipt is not null)
@@ -170,7 +170,7 @@ public sealed class LateDuplicateTests
         return new ProduceBatch { CorrelationId = 1, Topic = scenario.Topic, Partition = 0, Records = bytes };
     }
 
-    /// <summary>The offset of the writer's record, as a node knows it to be committed; -1 while it is not.</summary>
+    /// <summary>The offset of the writer's record, or -1 until this node knows that it is committed.</summary>
     private static async Task<long> PlaceAsync(NodeClient node, string topic, long number)
     {
         var records = new List<PlacedRecord>();

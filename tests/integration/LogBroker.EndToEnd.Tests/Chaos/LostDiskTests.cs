@@ -2,7 +2,7 @@ using LogBroker.Chaos;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>Faults 16, 17 and 38: disks that are wiped, old, or somebody else's.</summary>
+/// <summary>Faults 16, 17 and 38: data directories that are wiped, stale, or belong to another node.</summary>
 [Collection(ScenarioDefinition.Name)]
 public sealed class LostDiskTests
 {
@@ -13,7 +13,7 @@ public sealed class LostDiskTests
             int leader = await scenario.LeaderAsync();
             await scenario.FireAsync(DiskFaults.Wipe(scenario, leader), () => scenario.ProgressAsync(60));
             await scenario.ProgressAsync(60);
-            // It has a vote again when a majority needs it.
+            // Killing another node shows that the wiped one votes again.
             await scenario.FireAsync(ProcessFaults.Kill(scenario, ChaosScenario.Others(leader)[0]), () => scenario.ProgressAsync(60));
         });
 

@@ -2,7 +2,7 @@ using LogBroker.Chaos;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>Which curves of a soak count as growth.</summary>
+/// <summary>Checks which usage curves of a soak test count as growth.</summary>
 public sealed class NodeUsageTests
 {
     [Fact]

@@ -50,8 +50,8 @@ public sealed class PowerCutTests
         });
 
     /// <summary>
-    /// The proof that these tests could fail: with disks that lie about syncs the same power cut loses what was acknowledged, and the
-    /// checker says so.
+    /// Shows that these tests can fail: if the disks ignore syncs, the same power cut loses acknowledged records, and the checker reports
+    /// it.
     /// </summary>
     [HeavyFact]
     public async Task A_power_cut_exposes_disks_that_ignore_syncs()
@@ -88,8 +88,8 @@ public sealed class PowerCutTests
     }
 
     /// <summary>
-    /// Pause A, write through B and C, cut B's power, pause C, resume A, start B. Another system elected a leader without the
-    /// acknowledged records then, and stayed split for good (NATS#7567): it had acknowledged what B had not synced.
+    /// Pause A, write through B and C, cut B's power, pause C, resume A, start B. Another system then elected a leader without the
+    /// acknowledged records and diverged permanently (NATS#7567), because it had acknowledged records that B had not synced.
     /// </summary>
     [HeavyFact]
     public Task Fault5_S27_a_power_cut_between_pauses_causes_no_divergence_and_no_loss() =>

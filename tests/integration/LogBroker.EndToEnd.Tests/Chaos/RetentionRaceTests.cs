@@ -4,8 +4,8 @@ using LogBroker.Client;
 namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>
-/// Fault 36: segments of 64 KiB are compacted and deleted all the time, while they are read from both ends and leaders are killed. What is
-/// taken away is what may be, and readers see no hole that was not declared.
+/// Fault 36: segments of 64 KiB are compacted and deleted continuously, while they are read from both ends and leaders are killed. Only
+/// eligible records are removed, and every gap that a reader sees is reported to it.
 /// </summary>
 public sealed class RetentionRaceTests
 {
@@ -13,7 +13,7 @@ public sealed class RetentionRaceTests
     private const int RecordsPerRound = 500;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
-    /// <summary>Between two looks, so that those who look leave the cores to the brokers.</summary>
+    /// <summary>The pause between two polls, which leaves CPU time to the brokers.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(30);
 
     [HeavyFact]
@@ -93,7 +93,9 @@ public sealed class RetentionRaceTests
         }
     }
 
-    /// <summary>Again and again from the start: each pass meets a record of each key that is at least as new as at its beginning.</summary>
+    /// <summary>
+    /// Reads from the start repeatedly. Each pass must find, for each key, a record at least as new as when the pass began.
+    /// </summary>
     private static async Task ReadFromStartAsync(KeyedLoad load, CancellationToken stop)
     {
         await using var client = load.Load.NewClient("reader");
@@ -131,7 +133,7 @@ public sealed class RetentionRaceTests
         Assert.True(passes > 0, "no pass was finished");
     }
 
-    /// <summary>Each record comes at its place; what is missing was declared.</summary>
+    /// <summary>Checks that each record has its acknowledged offset, and that every gap was reported.</summary>
     private static async Task FollowAsync(KeyedLoad load, Position from, bool isRestarted, CancellationToken stop)
     {
         await using var client = load.Load.NewClient("follower");
@@ -161,13 +163,13 @@ public sealed class RetentionRaceTests
             }
             catch (OperationCanceledException) when (stop.IsCancellationRequested)
             {
-                // Enough.
+                // The test has stopped the reader.
             }
         }
         while (isRestarted && !stop.IsCancellationRequested);
     }
 
-    /// <summary>Looks at the log starts of all replicas; none goes back. How often one moved.</summary>
+    /// <summary>Checks that the log start of no replica decreases. Returns how often one advanced.</summary>
     private static async Task<int> WatchStartsAsync(KeyedLoad load, CancellationToken stop)
     {
         var starts = new Dictionary<(int Node, int Partition), long>();

@@ -3,7 +3,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>Runs a script of faults over a cluster under load, and judges everything that clients saw.</summary>
+/// <summary>Runs a script of faults on a cluster under load, and validates everything that the clients saw.</summary>
 internal static class ScenarioTest
 {
     /// <summary>A light load on two partitions: faults and elections count here, not records.</summary>
@@ -19,7 +19,9 @@ internal static class ScenarioTest
         ],
     };
 
-    /// <summary>The script must fire so many faults and see so many changes of leaders; what cannot be made here skips the test.</summary>
+    /// <summary>
+    /// The script must cause the given numbers of faults and leader changes. Skips the test if a fault is unavailable here.
+    /// </summary>
     public static async Task RunAsync(ScenarioSettings settings, int faults, int leaderChanges, Func<ChaosScenario, Task> script)
     {
         try
@@ -35,7 +37,7 @@ internal static class ScenarioTest
                 throw;
             }
 
-            // Whoever made its network does not want it back.
+            // A cluster on the test's own network cannot be reused.
             if (settings.Network is null)
             {
                 IdleStages.GiveBack(stage);
@@ -51,7 +53,7 @@ internal static class ScenarioTest
         }
     }
 
-    /// <summary>Makes what the test needs of root, or skips it.</summary>
+    /// <summary>Creates a resource that needs root, or skips the test.</summary>
     public static async Task<T> OrSkipAsync<T>(Task<T> made)
     {
         try
@@ -65,7 +67,7 @@ internal static class ScenarioTest
         }
     }
 
-    /// <summary>Breaks, waits until it shows, mends.</summary>
+    /// <summary>Injects a fault, waits for its effect, and heals it.</summary>
     public static async Task FireAsync(this ChaosScenario scenario, Fault fault, Func<Task> until)
     {
         scenario.Note($"fault {fault.Number}: {fault.Name}");

@@ -22,7 +22,7 @@ public sealed class CliBroker : IAsyncLifetime
         }
     }
 
-    /// <summary>For commands that are pointed at it.</summary>
+    /// <summary>The environment that points commands at this broker.</summary>
     internal Dictionary<string, string> Environment => new()
     {
         ["LOGBROKER_SERVERS"] = Server.GrpcAddress,

@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace LogBroker.EndToEnd.Tests.Cli;
 
-/// <summary>The commands below <c>cluster</c> against three nodes that say what they are told to say.</summary>
+/// <summary>The <c>cluster</c> commands against three stub nodes.</summary>
 public sealed class CliClusterTests : IAsyncLifetime
 {
     private StubCluster _cluster = null!;
@@ -59,7 +59,9 @@ public sealed class CliClusterTests : IAsyncLifetime
         Assert.StartsWith("healthy: ", (await waiting).MustSucceed().Output);
     }
 
-    /// <summary>It ended when a node answered one question and then none: some are slow to start, and it is there to wait.</summary>
+    /// <summary>
+    /// Waiting used to end when a node responded to one request and not the next, which a node that starts slowly may do.
+    /// </summary>
     [Fact]
     public async Task Waiting_continues_if_a_node_responds_to_only_some_requests()
     {
@@ -100,7 +102,7 @@ public sealed class CliClusterTests : IAsyncLifetime
     {
         _cluster.TellsAddresses = tellsAddresses;
 
-        // Node 3 still believes what was true before: that node 1 leads.
+        // Node 3 has stale metadata, in which node 1 still leads.
         _cluster[0] = 2;
         _cluster.Nodes[2].Broker.Cluster = _cluster.Nodes[2].Broker.Cluster with
         {

@@ -2,7 +2,7 @@ using LogBroker.Cli;
 
 namespace LogBroker.EndToEnd.Tests.Cli;
 
-/// <summary><c>topic copy</c>, and what else needs a second cluster or a profile.</summary>
+/// <summary><c>topic copy</c>, and other commands that need a second cluster or a profile.</summary>
 [Collection(CliBrokerDefinition.Name)]
 public sealed class CliCopyTests(CliBroker broker)
 {
@@ -83,7 +83,7 @@ public sealed class CliCopyTests(CliBroker broker)
         Assert.Equal(130, first.ExitCode);
         (await broker.Run("topic", "copy", topic, target, "--from", first.Error.Split("--from ")[^1].Trim())).MustSucceed();
 
-        // An answer that takes longer than the patience after Ctrl-C is said to be missing.
+        // An acknowledgement that arrives after the grace period of Ctrl-C is reported as missing.
         string format = first.Error.Contains("twice", StringComparison.Ordinal) ? "%p %k" : "%p %o %k";
         Assert.Equal(
             Lines(await broker.Run("consume", topic, "-f", format)), Lines(await broker.Run("consume", target, "-f", format)).Distinct());

@@ -3,7 +3,7 @@ using LogBroker.Cli;
 
 namespace LogBroker.EndToEnd.Tests.Cli;
 
-/// <summary><c>produce --follow</c>, with what writers and logrotate do to a file.</summary>
+/// <summary><c>produce --follow</c> while writers and logrotate change the file.</summary>
 [Collection(CliBrokerDefinition.Name)]
 public sealed class CliFollowTests(CliBroker broker) : IAsyncLifetime
 {
@@ -37,17 +37,17 @@ public sealed class CliFollowTests(CliBroker broker) : IAsyncLifetime
         File.WriteAllText(Log, "");
         await Arrived("1 half");
 
-        // The writer has not changed over yet.
+        // The writer has not switched to the new file yet.
         File.AppendAllText(Log + ".1", "2\n");
         File.AppendAllText(Log, "3\n");
         await Arrived("1 half 2 3");
 
-        // Copied with a line that was not read, truncated, and longer than before at the next look.
+        // The file is copied with an unread line, truncated, and grows past its old length before the next poll.
         File.WriteAllText(Log + ".2", "3\n4\n");
         File.WriteAllText(Log, "55555\n");
         await Arrived("1 half 2 3 4 55555");
 
-        // A writer that keeps its place in a truncated file leaves zeros in front.
+        // A writer that keeps its position in a truncated file leaves zeros before it.
         File.WriteAllText(Log, new string('\0', 100_000) + "6\n");
         await Arrived("1 half 2 3 4 55555 6");
         Assert.Contains(" --skip 1\n", (await Interrupt()).Error);
@@ -152,7 +152,7 @@ public sealed class CliFollowTests(CliBroker broker) : IAsyncLifetime
         await Wait.UntilAsync(() => File.Exists(State));
         await Interrupt();
 
-        // As after a stop behind the first old line.
+        // Simulates a stop after the first old line.
         File.WriteAllText(State, Regex.Replace(File.ReadAllText(State), "\"records\":[0-9]+", "\"records\":1"));
         File.AppendAllText(Log, "new\n");
         Follow("--from", "end", "--state", State);

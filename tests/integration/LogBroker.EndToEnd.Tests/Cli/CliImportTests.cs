@@ -3,7 +3,7 @@ using System.Text;
 
 namespace LogBroker.EndToEnd.Tests.Cli;
 
-/// <summary>Imports of exports, of compressed files, and of text that may not be what it seems.</summary>
+/// <summary>Imports of exports, of compressed files, and of text that may be in another format.</summary>
 [Collection(CliBrokerDefinition.Name)]
 public sealed class CliImportTests(CliBroker broker)
 {

@@ -7,7 +7,7 @@ using V1 = LogBroker.Protocol.V1;
 
 namespace LogBroker.EndToEnd.Tests.Cli;
 
-/// <summary>One description of a thing in four shapes, with the names of the proto.</summary>
+/// <summary>One value in the four output formats, with the field names of the proto.</summary>
 public sealed class CliOutputTests
 {
     private static readonly OutputRecord Sample = new()
@@ -53,7 +53,9 @@ public sealed class CliOutputTests
         "name\tor\\tders\nsizeBytes\t2048\nsecret\ttrue\nreplicaNodeIds\t1,2\ndetail\t\nconfig\tk\t7\n",
         Written(OutputFormat.Tsv, o => o.Single(Sample)));
 
-    /// <summary>Scripts read this form, and null was empty, a line end the letter n, and any two binary values the same.</summary>
+    /// <summary>
+    /// Scripts parse this format. Null used to look like an empty value, a line end like the letter n, and all binary values alike.
+    /// </summary>
     [Fact]
     public void Different_values_never_look_the_same_in_tsv()
     {
@@ -114,7 +116,7 @@ public sealed class CliOutputTests
         AssertNames(replica, V1.ReplicaInfo.Descriptor, isWhole: true);
     }
 
-    /// <summary>What the program adds to what brokers say has names of its own.</summary>
+    /// <summary>Fields that the CLI adds to the broker's response are not in the proto.</summary>
     private static void AssertKnown(OutputRecord record, MessageDescriptor[] protos, params string[] own) => Assert.Empty(
         record.Where(f => f.InJson).Select(f => f.Name)
             .Except(protos.SelectMany(p => p.Fields.InDeclarationOrder()).Select(f => f.JsonName))

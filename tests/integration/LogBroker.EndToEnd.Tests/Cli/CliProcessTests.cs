@@ -2,11 +2,11 @@ using LogBroker.Testing;
 
 namespace LogBroker.EndToEnd.Tests.Cli;
 
-/// <summary>The real program: signals, pipes that break, and a data directory at rest.</summary>
+/// <summary>The CLI as a real process: signals, broken pipes, and offline access to a data directory.</summary>
 [Collection(CliBrokerDefinition.Name)]
 public sealed partial class CliProcessTests(CliBroker broker)
 {
-    /// <summary>What the environment says, for terminals that have another.</summary>
+    /// <summary>The broker's address and the timeout as flags, for shells that lack the test's environment.</summary>
     private string Broker => $"-s {broker.Server.GrpcAddress} --timeout {CliRun.Timeout}";
 
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
@@ -60,7 +60,7 @@ public sealed partial class CliProcessTests(CliBroker broker)
         Assert.Equal((0, "0", ""), (run.ExitCode, run.Output, run.Error));
     }
 
-    /// <summary>What was buffered was written once more at the end, and the program died of it with a stack trace.</summary>
+    /// <summary>The buffered output used to be flushed again at exit, which crashed the program with a stack trace.</summary>
     [Theory]
     [InlineData("topic list")]
     [InlineData("consume \"$1\" -g full -n 1")]
@@ -142,7 +142,7 @@ public sealed partial class CliProcessTests(CliBroker broker)
         });
         byte[] bytes = await File.ReadAllBytesAsync(segment);
 
-        // In the first record: behind the epoch row and the header of the first of two batches.
+        // A byte of the first record: after the epoch marker and the header of the first of two batches.
         bytes[61 + 61 + 2] ^= 1;
         await File.WriteAllBytesAsync(segment, bytes);
         CliRun bad = await CliRun.Of("storage", "verify", data, "-o", "json");

@@ -5,7 +5,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.EndToEnd.Tests.Cli;
 
-/// <summary>What people type: delimiters, rates, spans, headers, positions.</summary>
+/// <summary>Parsing of arguments: delimiters, rates, spans, headers and positions.</summary>
 public sealed class CliTextTests
 {
     [Theory]

@@ -7,7 +7,7 @@ using LogBroker.Testing;
 
 namespace LogBroker.EndToEnd.Tests.Cli;
 
-/// <summary>Input 52, and the help: what happens without a broker.</summary>
+/// <summary>Input 52 and the help, which need no broker.</summary>
 public sealed class CliUsageTests
 {
     [Theory]
@@ -113,7 +113,7 @@ public sealed class CliUsageTests
         string address = $"127.0.0.1:{ports.Numbers[0]}";
         Task<CliRun> RunAsync(string timeout) => CliRun.With([.. args, "-s", address, "--timeout", timeout], input: "record\n");
 
-        // On a busy machine a second can pass before the first connection is refused, and then the command rightly says that time is up.
+        // On a busy machine a second can pass before the first connection is refused. The command then correctly reports a timeout.
         CliRun run = await RunAsync("1s");
         run = run.Error.Contains("refused", StringComparison.Ordinal) ? run : await RunAsync("15s");
         Assert.Equal(6, run.ExitCode);
@@ -121,7 +121,7 @@ public sealed class CliUsageTests
         Assert.Contains($"cannot reach {address}: Connection refused", run.Error);
     }
 
-    /// <summary>Who took the wrong port was told to report it. How far the connection gets in front of the answer is chance.</summary>
+    /// <summary>A wrong port used to produce a request for a bug report. The exact error depends on when the response arrives.</summary>
     [Theory]
     [InlineData("HTTP/1.1 400 Bad Request\r\n\r\n")]
     [InlineData("")]

@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.EndToEnd.Tests.Cli;
 
-/// <summary>What is wrong with a cluster, in one sentence, with the command that shows more and the exit code.</summary>
+/// <summary>The health of a cluster: a one-sentence summary, the command that shows details, and the exit code.</summary>
 public sealed class ClusterHealthTests
 {
     private static readonly NodeDescription[] ThirdIsSilent = [Sayings.Node(1), Sayings.Node(2), Sayings.Node(3, NodeState.Silent, 12_000)];

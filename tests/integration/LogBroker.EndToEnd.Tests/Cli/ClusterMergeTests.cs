@@ -3,7 +3,7 @@ using LogBroker.Client;
 
 namespace LogBroker.EndToEnd.Tests.Cli;
 
-/// <summary>Many words about one cluster become one view.</summary>
+/// <summary>Merging the reports of several nodes into one description of the cluster.</summary>
 public sealed class ClusterMergeTests
 {
     [Fact]

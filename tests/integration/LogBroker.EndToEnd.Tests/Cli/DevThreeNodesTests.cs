@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace LogBroker.EndToEnd.Tests.Cli;
 
-/// <summary>Three real brokers that the command line starts, breaks and mends.</summary>
+/// <summary>Three real brokers that the CLI starts, kills, pauses and restarts.</summary>
 public sealed class DevThreeNodesTests : IAsyncLifetime
 {
     private readonly TestDirectory _directory = new();
@@ -92,7 +92,7 @@ public sealed class DevThreeNodesTests : IAsyncLifetime
 
     private Task<CliRun> Run(params string[] args) => CliRun.Of([.. args, "-s", _servers]);
 
-    /// <summary>A node that was not heard for a moment is refused as a leader, and so is any while another transfer goes on.</summary>
+    /// <summary>A transfer is refused if its target was briefly unreachable, or while another transfer is in progress.</summary>
     private async Task TransferLeader(params string[] args)
     {
         using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
@@ -111,7 +111,7 @@ public sealed class DevThreeNodesTests : IAsyncLifetime
         return nodes.RootElement.GetProperty("nodes")[id - 1].Clone();
     }
 
-    /// <summary>What a majority's silence means is noticed after a moment, which a loaded machine stretches.</summary>
+    /// <summary>The node needs a moment to notice that the majority is unreachable, and longer on a busy machine.</summary>
     private async Task UntilHealth(int exitCode, string words)
     {
         using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));

@@ -2,7 +2,7 @@ using LogBroker.Client;
 
 namespace LogBroker.EndToEnd.Tests.Cli;
 
-/// <summary>Hand-made words of nodes about a cluster of three.</summary>
+/// <summary>Hand-made node reports for a cluster of three.</summary>
 internal static class Sayings
 {
     public const string Cluster = "c1";
@@ -19,10 +19,10 @@ internal static class Sayings
         isDraining,
         state == NodeState.NeverHeard ? null : TimeSpan.FromMilliseconds(silentMs));
 
-    /// <summary>Three nodes that hear each other.</summary>
+    /// <summary>Three nodes that can reach each other.</summary>
     public static NodeDescription[] Three => [Node(1), Node(2), Node(3)];
 
-    /// <summary>A partition as its leader sees it; the replicas that lag by so many records are not in sync.</summary>
+    /// <summary>A partition as its leader reports it. The lagging replicas are out of sync by the given numbers of records.</summary>
     public static ClusterPartition Led(
         string topic, int partition, int leader, int epoch = 1, params (int Node, long Records)[] lagging) => new(
         topic,
@@ -39,7 +39,7 @@ internal static class Sayings
         PartitionState.Online,
         "");
 
-    /// <summary>A partition as one sees it that does not lead it.</summary>
+    /// <summary>A partition as a follower reports it.</summary>
     public static ClusterPartition Followed(string topic, int partition, int leader, int epoch = 1) =>
         new(topic, partition, leader, epoch, [1, 2, 3], [], leader == 0 ? PartitionState.Leaderless : PartitionState.Online, "");
 
@@ -48,7 +48,7 @@ internal static class Sayings
         ? Led(SurveyView.MetadataTopic, 0, leader)
         : Followed(SurveyView.MetadataTopic, 0, leader);
 
-    /// <summary>The words of a node.</summary>
+    /// <summary>The report of one node.</summary>
     public static NodeReport Answer(
         int self,
         NodeDescription[] nodes,
@@ -77,10 +77,10 @@ internal static class Sayings
             Problems = problems,
         });
 
-    /// <summary>A server that does not answer.</summary>
+    /// <summary>A server that does not respond.</summary>
     public static QueryFailure Silence(int node, string reason = "Connection refused") => new($"127.0.0.1:{7000 + node}", reason);
 
-    /// <summary>Three nodes, orders/0 led by node 1 and orders/1 by node 2, all well.</summary>
+    /// <summary>Three healthy nodes. Node 1 leads orders/0, and node 2 leads orders/1.</summary>
     public static NodeReport[] Healthy =>
     [
         Answer(1, Three, [Metadata(1), Led("orders", 0, 1), Followed("orders", 1, 2)]),
@@ -88,7 +88,7 @@ internal static class Sayings
         Answer(3, Three, [Metadata(3), Followed("orders", 0, 1), Followed("orders", 1, 2)]),
     ];
 
-    /// <summary>Merged and judged.</summary>
+    /// <summary>Merges the reports and evaluates the cluster's health.</summary>
     public static ClusterHealth HealthOf(IReadOnlyList<NodeReport> responses, params QueryFailure[] silences) =>
         ClusterHealth.Of(ClusterMerge.Merge(responses, silences));
 }

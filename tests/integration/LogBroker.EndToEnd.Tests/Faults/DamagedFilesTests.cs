@@ -4,8 +4,8 @@ using LogBroker.Protocol.V1;
 namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>
-/// Faults 13 and 14: one bit of a stopped broker's files is flipped, or a file is cut, emptied or removed. Wrong bytes are never served,
-/// and what is not damaged is served.
+/// Faults 13 and 14: one bit of a stopped broker's files is flipped, or a file is truncated, emptied or removed. The broker never serves
+/// wrong bytes, and still serves the undamaged data.
 /// </summary>
 public sealed class DamagedFilesTests(WrittenDirectory written) : IClassFixture<WrittenDirectory>
 {
@@ -23,7 +23,7 @@ public sealed class DamagedFilesTests(WrittenDirectory written) : IClassFixture<
         string data = directory.File("data");
         string segment = FilesOf(data, "orders", "*.log")[0];
         Assert.True(FilesOf(data, "orders", "*.log").Length > 1, "the first segment is not closed");
-        // The second batch with records, behind the epoch row and the first one.
+        // The second batch with records, after the epoch marker and the first batch.
         long second = SecondBatchAt(segment);
         Flip(segment, second + at);
 
@@ -114,7 +114,7 @@ public sealed class DamagedFilesTests(WrittenDirectory written) : IClassFixture<
         return [.. Directory.GetFiles(Path.Combine(place, "0"), pattern).Order(StringComparer.Ordinal)];
     }
 
-    /// <summary>Reads from the start as far as it goes; every record that is served must be the right one.</summary>
+    /// <summary>Reads from the start until the end or an error, and checks every record that is served.</summary>
     private static async Task<int> ReadAsync(TestClient client, string topic)
     {
         int read = 0;

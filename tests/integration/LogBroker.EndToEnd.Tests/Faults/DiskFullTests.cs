@@ -3,7 +3,7 @@ using LogBroker.Protocol.V1;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>Fault 11 at its hardest: somebody else takes the headroom as well. Needs root, to mount.</summary>
+/// <summary>The worst case of fault 11: another process uses up the headroom too. Needs root, to mount.</summary>
 public sealed class DiskFullTests
 {
     private const long MiB = 1024 * 1024;
@@ -58,7 +58,7 @@ public sealed class DiskFullTests
         Assert.NotEmpty(message);
     }
 
-    /// <summary>Space comes back when the last lease on a deleted file ends: asks until a batch is taken.</summary>
+    /// <summary>Retries until a batch is accepted, because space is freed only when the last slice of a deleted file is released.</summary>
     private static async Task<int> ProduceWhenPossibleAsync(TestClient client, string topic, int number)
     {
         using var deadline = new CancellationTokenSource(TestClient.CallTime);

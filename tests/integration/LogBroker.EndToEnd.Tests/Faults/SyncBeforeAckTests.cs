@@ -2,7 +2,7 @@ using LogBroker.Protocol.V1;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>What strace sees of the syncs behind acknowledgements.</summary>
+/// <summary>Uses strace to check the syncs that precede acknowledgements.</summary>
 public sealed class SyncBeforeAckTests
 {
     private const int ProducesCount = 100;
@@ -22,7 +22,9 @@ public sealed class SyncBeforeAckTests
         Assert.DoesNotContain(syncs, sync => sync.Ended >= spans[0].Sent && sync.Began <= spans[^1].Acknowledged);
     }
 
-    /// <summary>Produces one batch after the other; when each was sent and acknowledged, and all syncs of the topic's segments.</summary>
+    /// <summary>
+    /// Produces batches one at a time. Returns when each was sent and acknowledged, and all syncs of the topic's segments.
+    /// </summary>
     private static async Task<(List<(double Sent, double Acknowledged)> Spans, List<TracedSync> Syncs)> TraceAsync((string, string) config)
     {
         string strace = Tools.Require("strace");

@@ -4,7 +4,7 @@ using LogBroker.Rpc;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>Faults 9 and 18: what the broker does when the disk says no, or takes its time.</summary>
+/// <summary>Faults 9 and 18: syncs that fail or are slow.</summary>
 public sealed class SyncFailureTests
 {
     private const int Eio = 5;

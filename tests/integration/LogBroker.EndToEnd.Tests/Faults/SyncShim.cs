@@ -3,8 +3,8 @@ using System.Globalization;
 namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>
-/// A library for LD_PRELOAD, compiled when it is needed, that makes fsync and fdatasync of some files fail or wait. What it does is
-/// read from a file at each call, so that a test can change it while the broker runs.
+/// A library for LD_PRELOAD, compiled on demand, that makes fsync and fdatasync of some files fail or wait. It reads its rule from a file
+/// at each call, so a test can change the rule while the broker runs.
 /// </summary>
 internal sealed class SyncShim
 {
@@ -56,7 +56,7 @@ internal sealed class SyncShim
         _control = control;
     }
 
-    /// <summary>What a broker is started with.</summary>
+    /// <summary>The environment variables that load the library into a broker.</summary>
     public Dictionary<string, string> Environment => new()
     {
         ["LD_PRELOAD"] = _library,
@@ -74,10 +74,10 @@ internal sealed class SyncShim
     /// <summary>From now on syncs of files whose path has this part take longer.</summary>
     public void Delay(int milliseconds, string partOfPath) => Write(0, milliseconds, partOfPath);
 
-    /// <summary>From now on nothing is touched.</summary>
+    /// <summary>From now on all syncs run normally.</summary>
     public void Clear() => File.Delete(_control);
 
-    /// <summary>By rename, so that no call sees half of it.</summary>
+    /// <summary>Uses a rename, so that no call reads a partial file.</summary>
     private void Write(int errno, int milliseconds, string partOfPath)
     {
         File.WriteAllText(_control + ".new", string.Create(CultureInfo.InvariantCulture, $"{errno} {milliseconds} {partOfPath}\n"));

@@ -3,7 +3,7 @@ namespace LogBroker.EndToEnd.Tests;
 /// <summary>Programs of the system and of the peers' directory; a test that lacks one is skipped with a message.</summary>
 internal static class Tools
 {
-    /// <summary>The path of a program of the system, or the end of the test.</summary>
+    /// <summary>Returns the path of a system program, or skips the test.</summary>
     public static string Require(string program)
     {
         string? path = Find(program);
@@ -15,7 +15,7 @@ internal static class Tools
         return path;
     }
 
-    /// <summary>A file of the peers' directory, or the end of the test.</summary>
+    /// <summary>Returns a file of the peers' directory, or skips the test.</summary>
     public static string RequirePeer(params string[] parts)
     {
         string? path = RepositoryRoot.Peers is { } peers ? Path.Combine([peers, .. parts]) : null;
@@ -43,7 +43,7 @@ internal static class Tools
         return library;
     }
 
-    /// <summary>Ends the test for anybody but root.</summary>
+    /// <summary>Skips the test unless it runs as root.</summary>
     public static void RequireRoot()
     {
         if (!Environment.IsPrivilegedProcess)

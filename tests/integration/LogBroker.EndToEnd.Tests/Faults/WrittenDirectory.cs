@@ -1,6 +1,6 @@
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>A data directory that a broker wrote once and left in good order; each test damages a copy.</summary>
+/// <summary>A data directory of a broker that stopped cleanly. Each test damages a copy.</summary>
 public sealed class WrittenDirectory : IAsyncLifetime
 {
     public const int BatchesCount = 60;

@@ -3,9 +3,9 @@ using LogBroker.Client;
 namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>
-/// Data directories of the last version without consumer groups, of one node and of three, are committed beside the tests: this and every
-/// later version opens them, goes on with their logs and producers, and makes groups over their records.
-/// tests/golden/before-groups/README.md says what is in them, and its write.sh how they were made.
+/// Opens the committed data directories, of one node and of three, from the last version without consumer groups. Every later version
+/// must continue their logs and producers, and create groups on their records. tests/golden/before-groups/README.md describes their
+/// contents, and the write.sh next to it creates them.
 /// </summary>
 public sealed class DirectoryBeforeGroupsTests
 {
@@ -25,7 +25,7 @@ public sealed class DirectoryBeforeGroupsTests
         await CheckGroupAsync(server.GrpcAddress, "packed", 2 * GoldenDirectory.PackedCount);
         await GoldenDirectory.CheckGoesOnAsync(server, client);
 
-        // What was begun with groups is opened again.
+        // The directory opens again now that it has groups.
         await using var again = await ServerProcess.StartAsync(directory.File("data"), [GoldenDirectory.NeverForget]);
         await using var later = new LogBrokerClient(again.GrpcAddress);
         Assert.Equal(2 * GoldenDirectory.PackedCount, (await later.Groups.GetCommittedAsync("packed")).Sum(static o => o.Offset));
@@ -62,9 +62,7 @@ public sealed class DirectoryBeforeGroupsTests
         await CheckGroupAsync(cluster.Servers, GoldenCluster.Topic, GoldenCluster.Count + 3);
     }
 
-    /// <summary>
-    /// Writes the directories by the broker that the variable LOGBROKER_OLD names: write.sh beside them builds it and runs this.
-    /// </summary>
+    /// <summary>Writes the directories with the broker that LOGBROKER_OLD names. write.sh builds that broker and runs this test.</summary>
     [Fact(Explicit = true)]
     public async Task Write_the_directories()
     {
@@ -72,7 +70,7 @@ public sealed class DirectoryBeforeGroupsTests
             ?? throw new InvalidOperationException("LOGBROKER_OLD names no logbrokerd: run tests/golden/before-groups/write.sh");
         using var directory = new TestDirectory();
 
-        // The present program is what tests start: its path comes first, and is left out.
+        // The wrapper gets the path of the current broker as its first argument, and drops it to run the old one.
         await GoldenDirectory.WriteAsync(directory.File("lone"), ["/bin/sh", "-c", "shift; exec \"$0\" \"$@\"", program]);
         GoldenDirectory.Keep(directory.File("lone"), Lone);
         Directory.CreateDirectory(directory.File("nodes"));

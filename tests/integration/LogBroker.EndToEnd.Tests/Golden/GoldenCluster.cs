@@ -7,7 +7,7 @@ using LogBroker.Rpc;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>Three data directories of one cluster that brokers of the past wrote: how, and what is in them.</summary>
+/// <summary>Writes and verifies the three data directories of a cluster of an earlier version.</summary>
 internal static class GoldenCluster
 {
     public const int Count = 30;
@@ -17,9 +17,9 @@ internal static class GoldenCluster
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan CallTime = TimeSpan.FromSeconds(10);
 
-    /// <summary>Writes them below a directory, through a kill -9 of the leader, and leaves them in good order.</summary>
+    /// <summary>Writes the data directories, with a kill -9 of the leader on the way, and stops the nodes cleanly.</summary>
     /// <param name="directory">Where <c>node1</c> to <c>node3</c> are made.</param>
-    /// <param name="program">The logbrokerd of the past.</param>
+    /// <param name="program">The logbrokerd of the earlier version.</param>
     public static async Task WriteAsync(string directory, string program)
     {
         await using var cluster = await StartAsync(directory, program);
@@ -49,8 +49,8 @@ internal static class GoldenCluster
     }
 
     /// <summary>Starts a cluster on the directories.</summary>
-    /// <param name="directory">Where they are.</param>
-    /// <param name="program">The logbrokerd; null for the present one.</param>
+    /// <param name="directory">The parent of the data directories.</param>
+    /// <param name="program">The logbrokerd; null for the current one.</param>
     public static Task<ChaosCluster> StartAsync(string directory, string? program = null) => ChaosCluster.StartAsync(
         directory,
         new DirectNetwork(),
@@ -62,7 +62,7 @@ internal static class GoldenCluster
         },
         program: program);
 
-    /// <summary>Waits until a replica has every record, and compares them; the producer of the last batch.</summary>
+    /// <summary>Waits until a replica has every record, and compares them. Returns the producer of the last batch.</summary>
     public static async Task<ProducerId> ReadsAsync(ChaosCluster cluster, int node)
     {
         var records = new List<string>();
@@ -70,7 +70,7 @@ internal static class GoldenCluster
         await Wait.UntilAsync(
             async () =>
             {
-                // An answer ends where a segment does.
+                // A response ends at a segment boundary.
                 if (await FetchAsync(cluster, node, records.Count) is { Error: null, Batches.Length: > 0 } fetched)
                 {
                     records.AddRange(GoldenRecords.Read(fetched.Batches.Memory));
@@ -85,12 +85,12 @@ internal static class GoldenCluster
         return producer;
     }
 
-    /// <summary>A batch of the producer, its sequence that of its first record.</summary>
+    /// <summary>A batch of the producer, with the sequence number of its first record.</summary>
     public static ByteString Batch(ProducerId producer, int offset) =>
         GoldenRecords.Batch(Topic, offset, BatchCount, producer: producer, sequence: offset);
 
     /// <summary>
-    /// Sends a batch to whichever node leads; its acknowledgement, and whether an earlier attempt may have written it already.
+    /// Sends a batch to the current leader. Returns its acknowledgement, and whether an earlier attempt may have written it.
     /// </summary>
     public static async Task<(ProduceAck Ack, bool MayBeRepeated)> SendAsync(ChaosCluster cluster, ByteString records)
     {

@@ -36,7 +36,7 @@ public sealed class CoordinatorFailoverTests
         await Wait.UntilAsync(() => scenario.Watch.Coordinator != coordinator, Patience, () => "another node coordinates");
         await scenario.Cluster.StartAsync(coordinator);
 
-        // The sessions end if the new coordinator does not hear the members.
+        // The sessions expire if the members' heartbeats do not reach the new coordinator.
         long overNs = GroupHistory.NowNs + ((settings.SessionSeconds + 1) * 1_000_000_000L);
         await Wait.UntilAsync(() => GroupHistory.NowNs > overNs, Patience, () => "a session is over");
         long assignedNs = scenario.History.Events.Where(e => e.Kind == GroupEventKind.Assigned).Max(e => e.Ns);
@@ -54,7 +54,7 @@ public sealed class CoordinatorFailoverTests
         TestContext.Current.TestOutputHelper?.WriteLine($"back everywhere after {resumed.TotalSeconds:0.00} s");
     }
 
-    /// <summary>All partitions are given out evenly, their members say so, and the coordinator knows: nothing moves by itself.</summary>
+    /// <summary>The group is stable: all partitions are assigned evenly, and the members and the coordinator agree on that.</summary>
     private static async Task<bool> IsSettledAsync(StormScenario scenario, LogBrokerClient client)
     {
         int[] shares =
@@ -74,7 +74,7 @@ public sealed class CoordinatorFailoverTests
         }
     }
 
-    /// <summary>By partition; 0 where nothing is committed yet, or while nobody answers.</summary>
+    /// <summary>The committed offsets by partition; 0 if nothing is committed yet, or while no coordinator responds.</summary>
     private static async Task<long[]> CommittedAsync(StormScenario scenario, LogBrokerClient client)
     {
         try

@@ -3,7 +3,7 @@ using LogBroker.Client;
 
 namespace LogBroker.EndToEnd.Tests.Groups;
 
-/// <summary>Nothing in the way from an ask to the first record waits for a timer.</summary>
+/// <summary>No step between joining a group and its first record waits for a timer.</summary>
 public sealed class GroupLatencyTests
 {
     [Fact]
@@ -17,7 +17,7 @@ public sealed class GroupLatencyTests
             await producer.ProduceAsync(default, "hello");
         }
 
-        // The first group of a broker makes the internal topic; the ones behind it do not.
+        // Only the first group of a broker has to create the internal topic.
         await FirstAsync(client, "g0");
 
         // 100 ms on a quiet machine; a wait for an interval of heartbeats, commits or polls would be seconds, each time.

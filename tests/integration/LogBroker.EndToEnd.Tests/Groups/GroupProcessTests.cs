@@ -3,7 +3,7 @@ using LogBroker.Client;
 
 namespace LogBroker.EndToEnd.Tests.Groups;
 
-/// <summary>Consumer groups of real processes: members of a real broker that come, are killed, and throw.</summary>
+/// <summary>Consumer groups on a real broker, with members that join, are killed, and throw.</summary>
 [Collection(Cli.CliBrokerDefinition.Name)]
 public sealed class GroupProcessTests(Cli.CliBroker broker)
 {
@@ -131,7 +131,7 @@ public sealed class GroupProcessTests(Cli.CliBroker broker)
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            // Enough.
+            // The test has stopped the consumer.
         }
     }
 
@@ -152,7 +152,7 @@ public sealed class GroupProcessTests(Cli.CliBroker broker)
         return await client.Groups.GetLagAsync(group);
     }
 
-    /// <summary>Waits until the members of a group hold so many partitions each.</summary>
+    /// <summary>Waits until each member of a group has the given number of partitions.</summary>
     private async Task HoldsAsync(string group, params int[] counts)
     {
         await using LogBrokerClient client = Client();
@@ -170,7 +170,7 @@ public sealed class GroupProcessTests(Cli.CliBroker broker)
         }, Patience);
     }
 
-    /// <summary>Waits until every record was seen by somebody; more than once is allowed after a kill, a gap is not.</summary>
+    /// <summary>Waits until some member has seen each record. Duplicates are allowed after a kill, but gaps are not.</summary>
     private static async Task AllSeenAsync(int count, params ProgramRun[] members) => await Wait.UntilAsync(
         () => members.SelectMany(static m => m.OutputLines).Distinct().Count() == count, Patience);
 }

@@ -3,13 +3,15 @@ using LogBroker.Client;
 
 namespace LogBroker.EndToEnd.Tests.Groups;
 
-/// <summary>A topic that is deleted and made again under its name while a real group reads it.</summary>
+/// <summary>A topic is deleted and recreated with the same name while a group reads it.</summary>
 [Collection(Cli.CliBrokerDefinition.Name)]
 public sealed class GroupRemadeTopicTests(Cli.CliBroker broker)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
-    /// <summary>The member said that it held the new topic's partitions before they were its own, was fenced, and lost all.</summary>
+    /// <summary>
+    /// The member used to claim the new topic's partitions before they were assigned. It was fenced and lost all partitions.
+    /// </summary>
     [Fact]
     public async Task A_member_reads_a_recreated_topic_from_its_start_and_loses_nothing()
     {
@@ -46,7 +48,7 @@ public sealed class GroupRemadeTopicTests(Cli.CliBroker broker)
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => reading);
     }
 
-    /// <summary>Without repetitions: by its name the new topic may be read for a moment where the old one was.</summary>
+    /// <summary>Removes duplicates, because the member may briefly read the new topic at its position in the old one.</summary>
     private static IEnumerable<string> New(ConcurrentQueue<string> seen) =>
         seen.Where(static s => s.StartsWith("new", StringComparison.Ordinal)).Distinct();
 

@@ -3,7 +3,7 @@ using LogBroker.Client;
 
 namespace LogBroker.EndToEnd.Tests.Groups;
 
-/// <summary>The consumer group of docs/start/tour.md, in C# and on the command line, run as it stands there.</summary>
+/// <summary>Runs the consumer group examples of docs/start/tour.md as printed, in C# and on the command line.</summary>
 [Collection(Cli.CliBrokerDefinition.Name)]
 public sealed partial class GroupTourTests(Cli.CliBroker broker)
 {

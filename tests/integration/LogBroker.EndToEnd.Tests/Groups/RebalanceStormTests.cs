@@ -3,9 +3,8 @@ using LogBroker.Chaos;
 namespace LogBroker.EndToEnd.Tests.Groups;
 
 /// <summary>
-/// Fault 35: a rebalance storm with zombies, in its short form: members as processes are killed, stopped and continued, added and told to
-/// leave, and the node that coordinates is killed, while records are written. <c>tests/integration/chaos/run.sh --storm</c> is the long
-/// form.
+/// Fault 35: a short rebalance storm with zombies. While records are written, member processes are killed, paused, resumed, added and
+/// shut down, and the coordinator is killed. <c>tests/integration/chaos/run.sh --storm</c> is the long form.
 /// </summary>
 public sealed class RebalanceStormTests
 {

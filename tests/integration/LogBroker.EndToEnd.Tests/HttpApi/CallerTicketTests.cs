@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>What a node sends on behalf of an HTTP caller, also during a rolling upgrade.</summary>
+/// <summary>The credentials that a node forwards for an HTTP caller, also during a rolling upgrade.</summary>
 public sealed class CallerTicketTests : IDisposable
 {
     private static readonly IPAddress Office = IPAddress.Parse("127.0.0.2");

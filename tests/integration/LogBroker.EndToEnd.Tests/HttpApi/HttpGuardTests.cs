@@ -8,7 +8,7 @@ using LogBroker.Server.Settings;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>Who is refused by the record routes of a broker without authentication, and what a caller can make it hold.</summary>
+/// <summary>The access checks and resource limits of the record routes on a broker without authentication.</summary>
 [Collection(ServerDefinition.Name)]
 public sealed class HttpGuardTests(ServerFixture fixture) : HttpScenario(fixture)
 {

@@ -3,7 +3,7 @@ using Google.Protobuf;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>A stock client that knows nothing of LogBroker but what the server's reflection service tells it.</summary>
+/// <summary>A stock gRPC client that knows LogBroker only through the server's reflection service.</summary>
 public sealed class GrpcurlTests : IAsyncLifetime
 {
     private static readonly string[] ServiceNames = ["Cluster", "Consumer", "Producer", "Topics"];
@@ -89,7 +89,7 @@ public sealed class GrpcurlTests : IAsyncLifetime
         return result.Output;
     }
 
-    /// <summary>Flags stand in front of the address, what to do behind it.</summary>
+    /// <summary>Flags go before the address, and the command after it.</summary>
     private Task<ProgramResult> RunAsync(params string[] words)
     {
         int flags = words[0] == "-d" ? 2 : 0;

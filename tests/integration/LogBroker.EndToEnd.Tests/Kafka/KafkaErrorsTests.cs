@@ -5,7 +5,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.EndToEnd.Tests.Kafka;
 
-/// <summary>Clients decide by the code whether they send a refused batch again: each fault has the one that Kafka gives it.</summary>
+/// <summary>Each kind of bad batch gets Kafka's error code, because clients decide by the code whether to retry.</summary>
 public sealed class KafkaErrorsTests
 {
     private static readonly BatchRules Rules = new(Limits.BatchBytesMax, TimestampType.CreateTime, long.MinValue, 1_000_000, true)

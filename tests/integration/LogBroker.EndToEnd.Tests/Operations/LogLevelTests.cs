@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>The log as an operator reads it: what needs attention is a warning, said once, and the rest is short.</summary>
+/// <summary>Events that need an operator's attention are logged once as warnings, and the rest of the log is short.</summary>
 public sealed partial class LogLevelTests
 {
     private const int Groups = 40;

@@ -8,10 +8,10 @@ internal sealed partial record MonitoringQuery(string Expression, string Texts)
 {
     private static readonly string Folder = Path.Combine(RepositoryRoot.Path, "packaging", "monitoring");
 
-    /// <summary>What Prometheus adds to every series.</summary>
+    /// <summary>The labels that Prometheus adds to every series.</summary>
     private static readonly string[] TargetLabels = ["job", "instance"];
 
-    /// <summary>Words of PromQL that no bracket follows.</summary>
+    /// <summary>PromQL keywords that are not followed by a bracket.</summary>
     private static readonly string[] Operators = ["and", "or", "unless", "sum", "min", "max", "count"];
 
     public static IEnumerable<MonitoringQuery> OfAlerts() => File.ReadAllText(Path.Combine(Folder, "alerts.yml"))

@@ -6,7 +6,7 @@ using LogBroker.KafkaWire;
 namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>
-/// The dashboard and the alerts ask for what brokers serve. tests/integration/monitoring/run.sh has Prometheus' own checks.
+/// The dashboard and the alerts use only metrics that brokers serve. tests/integration/monitoring/run.sh has Prometheus' own checks.
 /// </summary>
 [Collection(SecuredDefinition.Name)]
 public sealed class MonitoringTests(SecuredServer secured)

@@ -3,7 +3,7 @@ using LogBroker.Rpc;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>A real broker that is told to run as it does on Windows and macOS.</summary>
+/// <summary>A real broker that is configured to run as it does on Windows and macOS.</summary>
 public sealed class PortableBrokerTests
 {
     private const string Variable = "LOGBROKER__Storage__Disk";
@@ -28,7 +28,7 @@ public sealed class PortableBrokerTests
         Assert.Contains("native call: libc by LogBroker.Rpc.Server", calls);
     }
 
-    /// <summary>.NET's own flush says nothing of a failed fsync.</summary>
+    /// <summary>.NET's own flush does not report a failed fsync.</summary>
     [HeavyFact]
     public async Task A_failed_sync_ends_the_process_without_a_call_of_libc()
     {
@@ -88,7 +88,7 @@ public sealed class PortableBrokerTests
         return environment;
     }
 
-    /// <summary>Through a start, a roll, a compaction, a read, the deletion of a topic and a stop.</summary>
+    /// <summary>Covers a start, a roll, a compaction, a read, the deletion of a topic and a stop.</summary>
     private static async Task<string[]> NativeCallsAsync(string[] flags)
     {
         await using var server = await ServerProcess.StartAsync(

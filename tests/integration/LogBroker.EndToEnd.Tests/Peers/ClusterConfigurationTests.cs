@@ -3,7 +3,7 @@ using LogBroker.Server.Configuration;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>What the configuration says of the cluster, and what is said about the wrong kind.</summary>
+/// <summary>The cluster settings, and the errors for invalid ones.</summary>
 [UnsupportedOSPlatform("windows")]
 public sealed class ClusterConfigurationTests : IDisposable
 {

@@ -3,7 +3,7 @@ using LogBroker.Testing;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>What an operator sees of processes that join a cluster with a secret, lose their disks, and are removed.</summary>
+/// <summary>Broker processes that join a cluster with a secret, lose their data directories, and are removed.</summary>
 public sealed class JoiningProcessTests : IAsyncDisposable
 {
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(90);
@@ -51,7 +51,7 @@ public sealed class JoiningProcessTests : IAsyncDisposable
         await UntilReadyAsync(2);
     }
 
-    /// <summary>The founder's command line names nobody else: only the calls of the others keep it from forming a second cluster.</summary>
+    /// <summary>The first node's flags name no peers. Only requests from the others keep it from bootstrapping a second cluster.</summary>
     [HeavyFact]
     public async Task A_wiped_first_node_and_a_wiped_added_node_rejoin_with_their_ids()
     {
@@ -84,7 +84,7 @@ public sealed class JoiningProcessTests : IAsyncDisposable
         _ports.Dispose();
     }
 
-    /// <summary>Nodes 1 and 2 run. Makes three of them, with a record on each.</summary>
+    /// <summary>Adds a third node to nodes 1 and 2, and replicates a record to all three.</summary>
     private async Task GrowAsync()
     {
         await UntilReadyAsync(1);
@@ -116,7 +116,7 @@ public sealed class JoiningProcessTests : IAsyncDisposable
         Assert.Equal(offset, (await producer.ProduceAsync("k", "v")).Offset);
     }
 
-    /// <summary>Only a leader knows; there are the topic and the metadata.</summary>
+    /// <summary>Checks the topic and the metadata log. Queries every node, because only a leader knows its in-sync replicas.</summary>
     private async Task<bool> AreAllInSyncAsync()
     {
         var led = await Task.WhenAll(Enumerable.Range(1, 3).Select(n => _client.Cluster.ListPartitionsAsync(server: GrpcOf(n))));

@@ -4,8 +4,8 @@ using LogBroker.Testing;
 namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>
-/// Found while the rebalance storm was made: a node that is told of a cluster of itself alone waited for ever for somebody to say that he
-/// is empty too, and was ready without ever serving.
+/// A node whose member list held only itself used to wait forever for a peer to confirm the bootstrap. It reported that it was ready, but
+/// never served.
 /// </summary>
 public sealed class OneMemberClusterTests
 {

@@ -3,7 +3,7 @@ using LogBroker.Server.Peers;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>Which port has what.</summary>
+/// <summary>The peer port is separate from the client port.</summary>
 [Collection(ServerDefinition.Name)]
 public sealed class PeerPortTests(ServerFixture fixture)
 {

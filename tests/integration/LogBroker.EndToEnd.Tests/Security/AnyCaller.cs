@@ -10,10 +10,10 @@ using Empty = Google.Protobuf.WellKnownTypes.Empty;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>What came of a call: whether it was refused for want of an identity or a right, and the whole answer as text.</summary>
+/// <summary>The result of a call: whether authentication or authorization failed, and the whole response as text.</summary>
 internal sealed record CallOutcome(bool IsRefused, string Text);
 
-/// <summary>Makes any call at any door as one user, or as nobody.</summary>
+/// <summary>Makes any call on any listener, as a given user or anonymously.</summary>
 internal sealed partial class AnyCaller : IAsyncDisposable
 {
     private readonly SecuredServer _secured;
@@ -35,7 +35,7 @@ internal sealed partial class AnyCaller : IAsyncDisposable
             await response.Content.ReadAsStringAsync());
     }
 
-    /// <summary>On the wire every call is a stream in both directions. Reads to the status, where there is an end.</summary>
+    /// <summary>Treats every call as a bidirectional stream, as it is on the wire. Reads up to the status if the call ends.</summary>
     public async Task<CallOutcome> CallAsync(MethodDescriptor described, params IMessage[] requests)
     {
         Marshaller<Empty> any = Marshaller.Protobuf(Empty.Parser);
@@ -55,7 +55,7 @@ internal sealed partial class AnyCaller : IAsyncDisposable
         }
         catch (RpcException)
         {
-            // It was refused before it had sent all; the responses have the status.
+            // The call was refused before all requests were sent. The response stream has the status.
         }
 
         try

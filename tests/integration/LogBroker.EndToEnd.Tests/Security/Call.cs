@@ -17,7 +17,7 @@ internal sealed record Call(string Name, Func<AnyCaller, SampleRequests, Task<Ca
 
     public static MethodDescriptor MethodOf(string name) => Methods.Single(method => method.Name == name);
 
-    /// <summary>What the broker offers; Kafka's APIs in their oldest and newest version.</summary>
+    /// <summary>All calls that the broker serves, with Kafka's APIs in their oldest and newest version.</summary>
     public static async Task<Call[]> AllAsync(SecuredServer secured)
     {
         await using KafkaConnection kafka = await secured.KafkaAsync();

@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>The sessions of the web console, and the rights of who has one.</summary>
+/// <summary>The sessions of the web console, and the permissions of their users.</summary>
 [Collection(SecuredDefinition.Name)]
 public sealed class ConsoleSessionTests(SecuredServer secured)
 {

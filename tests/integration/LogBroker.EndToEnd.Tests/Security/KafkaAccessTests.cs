@@ -9,7 +9,7 @@ using LogBroker.KafkaWire;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>Kafka's admin API works on the same users, rules and quotas as the SDK.</summary>
+/// <summary>Kafka's admin API works on the same users, ACLs and quotas as the SDK.</summary>
 [Collection(SecuredDefinition.Name)]
 public sealed class KafkaAccessTests(SecuredServer secured)
 {

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>For doors in this process that ask nobody who they are.</summary>
+/// <summary>Disabled authentication, for in-process listeners.</summary>
 internal static class OpenGate
 {
     public static Authenticator Gate { get; } = new(new SecurityOptions(), TimeProvider.System, NullLoggerFactory.Instance);

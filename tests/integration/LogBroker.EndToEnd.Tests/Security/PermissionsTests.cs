@@ -5,7 +5,7 @@ using static LogBroker.EndToEnd.Tests.Call;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>docs/reference/permissions.md against a running broker: every call of every door, in every role.</summary>
+/// <summary>Checks docs/reference/permissions.md against a running broker: every call of every listener, in every role.</summary>
 [Collection(SecuredDefinition.Name)]
 public sealed class PermissionsTests(SecuredServer secured)
 {
@@ -22,7 +22,9 @@ public sealed class PermissionsTests(SecuredServer secured)
     public async Task The_permissions_table_lists_exactly_the_calls_that_are_served() =>
         Assert.Equal(Table.Keys.Order(), (await AllAsync(secured)).Select(call => call.Name).Distinct().Order());
 
-    /// <summary>The roles: nobody, a user without rights, one with the rights of each row, and one with all but each right.</summary>
+    /// <summary>
+    /// The roles: anonymous, a user without permissions, one with the permissions of each row, and one that lacks each single permission.
+    /// </summary>
     [Fact]
     public async Task Each_role_may_do_only_what_the_table_allows()
     {
@@ -179,7 +181,7 @@ public sealed class PermissionsTests(SecuredServer secured)
         return samples;
     }
 
-    /// <summary>Rights in the words of the table, on the cluster and on names that begin with "walked".</summary>
+    /// <summary>Permissions as the table writes them, on the cluster and on names that begin with "walked".</summary>
     private sealed record Role(string? User, string[] Allowed, string[] Denied)
     {
         public IEnumerable<AccessRule> Rules =>

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>The users of certificates, and names that match nobody.</summary>
+/// <summary>The mapping of certificates to users, and names that match no user.</summary>
 public sealed class PrincipalTests
 {
     private const string Account = "CN=Shop,CN=Users,DC=corp,DC=test";

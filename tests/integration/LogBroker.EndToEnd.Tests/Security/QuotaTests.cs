@@ -7,7 +7,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>Quotas at the doors. They are so low that a client would wait for hours, until the test takes them away.</summary>
+/// <summary>Quotas on the listeners. They are so low that a client would wait for hours unless the test removed them.</summary>
 [Collection(SecuredDefinition.Name)]
 public sealed class QuotaTests(SecuredServer secured)
 {

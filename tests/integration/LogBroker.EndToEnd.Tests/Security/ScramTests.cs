@@ -7,7 +7,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>The SCRAM exchange, with the example of RFC 7677, section 3; and what failures cost.</summary>
+/// <summary>The SCRAM exchange, with the example of RFC 7677, section 3, and the delays after failures.</summary>
 public sealed class ScramTests
 {
     private const string Own = "rOprNGfwEbeRWgbNEkqO";

@@ -8,7 +8,7 @@ using LogBroker.KafkaWire;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>TLS at the doors for clients, and the certificates that they refuse.</summary>
+/// <summary>TLS on the client listeners, and the certificates that they refuse.</summary>
 [Collection(SecuredDefinition.Name)]
 public sealed class TlsTests(SecuredServer secured)
 {

@@ -5,7 +5,7 @@ using LogBroker.KafkaWire;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>Tokens of an OpenID Connect provider at every door.</summary>
+/// <summary>Tokens of an OpenID Connect provider on every listener.</summary>
 [Collection(SecuredDefinition.Name)]
 public sealed class TokenTests(SecuredServer secured)
 {

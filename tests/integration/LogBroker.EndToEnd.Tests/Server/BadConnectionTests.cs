@@ -9,7 +9,7 @@ using LogBroker.Protocol.V1;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>What is no gRPC, or lies about its length, at the ports of a real broker.</summary>
+/// <summary>Input that is not gRPC, or declares a wrong length, on the ports of a real broker.</summary>
 [Collection(ServerDefinition.Name)]
 public sealed class BadConnectionTests(ServerFixture fixture) : IAsyncDisposable
 {
@@ -90,7 +90,7 @@ public sealed class BadConnectionTests(ServerFixture fixture) : IAsyncDisposable
             }
             catch (HttpRequestException)
             {
-                // The stream or the connection was cut, as it may be.
+                // The broker may also reset the stream or the connection.
             }
         }
 
@@ -123,7 +123,7 @@ public sealed class BadConnectionTests(ServerFixture fixture) : IAsyncDisposable
         }
         catch (SocketException)
         {
-            // Reset is closed as well.
+            // A reset counts as closed.
         }
     }
 

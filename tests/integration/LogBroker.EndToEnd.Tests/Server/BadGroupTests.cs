@@ -121,7 +121,7 @@ public sealed class BadGroupTests(ServerFixture fixture) : IAsyncDisposable
         using var member = await MemberStream.OpenAsync(_client, MemberStream.Open("g41", "m", "row41"));
         int epoch = await member.HoldAsync(await member.AssignmentAsync());
         await _client.CallAsync(TopicMethods.DeleteTopic, new DeleteTopicRequest { Name = "row41", TopicId = topic.TopicId });
-        // The member is told, and what it commits for the topic is refused by name; the group lives on.
+        // The member is notified, and its commits for the topic are refused. The group continues.
         JoinResponse told;
         do
         {

@@ -5,8 +5,8 @@ using LogBroker.Protocol.V1;
 namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>
-/// Records cost a broker process no memory of their own, from the socket to the file and back: with the number of batches fixed, six
-/// times the records allocate the same. What the runtime counts is read from the metrics of the running broker.
+/// The broker allocates nothing per record, from the socket to the file and back: with the number of batches fixed, six times the records
+/// allocate the same. The allocated bytes are read from the metrics of the running broker.
 /// </summary>
 public sealed class BrokerAllocationTests : IAsyncLifetime
 {
@@ -24,7 +24,7 @@ public sealed class BrokerAllocationTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        // What is called often is compiled anew, optimised, after 100 ms and 30 calls (hexadecimal), as anywhere but in these tests.
+        // Restores the tiered JIT defaults that the tests override: 100 ms and 30 calls. The values are hexadecimal.
         _server = await ServerProcess.StartAsync(
             environment: new() { ["DOTNET_TC_CallCountingDelayMs"] = "64", ["DOTNET_TC_CallCountThreshold"] = "1E" });
         _client = new TestClient(_server);
@@ -58,7 +58,7 @@ public sealed class BrokerAllocationTests : IAsyncLifetime
         await AssertNothingPerRecordAsync(records => FetchAllAsync($"out-{records}", records));
     }
 
-    /// <summary>Compares the least of some rounds, for what else the process allocates comes and goes.</summary>
+    /// <summary>Compares the minimum of several rounds, because the other allocations of the process vary.</summary>
     private async Task AssertNothingPerRecordAsync(Func<int, Task> run)
     {
         long few = long.MaxValue;

@@ -6,7 +6,7 @@ using LogBroker.Server.Services;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>The Cluster service says what the broker says, in the words of the proto.</summary>
+/// <summary>The Cluster service maps the broker's state to the proto messages.</summary>
 public sealed class ClusterServiceTests : IAsyncLifetime
 {
     private readonly CancellationToken _ct = TestContext.Current.CancellationToken;

@@ -6,7 +6,7 @@ using LogBroker.Server.Settings;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>Where configuration comes from, and what is said about the wrong kind.</summary>
+/// <summary>The sources of configuration, and the errors for invalid values.</summary>
 public sealed class ConfigurationTests
 {
     private static readonly Hashtable NoVariables = [];

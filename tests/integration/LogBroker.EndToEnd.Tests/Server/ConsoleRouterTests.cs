@@ -8,7 +8,7 @@ using LogBroker.Testing;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>Who gets the web console, and who is refused. Its pages are tested in tests/integration/LogBroker.WebConsole.Tests.</summary>
+/// <summary>Access to the web console. Its pages are tested in tests/integration/LogBroker.WebConsole.Tests.</summary>
 [Collection(ServerDefinition.Name)]
 public sealed class ConsoleRouterTests(ServerFixture fixture)
 {
@@ -56,7 +56,7 @@ public sealed class ConsoleRouterTests(ServerFixture fixture)
         Assert.False(await client.Topics.ListAsync(false, cancellation).AnyAsync(t => t.Name == "made-by-a-stranger", cancellation));
     }
 
-    /// <summary>The connection was closed behind such an answer without a word, and the client's next request on it failed.</summary>
+    /// <summary>The connection used to close unannounced after such a response, so the client's next request on it failed.</summary>
     [Theory]
     [InlineData("/console/api/topic?topic=t", "text/plain", 2)]
     [InlineData("/console/api/topic?topic=t", "application/json", 200_000)]
@@ -73,7 +73,7 @@ public sealed class ConsoleRouterTests(ServerFixture fixture)
         Assert.True(response.Headers.ConnectionClose);
     }
 
-    /// <summary>The advertised address is one where nobody listens, as behind the published port of a container.</summary>
+    /// <summary>Nothing listens at the advertised address, as in a container with a published port.</summary>
     [Fact]
     public async Task The_console_is_loaded_by_the_first_browser_and_reaches_its_node_whatever_address_is_advertised()
     {

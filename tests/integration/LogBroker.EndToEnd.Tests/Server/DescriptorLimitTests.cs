@@ -1,7 +1,7 @@
 namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>
-/// Partitions beyond the limit of open files. The broker ended as "Out of memory" when it had made them, and again at each start.
+/// More partitions than the open file limit. The broker used to crash with "Out of memory" after creating them, and at each start.
 /// </summary>
 public sealed class DescriptorLimitTests
 {

@@ -7,7 +7,7 @@ using LogBroker.Rpc;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>Too many files, too little memory, connections that say nothing: the broker lives and serves whoever behaves.</summary>
+/// <summary>The broker survives too many files, too little memory and idle connections, and serves well-behaved clients.</summary>
 public sealed class ExhaustionTests
 {
     private const int TriesMax = 3;
@@ -16,7 +16,9 @@ public sealed class ExhaustionTests
     private static readonly TimeSpan EndTime = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan BusyTime = TimeSpan.FromSeconds(1);
 
-    /// <summary>.NET cannot make a thread without a pipe, and ends the process as out of memory: then the scenario is made anew.</summary>
+    /// <summary>
+    /// .NET needs a pipe to create a thread, and without one ends the process as out of memory. The scenario is then repeated.
+    /// </summary>
     [Fact]
     public async Task Fault30_without_file_descriptors_the_broker_serves_connected_clients_and_recovers()
     {
@@ -75,7 +77,7 @@ public sealed class ExhaustionTests
             Assert.Equal(1, (await client.ProduceAsync("t", 0, "during")).Receipt.BaseOffset);
             Assert.Equal(2, (await client.FetchAsync("t", 0, 0)).HighWatermark);
 
-            // None at all, and somebody who waits to be accepted: that is no reason to try without a pause.
+            // With no descriptor left and a connection pending, the accept loop must not spin.
             await LimitAsync(open);
             sockets.Add(new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp));
             await sockets[^1].ConnectAsync(IPEndPoint.Parse(server.GrpcAddress));
@@ -113,7 +115,7 @@ public sealed class ExhaustionTests
         }
     }
 
-    /// <summary>.NET makes no thread without a descriptor, and ended the process when connections had taken all.</summary>
+    /// <summary>.NET needs a descriptor to create a thread, and used to end the process when connections had taken them all.</summary>
     [HeavyFact]
     public async Task Fault30_connections_leave_descriptors_for_files_and_probes()
     {
@@ -228,7 +230,7 @@ public sealed class ExhaustionTests
             {
                 sockets.Add(new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp));
                 await sockets[^1].ConnectAsync(IPEndPoint.Parse(server.GrpcAddress));
-                // Every other one begins the preface and never ends it.
+                // Every second connection sends an incomplete HTTP/2 preface.
                 if (i % 2 == 0)
                 {
                     await sockets[^1].SendAsync("PRI"u8.ToArray());
@@ -251,7 +253,9 @@ public sealed class ExhaustionTests
         Assert.Equal(1, (await other.FetchAsync("t", 0, 0)).HighWatermark);
     }
 
-    /// <summary>A server that has just started compiles for a while; one that tries without a pause never rests.</summary>
+    /// <summary>
+    /// Waits until CPU usage drops. A new server is busy with JIT compilation for a while, but one that spins stays busy.
+    /// </summary>
     private static async Task AssertComesToRestAsync(int processId)
     {
         using var process = Process.GetProcessById(processId);
@@ -260,7 +264,7 @@ public sealed class ExhaustionTests
         {
             process.Refresh();
             var before = process.TotalProcessorTime;
-            await Task.Delay(BusyTime); // because nothing is to happen in it
+            await Task.Delay(BusyTime); // because CPU usage is measured over this time
             process.Refresh();
             used = process.TotalProcessorTime - before;
         }
@@ -279,7 +283,7 @@ public sealed class ExhaustionTests
         }
         catch (SocketException)
         {
-            // Reset is closed as well.
+            // A reset counts as closed.
         }
     }
 }

@@ -6,7 +6,7 @@ namespace LogBroker.EndToEnd.Tests;
 /// <summary>The last line and the exit code of a broker that cannot continue.</summary>
 public sealed class FatalLineTests
 {
-    /// <summary>An overflow told the operator to check the disk, and had the code after which systemd does not restart.</summary>
+    /// <summary>An overflow used to be reported as a disk failure, with the exit code after which systemd does not restart.</summary>
     [Fact]
     public void A_bug_has_its_stack_trace_and_does_not_blame_the_disk()
     {

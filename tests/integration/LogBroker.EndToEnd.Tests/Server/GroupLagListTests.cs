@@ -5,7 +5,7 @@ using LogBroker.KafkaWire;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>The lag of all groups at once, as <c>top</c> asks for it.</summary>
+/// <summary>The lag of all groups at once, as <c>top</c> requests it.</summary>
 public sealed class GroupLagListTests
 {
     private const int Groups = 100;

@@ -271,7 +271,7 @@ public sealed class HealthAndMetricsTests(ServerFixture fixture) : IClassFixture
         return stream;
     }
 
-    /// <summary>Five keys, two of which are got, and all scanned.</summary>
+    /// <summary>Writes five keys, gets two of them, and scans all.</summary>
     private async Task FillTableAsync(string topic)
     {
         await using var client = new LogBrokerClient(fixture.Server.GrpcAddress);

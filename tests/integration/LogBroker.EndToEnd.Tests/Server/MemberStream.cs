@@ -35,7 +35,7 @@ internal sealed class MemberStream : IDisposable
         return next.Assignment;
     }
 
-    /// <summary>Says that the member holds what it was assigned; the epoch that the answer names.</summary>
+    /// <summary>Acknowledges the member's assignment, and returns the epoch of the response.</summary>
     public async Task<int> HoldAsync(Assignment assignment)
     {
         var heartbeat = new JoinHeartbeat { MemberEpoch = assignment.MemberEpoch, Seen = assignment.Number, HasHeld = true };
@@ -53,7 +53,7 @@ internal sealed class MemberStream : IDisposable
         return await _stream.ResponseStream.MoveNext(timeout.Token) ? _stream.ResponseStream.Current : null;
     }
 
-    /// <summary>Expects that the stream ends with an error; its status, reason and message.</summary>
+    /// <summary>Expects the stream to end with an error, and returns its status, reason and message.</summary>
     public async Task<(StatusCode Code, string Reason, string Message)> RefusedAsync() =>
         TestClient.Explain(await Assert.ThrowsAsync<RpcException>(async () => await NextOrEndAsync()));
 

@@ -25,7 +25,7 @@ internal sealed record MetricsPage(IReadOnlyList<(string Name, string Labels, do
         return new MetricsPage(samples);
     }
 
-    /// <summary>Scrapes until something holds, for at most 30 seconds.</summary>
+    /// <summary>Scrapes until the condition holds, for at most 30 seconds.</summary>
     public static async Task<MetricsPage> UntilAsync(ServerProcess server, Func<MetricsPage, bool> holds)
     {
         MetricsPage? page = null;

@@ -34,7 +34,7 @@ public sealed class MountTests
         Assert.Equal("DISK_FULL", TestClient.Explain(ack.Error).Reason);
         Assert.Contains(ack.Error.Details, detail => detail.Is(Google.Rpc.RetryInfo.Descriptor));
 
-        // Reads go on, and the probe says why no producer should come.
+        // Reads continue, and the probe reports why producers are refused.
         Assert.Equal("first", TestClient.Records((await client.FetchAsync("t", 0, 0)).Batches)[0].Value);
         Assert.Equal(written, (await client.FetchAsync("t", 0, 0)).HighWatermark);
         using var probe = await http.GetAsync(server.HttpUri("/healthz/ready"));

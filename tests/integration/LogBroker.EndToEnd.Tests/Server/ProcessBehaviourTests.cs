@@ -3,7 +3,7 @@ using LogBroker.Protocol.V1;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>What a running broker says and does besides its work: heartbeats, logs, and the end at a second signal.</summary>
+/// <summary>Heartbeats and logs of a running broker, and its exit on a second signal.</summary>
 public sealed class ProcessBehaviourTests
 {
     private static readonly TimeSpan EndTime = TimeSpan.FromSeconds(30);
@@ -66,7 +66,7 @@ public sealed class ProcessBehaviourTests
                 await client.ProduceAsync("t", 0, body);
             }
 
-            // A reader that does not read holds the stop up for as long as it may.
+            // A stalled reader delays the stop until the time limit.
             using var read = client.Channel.ServerStreaming(
                 ConsumerMethods.Read, new ReadRequest { Topic = "t", From = new Position { Start = new Position.Types.Anchor() } });
             Assert.True(await read.ResponseStream.MoveNext());

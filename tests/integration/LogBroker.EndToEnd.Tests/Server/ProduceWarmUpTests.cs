@@ -4,7 +4,7 @@ using LogBroker.Server.Services;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>What a node of a cluster runs once after its start.</summary>
+/// <summary>The JIT warm-up that a cluster node runs once after its start.</summary>
 public sealed class ProduceWarmUpTests
 {
     /// <summary>Any other refusal means that the check of the batch ended early, and the rest of it was not run.</summary>

@@ -46,7 +46,7 @@ public sealed class SavedConfigurationTests
         Assert.Equal("r1", config!.Text(ConfigTable.NodeRack));
     }
 
-    /// <summary>Nodes whose files differ in it refuse each other, and the files look the same.</summary>
+    /// <summary>Nodes whose secrets differ only in the byte-order mark refuse each other, although the files look the same.</summary>
     [Fact]
     public void AByteOrderMarkInASecretIsDetected()
     {

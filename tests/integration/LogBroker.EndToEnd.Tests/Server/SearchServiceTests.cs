@@ -70,7 +70,7 @@ public sealed class SearchServiceTests(ServerFixture fixture)
         Assert.False(steps[^1].IsCompleted);
     }
 
-    /// <summary>It was called done at the high watermark that a new leader had as a follower, and missed the matches behind it.</summary>
+    /// <summary>A search used to end at the high watermark that a new leader had as a follower, and missed the matches after it.</summary>
     [Fact]
     public async Task A_leader_that_does_not_know_its_high_watermark_yet_does_not_end_a_search()
     {
@@ -125,7 +125,7 @@ public sealed class SearchServiceTests(ServerFixture fixture)
         return responses;
     }
 
-    /// <summary>Elected, and its epoch is not committed: it serves fetches up to offset 900, and tells no offsets.</summary>
+    /// <summary>A new leader whose epoch is not committed. It serves fetches up to offset 900, and refuses to list offsets.</summary>
     public class NewLeader : DispatchProxy
     {
         protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => targetMethod!.Name switch

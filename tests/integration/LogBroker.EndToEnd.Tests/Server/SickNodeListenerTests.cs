@@ -16,7 +16,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>What the listeners of a node tell probes and clients when something is wrong.</summary>
+/// <summary>The responses of an unhealthy node to probes and clients.</summary>
 public sealed class SickNodeListenerTests
 {
     private static readonly BrokerError TryAgain = new(ErrorCode.NotLeader, "try again");

@@ -4,7 +4,9 @@ using System.Text.Json.Nodes;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>Starts that are refused: one line with place, key, value and remedy, a fitting exit code, nothing half-created.</summary>
+/// <summary>
+/// A refused start prints one line with source, key, value and remedy, sets a fitting exit code, and leaves no partial files.
+/// </summary>
 public sealed class StartRefusalTests
 {
     [Theory]
@@ -35,7 +37,7 @@ public sealed class StartRefusalTests
         File.WriteAllText(directory.File("file"), "x");
         var result = await RunAsync(directory.File("file/data"));
         Assert.Contains(directory.File("file"), OneLine(result, 78), StringComparison.Ordinal);
-        // A read-only place, for root too: /proc takes no directories.
+        // Not even root can create a directory in /proc.
         Assert.Contains("/proc/logbroker", OneLine(await RunAsync("/proc/logbroker/data"), 78), StringComparison.Ordinal);
     }
 
@@ -102,7 +104,7 @@ public sealed class StartRefusalTests
         string meta = File.ReadAllText(Path.Combine(copy, "meta.json"));
         string line = OneLine(await RunAsync(copy, "--node:id", "2"), 78);
         Assert.Contains(copy, line, StringComparison.Ordinal);
-        // Both ids, wherever else a digit may stand in the line.
+        // Matches both node ids exactly, because the line may contain other digits.
         Assert.Matches(@"\bnode 1\b", line);
         Assert.Matches(@"\bnode 2\b", line);
         Assert.Equal(meta, File.ReadAllText(Path.Combine(copy, "meta.json")));

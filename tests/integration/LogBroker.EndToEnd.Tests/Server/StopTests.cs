@@ -6,7 +6,7 @@ using LogBroker.Rpc;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>Signals: what is in flight is finished, logs are trimmed, the exit code is 0.</summary>
+/// <summary>After a signal the broker finishes requests in flight, trims its logs, and exits with 0.</summary>
 public sealed class StopTests
 {
     private static readonly TimeSpan StopTime = TimeSpan.FromSeconds(10);
@@ -47,7 +47,7 @@ public sealed class StopTests
         var batch = new ProduceBatch { CorrelationId = 7, Topic = "t", Records = TestClient.Batch("last") };
         server.Signal(15);
         Assert.NotNull((await TestClient.NextAsync(produce)).GoAway);
-        // What a client had under way when it heard of it is still taken.
+        // A batch that was in flight when the client got the GoAway is still accepted.
         await produce.RequestStream.WriteAsync(new ProduceRequest { Batch = batch });
         var ack = (await TestClient.NextAsync(produce)).Ack;
         Assert.Equal((7UL, ProduceAck.ResultOneofCase.Receipt), (ack.CorrelationId, ack.ResultCase));
@@ -77,7 +77,7 @@ public sealed class StopTests
             await client.ProduceAsync("t", 0, large);
         }
 
-        // A reader that stops reading: what is under way to it holds the node in its stop for as long as the test needs.
+        // A stalled reader. Its responses in flight keep the node in the stopping state for as long as the test needs.
         await using var narrow = GrpcChannel.ForAddress(server.GrpcUri, new GrpcChannelOptions { StreamWindowBytes = 65_535 });
         using var read = narrow.ServerStreaming(
             ConsumerMethods.Read, new ReadRequest { Topic = "t", From = new Position { Start = new Position.Types.Anchor() } });

@@ -6,8 +6,8 @@ using LogBroker.Server.Services;
 namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>
-/// A member that is being told something when its node stops. The write was cancelled, for which Kestrel resets the stream: the member
-/// heard INTERNAL, which is for good, instead of that it is to look for another coordinator.
+/// A node stops while it writes to a member's stream. The write used to be cancelled, so Kestrel reset the stream. The member then got
+/// INTERNAL, which is fatal, instead of a GoAway that makes it look for another coordinator.
 /// </summary>
 public sealed class StoppedJoinTests
 {
@@ -45,7 +45,7 @@ public sealed class StoppedJoinTests
         }
     }
 
-    /// <summary>Says nothing, and reads when it is told to.</summary>
+    /// <summary>A member that sends nothing, and reads only when the test lets it.</summary>
     private sealed class SlowMember : IAsyncStreamReader<JoinRequest>, IServerStreamWriter<JoinResponse>
     {
         private readonly TaskCompletionSource<CancellationToken> _writing = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -76,7 +76,7 @@ public sealed class StoppedJoinTests
         }
     }
 
-    /// <summary>The call of a client that stays.</summary>
+    /// <summary>The call context of a client that stays connected.</summary>
     private sealed class StayingContext : ServerCallContext
     {
         protected override string MethodCore => "/logbroker.v1.Groups/Join";

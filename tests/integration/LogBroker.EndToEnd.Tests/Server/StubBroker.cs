@@ -13,19 +13,19 @@ using LogBroker.Views;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>A broker that says of its cluster what a test tells it to say, and does nothing else.</summary>
+/// <summary>A broker that reports the cluster state that a test sets, and does nothing else.</summary>
 internal sealed class StubBroker(int nodeId) : IBroker
 {
-    /// <summary>What it says.</summary>
+    /// <summary>The cluster state that it reports.</summary>
     public ClusterDescription Cluster { get; set; } = new(new ClusterId(Guid.Empty), new NodeId(nodeId), new NodeId(1), [], []);
 
-    /// <summary>What a transfer does.</summary>
+    /// <summary>Handles a leadership transfer.</summary>
     public Func<TopicPartition, NodeId, Result<NodeId>> Transfer { get; set; } = (_, to) => to;
 
-    /// <summary>What draining does.</summary>
+    /// <summary>Handles a drain request.</summary>
     public Func<NodeId, bool, BrokerError?> Drain { get; set; } = (_, _) => null;
 
-    /// <summary>What is known of a topic.</summary>
+    /// <summary>Describes a topic.</summary>
     public Func<string, Result<TopicDescription>> Describe { get; set; } = name =>
         new BrokerError(ErrorCode.UnknownTopicOrPartition, $"topic {name} does not exist");
 
@@ -59,7 +59,7 @@ internal sealed class StubBroker(int nodeId) : IBroker
 
     public IAccess Access => throw new NotSupportedException();
 
-    /// <summary>What changes of nodes and replicas do.</summary>
+    /// <summary>Handles changes of nodes and replicas.</summary>
     public IMoves Moves { get => field ?? throw new NotSupportedException(); set; }
 
     public Task<Result<PartitionRecoveryPlan>> RecoverPartition(RecoverPartitionCommand command, CancellationToken cancellation) =>
@@ -67,9 +67,9 @@ internal sealed class StubBroker(int nodeId) : IBroker
 
     public INodeCalls NodeCalls => throw new NotSupportedException();
 
-    /// <summary>So many questions for the status come too early.</summary>
     public int PartitionsLeaderless { get; set; }
 
+    /// <summary>The number of status requests that fail because the node is not ready yet.</summary>
     public int StatusRefusals { get; set; }
 
     public BrokerStatus Status => StatusRefusals-- > 0
@@ -142,7 +142,7 @@ internal sealed class StubBroker(int nodeId) : IBroker
         TopicPartition partition, Offset before, bool validateOnly, CancellationToken cancellation) => throw new NotSupportedException();
 }
 
-/// <summary>A <see cref="StubBroker"/> behind the real services, on a free port of the loopback.</summary>
+/// <summary>The real services on top of a <see cref="StubBroker"/>, on a free loopback port.</summary>
 internal sealed class StubNode : IAsyncDisposable
 {
     private readonly GrpcServer _server;

@@ -5,8 +5,8 @@ using LogBroker.Replication;
 namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>
-/// Three <see cref="StubNode"/>s that are one cluster: node 1 is the controller and leads orders/0, node 2 leads orders/1, and behind
-/// node 2 node 3 lags. Leaders move when they are told to, and a node that does not lead refuses as a real one does.
+/// A cluster of three <see cref="StubNode"/>s. Node 1 is the controller and leads orders/0. Node 2 leads orders/1, where node 3 lags.
+/// Leadership moves on request, and a node that does not lead refuses as a real one does.
 /// </summary>
 internal sealed class StubCluster : IAsyncDisposable
 {
@@ -17,10 +17,10 @@ internal sealed class StubCluster : IAsyncDisposable
 
     public List<StubNode> Nodes { get; } = [];
 
-    /// <summary>False: refusals say the number of the leader and not its address.</summary>
+    /// <summary>If false, refusals have the leader's id but not its address.</summary>
     public bool TellsAddresses { get; set; } = true;
 
-    /// <summary>Who leads a partition of orders; 0 for nobody.</summary>
+    /// <summary>The leader of a partition of orders; 0 for none.</summary>
     public int this[int partition]
     {
         get => _leaders[partition];
@@ -49,7 +49,7 @@ internal sealed class StubCluster : IAsyncDisposable
         return cluster;
     }
 
-    /// <summary>Tells all nodes how things are.</summary>
+    /// <summary>Updates all nodes with the current state.</summary>
     public void Publish()
     {
         foreach (StubNode node in Nodes)

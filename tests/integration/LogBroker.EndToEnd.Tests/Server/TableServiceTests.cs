@@ -6,7 +6,7 @@ using LogBroker.Rpc;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>logbroker.v1.Tables of a real broker, with its views in RocksDB.</summary>
+/// <summary>logbroker.v1.Tables of a real broker, with its materialized tables in RocksDB.</summary>
 public sealed class TableServiceTests
 {
     [Fact]

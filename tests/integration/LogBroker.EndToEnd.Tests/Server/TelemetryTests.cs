@@ -79,7 +79,7 @@ public sealed class TelemetryTests
         Assert.Equal(0, await server.StopAsync());
     }
 
-    /// <summary>Keeps what came, and wakes whoever waits for a text in it.</summary>
+    /// <summary>Stores the received data, and wakes callers that wait for a text in it.</summary>
     private sealed class Sink
     {
         private readonly ConcurrentBag<(string Signal, string Body)> _bodies = [];

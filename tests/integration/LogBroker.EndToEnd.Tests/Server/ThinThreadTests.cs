@@ -2,7 +2,7 @@ using LogBroker.Protocol.V1;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>The shortest way through everything: one record in, acknowledged as fsynced, kill -9, start again, the record out.</summary>
+/// <summary>The shortest end-to-end path: produce one record with fsync, kill -9, restart, and read the record.</summary>
 public sealed class ThinThreadTests
 {
     [Fact]
@@ -26,7 +26,7 @@ public sealed class ThinThreadTests
         Assert.Null(fetched.Error);
         Assert.Equal(1, fetched.HighWatermark);
         Assert.Equal([(0L, "hello")], TestClient.Records(fetched.Batches));
-        // A new leader epoch begins at each start; offsets go on without a gap.
+        // A new leader epoch begins at each start. Offsets continue without a gap.
         var next = await reader.ProduceAsync("orders", 0, "again");
         Assert.Equal((1, 2), (next.Receipt.BaseOffset, next.Receipt.LeaderEpoch));
         Assert.Equal(0, await second.StopAsync());

@@ -5,7 +5,7 @@ using static LogBroker.EndToEnd.Tests.RawFetchStream;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>Direct connections at a real broker: their tickets, and their ends.</summary>
+/// <summary>The tickets and the closing of direct connections, on a real broker.</summary>
 [Collection(ServerDefinition.Name)]
 public sealed class DirectConnectionTests(ServerFixture fixture)
 {

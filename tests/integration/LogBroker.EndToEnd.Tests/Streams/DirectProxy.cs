@@ -4,7 +4,7 @@ using System.Net.Sockets;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>What a proxy does with a connection that is not HTTP/2.</summary>
+/// <summary>The ways in which a proxy may treat a connection that is not HTTP/2.</summary>
 public enum ProxyManner
 {
     Forwards,
@@ -12,7 +12,7 @@ public enum ProxyManner
     Ignores,
 }
 
-/// <summary>A TCP proxy before the gRPC port of a test's broker. It forwards HTTP/2, and treats direct connections in its manner.</summary>
+/// <summary>A TCP proxy for the gRPC port of a test's broker. It forwards HTTP/2, and treats direct connections as configured.</summary>
 internal sealed class DirectProxy : IDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);

@@ -14,7 +14,7 @@ internal sealed class RawFetchStream(GrpcChannel channel, bool allowsDirect = tr
 
     public async Task SendAsync(StreamFetchRequest request) => await Call.RequestStream.WriteAsync(request);
 
-    /// <summary>The next response that is no heartbeat.</summary>
+    /// <summary>The next response that is not a heartbeat.</summary>
     public async Task<FetchedPartition[]> NextAsync()
     {
         do

@@ -62,7 +62,7 @@ public sealed class StreamFetchTests(ServerFixture fixture) : IAsyncDisposable
         Assert.Equal(["1:a", "2:OFFSET_OUT_OF_RANGE"], await RestAsync(stream));
     }
 
-    /// <summary>A removal once began the wait anew, and the client took the late heartbeat for a broker that hangs.</summary>
+    /// <summary>A removal used to restart the wait, and the client mistook the late heartbeat for a hung broker.</summary>
     [Fact]
     public void A_removal_delays_no_heartbeat()
     {

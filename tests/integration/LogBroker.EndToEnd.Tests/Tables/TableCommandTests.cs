@@ -3,7 +3,7 @@ using LogBroker.Client;
 
 namespace LogBroker.EndToEnd.Tests.Tables;
 
-/// <summary>A compacted topic of a real broker by key, by the SDK and by the command line.</summary>
+/// <summary>Reads a compacted topic of a real broker by key, with the SDK and with the CLI.</summary>
 [Collection(Cli.CliBrokerDefinition.Name)]
 public sealed class TableCommandTests(Cli.CliBroker broker)
 {

@@ -135,7 +135,7 @@ public sealed class OperationTests(Chromium browser, SecuredCluster cluster)
         await Assert.ThrowsAnyAsync<LogBrokerException>(() => open.CommitAsync(Cancellation));
     }
 
-    /// <summary>The way of a new user: from the group to the failure, to the original, and back to the handler.</summary>
+    /// <summary>The path of a new user: from the group to the failure, to the original, and back to the handler.</summary>
     [HeavyFact]
     public async Task A_dead_letter_is_explained_replayed_for_its_group_and_copied_for_all()
     {

@@ -3,7 +3,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace LogBroker.WebConsole.Tests;
 
-/// <summary>The same page of a secured cluster in two tabs: one of a user who may only look, and one of an administrator.</summary>
+/// <summary>The same page of a secured cluster in two tabs: one of a read-only user, and one of an administrator.</summary>
 public sealed class TwoUsers(SecuredCluster cluster, Tab viewer, Tab admin) : IAsyncDisposable
 {
     public Tab Viewer => viewer;
@@ -16,7 +16,7 @@ public sealed class TwoUsers(SecuredCluster cluster, Tab viewer, Tab admin) : IA
     public Task GoAsync(string path) => Task.WhenAll(viewer.Page.GotoAsync(path), admin.Page.GotoAsync(path));
 
     /// <summary>
-    /// Does an operation as both. The viewer must be refused, with the plan or at its confirmation. The administrator's plan must change
+    /// Does an operation as both users. The viewer must be refused, with the plan or at its confirmation. The administrator's plan must change
     /// nothing until it is confirmed.
     /// </summary>
     /// <param name="open">Leads to the plan.</param>

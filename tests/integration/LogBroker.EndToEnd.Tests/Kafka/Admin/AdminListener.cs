@@ -12,10 +12,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>
-/// All handlers of Kafka's requests on a broker in this process. They are asked as a connection asks them: with the bytes of a request, and
-/// the answer is read from its bytes.
-/// </summary>
+/// <summary>All Kafka request handlers on an in-process broker. Requests and responses are serialized, as on a connection.</summary>
 internal sealed class AdminListener : IAsyncDisposable
 {
     public const string Address = "broker.example:9092";
@@ -32,7 +29,7 @@ internal sealed class AdminListener : IAsyncDisposable
 
     public Broker Broker { get; }
 
-    /// <summary>Opens a broker alone on a simulated disk.</summary>
+    /// <summary>Opens a single-node cluster on a simulated disk.</summary>
     /// <param name="written">Keys of the node's configuration.</param>
     public static async Task<AdminListener> OpenAsync(params (string Key, string Value)[] written)
     {
@@ -59,7 +56,7 @@ internal sealed class AdminListener : IAsyncDisposable
         return new AdminListener(opened.Value, config!);
     }
 
-    /// <summary>The answer to a request.</summary>
+    /// <summary>Sends a request and returns its response.</summary>
     public async Task<TResponse> AskAsync<TResponse>(KafkaApi api, short version, IKafkaMessage request)
         where TResponse : IKafkaMessage<TResponse>
     {
@@ -73,7 +70,7 @@ internal sealed class AdminListener : IAsyncDisposable
         return Read<TResponse>(bytes, version);
     }
 
-    /// <summary>Creates a topic by the broker itself.</summary>
+    /// <summary>Creates a topic directly on the broker.</summary>
     public async Task<TopicDescription> CreateAsync(string name, int partitions = 1, params (string Key, string Value)[] config)
     {
         Result<TopicDescription> created = await Broker.CreateTopic(

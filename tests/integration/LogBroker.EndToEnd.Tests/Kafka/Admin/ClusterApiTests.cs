@@ -2,7 +2,7 @@ using LogBroker.Kafka;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>What Kafka's tools ask of directories, replicas and leaders.</summary>
+/// <summary>The requests of Kafka's tools about log directories, replicas and leaders.</summary>
 public sealed class ClusterApiTests : IAsyncLifetime
 {
     private AdminListener _listener = null!;
@@ -95,7 +95,7 @@ public sealed class ClusterApiTests : IAsyncLifetime
         response = await _listener.AskAsync<ElectLeadersResponse>(KafkaApi.ElectLeaders, 1, request);
         Assert.Equal([84, 3], response.ReplicaElectionResults[0].PartitionResult.Select(p => (int)p.ErrorCode));
 
-        request.TopicPartitions = null; // all: those with nothing to do are left out
+        request.TopicPartitions = null; // a request for all omits partitions that need no election
         Assert.Empty((await _listener.AskAsync<ElectLeadersResponse>(KafkaApi.ElectLeaders, 2, request)).ReplicaElectionResults);
     }
 

@@ -3,7 +3,7 @@ using LogBroker.Metadata;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>What Kafka clients are told of nodes, topics and partitions.</summary>
+/// <summary>The metadata of nodes, topics and partitions that Kafka clients get.</summary>
 public sealed class MetadataTests
 {
     [Fact]
@@ -99,7 +99,7 @@ public sealed class MetadataTests
     {
         await using AdminListener listener = await AdminListener.OpenAsync(("Kafka:AutoCreateTopics", "false"));
         Assert.Equal(3, (await AskAsync(listener, 12, "new")).Topics[0].ErrorCode);
-        await listener.CreateAsync("new"); // would be there already
+        await listener.CreateAsync("new"); // fails if it had been auto-created
     }
 
     [Fact]

@@ -26,7 +26,7 @@ internal sealed class ThreeKafkaNodes : IAsyncDisposable
         {
             await Task.WhenAll(cluster.StartAsync(0), cluster.StartAsync(1), cluster.StartAsync(2));
 
-            // A node knows itself before it has registered: two of them together know that all have.
+            // A node lists itself even before it has registered, so two nodes must be checked to know that all have.
             await Wait.UntilAsync(() => cluster.ListsAllNodesAsync(0));
             await Wait.UntilAsync(() => cluster.ListsAllNodesAsync(1));
             return cluster;
@@ -38,7 +38,7 @@ internal sealed class ThreeKafkaNodes : IAsyncDisposable
         }
     }
 
-    /// <summary>Starts a node, on the disk that it had.</summary>
+    /// <summary>Starts a node on its previous data directory.</summary>
     public async Task StartAsync(int at)
     {
         string peers = string.Join(',', _peerPorts.Select((port, i) => $"{i + 1}@127.0.0.1:{_ports.Numbers[port]}"));
@@ -60,7 +60,7 @@ internal sealed class ThreeKafkaNodes : IAsyncDisposable
         Nodes[at] = null;
     }
 
-    /// <summary>Asks a node as a client does that knows no other.</summary>
+    /// <summary>Sends a request to this node only.</summary>
     public async Task<TAnswer> AskAsync<TAnswer>(int at, IKafkaMessage request, short version)
         where TAnswer : IKafkaMessage<TAnswer>
     {
@@ -68,7 +68,7 @@ internal sealed class ThreeKafkaNodes : IAsyncDisposable
         return await connection.AskAsync<TAnswer>(request, version);
     }
 
-    /// <summary>What a node says of topics; of none when none are named.</summary>
+    /// <summary>A node's metadata for the given topics. Without names, it has no topics.</summary>
     public Task<MetadataResponse> MetadataAsync(int at, params string[] topics) => AskAsync<MetadataResponse>(
         at,
         new MetadataRequest
@@ -78,7 +78,7 @@ internal sealed class ThreeKafkaNodes : IAsyncDisposable
         },
         12);
 
-    /// <summary>Waits until a node says what is waited for.</summary>
+    /// <summary>Waits until a node's metadata satisfies the condition.</summary>
     public async Task<MetadataResponse> UntilAsync(int at, Func<MetadataResponse, bool> holds, params string[] topics)
     {
         MetadataResponse response = null!;

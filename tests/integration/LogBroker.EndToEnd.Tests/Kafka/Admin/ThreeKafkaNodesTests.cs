@@ -3,7 +3,7 @@ using LogBroker.Kafka;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>Administration of three nodes through whichever of them is asked.</summary>
+/// <summary>Administration of three nodes through any one of them.</summary>
 public sealed class ThreeKafkaNodesTests
 {
     [Fact]
@@ -12,7 +12,7 @@ public sealed class ThreeKafkaNodesTests
         await using ThreeKafkaNodes cluster = await ThreeKafkaNodes.StartAsync();
         for (int at = 0; at < 3; at++)
         {
-            // Chosen replicas, so that it is known who leads.
+            // The replicas are explicit, so the test knows the leader.
             string name = $"t{at}";
             CreateTopicsResponse created = await cluster.AskAsync<CreateTopicsResponse>(at, Topic(name, [3, 1, 2]), 7);
             Assert.True(created.Topics[0].ErrorCode == 0, created.Topics[0].ErrorMessage);
@@ -38,7 +38,7 @@ public sealed class ThreeKafkaNodesTests
         }
     }
 
-    /// <summary>kafka-transactions find-hanging asks one node about all its replicas.</summary>
+    /// <summary>kafka-transactions find-hanging queries one node about all its replicas.</summary>
     [Fact]
     public async Task Followers_describe_the_producers_of_their_replicas()
     {
@@ -79,7 +79,7 @@ public sealed class ThreeKafkaNodesTests
         Assert.Equal(0, (await cluster.AskAsync<CreateTopicsResponse>(0, Topic("t", [3, 1, 2]), 7)).Topics[0].ErrorCode);
         await cluster.UntilAsync(0, a => a.Topics[0].Partitions is [{ LeaderId: 3 }], "t");
 
-        // A draining node gets its leaderships back only when somebody asks for it.
+        // A draining node gets its leaderships back only through an explicit election.
         await using var client = new LogBrokerClient(string.Join(',', cluster.Nodes.Select(n => n!.GrpcAddress)));
         await client.Cluster.SetDrainingAsync(3, true);
         MetadataResponse moved = await cluster.UntilAsync(0, a => a.Topics[0].Partitions is [{ LeaderId: 1 or 2 }], "t");

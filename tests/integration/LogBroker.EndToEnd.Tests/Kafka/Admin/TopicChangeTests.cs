@@ -3,7 +3,7 @@ using LogBroker.Replication;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>Kafka clients create, grow and delete topics. Each thing in a request succeeds or fails for itself.</summary>
+/// <summary>Kafka clients create, grow and delete topics. Each topic in a request succeeds or fails independently.</summary>
 public sealed class TopicChangeTests : IAsyncLifetime
 {
     private AdminListener _listener = null!;

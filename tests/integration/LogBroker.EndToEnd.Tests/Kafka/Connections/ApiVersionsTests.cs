@@ -4,7 +4,7 @@ using LogBroker.KafkaWire;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>How Kafka clients find out what they may send.</summary>
+/// <summary>ApiVersions, from which Kafka clients learn the supported requests.</summary>
 public sealed class ApiVersionsTests
 {
     [Theory]
@@ -36,7 +36,7 @@ public sealed class ApiVersionsTests
         await client.SendBytesAsync(KafkaConnection.FrameOf(new KafkaHeader(18, version, 42, "new"), new ApiVersionsRequest()));
         Assert.Equal([0, 0, 0, 42, 0, 35, 0, 0, 0, 1, 0, 18, 0, 0, 0, 4], await client.ReceiveFrameAsync());
 
-        // The client asks again on the same connection.
+        // The client retries on the same connection.
         Assert.Equal(0, (await client.AskAsync<ApiVersionsResponse>(new ApiVersionsRequest(), version: 0)).ErrorCode);
     }
 
@@ -65,7 +65,7 @@ public sealed class ApiVersionsTests
         ApiVersionsResponse response = await listener.AskAsync<ApiVersionsResponse>(KafkaApi.ApiVersions, 0, request);
         var served = response.ApiKeys.ToDictionary(api => (KafkaApi)api.ApiKey, api => (Min: api.MinVersion, Max: api.MaxVersion));
 
-        // librdkafka before 2.11.1 looks for these single versions, and does without compression and more when one is missing.
+        // librdkafka before 2.11.1 looks for these exact versions, and disables compression and other features if one is missing.
         (KafkaApi Api, short Version)[] sought =
         [
             (KafkaApi.Produce, 0), (KafkaApi.Produce, 3), (KafkaApi.Produce, 7), (KafkaApi.Fetch, 4), (KafkaApi.Fetch, 10),

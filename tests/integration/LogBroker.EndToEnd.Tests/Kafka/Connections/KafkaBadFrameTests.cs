@@ -5,7 +5,7 @@ using LogBroker.KafkaWire;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>What is no request of Kafka's protocol closes its connection without an answer, and does no harm to others.</summary>
+/// <summary>An invalid Kafka frame closes its connection without a response, and does not affect other connections.</summary>
 public sealed class KafkaBadFrameTests
 {
     private const int RequestBytesMax = 1024 * 1024;

@@ -5,7 +5,7 @@ using LogBroker.KafkaWire;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>What a Kafka client may take of the server, and for how long.</summary>
+/// <summary>The connection, memory and time limits for Kafka clients.</summary>
 public sealed class KafkaLimitTests
 {
     private static readonly TimeSpan Short = TimeSpan.FromMilliseconds(1);
@@ -56,7 +56,7 @@ public sealed class KafkaLimitTests
         await waiting.SendAsync(new HeartbeatRequest(), version: 0);
         await Wait.UntilAsync(() => handler.Begun.Count == 1);
 
-        // The server closes this one when it looks for idle connections, and looks at the other one at the same time.
+        // The idle check that closes this connection also examines the other one.
         await using KafkaConnection idle = await server.ConnectAsync();
         Assert.Null(await idle.ReceiveFrameAsync());
         response.SetResult(new HeartbeatResponse { ErrorCode = 27 });

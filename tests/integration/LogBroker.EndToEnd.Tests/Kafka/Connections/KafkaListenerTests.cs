@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>Where a node serves Kafka clients, and what it does when that place is taken.</summary>
+/// <summary>The address of the Kafka listener, and the fallback when its port is in use.</summary>
 public sealed class KafkaListenerTests
 {
     private const int UsualPort = 9092;
@@ -101,7 +101,7 @@ public sealed class KafkaListenerTests
         return options!;
     }
 
-    /// <summary>Listens on a port; null when somebody else does, which is as good.</summary>
+    /// <summary>Occupies a port. Returns null if it is already in use, which serves the test equally well.</summary>
     private static Socket? Take(int port)
     {
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);

@@ -5,7 +5,7 @@ using LogBroker.Server.Metrics;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>What operators see of Kafka clients.</summary>
+/// <summary>The metrics of the Kafka listener.</summary>
 public sealed class KafkaMetricsTests
 {
     [Fact]
@@ -21,7 +21,7 @@ public sealed class KafkaMetricsTests
             await client.AskAsync<ApiVersionsResponse>(name, version: 3);
             await client.AskAsync<HeartbeatResponse>(new HeartbeatRequest(), version: 4);
 
-            // The server counts a request a moment after its client has the answer.
+            // The server counts a request shortly after the client has received the response.
             await Wait.UntilAsync(() => Page(collector).Contains("logbroker_kafka_connections{software=\"metrics-test\"} 1\n"));
         }
 

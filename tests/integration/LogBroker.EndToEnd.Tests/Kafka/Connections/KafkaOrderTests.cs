@@ -4,7 +4,7 @@ using LogBroker.KafkaWire;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>Requests of one Kafka client: which begins when, and that answers leave in their order.</summary>
+/// <summary>The order in which the requests of one Kafka connection start and their responses are sent.</summary>
 public sealed class KafkaOrderTests
 {
     [Fact]
@@ -127,7 +127,7 @@ public sealed class KafkaOrderTests
     {
         var handler = new TestHandler(async (_, call) =>
         {
-            await Task.Delay(Timeout.Infinite, call.Aborted); // because nothing but the end of the call ends it
+            await Task.Delay(Timeout.Infinite, call.Aborted); // because it must wait until the call is cancelled
             return null;
         });
         await using TestKafkaServer server = await TestKafkaServer.StartAsync(handler);

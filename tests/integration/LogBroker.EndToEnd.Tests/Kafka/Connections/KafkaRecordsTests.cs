@@ -10,7 +10,7 @@ using LogBroker.Storage;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>Records on their way from the socket to the log and back: every byte is where it belongs, without a copy of ours.</summary>
+/// <summary>Records pass from the socket to the log and back unchanged, and the broker does not copy them.</summary>
 public sealed class KafkaRecordsTests
 {
     private static readonly int[] Sizes = [0, 1, 4095, 4096, 4097, 16 * 1024, (16 * 1024) + 1, 1024 * 1024, (1024 * 1024) + 1, 3_000_000];

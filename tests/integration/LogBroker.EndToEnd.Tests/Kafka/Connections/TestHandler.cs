@@ -4,7 +4,7 @@ using LogBroker.Server.Kafka;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>Answers Heartbeats as a test says: the simplest request that carries a text of the test's own.</summary>
+/// <summary>Handles Heartbeat with a test's callback. Heartbeat is the simplest request that can carry an arbitrary string.</summary>
 internal sealed class TestHandler(Func<HeartbeatRequest, KafkaCall, Task<IKafkaMessage?>> response) : IKafkaHandler
 {
     private readonly List<string> _begun = [];
@@ -58,7 +58,7 @@ internal sealed class TestProduceHandler(Func<ProduceRequest, KafkaCall, Task<IK
     }
 }
 
-/// <summary>Answers every Fetch with what a test makes.</summary>
+/// <summary>Handles every Fetch with a response that the test builds.</summary>
 internal sealed class TestFetchHandler(Func<FetchRequest, KafkaCall, FetchResponse> response) : IKafkaHandler
 {
     public KafkaApi Api => KafkaApi.Fetch;

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>A server for Kafka clients with handlers of the test, and no broker behind them.</summary>
+/// <summary>A Kafka server with the test's handlers and no broker.</summary>
 internal sealed class TestKafkaServer : IAsyncDisposable, ILoggerFactory, ILogger
 {
     private readonly Meter _meter = new("LogBroker.TestKafkaServer");
@@ -18,7 +18,7 @@ internal sealed class TestKafkaServer : IAsyncDisposable, ILoggerFactory, ILogge
     private TestKafkaServer(KafkaServerOptions options, IReadOnlyList<IKafkaHandler> handlers) =>
         _server = new KafkaServer(options, [.. handlers, new ApiVersionsHandler(handlers)], new KafkaMetrics(_meter), this);
 
-    /// <summary>What was logged.</summary>
+    /// <summary>The logged lines.</summary>
     public IReadOnlyList<string> Lines
     {
         get
@@ -44,12 +44,12 @@ internal sealed class TestKafkaServer : IAsyncDisposable, ILoggerFactory, ILogge
         return server;
     }
 
-    /// <summary>A handler that answers at once.</summary>
+    /// <summary>A handler that responds at once.</summary>
     public static TestHandler Echo() => new((_, _) => Task.FromResult<IKafkaMessage?>(new HeartbeatResponse()));
 
     public Task<KafkaConnection> ConnectAsync() => KafkaConnection.OpenAsync(Address);
 
-    /// <summary>A new client gets an answer.</summary>
+    /// <summary>Checks that a new client gets a response.</summary>
     public async Task AssertAnswersAsync()
     {
         await using KafkaConnection client = await ConnectAsync();

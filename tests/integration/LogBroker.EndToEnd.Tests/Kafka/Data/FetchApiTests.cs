@@ -5,7 +5,7 @@ using KafkaConnection = LogBroker.KafkaWire.KafkaConnection;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>Fetch requests as Kafka's clients send them. The codes are those that Kafka 4.3 answers.</summary>
+/// <summary>Fetch requests as Kafka's clients send them. The error codes match those of Kafka 4.3.</summary>
 public sealed class FetchApiTests
 {
     [Fact]
@@ -103,7 +103,7 @@ public sealed class FetchApiTests
         Assert.Equal(4, (await reader.ReceiveAsync<FetchResponse>()).Responses[0].Partitions[0].HighWatermark);
     }
 
-    /// <summary>kafkajs asked for the same offset 60 times a second, and programs that read up to the end waited for ever.</summary>
+    /// <summary>kafkajs fetched the same offset 60 times a second, and programs that read up to the end never finished.</summary>
     [Fact]
     public async Task A_session_returns_only_changes()
     {
@@ -138,11 +138,11 @@ public sealed class FetchApiTests
 
         Assert.Equal(71, (await AskAsync(node, id, 9)).ErrorCode);
         Assert.Equal(70, (await AskAsync(node, id + 1, 1)).ErrorCode);
-        Assert.Equal((0, 1), await CountAsync(node, id, -1, Requests.From(0, 0))); // closes it
+        Assert.Equal((0, 1), await CountAsync(node, id, -1, Requests.From(0, 0))); // closes the session
         Assert.Equal(70, (await AskAsync(node, id, 7)).ErrorCode);
     }
 
-    /// <summary>A request that changes nothing in the list is not one for nothing: it waits like any other.</summary>
+    /// <summary>An incremental fetch without partitions still covers those of its session, so it waits like any other.</summary>
     [Fact]
     public async Task A_request_without_partitions_waits_for_those_of_its_session()
     {

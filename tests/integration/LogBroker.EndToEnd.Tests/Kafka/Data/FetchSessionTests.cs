@@ -7,12 +7,12 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>What the broker remembers of its readers: they hear what they would hear without it, and it is never too much.</summary>
+/// <summary>Fetch sessions give readers the same information as full fetches, and their cache is bounded.</summary>
 public sealed class FetchSessionTests
 {
     private const short Version = 12;
 
-    /// <summary>Put together, the answers of a session say what one answer without a session says, whatever happens in between.</summary>
+    /// <summary>The combined responses of a session equal the response to one full fetch, whatever happens in between.</summary>
     [Fact]
     public void Incremental_fetches_add_up_to_the_result_of_a_full_fetch()
     {
@@ -47,14 +47,14 @@ public sealed class FetchSessionTests
         Use(sessions, small, 1);
         Use(sessions, large, 1);
         time.Advance(TimeSpan.FromMinutes(1));
-        Assert.Equal(0, Open(sessions, 1)); // nothing smaller is there, nothing is unused
+        Assert.Equal(0, Open(sessions, 1)); // no session is smaller or unused
         int larger = Open(sessions, 3);
         Assert.NotEqual(0, larger);
         Assert.Null(sessions.Acquire(Going(small, 2), Version, out KafkaError error));
         Assert.Equal(KafkaError.FetchSessionIdNotFound, error);
         Use(sessions, large, 2);
         time.Advance(TimeSpan.FromMinutes(2.5));
-        Assert.NotEqual(0, Open(sessions, 1)); // any unused one may go
+        Assert.NotEqual(0, Open(sessions, 1)); // any unused session may be evicted
         Assert.Equal(2, sessions.Count);
         time.Advance(TimeSpan.FromMinutes(2.5));
         Assert.Equal(0, Open(sessions, 11)); // more partitions than all sessions together may have
@@ -115,7 +115,7 @@ public sealed class FetchSessionTests
         }
     }
 
-    /// <summary>A client with a session: it sends what has changed, and keeps what it has heard of each partition.</summary>
+    /// <summary>A client with a session. It sends only changes, and keeps the last state that it received for each partition.</summary>
     private sealed class ModelReader(FetchSessions sessions)
     {
         private readonly KafkaCluster _cluster = new(new StubBroker(1));

@@ -54,10 +54,10 @@ internal sealed class KafkaNode : IAsyncDisposable
         return new KafkaNode(node.Value, await KafkaConnection.OpenAsync(node.Value.Broker.Nodes[0].KafkaAddress));
     }
 
-    /// <summary>A connection beside <see cref="Kafka"/>.</summary>
+    /// <summary>Opens a connection in addition to <see cref="Kafka"/>.</summary>
     public Task<KafkaConnection> ConnectAsync() => KafkaConnection.OpenAsync(Broker.Nodes[0].KafkaAddress);
 
-    /// <summary>Goes on with a new connection: the broker has closed the last one.</summary>
+    /// <summary>Reconnects after the broker has closed the connection.</summary>
     public async Task ReconnectAsync()
     {
         await Kafka.DisposeAsync();
@@ -73,7 +73,7 @@ internal sealed class KafkaNode : IAsyncDisposable
         return created.Value;
     }
 
-    /// <summary>Sends a batch to partition 0 of a topic, and gives the answer for it.</summary>
+    /// <summary>Sends a batch to partition 0 of a topic, and returns the partition's response.</summary>
     public async Task<ProduceResponse.PartitionProduceResponse> ProduceAsync(
         string topic, byte[]? batch, short version = 12, short acks = -1, string? transactionalId = null)
     {
@@ -81,7 +81,7 @@ internal sealed class KafkaNode : IAsyncDisposable
         return Assert.Single(Assert.Single(response.Responses).PartitionResponses);
     }
 
-    /// <summary>Sends a batch that must be taken; its first offset.</summary>
+    /// <summary>Sends a batch that must be accepted, and returns its base offset.</summary>
     public async Task<long> ProduceOkAsync(string topic, byte[] batch)
     {
         ProduceResponse.PartitionProduceResponse response = await ProduceAsync(topic, batch);
@@ -89,7 +89,7 @@ internal sealed class KafkaNode : IAsyncDisposable
         return response.BaseOffset;
     }
 
-    /// <summary>Asks for records of partition 0 of a topic.</summary>
+    /// <summary>Fetches records from partition 0 of a topic.</summary>
     public async Task<FetchResponse.PartitionData> FetchAsync(FetchRequest request, short version = 12)
     {
         FetchResponse response = await Kafka.AskAsync<FetchResponse>(request, version);

@@ -5,7 +5,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>What Kafka's clients ask about offsets, and the deletion of records. The codes are those that Kafka 4.3 answers.</summary>
+/// <summary>Kafka's offset requests, and the deletion of records. The error codes match those of Kafka 4.3.</summary>
 public sealed class OffsetApiTests
 {
     [Fact]

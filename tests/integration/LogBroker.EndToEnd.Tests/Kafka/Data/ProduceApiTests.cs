@@ -6,7 +6,7 @@ using KafkaConnection = LogBroker.KafkaWire.KafkaConnection;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>Produce requests as Kafka's clients send them, good and bad. The codes are those that Kafka 4.3 answers.</summary>
+/// <summary>Valid and invalid Produce requests. The error codes match those of Kafka 4.3.</summary>
 public sealed class ProduceApiTests
 {
     [Fact]
@@ -161,7 +161,10 @@ public sealed class ProduceApiTests
         }
     }
 
-    /// <summary>For 59 librdkafka gives up when others are in flight; after 45 it sends again what is to follow.</summary>
+    /// <summary>
+    /// librdkafka gives up on UNKNOWN_PRODUCER_ID (59) if other batches are in flight. After OUT_OF_ORDER_SEQUENCE_NUMBER (45) it resends
+    /// them.
+    /// </summary>
     [Fact]
     public async Task The_batch_after_a_refused_one_fails_as_out_of_order_and_not_as_unknown_producer()
     {

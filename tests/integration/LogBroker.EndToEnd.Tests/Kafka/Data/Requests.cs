@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>Requests of Kafka's clients for records, as short as tests need them.</summary>
+/// <summary>Builds minimal Kafka requests for records.</summary>
 internal static class Requests
 {
     public static ProduceRequest Produce(string topic, byte[]? batch, short acks = -1, string? transactionalId = null) => new()
@@ -36,7 +36,7 @@ internal static class Requests
         PartitionMaxBytes = bytesMax,
     };
 
-    /// <summary>The offsets of the records in an answer.</summary>
+    /// <summary>The offsets of the records in a response.</summary>
     public static List<long> OffsetsIn(in KafkaRecords records)
     {
         var offsets = new List<long>();

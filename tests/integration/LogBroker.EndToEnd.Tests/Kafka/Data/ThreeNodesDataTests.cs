@@ -4,7 +4,7 @@ using KafkaConnection = LogBroker.KafkaWire.KafkaConnection;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>Producing to and reading from three nodes that each know who leads.</summary>
+/// <summary>Producing to and reading from three nodes, each of which knows the leader.</summary>
 public sealed class ThreeNodesDataTests
 {
     private const string Topic = "orders";
@@ -79,7 +79,7 @@ public sealed class ThreeNodesDataTests
         Assert.Equal((0, epoch, 5L), ((int)end.ErrorCode, end.LeaderEpoch, end.EndOffset));
     }
 
-    /// <summary>Makes the topic with a leader of choice; the epoch that it leads.</summary>
+    /// <summary>Creates the topic with the given leader, and returns the leader epoch.</summary>
     private static async Task<int> CreateAsync(ThreeKafkaNodes cluster, int leader)
     {
         int[] replicas = [leader, .. Enumerable.Range(1, 3).Where(n => n != leader)];

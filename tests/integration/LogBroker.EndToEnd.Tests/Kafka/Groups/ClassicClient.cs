@@ -5,8 +5,7 @@ using LogBroker.KafkaWire;
 namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>
-/// A member of Kafka's classic protocol that does what a test tells it, on a connection of its own: a join that is held back holds up what
-/// comes behind it.
+/// A member of Kafka's classic protocol that a test drives. It has its own connection, because a pending join blocks later requests.
 /// </summary>
 internal sealed class ClassicClient(KafkaConnection kafka, string group) : IAsyncDisposable
 {
@@ -18,15 +17,15 @@ internal sealed class ClassicClient(KafkaConnection kafka, string group) : IAsyn
 
     public string ProtocolType { get; init; } = "consumer";
 
-    /// <summary>What it knows, the best first.</summary>
+    /// <summary>The protocols that it supports, in order of preference.</summary>
     public string[] Protocols { get; init; } = ["range"];
 
     public int SessionTimeoutMs { get; init; } = 10_000;
 
-    /// <summary>What it subscribes to, so that a broker can assign; null when only other members read what it says.</summary>
+    /// <summary>Its subscription, for assignment by the broker. Null if only other members read its metadata.</summary>
     public string? Topic { get; init; }
 
-    /// <summary>A join as it is; what comes back is taken over.</summary>
+    /// <summary>Sends one JoinGroup request, and updates the member from the response.</summary>
     public async Task<JoinGroupResponse> AskToJoinAsync(short version = 9)
     {
         var request = new JoinGroupRequest
@@ -45,7 +44,7 @@ internal sealed class ClassicClient(KafkaConnection kafka, string group) : IAsyn
         return joined;
     }
 
-    /// <summary>Joins as clients do: the id first, then the place.</summary>
+    /// <summary>Joins as real clients do: gets a member id first, and then joins with it.</summary>
     public async Task<JoinGroupResponse> JoinAsync()
     {
         JoinGroupResponse joined = await AskToJoinAsync();
@@ -99,7 +98,7 @@ internal sealed class ClassicClient(KafkaConnection kafka, string group) : IAsyn
         return (KafkaError)(left.ErrorCode != 0 ? left.ErrorCode : left.Members.Single().ErrorCode);
     }
 
-    /// <summary>What it says for a protocol: its name, as nobody reads it here.</summary>
+    /// <summary>The member's metadata for a protocol: just the protocol's name, because these tests do not parse it.</summary>
     public static byte[] MetadataOf(string protocol) => System.Text.Encoding.UTF8.GetBytes(protocol);
 
     public ValueTask DisposeAsync() => kafka.DisposeAsync();

@@ -4,7 +4,7 @@ using LogBroker.KafkaWire;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>Kafka's classic protocol at the door: each request is answered with the code that Kafka was seen to answer.</summary>
+/// <summary>Kafka's classic group protocol on the listener. Each request gets the error code that Kafka was observed to return.</summary>
 [Collection(GroupListenerDefinition.Name)]
 public sealed class ClassicGroupTests(GroupListener listener)
 {
@@ -117,7 +117,7 @@ public sealed class ClassicGroupTests(GroupListener listener)
         Assert.Equal(KafkaError.UnknownMemberId, await other.BeatAsync());
     }
 
-    /// <summary>Other brokers held the answer back for 30 s, because nobody noticed that the last one who was missing had left.</summary>
+    /// <summary>Other brokers delayed the response for 30 s, because they did not notice that the last missing member had left.</summary>
     [Fact]
     public async Task A_member_that_leaves_completes_the_join_of_the_others()
     {
@@ -155,7 +155,7 @@ public sealed class ClassicGroupTests(GroupListener listener)
         Assert.Equal(KafkaError.None, await second.BeatAsync());
     }
 
-    /// <summary>A client that goes while its join is held back frees the connection, and nobody else waits for it for ever.</summary>
+    /// <summary>A client that disconnects during a pending join frees its connection, and does not block the other members.</summary>
     [Fact]
     public async Task A_pending_join_ends_when_its_client_disconnects()
     {

@@ -118,7 +118,7 @@ public sealed class ConfluentGroupTests(GroupListener listener)
         }
         catch (OperationCanceledException)
         {
-            // the test has seen enough
+            // the test has stopped the consumer
         }
     }
 

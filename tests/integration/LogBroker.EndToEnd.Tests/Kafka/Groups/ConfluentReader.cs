@@ -5,7 +5,7 @@ using Confluent.Kafka;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>A consumer of Confluent.Kafka that reads until it is closed, and remembers what it has and what it has read.</summary>
+/// <summary>A Confluent.Kafka consumer that reads until it is closed, and tracks its assignment and the values that it has read.</summary>
 internal sealed class ConfluentReader : IAsyncDisposable
 {
     private readonly IConsumer<byte[], byte[]> _consumer;
@@ -19,7 +19,7 @@ internal sealed class ConfluentReader : IAsyncDisposable
     /// <param name="protocol">classic or consumer.</param>
     /// <param name="group">The group.</param>
     /// <param name="topic">The topic, of numbers.</param>
-    /// <param name="instance">Its name over restarts, or null.</param>
+    /// <param name="instance">The instance id of a static member, or null.</param>
     public ConfluentReader(string server, string protocol, string group, string topic, string? instance = null)
     {
         var config = new ConsumerConfig
@@ -33,7 +33,7 @@ internal sealed class ConfluentReader : IAsyncDisposable
         config.Set("group.protocol", protocol);
         if (protocol == "classic")
         {
-            // What a sticky member says when it joins is another thing after a restart, so that everybody joins again.
+            // The join metadata of a sticky member changes after a restart, which would cause a rebalance.
             config.PartitionAssignmentStrategy =
                 instance is null ? PartitionAssignmentStrategy.CooperativeSticky : PartitionAssignmentStrategy.Range;
             config.HeartbeatIntervalMs = 100;
@@ -57,13 +57,13 @@ internal sealed class ConfluentReader : IAsyncDisposable
     /// <summary>The partitions that it has, in order.</summary>
     public int[] Holds => [.. _holds.Keys.Order()];
 
-    /// <summary>Times that it was given partitions.</summary>
+    /// <summary>The number of assignments that it has received.</summary>
     public int Assignments => Volatile.Read(ref _assignments);
 
     /// <summary>The numbers that it has read.</summary>
     public int[] Numbers => [.. _read];
 
-    /// <summary>The first error that it was told, or a fatal one.</summary>
+    /// <summary>The first error that it received, or a fatal one.</summary>
     public Error? LastError { get; private set; }
 
     /// <summary>Commits and leaves; a static member stays in the group for its session.</summary>

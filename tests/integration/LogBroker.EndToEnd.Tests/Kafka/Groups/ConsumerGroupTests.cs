@@ -3,7 +3,9 @@ using LogBroker.KafkaWire;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>Kafka's new group protocol (KIP-848) at the door: each request gets the code that Kafka was seen to answer.</summary>
+/// <summary>
+/// Kafka's new group protocol (KIP-848) on the listener. Each request gets the error code that Kafka was observed to return.
+/// </summary>
 [Collection(GroupListenerDefinition.Name)]
 public sealed class ConsumerGroupTests(GroupListener listener)
 {
@@ -64,7 +66,7 @@ public sealed class ConsumerGroupTests(GroupListener listener)
         var described = (await kafka.AskAsync<DescribeConfigsResponse>(describe, 4)).Results[0].Configs;
         Assert.Equal([(Heartbeat, "2000", 5), (Session, "6000", 8)], described[..2].Select(c => (c.Name, c.Value!, (int)c.ConfigSource)));
 
-        // The member is silent from now on.
+        // The member sends no more heartbeats.
         var members = new ConsumerGroupDescribeRequest { GroupIds = [group] };
         await Wait.UntilAsync(async () => (await kafka.AskAsync<ConsumerGroupDescribeResponse>(members, 1)).Groups[0].Members is []);
     }
@@ -248,7 +250,7 @@ public sealed class ConsumerGroupTests(GroupListener listener)
         Assert.Equal("Dead", (await kafka.AskAsync<DescribeGroupsResponse>(old, version: 5)).Groups[0].GroupState);
     }
 
-    /// <summary>Everybody asks until nobody hears anything new.</summary>
+    /// <summary>Sends heartbeats for all members until their assignments stop changing.</summary>
     private static async Task SettleAsync(params NewClient[] members)
     {
         bool isNew = true;

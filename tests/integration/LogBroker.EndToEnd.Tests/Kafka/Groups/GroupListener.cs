@@ -4,7 +4,7 @@ using LogBroker.KafkaWire;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>A broker whose groups are asked by Kafka's protocol. Tests share it; each has groups and topics of its own.</summary>
+/// <summary>A broker for tests of Kafka's group protocols. The tests share it, and each has its own groups and topics.</summary>
 public sealed class GroupListener : IAsyncLifetime
 {
     private ServerProcess? _server;
@@ -22,7 +22,7 @@ public sealed class GroupListener : IAsyncLifetime
         environment: new Dictionary<string, string>
         {
             ["LOGBROKER__Groups__InitialRebalanceDelay"] = "0s",
-            ["LOGBROKER__Groups__OffsetsPartitions"] = "1", // who serves one group serves all
+            ["LOGBROKER__Groups__OffsetsPartitions"] = "1", // all groups have the same coordinator
         });
 
     public async ValueTask DisposeAsync()
@@ -39,7 +39,7 @@ public sealed class GroupListener : IAsyncLifetime
 
     internal async Task<KafkaConnection> ConnectAsync() => await KafkaConnection.OpenAsync(Kafka);
 
-    /// <summary>A group whose coordinator answers.</summary>
+    /// <summary>A new group id whose coordinator is ready.</summary>
     internal async Task<string> GroupAsync()
     {
         string group = Name("readers");

@@ -4,7 +4,7 @@ using LogBroker.KafkaWire;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>Commits, look-ups and lists at the door, in the versions in which they differ.</summary>
+/// <summary>Offset commits, offset fetches and group lists on the Kafka listener, in the versions in which they differ.</summary>
 [Collection(GroupListenerDefinition.Name)]
 public sealed class GroupOffsetTests(GroupListener listener)
 {
@@ -66,7 +66,7 @@ public sealed class GroupOffsetTests(GroupListener listener)
         Assert.Equal(meant, await first);
     }
 
-    /// <summary>Java's consumer was told that epoch 0 ended at offset 0, and read all records again.</summary>
+    /// <summary>Java's consumer got offset 0 as the end of epoch 0, and read all records again.</summary>
     [Theory]
     [InlineData(0, -1)]
     [InlineData(1, 1)]

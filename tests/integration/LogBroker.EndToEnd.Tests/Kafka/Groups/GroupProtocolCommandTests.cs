@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary><c>group list</c> and <c>group describe</c> show by which protocol members came.</summary>
+/// <summary><c>group list</c> and <c>group describe</c> show the protocol that the members use.</summary>
 [Collection(GroupListenerDefinition.Name)]
 public sealed class GroupProtocolCommandTests(GroupListener listener)
 {

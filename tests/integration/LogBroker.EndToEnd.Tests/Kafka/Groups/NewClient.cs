@@ -3,7 +3,7 @@ using LogBroker.KafkaWire;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>A member of Kafka's new group protocol that does what a test tells it.</summary>
+/// <summary>A member of Kafka's new group protocol that a test drives.</summary>
 internal sealed class NewClient(KafkaConnection kafka, string group, string topic) : IAsyncDisposable
 {
     public string Id { get; set; } = Guid.NewGuid().ToString("N");
@@ -12,12 +12,12 @@ internal sealed class NewClient(KafkaConnection kafka, string group, string topi
 
     public int Epoch { get; set; }
 
-    /// <summary>What it was told last, by topic.</summary>
+    /// <summary>Its latest assignment, by topic.</summary>
     public ConsumerGroupHeartbeatResponse.AssignedTopic[] Holds { get; private set; } = [];
 
     public int[] Partitions => [.. Holds.SelectMany(t => t.Partitions).Order()];
 
-    /// <summary>What a member says when it joins.</summary>
+    /// <summary>The heartbeat that joins the group.</summary>
     public ConsumerGroupHeartbeatRequest Join() => new()
     {
         GroupId = group,
@@ -28,7 +28,7 @@ internal sealed class NewClient(KafkaConnection kafka, string group, string topi
         TopicPartitions = [],
     };
 
-    /// <summary>That it is alive, and with <paramref name="holds"/> what it was told last.</summary>
+    /// <summary>A regular heartbeat. With <paramref name="holds"/> it acknowledges the latest assignment.</summary>
     public ConsumerGroupHeartbeatRequest Beat(bool holds = false) => new()
     {
         GroupId = group,
@@ -39,7 +39,7 @@ internal sealed class NewClient(KafkaConnection kafka, string group, string topi
             : [.. Holds.Select(t => new ConsumerGroupHeartbeatRequest.HeldTopic { TopicId = t.TopicId, Partitions = t.Partitions })],
     };
 
-    /// <summary>Asks, and takes over what is answered.</summary>
+    /// <summary>Sends a heartbeat, and updates the member from the response.</summary>
     public async Task<ConsumerGroupHeartbeatResponse> AskAsync(ConsumerGroupHeartbeatRequest request, short version = 1)
     {
         ConsumerGroupHeartbeatResponse response = await kafka.AskAsync<ConsumerGroupHeartbeatResponse>(request, version);

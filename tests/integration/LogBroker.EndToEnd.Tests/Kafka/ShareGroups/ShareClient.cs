@@ -4,7 +4,7 @@ using Batch = LogBroker.Kafka.ShareFetchRequest.AcknowledgementBatch;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>A share consumer of partition 0 of one topic, which sends exactly the requests that a test asks for.</summary>
+/// <summary>A share consumer of partition 0 of one topic, which sends exactly the requests that a test specifies.</summary>
 internal sealed class ShareClient(KafkaConnection kafka, string group, Guid topic) : IAsyncDisposable
 {
     public const sbyte Gap = 0;
