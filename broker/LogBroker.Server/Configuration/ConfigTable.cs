@@ -268,7 +268,7 @@ internal static class ConfigTable
     { Min = 1, Sets = (s, n) => s with { ProducerExpiryMs = n } };
 
     public static readonly ConfigKey HandshakeTimeout = new("Limits:HandshakeTimeout", ConfigType.Duration, "5s",
-        "How long a new connection may take to show that it uses the protocol of its port.")
+        "How long a new connection may take to show that it uses the protocol of its port. Not for peers or plaintext Kafka clients.")
     { Min = 100, Max = 60_000 };
 
     public static readonly ConfigKey MessageReadTimeout = new("Limits:MessageReadTimeout", ConfigType.Duration, "30s",
