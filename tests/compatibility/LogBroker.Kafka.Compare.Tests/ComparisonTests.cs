@@ -1,6 +1,6 @@
 namespace LogBroker.Kafka.Compare.Tests;
 
-/// <summary>What the comparison itself does.</summary>
+/// <summary>Tests the recording format and the comparison, without a broker.</summary>
 public sealed class ComparisonTests
 {
     private static readonly Recording Kafka = new(
@@ -32,7 +32,7 @@ public sealed class ComparisonTests
     }
 
     [Fact]
-    public void A_question_that_only_one_was_asked_is_a_difference()
+    public void A_request_in_only_one_recording_is_a_difference()
     {
         var ours = new Recording("scenario", [.. Kafka.Steps.Take(2), new("[highest] another: Fetch 18", ["ErrorCode = None"])]);
         Assert.Equal(["never asked", "ErrorCode = None"], Comparison.Of(Kafka, ours).Select(d => d.LogBroker));

@@ -3,7 +3,7 @@ using LogBroker.Testing;
 
 namespace LogBroker.Kafka.Compare.Tests;
 
-/// <summary>A LogBroker on which scenarios are played.</summary>
+/// <summary>Runs scenarios against a LogBroker.</summary>
 public sealed class PlayedScenarios : IAsyncLifetime
 {
     private LogBrokerTestServer _server = null!;
@@ -12,7 +12,7 @@ public sealed class PlayedScenarios : IAsyncLifetime
 
     public ValueTask DisposeAsync() => _server.DisposeAsync();
 
-    /// <summary>Where the answers differ from those that were recorded of Kafka.</summary>
+    /// <summary>Returns the differences from Kafka's recorded responses.</summary>
     internal async Task<IReadOnlyList<Difference>> PlayAsync(string scenario)
     {
         var script = AllScenarios.List.Single(s => s.Name == scenario);

@@ -3,8 +3,8 @@ using LogBroker.Kafka.Compare.Scenarios;
 namespace LogBroker.Kafka.Compare.Tests;
 
 /// <summary>
-/// The same requests that Kafka 4.3.1 was asked, and its answers as they were recorded by
-/// <c>tests/compatibility/kafka-compare.sh --record</c>. Each field must agree, or be in <see cref="KnownDifferences"/>.
+/// Sends the requests that Kafka 4.3.1 received in <c>tests/compatibility/kafka-compare.sh --record</c>, and compares the responses with
+/// the recorded ones. Each field must match, or be listed in <see cref="KnownDifferences"/>.
 /// </summary>
 public sealed class RecordedResponsesTests(PlayedScenarios played) : IClassFixture<PlayedScenarios>
 {
@@ -12,7 +12,7 @@ public sealed class RecordedResponsesTests(PlayedScenarios played) : IClassFixtu
 
     [Theory]
     [MemberData(nameof(ScenarioNames))]
-    public async Task Answers_are_those_of_Kafka(string scenario)
+    public async Task Responses_match_those_of_Kafka(string scenario)
     {
         var differences = await played.PlayAsync(scenario);
         var unlisted = differences.Where(d => !KnownDifferences.All.Any(known => known.Covers(d))).ToList();

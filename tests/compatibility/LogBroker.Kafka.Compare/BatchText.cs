@@ -4,11 +4,11 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Kafka.Compare;
 
-/// <summary>The batches of a fetch in words: what the header says, and a checksum of the records.</summary>
+/// <summary>Formats the batches of a fetch response: the header fields and a checksum of the records.</summary>
 internal static class BatchText
 {
-    /// <param name="records">What a fetch brought.</param>
-    /// <param name="say">Says a field of the header so that it is the same each time.</param>
+    /// <param name="records">The records of a fetch response.</param>
+    /// <param name="say">Formats a header field so that it is the same in every run.</param>
     public static IEnumerable<string> Of(KafkaRecords records, Func<string, object, string> say)
     {
         byte[] bytes = records.Bytes.ToArray();

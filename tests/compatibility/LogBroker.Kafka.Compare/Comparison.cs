@@ -1,18 +1,18 @@
 namespace LogBroker.Kafka.Compare;
 
-/// <summary>A field that the brokers answer differently; "-" where one of them has none.</summary>
+/// <summary>A field that differs between the two brokers' responses. The value is "-" where a response lacks the field.</summary>
 /// <param name="Scenario">The scenario.</param>
-/// <param name="Step">Its question.</param>
+/// <param name="Step">The title of the request.</param>
 /// <param name="Field">The path of the field.</param>
 /// <param name="Kafka">Kafka's value.</param>
 /// <param name="LogBroker">Ours.</param>
 internal sealed record Difference(string Scenario, string Step, string Field, string Kafka, string LogBroker)
 {
-    /// <summary>As one line, which the list of known differences is matched with.</summary>
+    /// <summary>Formats the line that the known differences are matched against.</summary>
     public override string ToString() => $"{Scenario} {Step} | {Field}: {Kafka} | {LogBroker}";
 }
 
-/// <summary>Compares what two brokers answered in the same scenario, field by field.</summary>
+/// <summary>Compares two brokers' responses in the same scenario, field by field.</summary>
 internal static class Comparison
 {
     private const string Missing = "-";
@@ -24,7 +24,7 @@ internal static class Comparison
         var steps = ours.Steps.GroupBy(s => s.Title).ToDictionary(same => same.Key, same => same.ToList());
         foreach (var step in kafka.Steps)
         {
-            // A question that is asked twice in a scenario is compared in order.
+            // A request that occurs twice in a scenario is compared in order.
             if (!steps.TryGetValue(step.Title, out var same) || same.Count == 0)
             {
                 found.Add(new Difference(kafka.Scenario, step.Title, "", "answered", "never asked"));
@@ -53,7 +53,7 @@ internal static class Comparison
         }
     }
 
-    /// <summary>An element that one broker left empty differs by what the other put in, and not by itself.</summary>
+    /// <summary>If one broker left an element empty, only the other broker's fields count as differences.</summary>
     private static bool IsFilled(string path, string value, Dictionary<string, string> other) =>
         Empties.Contains(value) && other.Keys.Any(p => p != path && p.StartsWith(path, StringComparison.Ordinal));
 

@@ -4,25 +4,25 @@ using LogBroker.KafkaWire;
 
 namespace LogBroker.Kafka.Compare;
 
-/// <summary>One request and what comes back for it, also where that is no answer.</summary>
+/// <summary>Sends one request and reads its response, allowing for a broker that closes the connection.</summary>
 internal static class Exchange
 {
     private const string ClientId = "compare";
 
-    /// <summary>The API that a request is of.</summary>
+    /// <summary>Returns the API key of a request.</summary>
     public static KafkaApi ApiOf(IKafkaMessage request) => Enum.Parse<KafkaApi>(request.GetType().Name[..^"Request".Length]);
 
     /// <summary>The bytes of a request, with size and header.</summary>
     public static byte[] FrameOf(IKafkaMessage request, short version, int correlationId, string? clientId = ClientId) =>
         KafkaConnection.FrameOf(new KafkaHeader((short)ApiOf(request), version, correlationId, clientId), request);
 
-    /// <summary>Asks, and reads the answer; null when the broker closes the connection instead.</summary>
-    /// <param name="connection">Where to.</param>
+    /// <summary>Sends a request and reads the response; null if the broker closes the connection instead.</summary>
+    /// <param name="connection">The connection to the broker.</param>
     /// <param name="request">The request.</param>
     /// <param name="version">Its version.</param>
-    /// <param name="answerVersion">The version of the answer.</param>
-    /// <exception cref="KafkaFormatException">The answer is something else, or has bytes behind it.</exception>
-    /// <exception cref="OperationCanceledException">Nothing came back.</exception>
+    /// <param name="answerVersion">The version of the response.</param>
+    /// <exception cref="KafkaFormatException">The response is malformed, or has trailing bytes.</exception>
+    /// <exception cref="OperationCanceledException">No response arrived in time.</exception>
     public static async Task<T?> AskAsync<T>(KafkaConnection connection, IKafkaMessage request, short version, short answerVersion)
         where T : class, IKafkaMessage<T>
     {
@@ -31,7 +31,7 @@ internal static class Exchange
         return await connection.ReceiveFrameAsync() is { } frame ? Read<T>(frame, ApiOf(request), answerVersion, correlationId) : null;
     }
 
-    /// <summary>Sends bytes. Whether the connection is closed already is told by what comes back.</summary>
+    /// <summary>Sends bytes and ignores a closed connection, which the next read detects.</summary>
     public static async Task TrySendAsync(KafkaConnection connection, byte[] bytes)
     {
         try
@@ -44,7 +44,7 @@ internal static class Exchange
         }
     }
 
-    /// <summary>The number of the request that an answer is for.</summary>
+    /// <summary>Returns the correlation id of a response.</summary>
     public static int CorrelationOf(byte[] frame) => new KafkaReader(new ReadOnlySequence<byte>(frame)).Int32();
 
     private static T Read<T>(byte[] frame, KafkaApi api, short version, int correlationId)

@@ -2,9 +2,9 @@ using System.Text.RegularExpressions;
 
 namespace LogBroker.Kafka.Compare;
 
-/// <summary>A difference that is meant.</summary>
-/// <param name="Pattern">Fits the line of each such difference.</param>
-/// <param name="Reason">Why LogBroker answers otherwise.</param>
+/// <summary>An intended difference.</summary>
+/// <param name="Pattern">Matches the line of each such difference.</param>
+/// <param name="Reason">Why LogBroker responds differently.</param>
 internal sealed record KnownDifference(string Pattern, string Reason)
 {
     private readonly Regex _pattern = new(Pattern, RegexOptions.CultureInvariant);
@@ -12,7 +12,9 @@ internal sealed record KnownDifference(string Pattern, string Reason)
     public bool Covers(Difference difference) => _pattern.IsMatch(difference.ToString());
 }
 
-/// <summary>Where LogBroker responds otherwise than Kafka, and why. docs/reference/kafka-protocol.md has what concerns users.</summary>
+/// <summary>
+/// Lists where LogBroker's responses differ from Kafka's, and why. docs/reference/kafka-protocol.md has those that concern users.
+/// </summary>
 internal static class KnownDifferences
 {
     public static IReadOnlyList<KnownDifference> All { get; } =
@@ -28,7 +30,7 @@ internal static class KnownDifferences
             "these features switch on what is not there, such as streams groups"),
         new(@"^versions .*SupportedFeatures\[(group|metadata|share|transaction)", "a feature has one level, which cannot be changed"),
 
-        // Messages for people.
+        // Error messages.
         new(@"ErrorMessage: - \| some text$", "an error is explained where Kafka gives a bare code"),
         new(@"\.?ErrorMessage: some text \| -$", "where nothing went wrong there is no message; Kafka sends an empty one or NONE"),
         new(@"BatchIndexErrorMessage: some text \| -$", "the message of the batch says it once for all of its records"),

@@ -2,10 +2,10 @@ using System.Net.Sockets;
 
 namespace LogBroker.Kafka.Compare;
 
-/// <summary>Plays scenarios against a broker.</summary>
+/// <summary>Runs scenarios against a broker.</summary>
 internal static class Player
 {
-    /// <summary>Plays a scenario in all its versions, one after the other.</summary>
+    /// <summary>Runs a scenario at each of its version levels in turn.</summary>
     /// <param name="address">HOST:PORT of the broker.</param>
     /// <param name="script">The scenario.</param>
     public static async Task<Recording> PlayAsync(string address, ScenarioScript script)
@@ -39,11 +39,11 @@ internal static class Player
     }
 }
 
-/// <summary>A scenario: what is asked, one after the other.</summary>
+/// <summary>A named sequence of requests.</summary>
 /// <param name="Name">Its name, and that of its file.</param>
-/// <param name="PlayAsync">Asks.</param>
+/// <param name="PlayAsync">Sends the requests.</param>
 internal sealed record ScenarioScript(string Name, Func<Scenario, Task> PlayAsync)
 {
-    /// <summary>The versions in which it is played.</summary>
+    /// <summary>The version levels at which it runs.</summary>
     public IReadOnlyList<VersionLevel> Levels { get; init; } = Enum.GetValues<VersionLevel>();
 }

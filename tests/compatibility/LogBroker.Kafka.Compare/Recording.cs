@@ -2,28 +2,27 @@ using System.Text;
 
 namespace LogBroker.Kafka.Compare;
 
-/// <summary>The answer to one question, or what happened instead, as lines.</summary>
-/// <param name="Title">Level, question, API and version: the same for each broker.</param>
-/// <param name="Lines">The answer.</param>
+/// <summary>The response to one request, or what happened instead, as lines.</summary>
+/// <param name="Title">Level, description, API and version: the same for each broker.</param>
+/// <param name="Lines">The response.</param>
 internal sealed record RecordedStep(string Title, IReadOnlyList<string> Lines);
 
 /// <summary>
-/// What a broker answered in a scenario, in a form that is read by people and by <see cref="Parse"/>: the fields of one element of an array
-/// stand in one line.
+/// A broker's responses in a scenario, as text for people and for <see cref="Parse"/>. The fields of one array element share a line.
 /// </summary>
 /// <param name="Scenario">The scenario's name.</param>
-/// <param name="Steps">Its questions in order.</param>
+/// <param name="Steps">Its requests in order.</param>
 internal sealed record Recording(string Scenario, IReadOnlyList<RecordedStep> Steps)
 {
     private const string Indent = "    ";
     private const string PlaceEnd = "]: ";
     private const string Between = "; ";
 
-    /// <summary>The file in which Kafka's answers are kept.</summary>
+    /// <summary>The file with Kafka's recorded responses.</summary>
     public static string PathOf(string scenario) =>
         Path.Combine(RepositoryRoot.Path, "tests", "compatibility", "LogBroker.Kafka.Compare", "Recorded", $"{scenario}.txt");
 
-    /// <summary>Kafka's answers as they were recorded.</summary>
+    /// <summary>Loads Kafka's recorded responses.</summary>
     public static Recording Load(string scenario) => Parse(scenario, File.ReadAllLines(PathOf(scenario)));
 
     public static Recording Parse(string scenario, IEnumerable<string> lines)
@@ -75,7 +74,7 @@ internal sealed record Recording(string Scenario, IReadOnlyList<RecordedStep> St
         return text.ToString();
     }
 
-    /// <summary>The length of what says in which element of which array a field is.</summary>
+    /// <summary>The length of the prefix of a field's path that identifies its array element.</summary>
     private static int PlaceOf(string line)
     {
         int path = line.IndexOf(" = ", StringComparison.Ordinal);

@@ -7,34 +7,34 @@ using System.Text.RegularExpressions;
 namespace LogBroker.Kafka.Compare;
 
 /// <summary>
-/// Answers as lines "path = value", without what is different each time: ids are numbered as they appear, times and addresses are named,
-/// arrays are in the order of their names. Fields that are as in an empty message are left out. For the answers of one playing, in their
+/// Formats responses as lines "path = value", and normalizes what varies between runs: ids are numbered as they appear, times and addresses
+/// get names, and arrays are sorted by name. Fields with default values are left out. One instance formats the responses of one run, in
 /// order.
 /// </summary>
 internal sealed partial class ResponseText(string suffix, long baseMs, IReadOnlyDictionary<Guid, string> topics)
 {
     private const long RecordsMs = 60_000;
 
-    /// <summary>What names an element of an array, best first.</summary>
+    /// <summary>The fields that identify an array element, in order of preference.</summary>
     private static readonly string[] Keys =
     [
         "Name", "Topic", "TopicName", "GroupId", "Key", "ResourceName", "TopicId", "PartitionIndex", "Index", "Partition", "PartitionId",
         "ApiKey", "NodeId", "BrokerId", "ReplicaId", "BatchIndex", "LogDir", "GroupInstanceId", "MemberId",
     ];
 
-    /// <summary>Texts for people, which may be better than Kafka's: only that there is one counts.</summary>
+    /// <summary>Error messages may differ from Kafka's, so only their presence is compared.</summary>
     private static readonly string[] Messages = ["ErrorMessage", "BatchIndexErrorMessage", "Documentation"];
 
-    /// <summary>How high they are depends on what happened before.</summary>
+    /// <summary>Fields whose values depend on earlier requests.</summary>
     private static readonly string[] Epochs = ["LeaderEpoch", "CommittedLeaderEpoch", "MemberEpoch", "GroupEpoch", "AssignmentEpoch"];
 
-    /// <summary>Depend on the disk or on how often something was tried.</summary>
+    /// <summary>Fields that depend on the disk or on the number of retries.</summary>
     private static readonly string[] Amounts = ["PartitionSize", "TotalBytes", "UsableBytes", "Port", "FinalizedFeaturesEpoch"];
 
     private readonly Dictionary<Guid, string> _topics = new(topics);
     private readonly Dictionary<(string Kind, object Id), int> _numbers = [];
 
-    /// <summary>The lines of an answer; one line for an empty message.</summary>
+    /// <summary>Formats a response. An empty message gives one line.</summary>
     public IReadOnlyList<string> Of(object response)
     {
         var lines = new List<string>();
@@ -125,7 +125,7 @@ internal sealed partial class ResponseText(string suffix, long baseMs, IReadOnly
         .Select(item.GetType().GetProperty)
         .FirstOrDefault(p => p is not null && p.GetValue(item) is { } value && !"".Equals(value) && !Guid.Empty.Equals(value));
 
-    /// <summary>An id that comes with a name is called by it from then on.</summary>
+    /// <summary>Once an id has appeared with a name, it is printed as that name.</summary>
     private void Learn(object value)
     {
         var type = value.GetType();
@@ -155,11 +155,11 @@ internal sealed partial class ResponseText(string suffix, long baseMs, IReadOnly
         _ => Convert.ToString(value, CultureInfo.InvariantCulture)!,
     };
 
-    /// <summary>Ids that a client made stay; of others the part that the broker made up is numbered.</summary>
+    /// <summary>Keeps ids that a client chose. In other ids, replaces the part that the broker generated with a number.</summary>
     private string Member(string id) => ServerMade().Replace(
         id.Replace(suffix, "", StringComparison.Ordinal), made => $"<{Number("member", made.Value)}>");
 
-    /// <summary>How many of a kind were seen before this one, and 1.</summary>
+    /// <summary>Numbers the values of a kind in order of appearance, from 1.</summary>
     private int Number(string kind, object id)
     {
         if (!_numbers.TryGetValue((kind, id), out int number))

@@ -3,21 +3,21 @@ using LogBroker.KafkaWire;
 
 namespace LogBroker.Kafka.Compare;
 
-/// <summary>A question of a scenario, and what came back.</summary>
-/// <param name="What">The question in words.</param>
-/// <param name="Request">The API and version that it was asked in.</param>
+/// <summary>A request of a scenario, and its result.</summary>
+/// <param name="What">A description of the request.</param>
+/// <param name="Request">Its API and version.</param>
 internal sealed record ScenarioStep(string What, string Request)
 {
-    /// <summary>The answer; null when there was none.</summary>
+    /// <summary>The response, or null if there was none.</summary>
     public object? Answer { get; set; }
 
-    /// <summary>What happened instead of an answer.</summary>
+    /// <summary>Describes what happened instead of a response.</summary>
     public string Outcome { get; set; } = "";
 }
 
 /// <summary>
-/// One playing of a scenario against a broker: asks in the versions of a level, and keeps the answers that count. Topics and groups have
-/// names of their own, so that scenarios do not meet. Requests on different connections may be under way together.
+/// One run of a scenario against a broker. Sends requests in the versions of one level, and records the responses to compare. Topics and
+/// groups get unique names, so that scenarios do not interfere. Requests on different connections may be in flight together.
 /// </summary>
 internal sealed class Scenario : IAsyncDisposable
 {
@@ -37,13 +37,13 @@ internal sealed class Scenario : IAsyncDisposable
 
     public VersionLevel Level { get; }
 
-    /// <summary>What is behind each name of this playing.</summary>
+    /// <summary>The suffix of every topic and group name in this run.</summary>
     public string Suffix { get; }
 
-    /// <summary>Topics, and what must be known of them.</summary>
+    /// <summary>Creates the scenario's topics and looks up their ids and epochs.</summary>
     public ScenarioStage Stage { get; }
 
-    /// <summary>The first timestamp of records: some time ago, so that it is not taken for the broker's clock.</summary>
+    /// <summary>The first record timestamp. It is in the past, so that it cannot be mistaken for the broker's time.</summary>
     public long BaseMs { get; } = DateTimeOffset.UtcNow.AddHours(-2).ToUnixTimeMilliseconds();
 
     public IReadOnlyList<ScenarioStep> Steps => _steps;
@@ -51,7 +51,7 @@ internal sealed class Scenario : IAsyncDisposable
     /// <summary>Begins a scenario.</summary>
     /// <param name="address">HOST:PORT of the broker.</param>
     /// <param name="name">The scenario's name.</param>
-    /// <param name="level">The versions to ask in.</param>
+    /// <param name="level">The API versions to use.</param>
     public static async Task<Scenario> OpenAsync(string address, string name, VersionLevel level)
     {
         await using var connection = await KafkaConnection.OpenAsync(address);
@@ -60,17 +60,17 @@ internal sealed class Scenario : IAsyncDisposable
         return new Scenario(address, $"-{name}-{level.ToString().ToLowerInvariant()}", level, offered);
     }
 
-    /// <summary>A name of this playing.</summary>
+    /// <summary>Makes a name unique to this run.</summary>
     public string Name(string name) => name + Suffix;
 
-    /// <summary>The version in which this scenario asks an API.</summary>
+    /// <summary>The version of an API that this run uses.</summary>
     public short VersionOf(KafkaApi api) => Versions.Of(api, Level);
 
-    /// <summary>Asks, and keeps the answer. What comes back when the broker closed the connection is an empty message.</summary>
-    /// <param name="what">The question in words.</param>
+    /// <summary>Sends a request and records the response. Returns an empty message if the broker closes the connection.</summary>
+    /// <param name="what">A description of the request.</param>
     /// <param name="request">The request.</param>
     /// <param name="version">Its version; that of the level when null.</param>
-    /// <param name="answerVersion">The version of the answer, where it differs.</param>
+    /// <param name="answerVersion">The version of the response, where it differs.</param>
     /// <param name="on">The connection; a new name opens one.</param>
     public async Task<T> AskAsync<T>(
         string what, IKafkaMessage request, short? version = null, short? answerVersion = null, string on = "first")
@@ -106,7 +106,7 @@ internal sealed class Scenario : IAsyncDisposable
         }
     }
 
-    /// <summary>Asks until the answer is as it will stay, and keeps the last.</summary>
+    /// <summary>Repeats a request until the response has settled, and records the last response.</summary>
     public async Task<T> AskUntilAsync<T>(string what, IKafkaMessage request, Func<T, bool> isSettled, string on = "first")
         where T : class, IKafkaMessage<T>, new()
     {
@@ -119,7 +119,7 @@ internal sealed class Scenario : IAsyncDisposable
         return await AskAsync<T>(what, request, on: on);
     }
 
-    /// <summary>Repeats a request that changes something while its response says so, and keeps the last.</summary>
+    /// <summary>Retries a request with side effects while its response calls for a retry, and records the last response.</summary>
     public async Task<T> AskAgainAsync<T>(string what, IKafkaMessage request, Func<T, bool> mustRepeat)
         where T : class, IKafkaMessage<T>, new()
     {
@@ -132,7 +132,7 @@ internal sealed class Scenario : IAsyncDisposable
         return response;
     }
 
-    /// <summary>Sends bytes that are no request, or none that is answered, and notes what happens.</summary>
+    /// <summary>Sends malformed bytes or a request without a response, and records the broker's reaction.</summary>
     public async Task SendAsync(string what, byte[] bytes)
     {
         const int Sign = 77;
@@ -141,7 +141,7 @@ internal sealed class Scenario : IAsyncDisposable
         await using var connection = await KafkaConnection.OpenAsync(_address);
         await Exchange.TrySendAsync(connection, bytes);
 
-        // Whoever is still there answers this; whoever closed the connection does not.
+        // The broker responds to this probe unless it has closed the connection.
         await Exchange.TrySendAsync(connection, Exchange.FrameOf(new ApiVersionsRequest(), 0, Sign));
         byte[]? response = await connection.ReceiveFrameAsync();
         step.Outcome = response is null ? "closed without an answer"
@@ -149,7 +149,7 @@ internal sealed class Scenario : IAsyncDisposable
             : "answered";
     }
 
-    /// <summary>Asks without keeping the answer; an empty message when the broker does not answer.</summary>
+    /// <summary>Sends a request without recording the response. Returns an empty message if the broker does not respond.</summary>
     public async Task<T> QuietAsync<T>(IKafkaMessage request, short version)
         where T : class, IKafkaMessage<T>, new()
     {
@@ -179,7 +179,7 @@ internal sealed class Scenario : IAsyncDisposable
         }
     }
 
-    /// <summary>Whether the broker says that it reads a version.</summary>
+    /// <summary>Whether the broker advertises this version of an API.</summary>
     public bool IsOffered(KafkaApi api, short version) =>
         _offered.TryGetValue((short)api, out var range) && version >= range.Min && version <= range.Max;
 

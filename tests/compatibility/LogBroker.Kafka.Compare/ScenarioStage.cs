@@ -1,6 +1,6 @@
 namespace LogBroker.Kafka.Compare;
 
-/// <summary>What a scenario needs before its questions: topics that are ready, their ids and epochs. Removes them at the end.</summary>
+/// <summary>Creates the topics that a scenario needs, looks up their ids and epochs, and deletes them at the end.</summary>
 internal sealed class ScenarioStage(Scenario scenario)
 {
     private const short MetadataVersion = 12;
@@ -14,10 +14,10 @@ internal sealed class ScenarioStage(Scenario scenario)
     private readonly HashSet<string> _topics = [];
     private readonly Dictionary<Guid, string> _ids = [];
 
-    /// <summary>The topics that were looked at, by their ids.</summary>
+    /// <summary>The names of the topics that were looked up, by id.</summary>
     public IReadOnlyDictionary<Guid, string> Ids => _ids;
 
-    /// <summary>Makes a topic, and returns its name when each partition is served.</summary>
+    /// <summary>Creates a topic, and returns its name once every partition is available.</summary>
     public async Task<string> TopicAsync(string name, int partitions = 1, params (string Key, string Value)[] configs)
     {
         string topic = scenario.Name(name);
@@ -64,7 +64,7 @@ internal sealed class ScenarioStage(Scenario scenario)
         return topic;
     }
 
-    /// <summary>A topic that the scenario made by itself is removed at its end too.</summary>
+    /// <summary>Registers a topic that the scenario created itself, so that it is deleted at the end too.</summary>
     public void Remember(string topic) => _topics.Add(topic);
 
     /// <summary>The id of a topic; empty when there is none.</summary>
@@ -73,7 +73,7 @@ internal sealed class ScenarioStage(Scenario scenario)
     /// <summary>The epoch of the leader of partition 0.</summary>
     public async Task<int> EpochOfAsync(string topic) => (await LookAsync(topic))?.Partitions.FirstOrDefault()?.LeaderEpoch ?? -1;
 
-    /// <summary>Writes a batch without keeping the answer.</summary>
+    /// <summary>Produces a batch without recording the response.</summary>
     public Task WriteAsync(string topic, byte[] batch, int partition = 0) => scenario.QuietAsync<ProduceResponse>(
         new ProduceRequest
         {
@@ -99,7 +99,7 @@ internal sealed class ScenarioStage(Scenario scenario)
         }
     }
 
-    /// <summary>Waits for a state that a broker without the API never reaches: what follows shows it.</summary>
+    /// <summary>Waits for a condition, but does not fail at the timeout, because a broker without the API never meets it.</summary>
     public static async Task TryUntilAsync(Func<Task<bool>> isSo)
     {
         try
@@ -108,7 +108,7 @@ internal sealed class ScenarioStage(Scenario scenario)
         }
         catch (TimeoutException)
         {
-            // The answers that are kept will tell.
+            // The recorded responses will show the difference.
         }
     }
 

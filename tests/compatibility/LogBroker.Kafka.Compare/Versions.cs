@@ -1,9 +1,9 @@
 namespace LogBroker.Kafka.Compare;
 
-/// <summary>In which versions a scenario is played: everything that behaves otherwise in old versions is seen.</summary>
+/// <summary>Selects the API versions of a run, so that the behaviour of old versions is compared too.</summary>
 internal enum VersionLevel
 {
-    /// <summary>The oldest that Kafka still answers.</summary>
+    /// <summary>The oldest that Kafka still supports.</summary>
     Lowest,
 
     /// <summary>The newest that all seven well-known clients speak.</summary>
@@ -64,7 +64,7 @@ internal static class Versions
         [KafkaApi.ConsumerGroupDescribe] = 0,
     };
 
-    /// <summary>Of these Kafka has a newer version that it does not offer yet.</summary>
+    /// <summary>Kafka defines a newer version of these APIs, but does not offer it yet.</summary>
     private static readonly Dictionary<KafkaApi, short> Highest = new() { [KafkaApi.InitProducerId] = 5 };
 
     public static short Of(KafkaApi api, VersionLevel level)

@@ -5,9 +5,7 @@ using Streamiz.Kafka.Net.Table;
 
 namespace LogBroker.KafkaClients;
 
-/// <summary>
-/// The word count of every introduction to stream processing, with Streamiz, whose inner topics make themselves.
-/// </summary>
+/// <summary>The classic word count, written with Streamiz, which creates its internal topics itself.</summary>
 internal static class WordCount
 {
     private const int CommitIntervalMs = 200;

@@ -9,7 +9,7 @@ using LogBroker.Bench.Run;
 
 namespace LogBroker.Bench.Tests;
 
-/// <summary>What <c>bench/compare.sh</c> does before the bench runs. Kafka's release comes from a server of this test.</summary>
+/// <summary>Tests the setup steps of <c>bench/compare.sh</c>. The test itself serves the Kafka release.</summary>
 public sealed class CompareScriptTests : IDisposable
 {
     private const string Release = "/4.3.1/kafka_2.13-4.3.1.tgz";
@@ -75,7 +75,7 @@ public sealed class CompareScriptTests : IDisposable
     [InlineData("/no/such holds no Kafka", "--kafka-home=/no/such")]
     [InlineData("/no/such is no program", "--kgo-bench", "/no/such")]
     [InlineData("Kafka cannot use '/my disk', which has a space", "--download-kafka", "--data-dir", "/my disk")]
-    public async Task What_is_wrong_or_missing_gets_one_line(string expected, params string[] arguments)
+    public async Task An_invalid_or_missing_argument_gives_a_one_line_error(string expected, params string[] arguments)
     {
         (int exit, _, string errors) = await RunAsync(arguments);
 
@@ -85,7 +85,7 @@ public sealed class CompareScriptTests : IDisposable
     }
 
     [Fact]
-    public async Task An_old_Java_is_said_before_anything_is_downloaded()
+    public async Task An_old_Java_is_reported_before_anything_is_downloaded()
     {
         (_, _, string errors) = await RunAsync(javaVersion: "1.8.0", ["--download-kafka"]);
 

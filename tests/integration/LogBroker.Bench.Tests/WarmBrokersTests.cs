@@ -80,7 +80,7 @@ public sealed class WarmBrokersTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_scenario_with_its_own_broker_runs_beside_no_other()
+    public async Task A_scenario_with_its_own_broker_stops_the_shared_broker()
     {
         KafkaBroker warm = await BorrowAsync();
 

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>Whoever interrupts the tests, or a script that starts brokers, finds none running afterwards.</summary>
+/// <summary>Killing a test run or a test script must leave none of its brokers running.</summary>
 public sealed class LeashTests
 {
     private const string PlaceVariable = "LEASH_TESTS_PLACE";
@@ -12,7 +12,7 @@ public sealed class LeashTests
     [Fact]
     public Task The_broker_of_a_test_ends_with_a_killed_test_host() => Ends(
         Path.Combine(AppContext.BaseDirectory, "LogBroker.EndToEnd.Tests"),
-        ["-explicit", "only", "-method", $"{typeof(LeashTests).FullName}.{nameof(Is_left_with_a_broker)}"]);
+        ["-explicit", "only", "-method", $"{typeof(LeashTests).FullName}.{nameof(Runs_a_broker_until_killed)}"]);
 
     [Fact]
     public Task The_broker_of_a_script_ends_with_a_killed_script() => Ends(
@@ -30,9 +30,9 @@ public sealed class LeashTests
             Path.Combine(RepositoryRoot.Path, "tests/integration/smoke/broker.bash"),
         ]);
 
-    /// <summary>What the killed host was doing; runs only there.</summary>
+    /// <summary>Runs only in the test host that the first test starts and kills.</summary>
     [Fact(Explicit = true)]
-    public async Task Is_left_with_a_broker()
+    public async Task Runs_a_broker_until_killed()
     {
         string place = Environment.GetEnvironmentVariable(PlaceVariable)!;
         await using ServerProcess server = await ServerProcess.StartAsync(place + ".data");

@@ -3,14 +3,14 @@ using System.Text;
 
 namespace LogBroker.Packaging.Tests;
 
-/// <summary>The unpacked archive, and what systemd wants of it.</summary>
+/// <summary>Tests the unpacked archive and its integration with systemd.</summary>
 [Collection(PackagesDefinition.Name)]
 public sealed class ArchiveTests(PackagesFixture packages)
 {
     private string Logbrokerd => Path.Combine(packages.Unpacked, "logbrokerd");
 
     [HeavyFact]
-    public async Task It_does_the_main_job_without_dotnet()
+    public async Task The_archive_produces_and_consumes_without_dotnet()
     {
         await MainJob.DoAsync(packages.Unpacked, packages.NewDirectory(), ("PATH", "/nowhere"), ("DOTNET_ROOT", "/nowhere"));
         Assert.Single(Directory.GetFiles(packages.Unpacked, "libcoreclr.so", SearchOption.AllDirectories));
@@ -32,14 +32,14 @@ public sealed class ArchiveTests(PackagesFixture packages)
     [InlineData("share/zsh/vendor-completions/_logbroker", "#compdef logbroker")]
     [InlineData("share/fish/vendor_completions.d/logbroker.fish", "complete ")]
     [InlineData("share/powershell/logbroker.ps1", "Register-ArgumentCompleter")]
-    public void It_has_beside_the_programs(string file, string text) =>
+    public void The_archive_contains_the_file(string file, string text) =>
         Assert.Contains(text, File.ReadAllText(Path.Combine(packages.Unpacked, file)), StringComparison.Ordinal);
 
     [HeavyFact]
-    public async Task The_probe_tells_a_broker_that_is_ready_from_none()
+    public async Task The_probe_succeeds_only_while_the_broker_is_ready()
     {
         await using var broker = await RunningBroker.StartAsync(packages.Unpacked, packages.NewDirectory());
-        // Container engines hand a proxy down to every container.
+        // Container engines pass their proxy variables to every container.
         Task<Command> ProbeAsync() => Command.RunAsync(
             Logbrokerd, ["probe", "--http", broker.Ready.Http], packages.Root, Command.Patience, ("http_proxy", "http://" + broker.Server));
         await Wait.UntilAsync(async () => await ProbeAsync() is { ExitCode: 0, Output: "ready\n" }, Command.Patience);
@@ -50,7 +50,7 @@ public sealed class ArchiveTests(PackagesFixture packages)
     }
 
     [HeavyFact]
-    public async Task It_starts_and_tells_systemd_when_it_is_ready_and_when_it_stops()
+    public async Task The_broker_notifies_systemd_when_it_is_ready_and_when_it_stops()
     {
         var path = Path.Combine(packages.Root, "notify");
         using var socket = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
@@ -62,7 +62,7 @@ public sealed class ArchiveTests(PackagesFixture packages)
     }
 
     [HeavyFact]
-    public void It_brings_the_one_library_of_its_platform()
+    public void The_archive_has_only_its_platforms_RocksDB()
     {
         string library = Assert.Single(Libraries());
         Assert.Equal("librocksdb.so", Path.GetFileName(library));
@@ -73,7 +73,7 @@ public sealed class ArchiveTests(PackagesFixture packages)
         Assert.DoesNotContain("rocksdb_backup", File.ReadAllText(packages.Unpacked + "/lib/RocksDbSharp.dll"), StringComparison.Ordinal);
 
     [HeavyFact]
-    public async Task Without_librocksdb_it_ends_with_one_line_that_says_so()
+    public async Task Without_librocksdb_the_broker_exits_with_a_one_line_error()
     {
         string library = Assert.Single(Libraries());
         File.Move(library, library + ".away");

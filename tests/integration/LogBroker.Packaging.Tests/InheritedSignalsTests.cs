@@ -8,7 +8,7 @@ public sealed class InheritedSignalsTests
         Assert.Equal(130, (await Command.RunAsync("sh", "-c", "kill -INT $$")).ExitCode);
 
     [HeavyFact]
-    public async Task That_also_holds_in_a_run_in_the_background()
+    public async Task A_child_process_of_a_background_test_run_ends_at_an_interrupt()
     {
         string tests = Path.ChangeExtension(typeof(InheritedSignalsTests).Assembly.Location, null);
         string output = await Command.OutputAsync(

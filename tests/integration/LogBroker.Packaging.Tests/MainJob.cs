@@ -1,9 +1,9 @@
 namespace LogBroker.Packaging.Tests;
 
-/// <summary>What every way of installing must be good for: a topic, records into it, and the same records out of it.</summary>
+/// <summary>The smoke test for every kind of installation: creates a topic, produces records and consumes them.</summary>
 internal static class MainJob
 {
-    /// <summary>Does it with the command line.</summary>
+    /// <summary>Runs the smoke test with the CLI.</summary>
     /// <param name="logbroker">Runs the command line with these arguments.</param>
     internal static async Task DoAsync(Func<string[], Task<Command>> logbroker)
     {
@@ -13,11 +13,11 @@ internal static class MainJob
         await ReadAsync(logbroker);
     }
 
-    /// <summary>Finds what the job has written.</summary>
+    /// <summary>Checks that the smoke test's records can be consumed.</summary>
     internal static async Task ReadAsync(Func<string[], Task<Command>> logbroker) => Assert.Equal(
         "Linux\n", (await logbroker(["consume", "orders", "--from", "start", "--until", "end", "-f", "%v"])).MustSucceed().Output);
 
-    /// <summary>Does it with the two programs of a directory, and opens the console.</summary>
+    /// <summary>Runs the smoke test with the broker and the CLI in a directory, and opens the console.</summary>
     internal static async Task DoAsync(string programs, string directory, params (string Name, string? Value)[] environment)
     {
         await using var broker = await RunningBroker.StartAsync(programs, directory, environment);

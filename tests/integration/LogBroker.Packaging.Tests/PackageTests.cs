@@ -6,7 +6,7 @@ using System.Xml.Linq;
 
 namespace LogBroker.Packaging.Tests;
 
-/// <summary>What a user of the packages meets, outside the repository.</summary>
+/// <summary>Uses the NuGet packages as a user would, outside the repository.</summary>
 [Collection(PackagesDefinition.Name)]
 public sealed class PackageTests(PackagesFixture packages)
 {
@@ -56,7 +56,7 @@ public sealed class PackageTests(PackagesFixture packages)
             using var reader = new StreamReader(package.GetEntry("README.md")!.Open());
             string readme = reader.ReadToEnd();
             Assert.Contains(Text(specification, "id"), readme.Split('\n')[0], StringComparison.Ordinal);
-            // A package has no neighbours that a relative link could lead to.
+            // Relative links do not work in a package's README.
             Assert.DoesNotMatch(@"\]\((?!#|https://)[^)\s]+\)", readme);
 
             var repository = specification.Descendants().Single(element => element.Name.LocalName == "repository");
@@ -117,7 +117,7 @@ public sealed class PackageTests(PackagesFixture packages)
         Assert.DoesNotContain("FAIL", ran.Output, StringComparison.Ordinal);
     }
 
-    /// <summary>The broker travels in the package, and the library of the state store comes along for one platform.</summary>
+    /// <summary>The package contains the broker, and brings the RocksDB library for one platform.</summary>
     [HeavyFact]
     public async Task A_new_project_runs_the_broker_inside_itself_in_memory_and_on_disk()
     {
@@ -149,7 +149,7 @@ public sealed class PackageTests(PackagesFixture packages)
     }
 
     [HeavyFact]
-    public async Task Both_tools_install_do_the_main_job_and_find_each_other()
+    public async Task Both_tools_install_pass_the_smoke_test_and_find_each_other()
     {
         var (tools, directory) = (packages.NewDirectory(), packages.NewDirectory());
         foreach (string tool in (string[])["logbrokerd", "logbroker"])
@@ -196,7 +196,7 @@ public sealed class PackageTests(PackagesFixture packages)
             .Where(name => !places.Any(place => File.Exists(Path.Combine(place, name + ".dll"))))];
     }
 
-    /// <summary>Builds a program that has nothing but one of the packages; its directory, with the result in <c>out</c>.</summary>
+    /// <summary>Builds a program that references only one of the packages. Returns its directory, with the output in <c>out</c>.</summary>
     private async Task<string> BuildAsync(string name, string package, string program)
     {
         var directory = Directory.CreateDirectory(Path.Combine(packages.Root, name)).FullName;

@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace LogBroker.Packaging.Tests;
 
 /// <summary>
-/// What packaging/build.sh makes for this machine, made once for all tests of the collection, in a temporary directory: neither the
-/// checkout nor the machine's package cache is touched. With LOGBROKER_PACKAGES=DIR the files that are there already are tested instead.
+/// Runs packaging/build.sh for this machine, once for all tests of the collection. It builds in a temporary directory, and changes neither
+/// the checkout nor the package cache. With LOGBROKER_PACKAGES=DIR, the files in that directory are tested instead.
 /// </summary>
 public sealed class PackagesFixture : IAsyncLifetime
 {
@@ -17,10 +17,10 @@ public sealed class PackagesFixture : IAsyncLifetime
 
     internal string Root { get; } = Directory.CreateTempSubdirectory("logbroker-packages-").FullName;
 
-    /// <summary>A version nobody has seen, so that no cache holds it.</summary>
+    /// <summary>A unique version, so that no cache holds it.</summary>
     internal string Version { get; private set; } = $"999.0.0-test.{DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()}";
 
-    /// <summary>The directory of all that was made.</summary>
+    /// <summary>The directory with the built packages and archives.</summary>
     internal string Feed { get; private set; } = "";
 
     /// <summary>The unpacked archive.</summary>
@@ -30,7 +30,7 @@ public sealed class PackagesFixture : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        // Made for no test it would take minutes all the same.
+        // The build takes minutes, so skip it if no test will use it.
         if (!TestEffort.IsHigh)
         {
             return;
@@ -65,10 +65,10 @@ public sealed class PackagesFixture : IAsyncLifetime
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>An empty directory of a test's own.</summary>
+    /// <summary>Creates an empty directory for one test.</summary>
     internal string NewDirectory() => Directory.CreateDirectory(Path.Combine(Root, Path.GetRandomFileName())).FullName;
 
-    /// <summary>The image, made for the first who asks.</summary>
+    /// <summary>The image, built on first use.</summary>
     internal Task<Image> ImageAsync() => _image ??= Image.BuildAsync(Feed, Version, NewDirectory());
 }
 

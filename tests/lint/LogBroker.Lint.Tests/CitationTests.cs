@@ -3,10 +3,10 @@ using System.Text.RegularExpressions;
 namespace LogBroker.Lint.Tests;
 
 /// <summary>
-/// Whoever reads a number in a comment, in a document or in the name of a test finds its text: R, C and S in docs/internals/replication.md,
-/// T and X in docs/internals/transactions.md, Q in docs/internals/queues.md, G in docs/internals/registry.md,
-/// I in docs/internals/search.md, A in docs/internals/archive.md, J in docs/internals/storage.md, faults and inputs in
-/// docs/internals/faults.md, W in the catalogue of workloads.
+/// Every number that a comment, a document or a test name cites must be defined: R, C and S in docs/internals/replication.md, T and X in
+/// docs/internals/transactions.md, Q in docs/internals/queues.md, G in docs/internals/registry.md, I in docs/internals/search.md, A in
+/// docs/internals/archive.md, J in docs/internals/storage.md, faults and inputs in docs/internals/faults.md, W in the catalogue of
+/// workloads.
 /// </summary>
 public sealed partial class CitationTests
 {
@@ -60,7 +60,7 @@ public sealed partial class CitationTests
     }
 
     [Fact]
-    public void The_scripts_of_the_page_are_tests()
+    public void Every_documented_script_has_a_test()
     {
         string tests = Repository.Read("tests/unit/LogBroker.Raft.Tests/RegressionScriptTests.cs")
             + Repository.Read("tests/simulation/LogBroker.Simulator.Tests/ReportedMoveTests.cs");
@@ -68,7 +68,7 @@ public sealed partial class CitationTests
         Assert.All(named, name => Assert.Contains($" {name}(", tests, StringComparison.Ordinal));
     }
 
-    /// <summary>Comments and names of tests in code, and all that documents and scripts say.</summary>
+    /// <summary>The comments and test names of the code, and the full text of documents and scripts.</summary>
     private static IEnumerable<(string Place, string Text)> Citations()
     {
         foreach (string path in Repository.Files.Where(f => !f.StartsWith("tests/golden/", StringComparison.Ordinal)))

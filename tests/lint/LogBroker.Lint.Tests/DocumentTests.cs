@@ -79,7 +79,7 @@ public sealed partial class DocumentTests
     }
 
     [Fact]
-    public void Each_promise_names_the_tests_that_hold_it()
+    public void Each_guarantee_names_the_tests_that_check_it()
     {
         string page = Repository.Read("docs/reference/guarantees.md");
         Assert.InRange(NamedTest().Count(page), 50, int.MaxValue);
@@ -113,7 +113,7 @@ public sealed partial class DocumentTests
     [GeneratedRegex(@"`((?:broker|client|protos|tests|bench|docs|packaging|\.ci)/[A-Za-z0-9_./*-]*)`")]
     private static partial Regex RepositoryPath();
 
-    // In backticks, a test class and, behind a dot, one of its tests.
+    // In backticks, a test class and, after a dot, one of its tests.
     [GeneratedRegex(@"`([A-Z][A-Za-z0-9]*Tests)(?:\.([A-Za-z0-9_]+))?`")]
     private static partial Regex NamedTest();
 

@@ -29,7 +29,7 @@ public sealed class FolderCycleTests
         Findings.None(Cycles.Where(c => !Allowed.Contains(c.Key)).Select(c => $"{c.Key}: {c.Value}"));
 
     [Fact]
-    public void No_reason_outlives_its_cycle() => Findings.None(Allowed.Except(Cycles.Keys));
+    public void Every_listed_cycle_still_exists() => Findings.None(Allowed.Except(Cycles.Keys));
 
     [Theory]
     [InlineData("class B { A a; }", 1)]

@@ -5,7 +5,8 @@ using LogBroker.TestTools;
 namespace LogBroker.Lint.Tests;
 
 /// <summary>
-/// The service's filter lets through every system call that our code makes itself. It refused one, which the code took for an answer.
+/// The systemd unit's filter must allow every system call that our code makes itself. It once blocked one, and the code mistook the error
+/// for the call's result.
 /// </summary>
 public sealed partial class SystemCallTests
 {
@@ -59,7 +60,7 @@ public sealed partial class SystemCallTests
         }
     }
 
-    /// <summary>The sets as this systemd knows them: a line with the name, then members and a comment, indented.</summary>
+    /// <summary>Parses systemd's system call sets: a line with the name, then the indented members and a comment.</summary>
     private static Dictionary<string, string[]> Sets()
     {
         ProgramResult listing = ProgramRun.Capture(new ProcessStartInfo("/usr/bin/systemd-analyze", ["syscall-filter", "--no-pager"]));

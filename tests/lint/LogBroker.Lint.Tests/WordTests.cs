@@ -2,19 +2,19 @@ using System.Text.RegularExpressions;
 
 namespace LogBroker.Lint.Tests;
 
-/// <summary>Words that have no place in the tree: work left for later, names that say nothing, addresses of package registries.</summary>
+/// <summary>Bans markers of unfinished work, vague file names and the addresses of package registries.</summary>
 public sealed partial class WordTests
 {
     private const string Self = "tests/lint/LogBroker.Lint.Tests/WordTests.cs";
 
     [Fact]
-    public void Nothing_is_left_for_later()
+    public void No_file_has_a_marker_of_unfinished_work()
     {
         Findings.None(Matches(LeftForLater(), ".cs", ".proto", ".csproj", ".props", ".targets", ".sh", ".md"));
     }
 
     [Fact]
-    public void Names_say_what_a_thing_is()
+    public void No_source_file_has_a_vague_name()
     {
         Findings.None(Repository.SourceFiles
             .Where(f => EmptyName().IsMatch(Path.GetFileNameWithoutExtension(f)))

@@ -2,19 +2,19 @@
 
 namespace LogBroker.TestTools;
 
-/// <summary>What every broker process that a test starts inherits.</summary>
+/// <summary>Sets the environment variables that every broker process of a test inherits.</summary>
 public sealed class BrokerEnvironment
 {
     public BrokerEnvironment()
     {
-        // One on a rather full disk is healthy too.
+        // Keeps brokers healthy on a nearly full disk.
         Environment.SetEnvironmentVariable("LOGBROKER__Storage__DiskLowWatermark", "1%");
 
-        // Commands do not use the profiles of whoever runs the tests.
+        // Commands must not use the developer's own profiles.
         Environment.SetEnvironmentVariable("LOGBROKER_PROFILES", Path.Combine(AppContext.BaseDirectory, "no-profiles.json"));
 
-        // Hexadecimal. They live for seconds, and a third of their processor time went into compiling anew, optimised, what was called
-        // 30 times. Most end before they have run a second without new code, and so never count calls.
+        // The values are hexadecimal. These brokers live for seconds, and spent a third of their CPU time recompiling methods that had been
+        // called 30 times. With a delay of one second, most exit before the runtime starts to count calls.
         Environment.SetEnvironmentVariable("DOTNET_TC_CallCountingDelayMs", "3E8");
         Environment.SetEnvironmentVariable("DOTNET_TC_CallCountThreshold", "1000");
     }

@@ -6,12 +6,12 @@ namespace LogBroker.TestTools;
 /// <summary>One run of the command line inside the test process, with streams of its own.</summary>
 internal sealed record CliRun(int ExitCode, string Output, string Error)
 {
-    /// <summary>A command that goes on is interrupted then, as by Ctrl-C.</summary>
+    /// <summary>A command that still runs after this time is interrupted, as by Ctrl-C.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
 
     /// <summary>
-    /// What a command is given that names no timeout: many programs run beside the tests, and a broker that has just started does not
-    /// always accept a connection within two seconds.
+    /// The timeout of commands that specify none. On a busy machine, a broker that has just started does not always accept a connection
+    /// within two seconds.
     /// </summary>
     internal const string Timeout = "2m";
 
@@ -49,7 +49,7 @@ internal sealed record CliRun(int ExitCode, string Output, string Error)
         return new CliRun(exit, Encoding.UTF8.GetString(stdout.ToArray()), stderr.ToString());
     }
 
-    /// <summary>Itself, when it went well.</summary>
+    /// <summary>Asserts exit code 0 and returns this run.</summary>
     internal CliRun MustSucceed()
     {
         Assert.True(ExitCode == 0, $"exit code {ExitCode}\n{Output}\n{Error}");

@@ -4,8 +4,7 @@ using LogBroker.Protocol.V1;
 namespace LogBroker.TestTools;
 
 /// <summary>
-/// Data directories that brokers of the past wrote, committed below tests/golden: what is in those of one node, how it was written, and
-/// what every later broker must find there.
+/// Writes, copies and checks the data directories in tests/golden. Earlier versions wrote them, and every later broker must read them.
 /// </summary>
 internal static class GoldenDirectory
 {
@@ -13,16 +12,16 @@ internal static class GoldenDirectory
     public const int PackedCount = 40;
     public const int TrimmedTo = 4;
 
-    /// <summary>The directories are older than what brokers remember of producers by default.</summary>
+    /// <summary>Keeps producer state from expiring, because the directories are older than the default expiry.</summary>
     public const string NeverForget = "--Limits:ProducerExpiry=36500d";
 
     private const int TrimmedCount = 10;
     private const int PlainCount = 3;
     private const int IdempotentBatch = 4;
 
-    /// <summary>Writes one by a broker, through a kill -9, and leaves it in good order.</summary>
-    /// <param name="data">Where.</param>
-    /// <param name="wrapper">What the broker is started by; see <see cref="ServerProcess.StartAsync"/>.</param>
+    /// <summary>Has a broker write a data directory, with a kill -9 in the middle and a clean shutdown at the end.</summary>
+    /// <param name="data">The data directory.</param>
+    /// <param name="wrapper">A program that starts the broker; see <see cref="ServerProcess.StartAsync"/>.</param>
     public static async Task WriteAsync(string data, string[]? wrapper = null)
     {
         await using (var first = await ServerProcess.StartAsync(data, wrapper: wrapper))
@@ -69,12 +68,12 @@ internal static class GoldenDirectory
         }
     }
 
-    /// <summary>Keeps a directory below tests/golden.</summary>
+    /// <summary>Saves a data directory in tests/golden.</summary>
     public static void Keep(string data, string name)
     {
         foreach (string log in Directory.GetFiles(data, "LOG*", SearchOption.AllDirectories))
         {
-            File.Delete(log); // RocksDB's diary, which nothing reads
+            File.Delete(log); // RocksDB's info log, which nothing reads
         }
 
         CopyTree(data, PathOf(name));
@@ -89,14 +88,14 @@ internal static class GoldenDirectory
         return directory;
     }
 
-    /// <summary>Appends a batch, which must be taken.</summary>
+    /// <summary>Produces a batch and asserts that it is accepted.</summary>
     public static async Task SendAsync(TestClient client, string topic, int partition, Google.Protobuf.ByteString records)
     {
         var ack = await client.ProduceAsync(new ProduceBatch { Topic = topic, Partition = partition, Records = records });
         Assert.True(ack.Error is null, ack.Error?.ToString());
     }
 
-    /// <summary>Every record is read.</summary>
+    /// <summary>Checks that every record can be read.</summary>
     public static async Task CheckRecordsAsync(TestClient client, int trimmedFrom)
     {
         await CheckAsync(client, "long", 0, 0, LongCount);
@@ -122,7 +121,7 @@ internal static class GoldenDirectory
         Assert.Equal(GoldenRecords.Expected(topic, from, to), records);
     }
 
-    /// <summary>The last batch again is a duplicate with its first offset: the producer is remembered.</summary>
+    /// <summary>Resends the last batch. The broker must recognize the duplicate and return its original offset.</summary>
     public static async Task CheckProducerAsync(TestClient client)
     {
         const int Last = PackedCount - IdempotentBatch;
@@ -136,7 +135,7 @@ internal static class GoldenDirectory
         Assert.NotEqual(producer.Value, other.ProducerId);
     }
 
-    /// <summary>The log goes on behind its last record, and the broker stops in good order.</summary>
+    /// <summary>Checks that a new record is appended after the last one, and that the broker shuts down cleanly.</summary>
     public static async Task CheckGoesOnAsync(ServerProcess server, TestClient client)
     {
         var ack = await client.ProduceAsync("long", 0, "new");
@@ -145,10 +144,10 @@ internal static class GoldenDirectory
         Assert.Equal(0, await server.StopAsync());
     }
 
-    /// <summary>Where a committed directory is.</summary>
+    /// <summary>The path of a directory in tests/golden.</summary>
     public static string PathOf(string name) => Path.Combine(RepositoryRoot.Path, "tests", "golden", name);
 
-    /// <summary>Copies a directory with all that is in it.</summary>
+    /// <summary>Copies a directory recursively.</summary>
     public static void CopyTree(string from, string to)
     {
         Directory.CreateDirectory(to);

@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.TestTools;
 
-/// <summary>The records of the committed data directory: every one follows from its topic and offset. Never change them.</summary>
+/// <summary>The records of the golden data directories, each derived from its topic and offset. Never change them.</summary>
 internal static class GoldenRecords
 {
     private const long TimestampMs = 1_700_000_000_000;
@@ -31,12 +31,12 @@ internal static class GoldenRecords
         return ByteString.CopyFrom(bytes.Span);
     }
 
-    /// <summary>What a reader must see, as text.</summary>
+    /// <summary>Formats the expected records as text.</summary>
     public static IEnumerable<string> Expected(string topic, int from, int to) => Enumerable.Range(from, to - from).Select(
         offset => Show(offset, Key(offset), Value(topic, offset),
             Headers(offset).Select(h => (h.Key, h.Value is { } v ? Encoding.UTF8.GetString(v.Span) : null))));
 
-    /// <summary>What a reader sees, as text.</summary>
+    /// <summary>Formats fetched records as text.</summary>
     public static List<string> Read(ReadOnlyMemory<byte> batches)
     {
         var records = new List<string>();

@@ -7,8 +7,8 @@ using LogBroker.Rpc;
 namespace LogBroker.TestTools;
 
 /// <summary>
-/// An idempotent producer of one partition that keeps five batches in flight and remembers what was acknowledged. Record i has the
-/// text i and must get the offset i. After a lost connection it sends what is unanswered again, as clients do.
+/// An idempotent producer for one partition that keeps five batches in flight and tracks the acknowledgements. Record i has the text i and
+/// must get offset i. After a lost connection it resends the unacknowledged batches, as clients do.
 /// </summary>
 internal sealed class PartitionWriter
 {
@@ -65,7 +65,7 @@ internal sealed class PartitionWriter
         }
     }
 
-    /// <summary>Sends again what is unanswered, until all of it is acknowledged.</summary>
+    /// <summary>Resends the unacknowledged batches and waits for their acknowledgements.</summary>
     public async Task FinishAsync(TestClient client)
     {
         if (_unanswered.Count > 0)
@@ -76,14 +76,14 @@ internal sealed class PartitionWriter
         Assert.Equal(_sent, _acknowledged);
     }
 
-    /// <summary>After a restart: a prefix of what was sent, with all that was acknowledged.</summary>
+    /// <summary>Checks after a restart that the log is a prefix of the sent records, and has all acknowledged ones.</summary>
     public void CheckRecovered(List<(long Offset, string Value)> records)
     {
         CheckDense(records);
         Assert.InRange(records.Count, _acknowledged, _sent);
         if (_unanswered.Count > 0)
         {
-            Assert.Contains(records.Count, _unanswered.Select(b => b.First).Append(_sent)); // no batch in part
+            Assert.Contains(records.Count, _unanswered.Select(b => b.First).Append(_sent)); // no partial batch
         }
     }
 
@@ -157,6 +157,6 @@ internal sealed class PartitionWriter
         _acknowledged = batch.First + batch.Count;
     }
 
-    /// <summary>A batch as it is sent, the first time and again: the same sequence means the same bytes.</summary>
+    /// <summary>Builds a batch. The same sequence number gives the same bytes, so a retry is identical.</summary>
     private sealed record Sent(int First, int Count, ByteString Bytes);
 }

@@ -11,10 +11,10 @@ using LogBroker.Rpc;
 
 namespace LogBroker.TestTools;
 
-/// <summary>A broker with TLS and all three methods of signing in. Its certificates are those of an intermediate authority.</summary>
+/// <summary>A broker with TLS and all three authentication methods. An intermediate CA issues its certificates.</summary>
 public sealed class SecuredServer : IAsyncLifetime
 {
-    /// <summary>Of every user. Colon, comma, equals sign and umlaut each mean something to one of the mechanisms.</summary>
+    /// <summary>The password of every user. Colon, comma, equals sign and umlaut are each special in one of the mechanisms.</summary>
     public const string Password = "wäs:a,well=kept-secret";
 
     private const string Listeners = "PLAINTEXT://127.0.0.1:0,SSL://127.0.0.1:0,MTLS://127.0.0.1:0,mesh://127.0.0.1:0";
@@ -126,7 +126,7 @@ public sealed class SecuredServer : IAsyncLifetime
     /// <summary>Waits for a line of the broker's log that has all of these.</summary>
     public Task LoggedAsync(params string[] parts) => Server.WaitForErrorAsync(line => parts.All(line.Contains), TestClient.CallTime);
 
-    /// <summary>When all tests have run, no secret that they have used may be anywhere.</summary>
+    /// <summary>Checks that no secret of the tests appears in the broker's output, metrics, configuration, command line or files.</summary>
     public async ValueTask DisposeAsync()
     {
         try
@@ -147,7 +147,7 @@ public sealed class SecuredServer : IAsyncLifetime
         using HttpClient http = Http(Authority.Issue("admin"));
         string key = File.ReadAllLines(Path.Combine(NodeDirectory, "tls.key"))[2];
 
-        // In Base64 a password looks different for each length of the name in front of it; every token begins with {"alg".
+        // The Base64 form of a password depends on the length of the user name before it. Every token begins with {"alg".
         string[] secrets = ["kept-secret", key, "eyJhbGci", .. ((string[])["a", "ab", "abc"]).Select(user => Basic(user)[^20..^4])];
         string shown = string.Join('\n', Server.ErrorLines.Concat(Server.OutputLines))
             + await http.GetStringAsync("/metrics/detail")

@@ -1,8 +1,8 @@
 namespace LogBroker.TestTools;
 
 /// <summary>
-/// A real logbrokerd from its build output, on free ports of the loopback, with a data directory that is removed at the end unless
-/// it was given. Killed by its process id when the test ends.
+/// A logbrokerd process from the build output, on free loopback ports. Disposing it kills the process, and deletes the data directory
+/// unless the caller supplied it.
 /// </summary>
 public sealed class ServerProcess : IAsyncDisposable
 {
@@ -19,7 +19,7 @@ public sealed class ServerProcess : IAsyncDisposable
         Ready = ready;
     }
 
-    /// <summary>The program that `dotnet build` made, of the configuration that the tests were built in.</summary>
+    /// <summary>The path of logbrokerd, in the build configuration of the tests.</summary>
     public static string ProgramPath { get; } = FindProgram();
 
     public string DataDirectory { get; }
@@ -45,13 +45,13 @@ public sealed class ServerProcess : IAsyncDisposable
 
     public IReadOnlyList<string> ErrorLines => _run.ErrorLines;
 
-    /// <summary>Starts one and waits for its ready line.</summary>
+    /// <summary>Starts a broker and waits for its ready line.</summary>
     /// <param name="dataDirectory">Null for a new one.</param>
     /// <param name="arguments">Further flags.</param>
     /// <param name="environment">Further variables.</param>
     /// <param name="wrapper">A program and its arguments that the server is started with, such as strace.</param>
     /// <param name="grpc">HOST:PORT for clients.</param>
-    /// <param name="kafka">HOST:PORT for Kafka clients; null for what the broker does by itself.</param>
+    /// <param name="kafka">HOST:PORT for Kafka clients; null for the broker's default.</param>
     /// <param name="deadline">How long the start may take; a minute when null.</param>
     public static async Task<ServerProcess> StartAsync(
         string? dataDirectory = null,
@@ -81,12 +81,12 @@ public sealed class ServerProcess : IAsyncDisposable
         }
     }
 
-    /// <summary>Runs logbrokerd to its end: for starts that are refused and for its other commands.</summary>
+    /// <summary>Runs logbrokerd until it exits, to test a failed startup or a subcommand.</summary>
     public static Task<ProgramResult> RunAsync(
         string[] arguments, Dictionary<string, string>? environment = null, string? workingDirectory = null) =>
         ProgramRun.RunAsync(ProgramPath, arguments, environment, workingDirectory);
 
-    /// <summary>kill -9, and waits until it is gone.</summary>
+    /// <summary>Kills the broker, as kill -9 does, and waits for its exit.</summary>
     public async Task KillAsync()
     {
         if (OperatingSystem.IsWindows())
@@ -101,7 +101,7 @@ public sealed class ServerProcess : IAsyncDisposable
         await _run.WaitForExitAsync(TimeSpan.FromSeconds(30));
     }
 
-    /// <summary>SIGTERM, and the exit code.</summary>
+    /// <summary>Sends SIGTERM and returns the exit code. Skips the test on Windows, which has no such signal.</summary>
     public async Task<int> StopAsync(TimeSpan? deadline = null)
     {
         Signal(Signals.Terminate);

@@ -6,7 +6,7 @@ using LogBroker.Rpc;
 
 namespace LogBroker.TestTools;
 
-/// <summary>Calls a broker with nothing between the test and the wire but the gRPC channel.</summary>
+/// <summary>A raw gRPC client, without the SDK's routing or retries.</summary>
 internal sealed class TestClient : IAsyncDisposable
 {
     public static readonly TimeSpan CallTime = TimeSpan.FromSeconds(30);
@@ -38,7 +38,7 @@ internal sealed class TestClient : IAsyncDisposable
         return ByteString.CopyFrom(builder.Finish(producer, epoch, sequence).Span);
     }
 
-    /// <summary>The texts of the records in batches behind each other.</summary>
+    /// <summary>Returns the record values of consecutive batches as text.</summary>
     public static List<(long Offset, string Value)> Records(ByteString batches)
     {
         var records = new List<(long, string)>();
@@ -66,7 +66,7 @@ internal sealed class TestClient : IAsyncDisposable
         Method<TRequest, TResponse> method, TRequest request) =>
         Explain(await Assert.ThrowsAsync<RpcException>(() => CallAsync(method, request)));
 
-    /// <summary>Status, reason and message of a refusal, which must be one of the catalogue.</summary>
+    /// <summary>Returns the status, reason and message of an error, which must be in the error catalogue.</summary>
     public static (StatusCode Code, string Reason, string Message) Explain(RpcException refused)
     {
         Assert.True(refused.TryGetDetail<Google.Rpc.ErrorInfo>(out var info), refused.ToString());
@@ -108,7 +108,7 @@ internal sealed class TestClient : IAsyncDisposable
     public Task<ProduceAck> ProduceAsync(string topic, int partition, params string[] values) =>
         ProduceAsync(new ProduceBatch { Topic = topic, Partition = partition, Records = Batch(values) });
 
-    /// <summary>Sends one batch that is refused; the reason and message.</summary>
+    /// <summary>Sends one batch that must be rejected, and returns the reason and message.</summary>
     public async Task<(string Reason, string Message)> ProduceRefusedAsync(ProduceBatch batch)
     {
         var ack = await ProduceAsync(batch);
@@ -123,7 +123,7 @@ internal sealed class TestClient : IAsyncDisposable
         return Assert.Single((await CallAsync(ConsumerMethods.Fetch, request)).Partitions);
     }
 
-    /// <summary>Reason and message of a status inside an answer.</summary>
+    /// <summary>Returns the reason and message of a status inside a response.</summary>
     public static (string Reason, string Message) Explain(Google.Rpc.Status status)
     {
         var info = status.Details.Single(detail => detail.Is(Google.Rpc.ErrorInfo.Descriptor)).Unpack<Google.Rpc.ErrorInfo>();
@@ -144,7 +144,7 @@ internal sealed class TestClient : IAsyncDisposable
         throw new InvalidOperationException("the produce stream ended");
     }
 
-    /// <summary>Leaves when the broker says that it goes: a stop waits for those who do not.</summary>
+    /// <summary>Closes the stream when the broker announces its shutdown, which would otherwise wait for this client.</summary>
     private async Task ListenAsync(AsyncDuplexStreamingCall<ProduceRequest, ProduceResponse> stream)
     {
         try

@@ -1,6 +1,6 @@
 namespace LogBroker.TestTools;
 
-/// <summary>A directory of its own under the system's temporary one, removed at the end.</summary>
+/// <summary>A temporary directory that is deleted when disposed.</summary>
 public sealed class TestDirectory : IDisposable
 {
     public TestDirectory()

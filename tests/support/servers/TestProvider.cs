@@ -40,7 +40,7 @@ public sealed class TestProvider : IAsyncDisposable
 
     public void Rotate() => _key = NewKey();
 
-    /// <summary>A token; <paramref name="claim"/> replaces one claim, or takes it away.</summary>
+    /// <summary>Issues a token. <paramref name="claim"/> replaces or removes one claim.</summary>
     public string Token(string user, (string Name, object? Value)? claim = null, string algorithm = "ES256", ECDsa? signer = null)
     {
         var claims = new Dictionary<string, object?> { ["iss"] = Issuer, ["aud"] = "logbroker", ["sub"] = user, ["exp"] = In(3600) };
@@ -65,7 +65,7 @@ public sealed class TestProvider : IAsyncDisposable
             """;
     }
 
-    /// <summary>A time as claims have it.</summary>
+    /// <summary>A time in the format of a JWT claim.</summary>
     public static long In(int seconds) => DateTimeOffset.UtcNow.ToUnixTimeSeconds() + seconds;
 
     public ValueTask DisposeAsync() => _host.DisposeAsync();

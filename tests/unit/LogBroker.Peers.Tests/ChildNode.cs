@@ -6,10 +6,10 @@ using LogBroker.TestTools;
 
 namespace LogBroker.Peers.Tests;
 
-/// <summary>A node in a process of its own, so that it can be killed: what the child does, and how a test starts it.</summary>
+/// <summary>Runs a node in a child process, so that a test can kill it.</summary>
 internal static class ChildNode
 {
-    /// <summary>Starts node 2 of the given ones; its standard output says when it accepts peers.</summary>
+    /// <summary>Starts node 2 of the given nodes, and waits until it accepts peers.</summary>
     public static async Task<ProgramRun> StartAsync(ClusterNode[] nodes)
     {
         var start = new ProcessStartInfo("dotnet", [typeof(ChildNode).Assembly.Location, "child"]);
@@ -23,7 +23,7 @@ internal static class ChildNode
         return child;
     }
 
-    /// <summary>What the child does: be node 2 until its standard input ends.</summary>
+    /// <summary>The child's entry point. Runs node 2 until its standard input ends.</summary>
     public static async Task<int> RunAsync(string[] args)
     {
         ClusterNode[] nodes =

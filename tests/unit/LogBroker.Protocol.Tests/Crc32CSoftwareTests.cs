@@ -3,11 +3,11 @@ using LogBroker.TestTools;
 
 namespace LogBroker.Protocol.Tests;
 
-/// <summary>The checksum on a processor without CRC instructions: the same tests in a process that may not use them.</summary>
+/// <summary>Tests the software CRC by running the checksum tests in a process with hardware intrinsics turned off.</summary>
 public sealed class Crc32CSoftwareTests
 {
     [Fact]
-    public async Task The_table_gives_what_the_instructions_give()
+    public async Task The_checksum_tests_pass_without_hardware_instructions()
     {
         var start = new ProcessStartInfo(
             Environment.ProcessPath!, [typeof(Crc32CTests).Assembly.Location, "-class", typeof(Crc32CTests).FullName!, "-noLogo"])

@@ -4,7 +4,7 @@ using LogBroker.TestTools;
 namespace LogBroker.Protocol.Tests;
 
 /// <summary>
-/// Kafka's own segment dumper reads what we build: every codec, padded gzip, epoch rows, LogAppendTime. Needs a Kafka
+/// Kafka's own segment dumper reads what we build: every codec, padded gzip, epoch markers, LogAppendTime. Needs a Kafka
 /// distribution and Java.
 /// </summary>
 public sealed class KafkaDumpTests

@@ -4,10 +4,10 @@ using System.Net.Sockets;
 
 namespace LogBroker.Rpc.Tests;
 
-/// <summary>Other people's programs that these tests talk to; a test without them is skipped with a message.</summary>
+/// <summary>Finds and runs third-party gRPC programs. A test is skipped if its program is missing.</summary>
 internal static class Peers
 {
-    /// <summary>The path of a program, or the end of the test.</summary>
+    /// <summary>Returns the path of a program, or skips the test.</summary>
     public static string Require(string program)
     {
         var path = Path.Combine(RepositoryRoot.Peers ?? "", "bin", program);
@@ -28,7 +28,7 @@ internal static class Peers
 
     public static ProgramRun Start(string program, params string[] arguments) => ProgramRun.Start(program, arguments);
 
-    /// <summary>Waits until somebody listens.</summary>
+    /// <summary>Waits until the port accepts connections.</summary>
     public static async Task WaitForPortAsync(int port)
     {
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(20));

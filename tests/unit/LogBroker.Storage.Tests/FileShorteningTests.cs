@@ -4,7 +4,7 @@ using System.Net.Sockets;
 
 namespace LogBroker.Storage.Tests;
 
-/// <summary>What Linux reports about a deleted file, on the real file system.</summary>
+/// <summary>A deleted file is truncated in steps only if nothing else uses it. Runs on the real file system.</summary>
 public sealed class FileShorteningTests : IDisposable
 {
     private const int StepBytes = 64 * 1024;
@@ -31,7 +31,7 @@ public sealed class FileShorteningTests : IDisposable
     }
 
     [Fact]
-    public void A_deleted_file_is_shortened_in_steps_and_its_hole_takes_none()
+    public void A_deleted_file_is_shortened_in_steps_that_skip_its_sparse_tail()
     {
         _file.SetLength(1L << 30);
         _disk.DeleteFile(_file.Path);
@@ -40,7 +40,7 @@ public sealed class FileShorteningTests : IDisposable
     }
 
     [Fact]
-    public void A_file_that_still_has_its_name_stays_whole() => RequireUntouched();
+    public void A_file_that_is_not_deleted_stays_whole() => RequireUntouched();
 
     /// <summary>RocksDB's scheduler once truncated the files of checkpoints (facebook/rocksdb 4093).</summary>
     [Fact]

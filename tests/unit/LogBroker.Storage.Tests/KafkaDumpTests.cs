@@ -4,7 +4,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Storage.Tests;
 
-/// <summary>Kafka's own segment dumper reads our closed segments, voter lists included, and agrees with our indexes.</summary>
+/// <summary>Kafka's own segment dumper reads our closed segments, voter sets included, and agrees with our indexes.</summary>
 /// <remarks>Skipped where there is no Kafka.</remarks>
 public sealed class KafkaDumpTests : IDisposable
 {

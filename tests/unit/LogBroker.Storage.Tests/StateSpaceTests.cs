@@ -3,13 +3,13 @@ using System.Diagnostics;
 namespace LogBroker.Storage.Tests;
 
 /// <summary>
-/// Fault 11 for the state store, on a small disk that others fill to the last byte: RocksDB ends the process where it meets that twice.
+/// Fault 11 for the state store, on a small disk that another file fills. RocksDB aborts the process if it finds the disk full twice.
 /// Needs root, to mount.
 /// </summary>
 public sealed class StateSpaceTests : IDisposable
 {
     /// <summary>
-    /// More than what the store gives back of its own when it is opened again: 4 MiB of its MANIFEST, and the rest of its log.
+    /// Enough to exceed the space that the store frees when it reopens: 4 MiB of its MANIFEST, and the rest of its log.
     /// </summary>
     private const int Batches = 1000;
 
@@ -40,7 +40,7 @@ public sealed class StateSpaceTests : IDisposable
                 for (int i = 0; i < Batches; i++)
                 {
                     var value = new byte[10_000];
-                    new Random(i).NextBytes(value); // does not shrink
+                    new Random(i).NextBytes(value); // incompressible
                     store.Write(new StateBatch().Put([1, (byte)i, (byte)(i >> 8)], value), sync: i % 3 == 0);
                     Interlocked.Increment(ref written);
                 }
@@ -77,7 +77,7 @@ public sealed class StateSpaceTests : IDisposable
     }
 
     [Fact]
-    public void Fault11_a_start_without_room_says_so()
+    public void Fault11_opening_the_store_on_a_full_disk_throws_DiskFullException()
     {
         using (RocksStateStore store = RocksStateStore.Open(_root + "/state"))
         {
@@ -101,14 +101,14 @@ public sealed class StateSpaceTests : IDisposable
         Directory.Delete(_root);
     }
 
-    /// <summary>Waits until a number is the same for a while: longer than the store waits before it looks for room again.</summary>
+    /// <summary>Waits until a number stays unchanged for longer than the store's interval between checks for free space.</summary>
     private static async Task StandsStill(Func<long> number)
     {
         long before = -1;
         while (number() is var now && now != before)
         {
             before = now;
-            await Task.Delay(300); // because the store looks for room again in real time
+            await Task.Delay(300); // because the store checks for free space in real time
         }
     }
 
@@ -125,7 +125,7 @@ public sealed class StateSpaceTests : IDisposable
         }
         catch (IOException)
         {
-            // To the last byte.
+            // The disk is full.
         }
     }
 

@@ -23,7 +23,7 @@ internal sealed class KafkaServer : IAsyncDisposable
     /// <summary>HOST:PORT for clients.</summary>
     public string Address => $"127.0.0.1:{_ports.Numbers[0]}";
 
-    /// <summary>Starts one, which answers when this returns.</summary>
+    /// <summary>Starts Kafka and waits until it responds.</summary>
     /// <param name="home">The distribution, with <c>bin/kafka-server-start.sh</c>.</param>
     /// <exception cref="InvalidOperationException">It does not start; the message includes its output.</exception>
     public static async Task<KafkaServer> StartAsync(string home)

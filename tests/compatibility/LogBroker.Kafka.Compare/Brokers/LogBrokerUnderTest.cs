@@ -2,7 +2,7 @@ using LogBroker.Testing;
 
 namespace LogBroker.Kafka.Compare;
 
-/// <summary>LogBroker in this process, set up as the Kafka is that it is compared with.</summary>
+/// <summary>An in-process LogBroker, configured like the Kafka that it is compared with.</summary>
 internal static class LogBrokerUnderTest
 {
     public static Task<LogBrokerTestServer> StartAsync() => LogBrokerTestServer.StartAsync(new LogBrokerTestServerOptions

@@ -1,6 +1,6 @@
 namespace LogBroker.Kafka.Compare.Scenarios;
 
-/// <summary>Settings, and what tools ask about nodes and partitions.</summary>
+/// <summary>Configuration requests, and the requests that admin tools send about nodes and partitions.</summary>
 internal static class AdminScenarios
 {
     private const sbyte OfTopic = 2;
@@ -108,7 +108,7 @@ internal static class AdminScenarios
         });
         foreach (var partition in quorum.Topics.SelectMany(t => t.Partitions))
         {
-            // Grows all the time.
+            // This value keeps growing.
             partition.HighWatermark = Math.Min(partition.HighWatermark, 1);
             foreach (var replica in partition.CurrentVoters)
             {
@@ -131,7 +131,7 @@ internal static class AdminScenarios
             "what has settings of its own", new ListConfigResourcesRequest { ResourceTypes = [16] });
     }
 
-    /// <summary>Asks for settings, and where one of them is to change, until it has.</summary>
+    /// <summary>Describes the settings. If a change is expected, polls until it is visible.</summary>
     private static Task DescribeAsync(
         Scenario scenario, string what, sbyte kind, string name, string[]? keys, string awaitedKey = "", string awaitedValue = "")
     {

@@ -1,6 +1,6 @@
 namespace LogBroker.Kafka.Compare.Scenarios;
 
-/// <summary>All scenarios, in the order in which they are played.</summary>
+/// <summary>All scenarios, in the order in which they run.</summary>
 internal static class AllScenarios
 {
     private static readonly VersionLevel[] Once = [VersionLevel.Highest];

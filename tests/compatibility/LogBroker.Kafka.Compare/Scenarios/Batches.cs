@@ -4,10 +4,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Kafka.Compare.Scenarios;
 
-/// <summary>Batches as clients send them, and as no client should.</summary>
+/// <summary>Builds valid and malformed record batches.</summary>
 internal static class Batches
 {
-    /// <summary>So many records with keys and values by their number, a millisecond apart from the scenario's first moment on.</summary>
+    /// <summary>A batch of numbered records, one millisecond apart, starting at the scenario's base timestamp.</summary>
     public static byte[] Of(
         Scenario scenario, int records, int firstMs = 0, CompressionCodec codec = CompressionCodec.None, bool hasKeys = true,
         int valueBytes = 10)

@@ -1,6 +1,6 @@
 namespace LogBroker.Kafka.Compare.Scenarios;
 
-/// <summary>Groups whose members share out the partitions among themselves.</summary>
+/// <summary>The classic group protocol, in which the members assign the partitions.</summary>
 internal static class ClassicGroupScenarios
 {
     public static async Task CoordinatorAsync(Scenario scenario)
@@ -14,7 +14,7 @@ internal static class ClassicGroupScenarios
         }
     }
 
-    /// <summary>A member comes, works and goes.</summary>
+    /// <summary>The life cycle of one member, from joining to leaving.</summary>
     public static async Task OneMemberAsync(Scenario scenario)
     {
         string topic = await scenario.Stage.TopicAsync("orders");
@@ -45,7 +45,7 @@ internal static class ClassicGroupScenarios
         await DescribeAsync(scenario, "a group that is not there", group);
     }
 
-    /// <summary>A second member comes, takes its share and goes.</summary>
+    /// <summary>A second member joins, gets its assignment and leaves.</summary>
     public static async Task TwoMembersAsync(Scenario scenario)
     {
         string topic = await scenario.Stage.TopicAsync("orders", 2);
@@ -90,7 +90,7 @@ internal static class ClassicGroupScenarios
         await member.LeaveAsync("the good one leaves");
     }
 
-    /// <summary>A member with a lasting name comes back without a rebalance.</summary>
+    /// <summary>A static member rejoins without a rebalance.</summary>
     public static async Task StaticMemberAsync(Scenario scenario)
     {
         if (scenario.VersionOf(KafkaApi.JoinGroup) < 5)
@@ -122,7 +122,7 @@ internal static class ClassicGroupScenarios
         }
     }
 
-    /// <summary>Asks until the coordinator is there.</summary>
+    /// <summary>Retries until the coordinator is available.</summary>
     public static Task FindAsync(Scenario scenario, string group, string what, sbyte kind = 0) =>
         scenario.AskUntilAsync<FindCoordinatorResponse>(
             what,

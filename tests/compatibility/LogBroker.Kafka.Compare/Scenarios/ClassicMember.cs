@@ -13,7 +13,7 @@ internal sealed class ClassicMember(Scenario scenario, string group, string conn
 
     public int Generation { get; set; } = -1;
 
-    /// <summary>The id that it keeps over restarts, or null.</summary>
+    /// <summary>The instance id of a static member, or null.</summary>
     public string? InstanceId { get; init; }
 
     public string Protocol { get; init; } = "range";
@@ -22,7 +22,7 @@ internal sealed class ClassicMember(Scenario scenario, string group, string conn
 
     public int SessionTimeoutMs { get; init; } = SessionMs;
 
-    /// <summary>Joins. A broker that first names the member is asked a second time, as clients do.</summary>
+    /// <summary>Joins the group. If the broker first assigns a member id, joins again with that id, as clients do.</summary>
     public async Task<JoinGroupResponse> JoinAsync(string what)
     {
         var response = await AskToJoinAsync(what);
@@ -40,7 +40,7 @@ internal sealed class ClassicMember(Scenario scenario, string group, string conn
         return response;
     }
 
-    /// <summary>Asks once.</summary>
+    /// <summary>Sends one JoinGroup request.</summary>
     public Task<JoinGroupResponse> AskToJoinAsync(string what) => scenario.AskAsync<JoinGroupResponse>(
         what,
         new JoinGroupRequest
@@ -56,7 +56,7 @@ internal sealed class ClassicMember(Scenario scenario, string group, string conn
         },
         on: connection);
 
-    /// <summary>Asks for its assignment; the leader brings those of all.</summary>
+    /// <summary>Sends SyncGroup. The group's leader includes the assignments of all members.</summary>
     public Task<SyncGroupResponse> SyncAsync(string what, params (ClassicMember Member, string Assignment)[] assignments) =>
         scenario.AskAsync<SyncGroupResponse>(
             what,
@@ -79,7 +79,7 @@ internal sealed class ClassicMember(Scenario scenario, string group, string conn
             },
             on: connection);
 
-    /// <summary>A heartbeat; with an error to come, as many as it takes.</summary>
+    /// <summary>Sends a heartbeat. If an error is expected, repeats it until the error arrives.</summary>
     public Task<HeartbeatResponse> BeatAsync(string what, KafkaError error = KafkaError.None) => scenario.AskUntilAsync<HeartbeatResponse>(
         what,
         new HeartbeatRequest { GroupId = group, MemberId = Id, GroupInstanceId = InstanceId, GenerationId = Generation },
@@ -91,7 +91,7 @@ internal sealed class ClassicMember(Scenario scenario, string group, string conn
         new LeaveGroupRequest { GroupId = group, MemberId = Id, Members = [new() { MemberId = Id, GroupInstanceId = InstanceId }] },
         on: connection);
 
-    /// <summary>What a consumer says of itself when it joins.</summary>
+    /// <summary>The subscription that a consumer sends when it joins.</summary>
     private static byte[] Subscription(string topic)
     {
         const short Version = 1;

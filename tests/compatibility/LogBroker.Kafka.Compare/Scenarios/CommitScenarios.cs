@@ -1,11 +1,11 @@
 namespace LogBroker.Kafka.Compare.Scenarios;
 
-/// <summary>Offsets of groups are stored, asked for and deleted.</summary>
+/// <summary>Commits, fetches and deletes the offsets of groups.</summary>
 internal static class CommitScenarios
 {
     private const int MetadataCharactersMax = 4096;
 
-    /// <summary>A group that is nothing but its offsets, as programs use it that share out partitions by themselves.</summary>
+    /// <summary>A group with offsets but no members, as used by consumers that assign partitions manually.</summary>
     public static async Task WithoutMembersAsync(Scenario scenario)
     {
         string topic = await scenario.Stage.TopicAsync("orders", 2);
@@ -36,7 +36,7 @@ internal static class CommitScenarios
         await FetchAllAsync(scenario, "nothing is left", group);
     }
 
-    /// <summary>A group with a member takes commits of this generation only.</summary>
+    /// <summary>A group with a member accepts only commits of its current generation.</summary>
     public static async Task OfMemberAsync(Scenario scenario)
     {
         string topic = await scenario.Stage.TopicAsync("orders");

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace LogBroker.Kafka.Compare.Scenarios;
 
-/// <summary>Versions, and frames that are wrong.</summary>
+/// <summary>Version negotiation and malformed frames.</summary>
 internal static class ConnectionScenarios
 {
     public static async Task VersionsAsync(Scenario scenario)
@@ -48,7 +48,7 @@ internal static class ConnectionScenarios
             Exchange.FrameOf(Write(scenario, scenario.Name("nowhere")), 7, correlationId: 6));
     }
 
-    /// <summary>A frame whose size is right again.</summary>
+    /// <summary>Corrects the size prefix of a frame.</summary>
     private static byte[] Resized(byte[] frame)
     {
         BinaryPrimitives.WriteInt32BigEndian(frame, frame.Length - sizeof(int));

@@ -1,13 +1,13 @@
 namespace LogBroker.Kafka.Compare.Scenarios;
 
-/// <summary>Groups in which the broker shares out the partitions.</summary>
+/// <summary>The consumer group protocol (KIP-848), in which the broker assigns the partitions.</summary>
 internal static class ConsumerGroupScenarios
 {
     private const string FirstId = "0f5a1b7e-0000-4000-8000-000000000001";
     private const int TimeoutMs = 30_000;
     private const string SecondId = "0f5a1b7e-0000-4000-8000-000000000002";
 
-    /// <summary>Who makes the member's id depends on the version.</summary>
+    /// <summary>The version decides whether the client or the broker generates the member id.</summary>
     private static bool IsIdOfClient(Scenario scenario) => scenario.VersionOf(KafkaApi.ConsumerGroupHeartbeat) > 0;
 
     public static async Task OneMemberAsync(Scenario scenario)
@@ -114,9 +114,7 @@ internal static class ConsumerGroupScenarios
     private static async Task<ConsumerGroupHeartbeatRequest.HeldTopic[]> HeldAsync(Scenario scenario, string topic) =>
         [new() { TopicId = await scenario.Stage.IdOfAsync(topic), Partitions = [0, 1] }];
 
-    /// <summary>
-    /// Sends heartbeats until the member has its partitions, as many as the broker's assignor needs; the epoch since then.
-    /// </summary>
+    /// <summary>Sends heartbeats until the member has its partitions, and returns its member epoch.</summary>
     private static async Task<int> SettleAsync(Scenario scenario, string topic, ConsumerGroupHeartbeatRequest beat)
     {
         short version = scenario.VersionOf(KafkaApi.ConsumerGroupHeartbeat);
@@ -143,7 +141,7 @@ internal static class ConsumerGroupScenarios
         var response = await scenario.AskAsync<ConsumerGroupHeartbeatResponse>(what, request);
         if (request.MemberEpoch == 0)
         {
-            // Whether a newcomer has its partitions at once depends on how quick the assignor is.
+            // Whether a new member gets its partitions in the first response depends on the assignor's timing.
             response.Assignment = null;
         }
 

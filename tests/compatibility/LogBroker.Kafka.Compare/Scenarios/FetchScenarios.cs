@@ -1,6 +1,6 @@
 namespace LogBroker.Kafka.Compare.Scenarios;
 
-/// <summary>Records are read: limits, wrong offsets, epochs, sessions.</summary>
+/// <summary>Fetch requests: limits, invalid offsets, leader epochs and fetch sessions.</summary>
 internal static class FetchScenarios
 {
     private const int ManyBytes = 1_000_000;
@@ -44,7 +44,7 @@ internal static class FetchScenarios
         }
     }
 
-    /// <summary>A session remembers what the client wants and what it was told.</summary>
+    /// <summary>A fetch session remembers the client's partitions and what the broker last returned for them.</summary>
     public static async Task SessionAsync(Scenario scenario)
     {
         if (scenario.VersionOf(KafkaApi.Fetch) < 7)
@@ -102,7 +102,7 @@ internal static class FetchScenarios
         await ReadAsync(scenario, "at the end", topic, 8);
     }
 
-    /// <summary>Asks for one partition without a session, and does not wait for records.</summary>
+    /// <summary>Fetches one partition without a session, and does not wait for records.</summary>
     public static async Task ReadAsync(
         Scenario scenario, string what, string topic, long offset, int partition = 0, int partitionBytesMax = ManyBytes, int epoch = -1)
     {

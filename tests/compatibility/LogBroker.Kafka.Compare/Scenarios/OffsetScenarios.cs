@@ -1,6 +1,6 @@
 namespace LogBroker.Kafka.Compare.Scenarios;
 
-/// <summary>Offsets by time, and the ends of leaders' epochs.</summary>
+/// <summary>Offset lookups by timestamp and by leader epoch.</summary>
 internal static class OffsetScenarios
 {
     public static async Task ByTimeAsync(Scenario scenario)

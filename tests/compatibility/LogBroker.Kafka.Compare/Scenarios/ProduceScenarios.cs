@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Kafka.Compare.Scenarios;
 
-/// <summary>Batches are written, good ones and bad ones.</summary>
+/// <summary>Produce requests with valid and invalid batches.</summary>
 internal static class ProduceScenarios
 {
     private const int TimeoutMs = 10_000;
@@ -40,7 +40,7 @@ internal static class ProduceScenarios
         await FetchScenarios.ReadAsync(scenario, "what was stamped", stamped, 0);
     }
 
-    /// <summary>Each batch is wrong in one thing, or only looks so.</summary>
+    /// <summary>Each batch has one defect, or is unusual but valid.</summary>
     public static async Task BadBatchesAsync(Scenario scenario)
     {
         string topic = await scenario.Stage.TopicAsync("orders");
@@ -77,7 +77,7 @@ internal static class ProduceScenarios
         await AskAsync(scenario, "gzip that is none", topic, Batches.With16(good, BatchHeader.AttributesAt, 1));
     }
 
-    /// <summary>Topics that do not take every batch.</summary>
+    /// <summary>Topics whose settings reject some batches.</summary>
     public static async Task TopicRulesAsync(Scenario scenario)
     {
         string small = await scenario.Stage.TopicAsync("small", 1, ("max.message.bytes", "500"));

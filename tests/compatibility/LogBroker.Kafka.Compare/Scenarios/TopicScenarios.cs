@@ -2,7 +2,7 @@ using Creatable = LogBroker.Kafka.CreateTopicsRequest.CreatableTopic;
 
 namespace LogBroker.Kafka.Compare.Scenarios;
 
-/// <summary>Topics are made, looked at and deleted.</summary>
+/// <summary>Creates, describes and deletes topics.</summary>
 internal static class TopicScenarios
 {
     public static async Task CreateAsync(Scenario scenario)
@@ -67,7 +67,7 @@ internal static class TopicScenarios
             await scenario.AskAsync<MetadataResponse>("with what the client may do", rights);
         }
 
-        // Version 0 cannot say that none is to be made.
+        // Version 0 cannot turn off automatic topic creation.
         scenario.Stage.Remember(scenario.Name("missing"));
         await scenario.AskAsync<MetadataResponse>("a topic that is not there", Named(scenario.Name("missing")));
         var made = Named(scenario.Name("by-itself"));
@@ -129,7 +129,7 @@ internal static class TopicScenarios
         }
     }
 
-    /// <summary>Asks for topics by name, and makes none.</summary>
+    /// <summary>Requests the metadata of topics by name, without creating them.</summary>
     public static MetadataRequest Named(params string[] topics) => new()
     {
         Topics = [.. topics.Select(t => new MetadataRequest.MetadataRequestTopic { Name = t })],
@@ -152,7 +152,7 @@ internal static class TopicScenarios
         var response = await scenario.AskAsync<CreateTopicsResponse>(
             what, new CreateTopicsRequest { Topics = topics, TimeoutMs = 10_000, ValidateOnly = isTrial });
 
-        // The defaults are another scenario.
+        // Another scenario covers the defaults.
         foreach (var topic in response.Topics)
         {
             topic.Configs = topic.Configs?.Where(c => c.ConfigSource == OfTopic).ToArray();

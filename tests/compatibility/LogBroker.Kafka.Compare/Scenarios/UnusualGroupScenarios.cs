@@ -1,6 +1,6 @@
 namespace LogBroker.Kafka.Compare.Scenarios;
 
-/// <summary>Names, offsets and subscriptions at the edge of what a group may have.</summary>
+/// <summary>Edge cases of group names, offsets and subscriptions.</summary>
 internal static class UnusualGroupScenarios
 {
     public static async Task CommitsAsync(Scenario scenario)
@@ -32,7 +32,7 @@ internal static class UnusualGroupScenarios
             change(request);
             var response = await scenario.AskAsync<ConsumerGroupHeartbeatResponse>(what, request);
 
-            // Only whether it is accepted counts: the rest depends on how quick the assignor is.
+            // Compares only whether it is accepted, because the rest depends on the assignor's timing.
             (response.Assignment, response.MemberEpoch, response.HeartbeatIntervalMs) = (null, 0, 0);
         }
 

@@ -14,7 +14,7 @@ public sealed class OrderServiceTests(HandlerBroker broker)
     public void It_has_at_most_80_lines() => Assert.InRange(Directory.GetFiles(Project, "*.cs").Sum(f => File.ReadLines(f).Count()), 1, 80);
 
     [Fact]
-    public async Task It_bills_orders_and_sets_aside_the_one_that_is_declined()
+    public async Task The_service_bills_orders_and_dead_letters_a_declined_one()
     {
         Platform.RequireUnix("it stops the service with SIGTERM");
         string own = Path.Combine(RepositoryRoot.Path, "tests", "features", "LogBroker.Features.Tests");

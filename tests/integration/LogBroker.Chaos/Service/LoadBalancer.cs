@@ -3,7 +3,7 @@ using LogBroker.Testing;
 
 namespace LogBroker.Chaos;
 
-/// <summary>Leads connections to the nodes in turn, without health checks.</summary>
+/// <summary>Forwards connections to the nodes round-robin, without health checks.</summary>
 internal sealed class LoadBalancer : IAsyncDisposable
 {
     private readonly HeldPorts _port = new(1);

@@ -3,7 +3,7 @@ using LogBroker.Client;
 
 namespace LogBroker.Chaos;
 
-/// <summary>What all instances of the service were told, and what they handled. Thread-safe.</summary>
+/// <summary>The results of the sends of all service instances, and the records that they handled. Thread-safe.</summary>
 internal sealed class OrderHistory
 {
     private long _lastOrder;

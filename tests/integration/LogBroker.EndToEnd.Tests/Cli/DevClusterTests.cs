@@ -30,7 +30,7 @@ public sealed class DevClusterTests : IDisposable
     [InlineData("{}")]
     [InlineData("{\"version\": 2, \"serverCommand\": [], \"nodes\": []}")]
     [InlineData("{\"version\": 1, \"serverCommand\": [], \"nodes\": [{}]}")]
-    public void A_state_that_cannot_be_read_is_named(string text)
+    public void An_unreadable_state_file_gives_an_error_with_its_path(string text)
     {
         File.WriteAllText(DevState.PathIn(_directory.Path), text);
         CliException failure = Assert.Throws<CliException>(() => DevState.Load(_directory.Path));
@@ -41,11 +41,11 @@ public sealed class DevClusterTests : IDisposable
     [Theory]
     [InlineData("42 (sh) S 1 42 42 0 -1 4194560 1 0 0 0 0 0 0 0 20 0 1 0 987654 0 0", 'S', 987654)]
     [InlineData("42 (a) b (c) T 1 42 42 0 -1 4194560 1 0 0 0 0 0 0 0 20 0 1 0 5 0 0", 'T', 5)]
-    public void The_start_of_a_process_is_read_behind_any_name(string stat, char state, long startTicks) =>
+    public void The_start_time_is_parsed_whatever_the_process_name(string stat, char state, long startTicks) =>
         Assert.Equal((state, startTicks), DevProcess.ParseStat(stat));
 
     [Fact]
-    public void A_number_that_was_given_out_again_is_not_the_process_that_was_started()
+    public void A_reused_process_id_is_not_mistaken_for_the_started_process()
     {
         using Process other = StartSleeper();
         try
@@ -70,7 +70,7 @@ public sealed class DevClusterTests : IDisposable
     }
 
     [Fact]
-    public async Task No_command_signals_a_process_whose_number_was_reused()
+    public async Task No_command_signals_a_process_whose_id_was_reused()
     {
         using Process other = StartSleeper();
         try
@@ -121,7 +121,7 @@ public sealed class DevClusterTests : IDisposable
             (await CliRun.Of("cluster", "health", "--wait-healthy", "-s", servers)).MustSucceed();
             (await CliRun.Of("topic", "describe", "t", "-s", servers)).MustSucceed();
 
-            // One that is paused is stopped like any other.
+            // A paused node is stopped like any other.
             (await Dev("pause", "1")).MustSucceed();
             Assert.Contains("stopped 1 node;", (await Dev("down")).MustSucceed().Error);
             Assert.Equal("gone", await StateOf(1));
@@ -138,7 +138,7 @@ public sealed class DevClusterTests : IDisposable
     }
 
     [Fact]
-    public async Task A_node_that_cannot_start_is_named_with_the_end_of_its_log()
+    public async Task A_node_that_cannot_start_is_reported_with_the_end_of_its_log()
     {
         string program = _directory.File("logbrokerd");
         File.WriteAllText(program, "#!/bin/sh\necho 'logbrokerd: the moon is full'\nexit 78\n");
@@ -147,7 +147,7 @@ public sealed class DevClusterTests : IDisposable
             File.SetUnixFileMode(program, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         }
 
-        // It is looked for again and again, but nobody will answer.
+        // The CLI polls the node, which never responds, so keep the timeout short.
         CliRun up = await CliRun.With(
             ["dev", "up", "-n", "1", "--server-path", program, "--dir", _directory.Path], nodePatience: TimeSpan.FromSeconds(1));
         Assert.Equal(1, up.ExitCode);

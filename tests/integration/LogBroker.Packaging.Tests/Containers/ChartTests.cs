@@ -2,14 +2,14 @@ using k8s.Models;
 
 namespace LogBroker.Packaging.Tests;
 
-/// <summary>The Helm chart: what it renders, what it refuses, and its pods for real.</summary>
+/// <summary>Tests what the Helm chart renders and rejects, and runs its pods.</summary>
 [Collection(PackagesDefinition.Name)]
 public sealed class ChartTests(PackagesFixture packages)
 {
     private const string Secured = "tls.secret=log-tls-{id}";
 
     [HeavyFact]
-    public async Task Helm_finds_no_fault() =>
+    public async Task Helm_lint_passes() =>
         (await DeployTool.HelmAsync("lint", "--strict", Release.Chart, "--set", "image.repository=logbroker,insecure=true")).MustSucceed();
 
     [HeavyTheory]
@@ -74,7 +74,7 @@ public sealed class ChartTests(PackagesFixture packages)
         });
     }
 
-    /// <summary>Does what Helm and the StatefulSet would: the job, then the number of pods, then a restart after the hook.</summary>
+    /// <summary>Acts as Helm and the StatefulSet would: runs the job, changes the number of pods, then restarts after the hook.</summary>
     [HeavyTheory]
     [InlineData(1, 3)]
     [InlineData(3, 5)]
@@ -132,9 +132,11 @@ public sealed class ChartTests(PackagesFixture packages)
         }
     }
 
-    /// <summary>An upgrade made a single node a cluster, which a rollback cannot start. Reused values lack the new sections.</summary>
+    /// <summary>
+    /// An upgrade once turned a single node into a cluster, which a rollback cannot start. Reused values lack the new sections.
+    /// </summary>
     [HeavyFact]
-    public async Task A_single_node_with_the_values_of_an_older_chart_stays_alone()
+    public async Task A_single_node_with_the_values_of_an_older_chart_stays_a_single_node()
     {
         Release release =
             await Release.RenderAsync("insecure=true,nodes=1,external=null,ingress=null,consoleNode=null,archive=null,serviceAccount=null");
@@ -196,7 +198,7 @@ public sealed class ChartTests(PackagesFixture packages)
             pods.Add((ordinal, host, spec, network.Start(host, spec)));
         }
 
-        // Names come later than pods. Until then a pod must be left alive, and get no clients.
+        // A pod starts before its DNS name exists. Until then it must count as alive but not ready.
         await Task.WhenAll(pods.Select(pod => pod.Container.ServesAsync()));
         await Wait.UntilAsync(() => PassesAsync(release.Container.StartupProbe, pods[0].Host), Command.Patience);
         Assert.True(await PassesAsync(release.Container.LivenessProbe, pods[0].Host));

@@ -2,12 +2,12 @@ using System.Text.Json.Nodes;
 
 namespace LogBroker.Packaging.Tests;
 
-/// <summary>The compose files: Compose checks and resolves them, and their services run as it would tell an engine.</summary>
+/// <summary>Validates and resolves the compose files with Compose, then runs their services as a container engine would.</summary>
 [Collection(PackagesDefinition.Name)]
 public sealed class ComposeTests(PackagesFixture packages)
 {
     [HeavyFact]
-    public async Task One_node_is_healthy_does_the_main_job_and_keeps_its_records_in_the_volume()
+    public async Task One_node_is_healthy_serves_clients_and_keeps_its_records_in_the_volume()
     {
         Image image = await packages.ImageAsync();
         JsonNode service = (await ServicesOfAsync("compose.yaml"))["logbroker"]!;
@@ -29,7 +29,7 @@ public sealed class ComposeTests(PackagesFixture packages)
     }
 
     [HeavyFact]
-    public async Task Three_nodes_form_a_cluster_on_the_published_ports_and_go_on_without_one()
+    public async Task Three_nodes_form_a_cluster_on_the_published_ports_and_survive_the_loss_of_one()
     {
         Image image = await packages.ImageAsync();
         JsonObject services = await ServicesOfAsync("compose.cluster.yaml");
@@ -85,7 +85,7 @@ public sealed class ComposeTests(PackagesFixture packages)
         ContainerSpec spec = await image.SpecAsync(packages.NewDirectory());
         Assert.True((bool?)service["read_only"]);
         Assert.All(service["volumes"]?.AsArray() ?? [], volume => Assert.Equal(spec.Mounts[0].Path, (string?)volume!["target"]));
-        // Whoever can connect can do everything.
+        // There is no authentication, so any client that can connect has full access.
         Assert.All(service["ports"]?.AsArray() ?? [], port => Assert.Equal("127.0.0.1", (string?)port!["host_ip"]));
         return spec.With(service["environment"]!.AsObject().Select(variable => $"{variable.Key}={variable.Value}")) with
         {

@@ -1,6 +1,6 @@
 namespace LogBroker.Packaging.Tests;
 
-/// <summary>What a container engine is told.</summary>
+/// <summary>The settings with which a container engine starts a container.</summary>
 /// <param name="Root">The root file system, which is read-only.</param>
 /// <param name="User">UID:GID.</param>
 /// <param name="Directory">The working directory.</param>
@@ -10,9 +10,9 @@ namespace LogBroker.Packaging.Tests;
 internal sealed record ContainerSpec(
     string Root, string User, string Directory, string[] Command, string[] Environment, (string Source, string Path)[] Mounts)
 {
-    /// <summary>The same with more variables.</summary>
+    /// <summary>Returns a copy with more environment variables.</summary>
     internal ContainerSpec With(params IEnumerable<string> variables) => this with { Environment = [.. Environment, .. variables] };
 
-    /// <summary>The command line in place of the broker, with patience for a loaded machine.</summary>
+    /// <summary>Runs the CLI instead of the broker, with a timeout long enough for a busy machine.</summary>
     internal ContainerSpec Client(string[] args) => With("LOGBROKER_TIMEOUT=2m") with { Command = ["logbroker", .. args] };
 }

@@ -2,12 +2,12 @@ using System.Text.Json;
 
 namespace LogBroker.Packaging.Tests;
 
-/// <summary>What deploy/Containerfile makes, without a container engine: this machine stands in for its first stage.</summary>
+/// <summary>Builds the image of deploy/Containerfile without a container engine. This machine stands in for the first stage.</summary>
 /// <param name="Root">The files.</param>
-/// <param name="Instructions">Those of the last stage: the words behind each keyword.</param>
+/// <param name="Instructions">The instructions of the last stage: the words after each keyword.</param>
 internal sealed record Image(string Root, ILookup<string, string> Instructions)
 {
-    /// <summary>The image's own way to run, with a volume as an engine makes it.</summary>
+    /// <summary>The image's default settings, with a volume like one that a container engine creates.</summary>
     internal async Task<ContainerSpec> SpecAsync(string volumes)
     {
         string path = Instructions["VOLUME"].Single();

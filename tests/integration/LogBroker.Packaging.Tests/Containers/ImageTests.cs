@@ -8,12 +8,12 @@ namespace LogBroker.Packaging.Tests;
 public sealed class ImageTests(PackagesFixture packages)
 {
     [HeavyFact]
-    public async Task It_has_no_shell_is_not_root_and_does_not_open_its_ports_unasked()
+    public async Task The_image_has_no_shell_is_not_root_and_opens_no_ports_by_default()
     {
         Image image = await packages.ImageAsync();
         Assert.Empty(Directory.GetFiles(image.Root, "sh", SearchOption.AllDirectories));
         ContainerSpec spec = await image.SpecAsync(packages.NewDirectory());
-        // A number, for Kubernetes cannot tell of a name that it is not root.
+        // The user must be numeric, because Kubernetes cannot verify that a named user is not root.
         Assert.Matches("^[1-9][0-9]*:[1-9][0-9]*$", spec.User);
 
         await using var network = await Network.CreateAsync(packages.NewDirectory());

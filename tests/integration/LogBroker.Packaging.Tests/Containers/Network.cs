@@ -1,8 +1,8 @@
 namespace LogBroker.Packaging.Tests;
 
 /// <summary>
-/// A network of a test's own that reaches nothing else: a switch, a namespace for each host, and a hosts file in place of DNS. Containers
-/// run on its hosts, and end with it.
+/// An isolated network for one test: a bridge, a namespace for each host, and a hosts file in place of DNS. Containers run on its hosts,
+/// and are killed when it is disposed.
 /// </summary>
 internal sealed class Network : IAsyncDisposable
 {
@@ -67,7 +67,7 @@ internal sealed class Network : IAsyncDisposable
         WriteNames();
     }
 
-    /// <summary>Runs a program of this machine at the switch.</summary>
+    /// <summary>Runs a program of this machine in the bridge's namespace.</summary>
     internal Task<Command> RunAsync(params string[] command) => Command.RunAsync("nsenter", [.. Inside, .. command]);
 
     /// <summary>Runs a container to its end.</summary>

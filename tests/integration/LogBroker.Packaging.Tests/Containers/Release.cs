@@ -4,7 +4,7 @@ using k8s.Models;
 
 namespace LogBroker.Packaging.Tests;
 
-/// <summary>The chart as Helm renders it, and what Kubernetes would make of that.</summary>
+/// <summary>Renders the chart with Helm, and derives the containers that Kubernetes would start.</summary>
 internal sealed class Release
 {
     private const string Name = "log";
@@ -14,7 +14,7 @@ internal sealed class Release
 
     internal static string Chart => Command.InRepository("deploy/helm/logbroker");
 
-    /// <summary>Where clients begin.</summary>
+    /// <summary>The bootstrap address for clients.</summary>
     internal static string ServiceHost => $"{Name}.{Namespace}.svc.cluster.local";
 
     internal List<object> Objects { get; }
@@ -28,7 +28,7 @@ internal sealed class Release
     internal static Task<Command> TemplateAsync(string values) =>
         DeployTool.HelmAsync("template", Name, Chart, "--namespace", Namespace, "--set", "image.repository=logbroker," + values);
 
-    /// <summary>Renders it; a field that Kubernetes' API does not have is an error.</summary>
+    /// <summary>Renders the chart. A field that the Kubernetes API does not have is an error.</summary>
     internal static async Task<Release> RenderAsync(string values) =>
         new(KubernetesYaml.LoadAllFromString((await TemplateAsync(values)).MustSucceed().Output, strict: true));
 
@@ -49,7 +49,7 @@ internal sealed class Release
     internal string HostOf(int ordinal) => $"{Nodes.Name()}-{ordinal}.{Nodes.Spec.ServiceName}.{Namespace}.svc.cluster.local";
 
     /// <summary>A pod's container, with new volumes below <paramref name="directory"/>.</summary>
-    /// <param name="image">The image's own way to run.</param>
+    /// <param name="image">The image's default settings.</param>
     /// <param name="ordinal">Which pod.</param>
     /// <param name="directory">An empty directory.</param>
     /// <param name="secrets">The bytes of a key of a Secret that the chart does not make.</param>
@@ -71,7 +71,7 @@ internal sealed class Release
             }
         }
 
-        // As the kubelet leaves them: volumes stay root's, and the pod gets at them through its group.
+        // As with the kubelet, root owns the volumes, and the pod has access through its group.
         string claim = Path.Combine(directory, Nodes.Spec.VolumeClaimTemplates.Single().Name());
         Directory.CreateDirectory(Path.Combine(claim, "lost+found"));
         await Command.OutputAsync("chgrp", "-R", $"{pod.SecurityContext.FsGroup}", directory);
@@ -84,7 +84,7 @@ internal sealed class Release
         };
     }
 
-    /// <summary>What the kubelet asks for a probe of the pod at this address.</summary>
+    /// <summary>The request that the kubelet sends to probe the pod at this address.</summary>
     internal string UrlOf(V1Probe probe, string address)
     {
         int port = Container.Ports.Single(port => port.Name == probe.HttpGet.Port.Value).ContainerPort;

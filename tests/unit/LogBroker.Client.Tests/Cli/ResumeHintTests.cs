@@ -3,11 +3,11 @@ using LogBroker.Cli;
 
 namespace LogBroker.Client.Tests;
 
-/// <summary>What Ctrl-C prints is a command that goes on where the run was when it is typed as it stands.</summary>
+/// <summary>After Ctrl-C the CLI prints a command. Typed unchanged, that command must resume the interrupted run.</summary>
 public sealed class ResumeHintTests
 {
     [Fact]
-    public async Task AProducerGoesOnWithItsOptions()
+    public async Task AnInterruptedProducerResumesWithItsOptions()
     {
         Platform.RequireUnix("it parses the command with bash");
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
@@ -32,9 +32,9 @@ public sealed class ResumeHintTests
         Assert.Equal(lines.Select(static l => l + " from=a b,x=$y"), all.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries));
     }
 
-    /// <summary>A record that the producer had not taken yet was counted as one without an answer, and there was no way to go on.</summary>
+    /// <summary>A record that the producer had not accepted yet once counted as unacknowledged, so the run could not be resumed.</summary>
     [Fact]
-    public async Task ARecordThatWasNotHandedOverNeedsNoAnswer()
+    public async Task AnUnsentRecordIsNotReportedAsUnacknowledged()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         using var interrupted = new CancellationTokenSource();
@@ -45,7 +45,7 @@ public sealed class ResumeHintTests
     }
 
     [Fact]
-    public async Task AConsumerGoesOnWithItsOptions()
+    public async Task AnInterruptedConsumerResumesWithItsOptions()
     {
         Platform.RequireUnix("it parses the command with bash");
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 2));
@@ -65,9 +65,9 @@ public sealed class ResumeHintTests
         Assert.Equal("2 'c'\n3 'd'\n", (await CliCall.RunAsync(broker, await TypedAsync(run.Error))).MustSucceed().Output);
     }
 
-    /// <summary>Ctrl-C while records were at hand ended with exit code 0 and without a word.</summary>
+    /// <summary>Ctrl-C while records were buffered once gave exit code 0 and no message.</summary>
     [Fact]
-    public async Task AConsumerThatIsBusyIsInterruptedAllTheSame()
+    public async Task ABusyConsumerIsInterruptedAndPrintsTheResumeCommand()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         string many = string.Concat(Enumerable.Repeat(new string('x', 1_000) + "\n", 1_000));
@@ -87,7 +87,7 @@ public sealed class ResumeHintTests
     [InlineData("a\n'b", "$'a\\u000a\\'b'")]
     public void WordsAreQuotedForTheShell(string word, string quoted) => Assert.Equal(quoted, ShellCommandLine.Quoted(word));
 
-    /// <summary>The words that a shell makes of the command, without the program's name.</summary>
+    /// <summary>Has bash parse the printed command, and returns its arguments.</summary>
     private static async Task<string[]> TypedAsync(string error)
     {
         string command = error[error.IndexOf("logbroker ", StringComparison.Ordinal)..].Trim();
@@ -96,7 +96,7 @@ public sealed class ResumeHintTests
         return shell.Output.Split('\n')[..^1];
     }
 
-    /// <summary>A line a read; somebody presses Ctrl-C while the second one comes.</summary>
+    /// <summary>Returns one line for each read, and simulates Ctrl-C during the second read.</summary>
     private sealed class InterruptedInput(CancellationTokenSource interrupted) : MemoryStream
     {
         private int _reads;
@@ -118,7 +118,7 @@ public sealed class ResumeHintTests
             new(Read(buffer.Span));
     }
 
-    /// <summary>Somebody presses Ctrl-C as soon as there is something to see.</summary>
+    /// <summary>Simulates Ctrl-C at the first output.</summary>
     private sealed class Interrupting(CancellationTokenSource interrupted) : MemoryStream
     {
         public override void Write(ReadOnlySpan<byte> buffer)
