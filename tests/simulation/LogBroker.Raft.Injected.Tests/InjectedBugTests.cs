@@ -3,8 +3,8 @@ using LogBroker.Raft.Tests;
 namespace LogBroker.Raft.Injected.Tests;
 
 /// <summary>
-/// Each regression script fails when its rule is broken, by the invariant that stands here, or by one that stands in front
-/// of it: these tests look at every step and at more than the search did. Some stop earlier still, at a state that they do not expect.
+/// Each regression script fails when its rule is broken, with the invariant that is named here or one that is checked earlier: these tests
+/// check all invariants after every step. Some scripts stop even earlier, at a state that they do not expect.
 /// </summary>
 public sealed class InjectedBugTests
 {

@@ -3,8 +3,8 @@ using LogBroker.Raft.Tests;
 namespace LogBroker.Raft.Injected.Tests;
 
 /// <summary>
-/// The random walks find broken rules without being told where to look: most within a few dozen lives. Those that need a rare order of
-/// events (S7, S11, S19, S20, S24 to S28) are for the scripts.
+/// The random walks find injected bugs without guidance, most within a few dozen seeds. Bugs that need a rare order of events (S7, S11,
+/// S19, S20, S24 to S28) are left to the scripts.
 /// </summary>
 public sealed class InjectedWalkTests
 {

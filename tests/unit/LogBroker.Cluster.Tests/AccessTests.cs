@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>Users, access rules and quotas in the metadata log, and what rules allow.</summary>
+/// <summary>Users, ACLs and quotas in the metadata log, and the operations that ACLs allow.</summary>
 public sealed class AccessTests
 {
     private static readonly AccessRule Rule = new("User:shop", AccessOperation.Read, AccessResource.Topic, "orders");

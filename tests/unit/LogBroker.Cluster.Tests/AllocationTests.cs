@@ -47,7 +47,7 @@ public sealed class AllocationTests
         }
     }
 
-    /// <summary>Bytes allocated by this thread, which does all the broker's work, for the batches in and out again.</summary>
+    /// <summary>Returns the bytes allocated to produce and fetch the batches. This thread does all the broker's work.</summary>
     private static long Run(Broker broker, int records)
     {
         byte[] batch = TestBatches.Of(records);

@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>Batches that are refused for some of their records, from producers that go on without these.</summary>
+/// <summary>Batches that are refused because of some records, and producers that continue without those records.</summary>
 public sealed class BadRecordTests
 {
     [Fact]

@@ -4,8 +4,8 @@ using LogBroker.TestKit;
 namespace LogBroker.Cluster.Tests;
 
 /// <summary>
-/// One life of a broker: topics made and deleted, batches, rolls, trims, retention, a clean restart; with a note of all that was
-/// acknowledged, begun or promised to be gone, against which <see cref="RecoverAndCheck"/> holds what a crash left.
+/// A scenario for one broker: topic creation and deletion, batches, segment rolls, record deletion, retention and a clean restart. It
+/// records each started or acknowledged operation, and <see cref="RecoverAndCheck"/> compares the state after a crash with them.
 /// </summary>
 internal sealed class BrokerLife : CrashableLife
 {
@@ -174,7 +174,9 @@ internal sealed class BrokerLife : CrashableLife
         Assert.Equal(0, Node.Broker.Status.PartitionsLeaderless);
     }
 
-    /// <summary>What is there is what was sent, in order, each at most once; what was acknowledged and not deleted is there.</summary>
+    /// <summary>
+    /// Checks that the log holds only sent batches, in order and at most once, and every acknowledged batch that was not deleted.
+    /// </summary>
     private async Task CheckPartition(string topic, int partition)
     {
         List<(long Offset, byte[] Value)> records = await Node.ReadAll(topic, partition);
@@ -215,7 +217,7 @@ internal sealed class BrokerLife : CrashableLife
         }
     }
 
-    /// <summary>Batches of the idempotent producer that are sent again are answered with their first offset, not written again.</summary>
+    /// <summary>Checks that resent batches of the idempotent producer return their original offset and are not written again.</summary>
     private async Task CheckProducer()
     {
         foreach (Sent sent in _sent.Where(s => s.Sequence >= 0 && s.Offset >= 0).TakeLast(Limits.ProducerWindowBatches))
@@ -225,7 +227,7 @@ internal sealed class BrokerLife : CrashableLife
             Assert.Equal(sent.Offset, again.BaseOffset.Value);
         }
 
-        // The one in flight at the crash: written or not, a resend leaves it there once.
+        // The batch in flight at the crash may have been written. After a resend it is in the log exactly once.
         if (_sent.LastOrDefault(s => s.Sequence >= 0) is { Offset: < 0 } last)
         {
             ProduceOutcome resent = await Node.Produce(Kept, 0, last.Batch(_producer!.Value));
@@ -235,7 +237,7 @@ internal sealed class BrokerLife : CrashableLife
         }
     }
 
-    /// <summary>The broker takes new work, and hands out producer ids that nobody had.</summary>
+    /// <summary>Checks that the broker accepts new work and hands out unused producer ids.</summary>
     private async Task CheckGoesOn()
     {
         Result<ProducerIdentity> producer = await Node.Broker.InitProducer(null, CancellationToken.None);
@@ -260,10 +262,10 @@ internal sealed class BrokerLife : CrashableLife
         Deleted,
     }
 
-    /// <summary>One batch: <paramref name="FirstValue"/> numbers its values over the whole life.</summary>
+    /// <summary>One batch. <paramref name="FirstValue"/> numbers its values across the whole scenario.</summary>
     private sealed record Sent(string Topic, int Partition, int FirstValue, int Records, int ValueBytes, int Sequence = -1)
     {
-        /// <summary>Where it was acknowledged, or -1.</summary>
+        /// <summary>The acknowledged offset, or -1.</summary>
         public long Offset { get; set; } = -1;
 
         public IEnumerable<byte[]> Values()

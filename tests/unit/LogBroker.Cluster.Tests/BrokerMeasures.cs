@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>Reads what a broker measures, as a scrape does.</summary>
+/// <summary>Reads a broker's metrics, as a scrape does.</summary>
 internal static class BrokerMeasures
 {
     /// <summary>The sum of all series, or of those of a group; null when there is none.</summary>

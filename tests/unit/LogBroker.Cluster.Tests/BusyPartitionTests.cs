@@ -85,7 +85,7 @@ public sealed class BusyPartitionTests
         Assert.True(replica.Producers.StoredUpTo >= end);
     }
 
-    /// <summary>It became ready only in a step during which nothing was committed.</summary>
+    /// <summary>Regression: the table became ready only in a step during which nothing was committed.</summary>
     [Fact]
     public async Task A_table_becomes_ready_although_it_lags_the_log_after_each_step()
     {
@@ -117,7 +117,9 @@ public sealed class BusyPartitionTests
         Assert.InRange(view.Freshness.BehindMs, 1, 50);
     }
 
-    /// <summary>It was stored only while its last change was flushed, and a restart then read the log from an old offset.</summary>
+    /// <summary>
+    /// Regression: the index was stored only while its last change was flushed, so a restart read the log from an old offset.
+    /// </summary>
     [Fact]
     public async Task The_transaction_index_is_stored_although_it_changes_before_each_flush()
     {

@@ -3,7 +3,9 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>Small answers make one partition slow, and large ones for thousands take all memory (redpanda#2135).</summary>
+/// <summary>
+/// Small fetch responses slow one partition down, and large ones for thousands of partitions take all memory (redpanda#2135).
+/// </summary>
 public sealed class CatchUpSharesTests
 {
     private const int MiB = 1024 * 1024;
@@ -31,7 +33,9 @@ public sealed class CatchUpSharesTests
         Assert.Equal(4 * MiB, Ask(node: 2, partition: 0, nowMs: 2_000));
     }
 
-    /// <summary>Only records were counted: gigabytes of large ones were read on the loop that other partitions wait for.</summary>
+    /// <summary>
+    /// Regression: lag was counted only in records, so gigabytes of large records were read on the loop that partitions share.
+    /// </summary>
     [HeavyFact]
     public async Task A_follower_that_lacks_a_few_large_records_is_served_off_the_partition_loop()
     {

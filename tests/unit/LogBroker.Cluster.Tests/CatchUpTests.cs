@@ -11,8 +11,8 @@ public sealed class CatchUpTests
     private static readonly TopicPartition Orders = new("orders", 0);
 
     /// <summary>
-    /// A leader was deposed, cut and elected again while items were read for a follower: they were sent under the new epoch, to a follower
-    /// that stood where it had stood.
+    /// Regression: a leader was deposed, truncated and elected again while it read entries for a follower. It sent the stale entries in the
+    /// new epoch, because the follower's position had not changed.
     /// </summary>
     [Theory]
     [InlineData(0, true)]
@@ -37,7 +37,7 @@ public sealed class CatchUpTests
         Assert.Equal(isSent, slice.IsRead);
     }
 
-    /// <summary>A read that failed otherwise than by damage was never ended, and the partition caught nobody up any more.</summary>
+    /// <summary>Regression: a read that failed for a reason other than corruption never completed, so no follower could catch up.</summary>
     [Fact]
     public async Task A_follower_catches_up_though_a_read_for_it_failed()
     {
@@ -76,7 +76,7 @@ public sealed class CatchUpTests
         return done.Task.WaitAsync(TimeSpan.FromSeconds(30)).GetAwaiter().GetResult();
     }
 
-    /// <summary>Items that say whether they were sent.</summary>
+    /// <summary>Log entries that record whether they were sent.</summary>
     private sealed class WatchedSlice : LogSlice
     {
         private volatile bool _isRead;

@@ -2,7 +2,7 @@ namespace LogBroker.Cluster.Tests;
 
 public sealed class ClusterViewTests
 {
-    /// <summary>Otherwise a topic that is created while the cluster forms is planned for one node.</summary>
+    /// <summary>Otherwise a topic that is created during cluster bootstrap is placed on one node.</summary>
     [Fact]
     public async Task A_node_that_has_applied_all_metadata_is_not_ready_before_it_knows_the_members()
     {

@@ -35,7 +35,7 @@ public sealed class CompactedTopicTests
         Assert.Equal(due, FoldOf(LogOf(broker.Broker)));
     }
 
-    /// <summary>With an interval no longer than a tick each tick only looked, and nothing was ever compacted.</summary>
+    /// <summary>Regression: with an interval of at most one tick, each tick only checked the log and never compacted it.</summary>
     [Fact]
     public async Task ACleanerThatChecksAtEveryTickStillCompacts()
     {
@@ -47,7 +47,7 @@ public sealed class CompactedTopicTests
         Assert.Equal(due, FoldOf(log));
     }
 
-    /// <summary>The segment that the lag closes waited for a flush, which nobody asks for while nothing is written.</summary>
+    /// <summary>Regression: the segment rolled for the maximum lag waited for a flush, which an idle partition never requests.</summary>
     [Fact]
     public async Task AnIdleLogIsCompactedWithinItsMaximumLag()
     {
@@ -123,7 +123,7 @@ public sealed class CompactedTopicTests
         Assert.Equal(new Offset(1), (await deleted).Value);
     }
 
-    /// <summary>It was tried again at each look, every 15 seconds, and read and wrote much for nothing.</summary>
+    /// <summary>Regression: the compaction was retried at each check, every 15 seconds, and wasted much I/O.</summary>
     [Fact]
     public async Task ACompactionWithoutFreeSpaceIsRetriedWithGrowingBackoff()
     {
@@ -173,7 +173,9 @@ public sealed class CompactedTopicTests
             (await broker.TryCreate("table", 1, ("min.compaction.lag.ms", "10s"), ("max.compaction.lag.ms", "5s"))).Error!.Code);
     }
 
-    /// <summary>The windows of producers are in the log as empty batches: a node that lost all it knew still tells a duplicate.</summary>
+    /// <summary>
+    /// Compaction keeps a producer's last batches as empty batches, so a node without its state store still detects duplicates.
+    /// </summary>
     [Fact]
     public async Task DuplicatesAreDetectedAfterACompactionEvenWithoutTheStateStore()
     {
@@ -221,7 +223,7 @@ public sealed class CompactedTopicTests
             b => b!.Hosted.Find(Table, out HostedPartition _) is null && LogOf(b).Bounds.HighWatermark == end));
         Assert.All(cluster.Brokers, b => Assert.Equal(due, FoldOf(LogOf(b!))));
 
-        // The one that never had the producer's record leads, and knows it all the same.
+        // The replica that never had the producer's record becomes the leader, and still detects the duplicate.
         NodeId to = cluster.Brokers[away]!.NodeId;
         await cluster.LetLead(Table, to);
         ProduceOutcome again = await cluster.Produce(Table, last);
@@ -240,7 +242,7 @@ public sealed class CompactedTopicTests
         return outcome.BaseOffset;
     }
 
-    /// <summary>Writes records of a few keys; the newest value of each.</summary>
+    /// <summary>Writes records of a few keys, and returns the newest value of each.</summary>
     private static async Task<Dictionary<string, string>> Fill(
         Func<byte[], Task<Offset>> produce, int batches, int keys, CompressionCodec codec = CompressionCodec.None)
     {

@@ -3,7 +3,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>Conditional appends: a mismatch changes nothing and says what is there.</summary>
+/// <summary>Conditional appends: a mismatch writes nothing and reports the actual offset.</summary>
 public sealed class ConditionTests
 {
     [Fact]
@@ -38,7 +38,7 @@ public sealed class ConditionTests
         Assert.Equal(5, (await broker.ReadAll("a")).Count);
     }
 
-    /// <summary>A writer that was told "somebody was first" would wait for a record that is not there.</summary>
+    /// <summary>After a false mismatch, the writer would wait for another writer's record that does not exist.</summary>
     [Fact]
     public async Task ABatchRefusedByAFullDiskCausesNoMismatchForTheNextBatch()
     {

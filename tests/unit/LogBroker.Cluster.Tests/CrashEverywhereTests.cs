@@ -3,8 +3,8 @@ using LogBroker.TestKit;
 namespace LogBroker.Cluster.Tests;
 
 /// <summary>
-/// Fault 2 for a whole broker: one life is run to count its disk operations, then again for each of them with a
-/// crash there, in every loss mode; what comes back is held against what was acknowledged.
+/// Fault 2 for a whole broker. The scenario runs once to count its disk operations, then with a crash at each of them, in every loss mode.
+/// The recovered state must contain all acknowledged changes.
 /// </summary>
 [Trait(TestTraits.Category, TestTraits.CrashPoints)]
 public sealed class CrashEverywhereTests

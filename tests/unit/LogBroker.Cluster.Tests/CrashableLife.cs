@@ -3,8 +3,7 @@ using LogBroker.TestKit;
 namespace LogBroker.Cluster.Tests;
 
 /// <summary>
-/// One life of a broker that can be ended at any of its disk operations, with notes of what was answered, against which is held what a
-/// crash left.
+/// A broker scenario that can crash at any disk operation. It records the acknowledged changes and checks them after recovery.
 /// </summary>
 internal abstract class CrashableLife
 {
@@ -13,8 +12,8 @@ internal abstract class CrashableLife
     protected TestBroker Node { get; } = TestBroker.New();
 
     /// <summary>
-    /// Runs a life to count its operations, then others with a crash at one of them; every one must recover to what it was promised. At
-    /// effort 2, each of the four modes takes the operations that the others leave out.
+    /// Runs the scenario to count its disk operations, then again with a crash at one of them each time. Every run must recover all
+    /// acknowledged changes. At effort 2, the four loss modes divide the operations among them.
     /// </summary>
     public static async Task CrashEverywhere(Func<CrashableLife> begin, LossMode mode, long operationsMin, long operationsMax)
     {
@@ -40,7 +39,7 @@ internal abstract class CrashableLife
         }
     }
 
-    /// <summary>True when the life came to its end, false when the machine stopped in it.</summary>
+    /// <summary>Returns true when the scenario completed, and false when the machine crashed during it.</summary>
     public async Task<bool> Run(long? crashAt)
     {
         Node.Machine.CrashAt = crashAt;

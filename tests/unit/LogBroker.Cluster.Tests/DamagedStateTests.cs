@@ -7,8 +7,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace LogBroker.Cluster.Tests;
 
 /// <summary>
-/// A lone node on a real disk whose state store lost what it had promised: one flipped bit in its log, found after a <c>kill -9</c>, once
-/// cost half of the acknowledged records and brought deleted ones back.
+/// A single node on a real disk whose state store has lost synced writes. One flipped bit in the store's log, found after a <c>kill -9</c>,
+/// once lost half of the acknowledged records and brought deleted ones back.
 /// </summary>
 public sealed class DamagedStateTests : IDisposable
 {
@@ -45,7 +45,7 @@ public sealed class DamagedStateTests : IDisposable
         await AssertWhole(killed);
     }
 
-    /// <summary>The files of RocksDB, which the simulator's table of damages lacks.</summary>
+    /// <summary>Damages the files of RocksDB, which the simulator does not cover.</summary>
     [Theory]
     [Trait("Category", TestTraits.Damages)]
     [InlineData("state")]
@@ -79,8 +79,8 @@ public sealed class DamagedStateTests : IDisposable
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
     /// <summary>
-    /// The directory as a killed process leaves it: half of the records written in its first life, the others, and a deletion that ends
-    /// inside a segment, in its second.
+    /// Returns a data directory as a killed process leaves it. The first run writes half of the records. The second writes the rest and
+    /// deletes records up to an offset inside a segment.
     /// </summary>
     private async Task<string> Killed(Action<string> betweenLives)
     {

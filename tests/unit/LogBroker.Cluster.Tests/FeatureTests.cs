@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>What older versions cannot read is written when all nodes read it, and not before. Older nodes are played.</summary>
+/// <summary>Data that older versions cannot read is written only once all nodes support it. The older nodes are simulated.</summary>
 public sealed class FeatureTests
 {
     [Fact]

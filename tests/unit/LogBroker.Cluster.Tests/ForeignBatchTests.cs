@@ -5,7 +5,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>Batches as Kafka's clients write them: compressed by any codec, and with fields that Kafka sets right.</summary>
+/// <summary>Batches as Kafka's clients write them: compressed by any codec, and with fields that Kafka corrects.</summary>
 public sealed class ForeignBatchTests
 {
     private static readonly TopicPartition Topic = new("a", 0);
@@ -44,7 +44,7 @@ public sealed class ForeignBatchTests
         Assert.Equal(CompressionCodec.Lz4, new RecordBatch(header).Codec);
     }
 
-    /// <summary>kafkajs makes a batch anew for each attempt: the times differ, and so do checksum and, compressed, size.</summary>
+    /// <summary>kafkajs rebuilds a batch for each attempt, so its timestamps, checksum and compressed size differ.</summary>
     [Theory]
     [InlineData("nothing")]
     [InlineData("restart")]

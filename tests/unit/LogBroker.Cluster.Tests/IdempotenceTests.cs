@@ -166,7 +166,7 @@ public sealed class IdempotenceTests
         broker.Pump();
         Assert.All(resent, o => Assert.Null(o.Answer.Error));
 
-        // Without a refusal on the stream a gap is a gap, and fatal.
+        // Without an earlier refusal on the stream, a sequence gap is fatal.
         ProduceOutcome gap = await broker.Produce("a", 0, ProducerBatches.Of(7, 0, 30), stream: new Outcomes());
         Assert.Equal(ErrorCode.OutOfOrderSequence, gap.Error!.Code);
         Assert.Equal(20 + 5 + 1, (await broker.ReadAll("a")).Count);
@@ -184,7 +184,7 @@ public sealed class IdempotenceTests
         Assert.Equal(ErrorCode.EarlierBatchFailed, second.Error!.Code);
         Assert.Equal("0", second.Error.Metadata["expectedSequence"]);
 
-        // The first one still waits in the queue when the second is refused in front of it.
+        // The first batch is still queued when the second is refused before it reaches the queue.
         Outcome first = broker.Send("a", 0, ProducerBatches.Of(7, 0, 0, 5), stream: stream);
         Outcome refused = broker.Send("a", 0, ProducerBatches.Of(7, 0, 5, 5), (RequiredAcks)9, stream);
         Outcome third = broker.Send("a", 0, ProducerBatches.Of(7, 0, 10, 5), stream: stream);
@@ -201,8 +201,8 @@ public sealed class IdempotenceTests
     }
 
     /// <summary>
-    /// A batch was refused here and acknowledged by another leader, whose power took it from a topic in memory. Back here the producer was
-    /// told for ever to resend what was settled for it, and never that it had to begin anew.
+    /// Regression: a batch of a memory topic was refused here, then acknowledged by another leader and lost in its power failure. This node
+    /// then kept demanding a resend of the acknowledged batch instead of making the producer reset.
     /// </summary>
     [Fact]
     public async Task AGapThatTheProducerDoesNotFillIsFatalThoughABatchInItWasRefusedOnce()
@@ -265,12 +265,12 @@ public sealed class IdempotenceTests
             [.. Enumerable.Range(3, Limits.ProducerWindowBatches).Select(i => broker.Send("a", 0, ProducerBatches.Of(7, 0, i)))];
         Assert.True(threads.Step()); // appended, not flushed
         broker.Time.Advance(TimeSpan.FromSeconds(1));
-        Assert.True(threads.Step()); // snapshots are looked at
+        Assert.True(threads.Step()); // triggers the snapshot check
         Assert.True(threads.Step());
         Assert.All(unflushed, o => Assert.False(o.IsDone));
         var mark = new StateBatch();
         mark.Put([255, 1], [1]);
-        broker.State.Write(mark, sync: true); // what the broker stored of it is not lost
+        broker.State.Write(mark, sync: true); // the stored producer state survives
         await broker.Crash(LossMode.LoseUnsynced);
         Assert.Equal(3, (await broker.ReadAll("a")).Count);
         Assert.True((await broker.Produce("a", 0, ProducerBatches.Of(7, 0, 2))).IsDuplicate);

@@ -3,7 +3,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>Replicas that have nothing to do get no ticks, and notice all the same what happens around them.</summary>
+/// <summary>Idle replicas get no ticks, but still react to changes in the cluster.</summary>
 public sealed class IdleReplicaTests
 {
     private static readonly TopicPartition Orders = new("orders", 0);
@@ -59,7 +59,7 @@ public sealed class IdleReplicaTests
         await cluster.Until(() => leader.Lagging.Count == 0 && !leader.IsProgressDue);
     }
 
-    /// <summary>Where idle groups stop their timers, a dead leader may go unnoticed until somebody writes (nats-server#7195).</summary>
+    /// <summary>If idle Raft groups stop their timers, a dead leader may go unnoticed until a client writes (nats-server#7195).</summary>
     [Fact]
     public async Task An_idle_partition_elects_a_new_leader_without_any_client_request()
     {
@@ -70,7 +70,9 @@ public sealed class IdleReplicaTests
         Assert.Equal(new Offset(5), ReplicaOf(cluster, await cluster.WaitForLeader(Orders)).Log.Bounds.HighWatermark);
     }
 
-    /// <summary>A follower began its table of producers only after a minute, or as leader, by reading its whole log on the loop.</summary>
+    /// <summary>
+    /// Regression: a follower built its producer state only after a minute, or on election, by reading its whole log on the loop.
+    /// </summary>
     [Fact]
     public async Task A_follower_builds_its_producer_state_while_it_replicates()
     {
@@ -80,7 +82,7 @@ public sealed class IdleReplicaTests
         await cluster.Until(() => Enumerable.Range(0, 3).All(at => ReplicaOf(cluster, at).ProducersRemembered == 1));
     }
 
-    /// <summary>Writes five records; the leader, once it has nothing more to find out about its followers.</summary>
+    /// <summary>Writes five records, and returns the leader once it is idle.</summary>
     private static async Task<PartitionReplica> UntilAtRest(ThreeNodes cluster)
     {
         Assert.Null((await cluster.Produce(Orders, TestBatches.Of(5))).Error);

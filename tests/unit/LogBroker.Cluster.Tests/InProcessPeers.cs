@@ -5,8 +5,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster.Tests;
 
 /// <summary>
-/// Brokers of one process joined by queues: each node has a thread that delivers its messages in order. Nodes meet when one starts, visits,
-/// or has other peers; messages flow between those that have each other for peers.
+/// Connects the brokers of one process by queues. Each node has a thread that delivers its messages in order. Nodes handshake when one
+/// starts, probes, or changes its peers. Messages flow between nodes that list each other as peers.
 /// </summary>
 internal sealed class InProcessPeers
 {

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>An empty node meets a cluster.</summary>
+/// <summary>An empty node joins a cluster.</summary>
 public sealed class JoinTests
 {
     /// <summary>
@@ -33,7 +33,7 @@ public sealed class JoinTests
         Result<Broker> opened = await BrokerStart.Open(around, isPumped: false, null, CancellationToken.None);
         Assert.True(opened.IsOk, opened.Error?.ToString());
         await using Broker broker = opened.Value;
-        Assert.Empty(broker.Hosted.Replicas); // the one who joins is still at it
+        Assert.Empty(broker.Hosted.Replicas); // the join is still running
         cluster.GoOn.Set();
         using var timeout = new CancellationTokenSource(EagerCluster.WaitMax);
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(5));
@@ -45,7 +45,9 @@ public sealed class JoinTests
         Assert.Equal(0, Assert.Single(broker.Hosted.Replicas).Number);
     }
 
-    /// <summary>Offers its cluster to whoever starts: joining has begun when the start goes on, and waits for the test.</summary>
+    /// <summary>
+    /// Offers its cluster to a starting node. The join begins before startup continues, and blocks until the test releases it.
+    /// </summary>
     private sealed class EagerCluster : IPeerTransport
     {
         public static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(30);

@@ -2,14 +2,14 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>A test's time, whose wall clock may jump while running time goes on.</summary>
+/// <summary>A fake clock whose wall time can jump while monotonic time continues normally.</summary>
 internal sealed class JumpingTime() : FakeTimeProvider(new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero))
 {
-    /// <summary>How far the wall clock is ahead of the time that passed.</summary>
+    /// <summary>The wall clock's lead over monotonic time.</summary>
     public TimeSpan WallLead { get; set; }
 
     public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + WallLead;
 
-    // That of the base is made of the wall clock.
+    // The base class derives its timestamp from the wall clock, which would make it jump too.
     public override long GetTimestamp() => base.GetUtcNow().Ticks;
 }

@@ -41,7 +41,7 @@ public sealed class KeyVersionTests
         Assert.Null((await Set(broker, "a", "2", -1)).Error);
     }
 
-    /// <summary>The record had just been written, but counted by its client's time, which the log does not keep.</summary>
+    /// <summary>Regression: a record that had just been written expired by its client's timestamp, which the log does not keep.</summary>
     [Fact]
     public async Task WithLogAppendTimeAKeyExpiresByTheTimeOfItsAppend()
     {
@@ -172,7 +172,7 @@ public sealed class KeyVersionTests
     private static Task<ProduceOutcome> Set(TestBroker broker, string key, string? value, long version) =>
         Send(broker, Keyed.At(broker.NowMs, (key, value)), version);
 
-    /// <summary>As a client does: once more while the view is being built.</summary>
+    /// <summary>Retries while the table is being built, as a client does.</summary>
     private static async Task<ProduceOutcome> Send(TestBroker broker, byte[] batch, long version)
     {
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));

@@ -2,13 +2,13 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>Whom a node takes for its peers, whom it refuses, and whose word a restart waits for.</summary>
+/// <summary>The peers that a node accepts, those that it refuses, and those that must confirm its data directory after a restart.</summary>
 public sealed class KnownNodesTests
 {
     private static readonly ClusterId Ours = new(Guid.NewGuid());
     private static readonly FormedVoter[] Founders = [.. Ids(1, 2, 3).Select(n => new FormedVoter(n, DiskOf(n.Value)))];
 
-    /// <summary>Node 1 slept while 4 and 5 took the places of 2 and 3. Its log names neither, and one of them asks for its vote.</summary>
+    /// <summary>Node 1 was down while 4 and 5 replaced 2 and 3. Its log names neither, and one of them requests its vote.</summary>
     [Fact]
     public void An_unknown_node_with_a_newer_member_list_becomes_a_peer_along_with_its_members()
     {
@@ -109,7 +109,7 @@ public sealed class KnownNodesTests
         one.Receive(four.CurrentMembers!);
         Assert.Equal(1, one.CurrentMembers!.Version);
 
-        // To add it again is not enough.
+        // Adding the node again is not enough.
         one.Applied(RosterOf(40, [1, 2, 3, 4]));
         Assert.Contains("node 4 has data from before that", four.OnHandshake(Peer(1), one.Handshake), StringComparison.Ordinal);
         Assert.Null(Node(4, null).OnHandshake(Peer(1), one.Handshake));

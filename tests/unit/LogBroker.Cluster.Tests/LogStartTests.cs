@@ -11,8 +11,8 @@ public sealed class LogStartTests
     private static readonly TopicPartition Topic = new("t", 0);
 
     /// <summary>
-    /// The producers' snapshot that was on its way reached less far than the deletion: it was stored, no other one was taken, and nothing
-    /// woke the partition up before its next maintenance.
+    /// Regression: the producer snapshot in flight ended before the deletion's offset. No second snapshot was taken, and nothing woke the
+    /// partition before its next maintenance.
     /// </summary>
     [Fact]
     public async Task ADeletionBeyondAProducerSnapshotInFlightCompletesAtOnce()
@@ -26,7 +26,7 @@ public sealed class LogStartTests
         Assert.Equal(new Offset(10), (await broker.DeleteRecords("t", -1)).Value);
     }
 
-    /// <summary>Whoever gave up on a deletion waited for it all the same.</summary>
+    /// <summary>Regression: a caller that had cancelled kept waiting for the deletion.</summary>
     [Fact]
     public async Task ACallerStopsWaitingForADeletionWhenItCancels()
     {
@@ -56,7 +56,7 @@ public sealed class LogStartTests
         }
     }
 
-    /// <summary>A search by time found nothing in a log that was closed while it looked, and answered with the end.</summary>
+    /// <summary>Regression: the lookup found nothing in the closed log, and returned the end offset.</summary>
     [Fact]
     public async Task ATimestampLookupFailsWhenTheLogClosesDuringIt()
     {
@@ -92,9 +92,8 @@ public sealed class LogStartTests
     }
 
     /// <summary>
-    /// With durability=memory, a follower was stopped cleanly, and the power of the two others failed: they lost what it had on its disk
-    /// and went on without it. When it came back it took its leader's order to cut committed records for a bug, and ended its process at
-    /// every start.
+    /// Regression with durability=memory: a follower stopped cleanly, and the two other nodes lost power and records that it had on disk.
+    /// After its return it treated the truncation of committed records as a bug, and ended its process at every start.
     /// </summary>
     [Fact]
     public async Task AReplicaOfAMemoryTopicIsResetWhenItHasRecordsThatTheOthersLost()
@@ -131,7 +130,7 @@ public sealed class LogStartTests
         await cluster.LetLead(Topic, new NodeId(kept + 1)); // it has its vote again
     }
 
-    /// <summary>Segments of the topic cannot be synced for now, and keep what is in memory.</summary>
+    /// <summary>Makes syncs of the topic's segments fail for now, so their data stays in memory.</summary>
     private static DiskBusyException? WithoutSyncs(string operation, string path) =>
         operation.EndsWith("sync", StringComparison.Ordinal) && path.Contains("/t~", StringComparison.Ordinal)
             ? new DiskBusyException(operation, path, errno: 24, "too many open files")

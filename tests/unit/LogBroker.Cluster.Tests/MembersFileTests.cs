@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>What a node that was added knows of its cluster when it starts.</summary>
+/// <summary>The member list that an added node loads at startup.</summary>
 public sealed class MembersFileTests : IDisposable
 {
     private static readonly NodeId Founder = new(1);
@@ -88,7 +88,7 @@ public sealed class MembersFileTests : IDisposable
         Restore();
         Assert.Equal(2, Load()!.Restores);
 
-        // As after a crash behind the writing of the roster.
+        // As after a crash that follows the write of the member list.
         _state.Write(new StateBatch().Put(StateKey.OfNode("restoring"u8), [0, 0, 0, 2]), sync: true);
         Restore();
         Assert.Equal(2, Load()!.Restores);

@@ -3,7 +3,7 @@ using LogBroker.Storage;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>The format of metadata records, pinned, and what the records add up to.</summary>
+/// <summary>Pins the format of metadata records, and checks the state that they build.</summary>
 public sealed class MetadataRecordTests
 {
     private static readonly TopicId Id = new(new Guid("00112233-4455-6677-8899-aabbccddeeff"));

@@ -9,7 +9,7 @@ using static LogBroker.Metadata.MetadataRecord;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>What a snapshot of the metadata holds, and how it is read. Rules: docs/internals/replication.md.</summary>
+/// <summary>The contents of a metadata snapshot, and how it is read. Rules: docs/internals/replication.md.</summary>
 public sealed class MetadataSnapshotTests
 {
     private const int Records = 400;

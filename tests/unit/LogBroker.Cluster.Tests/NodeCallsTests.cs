@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>What the doors of nodes ask each other, and what each node knows of partitions elsewhere.</summary>
+/// <summary>Calls between the listeners of different nodes, and each node's knowledge of remote partitions.</summary>
 public sealed class NodeCallsTests
 {
     private static readonly NodeId Second = new(2);
@@ -13,7 +13,7 @@ public sealed class NodeCallsTests
         await using ThreeNodes cluster = await ThreeNodes.Start();
         INodeCalls calls = cluster.Brokers[0]!.NodeCalls;
         Result<ReadOnlyMemory<byte>> silent = await calls.Forward(Second, new byte[] { 1 }, CancellationToken.None);
-        Assert.True(silent.Value.IsEmpty); // nobody answers there yet
+        Assert.True(silent.Value.IsEmpty); // that node has no handler yet
 
         cluster.Brokers[1]!.NodeCalls.SetHandler(1, (request, _) =>
             Task.FromResult<ReadOnlyMemory<byte>>(new byte[] { (byte)(request.Span[1] + 1) }));
@@ -46,7 +46,7 @@ public sealed class NodeCallsTests
         Assert.Equal(before.Replicas, after.Replicas);
     }
 
-    /// <summary>What the living nodes say of the partition, each different answer once.</summary>
+    /// <summary>The distinct locations that the running nodes report for the partition.</summary>
     private static PartitionLocation[] PlacesOf(ThreeNodes cluster) =>
     [
         .. cluster.Brokers.Where(b => b is not null).Select(b => b!.Locate("orders")).Select(t => t is null ? default : t.Partitions[0])

@@ -4,7 +4,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>What Kafka's clients ask of a partition beyond its records: epochs, times, and what compaction has left.</summary>
+/// <summary>Lookups that Kafka's clients need: epoch ends, timestamps, and batches that compaction has emptied.</summary>
 public sealed class PartitionLookupTests
 {
     private static readonly TopicPartition Orders = new("orders", 0);
@@ -78,7 +78,7 @@ public sealed class PartitionLookupTests
             "orders", 1, ("cleanup.policy", "compact"), ("min.cleanable.dirty.ratio", "0"), ("max.compaction.lag.ms", "60000"));
         for (int i = 0; i < 4; i++)
         {
-            await broker.ProduceOk("orders", 0, Keyed.Numbered(i, ("a", $"{i}"))); // the last one of a producer stays a batch of its own
+            await broker.ProduceOk("orders", 0, Keyed.Numbered(i, ("a", $"{i}"))); // a producer's last batch stays a separate batch
             await broker.Restart();
         }
 
@@ -141,12 +141,12 @@ public sealed class PartitionLookupTests
         await cluster.Create("orders", 1);
         int leader = await cluster.WaitForLeader(Orders);
         Broker other = cluster.Brokers[(leader + 1) % 3]!;
-        await cluster.Until(() => other.Find(Orders).Leader == new NodeId(leader + 1)); // it hears so a moment after the leader knows
+        await cluster.Until(() => other.Find(Orders).Leader == new NodeId(leader + 1)); // this node learns it shortly after the leader
         await cluster.Kill(leader);
         await cluster.Until(() => other.Find(Orders).Leader.Value != leader + 1);
         Assert.True(await other.WaitForLeader(Orders, 20_000, CancellationToken.None));
         Assert.NotEqual(leader + 1, other.Find(Orders).Leader.Value);
-        Assert.True(await other.WaitForLeader(new TopicPartition("none", 0), 20_000, CancellationToken.None)); // nobody will ever lead that
+        Assert.True(await other.WaitForLeader(new TopicPartition("none", 0), 20_000, CancellationToken.None)); // that partition will never have a leader
     }
 
     private static async Task<Epoch> RecordEpochAt(TestBroker broker, long offset) =>

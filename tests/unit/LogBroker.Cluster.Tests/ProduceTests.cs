@@ -149,7 +149,7 @@ public sealed class ProduceTests
         Outcome first = broker.Send("a", 0, TestBatches.Of(1));
         Assert.ThrowsAny<DiskException>(broker.Pump);
         Assert.NotNull(broker.Fatal.Cause);
-        broker.Disk.Fault = null; // the next sync would say yes
+        broker.Disk.Fault = null; // the next sync would succeed
         Outcome second = broker.Send("a", 0, TestBatches.Of(1));
         broker.Pump();
         Assert.False(first.IsDone);
@@ -172,7 +172,7 @@ public sealed class ProduceTests
         Assert.True((await broker.DeleteRecords("a", 2)).IsOk);
         broker.Disk.TotalBytes = 1L << 40;
 
-        // What was refused was not remembered either: the same batch is new.
+        // The refused batch left no producer state, so its resend is no duplicate.
         ProduceOutcome resent = await broker.Produce("a", 0, ProducerBatches.Of(7, 0, 0, 2_000));
         Assert.Null(resent.Error);
         Assert.False(resent.IsDuplicate);

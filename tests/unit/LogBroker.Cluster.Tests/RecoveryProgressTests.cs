@@ -3,7 +3,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>A start says how far it is, also inside one large partition.</summary>
+/// <summary>Startup reports the progress of recovery, also inside one large partition.</summary>
 public sealed class RecoveryProgressTests
 {
     [Fact]

@@ -3,7 +3,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>What a start makes of what it finds.</summary>
+/// <summary>Startup with missing, damaged or unexpected data.</summary>
 public sealed class RecoveryTests
 {
     [Fact]

@@ -4,7 +4,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>Callers that were let in before the broker stopped and come to the partition afterwards: nobody waits for ever.</summary>
+/// <summary>Requests that were admitted before the broker stopped, and reach the partition afterwards, still complete.</summary>
 public sealed class StopTests
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);

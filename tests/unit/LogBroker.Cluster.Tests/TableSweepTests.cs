@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>What readers of a table do not see any more: hidden at once, taken out of the store without being asked for.</summary>
+/// <summary>Expired and deleted records of a table are hidden at once, and removed from the store in the background.</summary>
 public sealed class TableSweepTests
 {
     [Fact]
@@ -77,7 +77,7 @@ public sealed class TableSweepTests
         Assert.Equal(0, TableTests.View(broker).Entries);
         if (isWhileItIsDown)
         {
-            await broker.Restart(); // the view is not made before it is read
+            await broker.Restart(); // the table is built at its first read
         }
 
         var longer = new AlterTopicCommand("t", new Dictionary<string, string> { ["table.ttl.ms"] = ttlMs }, [], false);

@@ -5,7 +5,9 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>Compacted topics read by key: the view is a fold of the log, whatever happens to broker and log.</summary>
+/// <summary>
+/// Compacted topics read by key. The materialized table equals a replay of the log, whatever happens to the broker or the log.
+/// </summary>
 public sealed class TableTests
 {
     private static readonly TopicPartition Table = new("t", 0);
@@ -124,7 +126,7 @@ public sealed class TableTests
         Assert.Equal(2, log.Lines.Count(l => l.Contains("Building the table", StringComparison.Ordinal)));
     }
 
-    /// <summary>A topic in memory may lose what it showed: the view kept it, and then other records got the same offsets.</summary>
+    /// <summary>Regression: a memory topic lost records that the table kept, and other records then got the same offsets.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(4)]
@@ -145,7 +147,7 @@ public sealed class TableTests
         Assert.Equal(["a=1", $"c={recordsAfter - 1}"], await Scan(broker));
     }
 
-    /// <summary>The view stood still until the tombstone was gone, and would have kept the key for ever.</summary>
+    /// <summary>The table was not updated until the tombstone was removed, and would have kept the key permanently.</summary>
     [Fact]
     public async Task AKeyDeletedWhileTheTableWasOfflineStaysDeletedAfterItsTombstoneIsRemoved()
     {
@@ -157,7 +159,7 @@ public sealed class TableTests
         Assert.Equal([null, "1"], (await Get(broker, "gone", "kept")).Entries.Select(Text));
     }
 
-    /// <summary>Deletes a key with the record at offset 2, and compacts until that is gone.</summary>
+    /// <summary>Deletes a key with a tombstone at offset 2, and compacts until the tombstone is removed.</summary>
     private static async Task DropTombstoneOfGone(TestBroker broker)
     {
         await broker.ProduceOk("t", 0, Keyed.Of(("gone", null)));
@@ -180,7 +182,7 @@ public sealed class TableTests
     }
 
     /// <summary>
-    /// The view had lagged, and written its position a moment ago: that said nothing of the tombstone in front of it, which went.
+    /// Regression: a lagging table had a recent checkpoint, so it seemed current although it had missed a removed tombstone.
     /// </summary>
     [Fact]
     public async Task ALaggingTableIsRebuiltWhenItMissedARemovedTombstone()
@@ -262,7 +264,9 @@ public sealed class TableTests
         Assert.Equal(fold.Select(e => $"{e.Key}={e.Value}"), await Scan(broker));
     }
 
-    /// <summary>Each call waited for its whole time, left something behind, and was told that the view is being brought up.</summary>
+    /// <summary>
+    /// Regression: each call waited until its timeout, leaked its waiter, and reported only that the table was being built.
+    /// </summary>
     [Fact]
     public async Task AReadOfATableThatCannotCatchUpFailsWithTheReason()
     {
@@ -299,7 +303,7 @@ public sealed class TableTests
         Assert.Null(View(broker).LastError);
     }
 
-    /// <summary>It had nothing, or was far behind, and said that it was not behind: its own high watermark was all it knew.</summary>
+    /// <summary>Regression: an empty or lagging follower reported no lag, because it knew only its own high watermark.</summary>
     [Fact]
     public async Task AFollowerServesReadsOnlyAfterCatchingUpAndReportsHowLongItsLeaderWasUnreachable()
     {
@@ -367,7 +371,7 @@ public sealed class TableTests
         Assert.Equal("after", await ReadAtLeader(cluster, keys));
     }
 
-    /// <summary>A linearizable read, again while the leader changes or the view is behind.</summary>
+    /// <summary>A linearizable read, retried while the leader changes or the table lags.</summary>
     private static async Task<string?> ReadAtLeader(ThreeNodes cluster, ReadOnlyMemory<byte>[] keys)
     {
         var ask = new TableGet(Table, keys) { Linearizable = true };

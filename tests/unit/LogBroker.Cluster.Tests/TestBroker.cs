@@ -8,8 +8,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace LogBroker.Cluster.Tests;
 
 /// <summary>
-/// A broker on a simulated machine. Without threads unless asked for: then every call runs all there is to do, and two runs of the
-/// same calls are equal.
+/// A broker on a simulated machine. By default it has no threads: every call runs all pending work, so runs are deterministic.
 /// </summary>
 internal sealed class TestBroker : IAsyncDisposable
 {
@@ -29,10 +28,10 @@ internal sealed class TestBroker : IAsyncDisposable
 
     public SimStateStore State { get; }
 
-    /// <summary>Lives on through restarts and crashes, as the store of a real node does where it was flushed.</summary>
+    /// <summary>Survives restarts and crashes, like the flushed part of a real node's store.</summary>
     public MemoryTableStore Tables { get; } = new();
 
-    /// <summary>What the broker gets in its place; takes effect at the next start.</summary>
+    /// <summary>Wraps the table store that the broker gets. Takes effect at the next start.</summary>
     public Func<MemoryTableStore, ITableStore>? TablesAs { get; set; }
 
     public JumpingTime Time { get; } = new();
@@ -79,7 +78,7 @@ internal sealed class TestBroker : IAsyncDisposable
         return await BrokerStart.Open(around, !_isThreaded, null, CancellationToken.None);
     }
 
-    /// <summary>Stops in good order and opens again.</summary>
+    /// <summary>Stops cleanly and opens again.</summary>
     public async Task Restart()
     {
         await Broker.StopAsync(CancellationToken.None);
@@ -93,7 +92,7 @@ internal sealed class TestBroker : IAsyncDisposable
         await Open();
     }
 
-    /// <summary>Does all there is to do.</summary>
+    /// <summary>Runs all pending work.</summary>
     public void Pump()
     {
         var threads = (PumpedThreads)Broker.Threads;
@@ -113,7 +112,7 @@ internal sealed class TestBroker : IAsyncDisposable
         await Broker.CreateTopic(
             new CreateTopicCommand(topic, partitions, 0, config.ToDictionary(c => c.Key, c => c.Value), "", false), CancellationToken.None);
 
-    /// <summary>Hands a batch in; its outcome is there after <see cref="Pump"/>.</summary>
+    /// <summary>Submits a batch. Its result is available after <see cref="Pump"/>.</summary>
     public Outcome Send(
         string topic,
         int partition,
@@ -135,7 +134,7 @@ internal sealed class TestBroker : IAsyncDisposable
         return outcome;
     }
 
-    /// <summary>Hands a batch in and waits for its outcome.</summary>
+    /// <summary>Submits a batch and waits for its result.</summary>
     public async Task<ProduceOutcome> Produce(
         string topic, int partition, byte[] batch, RequiredAcks acks = RequiredAcks.Quorum, Outcomes? stream = null)
     {
@@ -207,7 +206,7 @@ internal sealed class TestBroker : IAsyncDisposable
 
     public PartitionDescription Partition(string topic, int partition = 0) => Broker.DescribeTopic(topic).Value.Partitions[partition];
 
-    /// <summary>Stops the broker; one that has died would never drain, and says why it died instead.</summary>
+    /// <summary>Stops the broker. One that has failed would never drain, so its failure is reported instead.</summary>
     public async ValueTask DisposeAsync()
     {
         if (_isThreaded && Fatal.Cause is not null)
@@ -241,7 +240,7 @@ internal sealed class TestBroker : IAsyncDisposable
     private Guid NextId() => new(Interlocked.Increment(ref _ids), 0, 0, new byte[8]);
 }
 
-/// <summary>One awaited outcome.</summary>
+/// <summary>The pending result of one produced batch.</summary>
 internal sealed class Outcome(ulong id)
 {
     private readonly TaskCompletionSource<ProduceOutcome> _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -252,7 +251,7 @@ internal sealed class Outcome(ulong id)
 
     public bool IsDone => _done.Task.IsCompleted;
 
-    /// <summary>The outcome, which must be there.</summary>
+    /// <summary>The result. The batch must have completed.</summary>
     public ProduceOutcome Answer
     {
         get
@@ -265,7 +264,7 @@ internal sealed class Outcome(ulong id)
     public void Set(in ProduceOutcome outcome) => _done.SetResult(outcome);
 }
 
-/// <summary>A produce stream: the sink of its batches, which remembers the order of answers.</summary>
+/// <summary>A produce stream: the callback of its batches, which records the order of their results.</summary>
 internal sealed class Outcomes : IProduceCallback
 {
     private readonly List<Outcome> _all = [];

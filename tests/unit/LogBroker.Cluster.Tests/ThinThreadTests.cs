@@ -3,7 +3,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>One record in, acknowledged, power lost, and out again.</summary>
+/// <summary>The shortest path through the broker: produce a record, lose power, and fetch it.</summary>
 public sealed class ThinThreadTests
 {
     [Fact]

@@ -28,10 +28,10 @@ internal sealed class ThreeNodes : IAsyncDisposable
 
     public Broker?[] Brokers { get; } = new Broker?[3];
 
-    /// <summary>What each node reads when it is opened next: less than all plays an older version.</summary>
+    /// <summary>The features that each node supports at its next start. A subset simulates an older version.</summary>
     public IReadOnlyList<ClusterFeature>[] Reads { get; } = [ClusterFeatureName.All, ClusterFeatureName.All, ClusterFeatureName.All];
 
-    /// <summary>What each node has Kafka clients told.</summary>
+    /// <summary>The address that each node advertises to Kafka clients.</summary>
     public string[] KafkaAddresses { get; } = ["127.0.0.1:9001", "127.0.0.1:9002", "127.0.0.1:9003"];
 
     public ILoggerFactory Loggers { get; init; } = NullLoggerFactory.Instance;
@@ -63,7 +63,7 @@ internal sealed class ThreeNodes : IAsyncDisposable
         await Until(() => Brokers.All(b => b!.NotReady is null && b.DescribeCluster().Nodes.All(n => n.Registered is not null)));
     }
 
-    /// <summary>Starts a node anew that reads something else than before.</summary>
+    /// <summary>Restarts a node with other features, as an upgrade or a downgrade does.</summary>
     public async Task Replace(int at, IReadOnlyList<ClusterFeature> reads)
     {
         await Stop(at);
@@ -71,7 +71,7 @@ internal sealed class ThreeNodes : IAsyncDisposable
         await Open(at);
     }
 
-    /// <summary>Uses a feature on a node; again while the controller changes.</summary>
+    /// <summary>Uses a feature on a node, and retries while the controller changes.</summary>
     public async Task<BrokerError?> Use(int at, ClusterFeature feature)
     {
         BrokerError? error = null;
@@ -108,7 +108,7 @@ internal sealed class ThreeNodes : IAsyncDisposable
                 TickMs = 25,
                 SupportedFeatures = Reads[at],
 
-                // The end of a node is announced: only a machine that is too busy keeps silent, and nobody is to be elected for that.
+                // A stopped node is reported at once. Missed heartbeats only mean a busy machine, and must not cause an election.
                 SilenceTicks = 40,
                 ElectionTicksMin = 50,
                 ElectionTicksMax = 80,
@@ -125,7 +125,7 @@ internal sealed class ThreeNodes : IAsyncDisposable
         return opened;
     }
 
-    /// <summary>Ends a node as a crash does: nothing of it runs on, what was not synced is lost.</summary>
+    /// <summary>Crashes a node: its work stops, and its unsynced data is lost.</summary>
     public async Task Kill(int at)
     {
         Broker broker = Brokers[at]!;
@@ -144,7 +144,7 @@ internal sealed class ThreeNodes : IAsyncDisposable
         _machines[at].Restart(LossMode.LoseUnsynced, new Random(at));
     }
 
-    /// <summary>Ends a node in good order.</summary>
+    /// <summary>Stops a node cleanly.</summary>
     public async Task Stop(int at)
     {
         Broker broker = Brokers[at]!;
@@ -152,7 +152,7 @@ internal sealed class ThreeNodes : IAsyncDisposable
         await broker.StopAsync(CancellationToken.None);
     }
 
-    /// <summary>Another disk takes the place of a killed node's.</summary>
+    /// <summary>Gives a killed node an empty disk.</summary>
     public void Wipe(int at)
     {
         _disks[at] = new SimDisk(_machines[at]);
@@ -183,7 +183,7 @@ internal sealed class ThreeNodes : IAsyncDisposable
         return leader;
     }
 
-    /// <summary>Moves a leadership; again and again, for a node that has just started is not heard at once.</summary>
+    /// <summary>Transfers a leadership. Retries, because a node that has just started is not reachable at once.</summary>
     public async Task LetLead(TopicPartition partition, NodeId to)
     {
         Result<NodeId> moved = default;
@@ -196,7 +196,7 @@ internal sealed class ThreeNodes : IAsyncDisposable
         Assert.Equal(to, moved.Value);
     }
 
-    /// <summary>Asks the controller for something, again while who that is changes.</summary>
+    /// <summary>Sends a request to the controller, and retries while the controller changes.</summary>
     public async Task<BrokerError?> AtController(Func<Broker, ValueTask<BrokerError?>> ask)
     {
         BrokerError? error = null;
@@ -221,7 +221,7 @@ internal sealed class ThreeNodes : IAsyncDisposable
     public Task<TopicDescription> Create(string topic, int partitions, params (string Key, string Value)[] config) =>
         Create(topic, partitions, 0, config);
 
-    /// <summary>Makes a topic; all nodes know it then, and the preferred leaders lead.</summary>
+    /// <summary>Creates a topic, and waits until all nodes know it and the preferred leaders lead.</summary>
     public async Task<TopicDescription> Create(string topic, int partitions, int replicas, params (string Key, string Value)[] config)
     {
         var command = new CreateTopicCommand(topic, partitions, replicas, config.ToDictionary(c => c.Key, c => c.Value), topic, false);
@@ -284,7 +284,7 @@ internal sealed class ThreeNodes : IAsyncDisposable
             && (preferred == leader + 1 || Brokers[preferred - 1] is null);
     }
 
-    /// <summary>Stops the brokers; one that has died would never drain, and says why it died instead.</summary>
+    /// <summary>Stops the brokers. One that has failed would never drain, so its failure is reported instead.</summary>
     public async ValueTask DisposeAsync()
     {
         for (int i = 0; i < Brokers.Length; i++)

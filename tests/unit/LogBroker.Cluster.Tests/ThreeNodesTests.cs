@@ -68,16 +68,16 @@ public sealed class ThreeNodesTests
         int stopping = await cluster.WaitForLeader(Orders);
         NodeId node = cluster.Brokers[stopping]!.NodeId;
         var clock = Stopwatch.StartNew();
-        await cluster.Until(() => clock.ElapsedMilliseconds > 5_500); // heard for long enough to be preferred again
+        await cluster.Until(() => clock.ElapsedMilliseconds > 5_500); // reachable for long enough to be preferred again
         await cluster.Brokers[stopping]!.TransferLeadershipsAsync(TestContext.Current.CancellationToken);
         int[] others = [.. Enumerable.Range(0, 3).Where(n => n != stopping)];
-        await cluster.Until(() => !IsLeader(cluster, node) // the others hear of it a moment later
+        await cluster.Until(() => !IsLeader(cluster, node) // the other nodes learn it a moment later
             && Enumerable.Range(0, 3).All(p => others.Contains(cluster.LeaderOf(new TopicPartition("orders", p)))));
         clock.Restart();
         await cluster.Until(() =>
         {
             Assert.False(IsLeader(cluster, node));
-            return clock.ElapsedMilliseconds > 2_500; // two looks at who is preferred
+            return clock.ElapsedMilliseconds > 2_500; // two checks for the preferred leader
         });
         Broker leader = cluster.Brokers[await cluster.WaitForLeader(Orders)]!;
         Result<NodeId> moved = await leader.TransferLeader(Orders, node, TestContext.Current.CancellationToken);
@@ -127,13 +127,13 @@ public sealed class ThreeNodesTests
         });
         Assert.True(cluster.ReplicaOf(wiped, Orders).HasVotingRights);
 
-        // Its vote counts: with another one gone the two of them go on.
+        // Its vote counts: when another node stops, the remaining two continue.
         int other = Enumerable.Range(0, 3).First(n => n != wiped && n != cluster.LeaderOf(Orders));
         await cluster.Kill(other);
         Assert.Null((await cluster.Produce(Orders, TestBatches.Of(1))).Error);
     }
 
-    /// <summary>It asks again every half second, and said so each time.</summary>
+    /// <summary>Regression: the follower retries every half second, and logged each attempt.</summary>
     [Fact]
     public async Task A_follower_with_a_full_disk_logs_it_once_and_catches_up_when_space_is_free()
     {
@@ -168,7 +168,7 @@ public sealed class ThreeNodesTests
         await cluster.Until(() => drained.Hosted.Replicas.All(r => !r.View.Serves));
         Assert.Null((await cluster.Produce(Orders, TestBatches.Of(1))).Error);
 
-        // Two that drain must not hand everything to each other.
+        // Two draining nodes must not transfer leaderships to each other.
         var second = new NodeId((to.Value % 3) + 1);
         Assert.Null(await cluster.AtController(b => b.SetDraining(second, true, CancellationToken.None)));
         Broker last = cluster.Brokers[second.Value % 3]!;
@@ -176,7 +176,7 @@ public sealed class ThreeNodesTests
         Assert.Null((await cluster.Produce(Orders, TestBatches.Of(1))).Error);
     }
 
-    /// <summary>It was answered with success, and with no node or the one that had asked.</summary>
+    /// <summary>Regression: the transfer returned success, and named either no leader or the old one.</summary>
     [Fact]
     public async Task A_transfer_that_leaves_no_leader_is_an_error()
     {
@@ -225,7 +225,7 @@ public sealed class ThreeNodesTests
         {
             Broker led = cluster.Brokers[await cluster.WaitForLeader(Orders)]!;
             deleted = await led.DeleteRecords(Orders, Offset.None, false, CancellationToken.None);
-            return deleted.Error?.Code is not (ErrorCode.NotLeader or ErrorCode.OutcomeUnknown); // it goes back to the preferred one
+            return deleted.Error?.Code is not (ErrorCode.NotLeader or ErrorCode.OutcomeUnknown); // leadership returns to the preferred leader
         });
         Assert.Equal(new Offset(20), deleted.Value);
         await cluster.Until(() => logs.All(l => l.SizeBytes < 200));
@@ -289,7 +289,7 @@ public sealed class ThreeNodesTests
         Assert.True(refused.Error.Metadata.ContainsKey("leaderEpoch"));
     }
 
-    /// <summary>Waits until a follower has opened the partition and heard who leads it.</summary>
+    /// <summary>Waits until a follower has opened the partition and knows its leader.</summary>
     private static Task UntilKnown(ThreeNodes cluster, int follower, NodeId leader) => cluster.Until(
         () => cluster.Brokers[follower]!.DescribeCluster().Partitions.Any(p => p.Name == Orders && p.Leader == leader));
 

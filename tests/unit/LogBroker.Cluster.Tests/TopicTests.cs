@@ -195,7 +195,7 @@ public sealed class TopicTests
         Assert.Equal(ErrorCode.UnknownTopicOrPartition, (await broker.DeleteTopic("a")).Error!.Code);
         Assert.DoesNotContain(broker.Disk.AllFiles, f => f.Contains("/a~", StringComparison.Ordinal));
         Assert.Empty(broker.State.Scan(StateKey.OfTopic(first.Id)));
-        Assert.Single(TestBroker.Records(held.Items[0].Slice)); // a lease outlives the topic
+        Assert.Single(TestBroker.Records(held.Items[0].Slice)); // a slice outlives the topic
         Assert.NotEqual(first.Id, (await broker.Create("a")).Id);
         Assert.Empty(await broker.ReadAll("a"));
         await broker.ProduceOk("a", 0, ProducerBatches.Of(7, 0, 0));
@@ -225,7 +225,7 @@ public sealed class TopicTests
         Assert.Equal(new Offset(10), await broker.ProduceOk("a", 0, TestBatches.Of(1)));
     }
 
-    /// <summary>Others may have heard of a leader before this node has opened all that was created with it.</summary>
+    /// <summary>Clients may learn of a leader before this node has opened all of the topic's new partitions.</summary>
     [Fact]
     public async Task APartitionThatIsStillBeingOpenedIsNotUnknown()
     {

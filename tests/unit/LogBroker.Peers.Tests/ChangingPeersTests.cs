@@ -8,7 +8,7 @@ using LogBroker.Server.Security;
 
 namespace LogBroker.Peers.Tests;
 
-/// <summary>Peers come and go while a transport runs, and nodes meet without a link.</summary>
+/// <summary>Peers are added and removed while a transport runs, and nodes probe each other without a link.</summary>
 public sealed class ChangingPeersTests
 {
     private readonly ClusterNode[] _nodes = TestNode.Nodes(3);

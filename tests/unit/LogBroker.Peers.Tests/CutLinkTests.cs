@@ -5,8 +5,8 @@ using LogBroker.Server.Peers;
 namespace LogBroker.Peers.Tests;
 
 /// <summary>
-/// What a link does with a frame that is being written when it is cut. The write was cancelled, for which Kestrel resets the stream: the
-/// peer was told INTERNAL instead of why.
+/// Closing a link while a frame is being written. The write used to be cancelled, so Kestrel reset the stream, and the peer received
+/// INTERNAL instead of the reason.
 /// </summary>
 public sealed class CutLinkTests
 {
@@ -63,7 +63,7 @@ public sealed class CutLinkTests
         }
     }
 
-    /// <summary>Takes frames, and sends them when it is told to.</summary>
+    /// <summary>Holds each write until the test releases it.</summary>
     private sealed class SlowWriter : IAsyncStreamWriter<PeerFrame>
     {
         private readonly TaskCompletionSource<CancellationToken> _writing = new(TaskCreationOptions.RunContinuationsAsynchronously);

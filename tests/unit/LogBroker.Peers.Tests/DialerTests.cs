@@ -10,9 +10,7 @@ using Wire = LogBroker.Protocol.Peer.V1;
 
 namespace LogBroker.Peers.Tests;
 
-/// <summary>
-/// A node that dials one who is not who it should be: nothing is said to it, nothing is heard from it, and one line says why.
-/// </summary>
+/// <summary>A node that dials a peer with the wrong identity exchanges no messages with it, and logs the reason once.</summary>
 public sealed class DialerTests
 {
     private static readonly PeerIdentity Two = TestNode.Identity(2);
@@ -36,7 +34,7 @@ public sealed class DialerTests
                 ? PeerFrame.Of(PeerSamples.Answer(null))
                 : new PeerFrame(PeerFrameKind.Challenge, null, Challenge(what, hello));
             await stream.WriteAsync(response, WriteHint.Flush, cancellationToken);
-            // A dialer that is content would send its proof.
+            // A dialer that accepted this peer would send its proof.
             Assert.False(await stream.MoveNext(cancellationToken));
         });
         await using var one = await TestNode.StartAsync(nodes, 1, cluster: new ClusterId(Guid.NewGuid()));

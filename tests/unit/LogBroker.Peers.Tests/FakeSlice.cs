@@ -3,13 +3,13 @@ using LogBroker.Storage;
 
 namespace LogBroker.Peers.Tests;
 
-/// <summary>Bytes that stand for a lease; counts how often it is given back, and can fail at a place.</summary>
+/// <summary>A fake log slice. It counts how often it is released, and can fail at a given position.</summary>
 internal sealed class FakeSlice(byte[] bytes, int failsAt = int.MaxValue) : LogSlice
 {
     private readonly TaskCompletionSource _reading = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _disposed;
 
-    /// <summary>Completes when somebody begins to read it.</summary>
+    /// <summary>Completes when the first read begins.</summary>
     public Task Reading => _reading.Task;
 
     public int Disposed => Volatile.Read(ref _disposed);

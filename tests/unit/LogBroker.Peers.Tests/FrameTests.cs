@@ -9,7 +9,7 @@ using Wire = LogBroker.Protocol.Peer.V1;
 
 namespace LogBroker.Peers.Tests;
 
-/// <summary>Frames as bytes and back.</summary>
+/// <summary>Serialization of peer frames.</summary>
 public sealed class FrameTests
 {
     private static readonly PeerFrameMarshaller Marshaller = new();

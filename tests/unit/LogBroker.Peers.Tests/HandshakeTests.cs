@@ -9,7 +9,7 @@ using Wire = LogBroker.Protocol.Peer.V1;
 
 namespace LogBroker.Peers.Tests;
 
-/// <summary>Who is let in, and what the others are told.</summary>
+/// <summary>The peers that a handshake accepts, and the errors that the others receive.</summary>
 public sealed class HandshakeTests : IAsyncLifetime
 {
     private static readonly ClusterId Ours = new(Guid.Parse("0ca00000-0000-0000-0000-000000000001"));
@@ -193,7 +193,7 @@ public sealed class HandshakeTests : IAsyncLifetime
     [Fact]
     public async Task A_peer_that_sends_nothing_is_disconnected_at_the_handshake_timeout()
     {
-        var patience = TimeSpan.FromMinutes(1); // Also that for the connection, which passes on the real clock.
+        var patience = TimeSpan.FromMinutes(1); // Also the connection's timeout, which uses the real clock.
         var time = new FakeTimeProvider();
         await using var node = await TestNode.StartAsync(TestNode.Nodes(2), 1, s => s with { HandshakeTimeout = patience, Time = time });
         await using var raw = new RawPeer(node, node: 2);
@@ -201,7 +201,7 @@ public sealed class HandshakeTests : IAsyncLifetime
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(5));
         while (!end.IsCompleted)
         {
-            // Again and again: nobody says when the wait has begun.
+            // Advances repeatedly, because the test cannot see when the timer starts.
             time.Advance(patience);
             await timer.WaitForNextTickAsync(TestContext.Current.CancellationToken);
         }

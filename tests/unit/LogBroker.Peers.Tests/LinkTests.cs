@@ -4,7 +4,7 @@ using LogBroker.Server.Peers;
 
 namespace LogBroker.Peers.Tests;
 
-/// <summary>Two nodes and what goes between them.</summary>
+/// <summary>Messages and link events between two nodes.</summary>
 public sealed class LinkTests
 {
     [Fact]
@@ -116,7 +116,7 @@ public sealed class LinkTests
         await one.DisposeAsync();
         while (slices.Any(slice => slice.Disposed == 0))
         {
-            // The writer that held the last one lets go of it on its own thread.
+            // The writer releases the last slice on its own thread.
             TestContext.Current.CancellationToken.ThrowIfCancellationRequested();
             await Task.Yield();
         }
@@ -137,9 +137,9 @@ public sealed class LinkTests
             one.Send(2, PeerSamples.Answer(FakeSlice.Random(512 * 1024)));
         }
 
-        Assert.True(one.Transport.QueuedBytes(new NodeId(2)) > 8 * 1024 * 1024); // Nobody has read anything yet.
+        Assert.True(one.Transport.QueuedBytes(new NodeId(2)) > 8 * 1024 * 1024); // The peer has not read anything yet.
         var reading = raw.EndAsync();
-        await one.Receiver.WaitAsync<DrainedEvent>(3); // at a half, at an eighth, and at nothing
+        await one.Receiver.WaitAsync<DrainedEvent>(3); // at a half, at an eighth, and when empty
         raw.Break();
         await reading;
     }
@@ -152,9 +152,9 @@ public sealed class LinkTests
         await using var raw = new RawPeer(one, node: 2);
         await raw.ProveAsync();
         await one.Receiver.WaitAsync<LinkUpEvent>();
-        var slice = FakeSlice.Random(32 * 1024 * 1024); // Nobody reads it: the writer waits in its middle.
+        var slice = FakeSlice.Random(32 * 1024 * 1024); // The peer does not read, so the writer blocks mid-frame.
         one.Send(2, PeerSamples.Answer(slice));
-        // What is light is written before items that nobody has begun with.
+        // Small messages would overtake entries whose write has not begun.
         await slice.Reading.WaitAsync(TimeSpan.FromSeconds(60), TestContext.Current.CancellationToken);
         for (int i = 0; i < 2000; i++)
         {
@@ -183,7 +183,7 @@ public sealed class LinkTests
         var reborn = directory with { Boot = new BootId(Guid.NewGuid()) };
         await using var two = await TestNode.StartAsync(nodes, 2, self: reborn);
         await one.Receiver.WaitAsync<LinkUpEvent>(2, up => up.Peer == reborn);
-        await two.Receiver.WaitAsync<LinkUpEvent>(2); // What is sent before has no link yet and is dropped.
+        await two.Receiver.WaitAsync<LinkUpEvent>(2); // Earlier messages have no link yet and are dropped.
         two.Send(1, PeerSamples.Fetch);
         Assert.Equal(reborn, (await one.Receiver.WaitAsync<MessageEvent>()).From);
     }
@@ -224,10 +224,10 @@ public sealed class LinkTests
         await raw.ProveAsync();
         await one.Receiver.WaitAsync<LinkUpEvent>();
         raw.Break();
-        Assert.True((await one.Receiver.WaitAsync<LinkDownEvent>()).IsGone); // nobody listens at the address of node 2
+        Assert.True((await one.Receiver.WaitAsync<LinkDownEvent>()).IsGone); // nothing listens at the address of node 2
     }
 
-    /// <summary>On a loaded machine the answer may take a while.</summary>
+    /// <summary>On a loaded machine the response may take a while.</summary>
     private static PeerTransportSettings Patient(PeerTransportSettings settings) =>
         settings with { ProbeTimeout = TimeSpan.FromSeconds(30) };
 }

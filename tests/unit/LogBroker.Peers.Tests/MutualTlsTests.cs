@@ -18,7 +18,7 @@ public sealed class MutualTlsTests : IDisposable
     private readonly TestAuthority _authority = new();
     private readonly ClusterNode[] _nodes = TestNode.Nodes(2);
 
-    /// <summary>Node 2 has a certificate as other authorities issue them: with its host alone.</summary>
+    /// <summary>Node 2 has a certificate that names only its host, as a third-party CA issues it.</summary>
     [Theory]
     [InlineData(null, "Accept")]
     [InlineData("Accept", "Prefer")]
@@ -68,7 +68,9 @@ public sealed class MutualTlsTests : IDisposable
         Assert.Empty(one.Log.Of(1052));
     }
 
-    /// <summary>Any host of the authority could claim any id: its roster is not believed, and it learns no addresses.</summary>
+    /// <summary>
+    /// Any host with a certificate of the CA could claim any id, so its member list is ignored and it learns no addresses.
+    /// </summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -105,7 +105,7 @@ internal static class PeerSamples
         new NodeId(2))) with
     { Entries = items };
 
-    /// <summary>Equal also where records hold lists.</summary>
+    /// <summary>Asserts that two messages are equal, comparing lists by their contents.</summary>
     public static void Same(PeerMessage expected, PeerMessage actual)
     {
         switch (expected)

@@ -2,7 +2,7 @@ using Xunit.Runner.InProc.SystemConsole;
 
 namespace LogBroker.Peers.Tests;
 
-/// <summary>Runs the tests; or, started by one with the word <c>child</c>, is a node in a process of its own.</summary>
+/// <summary>Runs the tests. When a test starts it with the argument <c>child</c>, it runs a node instead.</summary>
 internal static class Program
 {
     private static async Task<int> Main(string[] args) =>

@@ -3,7 +3,7 @@ using LogBroker.Rpc;
 
 namespace LogBroker.Peers.Tests;
 
-/// <summary>A proven peer that makes no sense is cut off, and named in one line per period.</summary>
+/// <summary>An authenticated peer that violates the protocol is disconnected, and logged once per period.</summary>
 public sealed class ProtocolViolationTests : IAsyncLifetime
 {
     private TestNode? _node;
@@ -33,7 +33,7 @@ public sealed class ProtocolViolationTests : IAsyncLifetime
         return CutsTheLinkAsync(bytes, status);
     }
 
-    // Not one of the theory's: millions of bytes in the name of a test take half a minute.
+    // Not a case of the theory, because millions of bytes in a test's name take half a minute.
     [Fact]
     public Task A_frame_over_16_MiB_closes_the_link() => CutsTheLinkAsync(new byte[(16 * 1024 * 1024) + 1], StatusCode.ResourceExhausted);
 

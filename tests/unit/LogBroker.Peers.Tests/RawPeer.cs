@@ -10,7 +10,7 @@ using Wire = LogBroker.Protocol.Peer.V1;
 
 namespace LogBroker.Peers.Tests;
 
-/// <summary>A peer that dials and says whatever a test wants; it reads only when it is told to.</summary>
+/// <summary>A peer that dials and sends whatever a test wants. It reads only on request.</summary>
 internal sealed class RawPeer : IAsyncDisposable
 {
     private static readonly TimeSpan TimeMax = TimeSpan.FromSeconds(60);
@@ -33,10 +33,10 @@ internal sealed class RawPeer : IAsyncDisposable
 
     public PeerIdentity Self { get; set; }
 
-    /// <summary>The features that it says it reads.</summary>
+    /// <summary>The features that it claims to support.</summary>
     public IReadOnlyList<ClusterFeature> Reads { get; init; } = ClusterFeatureName.All;
 
-    /// <summary>What this peer says first; the dialed node is right.</summary>
+    /// <summary>A valid first frame for the dialed node.</summary>
     public Wire.Hello Hello() => new()
     {
         FormatVersion = PeerInfo.CurrentFormatVersion,
@@ -47,7 +47,7 @@ internal sealed class RawPeer : IAsyncDisposable
         DialedNodeId = _target.Self.Node.Value,
     };
 
-    /// <summary>The whole handshake as it should be.</summary>
+    /// <summary>Performs a valid handshake.</summary>
     public async Task<PeerInfo> ProveAsync(ClusterId? cluster = null)
     {
         var settings = TestNode.Settings([new ClusterNode(Self.Node, "127.0.0.1:1")], 1) with
@@ -66,7 +66,7 @@ internal sealed class RawPeer : IAsyncDisposable
 
     public ValueTask SayAsync(PeerMessage message) => SayAsync(PeerFrame.Of(message));
 
-    /// <summary>A message of these bytes, whatever they are.</summary>
+    /// <summary>Sends arbitrary bytes as a message.</summary>
     public ValueTask SayBytesAsync(byte[] bytes) =>
         SayAsync(new PeerFrame(PeerFrameKind.None, null, new BytesValue { Value = ByteString.CopyFrom(bytes) }));
 
@@ -79,7 +79,7 @@ internal sealed class RawPeer : IAsyncDisposable
         }
         catch (RpcException)
         {
-            // Then it is as good as not read.
+            // For the test this equals a message that was never read.
         }
     }
 
@@ -90,7 +90,7 @@ internal sealed class RawPeer : IAsyncDisposable
         return _call.ResponseStream.Current;
     }
 
-    /// <summary>How the stream ends; what comes before is dropped.</summary>
+    /// <summary>Drops all frames, and returns the stream's final status.</summary>
     public async Task<Status> EndAsync()
     {
         try
@@ -118,7 +118,7 @@ internal sealed class RawPeer : IAsyncDisposable
         _deadline.Dispose();
     }
 
-    /// <summary>Writes frames as they should be, and bytes as they are.</summary>
+    /// <summary>Serializes frames normally, and passes raw bytes through.</summary>
     private sealed class AnyBytes : Marshaller<PeerFrame>
     {
         private readonly PeerFrameMarshaller _frames = new();

@@ -16,7 +16,7 @@ internal sealed class RecordingLog : ILoggerFactory, ILogger
 
     public IEnumerable<int> Warnings => _lines.Where(l => l.Level >= LogLevel.Warning).Select(l => l.Id);
 
-    /// <summary>The first line of an event, waiting for it.</summary>
+    /// <summary>Waits for the first line of an event.</summary>
     public async Task<string> WaitAsync(int eventId)
     {
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(60));

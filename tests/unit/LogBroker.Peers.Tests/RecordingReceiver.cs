@@ -3,7 +3,7 @@ using LogBroker.Replication;
 
 namespace LogBroker.Peers.Tests;
 
-/// <summary>What a receiver was told.</summary>
+/// <summary>An event that the transport reported to a receiver.</summary>
 internal abstract record PeerEvent;
 
 internal sealed record MessageEvent(PeerIdentity From, PeerMessage Message) : PeerEvent;
@@ -14,7 +14,7 @@ internal sealed record LinkDownEvent(NodeId Peer, bool IsGone) : PeerEvent;
 
 internal sealed record DrainedEvent(NodeId To) : PeerEvent;
 
-/// <summary>Keeps what the transport says, in order; tests wait for what they expect. Thread-safe.</summary>
+/// <summary>Records the transport's events in order, so that tests can wait for them. Thread-safe.</summary>
 internal sealed class RecordingReceiver : IPeerReceiver
 {
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(60);
@@ -41,7 +41,7 @@ internal sealed class RecordingReceiver : IPeerReceiver
 
     public HandshakeData Handshake { get; set; } = HandshakeData.Blank;
 
-    /// <summary>Called in each handshake; what it returns refuses the peer.</summary>
+    /// <summary>Called in each handshake. Returning a reason refuses the peer.</summary>
     public Func<PeerIdentity, HandshakeData, string?>? OnMeet { get; set; }
 
     public string? OnHandshake(PeerIdentity peer, HandshakeData card) => OnMeet?.Invoke(peer, card);
@@ -58,7 +58,7 @@ internal sealed class RecordingReceiver : IPeerReceiver
 
     public void Drained(NodeId to) => Keep(new DrainedEvent(to));
 
-    /// <summary>The so-many-th thing of a kind, waiting for it.</summary>
+    /// <summary>Waits for the nth event of a type.</summary>
     public async Task<T> WaitAsync<T>(int count = 1, Func<T, bool>? isIt = null)
         where T : PeerEvent
     {

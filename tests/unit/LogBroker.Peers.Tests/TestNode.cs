@@ -8,7 +8,7 @@ using LogBroker.Testing;
 
 namespace LogBroker.Peers.Tests;
 
-/// <summary>A node's transport in this process, and what it says.</summary>
+/// <summary>A node's transport in this process, with its recorded events and log.</summary>
 internal sealed class TestNode : IAsyncDisposable
 {
     public static readonly PeerSecret Secret = PeerSecret.Of("a secret of the tests"u8);
@@ -33,7 +33,7 @@ internal sealed class TestNode : IAsyncDisposable
 
     public string Address => Transport.BoundEndPoints[0].ToString();
 
-    /// <summary>So many nodes with addresses that nobody else is given.</summary>
+    /// <summary>Creates nodes with reserved addresses.</summary>
     public static ClusterNode[] Nodes(int count)
     {
         var ports = new HeldPorts(count);
@@ -53,7 +53,7 @@ internal sealed class TestNode : IAsyncDisposable
         LogPeriod = TimeSpan.FromMinutes(10), // each line once in a test
     };
 
-    /// <summary>Starts one.</summary>
+    /// <summary>Starts a node.</summary>
     public static async Task<TestNode> StartAsync(
         ClusterNode[] nodes,
         int node,

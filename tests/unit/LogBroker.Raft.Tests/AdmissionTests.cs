@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Raft.Tests;
 
-/// <summary>Who may change the epoch, what is too much to be true, and what is nonsense (R1, R25; input 46).</summary>
+/// <summary>Messages that may change the epoch, implausible epochs, and protocol violations (R1, R25; input 46).</summary>
 public sealed class AdmissionTests
 {
     private static readonly NodeId A = new(1);

@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Raft.Tests;
 
-/// <summary>The index of rows against a log that is a plain list of items.</summary>
+/// <summary>Compares the index of epoch markers with a log that is a plain list of entries.</summary>
 public sealed class EpochTableTests
 {
     [Fact]

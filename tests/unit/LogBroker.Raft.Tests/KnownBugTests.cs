@@ -34,7 +34,9 @@ public sealed class KnownBugTests
         Assert.All(core.TakeReady().Messages, m => Assert.Equal(new Epoch(7), m.Message.Epoch));
     }
 
-    /// <summary>Of a new leader the high watermark may be below what was shown before; it says so until its epoch is reached.</summary>
+    /// <summary>
+    /// A new leader's high watermark may be below an earlier one, so it counts as unknown until the leader's epoch is committed.
+    /// </summary>
     [Fact]
     public void ANewLeaderDoesNotKnowItsHighWatermark()
     {
@@ -47,7 +49,7 @@ public sealed class KnownBugTests
         Assert.True(world["A"].Core.KnowsHighWatermark);
     }
 
-    /// <summary>A flush that a cut overtook is not reported by a driver; if it were, it would be found out.</summary>
+    /// <summary>A driver must not report a flush that a truncation overtook. The core detects it if one does.</summary>
     [Fact]
     public void AFlushOfTruncatedEntriesIsAViolation()
     {

@@ -6,8 +6,8 @@ namespace LogBroker.Raft.Tests;
 public sealed class LogStartTests
 {
     /// <summary>
-    /// A batch of records 4 to 9 lies across the log start 7: a position in front of it is reset to its base, where a log can begin;
-    /// one at its base is served, though it is below the log start.
+    /// A batch of records 4 to 9 spans the log start 7. A follower before the batch is reset to its base offset, where a log can begin. A
+    /// follower at the base offset is served, although that is below the log start.
     /// </summary>
     [Theory]
     [InlineData(0, FetchOutcome.Reset)]
@@ -41,8 +41,8 @@ public sealed class LogStartTests
     }
 
     /// <summary>
-    /// A log start that moves is said to who is parked, once; it is kept when a majority says that it has stored it, and a leader that
-    /// was not there learns it from a fetch.
+    /// A new log start is sent once to each parked fetch. It is durable when a majority reports having stored it, and a leader that missed
+    /// it learns it from a fetch.
     /// </summary>
     [Fact]
     public void R26_ANewLogStartIsSentToParkedFetchesAndCountedWhenItIsStored()
@@ -64,7 +64,7 @@ public sealed class LogStartTests
         Assert.False(leader.IsResponseDue(follower));
         Assert.False(leader.IsLogStartOnMajority(new Offset(2)));
 
-        verbs.Do(["trim", "B", "3"]); // its own, further than it was told
+        verbs.Do(["trim", "B", "3"]); // its own log start, beyond the one that it received
         verbs.Do(["report", "B", "A"]);
         Assert.True(leader.IsLogStartOnMajority(new Offset(2)));
         Assert.False(leader.IsLogStartOnMajority(new Offset(3)));
@@ -76,8 +76,8 @@ public sealed class LogStartTests
     }
 
     /// <summary>
-    /// After a power cut a durability=memory topic continued without what one replica had kept. On its return, the leader believed its log
-    /// start, and deleted all that was committed from then on up to there.
+    /// Regression: after a power loss, a durability=memory topic continued without records that one replica had kept. When the replica
+    /// returned, the leader adopted its log start and deleted newly committed records before it.
     /// </summary>
     [Fact]
     public void R26_TheLogStartOfADivergingLogIsIgnored()
@@ -99,8 +99,8 @@ public sealed class LogStartTests
     }
 
     /// <summary>
-    /// What was committed in memory alone may be gone at the others: a log that kept it is given up, where one of a topic that is flushed
-    /// ends the process.
+    /// The other replicas may lose records that were committed only in memory. A log that still has them is discarded. For a durable topic
+    /// the same conflict ends the process.
     /// </summary>
     [Theory]
     [InlineData(FetchOutcome.Diverging, 1, 1)]
@@ -135,7 +135,7 @@ public sealed class LogStartTests
             RaftReady ready = core.TakeReady();
             Assert.True(ready is { AbandonLog: true, Truncate: null, Reset: null });
             core.Refresh();
-            Assert.True(core.TakeReady().IsEmpty); // nothing is asked for any more
+            Assert.True(core.TakeReady().IsEmpty); // it sends no more fetches
         }
     }
 

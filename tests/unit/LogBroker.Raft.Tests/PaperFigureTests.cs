@@ -8,8 +8,8 @@ public sealed class PaperFigureTests
     private const string LeaderOfEpoch8 = "1 1 1 4 4 5 5 6 6 6";
 
     /// <summary>
-    /// Figure 7: when the leader at the top comes to power, a follower may lack entries (a, b), have entries that were never committed
-    /// (c, d), or both (e, f). Its log becomes the leader's, whose entries all stay.
+    /// Figure 7: when the leader at the top is elected, a follower may lack entries (a, b), have entries that were never committed (c, d),
+    /// or both (e, f). Its log becomes the leader's, whose entries all stay.
     /// </summary>
     [Theory]
     [InlineData("a", "1 1 1 4 4 5 5 6 6")]
@@ -29,7 +29,7 @@ public sealed class PaperFigureTests
         Assert.Equal(new Offset(10), world["A"].Core.End);
         Assert.Equal(new Offset(10), world["B"].Core.HighWatermark);
 
-        // Each answer that diverges cuts away a whole epoch at least.
+        // Each diverging response truncates at least one whole epoch.
         int cuts = follower switch { "a" or "b" => 0, "f" => 2, _ => 1 };
         Assert.InRange(world["B"].Cuts, Math.Min(cuts, 1), cuts);
     }

@@ -49,7 +49,7 @@ public sealed class QuorumTests
     [Fact]
     public void R22_TheConfirmedLeadershipCheckIsTheHighestThatAMajorityHasEchoed()
     {
-        const int Values = 4; // wiped, or rounds 0 to 2
+        const int Values = 4; // wiped, or leadership checks 0 to 2
         const long Round = 2;
         for (int voters = 1; voters <= 5; voters++)
         {

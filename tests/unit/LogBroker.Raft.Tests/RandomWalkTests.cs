@@ -1,6 +1,6 @@
 namespace LogBroker.Raft.Tests;
 
-/// <summary>Random lives of 3 and 5 replicas, some with an observer: the invariants hold at every step, and all agree at the end.</summary>
+/// <summary>Random runs of 3 and 5 replicas, some with an observer: the invariants hold at every step, and all agree at the end.</summary>
 public sealed class RandomWalkTests
 {
     [Theory]
@@ -31,7 +31,8 @@ public sealed class RandomWalkTests
     }
 
     /// <summary>
-    /// Wishes for any of five nodes, cancels and deletions, between all other faults. Disks are lost only where every list has three nodes.
+    /// Reassignments to any of five nodes, cancels and deletions, among all other faults. Disks are lost only where every voter set has
+    /// three nodes.
     /// </summary>
     [Theory]
     [InlineData(3, 3, 7000)]
@@ -64,8 +65,8 @@ public sealed class RandomWalkTests
     }
 
     /// <summary>
-    /// Nodes hear each other, but nobody is told who leads what: replicas find their leader by asking for votes, and a leader that is
-    /// none any more by what it asks and answers.
+    /// Nodes are reachable, but do not announce leaders. Replicas find their leader through vote requests, and a deposed leader learns of
+    /// its successor from Raft messages.
     /// </summary>
     [Fact]
     public void ReplicasAgreeOnALeaderWithoutNodeHeartbeats()

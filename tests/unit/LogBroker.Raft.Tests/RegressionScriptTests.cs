@@ -1,8 +1,8 @@
 namespace LogBroker.Raft.Tests;
 
 /// <summary>
-/// The scripts of docs/internals/replication.md: each is the shortest way to lose something by one broken rule.
-/// That each fails when its rule is broken is shown by the injected tests.
+/// The scripts of docs/internals/replication.md. Each is the shortest sequence in which one broken rule does harm. The injected tests show
+/// that each script fails when its rule is broken.
 /// </summary>
 public sealed class RegressionScriptTests
 {

@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Raft.Tests;
 
 /// <summary>
-/// A lone voter with a log, a disk and a state store that are plain values: what is flushed survives <see cref="Crash"/>, and of the
-/// rest any prefix of items. Carries out effects as a driver does.
+/// A single voter whose log, disk and state store are plain values. Flushed entries survive <see cref="Crash"/>, and so may any prefix of
+/// the others. Applies the core's effects as a driver does.
 /// </summary>
 internal sealed class SingleVoter
 {
@@ -27,7 +27,7 @@ internal sealed class SingleVoter
 
     public static RaftConfig Config { get; } = new(Node, Directory, [Node], HasVotingRights: true);
 
-    /// <summary>Ticks and carries out what comes of it up to the row, without a flush.</summary>
+    /// <summary>Ticks and applies the effects until the epoch marker is appended, without a flush.</summary>
     public void Lead()
     {
         Core.Tick();
@@ -35,7 +35,7 @@ internal sealed class SingleVoter
         Carry();
     }
 
-    /// <summary>Carries out one round of effects.</summary>
+    /// <summary>Applies one batch of effects.</summary>
     public RaftReady Carry()
     {
         RaftReady ready = Core.TakeReady();
@@ -64,7 +64,7 @@ internal sealed class SingleVoter
 
     public void Append(int records) => Core.Appended(Core.End + records);
 
-    /// <summary>Loses what was not flushed but the first <paramref name="itemsKept"/> items of it, and starts again.</summary>
+    /// <summary>Loses all unflushed entries except the first <paramref name="itemsKept"/>, and restarts.</summary>
     public void Crash(int itemsKept = 0, bool losesState = false)
     {
         Offset end = Core.End;

@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Raft.Tests;
 
-/// <summary>The rules of docs/internals/replication.md as they bind a single voter.</summary>
+/// <summary>The rules of docs/internals/replication.md as they apply to a single voter.</summary>
 public sealed class SingleVoterTests
 {
     [Fact]
@@ -84,7 +84,7 @@ public sealed class SingleVoterTests
         Assert.Equal(new Offset(3), voter.Core.TakeReady().HighWatermark);
         Assert.Equal(new Offset(5), voter.Core.End);
 
-        // Records of an earlier epoch are durable already, but count only behind a durable row of the new one.
+        // Records of an earlier epoch are already durable, but are committed only once the new epoch's marker is durable.
         voter.Flush();
         voter.Crash();
         voter.HighWatermarkCheckpoint = Offset.Zero;
@@ -231,7 +231,7 @@ public sealed class SingleVoterTests
         Assert.True(observer.TakeReady().IsEmpty);
     }
 
-    /// <summary>Random lives: what was once below the high watermark is never lost, and no epoch is led twice.</summary>
+    /// <summary>Random runs: no record below the high watermark is ever lost, and no epoch is led twice.</summary>
     [Fact]
     public void R12_R6_NothingCommittedIsLost() => Check.One(
         Config.QuickThrowOnFailure.WithMaxTest(500),

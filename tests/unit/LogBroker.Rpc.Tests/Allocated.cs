@@ -1,8 +1,8 @@
 namespace LogBroker.Rpc.Tests;
 
 /// <summary>
-/// Bounds for what work allocates. The runtime counts for the whole process, with compilation and whatever else runs in it; one round
-/// that stays below the limit shows that the work needs no more.
+/// Checks allocation limits. The runtime counts for the whole process, including JIT compilation and other threads, so one attempt below
+/// the limit is enough.
 /// </summary>
 internal static class Allocated
 {

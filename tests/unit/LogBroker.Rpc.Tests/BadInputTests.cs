@@ -5,7 +5,9 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace LogBroker.Rpc.Tests;
 
-/// <summary>The rows that concern the wire, each test named after its row.</summary>
+/// <summary>
+/// The bad inputs of docs/internals/faults.md that concern the wire protocol. Each test's name starts with its input's number.
+/// </summary>
 public sealed class BadInputTests
 {
     private const string UnaryPath = "/grpc.testing.TestService/UnaryCall";
@@ -191,7 +193,7 @@ public sealed class BadInputTests
         await AssertServesAsync(server);
     }
 
-    /// <summary>Messages have 300 ms of a clock that the test moves, so that a slow machine takes nothing from what else is sent.</summary>
+    /// <summary>A message timeout of 300 ms on a fake clock, so that a slow machine does not time out other messages.</summary>
     private static GrpcServerOptions QuickMessages(FakeTimeProvider time) => new()
     {
         HandshakeTimeout = TimeSpan.FromHours(1),
@@ -200,7 +202,7 @@ public sealed class BadInputTests
         TimeProvider = time,
     };
 
-    /// <summary>Sends byte after byte until the server has put an end to it.</summary>
+    /// <summary>Sends one byte at a time until the server ends the call or the connection.</summary>
     private static async Task SendSlowlyAsync(byte[] bytes, Task end, Func<byte[], Task> send)
     {
         try
@@ -213,11 +215,11 @@ public sealed class BadInputTests
         }
         catch (System.Net.Sockets.SocketException)
         {
-            // Cut off before the end was read.
+            // The connection closed before the end was read.
         }
     }
 
-    /// <summary>The pace of a slow sender; nothing is awaited through it but the next byte to send.</summary>
+    /// <summary>Paces a slow sender. It is not used for synchronisation.</summary>
     private static async Task NextTickAsync(TimeSpan time)
     {
         using var timer = new PeriodicTimer(time);

@@ -3,7 +3,7 @@ using Grpc.Core;
 
 namespace LogBroker.Rpc.Tests;
 
-/// <summary>Messages that are sent from where they stand, and responses that live on in the array in which they arrived.</summary>
+/// <summary>Messages that are sent without a copy, and responses that keep the array in which they arrived.</summary>
 public sealed class BodyMemoryTests
 {
     private const byte HeadByte = 0x5a;
@@ -26,7 +26,7 @@ public sealed class BodyMemoryTests
         response.Dispose();
     }
 
-    /// <summary>What was taken must not change when later responses arrive, though they come over the same stream.</summary>
+    /// <summary>A response must not change when later ones arrive over the same stream.</summary>
     [Fact]
     public async Task Responses_that_keep_their_array_are_not_overwritten_by_later_ones()
     {

@@ -80,7 +80,7 @@ public sealed class CancellationTests
             await release.Task;
             return new Empty();
         }));
-        // A client that only tells its deadline to the server.
+        // A client that sends its deadline but does not enforce it.
         using var raw = await RawHttp2.OpenAsync(server.Port);
         await raw.SendFrameAsync(
             RawHttp2.Headers, RawHttp2.EndHeaders, 1,

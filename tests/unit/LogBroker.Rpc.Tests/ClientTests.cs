@@ -3,7 +3,7 @@ using LogBroker.Testing;
 
 namespace LogBroker.Rpc.Tests;
 
-/// <summary>What the client makes of servers that are wrong, slow, or gone.</summary>
+/// <summary>The client against servers that are faulty, slow or unreachable.</summary>
 public sealed class ClientTests
 {
     private static readonly byte[] EmptyMessage = [0, 0, 0, 0, 0];
@@ -158,7 +158,7 @@ public sealed class ClientTests
         Assert.Throws<ObjectDisposedException>(() => channel.Unary(TestServiceMethods.EmptyCall, new Empty()));
     }
 
-    /// <summary>A member of a group went on beating after its client was disposed, and kept its partitions for ever.</summary>
+    /// <summary>Regression: a group member kept sending heartbeats after its client was disposed, and never lost its partitions.</summary>
     [Fact]
     public async Task ADisposedChannelEndsTheCallsThatRun()
     {

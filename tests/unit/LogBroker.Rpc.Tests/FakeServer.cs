@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Rpc.Tests;
 
-/// <summary>An HTTP/2 server that answers as a test says, right or wrong, with a channel to it.</summary>
+/// <summary>An HTTP/2 server that sends whatever response a test wants, valid or not, with a channel to it.</summary>
 internal sealed class FakeServer : IAsyncDisposable
 {
     private readonly WebApplication _application;
@@ -32,7 +32,7 @@ internal sealed class FakeServer : IAsyncDisposable
         return new FakeServer(application, options);
     }
 
-    /// <summary>Answers with bytes and, if given, a status in the trailers.</summary>
+    /// <summary>Responds with bytes and, if given, a status in the trailers.</summary>
     public static RequestDelegate Answer(byte[] body, string? status) => async context =>
     {
         context.Response.ContentType = "application/grpc";

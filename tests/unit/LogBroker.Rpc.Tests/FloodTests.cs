@@ -4,7 +4,7 @@ using LogBroker.Rpc.Tests.Interop;
 
 namespace LogBroker.Rpc.Tests;
 
-/// <summary>Input 48: a flooder costs bounded memory, and others are served meanwhile and afterwards.</summary>
+/// <summary>Input 48: a flooding client costs bounded memory, and other clients are served during and after the flood.</summary>
 public sealed class FloodTests
 {
     private const string UnaryPath = "/grpc.testing.TestService/UnaryCall";
@@ -49,13 +49,13 @@ public sealed class FloodTests
         }
         catch (SocketException)
         {
-            // Cut off, as it should be.
+            // The server closed the connection, as expected.
         }
         await end;
         Assert.Equal(0, server.Server.CallsInFlight);
     }
 
-    /// <summary>Sends pieces without ever reading, until the server cuts the connection or stops taking them.</summary>
+    /// <summary>Sends without ever reading, until the server closes the connection or stops reading.</summary>
     private static async Task FloodAsync(GrpcServerOptions options, Func<int, byte[]> piece)
     {
         const int Pieces = 20_000;

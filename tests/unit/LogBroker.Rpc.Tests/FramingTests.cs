@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace LogBroker.Rpc.Tests;
 
-/// <summary>Messages of all sizes, cut at random places on their way, arrive whole and in order.</summary>
+/// <summary>Messages of all sizes, fragmented at random positions, arrive whole and in order.</summary>
 public sealed class FramingTests
 {
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 12)];

@@ -5,7 +5,7 @@ namespace LogBroker.Rpc.Tests;
 
 public sealed class HostConnectorTests
 {
-    /// <summary>On Linux a listener with a full backlog is as silent as a machine that is switched off.</summary>
+    /// <summary>On Linux a listener with a full backlog does not respond, like a machine that is switched off.</summary>
     [Fact]
     public async Task AnAddressThatDoesNotRespondIsSkipped()
     {

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace LogBroker.Rpc.Tests;
 
-/// <summary>Turns a header block (RFC 7541) into lines "name: value"; what stands in tables is shown by number.</summary>
+/// <summary>Turns a header block (RFC 7541) into lines "name: value". Indexed fields are shown by their index.</summary>
 internal static class HpackText
 {
     public static string Decode(ReadOnlySpan<byte> block)

@@ -5,8 +5,8 @@ using Microsoft.AspNetCore.Http.Features;
 namespace LogBroker.Rpc.Tests;
 
 /// <summary>
-/// What Kestrel leaves behind on a pooled stream, once in some ten thousand large answers (dotnet/aspnetcore#53736), costs no answer. The
-/// race itself is too rare for a test: here its result is made.
+/// Kestrel leaves a stale flag on a pooled stream about once in ten thousand large responses (dotnet/aspnetcore#53736). That must not lose
+/// a response. The race is too rare for a test, so the test sets the flag itself.
 /// </summary>
 public sealed class LostResponseTests
 {

@@ -3,7 +3,7 @@ using LogBroker.Rpc.Server;
 
 namespace LogBroker.Rpc.Tests;
 
-/// <summary>What own codecs are promised: sizes, pieces, and one release per message whatever happens.</summary>
+/// <summary>The contract for custom marshallers: sizes, writes in pieces, and exactly one release per message.</summary>
 public sealed class MarshallerTests
 {
     [Fact]
@@ -48,7 +48,7 @@ public sealed class MarshallerTests
         Assert.Equal([1, 1, 1], new[] { fails, lies, large }.Select(static m => m.Releases));
     }
 
-    /// <summary>Small ones are written at once, large ones by the flush behind them.</summary>
+    /// <summary>Small messages are written at once, and large ones by the following flush.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(300_000)]

@@ -33,7 +33,7 @@ internal sealed class RawHttp2 : IDisposable
         return new RawHttp2(socket);
     }
 
-    /// <summary>A connection that has said the preface and its settings.</summary>
+    /// <summary>Connects, and sends the preface and the settings.</summary>
     public static async Task<RawHttp2> OpenAsync(int port)
     {
         var connection = await ConnectAsync(port);
@@ -104,7 +104,7 @@ internal sealed class RawHttp2 : IDisposable
         return (head[3], head[4], BinaryPrimitives.ReadInt32BigEndian(head.AsSpan(5)) & int.MaxValue, payload);
     }
 
-    /// <summary>Reads until a frame fits; null at the end of the connection.</summary>
+    /// <summary>Reads until a frame matches; null at the end of the connection.</summary>
     public async Task<(byte Type, byte Flags, int Stream, byte[] Payload)?> ReadUntilAsync(Func<byte, byte, int, bool> fits)
     {
         while (await ReadFrameAsync() is { } frame)
@@ -157,7 +157,7 @@ internal sealed class RawHttp2 : IDisposable
         }
         catch (SocketException)
         {
-            // Cut off by the server.
+            // The server reset the connection.
         }
         return bytes[..length];
     }

@@ -96,7 +96,7 @@ public sealed class ServerTests
         var calls = new List<AsyncDuplexStreamingCall<StreamingOutputCallRequest, StreamingOutputCallResponse>>();
         for (var i = 0; i < 5; i++)
         {
-            // One after the other: with its settings a new connection learns the limit, and a call before that may be refused.
+            // One call at a time: a new connection learns the limit from the settings, and an earlier call may be refused.
             calls.Add(server.Channel.Duplex(TestServiceMethods.FullDuplexCall));
             await PingAsync(calls[i]).WaitAsync(TimeSpan.FromSeconds(20));
         }

@@ -10,7 +10,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace LogBroker.Rpc.Tests;
 
 /// <summary>
-/// Accepting without file descriptors. Kestrel's own listener accepts again at once, for ever: a core is lost until there are some.
+/// Accepting connections when file descriptors run out. Kestrel's own listener retries at once, and so keeps a core busy.
 /// </summary>
 public sealed class SocketListenerTests
 {
@@ -82,7 +82,7 @@ public sealed class SocketListenerTests
         string line = Assert.Single(_log.Lines);
         Assert.Contains("of the 2 that the process may have (RLIMIT_NOFILE) the last 1 are kept", line, StringComparison.Ordinal);
 
-        // Somebody has raised the limit meanwhile.
+        // The operator has raised the limit meanwhile.
         limit = 1_000_000;
         using var client = await ConnectAsync(listener);
         await using var connection = await accepting.WaitAsync(Patience);
@@ -121,7 +121,7 @@ public sealed class SocketListenerTests
         Assert.Equal(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[3], $"{DescriptorBudget.ForClients.Limit}");
     }
 
-    /// <summary>The way to set it is not public: another version of ASP.NET may have lost it.</summary>
+    /// <summary>The option for the pool is not public, so another version of ASP.NET may remove it.</summary>
     [Fact]
     public async Task Connections_use_the_given_memory_pool()
     {

@@ -15,7 +15,7 @@ internal sealed class TrackedMessage(byte[] bytes)
     public void Release() => Interlocked.Increment(ref _releases);
 }
 
-/// <summary>Its codec: the bytes themselves; can write in pieces, fail, or lie about the size.</summary>
+/// <summary>Writes the bytes unchanged. It can write in pieces, fail, or report a wrong size.</summary>
 internal sealed class TrackedMarshaller : Marshaller<TrackedMessage>
 {
     public const byte Fails = 0xee;

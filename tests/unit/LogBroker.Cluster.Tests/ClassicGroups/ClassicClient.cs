@@ -3,20 +3,22 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>A Kafka client of the classic protocol: joins, leads when it is told to, and is given partitions of one topic.</summary>
+/// <summary>
+/// A Kafka client of the classic protocol. It joins, assigns partitions when it is the group leader, and consumes one topic.
+/// </summary>
 internal sealed class ClassicClient(IGroups groups, string group, string clientId, string topic = "t")
 {
     public ClassicIdentity Identity { get; private set; } = new("", null);
 
     public int Generation { get; private set; } = -1;
 
-    /// <summary>What it may read, in order.</summary>
+    /// <summary>The assigned partitions, in order.</summary>
     public int[] Holds { get; private set; } = [];
 
-    /// <summary>Goes on at another node.</summary>
+    /// <summary>Sends later requests to another node.</summary>
     public void GoTo(IGroups elsewhere) => groups = elsewhere;
 
-    /// <summary>Joins, as a client of version 4 and newer does, and fetches its share; the last code that it was told.</summary>
+    /// <summary>Joins as a client of version 4 or newer does, and fetches its assignment. Returns the last error code.</summary>
     public async Task<KafkaError> Join(int partitions)
     {
         ClassicJoinResponse joined;

@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>Classic groups at their coordinator: requests that wait, records, commits, descriptions, and what ends a group.</summary>
+/// <summary>Classic groups at their coordinator: pending requests, records, commits, descriptions and deletion.</summary>
 public sealed class ClassicCoordinatorTests
 {
     private const string Group = "readers";

@@ -2,7 +2,7 @@ using LogBroker.Kafka;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>Each rule of Kafka's classic groups: who joins, who assigns, who is told what.</summary>
+/// <summary>The rules of Kafka's classic group protocol: join, sync, heartbeat, leave and commit.</summary>
 public sealed class ClassicGroupTests
 {
     private static ClassicIdentity Of(ClassicJoinResponse joined) => new(joined.MemberId, null);
@@ -202,7 +202,7 @@ public sealed class ClassicGroupTests
         Assert.Equal((2, members[0].MemberId), (again.Generation, again.Leader));
         Assert.Equal(KafkaError.None, group.Beat(members[0]));
 
-        // The leader asks for a rebalance in this way, for instance because a topic has more partitions.
+        // The leader requests a rebalance in this way, for instance because a topic has more partitions.
         Assert.False(group.IsAnswered(group.Join(Of(members[0]))));
         Assert.Equal(KafkaError.RebalanceInProgress, group.Beat(members[1]));
     }

@@ -7,7 +7,7 @@ public sealed class ClassicInstanceTests
 {
     private static readonly ClassicIdentity Instance = new("", "i1");
 
-    /// <summary>A static member that leads, and one beside it.</summary>
+    /// <summary>Creates a group with a static leader and one other member.</summary>
     private static (ClassicScript Group, ClassicJoinResponse Leader, ClassicJoinResponse Other) Begin()
     {
         var group = new ClassicScript(new GroupLimits { InitialDelayMs = 100 });

@@ -3,8 +3,8 @@ using LogBroker.Kafka;
 namespace LogBroker.Cluster.Tests;
 
 /// <summary>
-/// One classic group, its record and its clock, for tests by rule. Behind every record the machine is built again from its bytes, and must
-/// say the same of itself.
+/// Drives one classic group with a fake clock. After every write it rebuilds the state machine from the stored record and checks that both
+/// have the same state.
 /// </summary>
 internal sealed class ClassicScript(GroupLimits? limits = null)
 {
@@ -25,11 +25,11 @@ internal sealed class ClassicScript(GroupLimits? limits = null)
     /// <summary>How often the record was written.</summary>
     public int Writes { get; private set; }
 
-    /// <summary>What a consumer says that wants these topics.</summary>
+    /// <summary>The subscription metadata of a consumer of these topics.</summary>
     public static byte[] Wants(params string[] topics) =>
         Versioned.Write(new ConsumerProtocolSubscription { Topics = topics }, version: 1);
 
-    /// <summary>Brings a request; its answer is there when it is given.</summary>
+    /// <summary>Submits a request, and returns the id under which its response will be stored.</summary>
     public long Ask(Func<long, ClassicEvent> happened)
     {
         Apply(happened(++_lastAsk));
@@ -76,7 +76,7 @@ internal sealed class ClassicScript(GroupLimits? limits = null)
 
     public KafkaError CodeOf(long ask) => Assert.IsType<ClassicResponse.Code>(_answers.GetValueOrDefault(ask)).Error;
 
-    /// <summary>Members that joined and have an assignment, each its own id; the first one leads.</summary>
+    /// <summary>Joins and syncs members. Each gets its own id as its assignment, and the first one leads.</summary>
     public ClassicJoinResponse[] Settled(int count)
     {
         long[] asks = [.. Enumerable.Range(0, count).Select(_ => Join())];
@@ -89,7 +89,7 @@ internal sealed class ClassicScript(GroupLimits? limits = null)
         return joined;
     }
 
-    /// <summary>Time passes; the coordinator wakes when it was asked to.</summary>
+    /// <summary>Advances the clock and fires the timers that are due.</summary>
     public void Pass(long ms)
     {
         long endMs = NowMs + ms;
@@ -102,7 +102,7 @@ internal sealed class ClassicScript(GroupLimits? limits = null)
         NowMs = endMs;
     }
 
-    /// <summary>Another node takes over: the machine is built from the record, and what was asked is forgotten.</summary>
+    /// <summary>Simulates a failover: rebuilds the state machine from the record and drops pending requests.</summary>
     public void Failover()
     {
         _machine = Rebuild();

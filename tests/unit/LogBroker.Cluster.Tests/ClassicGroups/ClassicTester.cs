@@ -18,7 +18,7 @@ internal static class ClassicTester
         return broker;
     }
 
-    /// <summary>Runs a call to its end; a target may be due in some milliseconds.</summary>
+    /// <summary>Runs a call to completion, allowing some milliseconds for a target assignment that is due.</summary>
     public static async Task<KafkaError> Run(TestBroker broker, Task<KafkaError> call)
     {
         for (int step = 0; !call.IsCompleted; step++)

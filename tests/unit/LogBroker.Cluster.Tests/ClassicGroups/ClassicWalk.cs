@@ -4,8 +4,8 @@ using LogBroker.TestKit;
 namespace LogBroker.Cluster.Tests;
 
 /// <summary>
-/// A random life of a classic group: clients come, go, die, pause and restart as static members; answers come late or never; coordinators
-/// fail over. After every step no two clients that could commit read the same partition.
+/// A random run of a classic group: clients join, leave, crash, pause and restart as static members; responses are late or lost;
+/// coordinators fail over. After every step, no two clients that could commit read the same partition.
 /// </summary>
 internal sealed class ClassicWalk
 {
@@ -57,7 +57,9 @@ internal sealed class ClassicWalk
         Check();
     }
 
-    /// <summary>Nothing fails any more: everybody who is left must have a share in bounded time, and the shares are everything.</summary>
+    /// <summary>
+    /// Stops the faults. Every remaining client must get an assignment in bounded time, and all partitions must be assigned.
+    /// </summary>
     public void Calm()
     {
         _clients.RemoveAll(c => c.IsDead);
@@ -93,7 +95,7 @@ internal sealed class ClassicWalk
         Assert.Fail($"no end in {_machine.State} {_machine.Generation} of {members}; {string.Join(", ", _clients)}");
     }
 
-    /// <summary>What a client does when it has the time: it asks for the next thing that it lacks.</summary>
+    /// <summary>Lets a client send its next request.</summary>
     private void Live(WalkClient client)
     {
         if (client.IsDead || client.IsPaused || client.Ask != 0)
@@ -109,7 +111,7 @@ internal sealed class ClassicWalk
                 RequiresMemberId = client.IsNew,
                 MaySkipAssignment = client.IsNew,
             };
-            client.Held = []; // an eager client lets go of everything first
+            client.Held = []; // an eager client revokes all partitions first
             Send(client, ask => new ClassicEvent.Joined(ask, join, $"m{++_lastId}"));
         }
         else if (client.HasSynced)
@@ -134,7 +136,7 @@ internal sealed class ClassicWalk
         Apply(happened(client.Ask));
     }
 
-    /// <summary>A client hears an answer; false when none is on its way.</summary>
+    /// <summary>Delivers a response to a client. Returns false when none is in flight.</summary>
     private bool Hear()
     {
         WalkClient[] waiting = [.. _clients.Where(c => c.Inbox.Count > 0 && !c.IsPaused)];
@@ -180,7 +182,7 @@ internal sealed class ClassicWalk
                 client.Held = [];
                 break;
             case 6 when client is { IsDead: false }:
-                client.Ask = 0; // it does not wait any longer, and what comes is not heard
+                client.Ask = 0; // the request times out, and a late response is ignored
                 break;
             case 7:
                 FailOver();
@@ -198,7 +200,7 @@ internal sealed class ClassicWalk
         _machine = Rebuild();
         foreach (WalkClient client in _asks.Values)
         {
-            client.Ask = 0; // it is told that this is not the coordinator any more
+            client.Ask = 0; // the client learns that the coordinator has moved
         }
 
         _asks.Clear();
@@ -246,7 +248,7 @@ internal sealed class ClassicWalk
 
     private ClassicGroupMachine Rebuild() => new("g", _limits, ClassicRecord.Read(_record)!);
 
-    /// <summary>Of the clients whose commits would be taken no two read the same partition.</summary>
+    /// <summary>Checks that no two clients whose commits would be accepted read the same partition.</summary>
     private void Check()
     {
         var owners = new Dictionary<byte, WalkClient>();
@@ -265,7 +267,7 @@ internal sealed class ClassicWalk
     }
 }
 
-/// <summary>An eager client of the classic protocol: it asks for one thing at a time.</summary>
+/// <summary>An eager client of the classic protocol, with at most one request in flight.</summary>
 internal sealed class WalkClient(string? instanceId, int sessionMs, int rebalanceMs, bool isNew)
 {
     private string _id = "";
@@ -276,25 +278,25 @@ internal sealed class WalkClient(string? instanceId, int sessionMs, int rebalanc
 
     public int RebalanceMs => rebalanceMs;
 
-    /// <summary>True for one that speaks the newest versions.</summary>
+    /// <summary>True when the client uses the newest protocol versions.</summary>
     public bool IsNew => isNew;
 
     public required ClassicProtocol[] Protocols { get; init; }
 
-    /// <summary>The last one that it was told, in which it commits.</summary>
+    /// <summary>The last generation that the client received. Its commits carry it.</summary>
     public int Generation { get; private set; }
 
     public bool HasToJoin { get; private set; } = true;
 
     public bool HasSynced { get; private set; }
 
-    /// <summary>What it reads.</summary>
+    /// <summary>The partitions that the client reads.</summary>
     public byte[] Held { get; set; } = [];
 
-    /// <summary>Whom it has to give partitions, as the leader.</summary>
+    /// <summary>The members that the client, as the group leader, must assign partitions to.</summary>
     public string[] ToAssign { get; private set; } = [];
 
-    /// <summary>What it waits for, or 0.</summary>
+    /// <summary>The id of the pending request, or 0.</summary>
     public long Ask { get; set; }
 
     public Queue<ClassicResponse> Inbox { get; } = new();

@@ -1,8 +1,8 @@
 namespace LogBroker.Cluster.Tests;
 
 /// <summary>
-/// Random lives of classic groups: one owner of each partition among those who may commit, generations that only rise, the same machine
-/// again from its record, and an end to all waiting when nothing fails any more.
+/// Random runs of classic groups. Each partition has one owner that may commit, generations only rise, the state machine can be rebuilt
+/// from its record, and all requests complete once the faults stop.
 /// </summary>
 public sealed class ClassicWalkTests
 {

@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>Members of Kafka's classic protocol and others in one group: the coordinator assigns, and those hear it by joining.</summary>
+/// <summary>Classic and other members in one group. The coordinator assigns, and classic members rejoin to get their assignment.</summary>
 public sealed class MixedGroupTests
 {
     private const string Group = "readers";
@@ -22,7 +22,7 @@ public sealed class MixedGroupTests
         return member;
     }
 
-    /// <summary>Everybody does what he is told; how often classic members had to join again.</summary>
+    /// <summary>Runs all members until the group is stable. Returns how often classic members had to rejoin.</summary>
     private static async Task<int> Settle(TestBroker broker, ClassicClient[] classic, params TestMember[] others)
     {
         int joins = 0;

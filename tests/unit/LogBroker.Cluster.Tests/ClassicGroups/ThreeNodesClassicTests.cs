@@ -32,7 +32,7 @@ public sealed class ThreeNodesClassicTests
         Assert.Equal(KafkaError.None, heard);
         Assert.Equal(KafkaError.None, await a.Commit(2, 6));
         Assert.Equal(6, await cluster.Brokers[await cluster.WaitForLeader(Place)]!.Groups.Committed(Group, "t", 2));
-        Assert.Equal(KafkaError.None, await a.Join(4)); // the leader asks for a rebalance
+        Assert.Equal(KafkaError.None, await a.Join(4)); // the leader requests a rebalance
         Assert.Equal(generation + 1, a.Generation);
         Assert.Equal(held, a.Holds);
     }

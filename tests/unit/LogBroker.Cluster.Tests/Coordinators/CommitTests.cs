@@ -65,10 +65,10 @@ public sealed class CommitTests
         await using TestBroker broker = await Open();
         await broker.Broker.Groups.CommitOk(Group, "t", 0, 9);
         await broker.Crash(mode);
-        broker.Pump(); // coordinators have read
+        broker.Pump(); // lets the coordinators load
         Assert.Equal(9, await broker.Broker.Groups.Committed(Group, "t", 0));
         await broker.Restart();
-        broker.Pump(); // coordinators have read
+        broker.Pump(); // lets the coordinators load
         Assert.Equal(9, await broker.Broker.Groups.Committed(Group, "t", 0));
     }
 
@@ -186,7 +186,7 @@ public sealed class CommitTests
         Assert.Equal(5, await groups.Committed(Group, "t", 0));
         Assert.Equal(changes, (await groups.Alter(Group, targets, validateOnly: false, CancellationToken.None)).Value);
         await broker.Restart();
-        broker.Pump(); // coordinators have read
+        broker.Pump(); // lets the coordinators load
         groups = broker.Broker.Groups;
         Assert.Equal(-1, await groups.Committed(Group, "t", 0));
         Assert.Equal(0, await groups.Committed(Group, "t", 1));
@@ -207,7 +207,7 @@ public sealed class CommitTests
         Assert.Null(await groups.Delete(Group, validateOnly: false, CancellationToken.None));
         Assert.Empty(await groups.List(CancellationToken.None));
         await broker.Restart();
-        broker.Pump(); // coordinators have read
+        broker.Pump(); // lets the coordinators load
         Assert.Equal(-1, await broker.Broker.Groups.Committed(Group, "t", 0));
         Assert.Equal(ErrorCode.UnknownGroup, (await broker.Broker.Groups.Describe(Group, CancellationToken.None)).Error?.Code);
     }
@@ -261,7 +261,7 @@ public sealed class CommitTests
         Pass(broker, TimeSpan.FromSeconds(2));
         await groups.CommitOk(Group, "t", 0, 0);
         await broker.Restart();
-        broker.Pump(); // coordinators have read
+        broker.Pump(); // lets the coordinators load
         Assert.Equal(0, await broker.Broker.Groups.Committed(Group, "t", 0));
     }
 

@@ -3,7 +3,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>The view of a coordinator: what a start reads, and what a crash leaves.</summary>
+/// <summary>A coordinator's state store: what is replayed at startup, and what survives a crash.</summary>
 public sealed class CoordinatorStoreTests
 {
     private const string Group = "readers";
@@ -18,13 +18,13 @@ public sealed class CoordinatorStoreTests
         }
 
         Tend(broker);
-        await Trim(broker); // nothing is left to read: what is known is in the view
+        await Trim(broker); // nothing is left to replay: all state is in the store
         await broker.Restart();
-        broker.Pump(); // coordinators have read
+        broker.Pump(); // lets the coordinators load
         Assert.Equal(9, await broker.Broker.Groups.Committed(Group, "t", 0));
         await broker.Broker.Groups.CommitOk(Group, "t", 0, 3);
         await broker.Crash(LossMode.LoseUnsynced);
-        broker.Pump(); // coordinators have read
+        broker.Pump(); // lets the coordinators load
         Assert.Equal(3, await broker.Broker.Groups.Committed(Group, "t", 0));
     }
 
@@ -57,7 +57,7 @@ public sealed class CoordinatorStoreTests
         await broker.Broker.StopAsync(CancellationToken.None);
         broker.Time.Advance(TimeSpan.FromHours(13));
         await broker.Open();
-        broker.Pump(); // coordinators have read
+        broker.Pump(); // lets the coordinators load
         Assert.Equal(6, await broker.Broker.Groups.Committed(Group, "t", 0));
     }
 
@@ -73,12 +73,12 @@ public sealed class CoordinatorStoreTests
             Tend(broker);
         }
 
-        await Trim(broker); // whoever reads anew finds nothing
+        await Trim(broker); // a full replay would find nothing
         await broker.Broker.Groups.CommitOk(Group + "-2", "t", 0, 7);
         await broker.Broker.Groups.CommitOk(Group + "-3", "t", 0, 7);
         Tend(broker);
         await broker.Restart();
-        broker.Pump(); // coordinators have read
+        broker.Pump(); // lets the coordinators load
         Assert.Equal(5, await broker.Broker.Groups.Committed(Group, "t", 0));
     }
 
@@ -130,7 +130,7 @@ public sealed class CoordinatorStoreTests
         }
     }
 
-    /// <summary>Commits, a deletion, a member that comes and goes, a view that follows; with notes of what was answered.</summary>
+    /// <summary>Commits, a deletion, a member that joins and leaves, and checkpoints. Records which changes were acknowledged.</summary>
     private sealed class Life : CrashableLife
     {
         private readonly Dictionary<string, (long Answered, long Begun)> _offsets = [];
@@ -142,7 +142,7 @@ public sealed class CoordinatorStoreTests
         public override async Task RecoverAndCheck(LossMode mode, int seed)
         {
             await Node.Crash(mode, seed);
-            Node.Pump(); // coordinators have read
+            Node.Pump(); // lets the coordinators load
             if (Node.Broker.Topics.Find(OffsetsTopic.Name) is null)
             {
                 Assert.DoesNotContain(_offsets, o => o.Value.Answered >= 0);
@@ -185,7 +185,7 @@ public sealed class CoordinatorStoreTests
             Assert.Equal("t/0", member.Ear.Holds);
             Assert.Null(await member.Leave());
             await Node.Restart();
-            Node.Pump(); // coordinators have read
+            Node.Pump(); // lets the coordinators load
             await Commit("b", 5);
             _deleteBegun = true;
             Assert.Null(await Node.Broker.Groups.Delete("gone", false, CancellationToken.None));

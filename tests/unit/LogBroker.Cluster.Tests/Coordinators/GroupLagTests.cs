@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>What the metrics say of how far a group is behind.</summary>
+/// <summary>The metrics of consumer group lag.</summary>
 public sealed class GroupLagTests
 {
     private const string Group = "readers";
@@ -33,7 +33,7 @@ public sealed class GroupLagTests
         Assert.Equal(0, Read(broker, "logbroker_consumer_group_lag_seconds"));
     }
 
-    /// <summary>It was 0 while the first commit of a group was on its way: nobody knew that, and no alert fired.</summary>
+    /// <summary>Regression: an unknown lag was reported as 0 while the group's first commit was in flight, so no alert fired.</summary>
     [Fact]
     public async Task AGroupWithoutPartitionsHasNoLag()
     {
@@ -47,7 +47,7 @@ public sealed class GroupLagTests
             name => Assert.Null(broker.Broker.Measure(name, Group)));
     }
 
-    /// <summary>Batches that compaction has emptied have no time, and those with a delete horizon have that in its place.</summary>
+    /// <summary>Batches that compaction has emptied have no timestamp, and a delete horizon replaces a batch's timestamp.</summary>
     [Fact]
     public async Task TheAgeIsThatOfTheFirstRecordThatCompactionHasLeft()
     {
@@ -75,7 +75,7 @@ public sealed class GroupLagTests
         Assert.Equal((broker.NowMs - appendedMs) / 1000, Read(broker, "logbroker_consumer_group_lag_seconds"));
     }
 
-    /// <summary>Imported history made a lag of years, and a client whose clock was ahead none at all.</summary>
+    /// <summary>Regression: imported history showed a lag of years, and a client whose clock was ahead showed none.</summary>
     [Theory]
     [InlineData(-200_000_000_000)]
     [InlineData(3_000_000)]

@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>What a member was told, in order. Thread-safe.</summary>
+/// <summary>Records the messages that a member received, in order. Thread-safe.</summary>
 internal sealed class MemberEar : IMemberSink
 {
     private readonly Lock _lock = new();
@@ -29,12 +29,12 @@ internal sealed class MemberEar : IMemberSink
 
     public BrokerError? Error => Volatile.Read(ref _error);
 
-    /// <summary>What may be read, as TOPIC/PARTITION, in order.</summary>
+    /// <summary>The assigned partitions, as TOPIC/PARTITION, in order.</summary>
     public string Holds => Last is { } last
         ? string.Join(' ', last.Topics.SelectMany(t => t.Partitions.Select(p => $"{t.Name}/{p}")).Order(StringComparer.Ordinal))
         : "";
 
-    /// <summary>Takes over what another stream of the member was told.</summary>
+    /// <summary>Carries over the assignment that the member received on an earlier stream.</summary>
     public void Recall(MemberMessage.Assigned? earlier)
     {
         lock (_lock)
@@ -63,7 +63,7 @@ internal sealed class MemberEar : IMemberSink
     }
 }
 
-/// <summary>A member as a client would be: it acknowledges what it is told.</summary>
+/// <summary>A group member that acknowledges its assignments, as a client does.</summary>
 internal sealed class TestMember(IGroups groups, string group, string id, int sessionTimeoutMs = 6_000)
 {
     private IMembership? _membership;
@@ -85,7 +85,7 @@ internal sealed class TestMember(IGroups groups, string group, string id, int se
         return Open(epoch, topics, held);
     }
 
-    /// <summary>Says what it holds: what it was told last.</summary>
+    /// <summary>Sends a heartbeat that acknowledges the last assignment.</summary>
     public void Acknowledge() => _membership!.Heartbeat(Epoch, Ear.Last?.Number ?? 0, Held());
 
     public void Break() => _membership!.Close();
@@ -116,7 +116,7 @@ internal sealed class TestMember(IGroups groups, string group, string id, int se
         Ear.Last is { } last ? [.. last.Topics.Select(t => new HeldPartitions(t.Name, t.Id, t.Partitions))] : [];
 }
 
-/// <summary>Short ways to ask for offsets.</summary>
+/// <summary>Shorthands to commit and fetch offsets.</summary>
 internal static class GroupTester
 {
     public static BrokerSettings FewPartitions(BrokerSettings settings) => settings with
@@ -150,8 +150,8 @@ internal static class GroupTester
     }
 
     /// <summary>
-    /// Has a node of three make the topic of groups, and waits until the coordinator of a group serves: the preferred one, as another would
-    /// hand over in the middle of a test.
+    /// Creates the offsets topic and waits until the group's preferred coordinator serves. Any other coordinator would transfer its
+    /// leadership in the middle of the test.
     /// </summary>
     public static async Task Coordinate(this ThreeNodes cluster, string group, TopicPartition place, int asked)
     {

@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>Members that ask by requests: they hear nothing in between, and miss nothing.</summary>
+/// <summary>Members that send heartbeat requests instead of holding a stream. They learn of every change from the responses.</summary>
 public sealed class HeartbeatTests
 {
     private const string Group = "askers";
@@ -18,7 +18,7 @@ public sealed class HeartbeatTests
         return broker;
     }
 
-    /// <summary>A member as Kafka's clients are: it says everything when it joins, and then only what changes.</summary>
+    /// <summary>A member that behaves like Kafka's clients: it sends all fields when it joins, and then only those that change.</summary>
     private sealed class Asker(TestBroker broker, string id, string? instance = null)
     {
         private Result<MemberHeartbeatResult>? _answer;
@@ -33,7 +33,7 @@ public sealed class HeartbeatTests
 
         public bool IsAnswered => _answer is not null;
 
-        /// <summary>True when the last answer had an assignment.</summary>
+        /// <summary>True when the last response had an assignment.</summary>
         public bool WasAssigned { get; private set; }
 
         public Asker Join(params string[] topics)
@@ -50,10 +50,10 @@ public sealed class HeartbeatTests
             Held = Held,
         };
 
-        /// <summary>Only that it is alive.</summary>
+        /// <summary>Sends a heartbeat without optional fields.</summary>
         public Asker Beat() => Ask(new MemberHeartbeat(Group, id, Epoch) { InstanceId = instance });
 
-        /// <summary>Also what it holds, as after a changed assignment.</summary>
+        /// <summary>Sends a heartbeat with the owned partitions, as after a changed assignment.</summary>
         public Asker Acknowledge() => Ask(new MemberHeartbeat(Group, id, Epoch) { InstanceId = instance, Held = Held });
 
         public Asker Ask(MemberHeartbeat heartbeat, bool isLost = false)
@@ -90,7 +90,7 @@ public sealed class HeartbeatTests
         broker.Pump();
     }
 
-    /// <summary>Everybody asks until nobody hears anything new.</summary>
+    /// <summary>Sends heartbeats for all members until no assignment changes.</summary>
     private static void Settle(TestBroker broker, params Asker[] members)
     {
         for (int i = 0; i < 6; i++)
@@ -139,7 +139,7 @@ public sealed class HeartbeatTests
         Assert.Equal(epoch, (await Described(broker)).Members[0].Epoch);
         a.Beat();
         Assert.Equal("t/0,1", a.Holds);
-        Assert.Equal(epoch, a.Epoch); // what it is to let go of it holds still
+        Assert.Equal(epoch, a.Epoch); // it still owns the partitions that are being revoked
         Assert.Equal("", b.Beat().Holds);
         Assert.Equal(epoch + 1, a.Acknowledge().Epoch);
         Assert.Equal("t/2,3", b.Beat().Holds);
@@ -165,7 +165,7 @@ public sealed class HeartbeatTests
         Assert.Equal("t/0,1,2,3", a.Beat().Holds);
     }
 
-    /// <summary>The next coordinator has no stream of the member, and the member sees no reason to say everything again.</summary>
+    /// <summary>The new coordinator has no stream of the member, and the member has no reason to send all fields again.</summary>
     [Fact]
     public async Task ANewCoordinatorAcceptsAHeartbeatThatOmitsUnchangedFields()
     {

@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster.Tests;
 
 /// <summary>
-/// Changes of a group that fit no batch. They used to answer twice, which ended the process, and to make all groups of the partition of
-/// <c>__consumer_offsets</c> begin anew.
+/// Group changes that are too large for a batch. They used to complete twice, which ended the process, and to reset all groups in the same
+/// partition of <c>__consumer_offsets</c>.
 /// </summary>
 public sealed class LargeChangeTests
 {
@@ -40,14 +40,14 @@ public sealed class LargeChangeTests
         Assert.Equal(7, await broker.Broker.Groups.Committed(Other, "t", 0));
     }
 
-    /// <summary>Who leaves has left, though it is not yet known who is to have what it held.</summary>
+    /// <summary>The member is removed even though its partitions cannot be reassigned yet.</summary>
     [Fact]
     public async Task AMemberCanLeaveAlthoughTheNextTargetAssignmentIsTooLargeForABatch()
     {
         await using TestBroker broker = await Open();
         (TestMember a, TestMember b, TestMember c) = JoinThree(broker);
         string held = b.Ear.Holds;
-        LimitBatches(broker, 290); // three ends and an epoch, and no target of all partitions
+        LimitBatches(broker, 290); // fits three tombstones and an epoch, but no full target assignment
         Task<BrokerError?> left = a.Leave().AsTask();
         broker.Pump();
         Assert.Null(await left);
@@ -62,7 +62,9 @@ public sealed class LargeChangeTests
         Assert.Equal(Partitions, CountOf(b));
     }
 
-    /// <summary>Each try at a target that fits no batch began all sessions anew, so that the dead kept what they held.</summary>
+    /// <summary>
+    /// Regression: each attempt to write the target assignment restarted all sessions, so dead members kept their partitions.
+    /// </summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -106,7 +108,7 @@ public sealed class LargeChangeTests
         return broker;
     }
 
-    /// <summary>Two of one group, and one of another whose records are in the same partition.</summary>
+    /// <summary>Joins two members to one group, and a third to another group in the same offsets partition.</summary>
     private static (TestMember A, TestMember B, TestMember C) JoinThree(TestBroker broker)
     {
         TestMember[] members =

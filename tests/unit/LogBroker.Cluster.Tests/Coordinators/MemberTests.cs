@@ -3,7 +3,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>Members of a group at one node: places, streams, sessions, and commits by epoch.</summary>
+/// <summary>Members of a group at one node: assignments, streams, sessions, and commits by epoch.</summary>
 public sealed class MemberTests
 {
     private const string Group = "readers";
@@ -37,7 +37,7 @@ public sealed class MemberTests
         return (a, b);
     }
 
-    /// <summary>Lets everybody acknowledge until nobody is told anything new.</summary>
+    /// <summary>Lets all members acknowledge until no assignment changes.</summary>
     private static void Settle(TestBroker broker, params TestMember[] members) =>
         Pass(broker, 10, TimeSpan.FromMilliseconds(100), members.Where(m => !m.Ear.HasEnded));
 
@@ -153,7 +153,7 @@ public sealed class MemberTests
         Assert.Null((await b.Commit("t", Partition(b), 4)).Value[0]);
         int committed = Partition(b);
         await broker.Restart();
-        broker.Pump(); // coordinators have read
+        broker.Pump(); // lets the coordinators load
         Assert.True(b.Ear.HasEnded);
         a.Resume(broker.Broker.Groups, "t");
         b.Resume(broker.Broker.Groups, "t");
@@ -166,8 +166,8 @@ public sealed class MemberTests
     }
 
     /// <summary>
-    /// The groups of a node that took longer to start than a session lasts were known long before anybody could connect: each member was
-    /// taken for dead, and everything given out anew.
+    /// Regression: a node whose startup took longer than the session timeout loaded its groups before clients could connect. Every session
+    /// expired, and all partitions were reassigned.
     /// </summary>
     [Fact]
     public async Task NoSessionExpiresBeforeClientsCanConnect()
@@ -262,7 +262,7 @@ public sealed class MemberTests
         Assert.Null(await a.Leave());
         PassSeconds(broker, 55);
         await broker.Restart();
-        broker.Pump(); // when the group became empty is known to the next coordinator too
+        broker.Pump(); // the next coordinator also knows when the group became empty
         Assert.Equal(0, await broker.Broker.Groups.Committed(Group, "t", 0));
         PassSeconds(broker, 15);
         Assert.Equal(-1, await broker.Broker.Groups.Committed(Group, "t", 0));
@@ -302,8 +302,8 @@ public sealed class MemberTests
     }
 
     /// <summary>
-    /// What was not written yet was shown all the same: a coordinator killed then forgot an assignment that people had seen, and the next
-    /// one made another of the same epoch.
+    /// Regression: descriptions showed unwritten state. A coordinator that was killed then lost an assignment that clients had seen, and
+    /// the next one computed a different assignment with the same epoch.
     /// </summary>
     [Fact]
     public async Task ADescribedAssignmentSurvivesAPowerLoss()

@@ -4,7 +4,7 @@ using LogBroker.Storage;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>Groups on three nodes: who coordinates, and what a failover keeps.</summary>
+/// <summary>Groups on three nodes: finding the coordinator, and the state that survives a failover.</summary>
 public sealed class ThreeNodesGroupTests
 {
     private const string Group = "readers";
@@ -102,8 +102,8 @@ public sealed class ThreeNodesGroupTests
     }
 
     /// <summary>
-    /// A node that came back alone after hours knew of the high watermark from before, and its view said that it had missed nothing until
-    /// now: once more like that, and a deletion was missed for good.
+    /// Regression: a node that restarted alone after hours reached its old high watermark and marked its state store as up to date. If that
+    /// happened twice, it could miss a deletion permanently.
     /// </summary>
     [Fact]
     public async Task TheCheckpointTimeAdvancesOnlyWhenTheReplicaIsKnownToBeCaughtUp()
@@ -150,7 +150,7 @@ public sealed class ThreeNodesGroupTests
         Assert.Null(error);
     }
 
-    /// <summary>As clients see it: a node that has just started does not know the metadata yet, either.</summary>
+    /// <summary>True for errors that clients retry, including those of a node that has not loaded the metadata yet.</summary>
     private static bool PassesInAMoment(BrokerError error) =>
         error.Code is ErrorCode.NotCoordinator or ErrorCode.CoordinatorLoading or ErrorCode.OutcomeUnknown or ErrorCode.NotLeader;
 
@@ -173,7 +173,7 @@ public sealed class ThreeNodesGroupTests
 
         await cluster.Until(() => cluster.Brokers.All(b => b!.Topics.Find("t") is not null));
         int asked =
-            (await cluster.WaitForLeader(new TopicPartition(MetadataPartition.TopicName, 0)) + 1) % 3; // which has to ask the controller
+            (await cluster.WaitForLeader(new TopicPartition(MetadataPartition.TopicName, 0)) + 1) % 3; // this node must call the controller
         await cluster.Coordinate(Group, Place, asked);
         return cluster;
     }
@@ -188,7 +188,7 @@ public sealed class ThreeNodesGroupTests
         return members.All(m => m.Ear.Last is not null && m.Ear.Holds.Split(' ').Length == 4 / members.Length);
     });
 
-    /// <summary>Opens the stream again until the coordinator takes it.</summary>
+    /// <summary>Reopens the stream until the coordinator accepts it.</summary>
     private static async Task Resumed(ThreeNodes cluster, TestMember member)
     {
         MemberMessage.Assigned? before = member.Ear.Last;

@@ -3,9 +3,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>
-/// How far a group is behind in partitions that its coordinator does not lead: the lag used to be 0 there, and no alert fired.
-/// </summary>
+/// <summary>Group lag in partitions that the coordinator does not lead. It used to be reported as 0, so no alert fired.</summary>
 public sealed class ThreeNodesLagTests
 {
     private const string Group = "readers";
@@ -40,7 +38,7 @@ public sealed class ThreeNodesLagTests
         Assert.DoesNotContain(0, seen);
         await cluster.Until(() => coordinator.Measure(Lag + "_max", Group) == 6);
 
-        // Since the append: the records say that they are of 1970.
+        // The age counts from the append. The records' own timestamps are in 1970.
         Assert.InRange(coordinator.Measure(Lag + "_seconds", Group) ?? -1, 0, (long)time.Elapsed.TotalSeconds + 1);
 
         foreach (int partition in elsewhere)
@@ -69,7 +67,7 @@ public sealed class ThreeNodesLagTests
         Assert.InRange(coordinator.Measure(Lag + "_seconds", Group) ?? -1, 0, (long)committed.TotalSeconds + 1);
     }
 
-    /// <summary>A replica that copies said its own end, so that a group looked as if it had read everything.</summary>
+    /// <summary>Regression: a replica that was catching up reported its own end offset, so the group seemed to have no lag.</summary>
     [Fact]
     public async Task OnlyTheLeaderReportsTheEndOffsetForGroupLag()
     {

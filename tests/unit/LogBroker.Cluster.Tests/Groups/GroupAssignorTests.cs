@@ -3,7 +3,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>Who gets what: balance, stickiness, racks, and the price.</summary>
+/// <summary>Partition assignment: balance, stickiness, racks and CPU cost.</summary>
 public sealed class GroupAssignorTests
 {
     [Fact]
@@ -150,7 +150,7 @@ public sealed class GroupAssignorTests
         Assert.Equal("uniform", script.Machine.DescribeAt(0).Assignor);
     }
 
-    /// <summary>1,000 partitions over 100 members; the least of ten, of which the first ones are compiled.</summary>
+    /// <summary>Takes the fastest of ten runs, because the first ones include JIT compilation.</summary>
     [Theory]
     [InlineData(GroupAssignors.Uniform, false)]
     [InlineData(GroupAssignors.Uniform, true)]
@@ -224,7 +224,7 @@ public sealed class GroupAssignorTests
             : new GroupAssignorMember($"m{i:000}", rackOfNew, 0, p))],
     };
 
-    /// <summary>Every partition that somebody subscribes to has one owner, who subscribes to it.</summary>
+    /// <summary>Checks that every subscribed partition has exactly one owner, and that the owner subscribes to its topic.</summary>
     internal static void RequireComplete(GroupAssignorInput input, GroupPartitionSet[] assigned)
     {
         Assert.Equal(assigned.Sum(a => a.Count), assigned.SelectMany(a => a).Distinct().Count());

@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>Whose commits count, and what a group says of itself.</summary>
+/// <summary>Validation of offset commits, and group descriptions.</summary>
 public sealed class GroupCommitTests
 {
     private static readonly GroupTopic Orders = GroupScript.Topic("orders", 4);

@@ -2,12 +2,14 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>Who has the place of an instance id, when its members are killed, started again, or two by mistake.</summary>
+/// <summary>Static members that are killed, restarted, or started twice with the same instance id.</summary>
 public sealed class GroupInstanceTests
 {
     private static GroupTopic Orders => GroupScript.Topic("orders", 4);
 
-    /// <summary>It was refused until the session of its dead predecessor ended, with its partitions idle for 45 s.</summary>
+    /// <summary>
+    /// Regression: the member was refused until its dead predecessor's session ended, so its partitions were idle for 45 s.
+    /// </summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -27,7 +29,7 @@ public sealed class GroupInstanceTests
         Assert.Null(script.Join("a2", j => j with { InstanceId = "a" }));
         Assert.Equal(held, GroupScript.Show(script.Told["a2"].Topics));
         Assert.Equal(["a2", "b1"], script.Machine.MemberIds);
-        Assert.Equal((epoch, epoch), (script.Machine.Epoch, script.Told["a2"].Epoch)); // nobody else moves
+        Assert.Equal((epoch, epoch), (script.Machine.Epoch, script.Told["a2"].Epoch)); // no other member is affected
     }
 
     [Fact]
@@ -42,7 +44,7 @@ public sealed class GroupInstanceTests
         Assert.Contains(
             "with \"a2\", which was started later with the same instance_id \"a\"", fenced.Error.Message, StringComparison.Ordinal);
 
-        // It did not hear that: its stream had broken, or its machine was asleep for longer than its session.
+        // The older member missed the fencing: its stream had broken, or its machine slept for longer than its session.
         MemberMessage.Assigned told = script.Told["a1"];
         Assert.Equal(
             ErrorCode.UnreleasedInstanceId,
@@ -52,7 +54,7 @@ public sealed class GroupInstanceTests
         Assert.Equal(ErrorCode.UnreleasedInstanceId, script.Join("a1", j => j with { InstanceId = "a", WasMember = true })!.Code);
         Assert.Equal(["a2"], script.Machine.MemberIds);
 
-        // When the other one is gone there is nobody to take it from.
+        // Once the newer member is gone, the instance id is free again.
         script.Pass(45_000);
         Assert.Null(script.Join("a1", j => j with { InstanceId = "a", WasMember = true }));
     }
@@ -71,7 +73,7 @@ public sealed class GroupInstanceTests
         Assert.Equal("orders/0,1,2,3", script.HeldBy("a2"));
     }
 
-    /// <summary>It will never let go of them.</summary>
+    /// <summary>The replaced member will never release them itself.</summary>
     [Fact]
     public void PartitionsBeingRevokedFromAReplacedMemberAreReleased()
     {

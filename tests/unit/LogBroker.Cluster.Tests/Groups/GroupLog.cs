@@ -28,7 +28,7 @@ internal sealed class GroupLog(string group)
 
     public GroupMachine Rebuild(GroupLimits limits) => new(group, limits, Records);
 
-    /// <summary>What a machine says of itself, without what only its coordinator knows.</summary>
+    /// <summary>Describes a state machine, without the state that exists only in the coordinator's memory.</summary>
     public static string Durable(GroupMachine machine)
     {
         GroupDescription described = machine.DescribeAt(0);

@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>Who is a member, and for how long: one test for each rule.</summary>
+/// <summary>Joining, leaving, sessions and fencing: one test for each rule.</summary>
 public sealed class GroupMembershipTests
 {
     private static readonly GroupTopic Orders = GroupScript.Topic("orders", 4);

@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>Partition sets do what sets do.</summary>
+/// <summary>Compares the operations of partition sets with those of hash sets.</summary>
 public sealed class GroupPartitionSetTests
 {
     private static readonly TopicId[] Topics =

@@ -5,7 +5,8 @@ using static LogBroker.Cluster.Tests.GroupAssignorTests;
 namespace LogBroker.Cluster.Tests;
 
 /// <summary>
-/// The range assignor keeps partitions of one number together. It used to deal everything out anew at each change, wherever replicas were.
+/// The range assignor gives partitions with the same number to the same member. It used to reassign all partitions at each change, and to
+/// ignore the racks of replicas.
 /// </summary>
 public sealed class GroupRangeAssignorTests
 {
@@ -96,7 +97,7 @@ public sealed class GroupRangeAssignorTests
         }
     }
 
-    /// <summary>What belongs together comes together, with whoever had more of it.</summary>
+    /// <summary>Such partitions had different owners before.</summary>
     [Fact]
     public void PartitionsWithTheSameNumberGoToTheMemberThatOwnedMostOfThem()
     {

@@ -73,9 +73,9 @@ public sealed class GroupReconcileTests
         script.Join("a");
         script.Join("b");
         int before = script.Told["b"].Number;
-        script.Ack("a"); // 2 and 3 are given to b, whose heartbeat of before is on its way
+        script.Ack("a"); // 2 and 3 are assigned to b, whose earlier heartbeat is still in flight
         script.Topics = new GroupTopics([]);
-        script.Apply(new GroupEvent.TopicsChanged()); // and taken from it again
+        script.Apply(new GroupEvent.TopicsChanged()); // and revoked from b again
         Assert.Equal("orders/2,3", script.HeldBy("b"));
         script.Ack("b", held: GroupPartitionSet.Empty, seen: before);
         Assert.NotEqual("", script.HeldBy("b"));
@@ -150,7 +150,7 @@ public sealed class GroupReconcileTests
         script.Settle();
         Assert.Equal(("orders/0,2", "orders/1,3"), (script.HeldBy("a"), script.HeldBy("b")));
         script.Topics = new GroupTopics([Orders with { PartitionCount = 6 }]);
-        script.Beat("a"); // any event brings the new view
+        script.Beat("a"); // any event picks up the new metadata
         script.Settle();
         Assert.Equal(("orders/0,2,4", "orders/1,3,5"), (script.HeldBy("a"), script.HeldBy("b")));
         var again = new GroupTopic("orders", new TopicId(new Guid(1, 2, 3, new byte[8])), 2);
@@ -228,7 +228,7 @@ public sealed class GroupReconcileTests
         var script = new GroupScript(Orders);
         script.Join("a");
         script.Break("a");
-        script.Join("b"); // a cannot be told
+        script.Join("b"); // a is unreachable
         Assert.Equal("orders/0,1,2,3", script.HeldBy("a"));
         script.Return("a", held: script.Set("orders", 0, 3));
         Assert.Equal("orders/2", GroupScript.Show(script.Told["b"].Topics));
@@ -240,7 +240,7 @@ public sealed class GroupReconcileTests
     {
         var script = new GroupScript(Orders);
         script.Join("a");
-        script.Ack("a", held: GroupPartitionSet.Empty); // it may still be at taking it
+        script.Ack("a", held: GroupPartitionSet.Empty); // it may still be applying the assignment
         int told = script.Told["a"].Number;
         script.Ack("a", held: GroupPartitionSet.Empty);
         Assert.Equal(told + 1, script.Told["a"].Number);

@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>The format of group records, pinned byte by byte, and whatever is written reads back.</summary>
+/// <summary>Pins the format of group records byte by byte, and checks that they round-trip.</summary>
 public sealed class GroupRecordTests
 {
     private static readonly TopicId Id = new(new Guid("00112233-4455-6677-8899-aabbccddeeff"));

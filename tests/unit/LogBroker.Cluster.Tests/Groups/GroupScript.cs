@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster.Tests;
 
 /// <summary>
-/// One group, its records and its clock, for tests by rule. Behind every event the machine is built again from its records, as they are
-/// after compaction and through their bytes, and must say the same of itself.
+/// Drives one group with a fake clock. After every event it rebuilds the state machine from the compacted, serialized records and checks
+/// that both have the same state.
 /// </summary>
 internal sealed class GroupScript
 {
@@ -69,7 +69,7 @@ internal sealed class GroupScript
         return Effects.Refused;
     }
 
-    /// <summary>Opens a stream for a new member, or for one that begins anew.</summary>
+    /// <summary>Opens a stream for a new member, or for one that rejoins from scratch.</summary>
     public BrokerError? Join(string member, Func<GroupEvent.MemberJoined, GroupEvent.MemberJoined>? with = null, string topic = "orders")
     {
         var join = new GroupEvent.MemberJoined(++_lastStream, member, 0) { Topics = [topic], Host = "10.0.0.1" };
@@ -83,12 +83,12 @@ internal sealed class GroupScript
         return refused;
     }
 
-    /// <summary>Opens a stream for a member that comes back with what it was told last, or with what is given.</summary>
+    /// <summary>Opens a stream for a member that reconnects with its last assignment, or with the given partitions.</summary>
     public BrokerError? Return(string member, GroupPartitionSet? held = null, int? epoch = null) => Join(
         member,
         j => j with { MemberEpoch = epoch ?? Told[member].Epoch, Held = held ?? Told[member].Partitions });
 
-    /// <summary>A heartbeat in which the member holds exactly what it was told last, or something else.</summary>
+    /// <summary>Sends a heartbeat that reports the last assignment, or the given partitions, as owned.</summary>
     public BrokerError? Ack(string member, GroupPartitionSet? held = null, int? seen = null, int? epoch = null) =>
         Apply(new GroupEvent.HeartbeatReceived(
             _streams[member],
@@ -97,7 +97,7 @@ internal sealed class GroupScript
             seen ?? Told[member].Number,
             held ?? Told[member].Partitions));
 
-    /// <summary>A heartbeat without more.</summary>
+    /// <summary>Sends a heartbeat without the owned partitions.</summary>
     public BrokerError? Beat(string member) =>
         Apply(new GroupEvent.HeartbeatReceived(_streams[member], member, Told[member].Epoch, Told[member].Number, null));
 
@@ -106,7 +106,7 @@ internal sealed class GroupScript
     public BrokerError? Leave(string member, bool temporarily = false) =>
         Apply(new GroupEvent.MemberLeft(member, Told[member].Epoch, temporarily));
 
-    /// <summary>All members do what they are told until nothing is to be done.</summary>
+    /// <summary>Lets all members acknowledge their assignments until the group is stable.</summary>
     public void Settle()
     {
         for (int round = 0; Machine.Phase != GroupPhase.Stable; round++)
@@ -124,7 +124,7 @@ internal sealed class GroupScript
         }
     }
 
-    /// <summary>Time passes; the coordinator wakes when it was asked to.</summary>
+    /// <summary>Advances the clock and fires the timers that are due.</summary>
     public void Pass(long ms, GroupPhase? untilPhaseIsNot = null)
     {
         long endMs = NowMs + ms;
@@ -141,7 +141,7 @@ internal sealed class GroupScript
         NowMs = endMs;
     }
 
-    /// <summary>The coordinator is away for a while, and asleep.</summary>
+    /// <summary>Advances the clock while the coordinator is paused.</summary>
     public void Stall(long ms)
     {
         NowMs += ms;

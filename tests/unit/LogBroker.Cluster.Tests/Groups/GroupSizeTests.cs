@@ -1,6 +1,6 @@
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>What a large group costs its coordinator.</summary>
+/// <summary>The CPU cost of a large group at its coordinator.</summary>
 public sealed class GroupSizeTests
 {
     /// <summary>
@@ -10,7 +10,7 @@ public sealed class GroupSizeTests
     [Fact]
     public void AThousandPartitionsOverAHundredMembersConverge()
     {
-        (TimeSpan elapsed, int events) = Enumerable.Range(0, 6).Select(_ => Converge()).Min(); // the first ones are compiled
+        (TimeSpan elapsed, int events) = Enumerable.Range(0, 6).Select(_ => Converge()).Min(); // the first runs include JIT compilation
         TestContext.Current.TestOutputHelper?.WriteLine($"{elapsed.TotalMilliseconds:0.0} ms for {events} events");
         Assert.True(elapsed < TimeSpan.FromMilliseconds(200), $"{elapsed} for {events} events");
     }

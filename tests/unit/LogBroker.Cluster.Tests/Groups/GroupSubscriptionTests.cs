@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>What members ask for: names and regular expressions.</summary>
+/// <summary>Subscriptions by topic name and by regular expression.</summary>
 public sealed class GroupSubscriptionTests
 {
     private readonly GroupScript _script = new(
@@ -64,7 +64,7 @@ public sealed class GroupSubscriptionTests
         Assert.Contains("258 > 256", error.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>Counts side by side used to be multiplied, and the names of topics by UUID were refused.</summary>
+    /// <summary>Regression: the counts were multiplied, so an expression for topic names with a UUID was refused.</summary>
     [Theory]
     [InlineData("[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}", "9b2f1c1e-03c4-4d57-8f0a-d1a2b3c4d5e6")]
     [InlineData(@"(?:eu|us)-[a-z]{1,100}-\p{Nd}{1,100}", "eu-orders-2024")]

@@ -4,8 +4,8 @@ using LogBroker.TestKit;
 namespace LogBroker.Cluster.Tests;
 
 /// <summary>
-/// A random life of a group: members come, go, pause, die and lose their streams; messages are late; topics change; coordinators fail
-/// over. After every step the invariants of the group are checked.
+/// A random run of a group: members join, leave, pause, crash and lose their streams; messages are late; topics change; coordinators fail
+/// over. The group's invariants are checked after every step.
 /// </summary>
 internal sealed class GroupWalk
 {
@@ -82,7 +82,7 @@ internal sealed class GroupWalk
         Check();
     }
 
-    /// <summary>Nothing fails any more: all must be at their target in bounded time.</summary>
+    /// <summary>Stops the faults. All members must reach their target assignment in bounded time.</summary>
     public void Calm()
     {
         _isCalm = true;
@@ -133,7 +133,7 @@ internal sealed class GroupWalk
         }
     }
 
-    /// <summary>What a healthy member does when it has the time.</summary>
+    /// <summary>Lets a healthy member take its next step.</summary>
     private void Live(WalkMember member)
     {
         if (!member.IsActive)
@@ -225,7 +225,7 @@ internal sealed class GroupWalk
         Apply(e);
         if (e is GroupEvent.MemberJoined { MemberEpoch: 0 } && _effects.Refused is null && stream.Member.Stream == stream)
         {
-            stream.Member.IsTooLate = false; // it has begun anew, and held nothing
+            stream.Member.IsTooLate = false; // it has rejoined without partitions
         }
 
         if (_effects.Refused is { } refusal)
@@ -241,7 +241,7 @@ internal sealed class GroupWalk
         WalkMember member = stream.Member;
         if (member.Stream != stream)
         {
-            return; // of an earlier stream: counts for nothing
+            return; // from an earlier stream, so it is ignored
         }
 
         member.LeaseFromMs = Math.Max(member.LeaseFromMs, echoMs);
@@ -415,7 +415,7 @@ internal sealed class GroupWalk
             }
         }
 
-        // Streams were to the old coordinator: nothing of them reaches the new one.
+        // The streams went to the old coordinator, so their messages do not reach the new one.
         _streams.Clear();
         _byNumber.Clear();
         Apply(new GroupEvent.TimePassed());
@@ -455,8 +455,8 @@ internal sealed class GroupWalk
     }
 
     /// <summary>
-    /// A member that had not let go in time cannot know it: the other limit of its belief, its session, it knows. Nor can one whose place a
-    /// newer one took.
+    /// A member notices by itself that its session has expired. It cannot notice that it was fenced for releasing partitions too late, or
+    /// that a newer member replaced it.
     /// </summary>
     private void NoteEnd(GroupEvent e, string memberId)
     {

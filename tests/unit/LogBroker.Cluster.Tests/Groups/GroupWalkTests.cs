@@ -1,8 +1,8 @@
 namespace LogBroker.Cluster.Tests;
 
 /// <summary>
-/// Random lives of groups: one owner per partition at any time over what members believe, no commit of an old epoch or by somebody
-/// else, the same machine again from its records after every step, and all at their target when nothing fails any more.
+/// Random runs of groups. No two members ever consider the same partition theirs, only the owner commits and never in an old epoch, the
+/// state machine can be rebuilt from its records, and all members reach their target assignment once the faults stop.
 /// </summary>
 public sealed class GroupWalkTests
 {

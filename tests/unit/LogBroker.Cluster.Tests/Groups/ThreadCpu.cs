@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>CPU time of this thread: a bound on it holds on a machine that is busy with others.</summary>
+/// <summary>The CPU time of this thread. Unlike elapsed time, it can be bounded on a busy machine.</summary>
 internal static partial class ThreadCpu
 {
     private const int ThreadCpuTimeId = 3;

@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster.Tests;
 
 /// <summary>
-/// A member as the contract asks it to be: it takes what it is told at once, lets go of what was revoked a little later, repeats the
-/// number of what it has seen, and believes in nothing any more when no heartbeat was answered for the time of its session.
+/// A member that follows the protocol. It applies an assignment at once, releases revoked partitions a little later, and echoes the number
+/// of its last assignment. It gives up all partitions when no heartbeat was acknowledged within its session timeout.
 /// </summary>
 internal sealed class WalkMember(string id, string instanceId, int sessionMs, int rebalanceMs)
 {
@@ -32,27 +32,27 @@ internal sealed class WalkMember(string id, string instanceId, int sessionMs, in
 
     public int Seen { get; set; }
 
-    /// <summary>All that it works on, with what it is letting go of.</summary>
+    /// <summary>The owned partitions, including those that are being revoked.</summary>
     public GroupPartitionSet Held { get; private set; } = GroupPartitionSet.Empty;
 
     public GroupPartitionSet Revoking { get; private set; } = GroupPartitionSet.Empty;
 
-    /// <summary>When the last message left that was answered.</summary>
+    /// <summary>The send time of the last acknowledged message.</summary>
     public long LeaseFromMs { get; set; }
 
     public bool IsPaused { get; set; }
 
-    /// <summary>Killed, or gone for good: it believes in nothing and says nothing.</summary>
+    /// <summary>True when the member was killed or has left permanently. It owns nothing and sends nothing.</summary>
     public bool IsGone { get; set; }
 
     /// <summary>
-    /// It was fenced for not letting go in time, and may not know it yet: what it believes does not count, nor what it commits.
+    /// True when the member was fenced for releasing too late, and may not know yet. The checks ignore its partitions and commits.
     /// </summary>
     public bool IsTooLate { get; set; }
 
     public bool IsActive => !IsPaused && !IsGone;
 
-    /// <summary>What it works on in earnest at this time.</summary>
+    /// <summary>The partitions that the member considers its own at this time.</summary>
     public GroupPartitionSet Believed(long nowMs) =>
         IsActive && !IsTooLate && nowMs - LeaseFromMs < SessionMs ? Held : GroupPartitionSet.Empty;
 
@@ -64,7 +64,7 @@ internal sealed class WalkMember(string id, string instanceId, int sessionMs, in
         Held = Held.Union(may);
     }
 
-    /// <summary>It has finished with what was revoked; false when there was nothing.</summary>
+    /// <summary>Releases the revoked partitions. Returns false when there were none.</summary>
     public bool LetGo()
     {
         bool hadSome = Revoking.Count > 0;
@@ -80,20 +80,20 @@ internal sealed class WalkMember(string id, string instanceId, int sessionMs, in
     }
 }
 
-/// <summary>A stream: messages in order each way, until it breaks; what is on its way then may still arrive, late.</summary>
+/// <summary>A stream that delivers messages in order in both directions. After it breaks, messages in flight may still arrive.</summary>
 internal sealed class WalkStream(WalkMember member)
 {
     public WalkMember Member { get; } = member;
 
-    /// <summary>To the coordinator, with the times at which they left.</summary>
+    /// <summary>Messages to the coordinator, with their send times.</summary>
     public Queue<(long SentMs, Func<long, GroupEvent> Event)> Up { get; } = new();
 
     /// <summary>
-    /// To the member; null ends the stream. With the time at which the latest message that the coordinator had taken left.
+    /// Messages to the member; null ends the stream. Each echoes the send time of the last message that the coordinator received.
     /// </summary>
     public Queue<(long EchoMs, MemberMessage? Message, BrokerError? Refusal)> Down { get; } = new();
 
-    /// <summary>As the coordinator counts it.</summary>
+    /// <summary>The coordinator's number for this stream.</summary>
     public long Number { get; set; }
 
     public long EchoMs { get; set; }

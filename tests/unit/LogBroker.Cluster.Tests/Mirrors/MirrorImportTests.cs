@@ -5,7 +5,7 @@ using static LogBroker.TestKit.SourceBatches;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>What a mirror topic stores, and what it refuses.</summary>
+/// <summary>The imports that a mirror topic stores, and those that it refuses.</summary>
 public sealed class MirrorImportTests
 {
     [Theory]

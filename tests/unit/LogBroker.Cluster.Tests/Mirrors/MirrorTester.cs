@@ -6,7 +6,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>Plays the mirror of the topic "m".</summary>
+/// <summary>Acts as the mirror of the topic "m".</summary>
 internal static class MirrorTester
 {
     public static readonly TopicPartition Mirrored = new("m", 0);

@@ -3,7 +3,7 @@ using static LogBroker.Cluster.Tests.MetadataScript;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>R39: when a replica is deleted, and for which wish it is kept.</summary>
+/// <summary>R39: when a replica is deleted, and for which reassignment it is kept.</summary>
 public sealed class HostingRuleTests
 {
     private const long None = VoterLists.NoChange;
@@ -18,7 +18,7 @@ public sealed class HostingRuleTests
         long target = _script.SetTarget("t", 2);
         Assert.Equal((None, target), (WantedFor(1), WantedFor(2)));
         long cancel = _script.SetTarget("t", 1);
-        Assert.Equal((cancel, target), (WantedFor(1), WantedFor(2))); // node 1 may have left the lists meanwhile
+        Assert.Equal((cancel, target), (WantedFor(1), WantedFor(2))); // node 1 may have left the voter sets meanwhile
         Assert.False(Deletes(2, target));
         _script.EndMoves();
         Assert.True(Deletes(2, target));
@@ -47,7 +47,7 @@ public sealed class HostingRuleTests
         Assert.Equal((back, None), (WantedFor(1), WantedFor(2)));
     }
 
-    /// <summary>A node that lost its state store has forgotten its change numbers, and reads the metadata from the start.</summary>
+    /// <summary>A node that lost its state store has lost its reassignment ids, and reads the metadata from the start.</summary>
     [Fact]
     public void ALogWithALaterReassignmentIdIsKept()
     {

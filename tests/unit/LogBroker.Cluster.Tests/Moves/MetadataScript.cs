@@ -8,7 +8,7 @@ internal sealed class MetadataScript
 {
     private long _offset;
 
-    /// <summary>Founders 1 to <paramref name="founders"/>, all registered and heard.</summary>
+    /// <summary>Bootstraps nodes 1 to <paramref name="founders"/>, all registered and reachable.</summary>
     public MetadataScript(int founders)
     {
         FormedVoter[] voters = [.. Enumerable.Range(1, founders).Select(n => new FormedVoter(new NodeId(n), DirectoryOf(n)))];
@@ -18,7 +18,7 @@ internal sealed class MetadataScript
 
     public MetadataState State { get; }
 
-    /// <summary>The nodes that are not heard.</summary>
+    /// <summary>The nodes that the controller cannot reach.</summary>
     public HashSet<int> Silent { get; } = [];
 
     public ClusterMap Map => new(
@@ -62,7 +62,7 @@ internal sealed class MetadataScript
         return _offset - 1;
     }
 
-    /// <summary>Commits what was decided, which must be no refusal; returns the number of records.</summary>
+    /// <summary>Commits a decision, which must not be an error. Returns the number of records.</summary>
     public int Commit(Result<MoveDecision> decided)
     {
         Assert.True(decided.IsOk, decided.Error?.ToString());
@@ -104,10 +104,10 @@ internal sealed class MetadataScript
             new MetadataRecord.PartitionsPlaced(id, 0, placed));
     }
 
-    /// <summary>Wishes for nodes of partition 0, unchecked; returns the change number.</summary>
+    /// <summary>Sets the target assignment of partition 0 without validation. Returns the reassignment id.</summary>
     public long SetTarget(string topic, params int[] nodes) => Apply(new MetadataRecord.TargetAssigned(Partition(topic).Id, Nodes(nodes)));
 
-    /// <summary>All moves end as they are wanted, and the controller does what follows.</summary>
+    /// <summary>Completes all moves at their targets, and applies the controller's follow-up decisions.</summary>
     public void EndMoves()
     {
         Apply([.. Map.Moving.Select(p => MoveCompletions.RecordOf(State, p.Id, p.Target!)!)]);

@@ -3,7 +3,7 @@ using static LogBroker.Cluster.Tests.MetadataScript;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>The metadata records of membership, pinned, and what they add up to.</summary>
+/// <summary>Pins the format of the membership records, and checks the state that they build.</summary>
 public sealed class MoveRecordTests
 {
     private const string IdHex = "00112233445566778899AABBCCDDEEFF";
@@ -49,7 +49,7 @@ public sealed class MoveRecordTests
         Assert.Equal(second, Assert.Single(partition.Assignments.Pending).ReassignmentId);
 
         script.EndMoves();
-        script.Apply(ended); // an older outcome changes nothing
+        script.Apply(ended); // the completion of an older reassignment changes nothing
         partition = script.Partition("t");
         Assert.Equal(("3", "2,3", second), (Text(partition.Nodes), Text(partition.Assignments.Before), partition.ReassignmentId));
         Assert.Null(partition.Target);
@@ -63,7 +63,7 @@ public sealed class MoveRecordTests
         script.Create("t", [1]);
         PartitionId id = script.Partition("t").Id;
         long change = script.SetTarget("t", 3, 2);
-        Assert.Null(MoveCompletions.RecordOf(script.State, id, new ReplicaAssignment(Nodes(1), change))); // a change that was taken back
+        Assert.Null(MoveCompletions.RecordOf(script.State, id, new ReplicaAssignment(Nodes(1), change))); // a reassignment that was rolled back
         Assert.Null(MoveCompletions.RecordOf(script.State, id, new ReplicaAssignment(Nodes(3, 2), change + 1)));
         Assert.Null(MoveCompletions.RecordOf(script.State, id with { Index = 1 }, new ReplicaAssignment(Nodes(3, 2), change)));
 
@@ -104,10 +104,10 @@ public sealed class MoveRecordTests
         script.Commit(script.Add(4, "other:1"));
         Assert.Equal(new ClusterNode(new NodeId(4), "other:1"), script.State.Members.Members[^1]);
         Assert.Equal(new RemovedDirectory(new NodeId(4), DirectoryOf(4)), Assert.Single(script.State.Members.Removed));
-        Assert.Equal(3, script.State.Members.CountStaying(script.State.Nodes)); // it has not come yet
+        Assert.Equal(3, script.State.Members.CountStaying(script.State.Nodes)); // the node has not registered yet
     }
 
-    /// <summary>Kafka and Redpanda users know removals that never end, because new topics keep landing on the node.</summary>
+    /// <summary>In Kafka and Redpanda a removal may never end, because new topics keep landing on the node.</summary>
     [Fact]
     public void NewPartitionsAvoidALeavingNodeAndCountMovingReplicasAtTheirTargets()
     {

@@ -5,7 +5,7 @@ using static LogBroker.Cluster.Tests.MetadataScript;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>A replica moves away from a node, is made anew there, and is deleted again (R37, R39).</summary>
+/// <summary>A replica moves away from a node, is recreated there, and is deleted again (R37, R39).</summary>
 public sealed class MovedReplicaTests
 {
     private const int Records = 3;

@@ -3,7 +3,7 @@ using static LogBroker.Cluster.Tests.MetadataScript;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>What adding, removing and replacing nodes decides, and what it refuses.</summary>
+/// <summary>The controller's decisions and refusals when nodes are added, removed and replaced.</summary>
 public sealed class NodeChangeTests
 {
     [Theory]

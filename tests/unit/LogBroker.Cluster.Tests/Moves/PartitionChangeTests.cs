@@ -4,7 +4,7 @@ using static LogBroker.Cluster.Tests.NodeChangeTests;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>What planning, wishing for and cancelling moves decides, and what it refuses.</summary>
+/// <summary>The controller's decisions and refusals when reassignments are planned, requested and cancelled.</summary>
 public sealed class PartitionChangeTests
 {
     private readonly MetadataScript _script = new(3);
@@ -46,7 +46,7 @@ public sealed class PartitionChangeTests
         Assert.Equal("1", Text(_script.Partition("t").Target!.Nodes));
     }
 
-    /// <summary>Else the node would be leaving for ever, and could neither be kept nor removed.</summary>
+    /// <summary>Otherwise the node would stay in the leaving state, and could be neither kept nor removed.</summary>
     [Theory]
     [InlineData("all")]
     [InlineData("partition")]
@@ -64,7 +64,7 @@ public sealed class PartitionChangeTests
         Assert.Equal("1,2,3", Sorted(_script.Metadata.Nodes));
     }
 
-    /// <summary>A cancel that came while a new node restarted left a cluster of three with one copy of its metadata, for good.</summary>
+    /// <summary>Regression: a cancel during a new node's restart left a cluster of three permanently with one metadata replica.</summary>
     [Fact]
     public void CancellingAllMovesLetsTheMetadataVotersGrowEvenWhileANewNodeIsUnreachable()
     {

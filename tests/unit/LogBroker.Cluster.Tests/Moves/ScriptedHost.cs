@@ -7,8 +7,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace LogBroker.Cluster.Tests;
 
 /// <summary>
-/// Node 1, the controller of a cluster whose other nodes exist only in what the test says for them. One thread and virtual time: two runs
-/// have the same disk operations. A step in which the machine stops throws <see cref="SimulatedCrashException"/>.
+/// Node 1, the controller of a cluster whose other nodes the test simulates. It uses one thread and virtual time, so two runs have the same
+/// disk operations. A step in which the machine crashes throws <see cref="SimulatedCrashException"/>.
 /// </summary>
 internal sealed class ScriptedHost : IDisposable
 {
@@ -74,7 +74,7 @@ internal sealed class ScriptedHost : IDisposable
         Machine.Restart(mode, new Random(seed));
     }
 
-    /// <summary>Calls the broker, and runs until it has answered.</summary>
+    /// <summary>Calls the broker, and runs until the call completes.</summary>
     public T Run<T>(Func<Task<T>> call)
     {
         Task<T>? task = null;
@@ -83,7 +83,7 @@ internal sealed class ScriptedHost : IDisposable
         return task!.GetAwaiter().GetResult();
     }
 
-    /// <summary>As the other, for a call that must not be refused.</summary>
+    /// <summary>Runs a call that must succeed, and returns its value.</summary>
     public T Ask<T>(Func<Task<Result<T>>> call)
     {
         Result<T> result = Run(call);
@@ -113,11 +113,11 @@ internal sealed class ScriptedHost : IDisposable
         Assert.Null(outcome.Answer.Error);
     }
 
-    /// <summary>Another node says something.</summary>
+    /// <summary>Delivers a message from another node.</summary>
     public void Hear(int node, PeerMessage message) => _process.Enter(
         () => _wire.Receiver!.Received(new PeerIdentity(new NodeId(node), MetadataScript.DirectoryOf(node), default), message));
 
-    /// <summary>Node 2 tells that the moves of these partitions have ended as they are wanted.</summary>
+    /// <summary>Node 2 reports that the moves of these partitions have reached their targets.</summary>
     public void HearOutcomes(IEnumerable<PartitionInfo> partitions) =>
         Hear(2, new VotersReport([.. partitions.Select(p => new ReportedVoters(p.Id, new SettledVoters(new Epoch(9), p.Target!)))]));
 
@@ -146,7 +146,7 @@ internal sealed class ScriptedHost : IDisposable
         _broker = null;
     }
 
-    /// <summary>Drops what is sent, and hands the test the receiver.</summary>
+    /// <summary>Drops outgoing messages, and exposes the receiver to the test.</summary>
     private sealed class Wire : IPeerTransport
     {
         public IPeerReceiver? Receiver { get; private set; }

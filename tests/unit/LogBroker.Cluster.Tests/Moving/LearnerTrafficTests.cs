@@ -1,6 +1,6 @@
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>The throttle and the turns that the moves of a node share.</summary>
+/// <summary>The throttle and the copy slots that the moves of a node share.</summary>
 public sealed class LearnerTrafficTests
 {
     private const long Rate = 1_000_000;

@@ -20,7 +20,7 @@ public sealed class RenewalTests
         Broker leader = cluster.Brokers[await cluster.WaitForLeader(Data)]!;
         PartitionReplica[] replicas = [ReplicaOf(leader, Data), ReplicaOf(cluster.Brokers[await cluster.WaitForLeader(Place)]!, Place)];
         IGroups groups = cluster.Brokers[await cluster.WaitForLeader(Place)]!.Groups;
-        TestMember member = new TestMember(groups, Group, "a", sessionTimeoutMs: 600_000).Join(Data.Topic); // silent between the moves
+        TestMember member = new TestMember(groups, Group, "a", sessionTimeoutMs: 600_000).Join(Data.Topic); // no heartbeats between the moves
         await cluster.Until(() => member.Ear.Holds.Length > 0);
         Epoch[] first = [.. replicas.Select(r => r.View.Epoch)];
         IReadOnlyList<NodeId>[] voters = [.. replicas.Select(r => r.Voters)];
@@ -32,7 +32,7 @@ public sealed class RenewalTests
             Assert.Null(await cluster.AtController(async b => (await b.Moves.Reassign(wanted, false, CancellationToken.None)).Error));
             await cluster.Until(async () =>
             {
-                // The epoch in which the leader was found, as a client names it that has not asked since.
+                // Sends the old leader epoch, like a client that has not refreshed its metadata.
                 sent.Add(outcomes.Next());
                 var command = new ProduceCommand(Data, sent[^1].Id, RequiredAcks.Quorum, 30_000, first[0]);
                 await leader.Produce(command, BatchBuffer.CopyOf(new ReadOnlySequence<byte>(GroupTester.Records(1))), outcomes);

@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Raft.Tests;
 
-/// <summary>The commands of a <see cref="Script"/> that change the voters. Lists are written as <c>{ABC>BCD}</c>.</summary>
+/// <summary>The commands of a <see cref="Script"/> that change the voters. Voter sets are written as <c>{ABC>BCD}</c>.</summary>
 internal sealed class ChangeVerbs(World world)
 {
     private const int StepsMax = 1_000;
@@ -13,15 +13,15 @@ internal sealed class ChangeVerbs(World world)
     {
         switch (verb)
         {
-            case "wish": // wish A B [for C]
+            case "wish": // wish A B [for C]: sets the target assignment
                 world.Wishes.Reassign([.. rest.TakeWhile(w => w != "for").Select(Replica.IdOf)]);
                 Read(rest);
                 break;
-            case "outcome": // outcome A [for C]
+            case "outcome": // outcome A [for C]: the leader reports the current assignment
                 world.Note(world.Wishes.Tell(world[rest[0]].Core) ? $"{rest[0]} tells its outcome" : $"{rest[0]} has no outcome to tell");
                 Read(rest);
                 break;
-            case "read": // read B 0: so many entries of the metadata
+            case "read": // read B 0: the number of metadata entries to apply
                 world.Wishes.Read(world[rest[0]], int.Parse(rest[1], CultureInfo.InvariantCulture));
                 break;
             case "renew": // renew A {ABC>A}
@@ -47,7 +47,7 @@ internal sealed class ChangeVerbs(World world)
         return true;
     }
 
-    /// <summary>The nodes behind "for" read all of the metadata; all nodes, without that word.</summary>
+    /// <summary>The nodes named after "for" read all metadata. Without that word, all nodes do.</summary>
     private void Read(string[] words)
     {
         IEnumerable<Replica> nodes = words.Contains("for")
@@ -74,7 +74,7 @@ internal sealed class ChangeVerbs(World world)
         world.Settle(leader);
     }
 
-    /// <summary>Those named get the candidate's newest request and answer it; nobody else hears of it.</summary>
+    /// <summary>Delivers the candidate's newest request only to the named nodes, and their responses to the candidate.</summary>
     private void Win(Replica candidate, IEnumerable<string> with)
     {
         bool IsRequest(Packet packet) => packet.From.Node == candidate.Id && packet.Message is VoteRequest { IsPreVote: false };
@@ -91,8 +91,8 @@ internal sealed class ChangeVerbs(World world)
     }
 
     /// <summary>
-    /// These nodes hear each other's heartbeats and messages, and flush, until nothing happens any more. All other messages are lost, and
-    /// none is noted.
+    /// Lets these nodes exchange heartbeats and messages, and flush, until they are idle. All other messages are lost. No message is added
+    /// to the transcript.
     /// </summary>
     private void Settle(List<Replica> nodes)
     {

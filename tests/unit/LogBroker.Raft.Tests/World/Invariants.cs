@@ -7,7 +7,7 @@ namespace LogBroker.Raft.Tests;
 /// <summary>An invariant of docs/internals/replication.md does not hold.</summary>
 internal sealed class InvariantBrokenException(string name, string what) : Exception($"{name}: {what}");
 
-/// <summary>Says what is wrong, and is put together only then: the checks run after every step.</summary>
+/// <summary>A failure message that is formatted only when a check fails, because the checks run after every step.</summary>
 [InterpolatedStringHandler]
 internal readonly struct Complaint
 {
@@ -42,7 +42,7 @@ internal sealed class Invariants(World world)
     /// <summary>Epochs that were led.</summary>
     public int EpochsLed => _leaders.Count;
 
-    /// <summary>Committed rows that end a change with its old list.</summary>
+    /// <summary>The number of committed epoch markers that roll a reassignment back to its old voter set.</summary>
     public int ChangesUndone { get; private set; }
 
     public void Check()
@@ -185,8 +185,8 @@ internal sealed class Invariants(World world)
     }
 
     /// <summary>
-    /// A committed item is durable, or below the log start, on a majority of each list of the last committed row. Who was wiped is excused
-    /// until readmitted.
+    /// A committed entry is durable, or below the log start, on a majority of each voter set of the last committed epoch marker. A wiped
+    /// replica is exempt until it is readmitted.
     /// </summary>
     private void CheckDurable()
     {
@@ -215,7 +215,7 @@ internal sealed class Invariants(World world)
         }
     }
 
-    /// <summary>Two logs that share an item are equal up to it, above both beginnings.</summary>
+    /// <summary>Two logs that share an entry are equal up to it, from the later of their starts.</summary>
     private static void CheckMatching(Replica one, Replica other)
     {
         Offset from = Offset.Max(one.Log.FilesBegin.Start, other.Log.FilesBegin.Start);

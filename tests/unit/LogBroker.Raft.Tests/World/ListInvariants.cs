@@ -2,15 +2,13 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Raft.Tests;
 
-/// <summary>
-/// The invariants of docs/internals/replication.md about lists of voters. A set of nodes is a mask with a bit for each id.
-/// </summary>
+/// <summary>The invariants of docs/internals/replication.md about voter sets. A set of nodes is a mask with a bit for each id.</summary>
 internal sealed class ListInvariants(World world)
 {
     private readonly HashSet<(VoterLists Before, VoterLists Next)> _met = [];
     private int _checkedState;
 
-    /// <summary>Checks them, given the last row that was committed; nothing, while no row, position or vote has changed.</summary>
+    /// <summary>Checks the invariants for the last committed epoch marker, unless no marker, position or vote has changed.</summary>
     public void Check(EpochRow committed)
     {
         var state = new HashCode();
@@ -38,7 +36,7 @@ internal sealed class ListInvariants(World world)
         CheckNotStuck(committed);
     }
 
-    /// <summary>True when a set of nodes is a majority of each list.</summary>
+    /// <summary>True when a set of nodes is a majority of each voter set.</summary>
     public static bool IsMajority(int nodes, VoterLists lists) =>
         IsMajority(nodes, lists.Voters) && (!lists.IsJoint || IsMajority(nodes, lists.Next));
 
@@ -71,7 +69,9 @@ internal sealed class ListInvariants(World world)
         }
     }
 
-    /// <summary>Nodes with a vote that are a majority of the committed lists, and of newer ones that they hold, can elect one.</summary>
+    /// <summary>
+    /// Voting nodes that are a majority of the committed voter sets, and of newer ones in their logs, can elect a leader.
+    /// </summary>
     private void CheckNotStuck(EpochRow committed)
     {
         var voters = world.Replicas.Where(r => r.IsReadmitted).Select(r => (r.Id, r.Log.Position, r.Log.Rows)).ToList();

@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Raft.Tests;
 
-/// <summary>An item of a log: a row, or a record with what a client sent and the epoch it is stamped with.</summary>
+/// <summary>A log entry: an epoch marker, or a record with a client's value and its epoch.</summary>
 internal readonly record struct Item(Epoch Epoch, Offset Offset, string? Payload, VoterLists? Lists = null)
 {
     public bool IsRow => Payload is null;
@@ -15,24 +15,24 @@ internal readonly record struct Item(Epoch Epoch, Offset Offset, string? Payload
 }
 
 /// <summary>
-/// A log as a list of items, the first of which are flushed. What a disk does to it is written here by the letter of the rules, apart
-/// from the code under test.
+/// A log as a list of entries, of which a prefix is flushed. It implements the storage rules literally, independently of the code under
+/// test.
 /// </summary>
 internal sealed class ModelLog
 {
     private readonly List<Item> _items = [];
 #if INJECTED
-    private readonly List<Item> _ghosts = []; // bytes that a cut left behind
+    private readonly List<Item> _ghosts = []; // stale bytes left by a truncation
 #endif
 
     public IReadOnlyList<Item> Items => _items;
 
-    /// <summary>The row the files begin with: restated, or (0, 0).</summary>
+    /// <summary>The epoch marker at the start of the files: a repeated marker, or (0, 0).</summary>
     public EpochRow FilesBegin { get; private set; } = new(Epoch.None, Offset.Zero);
 
     public LogPosition Start { get; private set; }
 
-    /// <summary>How many items are flushed.</summary>
+    /// <summary>The number of flushed entries.</summary>
     public int Durable { get; private set; }
 
     public LogPosition Position => PositionBehind(_items.Count);
@@ -53,7 +53,7 @@ internal sealed class ModelLog
         return new LogPosition(epoch, end);
     }
 
-    /// <summary>Takes an item that continues the log, and no other (R10).</summary>
+    /// <summary>Appends an entry, which must continue the log (R10).</summary>
     public void Append(Item item)
     {
         LogPosition at = Position;
@@ -70,7 +70,7 @@ internal sealed class ModelLog
         }
     }
 
-    /// <summary>R15 (e): what stands behind a position, in log order.</summary>
+    /// <summary>R15 (e): the entries after a position, in log order.</summary>
     public IEnumerable<Item> Behind(LogPosition position)
     {
         int at = 0;
@@ -82,7 +82,7 @@ internal sealed class ModelLog
         return _items.Skip(at);
     }
 
-    /// <summary>R17: how many items stay.</summary>
+    /// <summary>R17: the number of entries that a truncation keeps.</summary>
     public int KeptBy(LogPosition diverging)
     {
         Func<Item, bool> goes = i => i.IsRow ? i.Epoch > diverging.Epoch : i.Offset >= diverging.Offset;
@@ -96,7 +96,7 @@ internal sealed class ModelLog
         return kept;
     }
 
-    /// <summary>Leaves so many items, durably.</summary>
+    /// <summary>Truncates the log durably to this number of entries.</summary>
     public void CutTo(int items)
     {
 #if INJECTED
@@ -106,7 +106,7 @@ internal sealed class ModelLog
         Durable = Math.Min(Durable, items);
     }
 
-    /// <summary>Begins anew at a leader's log start (R26).</summary>
+    /// <summary>Resets the log to a leader's log start (R26).</summary>
     public void Reset(LogPosition start, VoterLists? lists = null)
     {
         _items.Clear();
@@ -115,7 +115,7 @@ internal sealed class ModelLog
         FilesBegin = new EpochRow(start.Epoch, start.Offset) { Lists = lists };
     }
 
-    /// <summary>R26, R9: the log start moves; the files may keep what is in front of it, or begin there with a restated row.</summary>
+    /// <summary>R26, R9: moves the log start. The files may keep earlier entries, or begin there with a repeated epoch marker.</summary>
     public void Trim(LogPosition start, bool unlinks)
     {
         Start = start;
@@ -139,7 +139,7 @@ internal sealed class ModelLog
         FilesBegin = restated;
     }
 
-    /// <summary>A power cut: what is flushed is left, and of the rest the first few items.</summary>
+    /// <summary>A power loss: keeps the flushed entries and the first few of the others.</summary>
     public void LoseUnflushed(int kept)
     {
         int left = Math.Min(Durable + kept, _items.Count);
@@ -152,7 +152,7 @@ internal sealed class ModelLog
 #endif
     }
 
-    /// <summary>R20 (4): what was found is written anew and flushed before it counts.</summary>
+    /// <summary>R20 (4): recovered entries are rewritten and flushed before they count.</summary>
     public void Recover()
     {
 #if INJECTED

@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Raft.Tests;
 
 /// <summary>
-/// The metadata log of a <see cref="World"/>, and what nodes do by it, written by the letter of the rules: they make, keep and delete their
-/// replicas (R37, R39), and as leaders take the next step of a change (R42). Each node has read it up to a point of its own.
+/// The metadata log of a <see cref="World"/>, and a literal implementation of the rules that nodes follow for it. Nodes create, keep and
+/// delete their replicas (R37, R39), and leaders advance a reassignment (R42). Each node has its own position in this log.
 /// </summary>
 internal sealed class Reassignments(World world)
 {
@@ -15,10 +15,10 @@ internal sealed class Reassignments(World world)
 
     public int Count => _entries.Count;
 
-    /// <summary>The change number of the newest wish.</summary>
+    /// <summary>The id of the newest reassignment.</summary>
     public long Newest => _entries.FindLast(e => !e.IsOutcome)?.Change ?? VoterLists.NoChange;
 
-    /// <summary>The nodes of the last outcome.</summary>
+    /// <summary>The nodes of the current assignment.</summary>
     public IReadOnlyList<NodeId> Hosts => OutcomeIn(_entries).Nodes;
 
     public bool AreFulfilled => OutcomeIn(_entries).Change == Newest;
@@ -27,7 +27,7 @@ internal sealed class Reassignments(World world)
 
     public void Reassign(IReadOnlyList<NodeId> nodes) => _entries.Add(new Entry(false, nodes, _entries.Count));
 
-    /// <summary>A leader tells its outcome, if it has one (R39).</summary>
+    /// <summary>Lets a leader report a completed reassignment, if it has one (R39).</summary>
     public bool Tell(RaftCore leader)
     {
         VoterLists lists = leader.VoterConfig;
@@ -72,7 +72,7 @@ internal sealed class Reassignments(World world)
 
     public int ReadBy(Replica node) => _read.GetValueOrDefault(node.Id);
 
-    /// <summary>R42: one step of a leader towards the newest wish that it knows.</summary>
+    /// <summary>R42: a leader takes one step towards the newest target assignment that it knows.</summary>
     public void Lead(Replica leader)
     {
         RaftCore core = leader.Core;

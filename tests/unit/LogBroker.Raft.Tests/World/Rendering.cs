@@ -8,7 +8,7 @@ internal static class Rendering
     public static string Of(Packet packet) =>
         $"{Replica.NameOf(packet.From.Node)}>{Replica.NameOf(packet.To)} {Of(packet.Message)}{Items(packet)}";
 
-    /// <summary>Such as <c>{ABC>BCD}</c>; nothing for a row without lists.</summary>
+    /// <summary>For example <c>{ABC>BCD}</c>. Empty for an epoch marker without voter sets.</summary>
     public static string Of(VoterLists? lists) => lists is null
         ? ""
         : $"{{{string.Concat(lists.Voters.Select(Replica.NameOf))}{(lists.IsJoint ? ">" : "")}"

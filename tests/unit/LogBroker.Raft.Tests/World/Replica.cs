@@ -2,7 +2,9 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Raft.Tests;
 
-/// <summary>A node of the <see cref="World"/>: a core, a log, a state store, and the driver's work done at once unless held.</summary>
+/// <summary>
+/// A node of the <see cref="World"/>: a core, a log and a state store. It applies effects at once unless a test holds them.
+/// </summary>
 internal sealed class Replica(World world, NodeId id)
 {
     private static readonly string[] Names = ["-", "A", "B", "C", "D", "E", "O", "P"];
@@ -34,7 +36,7 @@ internal sealed class Replica(World world, NodeId id)
 
     public Offset HighWatermarkCheckpoint { get; set; }
 
-    /// <summary>A copy of rows that the state store keeps as a cache (S20).</summary>
+    /// <summary>The epoch markers that the state store caches (S20).</summary>
     public IReadOnlyList<EpochRow>? CachedRows { get; set; }
 
     public bool IsUp => _core is not null;
@@ -44,7 +46,7 @@ internal sealed class Replica(World world, NodeId id)
     /// <summary>While true, hard states wait in <see cref="Persisting"/>.</summary>
     public bool HoldsPersists { get; set; }
 
-    /// <summary>While true, cuts and resets wait.</summary>
+    /// <summary>While true, truncations and resets wait.</summary>
     public bool HoldsCuts { get; set; }
 
     public Queue<HardState> Persisting { get; } = new();
@@ -65,9 +67,7 @@ internal sealed class Replica(World world, NodeId id)
 
     public static DirectoryId DirectoryOf(NodeId node, int disk) => new(new Guid(node.Value, (short)disk, 0, new byte[8]));
 
-    /// <summary>
-    /// Gives it a log that consists of the epochs of its records, in order: "1 1 4" is row 1 with two records and row 4 with one.
-    /// </summary>
+    /// <summary>Builds a log from the epochs of its records: "1 1 4" is epoch 1 with two records and epoch 4 with one.</summary>
     public void Found(HardState stored, string epochs)
     {
         Stored = stored;
@@ -98,7 +98,7 @@ internal sealed class Replica(World world, NodeId id)
         CarryOut();
     }
 
-    /// <summary>Ends the process and loses what is not flushed but its first items; a cut may have come part of its way.</summary>
+    /// <summary>Ends the process and loses all but the first unflushed entries. A pending truncation may be partly done.</summary>
     public void Crash(int itemsKept = 0, bool losesState = false, int? cutKeeps = null)
     {
         if (PendingCut is { } cut && cutKeeps is { } more)
@@ -115,7 +115,7 @@ internal sealed class Replica(World world, NodeId id)
         Stop();
     }
 
-    /// <summary>Ends the process alone: the page cache keeps what is not flushed.</summary>
+    /// <summary>Ends only the process, so the page cache keeps unflushed entries.</summary>
     public void Kill() => Stop();
 
     public void Wipe()
@@ -125,7 +125,7 @@ internal sealed class Replica(World world, NodeId id)
         Stop();
     }
 
-    /// <summary>R37: an empty replica without a vote, for a wish.</summary>
+    /// <summary>R37: creates an empty replica without a vote for a reassignment.</summary>
     public void Make(long change)
     {
         Exists = true;
@@ -137,14 +137,14 @@ internal sealed class Replica(World world, NodeId id)
         Start();
     }
 
-    /// <summary>R39: a later wish names it.</summary>
+    /// <summary>R39: stores the id of a later reassignment that names this replica.</summary>
     public void StoreReassignmentId(long change)
     {
         MadeFor = change;
         _core?.OnKeptByReassignment(change);
     }
 
-    /// <summary>R39: all goes but its change number; what is made here later is another replica.</summary>
+    /// <summary>R39: deletes all but the reassignment id. A replica that is created here later has a new identity.</summary>
     public void Delete()
     {
         Deletions++;
@@ -250,7 +250,7 @@ internal sealed class Replica(World world, NodeId id)
         }
     }
 
-    /// <summary>R26: as far as is allowed.</summary>
+    /// <summary>R26: moves the log start as far as the rule allows.</summary>
     public void Trim(Offset wanted, bool unlinks)
     {
         LogPosition start = Core.LogStartFor(wanted);
@@ -258,7 +258,7 @@ internal sealed class Replica(World world, NodeId id)
         Core.LogStartAdvanced(start, Log.FilesBegin);
     }
 
-    /// <summary>Takes a result with its items.</summary>
+    /// <summary>Receives a fetch result with its entries.</summary>
     public void Take(RaftSender from, FetchResult result, IReadOnlyList<Item> items, bool isRefused)
     {
         if (!Core.Receive(from, result))
@@ -318,7 +318,7 @@ internal sealed class Replica(World world, NodeId id)
         MadeFor = VoterLists.NoChange;
         if (!world.ListsOf(Log.Rows[^1]).IsOnly(id))
         {
-            IsWiped = true; // R23; a lone voter keeps its vote (R30, R40)
+            IsWiped = true; // R23; a single voter keeps its vote (R30, R40)
             LoseVote();
         }
     }

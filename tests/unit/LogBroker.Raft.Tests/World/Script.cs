@@ -1,9 +1,9 @@
 namespace LogBroker.Raft.Tests;
 
 /// <summary>
-/// A scenario as text: a command per line, below it, indented, what came of it. Commands are run against a <see cref="World"/>, whose
-/// invariants are checked after each; the whole transcript is pinned. With LOGBROKER_REWRITE=1 a run writes the transcript down
-/// instead: commit only differences that you understand.
+/// A scenario as text: one command per line, with its effects indented below it. Commands run against a <see cref="World"/>, whose
+/// invariants are checked after each, and the whole transcript is pinned. With LOGBROKER_REWRITE=1 a run rewrites the transcript instead:
+/// commit only differences that you understand.
 /// </summary>
 internal sealed class Script
 {

@@ -10,7 +10,9 @@ internal sealed partial class Verbs
     private Packet Find(string[] pattern) =>
         It.Network.Find(p => Fits(p, pattern)) ?? throw new InvalidOperationException("no such packet");
 
-    /// <summary>The replica hears no leader until it asks for votes; those named hear none either, and answer.</summary>
+    /// <summary>
+    /// Ticks the replica without a leader until it requests votes. The named replicas have lost the leader too, and respond.
+    /// </summary>
     private void TimeOut(Replica replica, List<Replica> with)
     {
         foreach (Replica voter in with.Where(v => !v.Core.IsLeader))
@@ -34,7 +36,7 @@ internal sealed partial class Verbs
         It.Network.RemoveAll(p => IsAsking(p, replica));
     }
 
-    /// <summary>The replica times out and is elected by those named; nobody else hears of it.</summary>
+    /// <summary>The replica times out and is elected by the named replicas. The others receive no message.</summary>
     private void Elect(Replica replica, List<Replica> with)
     {
         TimeOut(replica, with);
@@ -49,8 +51,8 @@ internal sealed partial class Verbs
     }
 
     /// <summary>
-    /// The replica takes so many items from a leader; 0 for one exchange without items. What was on the way between the two is lost,
-    /// but for the fetch that it sends last.
+    /// Fetches this many entries from a leader; 0 means one exchange without entries. Messages in flight between the two are lost, except
+    /// the replica's last fetch.
     /// </summary>
     private void FetchFrom(Replica replica, Replica leader, int items)
     {
@@ -100,7 +102,7 @@ internal sealed partial class Verbs
         }
     }
 
-    /// <summary>Everything arrives and is flushed, until nothing happens any more.</summary>
+    /// <summary>Delivers all messages and flushes all logs until the replicas are idle.</summary>
     private void Stabilize()
     {
         for (int i = 0; i < StepsMax; i++)

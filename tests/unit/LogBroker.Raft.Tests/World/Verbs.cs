@@ -102,7 +102,7 @@ internal sealed partial class Verbs(World? world = null)
         return true;
     }
 
-    /// <summary>What happens to a process or its disk, whatever it does at that moment.</summary>
+    /// <summary>Runs a command that acts on a process or its disk, in any state.</summary>
     private bool DoProcess(string verb, Replica replica, string[] rest)
     {
         int kept = rest is ["keep", _] ? Number(rest[1]) : 0;
@@ -205,7 +205,7 @@ internal sealed partial class Verbs(World? world = null)
         }
     }
 
-    /// <summary>A timeout whose pre-vote is left out, as after a hand-over: safety depends on votes alone.</summary>
+    /// <summary>Starts an election without a pre-vote, as after a leadership transfer. Safety depends only on votes.</summary>
     private void Campaign(Replica replica)
     {
         RaftCore core = replica.Core;

@@ -3,9 +3,9 @@ using LogBroker.Protocol;
 namespace LogBroker.Raft.Tests;
 
 /// <summary>
-/// A random life of a partition from one seed: messages are lost, repeated, late and out of order, processes end and lose what was not
-/// flushed, disks are replaced, hard states and cuts take their time. Every step is followed by all invariants; at the end the world
-/// heals and has to agree.
+/// A random run of a partition from one seed. Messages are lost, repeated, delayed and reordered; processes crash and lose unflushed
+/// entries; disks are replaced; hard state writes and truncations are slow. All invariants are checked after every step. At the end the
+/// faults stop, and the replicas must converge.
 /// </summary>
 internal sealed class Walk
 {
@@ -18,7 +18,7 @@ internal sealed class Walk
     private int _records;
     private bool _hasNodeLiveness;
 
-    /// <summary>With <paramref name="wishedMin"/> above 0 the voters change, among five nodes, to lists of at least so many.</summary>
+    /// <summary>With <paramref name="wishedMin"/> above 0, the voters change among five nodes, to sets of at least that size.</summary>
     public Walk(ulong seed, int voters, int observers, int wishedMin = 0)
     {
         _random = new Random((int)seed);
@@ -46,7 +46,7 @@ internal sealed class Walk
 
     public int Crashes { get; private set; }
 
-    /// <summary>What a trace would show: equal for equal seeds.</summary>
+    /// <summary>A hash of the run, which is equal for equal seeds.</summary>
     public HashCode Trace { get; private set; }
 
     private List<Replica> Up => [.. _world.Replicas.Where(r => r.IsUp)];
@@ -83,8 +83,8 @@ internal sealed class Walk
     }
 
     /// <summary>
-    /// Everything works again. False when replicas did not agree within so many ticks. With node liveness (R28) they are told who leads
-    /// what; without it they only hear that nodes are alive, and find out by asking.
+    /// Stops the faults. Returns false when the replicas do not converge within the given ticks. With node liveness (R28), heartbeats
+    /// announce leaders. Without it, they only show that nodes are alive, and replicas find the leader through their own requests.
     /// </summary>
     public bool Heals(int ticks, bool hasNodeLiveness = true)
     {
@@ -254,7 +254,7 @@ internal sealed class Walk
         _world.Settle(any);
     }
 
-    /// <summary>Processes end and start. At most one voter at a time is without its disk: more is no minority.</summary>
+    /// <summary>Stops and starts processes. At most one voter at a time has lost its disk, so that such voters stay a minority.</summary>
     private void DoProcess(Replica any, int dice)
     {
         bool mayWipe = _changes is null
@@ -310,7 +310,7 @@ internal sealed class Walk
 
         foreach (Replica leader in Up.Where(r => _hasNodeLiveness && r.Core.MayServe && core.Leader == NodeId.None))
         {
-            core.OnLeaderClaim(leader.Id, leader.Core.Epoch); // R28: heartbeats say it
+            core.OnLeaderClaim(leader.Id, leader.Core.Epoch); // R28: heartbeats report it
         }
 
         core.Tick(new RaftTick(core.Leader != NodeId.None, core.VoterConfig.Voters.Count, core.VoterConfig.Next.Count));

@@ -3,15 +3,15 @@ using LogBroker.Protocol;
 namespace LogBroker.Raft.Tests;
 
 /// <summary>
-/// What a <see cref="Walk"/> does to the voters: wishes for any nodes, also before the last one is done; cancels; nodes that read the
+/// The voter changes of a <see cref="Walk"/>: reassignments to any nodes, also before the last one is done; cancels; nodes that read the
 /// metadata late, or fall back to old metadata; and leaders that take their next step.
 /// </summary>
 /// <param name="world">The world.</param>
-/// <param name="random">The walk's dice.</param>
-/// <param name="nodesMin">The fewest nodes of a wish.</param>
+/// <param name="random">The walk's random numbers.</param>
+/// <param name="nodesMin">The fewest nodes of a target assignment.</param>
 internal sealed class WalkChanges(World world, Random random, int nodesMin)
 {
-    /// <summary>A list of one or two cannot give a wiped replica its vote back.</summary>
+    /// <summary>A set of one or two voters cannot readmit a wiped replica.</summary>
     public bool AllowsWipes => nodesMin > 2;
 
     public int Cancels { get; private set; }
@@ -41,7 +41,7 @@ internal sealed class WalkChanges(World world, Random random, int nodesMin)
         }
     }
 
-    /// <summary>Every node has read all, and leaders work.</summary>
+    /// <summary>Lets every node read all metadata, and leaders advance their reassignments.</summary>
     public void Heal()
     {
         foreach (Replica node in world.Replicas)
@@ -52,7 +52,9 @@ internal sealed class WalkChanges(World world, Random random, int nodesMin)
         Lead();
     }
 
-    /// <summary>A change takes many messages in a row. For a moment they arrive, or else few changes would get far.</summary>
+    /// <summary>
+    /// Delivers messages reliably for a moment. A reassignment needs many consecutive messages, and would rarely get far otherwise.
+    /// </summary>
     private void Calm()
     {
         Lead();

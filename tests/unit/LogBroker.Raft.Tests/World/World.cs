@@ -2,12 +2,12 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Raft.Tests;
 
-/// <summary>A message on its way, with the items that a result brings.</summary>
+/// <summary>A message in flight, with the entries of a fetch result.</summary>
 internal sealed record Packet(RaftSender From, NodeId To, RaftMessage Message, IReadOnlyList<Item> Items);
 
 /// <summary>
-/// A few replicas of one partition and the network between them, in which nothing moves by itself. All that happens is noted; after
-/// every step the invariants are checked.
+/// A few replicas of one partition and the network between them, driven step by step by a test. Every event is recorded, and the invariants
+/// are checked after every step.
 /// </summary>
 internal sealed class World
 {
@@ -15,7 +15,7 @@ internal sealed class World
     private readonly List<string> _notes = [];
     private readonly VoterLists _forming;
 
-    /// <summary>The voters of the forming, learners that are there from the start, and spare nodes that have no replica yet.</summary>
+    /// <summary>Creates the initial voters, the initial learners, and spare nodes that have no replica yet.</summary>
     public World(IReadOnlyList<NodeId> voters, IReadOnlyList<NodeId> observers, ulong seed = 1, IReadOnlyList<NodeId>? spare = null)
     {
         Voters = voters;
@@ -37,7 +37,7 @@ internal sealed class World
         }
     }
 
-    /// <summary>Those of the forming.</summary>
+    /// <summary>The initial voters.</summary>
     public IReadOnlyList<NodeId> Voters { get; }
 
     public Reassignments Wishes { get; }
@@ -65,7 +65,7 @@ internal sealed class World
 
     public Replica this[NodeId id] => Replicas.First(r => r.Id == id);
 
-    /// <summary>Replicas as they are found, down, with these logs: rows are <c>e@</c>, records take the epoch in force.</summary>
+    /// <summary>Creates replicas from these logs. Each log lists the epochs of its records, such as "1 1 4".</summary>
     public static World Of(Epoch epoch, params string[] logs)
     {
         var world = new World([.. Enumerable.Range(1, logs.Length).Select(v => new NodeId(v))], []);
@@ -89,7 +89,7 @@ internal sealed class World
         return new RaftConfig(self, directory, voters, isReadmitted) { Seed = (Seed * 31) + (ulong)self.Value, EpochBumpTicks = 30 };
     }
 
-    /// <summary>Who votes by a row (R31).</summary>
+    /// <summary>The voter sets that apply under an epoch marker (R31).</summary>
     public VoterLists ListsOf(EpochRow row) => row.Lists ?? _forming;
 
     public void Note(string what)
@@ -117,7 +117,7 @@ internal sealed class World
         }
     }
 
-    /// <summary>Delivers a packet; whoever is down loses it.</summary>
+    /// <summary>Delivers a packet. It is lost if the receiver is down.</summary>
     public void Deliver(Packet packet, bool isRefused = false)
     {
         Network.Remove(packet);
@@ -139,7 +139,7 @@ internal sealed class World
         Settle(to);
     }
 
-    /// <summary>Does what an event at a replica brought about, and checks everything.</summary>
+    /// <summary>Applies the effects of an event at a replica, and checks all invariants.</summary>
     public void Settle(Replica replica)
     {
         if (replica.IsUp)
