@@ -5,7 +5,7 @@ using Xunit.v3;
 // The tests mostly wait for elections, sessions and timeouts, so a few classes run in parallel.
 [assembly: CollectionBehavior(MaxParallelThreads = 4)]
 [assembly: TestCollectionOrderer(typeof(SharersFirst))]
-[assembly: AssemblyFixture(typeof(IdleStages))]
+[assembly: AssemblyFixture(typeof(IdleClusters))]
 
 namespace LogBroker.EndToEnd.Tests;
 

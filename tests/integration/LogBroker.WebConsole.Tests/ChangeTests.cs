@@ -17,12 +17,12 @@ public sealed class ChangeTests(Chromium browser, Shop shop)
         await tab.SeesAsync("Healthy");
         await tab.Link("Topics").ClickAsync();
         await Expect(tab.TableRow("orders")).ToContainTextAsync("240");
-        await tab.LookAsync("topics");
+        await tab.CheckLayoutAsync("topics");
         await tab.Button("New topic").ClickAsync();
         await tab.Field("Partitions").FillAsync("2");
         await tab.EnterAsync("Name", "no spaces");
         await Expect(tab.Page.Locator("dialog [role=alert]")).ToContainTextAsync("no spaces");
-        await tab.LookAsync("new-topic");
+        await tab.CheckLayoutAsync("new-topic");
         await tab.EnterAsync("Name", "returns");
         await tab.SeesAsync("No records yet");
 
@@ -34,7 +34,7 @@ public sealed class ChangeTests(Chromium browser, Shop shop)
         await tab.Button("Change retention.ms").ClickAsync();
         await tab.EnterAsync("New value", "7200000");
         await Expect(tab.TableRow("7200000")).ToContainTextAsync("2 h 0 mintopic");
-        await tab.LookAsync("topic-settings");
+        await tab.CheckLayoutAsync("topic-settings");
 
         await tab.Button("Delete topic…").ClickAsync();
         await tab.EnterAsync("Type the name of the topic", "orders");
@@ -60,7 +60,7 @@ public sealed class ChangeTests(Chromium browser, Shop shop)
 
         await using Tab tab = await browser.OpenAsync(site, "/console/topics");
         await Expect(tab.TableRow("history")).ToContainTextAsync("KiB archived");
-        await tab.LookAsync("topics-archived");
+        await tab.CheckLayoutAsync("topics-archived");
         await tab.Link("history").ClickAsync();
         await Expect(tab.Page.Locator("p.facts")).ToContainTextAsync("KiB archived");
         await tab.Field("Topic").GetByText("Partitions").ClickAsync();
@@ -82,7 +82,7 @@ public sealed class ChangeTests(Chromium browser, Shop shop)
         await tab.Button("Cancel").ClickAsync();
         await tab.Button("Delete topic…").ClickAsync();
         await tab.SeesAsync("KiB in the archive are deleted too");
-        await tab.LookAsync("delete-archived");
+        await tab.CheckLayoutAsync("delete-archived");
     }
 
     [HeavyFact]
@@ -98,7 +98,7 @@ public sealed class ChangeTests(Chromium browser, Shop shop)
         await shop.Client.Mirrors.ReportAsync([new MirrorReport("copied", 1_200, null, "A transaction is open.")], Cancellation);
         await tab.SeesAsync("Lag: 1,200 records, reported");
         await tab.SeesAsync("A transaction is open.");
-        await tab.LookAsync("mirror-topic");
+        await tab.CheckLayoutAsync("mirror-topic");
     }
 
     /// <summary>Typing 7, meant as days, and pressing Enter used to empty the topic.</summary>
@@ -119,7 +119,7 @@ public sealed class ChangeTests(Chromium browser, Shop shop)
             await tab.Button("Change " + key).ClickAsync();
             await tab.EnterAsync("New value", value);
             await tab.SeesAsync(warning);
-            await tab.LookAsync("loss-" + key);
+            await tab.CheckLayoutAsync("loss-" + key);
             await tab.Page.Keyboard.PressAsync("Enter");
             await Expect(tab.Page.Locator("dialog")).ToHaveCountAsync(0);
         }
@@ -145,7 +145,7 @@ public sealed class ChangeTests(Chromium browser, Shop shop)
         await (await shop.Client.Groups.PlanResetAsync(Group, Position.At(10), ["invoices"], Cancellation)).ApplyAsync(false, Cancellation);
         await using Tab tab = await browser.OpenAsync(site, "/console/groups");
         await Expect(tab.TableRow(Group)).ToContainTextAsync("invoices40");
-        await tab.LookAsync("groups");
+        await tab.CheckLayoutAsync("groups");
         await tab.Link(Group).ClickAsync();
         await tab.SeesAsync("Lag in records40");
 
@@ -154,7 +154,7 @@ public sealed class ChangeTests(Chromium browser, Shop shop)
             await tab.Button("Reset offsets…").ClickAsync();
             await tab.EnterAsync("To", "4");
             await Expect(tab.TableRow("reads 6 again")).ToHaveCountAsync(2);
-            await tab.LookAsync("reset");
+            await tab.CheckLayoutAsync("reset");
             Assert.All(await shop.Client.Groups.GetCommittedAsync(Group, Cancellation), offset => Assert.Equal(10, offset.Offset));
             await tab.Button(response).ClickAsync();
         }
@@ -186,7 +186,7 @@ public sealed class ChangeTests(Chromium browser, Shop shop)
             members.Add(ConsumeAsync(options with { GroupInstanceId = "packer-2" }));
             await tab.SeesAsync("The rebalance has waited for");
             await Expect(tab.TableRow("revoking orders")).ToContainTextAsync("packer-1");
-            await tab.LookAsync("group");
+            await tab.CheckLayoutAsync("group");
             await tab.AuditAsync();
         }
         finally
@@ -204,7 +204,7 @@ public sealed class ChangeTests(Chromium browser, Shop shop)
         await Expect(tab.TableRow("Console:Enabled")).ToContainTextAsync("truedefault");
         await tab.Field("Hide defaults").CheckAsync();
         await Expect(tab.TableRow("Storage:DiskLowWatermark")).ToContainTextAsync("1%environment");
-        await tab.LookAsync("settings");
+        await tab.CheckLayoutAsync("settings");
         await tab.Field("Filter settings").FillAsync("cleaner");
         await tab.Page.ReloadAsync();
         await Expect(tab.TableRow("")).ToContainTextAsync(["50msflag"]);
@@ -234,7 +234,7 @@ public sealed class ChangeTests(Chromium browser, Shop shop)
         await tab.Button("Produce…").ClickAsync();
         await tab.Button("Write").ClickAsync();
         await tab.SeesAsync("offset 0, fsynced on a majority");
-        await tab.LookAsync("produce");
+        await tab.CheckLayoutAsync("produce");
         await tab.AuditAsync();
 
         await tab.Page.Locator(".notice a").ClickAsync();

@@ -32,7 +32,7 @@ public sealed class Chromium : IAsyncDisposable
             // No name resolves, so the browser reaches nothing but the brokers of the tests.
             Args = ["--disable-gpu", "--disable-quic", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"],
         });
-        Assertions.SetDefaultExpectTimeout(Tab.PatienceMs);
+        Assertions.SetDefaultExpectTimeout(Tab.WaitLimitMs);
         IBrowserContext context = await _browser.NewContextAsync(new()
         {
             BaseURL = site,
@@ -40,7 +40,7 @@ public sealed class Chromium : IAsyncDisposable
             TimezoneId = timeZone,
             ViewportSize = new() { Width = 1280, Height = 800 },
         });
-        context.SetDefaultTimeout(Tab.PatienceMs);
+        context.SetDefaultTimeout(Tab.WaitLimitMs);
         var tab = new Tab(await context.NewPageAsync());
         await tab.Page.GotoAsync(path);
         return tab;

@@ -36,7 +36,7 @@ public sealed class ClusterTests(Chromium browser) : IAsyncDisposable
         await (await client.Groups.PlanResetAsync("late", Position.Start, ["orders"], cancellation)).ApplyAsync(false, cancellation);
         await tab.SeesAsync("The group late has stalled with a lag of 9 records (");
         await Expect(tab.Page.Locator(".legend .lag dd")).ToHaveTextAsync("9");
-        await tab.LookAsync("cluster");
+        await tab.CheckLayoutAsync("cluster");
         await using Tab tail = await browser.OpenAsync(site, "/console/topics/orders/records?live=true");
         await Expect(tail.Rows).ToHaveCountAsync(9);
 
@@ -48,11 +48,11 @@ public sealed class ClusterTests(Chromium browser) : IAsyncDisposable
         await tab.SeesAsync("under-replicated, lagging on node 3");
         await tab.SeesAsync("Nodes online2 of 3");
         await tab.SeesAsync("Node 3 does not respond, so its rates, lag and connections are missing");
-        await tab.LookAsync("cluster-broken");
+        await tab.CheckLayoutAsync("cluster-broken");
         await tab.AuditAsync();
         await tab.Link("orders/0").ClickAsync();
         await Expect(tab.TableRow("Under-replicated")).ToHaveCountAsync(3);
-        await tab.LookAsync("partitions");
+        await tab.CheckLayoutAsync("partitions");
 
         await tab.Page.GotoAsync("/console/topics/metrics/records?live=true");
         await tab.SeesAsync("is leaderless");

@@ -20,7 +20,7 @@ public sealed class QueueTests(Chromium browser, Shop shop)
         await using Tab tab = await browser.OpenAsync(site, "/");
         await tab.Link("Queues").ClickAsync();
         await Expect(tab.TableRow("shipping")).ToContainTextAsync("No workerparcels0100");
-        await tab.LookAsync("queues");
+        await tab.CheckLayoutAsync("queues");
         await tab.Link("shipping").ClickAsync();
         await tab.SeesAsync("No worker: parcels/0 and 1 other partition");
         await Expect(tab.Page.Locator(".legend .ready dd")).ToHaveTextAsync("100");
@@ -38,7 +38,7 @@ public sealed class QueueTests(Chromium browser, Shop shop)
         await tab.SeesAsync("Accepted97Dead3");
         await Expect(tab.TableRow("gRPC")).ToHaveCountAsync(1);
         await Expect(tab.TableRow(Reason)).ToHaveCountAsync(3);
-        await tab.LookAsync("queue");
+        await tab.CheckLayoutAsync("queue");
         await tab.AuditAsync();
 
         repaired.SetResult();
@@ -46,7 +46,7 @@ public sealed class QueueTests(Chromium browser, Shop shop)
         await tab.Button("Redrive").ClickAsync();
         await tab.SeesAsync("Redrove 1 record");
         await Expect(tab.TableRow(Reason)).ToHaveCountAsync(2);
-        await tab.LookAsync("dead-letters");
+        await tab.CheckLayoutAsync("dead-letters");
 
         await shop.Client.Topics.DeleteRecordsAsync("parcels", new Dictionary<int, long> { [1] = 10 }, cancellationToken: Cancellation);
         await tab.Button("Redrive all…").ClickAsync();

@@ -41,11 +41,11 @@ public sealed class RecordTests(Chromium browser, Shop shop)
         await Expect(tab.Rows).ToHaveCountAsync(10);
 
         // Some partitions end before this offset.
-        int behind = await shop.Client.ReadAsync("orders", Position.Start, Position.End).CountAsync(record => record.Offset >= 58);
+        int remaining = await shop.Client.ReadAsync("orders", Position.Start, Position.End).CountAsync(record => record.Offset >= 58);
         await tab.EnterAsync("From", "58");
-        await Expect(tab.Rows).ToHaveCountAsync(behind);
+        await Expect(tab.Rows).ToHaveCountAsync(remaining);
         IDownload download = await tab.Page.RunAndWaitForDownloadAsync(() => tab.Link("Export").ClickAsync());
-        Assert.Equal(behind, File.ReadLines(await download.PathAsync()).Count());
+        Assert.Equal(remaining, File.ReadLines(await download.PathAsync()).Count());
     }
 
     [HeavyFact]
@@ -53,7 +53,7 @@ public sealed class RecordTests(Chromium browser, Shop shop)
     {
         await using Tab tab = await browser.OpenAsync(await shop.SiteAsync(), "/console/topics/orders");
         await Expect(tab.Rows).ToHaveCountAsync(50);
-        await tab.LookAsync("records");
+        await tab.CheckLayoutAsync("records");
         await tab.Page.Keyboard.PressAsync("/");
         await tab.Page.Keyboard.TypeAsync("Refund*\n");
         await tab.SeesAsync("Searched 240 records");
@@ -67,7 +67,7 @@ public sealed class RecordTests(Chromium browser, Shop shop)
         await tab.Page.Keyboard.PressAsync("Enter");
         await Expect(tab.Field("Value")).ToContainTextAsync("\"id\": \"A-4867\"");
         await tab.Rows.Nth(1).BlurAsync();
-        await tab.LookAsync("search");
+        await tab.CheckLayoutAsync("search");
         await tab.AuditAsync();
         await tab.Button("Switch between light and dark").ClickAsync();
         await Expect(tab.Page.Locator("body")).ToHaveCSSAsync("background-color", "rgb(16, 20, 22)");
@@ -78,7 +78,7 @@ public sealed class RecordTests(Chromium browser, Shop shop)
         await tab.EnterAsync(Text, "header.source = web and value.total > 0");
         await Expect(tab.Rows).ToHaveCountAsync(100);
         await tab.SeesAsync("192 matches in all");
-        await tab.LookAsync("counts");
+        await tab.CheckLayoutAsync("counts");
         await tab.Button("Find more").ClickAsync();
         await tab.SeesAsync("That is all");
         int[] fromWeb = [.. Enumerable.Range(4700, Shop.Orders).Where(id => id % 5 != 0)];
@@ -125,7 +125,7 @@ public sealed class RecordTests(Chromium browser, Shop shop)
             await tab.EnterAsync(Text, "value.page = /needle");
             await Expect(tab.Field("Progress of the search")).ToBeVisibleAsync();
             await Expect(tab.Page.Locator(".status")).ToContainTextAsync(new Regex(@"\d{3} of 1,000,000 records"));
-            await tab.LookAsync("searching");
+            await tab.CheckLayoutAsync("searching");
             await tab.Button("Cancel").ClickAsync();
             await tab.SeesAsync("Cancelled after");
         }
@@ -167,7 +167,7 @@ public sealed class RecordTests(Chromium browser, Shop shop)
         await Expect(tab.Field("Value").Nth(1)).ToHaveTextAsync("""{ "9": 9007199254740993, "1": 1.10, "1": "</span><i>" }""");
         await Expect(tab.Page.Locator("main :is(img, script, b, i)")).ToHaveCountAsync(0);
         await tab.Rows.First.ScrollIntoViewIfNeededAsync();
-        await tab.LookAsync("odd-records");
+        await tab.CheckLayoutAsync("odd-records");
 
         await tab.Link("Link to this record").Nth(2).ClickAsync();
         await tab.SeesAsync("Partition 0, offset 2");
@@ -177,7 +177,7 @@ public sealed class RecordTests(Chromium browser, Shop shop)
         await tab.Button("Hex").First.ClickAsync();
         await tab.Page.ReloadAsync();
         await Expect(tab.Field("Value")).ToContainTextAsync("00000000  78 78 78");
-        await tab.LookAsync("record");
+        await tab.CheckLayoutAsync("record");
     }
 
     [HeavyFact]
@@ -201,7 +201,7 @@ public sealed class RecordTests(Chromium browser, Shop shop)
         await Expect(tab.Rows.First).ToContainTextAsync("payment 50000");
         await tab.SeesAsync("skipped to keep up");
         Assert.InRange(await tab.Rows.CountAsync(), 100, 300);
-        await tab.LookAsync("live");
+        await tab.CheckLayoutAsync("live");
     }
 
     [HeavyFact]
@@ -223,7 +223,7 @@ public sealed class RecordTests(Chromium browser, Shop shop)
         await tab.SeesAsync("200 keys of many");
         await tab.EnterAsync("Key or key prefix", "mug-299");
         await tab.SeesAsync("11 keys");
-        await tab.LookAsync("table");
+        await tab.CheckLayoutAsync("table");
         await tab.Field("Whole key").CheckAsync();
         await tab.EnterAsync("Key or key prefix", "teapot");
         await Expect(tab.Rows).ToContainTextAsync(["""{"left":39999}"""]);

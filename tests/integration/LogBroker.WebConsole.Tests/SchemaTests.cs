@@ -35,7 +35,7 @@ public sealed class SchemaTests(Chromium browser, Shop shop)
         await Expect(tab.Rows.Locator(".cell")).ToHaveTextAsync("180.25");
         await tab.Rows.ClickAsync();
         await Expect(tab.Field("Value")).ToHaveTextAsync("""{ "total": 180.25, "city": "Berlin" }""");
-        await tab.LookAsync("decoded");
+        await tab.CheckLayoutAsync("decoded");
         await tab.AuditAsync();
         await tab.Button("Hex").ClickAsync();
         await Expect(tab.Field("Value")).ToContainTextAsync($"00 00 00 00 {id:x2}");
@@ -82,7 +82,7 @@ public sealed class SchemaTests(Chromium browser, Shop shop)
         await using Tab tab = await browser.OpenAsync(site, "/");
         await tab.Link("Schemas").ClickAsync();
         await Expect(tab.TableRow(Subject)).ToContainTextAsync("AvroBACKWARD2");
-        await tab.LookAsync("schemas");
+        await tab.CheckLayoutAsync("schemas");
         await tab.AuditAsync();
         await tab.Link(Subject).ClickAsync();
         await Expect(tab.Field("Schema")).ToContainTextAsync($"\"default\": \"{Markup}\"");
@@ -92,7 +92,7 @@ public sealed class SchemaTests(Chromium browser, Shop shop)
         await tab.Page.ReloadAsync();
         await tab.SeesAsync("6 lines added, 1 removed");
         await Expect(tab.Page.Locator("del")).ToHaveTextAsync("- \"type\": \"string\"");
-        await tab.LookAsync("schema");
+        await tab.CheckLayoutAsync("schema");
         await tab.AuditAsync();
 
         await tab.Page.GotoAsync(site + "/console/schema?subject=missing");

@@ -29,7 +29,7 @@ public sealed class SignInTests(Chromium browser)
         await tab.Field("User").FillAsync("shop");
         await tab.EnterAsync("Password", "a wrong password");
         await tab.SeesAsync("the user name or the password is wrong");
-        await tab.LookAsync("sign-in");
+        await tab.CheckLayoutAsync("sign-in");
         await tab.EnterAsync("Password", "a long password");
         await Expect(tab.Rows).ToHaveCountAsync(1);
         Assert.Equal("", await tab.Page.EvaluateAsync<string>("document.cookie"));

@@ -7,7 +7,7 @@ namespace LogBroker.WebConsole.Tests;
 /// <summary>The console in a browser. A script error, a breach of the Content-Security-Policy or an alert fails the test.</summary>
 public sealed class Tab : IAsyncDisposable
 {
-    public const int PatienceMs = 60_000;
+    public const int WaitLimitMs = 60_000;
 
     private static readonly string? Screenshots = Environment.GetEnvironmentVariable("LOGBROKER_SCREENSHOTS");
     private static readonly (int Width, int Height)[] Sizes = [(390, 800), (820, 900), (1280, 800)];
@@ -52,7 +52,7 @@ public sealed class Tab : IAsyncDisposable
     }
 
     /// <summary>The view must fit a phone. With LOGBROKER_SCREENSHOTS it is saved at all sizes, in light and dark.</summary>
-    public async Task LookAsync(string name)
+    public async Task CheckLayoutAsync(string name)
     {
         foreach ((int width, int height) in Screenshots is null ? Sizes[..1] : Sizes)
         {

@@ -7,7 +7,7 @@ namespace LogBroker.Bench.Tests.Processes;
 /// <summary>The tests close the guard's standard input, as happens when the harness dies.</summary>
 public sealed class ProcessGuardTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(30);
 
     private readonly DirectoryInfo _parent = Directory.CreateTempSubdirectory("guard tests ");
 
@@ -31,7 +31,7 @@ public sealed class ProcessGuardTests : IDisposable
         guard.RemoveDirectory(forgotten);
         await guard.DisposeAsync();
 
-        await ((RunningProcess)known).Exit.WaitAsync(Patience, TestContext.Current.CancellationToken);
+        await ((RunningProcess)known).Exit.WaitAsync(WaitLimit, TestContext.Current.CancellationToken);
         Assert.NotNull(ProcessGroup.Read(kept.Id));
         Assert.False(Directory.Exists(removed));
         Assert.True(Directory.Exists(forgotten));
@@ -46,12 +46,12 @@ public sealed class ProcessGuardTests : IDisposable
             "sh",
             ["-c", "setsid sh -c 'echo $$; exec sleep 1000' & wait"],
             onLine: line => stray.TrySetResult(int.Parse(line, CultureInfo.InvariantCulture)));
-        int strayId = await stray.Task.WaitAsync(Patience, TestContext.Current.CancellationToken);
+        int strayId = await stray.Task.WaitAsync(WaitLimit, TestContext.Current.CancellationToken);
         Assert.NotEqual(process.Id, ProcessGroup.Read(strayId)!.Value.GroupId);
 
         await starter.Guard.DisposeAsync();
 
-        Assert.True(SpinWait.SpinUntil(() => ProcessGroup.Read(strayId) is null or { State: 'Z' or 'X' }, Patience));
+        Assert.True(SpinWait.SpinUntil(() => ProcessGroup.Read(strayId) is null or { State: 'Z' or 'X' }, WaitLimit));
         await starter.DisposeAsync();
     }
 

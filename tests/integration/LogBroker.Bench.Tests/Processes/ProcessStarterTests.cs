@@ -6,7 +6,7 @@ namespace LogBroker.Bench.Tests.Processes;
 
 public sealed class ProcessStarterTests : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(30);
 
     private readonly ProcessStarter _starter = new(TimeSpan.FromMilliseconds(200));
 
@@ -21,7 +21,7 @@ public sealed class ProcessStarterTests : IAsyncLifetime
         await using IRunningProcess process = _starter.Start(
             "sh", ["-c", "echo $$; exec sleep 1000"], onLine: line => first.TrySetResult(line));
 
-        Assert.Equal(process.Id.ToString(CultureInfo.InvariantCulture), await first.Task.WaitAsync(Patience));
+        Assert.Equal(process.Id.ToString(CultureInfo.InvariantCulture), await first.Task.WaitAsync(WaitLimit));
         Assert.Equal(process.Id, ProcessGroup.Read(process.Id)!.Value.GroupId);
         Assert.False(process.HasExited);
     }
@@ -34,7 +34,7 @@ public sealed class ProcessStarterTests : IAsyncLifetime
             "sh",
             ["-c", "sleep 1000 & echo $!; wait"],
             onLine: line => child.TrySetResult(int.Parse(line, CultureInfo.InvariantCulture)));
-        int childId = await child.Task.WaitAsync(Patience);
+        int childId = await child.Task.WaitAsync(WaitLimit);
 
         await process.StopAsync();
 
@@ -50,9 +50,9 @@ public sealed class ProcessStarterTests : IAsyncLifetime
         var ready = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         IRunningProcess process = _starter.Start(
             "sh", ["-c", "trap '' TERM; echo ready; while :; do sleep 1; done"], onLine: _ => ready.TrySetResult());
-        await ready.Task.WaitAsync(Patience);
+        await ready.Task.WaitAsync(WaitLimit);
 
-        await process.StopAsync().WaitAsync(Patience);
+        await process.StopAsync().WaitAsync(WaitLimit);
 
         Assert.True(process.HasExited);
     }
@@ -61,12 +61,12 @@ public sealed class ProcessStarterTests : IAsyncLifetime
     public async Task SIGTERM_lets_the_process_shut_down_cleanly()
     {
         var ready = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using var patient = new ProcessStarter(Patience);
+        await using var patient = new ProcessStarter(WaitLimit);
         IRunningProcess process = patient.Start(
             "sh", ["-c", "trap 'echo bye; exit 0' TERM; echo ready; while :; do sleep 0.05; done"], onLine: _ => ready.TrySetResult());
-        await ready.Task.WaitAsync(Patience);
+        await ready.Task.WaitAsync(WaitLimit);
 
-        await process.StopAsync().WaitAsync(Patience);
+        await process.StopAsync().WaitAsync(WaitLimit);
 
         Assert.Equal("ready\nbye\n", process.OutputTail);
     }
@@ -79,7 +79,7 @@ public sealed class ProcessStarterTests : IAsyncLifetime
             "sh",
             ["-c", "seq 1 50000; echo last; exec sleep 1000"],
             onLine: line => _ = line == "last" && last.TrySetResult());
-        await last.Task.WaitAsync(Patience);
+        await last.Task.WaitAsync(WaitLimit);
         await process.StopAsync();
 
         Assert.EndsWith("50000\nlast\n", process.OutputTail, StringComparison.Ordinal);
@@ -132,7 +132,7 @@ public sealed class ProcessStarterTests : IAsyncLifetime
     [Fact]
     public async Task Disposing_the_starter_kills_what_still_runs()
     {
-        var starter = new ProcessStarter(Patience);
+        var starter = new ProcessStarter(WaitLimit);
         IRunningProcess process = starter.Start("sleep", ["1000"]);
 
         await starter.DisposeAsync();

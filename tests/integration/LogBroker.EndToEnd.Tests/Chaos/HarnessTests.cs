@@ -10,7 +10,7 @@ namespace LogBroker.EndToEnd.Tests;
 /// <summary>Checks that the chaos harness really injects its faults. Otherwise every chaos test would pass.</summary>
 public sealed class HarnessTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Silence = TimeSpan.FromMilliseconds(200);
 
     [Fact]
@@ -47,7 +47,7 @@ public sealed class HarnessTests
         var late = ReadAsync(far, 2);
         await Assert.ThrowsAsync<TimeoutException>(() => late.WaitAsync(Silence));
         proxy.Up.Open();
-        Assert.Equal("up", await late.WaitAsync(Patience));
+        Assert.Equal("up", await late.WaitAsync(WaitLimit));
     }
 
     [Fact]
@@ -62,7 +62,7 @@ public sealed class HarnessTests
         using var far = await listener.AcceptTcpClientAsync();
         proxy.Refuse();
         proxy.Reset();
-        await Assert.ThrowsAnyAsync<IOException>(() => ReadAsync(near, 1).WaitAsync(Patience));
+        await Assert.ThrowsAnyAsync<IOException>(() => ReadAsync(near, 1).WaitAsync(WaitLimit));
         using var refused = new TcpClient();
         var error = await Assert.ThrowsAsync<SocketException>(() => refused.ConnectAsync(IPAddress.Loopback, proxy.Port));
         Assert.Equal(SocketError.ConnectionRefused, error.SocketErrorCode);
@@ -90,7 +90,7 @@ public sealed class HarnessTests
         Task<string>[] late = [ReadAsync(far, 2), ReadAsync(near, 4)];
         await Assert.ThrowsAsync<TimeoutException>(() => Task.WhenAny(late).WaitAsync(Silence));
         await network.HealAsync(isLate: true);
-        Assert.Equal(["up", "down"], await Task.WhenAll(late).WaitAsync(Patience));
+        Assert.Equal(["up", "down"], await Task.WhenAll(late).WaitAsync(WaitLimit));
     }
 
     [Fact]
@@ -117,26 +117,26 @@ public sealed class HarnessTests
     public async Task Namespaces_reach_each_other_until_one_direction_is_cut()
     {
         await using var network = await ScenarioTest.OrSkipAsync(NamespaceNetwork.MakeAsync());
-        await UntilHeardAsync(network, 1, 2);
+        await UntilReachableAsync(network, 1, 2);
         await network.CutAsync(1, 2);
-        Assert.False(await HearsAsync(network, 1, 2));
-        await UntilHeardAsync(network, 1, 3);
+        Assert.False(await IsReachableAsync(network, 1, 2));
+        await UntilReachableAsync(network, 1, 3);
         await network.HealAsync(isLate: true);
-        await UntilHeardAsync(network, 1, 2);
+        await UntilReachableAsync(network, 1, 2);
         await network.SeparateAsync(1, 2);
-        Assert.False(await HearsAsync(network, 2, 1));
-        await UntilHeardAsync(network, 3, 1);
+        Assert.False(await IsReachableAsync(network, 2, 1));
+        await UntilReachableAsync(network, 3, 1);
         await network.HealAsync(isLate: true);
         await network.IsolateAsync(3);
-        Assert.False(await HearsAsync(network, 3, 1));
-        await UntilHeardAsync(network, 2, 1);
+        Assert.False(await IsReachableAsync(network, 3, 1));
+        await UntilReachableAsync(network, 2, 1);
     }
 
-    private static Task UntilHeardAsync(NamespaceNetwork network, int from, int to) => Wait.UntilAsync(
-        () => HearsAsync(network, from, to), TimeSpan.FromSeconds(30), () => $"node {from} reaches node {to}");
+    private static Task UntilReachableAsync(NamespaceNetwork network, int from, int to) => Wait.UntilAsync(
+        () => IsReachableAsync(network, from, to), TimeSpan.FromSeconds(30), () => $"node {from} reaches node {to}");
 
     // The port is closed, so a reachable node refuses at once and an unreachable one does not respond.
-    private static async Task<bool> HearsAsync(NamespaceNetwork network, int from, int to)
+    private static async Task<bool> IsReachableAsync(NamespaceNetwork network, int from, int to)
     {
         const int TimedOut = 124;
         string host = network.PeerListen(to).Split(':')[0];

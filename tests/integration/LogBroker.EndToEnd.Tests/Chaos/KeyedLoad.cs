@@ -21,7 +21,7 @@ internal sealed class KeyedLoad : IAsyncDisposable
 
     private const int PaddingChars = 400;
     private const int RecordsPerSecond = 600;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan CallTime = TimeSpan.FromSeconds(5);
 
     private readonly TestDirectory _directory;
@@ -66,7 +66,7 @@ internal sealed class KeyedLoad : IAsyncDisposable
                 ["LOGBROKER__Storage__RetentionCheckInterval"] = "100ms",
             });
         var load = new KeyedLoad(directory, cluster);
-        await load.Load.MakeTopicAsync(64 * 1024, Patience, config);
+        await load.Load.MakeTopicAsync(64 * 1024, WaitLimit, config);
         load._writing = Task.Run(load.WriteAsync);
         return load;
     }
@@ -77,7 +77,7 @@ internal sealed class KeyedLoad : IAsyncDisposable
         int leader = 0;
         await Wait.UntilAsync(
             async () => (leader = (await _client.Topics.GetAsync(Topic)).Partitions[partition].LeaderNodeId) != 0,
-            Patience,
+            WaitLimit,
             () => $"partition {partition} has a leader to kill");
         await Cluster.KillAsync(leader);
         await ProgressAsync(records);
@@ -89,7 +89,7 @@ internal sealed class KeyedLoad : IAsyncDisposable
     public Task ProgressAsync(int records)
     {
         int goal = Acked.Count + records;
-        return Wait.UntilAsync(() => Acked.Count >= goal, Patience, () => $"{records} more are acknowledged");
+        return Wait.UntilAsync(() => Acked.Count >= goal, WaitLimit, () => $"{records} more are acknowledged");
     }
 
     /// <summary>Stops writing; everything that was sent is acknowledged then.</summary>
@@ -97,7 +97,7 @@ internal sealed class KeyedLoad : IAsyncDisposable
     {
         await _stop.CancelAsync();
         await _writing;
-        await Task.WhenAll(_sent).WaitAsync(Patience);
+        await Task.WhenAll(_sent).WaitAsync(WaitLimit);
     }
 
     /// <summary>Waits until a replica has caught up, and returns its log start and its records by offset.</summary>
@@ -107,7 +107,7 @@ internal sealed class KeyedLoad : IAsyncDisposable
         FetchedPartition? fetched = null;
         await Wait.UntilAsync(
             async () => (fetched = await FetchAsync(node, partition, 0)) is { } f && f.HighWatermark >= end,
-            Patience,
+            WaitLimit,
             () => $"node {node} has {partition}@{end}: {fetched}");
         long start = fetched!.LogStartOffset;
         var records = new SortedDictionary<long, (string Key, string Value)>();
@@ -115,7 +115,7 @@ internal sealed class KeyedLoad : IAsyncDisposable
         {
             FetchedPartition? more = null;
             await Wait.UntilAsync(
-                async () => (more = await FetchAsync(node, partition, next)) is not null, Patience, () => $"node {node} answers");
+                async () => (more = await FetchAsync(node, partition, next)) is not null, WaitLimit, () => $"node {node} answers");
             if (more?.Error is not null && more.LogStartOffset > next)
             {
                 // The offset was deleted meanwhile, so continue at the new log start.

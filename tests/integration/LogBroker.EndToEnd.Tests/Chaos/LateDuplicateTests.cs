@@ -15,7 +15,7 @@ public sealed class LateDuplicateTests
     private const int Writer = 100;
     private static readonly TimeSpan CallTime = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan HeldTime = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(60);
 
     [Fact]
     public Task Fault26_a_retry_after_a_lost_acknowledgement_stores_one_copy() =>
@@ -36,7 +36,7 @@ public sealed class LateDuplicateTests
                 await using var node = new NodeClient(scenario.Cluster.Network.ClientListen(leader));
                 long committed = -1;
                 await Wait.UntilAsync(
-                    async () => (committed = await PlaceAsync(node, scenario.Topic, number)) >= 0, Patience,
+                    async () => (committed = await OffsetOfAsync(node, scenario.Topic, number)) >= 0, WaitLimit,
                     () => "the record is committed");
                 isLost = !sending.IsCompleted;
                 await scenario.Cluster.Network.HealAsync(isLate: false);
@@ -45,7 +45,7 @@ public sealed class LateDuplicateTests
                 // The acknowledgement can only have come from another leader.
                 if (!isLost)
                 {
-                    await Wait.UntilAsync(() => scenario.Leaders.EpochOf(0) != epoch, Patience, () => "another one leads");
+                    await Wait.UntilAsync(() => scenario.Leaders.EpochOf(0) != epoch, WaitLimit, () => "another one leads");
                 }
             }
 
@@ -76,7 +76,7 @@ public sealed class LateDuplicateTests
             var producer = await scenario.Cluster.InitProducerAsync();
             int process = scenario.Recorder.NewProcess();
             await using var oldClient = new NodeClient(scenario.Cluster.Network.ClientAddress(old), isPinged: false);
-            await NodeClient.AnswerAsync(() => oldClient.GetMetadataAsync(CallTime), Patience); // opens the connection before the proxy holds it
+            await NodeClient.AnswerAsync(() => oldClient.GetMetadataAsync(CallTime), WaitLimit); // connects before requests are held
             scenario.Note("fault 27: a request to the leader is held, and the leader isolated");
             await scenario.Cluster.Network.HoldRequestsAsync(old);
             var held = oldClient.ProduceAsync(Batch(scenario, producer, 0), HeldTime);
@@ -92,9 +92,9 @@ public sealed class LateDuplicateTests
                 await WriteAsync(scenario, process, producer, sequence);
             }
 
-            var late = await AskLeaderAsync(scenario, Batch(scenario, producer, 0));
+            var late = await SendToLeaderAsync(scenario, Batch(scenario, producer, 0));
             Assert.Equal("DUPLICATE_SEQUENCE", TestClient.Explain(late.Error).Reason);
-            var within = await AskLeaderAsync(scenario, Batch(scenario, producer, 1));
+            var within = await SendToLeaderAsync(scenario, Batch(scenario, producer, 1));
             Assert.True(within.Receipt is { Duplicate: true }, within.ToString());
             await scenario.ProgressAsync(150);
         });
@@ -108,11 +108,11 @@ public sealed class LateDuplicateTests
             int old = await scenario.LeaderAsync();
             int epoch = scenario.Leaders.EpochOf(0);
             await scenario.FireAsync(ProcessFaults.Kill(scenario, old), () => scenario.NewLeaderAsync(epoch));
-            var again = await AskLeaderAsync(scenario, Batch(scenario, producer, 0));
+            var again = await SendToLeaderAsync(scenario, Batch(scenario, producer, 0));
             Assert.True(again.Error is null, again.ToString());
             Assert.Equal((true, first), (again.Receipt.Duplicate, again.Receipt.BaseOffset));
             await using var returned = new NodeClient(scenario.Cluster.Network.ClientAddress(old));
-            CheckLate(await NodeClient.AnswerAsync(() => returned.ProduceAsync(Batch(scenario, producer, 0), CallTime), Patience), first);
+            CheckLate(await NodeClient.AnswerAsync(() => returned.ProduceAsync(Batch(scenario, producer, 0), CallTime), WaitLimit), first);
             await scenario.ProgressAsync(150);
         });
 
@@ -133,13 +133,13 @@ public sealed class LateDuplicateTests
     {
         var record = new PlacedRecord(0, PlacedRecord.NoOffset, new RecordValue(Writer, sequence));
         int invocation = scenario.Recorder.Invoke(process, OpAction.Send, record);
-        var ack = await AskLeaderAsync(scenario, Batch(scenario, producer, sequence));
+        var ack = await SendToLeaderAsync(scenario, Batch(scenario, producer, sequence));
         Assert.True(ack.Error is null, ack.ToString());
         scenario.Recorder.Complete(invocation, OpType.Ok, record with { Offset = ack.Receipt.BaseOffset });
         return ack.Receipt.BaseOffset;
     }
 
-    private static async Task<ProduceAck> AskLeaderAsync(ChaosScenario scenario, ProduceBatch batch)
+    private static async Task<ProduceAck> SendToLeaderAsync(ChaosScenario scenario, ProduceBatch batch)
     {
         ProduceAck? ack = null;
         await Wait.UntilAsync(
@@ -156,7 +156,7 @@ public sealed class LateDuplicateTests
                     return false;
                 }
             },
-            Patience,
+            WaitLimit,
             () => $"the leader answers: {ack}");
         return ack!;
     }
@@ -171,14 +171,14 @@ public sealed class LateDuplicateTests
     }
 
     /// <summary>The offset of the writer's record, or -1 until this node knows that it is committed.</summary>
-    private static async Task<long> PlaceAsync(NodeClient node, string topic, long number)
+    private static async Task<long> OffsetOfAsync(NodeClient node, string topic, long number)
     {
         var records = new List<PlacedRecord>();
         long next = 0;
         while (true)
         {
             var wanted = new FetchPartition { Topic = topic, Offset = next };
-            var fetched = (await NodeClient.AnswerAsync(() => node.FetchHereAsync([wanted], CallTime), Patience)).Partitions.Single();
+            var fetched = (await NodeClient.AnswerAsync(() => node.FetchHereAsync([wanted], CallTime), WaitLimit)).Partitions.Single();
             if (fetched.Error is not null || fetched.Batches.Length == 0)
             {
                 return records.Where(r => r.Value == new RecordValue(Writer, number)).Select(r => r.Offset).FirstOrDefault(-1);

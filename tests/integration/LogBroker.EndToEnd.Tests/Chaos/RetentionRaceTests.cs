@@ -11,7 +11,7 @@ public sealed class RetentionRaceTests
 {
     private const int Rounds = 3;
     private const int RecordsPerRound = 500;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(60);
 
     /// <summary>The pause between two polls, which leaves CPU time to the brokers.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(30);
@@ -83,7 +83,7 @@ public sealed class RetentionRaceTests
         (long LogStart, SortedDictionary<long, (string Key, string Value)> Records) replica = (-1, []);
         await Wait.UntilAsync(
             async () => (replica = await load.ReplicaAsync(node, partition)).Records.Count < written * 2 / 3,
-            Patience,
+            WaitLimit,
             () => $"node {node} has compacted partition {partition}: {replica.Records.Count} of {written} records are there");
         Assert.Equal(0, replica.LogStart);
         Assert.All(replica.Records, record => Assert.Equal(load.Acked[(partition, record.Key)], record.Value));

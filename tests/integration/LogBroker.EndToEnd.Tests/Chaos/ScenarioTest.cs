@@ -26,25 +26,25 @@ internal static class ScenarioTest
     {
         try
         {
-            var stage = await IdleStages.TakeAsync(settings);
+            var cluster = await IdleClusters.TakeAsync(settings);
             try
             {
-                await PlayAsync(settings, stage, faults, leaderChanges, script);
+                await PlayAsync(settings, cluster, faults, leaderChanges, script);
             }
             catch (Exception)
             {
-                await stage.DisposeAsync();
+                await cluster.DisposeAsync();
                 throw;
             }
 
             // A cluster on the test's own network cannot be reused.
             if (settings.Network is null)
             {
-                IdleStages.GiveBack(stage);
+                IdleClusters.GiveBack(cluster);
             }
             else
             {
-                await stage.DisposeAsync();
+                await cluster.DisposeAsync();
             }
         }
         catch (FaultUnavailableException e)
@@ -77,9 +77,9 @@ internal static class ScenarioTest
     }
 
     private static async Task PlayAsync(
-        ScenarioSettings settings, ChaosEnvironment stage, int faults, int leaderChanges, Func<ChaosScenario, Task> script)
+        ScenarioSettings settings, ChaosEnvironment cluster, int faults, int leaderChanges, Func<ChaosScenario, Task> script)
     {
-        await using var scenario = await ChaosScenario.StartAsync(settings, stage);
+        await using var scenario = await ChaosScenario.StartAsync(settings, cluster);
         try
         {
             await script(scenario);

@@ -98,9 +98,9 @@ public sealed class CliClusterTests : IAsyncLifetime
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_transfer_finds_the_leader_after_leadership_has_moved(bool tellsAddresses)
+    public async Task A_transfer_finds_the_leader_after_leadership_has_moved(bool reportsAddresses)
     {
-        _cluster.TellsAddresses = tellsAddresses;
+        _cluster.ReportsAddresses = reportsAddresses;
 
         // Node 3 has stale metadata, in which node 1 still leads.
         _cluster[0] = 2;

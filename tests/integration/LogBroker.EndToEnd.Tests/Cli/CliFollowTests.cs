@@ -112,7 +112,7 @@ public sealed class CliFollowTests(CliBroker broker) : IAsyncLifetime
     [Theory]
     [InlineData("skipped: record 2", "-K", ";")]
     [InlineData("skipped: ")]
-    public async Task A_mistyped_or_forgotten_key_leaves_the_records_for_the_corrected_command(string said, params string[] key)
+    public async Task A_mistyped_or_forgotten_key_leaves_the_records_for_the_corrected_command(string expectedText, params string[] key)
     {
         _topic += "-compacted";
         Assert.Equal(0, (await broker.Run("topic", "create", _topic, "-p", "1", "-c", "cleanup.policy=compact")).ExitCode);
@@ -134,7 +134,7 @@ public sealed class CliFollowTests(CliBroker broker) : IAsyncLifetime
         {
             lock (shared)
             {
-                return errors.ToString().Contains(said, StringComparison.Ordinal);
+                return errors.ToString().Contains(expectedText, StringComparison.Ordinal);
             }
         });
         await Interrupt();

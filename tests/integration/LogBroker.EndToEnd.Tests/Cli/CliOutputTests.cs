@@ -99,7 +99,7 @@ public sealed class CliOutputTests
     [Fact]
     public void Cluster_fields_have_the_names_of_the_proto()
     {
-        SurveyView view = ClusterMerge.Merge(Sayings.Healthy, []);
+        SurveyView view = ClusterMerge.Merge(Reports.Healthy, []);
         MessageDescriptor status = V1.GetStatusResponse.Descriptor;
         AssertKnown(ClusterRecords.Status(view, ClusterHealth.Of(view)), [status], "severity", "nodesAnswering");
         AssertKnown(

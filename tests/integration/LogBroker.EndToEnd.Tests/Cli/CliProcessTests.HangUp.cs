@@ -10,8 +10,8 @@ public sealed partial class CliProcessTests
         (await broker.RunWith("a\n", "produce", topic)).MustSucceed();
 
         // The tests themselves may run under nohup, which their programs would inherit.
-        string[] heard = ["--default-signal=HUP", CliBroker.ProgramPath, "consume", topic, "-g", topic];
-        await using ProgramRun member = ProgramRun.Start("env", heard, broker.Environment);
+        string[] withHangUp = ["--default-signal=HUP", CliBroker.ProgramPath, "consume", topic, "-g", topic];
+        await using ProgramRun member = ProgramRun.Start("env", withHangUp, broker.Environment);
         string[] command = [CliBroker.ProgramPath, "consume", topic, "-g", topic + "-nohup"];
         await using ProgramRun other = ProgramRun.Start("nohup", command, broker.Environment);
         await member.WaitForOutputAsync(line => line == "a", Deadline);

@@ -15,17 +15,17 @@ public sealed partial class CliTopTests(CliBroker broker)
     {
         var time = new FakeTimeProvider();
         var growth = new RateTracker(time, mayShrink: false);
-        double? Look(params long[] ends)
+        double? SampleRate(params long[] ends)
         {
             time.Advance(TimeSpan.FromSeconds(2));
             growth.BeginSample();
             return growth.PerSecond(ends.Select((end, partition) => (("t", "", partition), end)));
         }
 
-        Assert.Null(Look(100));
-        Assert.Equal(5, Look(110, 5000));
-        Assert.Equal(1, Look(0, 5002));
-        Assert.Equal(10, Look(150, 5002));
+        Assert.Null(SampleRate(100));
+        Assert.Equal(5, SampleRate(110, 5000));
+        Assert.Equal(1, SampleRate(0, 5002));
+        Assert.Equal(10, SampleRate(150, 5002));
     }
 
     [Fact]
@@ -34,14 +34,14 @@ public sealed partial class CliTopTests(CliBroker broker)
         string topic = await broker.NewTopic();
         (await broker.RunWith("a\nb\nc\n", "produce", topic)).MustSucceed();
         (await broker.Run("consume", topic, "-g", topic, "-n", "1")).MustSucceed();
-        using var look = JsonDocument.Parse((await broker.Run("top", "-d", "100ms", "-o", "json")).MustSucceed().Output);
+        using var snapshot = JsonDocument.Parse((await broker.Run("top", "-d", "100ms", "-o", "json")).MustSucceed().Output);
         JsonElement Row(string list, string name) =>
-            look.RootElement.GetProperty(list).EnumerateArray().Single(r => r.GetProperty(name).GetString() == topic);
+            snapshot.RootElement.GetProperty(list).EnumerateArray().Single(r => r.GetProperty(name).GetString() == topic);
 
         Assert.Equal(3, Row("topics", "topic").GetProperty("records").GetInt64());
         Assert.Equal(0, Row("topics", "topic").GetProperty("recordsPerSecond").GetDouble());
         Assert.Equal(2, Row("groups", "group").GetProperty("lagRecords").GetInt64());
-        Assert.Equal("online", look.RootElement.GetProperty("nodes")[0].GetProperty("state").GetString());
+        Assert.Equal("online", snapshot.RootElement.GetProperty("nodes")[0].GetProperty("state").GetString());
     }
 
     [Fact]

@@ -144,11 +144,11 @@ public sealed class CliUsageTests
 
         CliRun run = await running;
         clients.ForEach(static c => c.Dispose());
-        string silent = $"logbroker: {address} did not respond in time\n";
-        string[] said = response.Length > 0
-            ? [silent, $"logbroker: {address} does not speak gRPC\n", $"logbroker: cannot reach {address}: "]
-            : [silent];
-        Assert.Contains(said, s => run.Error.StartsWith(s, StringComparison.Ordinal));
+        string timedOut = $"logbroker: {address} did not respond in time\n";
+        string[] expected = response.Length > 0
+            ? [timedOut, $"logbroker: {address} does not speak gRPC\n", $"logbroker: cannot reach {address}: "]
+            : [timedOut];
+        Assert.Contains(expected, s => run.Error.StartsWith(s, StringComparison.Ordinal));
         Assert.DoesNotContain("eport", run.Error);
         Assert.InRange(run.ExitCode, 6, 7);
     }

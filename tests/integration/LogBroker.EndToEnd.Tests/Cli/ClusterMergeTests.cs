@@ -9,7 +9,7 @@ public sealed class ClusterMergeTests
     [Fact]
     public void The_leaders_report_of_a_partition_takes_precedence()
     {
-        SurveyView view = ClusterMerge.Merge(Sayings.Healthy, []);
+        SurveyView view = ClusterMerge.Merge(Reports.Healthy, []);
         Assert.Equal(["__cluster_metadata/0", "orders/0", "orders/1"], view.Partitions.Select(p => p.Name));
         Assert.Equal([1, 1, 2], view.Partitions.Select(p => p.LeaderNodeId));
         Assert.All(view.Partitions, p => Assert.Equal(3, p.Progress.Count));
@@ -23,8 +23,8 @@ public sealed class ClusterMergeTests
     {
         SurveyView view = ClusterMerge.Merge(
             [
-                Sayings.Answer(1, Sayings.Three, [Sayings.Led("orders", 0, 1, epoch: 4)]),
-                Sayings.Answer(3, Sayings.Three, [Sayings.Led("orders", 0, 3, epoch: 6)]),
+                Reports.From(1, Reports.Three, [Reports.Led("orders", 0, 1, epoch: 4)]),
+                Reports.From(3, Reports.Three, [Reports.Led("orders", 0, 3, epoch: 6)]),
             ],
             []);
         PartitionView partition = Assert.Single(view.Partitions);
@@ -37,8 +37,8 @@ public sealed class ClusterMergeTests
     {
         SurveyView view = ClusterMerge.Merge(
             [
-                Sayings.Answer(1, Sayings.Three, [Sayings.Followed("orders", 0, leader: 2, epoch: 7)]),
-                Sayings.Answer(2, Sayings.Three, [Sayings.Followed("orders", 0, leader: 0, epoch: 8)]),
+                Reports.From(1, Reports.Three, [Reports.Followed("orders", 0, leader: 2, epoch: 7)]),
+                Reports.From(2, Reports.Three, [Reports.Followed("orders", 0, leader: 0, epoch: 8)]),
             ],
             []);
         PartitionView partition = Assert.Single(view.Partitions);
@@ -50,7 +50,7 @@ public sealed class ClusterMergeTests
     public void A_leader_that_only_the_client_cannot_reach_still_leads_and_its_replicas_are_unknown()
     {
         SurveyView view = ClusterMerge.Merge(
-            [Sayings.Answer(1, Sayings.Three, [Sayings.Followed("orders", 0, leader: 2)])], [Sayings.Silence(2), Sayings.Silence(3)]);
+            [Reports.From(1, Reports.Three, [Reports.Followed("orders", 0, leader: 2)])], [Reports.Unreachable(2), Reports.Unreachable(3)]);
         PartitionView partition = Assert.Single(view.Partitions);
         Assert.Equal(2, partition.LeaderNodeId);
         Assert.Empty(partition.Progress);
@@ -63,14 +63,14 @@ public sealed class ClusterMergeTests
     [Fact]
     public void A_partition_whose_leader_no_node_can_reach_is_leaderless()
     {
-        NodeDescription[] nodes = [Sayings.Node(1), Sayings.Node(2, NodeState.Silent, 700), Sayings.Node(3)];
-        NodeDescription[] later = [nodes[0], Sayings.Node(2, NodeState.Silent, 500), nodes[2]];
+        NodeDescription[] nodes = [Reports.Node(1), Reports.Node(2, NodeState.Silent, 700), Reports.Node(3)];
+        NodeDescription[] later = [nodes[0], Reports.Node(2, NodeState.Silent, 500), nodes[2]];
         SurveyView view = ClusterMerge.Merge(
             [
-                Sayings.Answer(1, nodes, [Sayings.Followed("orders", 0, leader: 2, epoch: 3)]),
-                Sayings.Answer(3, later, [Sayings.Followed("orders", 0, leader: 2, epoch: 3)]),
+                Reports.From(1, nodes, [Reports.Followed("orders", 0, leader: 2, epoch: 3)]),
+                Reports.From(3, later, [Reports.Followed("orders", 0, leader: 2, epoch: 3)]),
             ],
-            [Sayings.Silence(2)]);
+            [Reports.Unreachable(2)]);
         PartitionView partition = Assert.Single(view.Partitions);
         Assert.True(partition.IsLeaderless);
         Assert.Equal("node 2 was the leader and does not respond", partition.Detail);
@@ -83,9 +83,9 @@ public sealed class ClusterMergeTests
     {
         SurveyView view = ClusterMerge.Merge(
             [
-                Sayings.Answer(1, [Sayings.Node(1), Sayings.Node(2), Sayings.Node(3, NodeState.Silent, 9_000)], []),
-                Sayings.Answer(2, Sayings.Three, []),
-                Sayings.Answer(3, Sayings.Three, []),
+                Reports.From(1, [Reports.Node(1), Reports.Node(2), Reports.Node(3, NodeState.Silent, 9_000)], []),
+                Reports.From(2, Reports.Three, []),
+                Reports.From(3, Reports.Three, []),
             ],
             []);
         Assert.Equal([NodeContact.Online, NodeContact.Online, NodeContact.Partial], view.Nodes.Select(n => n.Presence));
@@ -97,8 +97,8 @@ public sealed class ClusterMergeTests
     {
         SurveyView view = ClusterMerge.Merge(
             [
-                Sayings.Answer(1, [Sayings.Node(1), Sayings.Node(2, isDraining: true)], [Sayings.Metadata(1)]),
-                Sayings.Answer(2, [Sayings.Node(1), Sayings.Node(2)], [Sayings.Metadata(2)]),
+                Reports.From(1, [Reports.Node(1), Reports.Node(2, isDraining: true)], [Reports.Metadata(1)]),
+                Reports.From(2, [Reports.Node(1), Reports.Node(2)], [Reports.Metadata(2)]),
             ],
             []);
         Assert.True(view.Nodes[1].Description.IsDraining);
@@ -108,7 +108,7 @@ public sealed class ClusterMergeTests
     [Fact]
     public void A_node_reached_by_two_addresses_is_listed_once()
     {
-        NodeReport first = Sayings.Healthy[0];
+        NodeReport first = Reports.Healthy[0];
         SurveyView view = ClusterMerge.Merge([first, first with { Server = "localhost:7001" }], []);
         Assert.Equal(1, view.NodesResponding);
         Assert.Equal(3, view.Nodes.Count);
@@ -118,8 +118,8 @@ public sealed class ClusterMergeTests
     public void Reports_from_nodes_of_another_cluster_are_ignored()
     {
         SurveyView view = ClusterMerge.Merge(
-            [.. Sayings.Healthy, Sayings.Answer(1, [Sayings.Node(1)], [Sayings.Led("orders", 0, 1, epoch: 99)], cluster: "other")], []);
-        Assert.Equal(Sayings.Cluster, view.ClusterId);
+            [.. Reports.Healthy, Reports.From(1, [Reports.Node(1)], [Reports.Led("orders", 0, 1, epoch: 99)], cluster: "other")], []);
+        Assert.Equal(Reports.Cluster, view.ClusterId);
         Assert.Equal("other", Assert.Single(view.ForeignNodes).Nodes.ClusterId);
         Assert.Equal(1, view.Partitions.Single(p => p.Name == "orders/0").LeaderEpoch);
     }
@@ -128,7 +128,7 @@ public sealed class ClusterMergeTests
     public void A_node_that_has_not_joined_is_listed_and_contributes_no_partitions()
     {
         SurveyView view = ClusterMerge.Merge(
-            [Sayings.Healthy[0], Sayings.Healthy[1], Sayings.Answer(3, Sayings.Three, [Sayings.Led("orders", 0, 3, 50)], cluster: "")], []);
+            [Reports.Healthy[0], Reports.Healthy[1], Reports.From(3, Reports.Three, [Reports.Led("orders", 0, 3, 50)], cluster: "")], []);
         Assert.False(view.Nodes[2].HasJoined);
         Assert.Equal(1, view.Partitions.Single(p => p.Name == "orders/0").LeaderNodeId);
     }
@@ -136,31 +136,31 @@ public sealed class ClusterMergeTests
     [Fact]
     public void An_unregistered_node_counts_as_joined_only_in_a_single_node_cluster()
     {
-        NodeDescription[] nodes = [Sayings.Node(1), Sayings.Node(2) with { DirectoryId = "" }];
-        SurveyView two = ClusterMerge.Merge([Sayings.Answer(1, nodes, []), Sayings.Answer(2, nodes, [])], []);
+        NodeDescription[] nodes = [Reports.Node(1), Reports.Node(2) with { DirectoryId = "" }];
+        SurveyView two = ClusterMerge.Merge([Reports.From(1, nodes, []), Reports.From(2, nodes, [])], []);
         Assert.Equal([true, false], two.Nodes.Select(n => n.HasJoined));
         Assert.False(DevUpCommand.IsReady(two, 2));
-        Assert.True(ClusterMerge.Merge([Sayings.Answer(1, [Sayings.Node(1) with { DirectoryId = "" }], [])], []).Nodes[0].HasJoined);
+        Assert.True(ClusterMerge.Merge([Reports.From(1, [Reports.Node(1) with { DirectoryId = "" }], [])], []).Nodes[0].HasJoined);
     }
 
     [Fact]
     public void A_partition_with_one_replica_cannot_be_drained_away()
     {
-        ClusterPartition alone = Sayings.Led("alone", 0, 1) with { ReplicaNodeIds = [1] };
-        SurveyView view = ClusterMerge.Merge([Sayings.Answer(1, Sayings.Three, [alone, Sayings.Led("orders", 0, 1)])], []);
+        ClusterPartition alone = Reports.Led("alone", 0, 1) with { ReplicaNodeIds = [1] };
+        SurveyView view = ClusterMerge.Merge([Reports.From(1, Reports.Three, [alone, Reports.Led("orders", 0, 1)])], []);
         Assert.Equal(["orders/0"], ClusterLeaderCommands.MovableLeaders(view, 1).Select(p => p.Name));
     }
 
     [Fact]
     public void A_damaged_follower_does_not_mark_its_partition_as_damaged()
     {
-        ClusterPartition damaged = Sayings.Followed("orders", 0, 1) with { State = PartitionState.Quarantined, Detail = "bad checksum" };
+        ClusterPartition damaged = Reports.Followed("orders", 0, 1) with { State = PartitionState.Quarantined, Detail = "bad checksum" };
         PartitionView follower = Assert.Single(ClusterMerge.Merge(
-            [Sayings.Answer(1, Sayings.Three, [Sayings.Led("orders", 0, 1)]), Sayings.Answer(2, Sayings.Three, [damaged])], []).Partitions);
+            [Reports.From(1, Reports.Three, [Reports.Led("orders", 0, 1)]), Reports.From(2, Reports.Three, [damaged])], []).Partitions);
         Assert.Equal(PartitionState.Online, follower.State);
         Assert.Equal([2], follower.QuarantinedOn);
         PartitionView alone = Assert.Single(ClusterMerge.Merge(
-            [Sayings.Answer(1, [Sayings.Node(1)], [damaged with { LeaderNodeId = 0 }])], []).Partitions);
+            [Reports.From(1, [Reports.Node(1)], [damaged with { LeaderNodeId = 0 }])], []).Partitions);
         Assert.Equal(PartitionState.Quarantined, alone.State);
         Assert.Equal("bad checksum", alone.Detail);
     }

@@ -95,9 +95,9 @@ public sealed class DevThreeNodesTests : IAsyncLifetime
     /// <summary>A transfer is refused if its target was briefly unreachable, or while another transfer is in progress.</summary>
     private async Task TransferLeader(params string[] args)
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         CliRun run = await Run(["cluster", "transfer-leader", .. args]);
-        while (run.ExitCode is 6 or 7 && !patience.IsCancellationRequested)
+        while (run.ExitCode is 6 or 7 && !deadline.IsCancellationRequested)
         {
             run = await Run(["cluster", "transfer-leader", .. args]);
         }
@@ -114,11 +114,11 @@ public sealed class DevThreeNodesTests : IAsyncLifetime
     /// <summary>The node needs a moment to notice that the majority is unreachable, and longer on a busy machine.</summary>
     private async Task UntilHealth(int exitCode, string words)
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         CliRun health = await Run("cluster", "health");
         while (health.ExitCode != exitCode || !health.Output.StartsWith(words, StringComparison.Ordinal))
         {
-            patience.Token.ThrowIfCancellationRequested();
+            deadline.Token.ThrowIfCancellationRequested();
             health = await Run("cluster", "health");
         }
     }

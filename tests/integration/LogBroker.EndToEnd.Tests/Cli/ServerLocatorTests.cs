@@ -12,12 +12,12 @@ public sealed class ServerLocatorTests : IDisposable
     [Fact]
     public void The_option_and_the_variable_take_precedence_over_the_search()
     {
-        string said = Program("said");
+        string option = Program("said");
         string variable = Program("variable");
         string beside = Program("beside");
         string own = Path.GetDirectoryName(beside)!;
-        Assert.Equal([said], ServerLocator.Find(said, name => variable, own, "/nowhere"));
-        Assert.Equal([said], ServerLocator.Find(Path.GetDirectoryName(said), name => variable, own, "/nowhere"));
+        Assert.Equal([option], ServerLocator.Find(option, name => variable, own, "/nowhere"));
+        Assert.Equal([option], ServerLocator.Find(Path.GetDirectoryName(option), name => variable, own, "/nowhere"));
         Assert.Equal([variable], ServerLocator.Find(null, name => name == "LOGBROKERD" ? variable : null, own, "/nowhere"));
         Assert.Equal([beside], ServerLocator.Find(null, _ => null, own, "/nowhere"));
     }

@@ -9,13 +9,13 @@ namespace LogBroker.EndToEnd.Tests;
 /// </summary>
 public sealed class DirectoryBeforeGroupsTests
 {
-    private const string Lone = "before-groups/lone";
+    private const string SingleNode = "before-groups/lone";
     private const string Nodes = "before-groups/nodes";
 
     [Fact]
     public async Task One_node_reads_old_records_resumes_producers_and_creates_groups()
     {
-        using var directory = GoldenDirectory.Copy(Lone);
+        using var directory = GoldenDirectory.Copy(SingleNode);
         await using var server = await ServerProcess.StartAsync(directory.File("data"), [GoldenDirectory.NeverForget]);
         await using var client = new TestClient(server);
         await GoldenDirectory.CheckRecordsAsync(client, GoldenDirectory.TrimmedTo);
@@ -34,7 +34,7 @@ public sealed class DirectoryBeforeGroupsTests
     [Fact]
     public async Task Without_its_state_store_one_node_reads_everything()
     {
-        using var directory = GoldenDirectory.Copy(Lone);
+        using var directory = GoldenDirectory.Copy(SingleNode);
         Directory.Delete(directory.File("data/state"), recursive: true);
         await using var server = await ServerProcess.StartAsync(directory.File("data"), [GoldenDirectory.NeverForget]);
         await using var client = new TestClient(server);
@@ -72,7 +72,7 @@ public sealed class DirectoryBeforeGroupsTests
 
         // The wrapper gets the path of the current broker as its first argument, and drops it to run the old one.
         await GoldenDirectory.WriteAsync(directory.File("lone"), ["/bin/sh", "-c", "shift; exec \"$0\" \"$@\"", program]);
-        GoldenDirectory.Keep(directory.File("lone"), Lone);
+        GoldenDirectory.Keep(directory.File("lone"), SingleNode);
         Directory.CreateDirectory(directory.File("nodes"));
         await GoldenCluster.WriteAsync(directory.File("nodes"), program);
         foreach (string node in Directory.GetDirectories(directory.File("nodes"), "node?"))

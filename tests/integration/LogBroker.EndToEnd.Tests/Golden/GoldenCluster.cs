@@ -14,7 +14,7 @@ internal static class GoldenCluster
     public const string Topic = "replicated";
 
     private const int BatchCount = 3;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan CallTime = TimeSpan.FromSeconds(10);
 
     /// <summary>Writes the data directories, with a kill -9 of the leader on the way, and stops the nodes cleanly.</summary>
@@ -24,7 +24,7 @@ internal static class GoldenCluster
     {
         await using var cluster = await StartAsync(directory, program);
         var load = new LoadContext(cluster, new TestKit.HistoryRecorder(TimeProvider.System), Topic, 1);
-        await load.MakeTopicAsync(64 * 1024, Patience);
+        await load.MakeTopicAsync(64 * 1024, WaitLimit);
         var producer = await cluster.InitProducerAsync();
         for (int offset = 0; offset < Count; offset += BatchCount)
         {
@@ -79,7 +79,7 @@ internal static class GoldenCluster
 
                 return records.Count >= Count;
             },
-            Patience,
+            WaitLimit,
             () => $"node {node} has {Count} records, not {records.Count}");
         Assert.Equal(GoldenRecords.Expected(Topic, 0, Count), records.Take(Count));
         return producer;
@@ -96,7 +96,7 @@ internal static class GoldenCluster
     {
         ProduceAck? ack = null;
         bool mayBeRepeated = false;
-        string said = "nothing";
+        string lastError = "nothing";
         await Wait.UntilAsync(
             async () =>
             {
@@ -111,20 +111,20 @@ internal static class GoldenCluster
                             return true;
                         }
 
-                        said = ack.Error.Message;
+                        lastError = ack.Error.Message;
                         mayBeRepeated |= TestClient.Explain(ack.Error).Reason == "OUTCOME_UNKNOWN";
                     }
                     catch (RpcException e)
                     {
-                        said = e.Status.Detail;
+                        lastError = e.Status.Detail;
                         mayBeRepeated = true;
                     }
                 }
 
                 return false;
             },
-            Patience,
-            () => $"a batch is acknowledged: {said}");
+            WaitLimit,
+            () => $"a batch is acknowledged: {lastError}");
         return (ack!, mayBeRepeated);
     }
 

@@ -13,7 +13,7 @@ public sealed class CoordinatorFailoverTests
     /// </summary>
     private static readonly TimeSpan ResumesWithin = TimeSpan.FromSeconds(30);
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(60);
 
     [HeavyFact]
     public async Task A_killed_coordinator_is_replaced_within_30_s_and_no_member_loses_a_partition_or_an_offset()
@@ -21,24 +21,24 @@ public sealed class CoordinatorFailoverTests
         var settings = new StormSettings { Seed = 1, Time = TimeSpan.FromSeconds(5), NodesCount = 3, SessionSeconds = 15 };
         await using var scenario = await StormScenario.StartAsync(settings, Members);
         await using var client = scenario.Load.NewClient("test");
-        await Wait.UntilAsync(() => IsSettledAsync(scenario, client), Patience, () => "every member has its share");
+        await Wait.UntilAsync(() => IsSettledAsync(scenario, client), WaitLimit, () => "every member has its share");
         await Wait.UntilAsync(
-            async () => (await CommittedAsync(scenario, client)).All(c => c > 20), Patience, () => "the group has committed");
+            async () => (await CommittedAsync(scenario, client)).All(c => c > 20), WaitLimit, () => "the group has committed");
         int coordinator = scenario.Watch.Coordinator;
         long[] before = await CommittedAsync(scenario, client);
         long killedNs = GroupHistory.NowNs;
         await scenario.Cluster.KillAsync(coordinator);
         await Wait.UntilAsync(
             async () => (await CommittedAsync(scenario, client)).Zip(before).All(pair => pair.First > pair.Second),
-            Patience,
+            WaitLimit,
             () => "the group commits further in every partition");
         var resumed = TimeSpan.FromMilliseconds((GroupHistory.NowNs - killedNs) / 1e6);
-        await Wait.UntilAsync(() => scenario.Watch.Coordinator != coordinator, Patience, () => "another node coordinates");
+        await Wait.UntilAsync(() => scenario.Watch.Coordinator != coordinator, WaitLimit, () => "another node coordinates");
         await scenario.Cluster.StartAsync(coordinator);
 
         // The sessions expire if the members' heartbeats do not reach the new coordinator.
         long overNs = GroupHistory.NowNs + ((settings.SessionSeconds + 1) * 1_000_000_000L);
-        await Wait.UntilAsync(() => GroupHistory.NowNs > overNs, Patience, () => "a session is over");
+        await Wait.UntilAsync(() => GroupHistory.NowNs > overNs, WaitLimit, () => "a session is over");
         long assignedNs = scenario.History.Events.Where(e => e.Kind == GroupEventKind.Assigned).Max(e => e.Ns);
         Assert.True(assignedNs < killedNs, "partitions were given out anew");
         Assert.DoesNotContain(scenario.History.Events, e => e.Kind is GroupEventKind.Lost or GroupEventKind.Revoked && e.Ns > killedNs);

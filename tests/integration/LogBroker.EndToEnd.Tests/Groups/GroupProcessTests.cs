@@ -10,7 +10,7 @@ public sealed class GroupProcessTests(Cli.CliBroker broker)
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
 
     /// <summary>Twice the session of a member that was killed.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(90);
 
     [Fact]
     public async Task A_second_member_gets_half_of_the_partitions_and_killing_it_loses_no_record()
@@ -167,10 +167,10 @@ public sealed class GroupProcessTests(Cli.CliBroker broker)
             {
                 return false;
             }
-        }, Patience);
+        }, WaitLimit);
     }
 
     /// <summary>Waits until some member has seen each record. Duplicates are allowed after a kill, but gaps are not.</summary>
     private static async Task AllSeenAsync(int count, params ProgramRun[] members) => await Wait.UntilAsync(
-        () => members.SelectMany(static m => m.OutputLines).Distinct().Count() == count, Patience);
+        () => members.SelectMany(static m => m.OutputLines).Distinct().Count() == count, WaitLimit);
 }

@@ -12,7 +12,7 @@ namespace LogBroker.EndToEnd.Tests;
 /// <summary>The credentials that a node forwards for an HTTP caller, also during a rolling upgrade.</summary>
 public sealed class CallerTicketTests : IDisposable
 {
-    private static readonly IPAddress Office = IPAddress.Parse("127.0.0.2");
+    private static readonly IPAddress CallerAddress = IPAddress.Parse("127.0.0.2");
 
     private readonly TestDirectory _directory = new();
     private readonly Members _members = new();
@@ -39,7 +39,7 @@ public sealed class CallerTicketTests : IDisposable
         using (IForwardedCaller forwarded = Forward(identity))
         {
             ticket = forwarded.Authorization;
-            Assert.Equal(identity with { ForwardedFor = Office }, (await _auth.Tickets.CheckAsync(ticket, default)).Identity);
+            Assert.Equal(identity with { ForwardedFor = CallerAddress }, (await _auth.Tickets.CheckAsync(ticket, default)).Identity);
         }
 
         Assert.Null((await _auth.Tickets.CheckAsync(ticket, default)).Identity);
@@ -61,7 +61,7 @@ public sealed class CallerTicketTests : IDisposable
     }
 
     private IForwardedCaller Forward(Identity identity) =>
-        new HttpUser(new Caller(new ClientConnection(_auth, ListenerKind.Http, Office), identity), "Bearer own").Forward()!;
+        new HttpUser(new Caller(new ClientConnection(_auth, ListenerKind.Http, CallerAddress), identity), "Bearer own").Forward()!;
 
     private sealed class Members : IAccess
     {

@@ -11,7 +11,7 @@ namespace LogBroker.EndToEnd.Tests;
 /// <summary>Three nodes with TLS, and callers that reach a node which does not lead their partition.</summary>
 public sealed class HttpForwardingTests : IAsyncLifetime
 {
-    private const string Office = "127.0.0.2";
+    private const string CallerAddress = "127.0.0.2";
     private const string Home = "127.0.0.3";
 
     private readonly HeldPorts _ports = new(3);
@@ -54,12 +54,13 @@ public sealed class HttpForwardingTests : IAsyncLifetime
         await admin.Queues.CreateAsync("work", ["orders"]);
         await admin.Access.SetUserAsync("shop", SecuredServer.Password);
         var describe = new AccessRule("User:shop", AccessOperation.Describe, AccessResource.Topic, "orders");
-        AccessRule all = describe with { Operation = AccessOperation.All, Host = Office };
+        AccessRule all = describe with { Operation = AccessOperation.All, Host = CallerAddress };
         await admin.Access.CreateRulesAsync([describe, all, all with { Resource = AccessResource.Group, Name = "work" }]);
         ServerProcess leader = _nodes[(await admin.Topics.GetAsync("orders")).Partitions[0].LeaderNodeId - 1];
         ServerProcess other = _nodes.First(node => node != leader);
-        using var byCertificate = new HttpCaller(other.HttpAddress, Tls(_authority.Issue("shop")), Office);
-        using HttpCaller byPassword = new HttpCaller(other.HttpAddress, Tls(), Office).With("Authorization", SecuredServer.Basic("shop"));
+        using var byCertificate = new HttpCaller(other.HttpAddress, Tls(_authority.Issue("shop")), CallerAddress);
+        using HttpCaller byPassword = new HttpCaller(other.HttpAddress, Tls(), CallerAddress)
+            .With("Authorization", SecuredServer.Basic("shop"));
         using var atHome = new HttpCaller(other.HttpAddress, Tls(_authority.Issue("shop")), Home);
         await Wait.UntilAsync(async () => (await byPassword.GetAsync("topics/orders/records")).Status == 200);
 
@@ -78,8 +79,8 @@ public sealed class HttpForwardingTests : IAsyncLifetime
                where line.Contains("User:shop", StringComparison.Ordinal) && entry.GetProperty("event").GetString() != "changed"
                select string.Join(' ', ((string[])["event", "door", "host", "method"]).Select(field => entry.GetProperty(field))),
         ];
-        Assert.Contains($"signed-in http {Office} password", audited);
-        Assert.Contains($"signed-in http {Office} certificate", audited);
+        Assert.Contains($"signed-in http {CallerAddress} password", audited);
+        Assert.Contains($"signed-in http {CallerAddress} certificate", audited);
         Assert.Contains($"denied http {Home} certificate", audited);
         Assert.DoesNotContain(audited, line => line.Contains("127.0.0.1", StringComparison.Ordinal));
 

@@ -43,12 +43,12 @@ public sealed partial class KafkaDumpTests
         Assert.Contains(indexes, index => new FileInfo(index).Length > 16);
         var verified = await RunAsync(dump, "--verify-index-only", "--files", string.Join(',', indexes));
         Assert.Equal(0, verified.ExitCode);
-        string said = verified.Output + "\n" + verified.Error;
-        Assert.DoesNotContain("ismatch", said, StringComparison.Ordinal);
-        Assert.DoesNotContain("out of order", said, StringComparison.OrdinalIgnoreCase);
-        Assert.DoesNotContain("not found", said, StringComparison.OrdinalIgnoreCase);
-        Assert.DoesNotContain("Exception", said, StringComparison.Ordinal);
-        Assert.Equal(indexes.Length, said.Split('\n').Count(line => line.StartsWith("Dumping ", StringComparison.Ordinal)));
+        string toolOutput = verified.Output + "\n" + verified.Error;
+        Assert.DoesNotContain("ismatch", toolOutput, StringComparison.Ordinal);
+        Assert.DoesNotContain("out of order", toolOutput, StringComparison.OrdinalIgnoreCase);
+        Assert.DoesNotContain("not found", toolOutput, StringComparison.OrdinalIgnoreCase);
+        Assert.DoesNotContain("Exception", toolOutput, StringComparison.Ordinal);
+        Assert.Equal(indexes.Length, toolOutput.Split('\n').Count(line => line.StartsWith("Dumping ", StringComparison.Ordinal)));
     }
 
     private static async Task WriteAsync(string data)

@@ -6,7 +6,7 @@ namespace LogBroker.EndToEnd.Tests;
 /// </summary>
 public sealed class OperationsPageTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(8);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromMinutes(8);
 
     [HeavyFact]
     public Task Fault34_a_dead_machine_is_replaced_in_three_commands_and_another_may_fail_then() => TypeAsync("dead");
@@ -19,7 +19,7 @@ public sealed class OperationsPageTests
         string configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
         string script = Path.Combine(RepositoryRoot.Path, "tests/integration/operations/run.sh");
         await using var run = ProgramRun.Start("bash", [script, part], new() { ["CONFIGURATION"] = configuration });
-        int code = await run.WaitForExitAsync(Patience);
+        int code = await run.WaitForExitAsync(WaitLimit);
         Assert.True(code == 0, string.Join('\n', [.. run.OutputLines, .. run.ErrorLines]));
         if (run.OutputLines.FirstOrDefault(line => line.StartsWith("SKIP: ", StringComparison.Ordinal)) is { } reason)
         {

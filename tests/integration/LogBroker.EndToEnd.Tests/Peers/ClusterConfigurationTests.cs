@@ -40,11 +40,11 @@ public sealed class ClusterConfigurationTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Faults))]
-    public void Input50_an_invalid_cluster_configuration_is_refused(string what, string[] flags, string said)
+    public void Input50_an_invalid_cluster_configuration_is_refused(string what, string[] flags, string expected)
     {
         Assert.NotEmpty(what);
         Assert.Null(ServerFlags.Read(flags, out var faults));
-        Assert.Contains(said, Assert.Single(faults).ToString(), StringComparison.Ordinal);
+        Assert.Contains(expected, Assert.Single(faults).ToString(), StringComparison.Ordinal);
     }
 
     [Fact]

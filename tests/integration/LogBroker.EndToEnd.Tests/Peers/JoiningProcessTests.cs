@@ -26,7 +26,7 @@ public sealed class JoiningProcessTests : IAsyncDisposable
         await StartAsync(1);
         ServerProcess two = await StartAsync(2);
         await two.WaitForErrorAsync(line => line.Contains("logbroker cluster add-node 2", StringComparison.Ordinal), WaitMax);
-        await UntilSaysAsync(2, "cluster add-node 2");
+        await UntilProbeContainsAsync(2, "cluster add-node 2");
         await GrowAsync();
 
         await _nodes[1]!.KillAsync();
@@ -46,7 +46,7 @@ public sealed class JoiningProcessTests : IAsyncDisposable
 
         Directory.Delete(DataOf(2), recursive: true);
         await StartAsync(2);
-        await UntilSaysAsync(2, "node 2 was removed");
+        await UntilProbeContainsAsync(2, "node 2 was removed");
         await _client.Cluster.AddNodeAsync(2, PeerOf(2));
         await UntilReadyAsync(2);
     }
@@ -125,18 +125,19 @@ public sealed class JoiningProcessTests : IAsyncDisposable
 
     private Task UntilAtRestAsync() => Wait.UntilAsync(async () => (await _client.Cluster.ListMovesAsync()).IsAtRest, WaitMax);
 
-    private Task UntilReadyAsync(int node) => UntilAnswersAsync(node, text => text == "ready");
+    private Task UntilReadyAsync(int node) => UntilProbeAsync(node, text => text == "ready");
 
-    private Task UntilSaysAsync(int node, string part) => UntilAnswersAsync(node, text => text.Contains(part, StringComparison.Ordinal));
+    private Task UntilProbeContainsAsync(int node, string part) =>
+        UntilProbeAsync(node, text => text.Contains(part, StringComparison.Ordinal));
 
-    private Task UntilAnswersAsync(int node, Func<string, bool> isIt)
+    private Task UntilProbeAsync(int node, Func<string, bool> matches)
     {
         string text = "";
         return Wait.UntilAsync(
             async () =>
             {
                 using HttpResponseMessage response = await _http.GetAsync(_nodes[node]!.HttpUri("/healthz/ready"));
-                return isIt(text = (await response.Content.ReadAsStringAsync()).Trim());
+                return matches(text = (await response.Content.ReadAsStringAsync()).Trim());
             },
             WaitMax,
             () => $"node {node} answers: {text}");

@@ -78,10 +78,10 @@ internal sealed partial class AnyCaller : IAsyncDisposable
         KafkaConnection kafka = _kafka ??= await _secured.KafkaAsync(_own);
         try
         {
-            var asked = (Task)typeof(KafkaConnection).GetMethod(nameof(KafkaConnection.AskAsync))!
+            var pending = (Task)typeof(KafkaConnection).GetMethod(nameof(KafkaConnection.AskAsync))!
                 .MakeGenericMethod(SampleRequests.TypeOf(api, "Response")).Invoke(kafka, [request, version, CancellationToken.None])!;
-            await asked;
-            string text = Show(asked.GetType().GetProperty("Result")!.GetValue(asked));
+            await pending;
+            string text = Show(pending.GetType().GetProperty("Result")!.GetValue(pending));
             return new(Refusal().IsMatch(text), text);
         }
         catch (EndOfStreamException) when (_own is null)

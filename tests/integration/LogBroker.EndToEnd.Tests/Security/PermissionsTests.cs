@@ -34,7 +34,7 @@ public sealed class PermissionsTests(SecuredServer secured)
             new(null, [], []),
             new("role-none", [], []),
             .. rows.Select((needs, i) => new Role($"role-only-{i}", needs, [])),
-            .. rows.SelectMany(needs => needs).Distinct().Select((right, i) => new Role($"role-but-{i}", Everything, [right])),
+            .. rows.SelectMany(needs => needs).Distinct().Select((permission, i) => new Role($"role-but-{i}", Everything, [permission])),
         ];
         await secured.Admin.Access.CreateRulesAsync(roles.SelectMany(role => role.Rules));
         SampleRequests samples = await CreateAsync("walked");
@@ -72,8 +72,8 @@ public sealed class PermissionsTests(SecuredServer secured)
     [Fact]
     public async Task A_hidden_resource_looks_like_a_missing_one_and_is_not_listed()
     {
-        string[] rights = ["All topic", "All group", "Alter cluster", "AlterConfigs cluster"];
-        await secured.Admin.Access.CreateRulesAsync(new Role("role-outside", rights, []).Rules);
+        string[] permissions = ["All topic", "All group", "Alter cluster", "AlterConfigs cluster"];
+        await secured.Admin.Access.CreateRulesAsync(new Role("role-outside", permissions, []).Rules);
         SampleRequests hidden = await CreateAsync("hidden");
         await using var admin = new AnyCaller(secured, "admin");
         await admin.AskAsync(KafkaApi.OffsetCommit, (hidden with { Group = "walked-both" }).Of(KafkaApi.OffsetCommit), 8);
@@ -185,7 +185,7 @@ public sealed class PermissionsTests(SecuredServer secured)
     private sealed record Role(string? User, string[] Allowed, string[] Denied)
     {
         public IEnumerable<AccessRule> Rules =>
-            Allowed.Select(RuleOf).Concat(Denied.Select(right => RuleOf(right) with { Permission = AccessPermission.Deny }));
+            Allowed.Select(RuleOf).Concat(Denied.Select(permission => RuleOf(permission) with { Permission = AccessPermission.Deny }));
 
         public bool Has(string need) => need.Split(' ') switch
         {
@@ -205,10 +205,10 @@ public sealed class PermissionsTests(SecuredServer secured)
             _ => ["All", operation],
         };
 
-        private AccessRule RuleOf(string right)
+        private AccessRule RuleOf(string permission)
         {
-            AccessResource kind = Enum.Parse<AccessResource>(right.Split(' ')[1], ignoreCase: true);
-            var rule = new AccessRule("User:" + User, Enum.Parse<AccessOperation>(right.Split(' ')[0]), kind, AccessRule.ClusterName);
+            AccessResource kind = Enum.Parse<AccessResource>(permission.Split(' ')[1], ignoreCase: true);
+            var rule = new AccessRule("User:" + User, Enum.Parse<AccessOperation>(permission.Split(' ')[0]), kind, AccessRule.ClusterName);
             return kind == AccessResource.Cluster ? rule : rule with { Name = "walked", Pattern = AccessPattern.Prefixed };
         }
     }

@@ -117,8 +117,8 @@ public sealed class QueueSecurityTests(SecuredServer secured)
         // The debt of 900 seconds also holds up a read of the small record alone.
         await Wait.UntilAsync(async () =>
         {
-            using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(2));
-            Task probe = client.ReadAsync(user, Position.At(1), Position.End, null, null, patience.Token).CountAsync().AsTask();
+            using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(2));
+            Task probe = client.ReadAsync(user, Position.At(1), Position.End, null, null, deadline.Token).CountAsync().AsTask();
             await probe.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             return probe.IsCanceled;
         });

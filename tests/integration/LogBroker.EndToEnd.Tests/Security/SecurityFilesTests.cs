@@ -71,10 +71,10 @@ public sealed class SecurityFilesTests : IDisposable
     [InlineData("--tls-dir ./good --auth:tokenkeys ./cut.key", "without Auth:TokenIssuer")]
     [InlineData("--tls-dir ./good --auth:tokenissuer https://login.example --auth:tokenkeys ./cut.key", "not a JSON Web Key Set")]
     [InlineData("--tls-dir ./good --auth:tokenissuer https://login.example --auth:tokenkeys http://login.example", "https")]
-    public void An_insecure_or_unworkable_configuration_is_refused(string flags, string said)
+    public void An_insecure_or_unworkable_configuration_is_refused(string flags, string expected)
     {
         Assert.Null(From(flags, out IReadOnlyList<ConfigError> faults));
-        Assert.Contains(said, Assert.Single(faults).ToString(), StringComparison.Ordinal);
+        Assert.Contains(expected, Assert.Single(faults).ToString(), StringComparison.Ordinal);
     }
 
     [Fact]

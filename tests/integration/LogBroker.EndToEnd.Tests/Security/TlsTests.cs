@@ -12,12 +12,12 @@ namespace LogBroker.EndToEnd.Tests;
 [Collection(SecuredDefinition.Name)]
 public sealed class TlsTests(SecuredServer secured)
 {
-    private static readonly string[] Doors = ["grpc", "kafka", "http"];
+    private static readonly string[] Listeners = ["grpc", "kafka", "http"];
 
     [Theory]
     [InlineData(SslProtocols.Tls12)]
     [InlineData(SslProtocols.Tls13)]
-    public Task Every_listener_supports_the_TLS_version(SslProtocols version) => Assert.AllAsync(Doors, async listener =>
+    public Task Every_listener_supports_the_TLS_version(SslProtocols version) => Assert.AllAsync(Listeners, async listener =>
     {
         SslClientAuthenticationOptions tls = secured.Tls();
         tls.EnabledSslProtocols = version;
@@ -60,7 +60,7 @@ public sealed class TlsTests(SecuredServer secured)
     }
 
     [Fact]
-    public Task Plaintext_on_a_TLS_port_is_reported() => Assert.AllAsync(Doors, async listener =>
+    public Task Plaintext_on_a_TLS_port_is_reported() => Assert.AllAsync(Listeners, async listener =>
     {
         await using NetworkStream stream = await SecuredServer.ConnectAsync(secured.Server.Ready.Fields[listener]);
         await stream.WriteAsync("GET / HTTP/1.1\r\n\r\n"u8.ToArray());
@@ -72,13 +72,13 @@ public sealed class TlsTests(SecuredServer secured)
     {
         await using ServerProcess plain = await ServerProcess.StartAsync();
         await Assert.AllAsync(
-            Doors, listener =>
+            Listeners, listener =>
                 Assert.ThrowsAsync<IOException>(() => SecuredServer.ConnectAsync(plain.Ready.Fields[listener], secured.Tls())));
         await Wait.UntilAsync(() => plain.ErrorLines.Count(line => line.Contains("speaks TLS", StringComparison.Ordinal)) == 3);
     }
 
     [Fact]
-    public Task An_unfinished_handshake_times_out_and_does_not_block_others() => Task.WhenAll(Doors.Select(async listener =>
+    public Task An_unfinished_handshake_times_out_and_does_not_block_others() => Task.WhenAll(Listeners.Select(async listener =>
     {
         await using NetworkStream stream = await SecuredServer.ConnectAsync(secured.Server.Ready.Fields[listener]);
         await stream.WriteAsync(new byte[] { 0x16, 0x03, 0x01, 0x02, 0x00, 0x01 });

@@ -15,23 +15,23 @@ public sealed class BadGroupTests(ServerFixture fixture) : IAsyncDisposable
         await _client.CreateTopicAsync("row37", 2);
         await _client.CreateTopicAsync("row37-other");
         await _client.ProduceAsync("row37", 0, "a", "b");
-        await PlaceAsync("g37");
+        await FindCoordinatorAsync("g37");
         using var first = await MemberStream.OpenAsync(_client, MemberStream.Open("g37", "first", "row37"));
         var assignment = await first.AssignmentAsync();
         int epoch = await first.HoldAsync(assignment);
         var commit = Commit(
             "g37", "first", epoch, ("row37", 0, 3), ("row37", 0, -1), ("row37-other", 0, 0), ("row37", 9, 0), ("nowhere", 0, 0));
-        var answered = (await _client.CallAsync(GroupMethods.CommitOffsets, commit)).Offsets;
-        var (reason, message) = TestClient.Explain(answered[0].Error);
+        var results = (await _client.CallAsync(GroupMethods.CommitOffsets, commit)).Offsets;
+        var (reason, message) = TestClient.Explain(results[0].Error);
         Assert.Equal("INVALID_ARGUMENT", reason);
         Assert.Contains("offset 3", message, StringComparison.Ordinal);
         Assert.Contains("2", message, StringComparison.Ordinal);
-        (reason, message) = TestClient.Explain(answered[1].Error);
+        (reason, message) = TestClient.Explain(results[1].Error);
         Assert.Equal("INVALID_ARGUMENT", reason);
         Assert.Contains("offset -1", message, StringComparison.Ordinal);
-        Assert.Equal("NOT_ASSIGNED", TestClient.Explain(answered[2].Error).Reason);
-        Assert.Equal("UNKNOWN_TOPIC_OR_PARTITION", TestClient.Explain(answered[3].Error).Reason);
-        Assert.Equal("UNKNOWN_TOPIC_OR_PARTITION", TestClient.Explain(answered[4].Error).Reason);
+        Assert.Equal("NOT_ASSIGNED", TestClient.Explain(results[2].Error).Reason);
+        Assert.Equal("UNKNOWN_TOPIC_OR_PARTITION", TestClient.Explain(results[3].Error).Reason);
+        Assert.Equal("UNKNOWN_TOPIC_OR_PARTITION", TestClient.Explain(results[4].Error).Reason);
         await NothingIsStoredAsync("g37");
     }
 
@@ -40,7 +40,7 @@ public sealed class BadGroupTests(ServerFixture fixture) : IAsyncDisposable
     {
         await _client.CreateTopicAsync("row38");
         await _client.ProduceAsync("row38", 0, "a");
-        await PlaceAsync("g38");
+        await FindCoordinatorAsync("g38");
         using var member = await MemberStream.OpenAsync(_client, MemberStream.Open("g38", "m", "row38"));
         int epoch = await member.HoldAsync(await member.AssignmentAsync());
         foreach (int other in (int[])[epoch - 1, epoch + 1, 0])
@@ -69,14 +69,14 @@ public sealed class BadGroupTests(ServerFixture fixture) : IAsyncDisposable
                 (await _client.RefusedAsync(GroupMethods.DescribeGroup, new DescribeGroupRequest { Group = id })).Reason);
         }
 
-        await PlaceAsync(new string('g', 1024));
+        await FindCoordinatorAsync(new string('g', 1024));
     }
 
     [Fact]
     public async Task Input40_session_timeouts_and_metadata_are_validated()
     {
         await _client.CreateTopicAsync("row40");
-        await PlaceAsync("g40");
+        await FindCoordinatorAsync("g40");
         foreach (int timeoutMs in (int[])[-1, 5_999, int.MaxValue])
         {
             var open = MemberStream.Open("g40", "m", "row40");
@@ -117,22 +117,22 @@ public sealed class BadGroupTests(ServerFixture fixture) : IAsyncDisposable
     {
         var topic = await _client.CreateTopicAsync("row41");
         await _client.ProduceAsync("row41", 0, "a");
-        await PlaceAsync("g41");
+        await FindCoordinatorAsync("g41");
         using var member = await MemberStream.OpenAsync(_client, MemberStream.Open("g41", "m", "row41"));
         int epoch = await member.HoldAsync(await member.AssignmentAsync());
         await _client.CallAsync(TopicMethods.DeleteTopic, new DeleteTopicRequest { Name = "row41", TopicId = topic.TopicId });
         // The member is notified, and its commits for the topic are refused. The group continues.
-        JoinResponse told;
+        JoinResponse received;
         do
         {
-            told = await member.NextAsync();
+            received = await member.NextAsync();
         }
-        while (told.Assignment is null);
-        Assert.Empty(told.Assignment.Partitions);
-        var late = Commit("g41", "m", told.Assignment.MemberEpoch, ("row41", 0, 1));
+        while (received.Assignment is null);
+        Assert.Empty(received.Assignment.Partitions);
+        var late = Commit("g41", "m", received.Assignment.MemberEpoch, ("row41", 0, 1));
         Assert.Equal("UNKNOWN_TOPIC_OR_PARTITION",
             TestClient.Explain((await _client.CallAsync(GroupMethods.CommitOffsets, late)).Offsets[0].Error).Reason);
-        Assert.True(told.Assignment.MemberEpoch >= epoch);
+        Assert.True(received.Assignment.MemberEpoch >= epoch);
     }
 
     public ValueTask DisposeAsync() => _client.DisposeAsync();
@@ -149,7 +149,7 @@ public sealed class BadGroupTests(ServerFixture fixture) : IAsyncDisposable
         return commit;
     }
 
-    private Task PlaceAsync(string group) =>
+    private Task FindCoordinatorAsync(string group) =>
         _client.CallAsync(GroupMethods.FindCoordinator, new FindCoordinatorRequest { Group = group });
 
     private async Task<(StatusCode Code, string Reason, string Message)> JoinRefusedAsync(JoinRequest first)

@@ -21,11 +21,11 @@ public sealed class BadTopicTests(ServerFixture fixture) : IAsyncDisposable
     [InlineData("a\nb", "\\u000A")]
     [InlineData("\u0442opic", "\\u0442")]
     [InlineData("a\u202Eb", "\\u202E")]
-    public async Task Input1_2_3_5_invalid_topic_names_are_refused(string name, string said)
+    public async Task Input1_2_3_5_invalid_topic_names_are_refused(string name, string expected)
     {
         var (code, reason, message) = await _client.RefusedAsync(TopicMethods.CreateTopic, new CreateTopicRequest { Name = name });
         Assert.Equal((StatusCode.InvalidArgument, "INVALID_TOPIC"), (code, reason));
-        Assert.Contains(said, message, StringComparison.Ordinal);
+        Assert.Contains(expected, message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -106,13 +106,13 @@ public sealed class ConfigurationTests
     [InlineData("{ \"Listen\": ", "is not valid JSON at line 1")]
     [InlineData("[]", "is neither text, number nor true/false")]
     [InlineData("{ \"Node\": { \"Id\": 1, \"Id\": 2 } }", "is not valid JSON")]
-    public void Input50_files_that_are_not_a_configuration_are_refused(string content, string said)
+    public void Input50_files_that_are_not_a_configuration_are_refused(string content, string expectedText)
     {
         using var directory = new TestDirectory();
         string file = directory.File("broker.json");
         File.WriteAllText(file, content);
         Assert.Null(ConfigLoader.Load(file, NoVariables, [], out var faults));
-        Assert.Contains(said, Assert.Single(faults).ToString(), StringComparison.Ordinal);
+        Assert.Contains(expectedText, Assert.Single(faults).ToString(), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -129,11 +129,11 @@ public sealed class ConfigurationTests
     [InlineData("Listen:Grpc", "no-such-host.invalid:7070", "cannot resolve")]
     [InlineData("Groups:SessionTimeout", "5s", "not between Groups:MinTimeout and Groups:MaxTimeout")]
     [InlineData("Groups:MaxTimeout", "4min", "Groups:RebalanceTimeout")]
-    public void Values_that_do_not_fit_together_are_refused(string key, string text, string said)
+    public void Values_that_do_not_fit_together_are_refused(string key, string text, string expectedText)
     {
         var config = ConfigLoader.Load(null, NoVariables, [new RawConfigValue(key, text, ConfigOrigin.Flag, "flag --x")], out _);
         Assert.Null(BrokerOptions.From(config!, null, out var faults));
-        Assert.Contains(faults, fault => fault.ToString().Contains(said, StringComparison.Ordinal));
+        Assert.Contains(faults, fault => fault.ToString().Contains(expectedText, StringComparison.Ordinal));
     }
 
     [Fact]

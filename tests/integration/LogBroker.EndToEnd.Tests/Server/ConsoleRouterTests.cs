@@ -36,8 +36,8 @@ public sealed class ConsoleRouterTests(ServerFixture fixture)
     [InlineData("/console/assets/missing.js", "", 404, "")]
     public async Task A_request_is_allowed_or_refused_by_its_headers(string path, string headers, int status, string text)
     {
-        (int told, string body) = await GetAsync(fixture.Server, path, headers);
-        Assert.Equal(status, told);
+        (int returned, string body) = await GetAsync(fixture.Server, path, headers);
+        Assert.Equal(status, returned);
         Assert.Contains(text, body, StringComparison.Ordinal);
     }
 
@@ -110,16 +110,16 @@ public sealed class ConsoleRouterTests(ServerFixture fixture)
     [InlineData("127.0.0.1:7080", null, "at http://127.0.0.1:7080")]
     [InlineData("0.0.0.0:7080", null, "off, because")]
     [InlineData("0.0.0.0:7080", "true", "at http://broker.example:7080")]
-    public void Beyond_loopback_a_console_without_authentication_must_be_enabled_explicitly(string http, string? enabled, string said)
+    public void Beyond_loopback_a_console_without_authentication_must_be_enabled_explicitly(string http, string? enabled, string expected)
     {
         RawConfigValue Flag(string key, string text) => new(key, text, LogBroker.Server.Configuration.ConfigOrigin.Flag, "a flag");
-        RawConfigValue[] asked = enabled is null ? [] : [Flag("Console:Enabled", enabled)];
-        RawConfigValue[] flags = [Flag("Listen:Http", http), Flag("Listen:Insecure", "true"), .. asked];
+        RawConfigValue[] requested = enabled is null ? [] : [Flag("Console:Enabled", enabled)];
+        RawConfigValue[] flags = [Flag("Listen:Http", http), Flag("Listen:Insecure", "true"), .. requested];
         BrokerOptions options = BrokerOptions.From(ConfigLoader.Load(null, new Dictionary<string, string>(), flags, out _)!, null, out _)!;
 
-        Assert.Equal(said.StartsWith("at", StringComparison.Ordinal), ConsoleRouter.IsOn(options));
+        Assert.Equal(expected.StartsWith("at", StringComparison.Ordinal), ConsoleRouter.IsOn(options));
         Assert.StartsWith(
-            said, ConsoleRouter.DescribeUrl(options, "broker.example:7070", options.HttpEndPoints[0]), StringComparison.Ordinal);
+            expected, ConsoleRouter.DescribeUrl(options, "broker.example:7070", options.HttpEndPoints[0]), StringComparison.Ordinal);
     }
 
     private static async Task<(int Status, string Body)> GetAsync(ServerProcess server, string path, string headers)

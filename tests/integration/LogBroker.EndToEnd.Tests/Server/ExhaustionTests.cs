@@ -81,7 +81,7 @@ public sealed class ExhaustionTests
             await LimitAsync(open);
             sockets.Add(new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp));
             await sockets[^1].ConnectAsync(IPEndPoint.Parse(server.GrpcAddress));
-            await AssertComesToRestAsync(server.ProcessId);
+            await AssertBecomesIdleAsync(server.ProcessId);
         }
         finally
         {
@@ -256,7 +256,7 @@ public sealed class ExhaustionTests
     /// <summary>
     /// Waits until CPU usage drops. A new server is busy with JIT compilation for a while, but one that spins stays busy.
     /// </summary>
-    private static async Task AssertComesToRestAsync(int processId)
+    private static async Task AssertBecomesIdleAsync(int processId)
     {
         using var process = Process.GetProcessById(processId);
         var used = TimeSpan.MaxValue;

@@ -43,11 +43,11 @@ public sealed class HealthAndMetricsTests(ServerFixture fixture) : IClassFixture
     [InlineData("/healthz/live", "live")]
     [InlineData("/healthz/ready", "ready")]
     [InlineData("/healthz/startup", "100%")]
-    public async Task Probes_of_a_healthy_broker_return_OK(string path, string said)
+    public async Task Probes_of_a_healthy_broker_return_OK(string path, string expected)
     {
         using var response = await _http.GetAsync(fixture.Server.HttpUri(path));
         Assert.Equal(HttpStatusCode.OK, response.StatusCode);
-        Assert.Contains(said, await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.Contains(expected, await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
     }
 
     [Fact]

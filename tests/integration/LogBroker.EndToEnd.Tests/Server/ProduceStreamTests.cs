@@ -12,7 +12,7 @@ public sealed class ProduceStreamTests
     public async Task A_client_that_does_not_read_its_acks_gets_backpressure()
     {
         var limits = new StreamLimits(2, 1024, TimeSpan.FromHours(1), TimeSpan.FromSeconds(1), TimeProvider.System);
-        using var stream = new ProduceStream(null!, limits, new AuthorizedCall(OpenGate.Caller(), ""));
+        using var stream = new ProduceStream(null!, limits, new AuthorizedCall(NoAuth.Caller(), ""));
         await stream.SubmitAsync(RefusedBatch(1), TestContext.Current.CancellationToken);
         await stream.SubmitAsync(RefusedBatch(2), TestContext.Current.CancellationToken);
         Task third = stream.SubmitAsync(RefusedBatch(3), TestContext.Current.CancellationToken).AsTask();

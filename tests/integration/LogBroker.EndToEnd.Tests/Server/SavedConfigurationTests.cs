@@ -31,10 +31,10 @@ public sealed class SavedConfigurationTests
     [InlineData("{ \u201cNode\u201d: {} }", "quotation mark")]
     [InlineData("{}\ufeff{}", "files were joined")]
     [InlineData("\ufeff\r\n", "is empty")]
-    public void InvisibleCharactersAreNamedInTheError(string content, string said)
+    public void InvisibleCharactersAreNamedInTheError(string content, string expected)
     {
         Load(Encoding.UTF8.GetBytes(content), out var faults);
-        Assert.Contains(said, Assert.Single(faults).ToString(), StringComparison.Ordinal);
+        Assert.Contains(expected, Assert.Single(faults).ToString(), StringComparison.Ordinal);
     }
 
     [Fact]

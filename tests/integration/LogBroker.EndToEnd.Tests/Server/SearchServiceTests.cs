@@ -74,9 +74,9 @@ public sealed class SearchServiceTests(ServerFixture fixture)
     [Fact]
     public async Task A_leader_that_does_not_know_its_high_watermark_yet_does_not_end_a_search()
     {
-        var asked = new SearchPartition { FromOffset = 900, UntilOffset = 1000 };
+        var requested = new SearchPartition { FromOffset = 900, UntilOffset = 1000 };
         var request = new SearchRequest { Topic = "t" };
-        var search = new PartitionSearch(DispatchProxy.Create<IBroker, NewLeader>(), request, SearchPlan.Of(request).Value, asked);
+        var search = new PartitionSearch(DispatchProxy.Create<IBroker, NewLeader>(), request, SearchPlan.Of(request).Value, requested);
         Assert.Null(await search.ReadAsync(1024, CancellationToken.None));
 
         SearchResponse news = search.TakePending();

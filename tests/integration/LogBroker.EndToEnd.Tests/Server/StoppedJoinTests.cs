@@ -11,7 +11,7 @@ namespace LogBroker.EndToEnd.Tests;
 /// </summary>
 public sealed class StoppedJoinTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(60);
 
     [Fact]
     public async Task A_write_in_progress_completes_before_GoAway_is_sent()
@@ -25,13 +25,13 @@ public sealed class StoppedJoinTests
             return new NoMembership();
         });
         sink!.Alive(3);
-        var token = await member.Writing.WaitAsync(Patience, TestContext.Current.CancellationToken);
+        var token = await member.Writing.WaitAsync(WaitLimit, TestContext.Current.CancellationToken);
         await stopping.CancelAsync();
         Assert.False(token.IsCancellationRequested);
         member.Written.SetResult();
-        await running.WaitAsync(Patience, TestContext.Current.CancellationToken);
-        Assert.Equal(3, member.Heard[0].Heartbeat.MemberEpoch);
-        Assert.NotNull(member.Heard[1].GoAway);
+        await running.WaitAsync(WaitLimit, TestContext.Current.CancellationToken);
+        Assert.Equal(3, member.Received[0].Heartbeat.MemberEpoch);
+        Assert.NotNull(member.Received[1].GoAway);
     }
 
     private sealed class NoMembership : IMembership
@@ -54,7 +54,7 @@ public sealed class StoppedJoinTests
 
         public TaskCompletionSource Written { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public List<JoinResponse> Heard { get; } = [];
+        public List<JoinResponse> Received { get; } = [];
 
         public JoinRequest Current => throw new InvalidOperationException("nothing was said");
 
@@ -72,7 +72,7 @@ public sealed class StoppedJoinTests
         {
             _writing.TrySetResult(cancellationToken);
             await Written.Task.WaitAsync(cancellationToken);
-            Heard.Add(message);
+            Received.Add(message);
         }
     }
 

@@ -157,7 +157,7 @@ internal sealed class StubNode : IAsyncDisposable
         _server = new GrpcServer(
             new()
             {
-                ConfigureListener = listen => OpenGate.Gate.SecurePort(listen, ListenerKind.Grpc),
+                ConfigureListener = listen => NoAuth.Authenticator.SecurePort(listen, ListenerKind.Grpc),
                 Admit = (context, method) => AuthorizedCall.AdmitAsync(context, method, Broker),
             },
             services);

@@ -18,7 +18,7 @@ internal sealed class StubCluster : IAsyncDisposable
     public List<StubNode> Nodes { get; } = [];
 
     /// <summary>If false, refusals have the leader's id but not its address.</summary>
-    public bool TellsAddresses { get; set; } = true;
+    public bool ReportsAddresses { get; set; } = true;
 
     /// <summary>The leader of a partition of orders; 0 for none.</summary>
     public int this[int partition]
@@ -148,7 +148,7 @@ internal sealed class StubCluster : IAsyncDisposable
     private BrokerError NotLeader(int leader)
     {
         var facts = new Dictionary<string, string> { ["leaderNodeId"] = $"{leader}", ["leaderEpoch"] = "3" };
-        if (TellsAddresses && leader != 0)
+        if (ReportsAddresses && leader != 0)
         {
             facts["leaderAddress"] = Nodes[leader - 1].Address;
         }

@@ -81,9 +81,9 @@ public sealed class TableServiceTests
         await using var client = new TestClient(server);
         var expected = Enumerable.Range(0, records).Where(i => i % 3 != 0 || i % 2 != 0)
             .ToDictionary(i => $"k{i:0000}", i => i % 3 == 0 ? $"w{i}" : $"v{i}");
-        var ask = new TableGetRequest { Topic = "t", Linearizable = true };
-        ask.Keys.AddRange(Enumerable.Range(records - 1_000, 1_000).Select(i => ByteString.CopyFromUtf8($"k{i:0000}")));
-        var response = await client.CallAsync(TableMethods.Get, ask);
+        var query = new TableGetRequest { Topic = "t", Linearizable = true };
+        query.Keys.AddRange(Enumerable.Range(records - 1_000, 1_000).Select(i => ByteString.CopyFromUtf8($"k{i:0000}")));
+        var response = await client.CallAsync(TableMethods.Get, query);
         Assert.Equal(1_000, response.Entries.Count);
         Assert.All(response.Entries, e => Assert.Equal(
             expected.GetValueOrDefault(e.Key.ToStringUtf8()), e.Found ? e.Value.ToStringUtf8() : null));

@@ -112,8 +112,8 @@ public sealed class SdkStreamTests(ServerFixture fixture)
 
         var small = new ReadOptions { PrefetchBytes = 64 * 1024, FetchMaxBytes = 1024 };
         await using Consumer consumer = client.CreateConsumer(new ConsumerOptions { GroupId = _topic, Topics = [_topic], Read = small });
-        using var patience = new CancellationTokenSource(TestClient.CallTime);
-        await using var records = consumer.ConsumeAsync(patience.Token).GetAsyncEnumerator();
+        using var deadline = new CancellationTokenSource(TestClient.CallTime);
+        await using var records = consumer.ConsumeAsync(deadline.Token).GetAsyncEnumerator();
         for (int i = 0; i < 50; i++)
         {
             Assert.True(await records.MoveNextAsync());

@@ -23,12 +23,12 @@ public sealed class ActivityTests(Chromium browser)
         await Expect(tab.Page.Locator(".flow a", new() { HasText = "send-email" })).ToContainTextAsync("reads emails");
         await Expect(tab.Page.Locator(".plot canvas")).ToHaveCountAsync(6);
         await Expect(Legend(tab, "Produce latency", "mean")).ToHaveTextAsync(new Regex(@"\d m?s"));
-        await LookAndAuditAsync(tab, "first-page");
+        await CheckLayoutAndAuditAsync(tab, "first-page");
 
         await tab.Link("billing").ClickAsync();
         await tab.SeesAsync("It has 2 members for 6 partitions, so more members would help");
         await Expect(Legend(tab, "Records per second", "in")).ToHaveTextAsync(new Regex(@"^[1-9]\d\d$"));
-        await LookAndAuditAsync(tab, "group-behind");
+        await CheckLayoutAndAuditAsync(tab, "group-behind");
         await tab.Button("12 minutes").ClickAsync();
         await Expect(tab.Button("12 minutes")).ToHaveAttributeAsync("aria-pressed", "true");
         Assert.EndsWith("&range=long", tab.Page.Url, StringComparison.Ordinal);
@@ -36,25 +36,25 @@ public sealed class ActivityTests(Chromium browser)
         await tab.Page.GotoAsync("/console/groups");
         await Expect(tab.Page.Locator("tbody tr").First).ToContainTextAsync(new Regex("^billing.*Grows by"));
         await Expect(tab.TableRow("billing").Locator(".sparkline .line")).ToHaveAttributeAsync("d", new Regex("^M.*L"));
-        await LookAndAuditAsync(tab, "groups-busy");
+        await CheckLayoutAndAuditAsync(tab, "groups-busy");
 
         await tab.TableRow("billing").GetByText("orders").ClickAsync();
         await Expect(tab.TableRow("checkout")).ToContainTextAsync(new Regex(@"logbroker-dotnet \d.*[1-9]\d\d/s"));
         await Expect(tab.Field("Table of groups and queues").Locator("td.name a")).ToHaveCountAsync(3);
-        await LookAndAuditAsync(tab, "topic-overview");
+        await CheckLayoutAndAuditAsync(tab, "topic-overview");
 
         await tab.Link("checkout").ClickAsync();
         await Expect(tab.TableRow("emails, orders")).ToContainTextAsync("gRPC");
         await tab.Field("Filter connections").FillAsync("");
         await Expect(tab.TableRow("mailer").Filter(new() { HasText = "emails" })).ToContainTextAsync(new Regex(@"\d/s"));
-        await LookAndAuditAsync(tab, "connections");
+        await CheckLayoutAndAuditAsync(tab, "connections");
 
         await tab.Link("Node 1").First.ClickAsync();
         await Expect(Legend(tab, "Free disk space", "free")).ToContainTextAsync("iB");
-        await LookAndAuditAsync(tab, "node");
+        await CheckLayoutAndAuditAsync(tab, "node");
         await tab.Link("Topics").ClickAsync();
         await Expect(tab.TableRow("page-views").Locator(".sparkline .line")).ToHaveAttributeAsync("d", new Regex("^M.*L"));
-        await LookAndAuditAsync(tab, "topics-busy");
+        await CheckLayoutAndAuditAsync(tab, "topics-busy");
     }
 
     [HeavyFact]
@@ -65,16 +65,16 @@ public sealed class ActivityTests(Chromium browser)
         await using ServerProcess server = await ServerProcess.StartAsync(arguments: QuickSamples);
         await using Tab tab = await browser.OpenAsync("http://" + server.HttpAddress, "/console/connections");
         await tab.SeesAsync("No client is connected");
-        await tab.LookAsync("connections-empty");
+        await tab.CheckLayoutAsync("connections-empty");
         await tab.Link("The first page").ClickAsync();
         await tab.SeesAsync($"bootstrap.servers={server.KafkaAddress}");
         await tab.SeesAsync($"logbroker -s {server.GrpcAddress} produce orders");
-        await LookAndAuditAsync(tab, "first-page-empty");
+        await CheckLayoutAndAuditAsync(tab, "first-page-empty");
         await tab.Button("Create the first topic").ClickAsync();
         await tab.EnterAsync("Name", "first");
         await tab.Link("Overview").ClickAsync();
         await tab.SeesAsync("No group or queue reads this topic");
-        await LookAndAuditAsync(tab, "topic-overview-empty");
+        await CheckLayoutAndAuditAsync(tab, "topic-overview-empty");
 
         await using (var client = new LogBrokerClient(new LogBrokerClientOptions { Servers = server.GrpcAddress, ClientId = Name }))
         {
@@ -87,7 +87,7 @@ public sealed class ActivityTests(Chromium browser)
         await tab.Link("Cluster").ClickAsync();
         await tab.SeesAsync($"The group {Shown} has stalled with a lag of 9 records");
         await Expect(tab.Page.Locator(".flow .label")).ToHaveTextAsync([Shown, "first", Shown]);
-        await tab.LookAsync("first-page-stalled");
+        await tab.CheckLayoutAsync("first-page-stalled");
         await tab.Link(Shown).ClickAsync();
         await tab.SeesAsync("It has no members. Start its consumers");
         Assert.DoesNotContain('\u202E', await tab.Page.Locator("body").InnerTextAsync());
@@ -154,7 +154,7 @@ public sealed class ActivityTests(Chromium browser)
         await Expect(tab.Page.Locator(".flow .label")).ToHaveTextAsync(["orders", "audit"]);
         await Expect(Legend(tab, "Lag of groups", "lag")).ToHaveTextAsync("1");
         await tab.SeesAsync("security.protocol=SASL_SSL");
-        await LookAndAuditAsync(tab, "first-page-restricted");
+        await CheckLayoutAndAuditAsync(tab, "first-page-restricted");
         await tab.Link("Connections").ClickAsync();
         await tab.SeesAsync("You see only your own connections");
         await tab.Field("Include the console").CheckAsync();
@@ -183,9 +183,9 @@ public sealed class ActivityTests(Chromium browser)
     private static Microsoft.Playwright.ILocator Legend(Tab tab, string chart, string line) =>
         tab.Page.Locator(".chart", new() { HasText = chart }).Locator($".legend .{line} dd");
 
-    private static async Task LookAndAuditAsync(Tab tab, string name)
+    private static async Task CheckLayoutAndAuditAsync(Tab tab, string name)
     {
-        await tab.LookAsync(name);
+        await tab.CheckLayoutAsync(name);
         await tab.AuditAsync();
     }
 }

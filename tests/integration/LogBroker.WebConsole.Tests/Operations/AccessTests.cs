@@ -16,7 +16,7 @@ public sealed class AccessTests(Chromium browser, SecuredCluster cluster)
     {
         await using TwoUsers users = await TwoUsers.OpenAsync(browser, cluster, "/console/access");
         await Expect(users.Admin.TableRow("admin")).ToContainTextAsync("super user");
-        await users.Admin.LookAsync("users");
+        await users.Admin.CheckLayoutAsync("users");
         await users.Admin.AuditAsync();
         await users.DoAsync(
             async tab =>
@@ -35,7 +35,7 @@ public sealed class AccessTests(Chromium browser, SecuredCluster cluster)
                 await tab.Button("New ACL").ClickAsync();
                 await tab.Button("For a consumer").ClickAsync();
                 await tab.Field("Consumer group").FillAsync("till");
-                await tab.LookAsync("new-acl");
+                await tab.CheckLayoutAsync("new-acl");
                 await tab.AuditAsync();
                 await tab.EnterAsync("Name", "sales*");
                 await tab.SeesAsync("would match nothing");
@@ -45,7 +45,7 @@ public sealed class AccessTests(Chromium browser, SecuredCluster cluster)
 
         await users.GoAsync("/console/acls?filter=shop");
         await Expect(users.Admin.TableRow("")).ToHaveCountAsync(3);
-        await users.Admin.LookAsync("acls");
+        await users.Admin.CheckLayoutAsync("acls");
         await users.Admin.AuditAsync();
         await users.DoAsync(
             async tab =>
@@ -106,7 +106,7 @@ public sealed class AccessTests(Chromium browser, SecuredCluster cluster)
             Assert.Equal(isAllowed ? ErrorCode.UnknownTopicOrPartition : ErrorCode.NotAuthorized, failure.Reason);
         }
 
-        await tab.LookAsync("user");
+        await tab.CheckLayoutAsync("user");
         await tab.AuditAsync();
     }
 
@@ -124,11 +124,11 @@ public sealed class AccessTests(Chromium browser, SecuredCluster cluster)
                 await tab.Field("Client id").FillAsync("*");
                 await tab.EnterAsync("Produce rate", "fast");
                 await tab.SeesAsync("is not a number above 0");
-                await tab.LookAsync("new-quota");
+                await tab.CheckLayoutAsync("new-quota");
                 await tab.EnterAsync("Produce rate", "1234567");
             },
             "Set limits of user importer with each client id?", "Set limits", Missing, "set quota producer_byte_rate=1234567");
-        await users.Admin.LookAsync("quotas");
+        await users.Admin.CheckLayoutAsync("quotas");
         await users.Admin.AuditAsync();
         await users.DoAsync(
             async tab =>

@@ -18,7 +18,7 @@ public sealed class OperationTests(Chromium browser, SecuredCluster cluster)
             tab => PlanAsync(tab, "Add partitions…", "New total", "3"),
             "Go from 2 to 3 partitions?", "Add partitions", "Alter topic", "gave topic invoices 3 partitions");
         await Expect(users.Admin.TableRow("Online")).ToHaveCountAsync(3);
-        await users.Admin.LookAsync("partition-actions");
+        await users.Admin.CheckLayoutAsync("partition-actions");
 
         await users.DoAsync(
             tab => PlanAsync(tab, "Purge…", "Delete the records before", "4", "Partition 1"),
@@ -72,7 +72,7 @@ public sealed class OperationTests(Chromium browser, SecuredCluster cluster)
         int to = (from % 3) + 1;
         await using TwoUsers users = await TwoUsers.OpenAsync(browser, cluster, "/console/reassignments");
         await users.Admin.SeesAsync("No partition is moving");
-        await users.Admin.LookAsync("reassignments-none");
+        await users.Admin.CheckLayoutAsync("reassignments-none");
         await users.DoAsync(
             tab => PlanAsync(tab, "Throttle…", "Copy rate of each node", "64 KiB/s"),
             "from no limit to 64 KiB/s", "Set the throttle", "AlterConfigs the cluster", "throttled moves to 65536");
@@ -87,7 +87,7 @@ public sealed class OperationTests(Chromium browser, SecuredCluster cluster)
         await users.DoAsync(
             PlanMoveAsync, "Move 1 partition, and copy", "Start moving", "Alter the cluster", $"reassigned photos/0 to {to}");
         await Expect(users.Admin.Field("Progress of photos/0")).ToBeVisibleAsync();
-        await users.Admin.LookAsync("reassignments");
+        await users.Admin.CheckLayoutAsync("reassignments");
         await users.Admin.AuditAsync();
         await users.DoAsync(
             tab => tab.Button("Cancel photos/0").ClickAsync(),
@@ -120,11 +120,11 @@ public sealed class OperationTests(Chromium browser, SecuredCluster cluster)
         await open.EnqueueAsync("ledger", Shop.Order(1) with { Partition = 1 }, Cancellation);
         await open.FlushAsync(Cancellation);
         await Expect(users.Admin.TableRow("<b>pay\\u202e-1")).ToContainTextAsync("ledger");
-        await users.Admin.LookAsync("transactions");
+        await users.Admin.CheckLayoutAsync("transactions");
         await users.Admin.AuditAsync();
         await users.Admin.Link("<b>pay\\u202e-1").ClickAsync();
         await Expect(users.Admin.Link("ledger/1")).ToBeVisibleAsync();
-        await users.Admin.LookAsync("transaction");
+        await users.Admin.CheckLayoutAsync("transaction");
         await users.Admin.AuditAsync();
 
         await users.DoAsync(
@@ -158,19 +158,19 @@ public sealed class OperationTests(Chromium browser, SecuredCluster cluster)
         Tab admin = users.Admin;
         await admin.Link("billing").ClickAsync();
         await Expect(admin.Link("orders/1 at 3")).ToBeVisibleAsync();
-        await admin.LookAsync("group-dead-letters");
+        await admin.CheckLayoutAsync("group-dead-letters");
         await admin.AuditAsync();
         await admin.Link("orders/1 at 3").ClickAsync();
         await Expect(admin.Page.Locator(".reason")).ToHaveTextAsync("The card of <b>A-4707</b> has expired");
         await Expect(admin.Field("Stack trace")).ToContainTextAsync("at LogBroker.WebConsole.Tests.OperationTests");
         Assert.InRange((await admin.Field("Stack trace").BoundingBoxAsync())!.Width, 950, 1280);
-        await admin.LookAsync("dead-letter");
+        await admin.CheckLayoutAsync("dead-letter");
         await admin.AuditAsync();
         await admin.Link("the original, orders/1 at 3").ClickAsync();
         await admin.SeesAsync("Partition 1, offset 3");
 
         await users.GoAsync("/console/topics/orders.dead/records?open=0-0");
-        await admin.LookAsync("dead-letter-topic");
+        await admin.CheckLayoutAsync("dead-letter-topic");
         await users.DoAsync(
             tab => tab.Button("Replay for its group…").ClickAsync(), "Replay 1 dead letter for billing?", "Replay", "Read group", null);
         await admin.SeesAsync("Replayed 1 dead letter");
@@ -209,7 +209,7 @@ public sealed class OperationTests(Chromium browser, SecuredCluster cluster)
         {
             await admin.Link("Transactions").ClickAsync();
             await admin.SeesAsync("Transactions can be listed only while every node responds");
-            await admin.LookAsync("transactions-node-down");
+            await admin.CheckLayoutAsync("transactions-node-down");
             await admin.Link("Access").ClickAsync();
             await Expect(admin.TableRow("viewer")).ToBeVisibleAsync();
         });

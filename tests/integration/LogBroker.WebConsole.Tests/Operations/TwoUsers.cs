@@ -16,7 +16,7 @@ public sealed class TwoUsers(SecuredCluster cluster, Tab viewer, Tab admin) : IA
     public Task GoAsync(string path) => Task.WhenAll(viewer.Page.GotoAsync(path), admin.Page.GotoAsync(path));
 
     /// <summary>
-    /// Does an operation as both users. The viewer must be refused, with the plan or at its confirmation. The administrator's plan must change
+    /// Runs an operation as both users. The viewer must be refused at the plan or its confirmation. The administrator's plan must change
     /// nothing until it is confirmed.
     /// </summary>
     /// <param name="open">Leads to the plan.</param>
@@ -42,7 +42,7 @@ public sealed class TwoUsers(SecuredCluster cluster, Tab viewer, Tab admin) : IA
         bool IsAudited() => cluster.Audited("admin", "changed").Any(detail => detail.Contains(audited!, StringComparison.Ordinal));
         await open(admin);
         await Expect(admin.Page.Locator("dialog")).ToContainTextAsync(plan);
-        await admin.LookAsync("plan-" + string.Concat(plan.Where(char.IsAsciiLetter).Take(24)));
+        await admin.CheckLayoutAsync("plan-" + string.Concat(plan.Where(char.IsAsciiLetter).Take(24)));
         Assert.False(audited is not null && IsAudited());
         await admin.Button(verb).ClickAsync();
         await Expect(admin.Page.Locator("dialog")).ToHaveCountAsync(0);

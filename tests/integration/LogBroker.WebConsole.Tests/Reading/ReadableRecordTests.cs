@@ -23,14 +23,14 @@ public sealed class ReadableRecordTests(Chromium browser, Shop shop)
         await tab.Field("Value").GetByText("\"sku\"").ClickAsync();
         await Expect(Cells(tab, 1)).ToHaveTextAsync(["A-4938", "web", "MUG-146"]);
         await Expect(tab.Field("Value")).ToContainTextAsync("A-4938");
-        await tab.LookAsync("columns");
+        await tab.CheckLayoutAsync("columns");
         await tab.AuditAsync();
 
         await tab.EnterAsync(Search, "value.status = refunded and value.total > 150");
         await Expect(tab.Page.Locator(".titles .cell")).ToHaveTextAsync(["status", "total", "id", "header.source", "items.sku"]);
         await tab.Rows.First.ClickAsync();
         await Expect(tab.Page).ToHaveURLAsync(new Regex("open="));
-        await tab.LookAsync("searched-columns");
+        await tab.CheckLayoutAsync("searched-columns");
         await using Tab other = await browser.OpenAsync(site, tab.Page.Url);
         await Expect(other.Page.Locator("[open] .cell")).ToHaveTextAsync(await Cells(tab, 0).AllTextContentsAsync());
 
@@ -127,7 +127,7 @@ public sealed class ReadableRecordTests(Chromium browser, Shop shop)
         await Expect(tab.Rows.Locator(".value")).ToHaveTextAsync(["upper"]);
         await tab.Link("Table").ClickAsync();
         await Expect(tab.Rows).ToHaveCountAsync(6);
-        await tab.LookAsync("binary-keys");
+        await tab.CheckLayoutAsync("binary-keys");
         await tab.Field("Key type").SelectOptionAsync("int");
         await tab.EnterAsync("Key or key prefix", "9007199254740993");
         await tab.SeesAsync("is not an int, from -2147483648");
@@ -144,7 +144,7 @@ public sealed class ReadableRecordTests(Chromium browser, Shop shop)
         await Shop.WriteAsync(shop.Client, "checkouts", 2, Enumerable.Range(10, 80).Select(Shop.Order));
         await tab.SeesAsync("2 matches in 80 new records");
         await Expect(tab.Rows.Locator(".cell")).ToHaveTextAsync(["refunded", "refunded"]);
-        await tab.LookAsync("filtered-tail");
+        await tab.CheckLayoutAsync("filtered-tail");
 
         await Shop.WriteAsync(shop.Client, "checkouts", 2, Enumerable.Repeat(Shop.Order(7), 50_000));
         await Wait.UntilAsync(async () =>

@@ -6,7 +6,7 @@ namespace LogBroker.EndToEnd.Tests;
 /// <summary>The administrative client of Confluent.Kafka against a real logbrokerd.</summary>
 public sealed class AdminClientTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(30);
 
     [Fact]
     public async Task A_topic_is_created_described_changed_grown_and_deleted()
@@ -27,7 +27,7 @@ public sealed class AdminClientTests
             () => admin.CreateTopicsAsync([new TopicSpecification { Name = "orders" }]));
         Assert.Equal(ErrorCode.TopicAlreadyExists, exists.Results[0].Error.Code);
 
-        Confluent.Kafka.Metadata metadata = admin.GetMetadata(Patience);
+        Confluent.Kafka.Metadata metadata = admin.GetMetadata(WaitLimit);
         Assert.Equal(["__canary", "orders"], metadata.Topics.Select(t => t.Topic).Order(StringComparer.Ordinal));
         Assert.Equal(server.Ready.Kafka, $"{metadata.Brokers[0].Host}:{metadata.Brokers[0].Port}");
         DescribeTopicsResult described = await admin.DescribeTopicsAsync(TopicCollection.OfTopicNames(["orders"]));
@@ -49,8 +49,8 @@ public sealed class AdminClientTests
         Assert.True(config["segment.bytes"].IsDefault);
 
         await admin.CreatePartitionsAsync([new PartitionsSpecification { Topic = "orders", IncreaseTo = 5 }]);
-        Assert.Equal(5, admin.GetMetadata("orders", Patience).Topics[0].Partitions.Count);
+        Assert.Equal(5, admin.GetMetadata("orders", WaitLimit).Topics[0].Partitions.Count);
         await admin.DeleteTopicsAsync(["orders", "__canary"]);
-        Assert.Empty(admin.GetMetadata(Patience).Topics);
+        Assert.Empty(admin.GetMetadata(WaitLimit).Topics);
     }
 }

@@ -18,12 +18,12 @@ internal sealed class AdminListener : IAsyncDisposable
     public const string Address = "broker.example:9092";
 
     private readonly Dictionary<KafkaApi, IKafkaHandler> _handlers;
-    private readonly KafkaClient _client = new(OpenGate.Visit(), null, new NameCache(100));
+    private readonly KafkaClient _client = new(NoAuth.Connection(), null, new NameCache(100));
 
     private AdminListener(Broker broker, EffectiveConfig config)
     {
         Broker = broker;
-        _handlers = KafkaHandlers.Of(new KafkaHandlerSettings { Broker = broker, Config = config, Authenticator = OpenGate.Gate })
+        _handlers = KafkaHandlers.Of(new KafkaHandlerSettings { Broker = broker, Config = config, Authenticator = NoAuth.Authenticator })
             .ToDictionary(h => h.Api);
     }
 

@@ -16,10 +16,10 @@ public sealed class MetadataTests
             MetadataResponse response = await AskAsync(listener, version, "orders");
             MetadataResponse.MetadataResponseBroker node = Assert.Single(response.Brokers);
             Assert.Equal((1, "broker.example", 9092), (node.NodeId, node.Host, node.Port));
-            MetadataResponse.MetadataResponseTopic told = Assert.Single(response.Topics);
-            Assert.Equal(("orders", 0, false), (told.Name, told.ErrorCode, told.IsInternal));
-            Assert.Equal([0, 1], told.Partitions.Select(p => p.PartitionIndex));
-            foreach (MetadataResponse.MetadataResponsePartition partition in told.Partitions)
+            MetadataResponse.MetadataResponseTopic returned = Assert.Single(response.Topics);
+            Assert.Equal(("orders", 0, false), (returned.Name, returned.ErrorCode, returned.IsInternal));
+            Assert.Equal([0, 1], returned.Partitions.Select(p => p.PartitionIndex));
+            foreach (MetadataResponse.MetadataResponsePartition partition in returned.Partitions)
             {
                 Assert.Equal((0, 1), (partition.ErrorCode, partition.LeaderId));
                 Assert.Equal([1], partition.ReplicaNodes);
@@ -36,7 +36,7 @@ public sealed class MetadataTests
             }
 
             Assert.Equal(version >= 1 ? 1 : -1, response.ControllerId);
-            Assert.Equal(version >= 10 ? topic.Id.Value : Guid.Empty, told.TopicId);
+            Assert.Equal(version >= 10 ? topic.Id.Value : Guid.Empty, returned.TopicId);
         }
     }
 
@@ -107,16 +107,17 @@ public sealed class MetadataTests
     {
         await using AdminListener listener = await AdminListener.OpenAsync();
         await listener.CreateAsync("a");
-        MetadataResponse silent = await AskAsync(listener, 8, "a");
-        Assert.Equal((int.MinValue, int.MinValue), (silent.ClusterAuthorizedOperations, silent.Topics[0].TopicAuthorizedOperations));
+        MetadataResponse notRequested = await AskAsync(listener, 8, "a");
+        Assert.Equal(
+            (int.MinValue, int.MinValue), (notRequested.ClusterAuthorizedOperations, notRequested.Topics[0].TopicAuthorizedOperations));
         var request = new MetadataRequest
         {
             Topics = [new MetadataRequest.MetadataRequestTopic { Name = "a" }],
             IncludeClusterAuthorizedOperations = true,
             IncludeTopicAuthorizedOperations = true,
         };
-        MetadataResponse told = await listener.AskAsync<MetadataResponse>(KafkaApi.Metadata, 8, request);
-        Assert.Equal((8_096, 3_576), (told.ClusterAuthorizedOperations, told.Topics[0].TopicAuthorizedOperations));
+        MetadataResponse returned = await listener.AskAsync<MetadataResponse>(KafkaApi.Metadata, 8, request);
+        Assert.Equal((8_096, 3_576), (returned.ClusterAuthorizedOperations, returned.Topics[0].TopicAuthorizedOperations));
     }
 
     [Fact]

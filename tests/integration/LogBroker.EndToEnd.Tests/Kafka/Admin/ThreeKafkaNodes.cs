@@ -61,11 +61,11 @@ internal sealed class ThreeKafkaNodes : IAsyncDisposable
     }
 
     /// <summary>Sends a request to this node only.</summary>
-    public async Task<TAnswer> AskAsync<TAnswer>(int at, IKafkaMessage request, short version)
-        where TAnswer : IKafkaMessage<TAnswer>
+    public async Task<TResponse> AskAsync<TResponse>(int at, IKafkaMessage request, short version)
+        where TResponse : IKafkaMessage<TResponse>
     {
         await using KafkaConnection connection = await KafkaConnection.OpenAsync(Nodes[at]!.Ready.Kafka);
-        return await connection.AskAsync<TAnswer>(request, version);
+        return await connection.AskAsync<TResponse>(request, version);
     }
 
     /// <summary>A node's metadata for the given topics. Without names, it has no topics.</summary>

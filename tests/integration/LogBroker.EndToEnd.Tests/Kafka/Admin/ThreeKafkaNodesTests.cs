@@ -16,12 +16,12 @@ public sealed class ThreeKafkaNodesTests
             string name = $"t{at}";
             CreateTopicsResponse created = await cluster.AskAsync<CreateTopicsResponse>(at, Topic(name, [3, 1, 2]), 7);
             Assert.True(created.Topics[0].ErrorCode == 0, created.Topics[0].ErrorMessage);
-            MetadataResponse.MetadataResponsePartition[] told = await Task.WhenAll(Enumerable.Range(0, 3).Select(async node =>
+            MetadataResponse.MetadataResponsePartition[] returned = await Task.WhenAll(Enumerable.Range(0, 3).Select(async node =>
                 (await cluster.UntilAsync(node, a => a.Topics[0].Partitions is [{ LeaderId: 3, IsrNodes.Length: 3 }], name))
                     .Topics[0].Partitions[0]));
-            Assert.Single(told.Select(p => p.LeaderEpoch).Distinct());
-            Assert.All(told, p => Assert.Equal([3, 1, 2], p.ReplicaNodes));
-            Assert.True(told[0].LeaderEpoch > 0);
+            Assert.Single(returned.Select(p => p.LeaderEpoch).Distinct());
+            Assert.All(returned, p => Assert.Equal([3, 1, 2], p.ReplicaNodes));
+            Assert.True(returned[0].LeaderEpoch > 0);
 
             IncrementalAlterConfigsResponse altered = await cluster.AskAsync<IncrementalAlterConfigsResponse>(
                 at, Retention(name, "5000"), 1);

@@ -39,7 +39,7 @@ public sealed class KafkaBadFrameTests
         string line = Assert.Single(server.Lines);
         Assert.True(line.Contains(reason, StringComparison.Ordinal), $"{what}: {line}");
         Assert.Contains("/127.0.0.1", line);
-        await server.AssertAnswersAsync();
+        await server.AssertRespondsAsync();
     }
 
     [Fact]
@@ -84,7 +84,7 @@ public sealed class KafkaBadFrameTests
             await client.SendBytesAsync(bytes.AsMemory(0, random.Next(1, bytes.Length + 1)));
         }
 
-        await server.AssertAnswersAsync();
+        await server.AssertRespondsAsync();
         Assert.DoesNotContain(server.Lines, line => line.Contains("failed", StringComparison.Ordinal));
     }
 

@@ -97,7 +97,7 @@ public sealed class KafkaLimitTests
             options => options with { WriteTimeout = Short }, new TestFetchHandler((_, _) => large));
         await using KafkaConnection client = await server.ConnectAsync();
         await client.SendAsync(new FetchRequest(), version: 4);
-        await server.AssertAnswersAsync();
+        await server.AssertRespondsAsync();
         await Wait.UntilAsync(() => server.Lines.Any(line => line.Contains("read nothing of its response", StringComparison.Ordinal)));
     }
 

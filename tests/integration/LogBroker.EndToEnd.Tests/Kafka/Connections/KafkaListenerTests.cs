@@ -26,13 +26,13 @@ public sealed class KafkaListenerTests
         using Socket? taken = Take(UsualPort);
         using var metrics = new ServerMetrics(TimeProvider.System);
         await using var listener = new KafkaListeners(
-            OptionsOf(("Cluster:Peers", peers)), OpenGate.Gate, metrics, NullLoggerFactory.Instance);
+            OptionsOf(("Cluster:Peers", peers)), NoAuth.Authenticator, metrics, NullLoggerFactory.Instance);
         Assert.Null(await listener.OpenAsync(Handlers));
         Assert.Equal(isServed, listener.Advertised.Length > 0);
         if (isServed)
         {
             Assert.NotEqual(UsualPort, listener.BoundEndPoints[0].Port);
-            await AssertAnswersAsync(listener);
+            await AssertRespondsAsync(listener);
         }
     }
 
@@ -42,7 +42,7 @@ public sealed class KafkaListenerTests
         using Socket taken = Take(0)!;
         using var metrics = new ServerMetrics(TimeProvider.System);
         BrokerOptions options = OptionsOf(("Listen:Kafka", taken.LocalEndPoint!.ToString()!));
-        await using var listener = new KafkaListeners(options, OpenGate.Gate, metrics, NullLoggerFactory.Instance);
+        await using var listener = new KafkaListeners(options, NoAuth.Authenticator, metrics, NullLoggerFactory.Instance);
         Assert.Contains("in use by another process", (await listener.OpenAsync(Handlers))!);
         Assert.Equal("", listener.Advertised);
     }
@@ -52,14 +52,14 @@ public sealed class KafkaListenerTests
     {
         using var metrics = new ServerMetrics(TimeProvider.System);
         await using var listener = new KafkaListeners(
-            OptionsOf(("Listen:Kafka", "127.0.0.1:0")), OpenGate.Gate, metrics, NullLoggerFactory.Instance);
+            OptionsOf(("Listen:Kafka", "127.0.0.1:0")), NoAuth.Authenticator, metrics, NullLoggerFactory.Instance);
         await listener.OpenAsync(Handlers);
         string address = listener.Advertised;
         await listener.CloseAsync(TimeSpan.Zero);
         await Assert.ThrowsAsync<SocketException>(() => KafkaConnection.OpenAsync(address));
         await listener.OpenAsync(Handlers);
         Assert.Equal(address, listener.Advertised);
-        await AssertAnswersAsync(listener);
+        await AssertRespondsAsync(listener);
     }
 
     [Fact]
@@ -67,7 +67,7 @@ public sealed class KafkaListenerTests
     {
         using var metrics = new ServerMetrics(TimeProvider.System);
         BrokerOptions options = OptionsOf(("Listen:Kafka", "127.0.0.1:0"), ("Node:AdvertisedKafka", "broker.example:9092"));
-        await using var listener = new KafkaListeners(options, OpenGate.Gate, metrics, NullLoggerFactory.Instance);
+        await using var listener = new KafkaListeners(options, NoAuth.Authenticator, metrics, NullLoggerFactory.Instance);
         await listener.OpenAsync(Handlers);
         Assert.Equal("broker.example:9092", listener.Advertised);
     }
@@ -76,12 +76,13 @@ public sealed class KafkaListenerTests
     public async Task A_disabled_listener_stays_closed()
     {
         using var metrics = new ServerMetrics(TimeProvider.System);
-        await using var listener = new KafkaListeners(OptionsOf(("Listen:Kafka", "")), OpenGate.Gate, metrics, NullLoggerFactory.Instance);
+        await using var listener = new KafkaListeners(
+            OptionsOf(("Listen:Kafka", "")), NoAuth.Authenticator, metrics, NullLoggerFactory.Instance);
         Assert.Null(await listener.OpenAsync(Handlers));
         Assert.Empty(listener.BoundEndPoints);
     }
 
-    private static async Task AssertAnswersAsync(KafkaListeners listener)
+    private static async Task AssertRespondsAsync(KafkaListeners listener)
     {
         await using KafkaConnection client = await KafkaConnection.OpenAsync(listener.BoundEndPoints[0].ToString());
         ApiVersionsResponse response = await client.AskAsync<ApiVersionsResponse>(new ApiVersionsRequest(), version: 0);

@@ -95,7 +95,7 @@ public sealed class KafkaOrderTests
         await client.ReceiveAsync<HeartbeatResponse>();
         await Assert.ThrowsAsync<EndOfStreamException>(() => client.ReceiveAsync<HeartbeatResponse>());
         Assert.Single(server.Lines, line => line.Contains("Heartbeat version 4 failed", StringComparison.Ordinal));
-        await server.AssertAnswersAsync();
+        await server.AssertRespondsAsync();
     }
 
     [Fact]

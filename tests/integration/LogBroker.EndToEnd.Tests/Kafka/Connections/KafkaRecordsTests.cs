@@ -56,7 +56,7 @@ public sealed class KafkaRecordsTests
     [Fact]
     public async Task A_response_has_the_log_bytes_at_the_correct_positions()
     {
-        var handler = new TestFetchHandler((request, call) => AnswerOf([.. Sizes.Select(size => Slice(call, size, request.MaxWaitMs))]));
+        var handler = new TestFetchHandler((request, call) => ResponseOf([.. Sizes.Select(size => Slice(call, size, request.MaxWaitMs))]));
         await using TestKafkaServer server = await TestKafkaServer.StartAsync(handler);
         await using KafkaConnection client = await server.ConnectAsync();
         for (int seed = 0; seed < 5; seed++)
@@ -77,7 +77,7 @@ public sealed class KafkaRecordsTests
         using IDiskFile file = new OsDisk().Open(path, DiskAccess.ReadOnly);
         File.Delete(path);
         using var slice = new FileSlice(file);
-        var handler = new TestFetchHandler((_, _) => AnswerOf([new KafkaRecords(slice, slice.Length), new KafkaRecords(slice, 100_000)]));
+        var handler = new TestFetchHandler((_, _) => ResponseOf([new KafkaRecords(slice, slice.Length), new KafkaRecords(slice, 100_000)]));
         await using TestKafkaServer server = await TestKafkaServer.StartAsync(handler);
         await using KafkaConnection client = await server.ConnectAsync();
         FetchResponse response = await client.AskAsync<FetchResponse>(new FetchRequest(), version: 11);
@@ -90,13 +90,13 @@ public sealed class KafkaRecordsTests
     [Fact]
     public async Task A_disk_that_cannot_be_read_closes_the_connection_and_nothing_else()
     {
-        var handler = new TestFetchHandler((_, call) => AnswerOf([Slice(call, 2_000_000, seed: 0, isDamaged: true)]));
+        var handler = new TestFetchHandler((_, call) => ResponseOf([Slice(call, 2_000_000, seed: 0, isDamaged: true)]));
         await using TestKafkaServer server = await TestKafkaServer.StartAsync(handler);
         await using KafkaConnection client = await server.ConnectAsync();
         await client.SendAsync(new FetchRequest(), version: 11);
         await Assert.ThrowsAsync<EndOfStreamException>(() => client.ReceiveAsync<FetchResponse>());
         Assert.Contains("Fetch version 11 failed", Assert.Single(server.Lines));
-        await server.AssertAnswersAsync();
+        await server.AssertRespondsAsync();
     }
 
     private static byte[] Bytes(int length, int seed)
@@ -124,7 +124,7 @@ public sealed class KafkaRecordsTests
         ],
     };
 
-    private static FetchResponse AnswerOf(KafkaRecords[] records) => new()
+    private static FetchResponse ResponseOf(KafkaRecords[] records) => new()
     {
         Responses =
         [

@@ -27,7 +27,7 @@ internal sealed class TestHandler(Func<HeartbeatRequest, KafkaCall, Task<IKafkaM
         }
     }
 
-    public async ValueTask<IKafkaMessage?> AnswerAsync(ReadOnlySequence<byte> body, KafkaCall call)
+    public async ValueTask<IKafkaMessage?> RespondAsync(ReadOnlySequence<byte> body, KafkaCall call)
     {
         var reader = new KafkaReader(body, call.Client.Names);
         HeartbeatRequest request = HeartbeatRequest.Read(ref reader, call.Version);
@@ -39,7 +39,7 @@ internal sealed class TestHandler(Func<HeartbeatRequest, KafkaCall, Task<IKafkaM
         return await response(request, call);
     }
 
-    public ValueTask<IKafkaMessage?> HandleAsync(in ReadOnlySequence<byte> body, KafkaCall call) => AnswerAsync(body, call);
+    public ValueTask<IKafkaMessage?> HandleAsync(in ReadOnlySequence<byte> body, KafkaCall call) => RespondAsync(body, call);
 }
 
 /// <summary>Takes Produce requests and gives their records to the test.</summary>

@@ -38,7 +38,7 @@ internal sealed class TestKafkaServer : IAsyncDisposable, ILoggerFactory, ILogge
     public static async Task<TestKafkaServer> StartAsync(
         Func<KafkaServerOptions, KafkaServerOptions> change, params IKafkaHandler[] handlers)
     {
-        var options = new KafkaServerOptions { EndPoints = [new IPEndPoint(IPAddress.Loopback, 0)], Authenticator = OpenGate.Gate };
+        var options = new KafkaServerOptions { EndPoints = [new IPEndPoint(IPAddress.Loopback, 0)], Authenticator = NoAuth.Authenticator };
         var server = new TestKafkaServer(change(options), handlers);
         await server._server.StartAsync();
         return server;
@@ -50,7 +50,7 @@ internal sealed class TestKafkaServer : IAsyncDisposable, ILoggerFactory, ILogge
     public Task<KafkaConnection> ConnectAsync() => KafkaConnection.OpenAsync(Address);
 
     /// <summary>Checks that a new client gets a response.</summary>
-    public async Task AssertAnswersAsync()
+    public async Task AssertRespondsAsync()
     {
         await using KafkaConnection client = await ConnectAsync();
         ApiVersionsResponse response = await client.AskAsync<ApiVersionsResponse>(new ApiVersionsRequest(), version: 0);

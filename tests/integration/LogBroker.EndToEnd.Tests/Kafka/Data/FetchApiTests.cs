@@ -58,9 +58,9 @@ public sealed class FetchApiTests
             ("behind the end", 1, 6, -1), ("in front of the start", 1, 1, epoch), ("negative", 1, -3, -1),
             ("old epoch", 74, 3, epoch - 1), ("new epoch", 75, 3, epoch + 1), ("epoch unknown to the client", 0, 3, -1),
         ];
-        foreach ((string @case, int code, long offset, int asked) in rows)
+        foreach ((string @case, int code, long offset, int requested) in rows)
         {
-            FetchRequest request = Requests.Fetch("orders", Requests.From(offset, epoch: asked));
+            FetchRequest request = Requests.Fetch("orders", Requests.From(offset, epoch: requested));
             request.Topics[0].TopicId = id.Value;
             FetchResponse response = await node.Kafka.AskAsync<FetchResponse>(request, version: 16);
             FetchResponse.PartitionData found = response.Responses[0].Partitions[0];

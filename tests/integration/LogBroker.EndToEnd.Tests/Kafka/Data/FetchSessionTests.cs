@@ -29,7 +29,7 @@ public sealed class FetchSessionTests
                 if (random.Next(3) > 0)
                 {
                     reader.Fetch(partitions);
-                    Assert.True(reader.Heard.SequenceEqual(reader.WithoutSession(partitions)), $"seed {seed}, step {step}");
+                    Assert.True(reader.Received.SequenceEqual(reader.WithoutSession(partitions)), $"seed {seed}, step {step}");
                 }
             }
         }
@@ -126,7 +126,7 @@ public sealed class FetchSessionTests
         private int _epoch;
 
         /// <summary>Partition, error, high watermark and log start.</summary>
-        public SortedSet<(int, int, long, long)> Heard { get; } = [];
+        public SortedSet<(int, int, long, long)> Received { get; } = [];
 
         public void ChangeList(Random random, int partitions)
         {
@@ -148,20 +148,20 @@ public sealed class FetchSessionTests
             FetchRequest request = RequestOf(_epoch == 0 ? _positions.Keys : _changed);
             (request.SessionId, request.SessionEpoch) = (_session, _epoch++);
             request.ForgottenTopicsData = [new FetchRequest.ForgottenTopic { Topic = "t", Partitions = [.. _forgotten] }];
-            Heard.RemoveWhere(h => _forgotten.Contains(h.Item1));
+            Received.RemoveWhere(h => _forgotten.Contains(h.Item1));
             _changed.Clear();
             _forgotten.Clear();
             FetchSession session = sessions.Acquire(request, Version, out _)!;
-            FetchResponse response = Ask(session, request, partitions);
+            FetchResponse response = SendFetch(session, request, partitions);
             _session = sessions.Release(request, session);
-            foreach (FetchResponse.PartitionData told in response.Responses.SelectMany(t => t.Partitions))
+            foreach (FetchResponse.PartitionData returned in response.Responses.SelectMany(t => t.Partitions))
             {
-                Heard.RemoveWhere(h => h.Item1 == told.PartitionIndex);
-                Heard.Add(FactsOf(told));
-                if (told.Records.Length > 0)
+                Received.RemoveWhere(h => h.Item1 == returned.PartitionIndex);
+                Received.Add(FactsOf(returned));
+                if (returned.Records.Length > 0)
                 {
-                    _positions[told.PartitionIndex] = told.HighWatermark;
-                    _changed.Add(told.PartitionIndex);
+                    _positions[returned.PartitionIndex] = returned.HighWatermark;
+                    _changed.Add(returned.PartitionIndex);
                 }
             }
         }
@@ -169,19 +169,19 @@ public sealed class FetchSessionTests
         public IEnumerable<(int, int, long, long)> WithoutSession(ModelPartition[] partitions)
         {
             FetchRequest request = RequestOf(_positions.Keys);
-            FetchResponse response = Ask(new FetchSession(request, Version), request, partitions);
+            FetchResponse response = SendFetch(new FetchSession(request, Version), request, partitions);
             return response.Responses.SelectMany(t => t.Partitions).Select(FactsOf).Order();
         }
 
-        private FetchResponse Ask(FetchSession session, FetchRequest request, ModelPartition[] partitions) =>
-            new FetchResponses(_cluster, session, request, Version, OpenGate.Caller())
+        private FetchResponse SendFetch(FetchSession session, FetchRequest request, ModelPartition[] partitions) =>
+            new FetchResponses(_cluster, session, request, Version, NoAuth.Caller())
                     .Of(
                 new FetchedSlices([.. session.Items.Select(i => partitions[i.Partition.Partition].Find(i.Offset))]));
 
         private FetchRequest RequestOf(IEnumerable<int> partitions) =>
             Requests.Fetch("t", [.. partitions.Select(p => Requests.From(_positions[p], p))]);
 
-        private static (int, int, long, long) FactsOf(FetchResponse.PartitionData told) =>
-            (told.PartitionIndex, told.ErrorCode, told.HighWatermark, told.LogStartOffset);
+        private static (int, int, long, long) FactsOf(FetchResponse.PartitionData returned) =>
+            (returned.PartitionIndex, returned.ErrorCode, returned.HighWatermark, returned.LogStartOffset);
     }
 }

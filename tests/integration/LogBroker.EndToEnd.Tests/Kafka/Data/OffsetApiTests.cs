@@ -17,18 +17,18 @@ public sealed class OffsetApiTests
         await node.ProduceOkAsync("orders", TestBatches.Of(2, timestampMs: 3_000));
         Assert.Equal(1, (await DeleteAsync(node, "orders", 1)).LowWatermark);
         int epoch = node.Broker.Find(new TopicPartition("orders", 0)).LeaderEpoch.Value;
-        (string Case, long Asked, short Since, long Offset, long Timestamp, int Epoch)[] rows =
+        (string Case, long Requested, short Since, long Offset, long Timestamp, int Epoch)[] rows =
         [
             ("latest", -1, 1, 5, -1, epoch), ("earliest", -2, 1, 1, -1, epoch), ("largest timestamp", -3, 7, 2, 5_002, epoch),
             ("earliest here", -4, 8, 1, -1, epoch), ("latest tiered", -5, 9, -1, -1, -1), ("earliest not tiered", -6, 11, -1, -1, -1),
             ("a time", 5_002, 1, 2, 5_002, epoch), ("a time before all", 0, 1, 1, 5_001, epoch),
             ("a time behind all", 5_003, 1, -1, -1, -1),
         ];
-        foreach ((string @case, long asked, short since, long offset, long timestamp, int recordEpoch) in rows)
+        foreach ((string @case, long requested, short since, long offset, long timestamp, int recordEpoch) in rows)
         {
             for (short version = 1; version <= ListOffsetsRequest.VersionMax; version++)
             {
-                ListOffsetsResponse.ListOffsetsPartitionResponse found = await ListAsync(node, "orders", asked, version);
+                ListOffsetsResponse.ListOffsetsPartitionResponse found = await ListAsync(node, "orders", requested, version);
                 (int, long, long, int) due = version < since
                     ? (35, -1, -1, -1)
                     : (0, offset, timestamp, version < 4 ? -1 : recordEpoch);
@@ -85,17 +85,17 @@ public sealed class OffsetApiTests
         await node.CreateAsync("orders");
         await node.ProduceOkAsync("orders", TestBatches.Of(3));
         int epoch = node.Broker.Find(new TopicPartition("orders", 0)).LeaderEpoch.Value;
-        (string Case, int Current, int Asked, (int Code, int Epoch, long End) Due)[] rows =
+        (string Case, int Current, int Requested, (int Code, int Epoch, long End) Due)[] rows =
         [
             ("the present one", epoch, epoch, (0, epoch, 3)), ("without the present one", -1, epoch, (0, epoch, 3)),
             ("newer than the log", -1, epoch + 1, (0, -1, -1)), ("none", -1, -1, (0, -1, -1)), ("older than the log", -1, 0, (0, 0, 0)),
             ("present one too old", epoch - 1, epoch, (74, -1, -1)), ("present one too new", epoch + 1, epoch, (75, -1, -1)),
         ];
-        foreach ((string @case, int current, int asked, (int, int, long) due) in rows)
+        foreach ((string @case, int current, int requested, (int, int, long) due) in rows)
         {
             for (short version = 2; version <= OffsetForLeaderEpochRequest.VersionMax; version++)
             {
-                OffsetForLeaderEpochResponse.EpochEndOffset found = await EndAsync(node, "orders", current, asked, version);
+                OffsetForLeaderEpochResponse.EpochEndOffset found = await EndAsync(node, "orders", current, requested, version);
                 Assert.True(due == (found.ErrorCode, found.LeaderEpoch, found.EndOffset), $"{@case}: {found.ErrorCode} {found.EndOffset}");
             }
         }
@@ -126,7 +126,7 @@ public sealed class OffsetApiTests
     private static async Task<ListOffsetsResponse.ListOffsetsPartitionResponse> ListAsync(
         KafkaNode node, string topic, long timestamp, short version, int epoch = -1, int partition = 0)
     {
-        var asked = new ListOffsetsRequest.ListOffsetsPartition
+        var requested = new ListOffsetsRequest.ListOffsetsPartition
         {
             PartitionIndex = partition,
             Timestamp = timestamp,
@@ -135,7 +135,7 @@ public sealed class OffsetApiTests
         var request = new ListOffsetsRequest
         {
             ReplicaId = -1,
-            Topics = [new ListOffsetsRequest.ListOffsetsTopic { Name = topic, Partitions = [asked] }],
+            Topics = [new ListOffsetsRequest.ListOffsetsTopic { Name = topic, Partitions = [requested] }],
         };
         return (await node.Kafka.AskAsync<ListOffsetsResponse>(request, version)).Topics[0].Partitions[0];
     }
@@ -143,10 +143,10 @@ public sealed class OffsetApiTests
     private static async Task<OffsetForLeaderEpochResponse.EpochEndOffset> EndAsync(
         KafkaNode node, string topic, int current, int epoch, short version)
     {
-        var asked = new OffsetForLeaderEpochRequest.OffsetForLeaderPartition { CurrentLeaderEpoch = current, LeaderEpoch = epoch };
+        var requested = new OffsetForLeaderEpochRequest.OffsetForLeaderPartition { CurrentLeaderEpoch = current, LeaderEpoch = epoch };
         var request = new OffsetForLeaderEpochRequest
         {
-            Topics = [new OffsetForLeaderEpochRequest.OffsetForLeaderTopic { Topic = topic, Partitions = [asked] }],
+            Topics = [new OffsetForLeaderEpochRequest.OffsetForLeaderTopic { Topic = topic, Partitions = [requested] }],
         };
         return (await node.Kafka.AskAsync<OffsetForLeaderEpochResponse>(request, version)).Topics[0].Partitions[0];
     }

@@ -59,14 +59,14 @@ public sealed class ThreeNodesDataTests
         MetadataResponse now = await cluster.UntilAsync(0, a => a.Topics[0].Partitions is [{ LeaderId: 1 or 2 }], Topic);
         MetadataResponse.MetadataResponsePartition partition = now.Topics[0].Partitions[0];
         Assert.True(partition.LeaderEpoch > epoch);
-        var asked = new OffsetForLeaderEpochRequest.OffsetForLeaderPartition
+        var requested = new OffsetForLeaderEpochRequest.OffsetForLeaderPartition
         {
             CurrentLeaderEpoch = partition.LeaderEpoch,
             LeaderEpoch = epoch,
         };
         var request = new OffsetForLeaderEpochRequest
         {
-            Topics = [new OffsetForLeaderEpochRequest.OffsetForLeaderTopic { Topic = Topic, Partitions = [asked] }],
+            Topics = [new OffsetForLeaderEpochRequest.OffsetForLeaderTopic { Topic = Topic, Partitions = [requested] }],
         };
         OffsetForLeaderEpochResponse.EpochEndOffset end = default!;
         await Wait.UntilAsync(async () =>
@@ -101,9 +101,9 @@ public sealed class ThreeNodesDataTests
         int epoch = 0;
         for (int at = 0; at < 3; at++)
         {
-            MetadataResponse told = await cluster.UntilAsync(
+            MetadataResponse returned = await cluster.UntilAsync(
                 at, a => a.Topics[0].Partitions is [{ IsrNodes.Length: 3 } p] && p.LeaderId == leader, Topic);
-            epoch = told.Topics[0].Partitions[0].LeaderEpoch;
+            epoch = returned.Topics[0].Partitions[0].LeaderEpoch;
         }
 
         return epoch;

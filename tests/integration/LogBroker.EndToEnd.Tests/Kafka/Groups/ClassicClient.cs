@@ -26,7 +26,7 @@ internal sealed class ClassicClient(KafkaConnection kafka, string group) : IAsyn
     public string? Topic { get; init; }
 
     /// <summary>Sends one JoinGroup request, and updates the member from the response.</summary>
-    public async Task<JoinGroupResponse> AskToJoinAsync(short version = 9)
+    public async Task<JoinGroupResponse> SendJoinAsync(short version = 9)
     {
         var request = new JoinGroupRequest
         {
@@ -36,7 +36,7 @@ internal sealed class ClassicClient(KafkaConnection kafka, string group) : IAsyn
             MemberId = Id,
             GroupInstanceId = InstanceId,
             ProtocolType = ProtocolType,
-            Protocols = [.. Protocols.Select(p => new JoinGroupRequest.JoinGroupRequestProtocol { Name = p, Metadata = Says(p) })],
+            Protocols = [.. Protocols.Select(p => new JoinGroupRequest.JoinGroupRequestProtocol { Name = p, Metadata = JoinMetadata(p) })],
         };
         JoinGroupResponse joined = await kafka.AskAsync<JoinGroupResponse>(request, version);
         Id = joined.MemberId.Length > 0 ? joined.MemberId : Id;
@@ -47,8 +47,8 @@ internal sealed class ClassicClient(KafkaConnection kafka, string group) : IAsyn
     /// <summary>Joins as real clients do: gets a member id first, and then joins with it.</summary>
     public async Task<JoinGroupResponse> JoinAsync()
     {
-        JoinGroupResponse joined = await AskToJoinAsync();
-        return (KafkaError)joined.ErrorCode == KafkaError.MemberIdRequired ? await AskToJoinAsync() : joined;
+        JoinGroupResponse joined = await SendJoinAsync();
+        return (KafkaError)joined.ErrorCode == KafkaError.MemberIdRequired ? await SendJoinAsync() : joined;
     }
 
     public async Task<SyncGroupResponse> SyncAsync(params (ClassicClient Member, byte[] Assignment)[] all)
@@ -103,7 +103,7 @@ internal sealed class ClassicClient(KafkaConnection kafka, string group) : IAsyn
 
     public ValueTask DisposeAsync() => kafka.DisposeAsync();
 
-    private byte[] Says(string protocol)
+    private byte[] JoinMetadata(string protocol)
     {
         if (Topic is null)
         {

@@ -35,15 +35,15 @@ public sealed class ClassicGroupTests(GroupListener listener)
     public async Task From_version_4_on_a_member_is_given_its_id_first()
     {
         await using ClassicClient member = await listener.MemberAsync(await listener.GroupAsync());
-        JoinGroupResponse joined = await member.AskToJoinAsync();
+        JoinGroupResponse joined = await member.SendJoinAsync();
         Assert.Equal((KafkaError.MemberIdRequired, -1), ((KafkaError)joined.ErrorCode, joined.GenerationId));
         Assert.StartsWith("test-", joined.MemberId, StringComparison.Ordinal);
-        JoinGroupResponse again = await member.AskToJoinAsync();
+        JoinGroupResponse again = await member.SendJoinAsync();
         Assert.Equal((KafkaError.None, joined.MemberId, joined.MemberId), ((KafkaError)again.ErrorCode, again.MemberId, again.Leader));
         Assert.Equal(("range", "consumer"), (again.ProtocolName, again.ProtocolType));
 
         await using ClassicClient old = await listener.MemberAsync(await listener.GroupAsync());
-        Assert.Equal(KafkaError.None, (KafkaError)(await old.AskToJoinAsync(version: 3)).ErrorCode);
+        Assert.Equal(KafkaError.None, (KafkaError)(await old.SendJoinAsync(version: 3)).ErrorCode);
     }
 
     [Fact]
@@ -68,7 +68,7 @@ public sealed class ClassicGroupTests(GroupListener listener)
     {
         await using (member)
         {
-            Assert.Equal(expected, (KafkaError)(await member.AskToJoinAsync()).ErrorCode);
+            Assert.Equal(expected, (KafkaError)(await member.SendJoinAsync()).ErrorCode);
         }
     }
 
@@ -140,13 +140,13 @@ public sealed class ClassicGroupTests(GroupListener listener)
     {
         string group = await listener.GroupAsync();
         await using ClassicClient first = new(await listener.ConnectAsync(), group) { InstanceId = "one" };
-        JoinGroupResponse joined = await first.AskToJoinAsync();
+        JoinGroupResponse joined = await first.SendJoinAsync();
         Assert.Equal(KafkaError.None, (KafkaError)joined.ErrorCode);
         Assert.StartsWith("one-", joined.MemberId, StringComparison.Ordinal);
         await first.SyncAsync((first, [7]));
 
         await using ClassicClient second = new(await listener.ConnectAsync(), group) { InstanceId = "one" };
-        JoinGroupResponse again = await second.AskToJoinAsync();
+        JoinGroupResponse again = await second.SendJoinAsync();
         Assert.Equal((joined.GenerationId, true), (again.GenerationId, again.SkipAssignment));
         Assert.NotEqual(joined.MemberId, again.MemberId);
         SyncGroupResponse synced = await second.SyncAsync();

@@ -128,7 +128,7 @@ public sealed class ConsumerGroupTests(GroupListener listener)
         await using NewClient member = await MemberAsync(group, await listener.TopicAsync());
         await member.JoinAsync();
         await using var worker = new ClassicClient(await listener.ConnectAsync(), group) { ProtocolType = "connect" };
-        Assert.Equal(KafkaError.InconsistentGroupProtocol, (KafkaError)(await worker.AskToJoinAsync()).ErrorCode);
+        Assert.Equal(KafkaError.InconsistentGroupProtocol, (KafkaError)(await worker.SendJoinAsync()).ErrorCode);
     }
 
     [Fact]

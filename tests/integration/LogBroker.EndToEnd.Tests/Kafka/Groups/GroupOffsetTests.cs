@@ -94,14 +94,14 @@ public sealed class GroupOffsetTests(GroupListener listener)
         OffsetCommitResponse committed = await kafka.AskAsync<OffsetCommitResponse>(commit, version: 10);
         Assert.Equal(
             [KafkaError.None, KafkaError.UnknownTopicId], committed.Topics.Select(t => (KafkaError)t.Partitions.Single().ErrorCode));
-        OffsetFetchRequest.OffsetFetchRequestTopics[] asked =
+        OffsetFetchRequest.OffsetFetchRequestTopics[] requested =
         [
             new() { TopicId = Guid.NewGuid(), PartitionIndexes = [0] },
             new() { TopicId = id, PartitionIndexes = [1, 0] },
         ];
         var fetch = new OffsetFetchRequest
         {
-            Groups = [new() { GroupId = group, Topics = asked }, new() { GroupId = group }, new() { GroupId = group + "-other" }],
+            Groups = [new() { GroupId = group, Topics = requested }, new() { GroupId = group }, new() { GroupId = group + "-other" }],
             RequireStable = true,
         };
         OffsetFetchResponse fetched = await kafka.AskAsync<OffsetFetchResponse>(fetch, version: 10);

@@ -39,7 +39,7 @@ public sealed class Re2PatternTests
     [InlineData("[[:odd:]]", "[:odd:]")]
     public void Syntax_that_RE2_lacks_is_named_in_the_error(string re2, string problem)
     {
-        Assert.False(Re2Pattern.TryTranslate(re2, out _, out string said));
-        Assert.Contains(problem, said, StringComparison.Ordinal);
+        Assert.False(Re2Pattern.TryTranslate(re2, out _, out string reported));
+        Assert.Contains(problem, reported, StringComparison.Ordinal);
     }
 }

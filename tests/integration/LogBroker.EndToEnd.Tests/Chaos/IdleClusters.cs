@@ -6,7 +6,7 @@ namespace LogBroker.EndToEnd.Tests;
 /// A pool of healthy three-node clusters that scenarios reuse, to save startup, JIT compilation and bootstrap. The remaining clusters
 /// stop when the tests end.
 /// </summary>
-public sealed class IdleStages : IAsyncDisposable
+public sealed class IdleClusters : IAsyncDisposable
 {
     private static readonly Lock Gate = new();
     private static readonly List<ChaosEnvironment> Idle = [];
@@ -16,7 +16,7 @@ public sealed class IdleStages : IAsyncDisposable
     {
         lock (Gate)
         {
-            if (Idle.Find(stage => stage.Suits(settings)) is { } idle)
+            if (Idle.Find(cluster => cluster.Suits(settings)) is { } idle)
             {
                 Idle.Remove(idle);
                 return idle;
@@ -27,19 +27,19 @@ public sealed class IdleStages : IAsyncDisposable
     }
 
     /// <summary>Returns a cluster to the pool. Only a scenario that passed may do so.</summary>
-    internal static void GiveBack(ChaosEnvironment stage)
+    internal static void GiveBack(ChaosEnvironment cluster)
     {
         lock (Gate)
         {
-            Idle.Add(stage);
+            Idle.Add(cluster);
         }
     }
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var stage in Idle)
+        foreach (var cluster in Idle)
         {
-            await stage.DisposeAsync();
+            await cluster.DisposeAsync();
         }
     }
 }

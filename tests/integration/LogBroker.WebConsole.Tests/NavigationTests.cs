@@ -5,7 +5,7 @@ using static Microsoft.Playwright.Assertions;
 namespace LogBroker.WebConsole.Tests;
 
 /// <summary>The keyboard, the navigation on a phone, and the defaults of a new topic.</summary>
-public sealed class HabitTests(Chromium browser, Shop shop)
+public sealed class NavigationTests(Chromium browser, Shop shop)
 {
     [HeavyFact]
     public async Task An_order_is_found_with_the_keyboard_only()
@@ -15,7 +15,7 @@ public sealed class HabitTests(Chromium browser, Shop shop)
         await tab.SeesAsync("Console:Enabled");
         await keys.PressAsync("?");
         await Expect(tab.Page.Locator("dialog")).ToContainTextAsync("gtTopics");
-        await tab.LookAsync("keys");
+        await tab.CheckLayoutAsync("keys");
         await tab.AuditAsync();
         await keys.PressAsync("Escape");
         await keys.TypeAsync("gt");
@@ -50,18 +50,18 @@ public sealed class HabitTests(Chromium browser, Shop shop)
         await tab.Page.SetViewportSizeAsync(390, 800);
         await Expect(tab.Link("Access")).ToBeHiddenAsync();
         await tab.Button("More").ClickAsync();
-        await tab.LookAsync("more");
+        await tab.CheckLayoutAsync("more");
         await tab.Page.SetViewportSizeAsync(390, 800);
         await tab.AuditAsync();
         await tab.Link("Access").ClickAsync();
         await tab.SeesAsync("stored but not enforced");
-        await tab.LookAsync("users-none");
+        await tab.CheckLayoutAsync("users-none");
 
         await tab.Link("Topics").ClickAsync();
         await tab.Button("New topic").ClickAsync();
         await Expect(tab.Field("Keep records for")).ToHaveAttributeAsync("placeholder", "7 d (default)");
         string? partitions = await tab.Field("Partitions").GetAttributeAsync("placeholder");
-        await tab.LookAsync("topic-defaults");
+        await tab.CheckLayoutAsync("topic-defaults");
         await tab.Field("Keep records for").FillAsync("12 h");
         await tab.EnterAsync("Name", "defaulted");
         await tab.SeesAsync("Created defaulted");

@@ -5,9 +5,9 @@ namespace LogBroker.EndToEnd.Tests.Groups;
 
 /// <summary>A topic is deleted and recreated with the same name while a group reads it.</summary>
 [Collection(Cli.CliBrokerDefinition.Name)]
-public sealed class GroupRemadeTopicTests(Cli.CliBroker broker)
+public sealed class GroupRecreatedTopicTests(Cli.CliBroker broker)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(60);
 
     /// <summary>
     /// The member used to claim the new topic's partitions before they were assigned. It was fenced and lost all partitions.
@@ -18,7 +18,7 @@ public sealed class GroupRemadeTopicTests(Cli.CliBroker broker)
         string topic = await broker.NewTopic();
         string other = await broker.NewTopic();
         await using var client = new LogBrokerClient(broker.Server.GrpcAddress);
-        var told = new ConcurrentQueue<string>();
+        var lostEvents = new ConcurrentQueue<string>();
         var seen = new ConcurrentQueue<string>();
         await using Consumer<Nothing, string> consumer = client.CreateConsumer<Nothing, string>(new ConsumerOptions
         {
@@ -26,22 +26,22 @@ public sealed class GroupRemadeTopicTests(Cli.CliBroker broker)
             Topics = [topic, other],
             OnLost = (_, partitions, _) =>
             {
-                told.Enqueue("lost " + string.Join(' ', partitions));
+                lostEvents.Enqueue("lost " + string.Join(' ', partitions));
                 return ValueTask.CompletedTask;
             },
         });
-        using var stop = new CancellationTokenSource(Patience);
+        using var stop = new CancellationTokenSource(WaitLimit);
         Task reading = ReadAsync(consumer, seen, stop.Token);
         await ProduceAsync(client, topic, "old 1", "old 2");
         await ProduceAsync(client, other, "other 1");
-        await Wait.UntilAsync(() => seen.Count == 3, Patience);
+        await Wait.UntilAsync(() => seen.Count == 3, WaitLimit);
         await client.Topics.DeleteAsync(topic);
         await client.Topics.EnsureAsync(topic, static t => t.Partitions = 1);
         await ProduceAsync(client, topic, "new 1", "new 2", "new 3");
-        await Wait.UntilAsync(() => New(seen).Count() == 3, Patience);
+        await Wait.UntilAsync(() => New(seen).Count() == 3, WaitLimit);
         await ProduceAsync(client, other, "other 2");
-        await Wait.UntilAsync(() => seen.Contains("other 2"), Patience);
-        Assert.Empty(told);
+        await Wait.UntilAsync(() => seen.Contains("other 2"), WaitLimit);
+        Assert.Empty(lostEvents);
         Assert.Equal(["new 1", "new 2", "new 3"], New(seen).Order());
         Assert.Single(seen, "other 1");
         await stop.CancelAsync();

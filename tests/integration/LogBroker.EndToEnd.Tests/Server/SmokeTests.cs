@@ -3,7 +3,7 @@ using LogBroker.Protocol.V1;
 namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>The shortest end-to-end path: produce one record with fsync, kill -9, restart, and read the record.</summary>
-public sealed class ThinThreadTests
+public sealed class SmokeTests
 {
     [Fact]
     public async Task An_acknowledged_record_survives_kill_9()

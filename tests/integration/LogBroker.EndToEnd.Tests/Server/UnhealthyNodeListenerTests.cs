@@ -17,7 +17,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>The responses of an unhealthy node to probes and clients.</summary>
-public sealed class SickNodeListenerTests
+public sealed class UnhealthyNodeListenerTests
 {
     private static readonly BrokerError TryAgain = new(ErrorCode.NotLeader, "try again");
 

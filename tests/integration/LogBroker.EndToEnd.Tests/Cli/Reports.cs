@@ -3,7 +3,7 @@ using LogBroker.Client;
 namespace LogBroker.EndToEnd.Tests.Cli;
 
 /// <summary>Hand-made node reports for a cluster of three.</summary>
-internal static class Sayings
+internal static class Reports
 {
     public const string Cluster = "c1";
 
@@ -49,7 +49,7 @@ internal static class Sayings
         : Followed(SurveyView.MetadataTopic, 0, leader);
 
     /// <summary>The report of one node.</summary>
-    public static NodeReport Answer(
+    public static NodeReport From(
         int self,
         NodeDescription[] nodes,
         ClusterPartition[] partitions,
@@ -78,17 +78,17 @@ internal static class Sayings
         });
 
     /// <summary>A server that does not respond.</summary>
-    public static QueryFailure Silence(int node, string reason = "Connection refused") => new($"127.0.0.1:{7000 + node}", reason);
+    public static QueryFailure Unreachable(int node, string reason = "Connection refused") => new($"127.0.0.1:{7000 + node}", reason);
 
     /// <summary>Three healthy nodes. Node 1 leads orders/0, and node 2 leads orders/1.</summary>
     public static NodeReport[] Healthy =>
     [
-        Answer(1, Three, [Metadata(1), Led("orders", 0, 1), Followed("orders", 1, 2)]),
-        Answer(2, Three, [Metadata(2), Followed("orders", 0, 1), Led("orders", 1, 2)]),
-        Answer(3, Three, [Metadata(3), Followed("orders", 0, 1), Followed("orders", 1, 2)]),
+        From(1, Three, [Metadata(1), Led("orders", 0, 1), Followed("orders", 1, 2)]),
+        From(2, Three, [Metadata(2), Followed("orders", 0, 1), Led("orders", 1, 2)]),
+        From(3, Three, [Metadata(3), Followed("orders", 0, 1), Followed("orders", 1, 2)]),
     ];
 
     /// <summary>Merges the reports and evaluates the cluster's health.</summary>
-    public static ClusterHealth HealthOf(IReadOnlyList<NodeReport> responses, params QueryFailure[] silences) =>
-        ClusterHealth.Of(ClusterMerge.Merge(responses, silences));
+    public static ClusterHealth HealthOf(IReadOnlyList<NodeReport> responses, params QueryFailure[] failures) =>
+        ClusterHealth.Of(ClusterMerge.Merge(responses, failures));
 }
