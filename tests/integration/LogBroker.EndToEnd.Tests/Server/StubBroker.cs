@@ -122,9 +122,10 @@ internal sealed class StubBroker(int nodeId) : IBroker
     public ValueTask<Result<FoundOffset>> FindOffset(TopicPartition partition, LogQuery query, CancellationToken cancellation) =>
         throw new NotSupportedException();
 
-    public ValueTask<Result<TableGetResult>> GetTable(TableGet ask, CancellationToken cancellation) => throw new NotSupportedException();
+    public ValueTask<Result<TableGetResult>> GetTable(TableGet request, CancellationToken cancellation) =>
+        throw new NotSupportedException();
 
-    public ValueTask<Result<TablePage>> ScanTable(TableScan ask, CancellationToken cancellation) => throw new NotSupportedException();
+    public ValueTask<Result<TablePage>> ScanTable(TableScan request, CancellationToken cancellation) => throw new NotSupportedException();
 
     public ValueTask<Result<TopicDescription>> CreateTopic(CreateTopicCommand command, CancellationToken cancellation) =>
         throw new NotSupportedException();
