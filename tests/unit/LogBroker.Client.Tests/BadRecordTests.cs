@@ -31,7 +31,7 @@ public sealed class BadRecordTests
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         broker.RecordCheck = batch => Check(batch, requiresKeys: false, isNaming: true);
-        broker.Judge = (n, _) => n % 7 == 3 ? Verdict.Cut : Verdict.Serve;
+        broker.OnBatch = (n, _) => n % 7 == 3 ? BatchAction.Disconnect : BatchAction.Serve;
         await using LogBrokerClient client = Clients.Of(broker);
         await using Producer producer = client.CreateProducer(Clients.SmallBatches);
         int[] bad = [.. Enumerable.Range(0, 20).Select(i => i * 50)];
@@ -55,7 +55,7 @@ public sealed class BadRecordTests
 
     private static async Task CheckAsync(FakeBroker broker, Producer producer, int records, int[] bad, ErrorCode fault)
     {
-        var heard = new List<(int Number, ErrorCode? Error)>();
+        var reported = new List<(int Number, ErrorCode? Error)>();
         for (int i = 0; i < records; i++)
         {
             ProducerRecord record = ProducerFaultTests.Record(i, 0) with { Key = "k"u8.ToArray() };
@@ -64,11 +64,11 @@ public sealed class BadRecordTests
                 record = fault == ErrorCode.RecordWithoutKey ? record with { Key = null } : record with { Timestamp = Late };
             }
 
-            await producer.EnqueueAsync("t", record, (state, in _, error) => heard.Add(((int)state!, error?.Reason)), i);
+            await producer.EnqueueAsync("t", record, (state, in _, error) => reported.Add(((int)state!, error?.Reason)), i);
         }
 
         await producer.FlushAsync().WaitAsync(Patience);
-        Assert.Equal(Enumerable.Range(0, records).Select(i => (i, bad.Contains(i) ? fault : default(ErrorCode?))), heard);
+        Assert.Equal(Enumerable.Range(0, records).Select(i => (i, bad.Contains(i) ? fault : default(ErrorCode?))), reported);
         Assert.Equal(Enumerable.Range(0, records).Except(bad).Select(ProducerFaultTests.Text), broker.Partition("t").Values());
         Assert.Equal(0, producer.BufferedBytes);
     }

@@ -24,7 +24,7 @@ public sealed class ChangingClusterTests
     public async Task ALeaderMissingFromMetadataIsReachedThroughTheLeaderHint()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
-        await using LogBrokerClient client = OfFirstNodeAlone(cluster, new FakeTimeProvider());
+        await using LogBrokerClient client = ClientOfFirstNode(cluster, new FakeTimeProvider());
         await using Producer producer = client.CreateProducer();
         await producer.ProduceAsync("t", ProducerFaultTests.Record(0, 0)).AsTask().WaitAsync(Patience);
         Assert.Null(client.Calls.Servers.AddressOf(3));
@@ -37,7 +37,7 @@ public sealed class ChangingClusterTests
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
         IReadOnlyDictionary<int, string> all = cluster.Node(1).Peers;
-        await using LogBrokerClient client = OfFirstNodeAlone(cluster, new FakeTimeProvider());
+        await using LogBrokerClient client = ClientOfFirstNode(cluster, new FakeTimeProvider());
         await using Producer producer = client.CreateProducer();
         await producer.ProduceAsync("t", ProducerFaultTests.Record(0, 0)).AsTask().WaitAsync(Patience);
         Assert.Null(client.Calls.Servers.AddressOf(3));
@@ -56,7 +56,7 @@ public sealed class ChangingClusterTests
     public async Task ADeadOrUnknownNextLeaderDoesNotDelayTheProducer(int nodeId)
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
-        await using LogBrokerClient client = OfFirstNodeAlone(cluster, new FakeTimeProvider());
+        await using LogBrokerClient client = ClientOfFirstNode(cluster, new FakeTimeProvider());
         await using Producer producer = client.CreateProducer();
         client.Calls.Servers.Learn(3, cluster.Node(3).Address);
         await cluster.Node(3).KillAsync();
@@ -66,7 +66,7 @@ public sealed class ChangingClusterTests
             Assert.Equal(i, (await producer.ProduceAsync("t", ProducerFaultTests.Record(i, 0)).AsTask().WaitAsync(Patience)).Offset);
         }
 
-        Assert.InRange(cluster.Node(1).MetadataAsked, 1, 2);
+        Assert.InRange(cluster.Node(1).MetadataRequests, 1, 2);
     }
 
     /// <summary>Closing a producer took a minute while it connected to a server that did not respond (vertx-kafka-client#271).</summary>
@@ -90,7 +90,7 @@ public sealed class ChangingClusterTests
         await using FakeCluster cluster = await FakeCluster.StartAsync();
         var clock = new FakeTimeProvider();
         IReadOnlyDictionary<int, string> all = cluster.Node(1).Peers;
-        await using LogBrokerClient client = OfFirstNodeAlone(cluster, clock);
+        await using LogBrokerClient client = ClientOfFirstNode(cluster, clock);
         await client.Cluster.GetMetadataAsync();
 
         cluster.Node(1).Peers = all;
@@ -115,7 +115,7 @@ public sealed class ChangingClusterTests
         Assert.Equal(cluster.Node(3).Address, client.Calls.Servers.AddressOf(3));
     }
 
-    private static LogBrokerClient OfFirstNodeAlone(FakeCluster cluster, FakeTimeProvider clock)
+    private static LogBrokerClient ClientOfFirstNode(FakeCluster cluster, FakeTimeProvider clock)
     {
         cluster.Node(1).Peers = new Dictionary<int, string>();
         return cluster.Client(new LogBrokerClientOptions { Servers = cluster.Node(1).Address, TimeProvider = clock });

@@ -37,8 +37,8 @@ internal static class Clients
     /// </summary>
     public static async Task<string> ConnectAsync(LogBrokerClient client)
     {
-        await using Producer patient = client.CreateProducer();
-        await patient.ProduceAsync("t", ProducerFaultTests.Record(99_999_999, 0));
+        await using Producer producer = client.CreateProducer();
+        await producer.ProduceAsync("t", ProducerFaultTests.Record(99_999_999, 0));
         return ProducerFaultTests.Text(99_999_999);
     }
 }

@@ -62,7 +62,8 @@ public sealed class ConditionalProducerTests
     public async Task ARetryOfASuccessfulConditionalWriteSucceeds(string fault)
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
-        broker.Judge = (n, _) => n != 2 ? Verdict.Serve : fault == "cut" ? Verdict.WriteAndCut : Verdict.WriteAndSayUnknown;
+        broker.OnBatch = (n, _) =>
+            n != 2 ? BatchAction.Serve : fault == "cut" ? BatchAction.WriteAndDisconnect : BatchAction.WriteAndReportUnknown;
         await using LogBrokerClient client = Clients.Of(broker);
         await using Producer producer = client.CreateProducer();
         await producer.ProduceAsync("t", ProducerFaultTests.Record(0, 0));
@@ -77,17 +78,17 @@ public sealed class ConditionalProducerTests
     public async Task AConditionThatFailsAfterALostAttemptIsADefiniteFailure()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
-        broker.Judge = (n, partition) =>
+        broker.OnBatch = (n, partition) =>
         {
             if (n != 2)
             {
-                return Verdict.Serve;
+                return BatchAction.Serve;
             }
 
             using var other = new BatchBuilder(1024);
             Assert.True(other.TryAppend(0, OptionalBytes.Null, "other"u8));
             Assert.Equal(ErrorCode.None, partition.Append(other.Finish(ProducerId.None, -1, -1).Span).Error);
-            return Verdict.Cut;
+            return BatchAction.Disconnect;
         };
         await using LogBrokerClient client = Clients.Of(broker);
         await using Producer producer = client.CreateProducer();

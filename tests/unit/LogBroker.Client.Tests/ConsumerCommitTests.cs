@@ -52,7 +52,7 @@ public sealed class ConsumerCommitTests
         Assert.True(await records.MoveNextAsync().AsTask().WaitAsync(Patience));
         Assert.True(await records.MoveNextAsync());
         clock.Advance(TimeSpan.FromSeconds(61));
-        await Wait.UntilAsync(() => broker.Groups.Look("g", static g => g.Members.Count) == 0);
+        await Wait.UntilAsync(() => broker.Groups.Inspect("g", static g => g.Members.Count) == 0);
         Assert.Equal(1, broker.Groups.CommittedOf("g", "t"));
     }
 
@@ -155,9 +155,9 @@ public sealed class ConsumerCommitTests
         await ConsumerRun.ProduceAsync(client, 0, 5);
         await run.HasSeenAsync(5);
         await Wait.UntilAsync(() => run.Consumer.Core.Partitions.Uncommitted() is [{ Offset: 5 }]);
-        var answered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        broker.Groups.AnswerGate = method => method == "CommitOffsets" ? answered.Task : Task.CompletedTask;
-        Task silent = run.Consumer.CommitAsync();
+        var responseGate = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        broker.Groups.ResponseGate = method => method == "CommitOffsets" ? responseGate.Task : Task.CompletedTask;
+        Task pendingCommit = run.Consumer.CommitAsync();
         OffsetCommitter committer = run.Consumer.Core.Committer;
         LogBrokerException late = await Assert.ThrowsAsync<LogBrokerException>(() => committer.CommitAsync(
             () => run.Consumer.Core.Partitions.Uncommitted(), TimeSpan.FromMilliseconds(50), CancellationToken.None).WaitAsync(Patience));
@@ -166,9 +166,9 @@ public sealed class ConsumerCommitTests
 
         // A revocation logs this error and continues.
         await committer.AutoCommitAsync(null, TimeSpan.Zero, CancellationToken.None).WaitAsync(Patience);
-        Assert.False(silent.IsCompleted);
-        answered.SetResult();
-        await silent.WaitAsync(Patience);
+        Assert.False(pendingCommit.IsCompleted);
+        responseGate.SetResult();
+        await pendingCommit.WaitAsync(Patience);
         Assert.Equal(5, broker.Groups.CommittedOf("g", "t"));
     }
 }

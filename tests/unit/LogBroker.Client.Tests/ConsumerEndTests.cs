@@ -11,19 +11,19 @@ public sealed class ConsumerEndTests
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
-        var wasTold = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var wasCancelled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var run = new ConsumerRun(client, ConsumerRun.Options() with
         {
             OnAssigned = async (_, _, ct) =>
             {
-                await using CancellationTokenRegistration told = ct.Register(wasTold.SetResult);
-                await wasTold.Task;
+                await using CancellationTokenRegistration registration = ct.Register(wasCancelled.SetResult);
+                await wasCancelled.Task;
             },
         });
         await run.HoldsAsync(1);
         await run.DisposeAsync().AsTask().WaitAsync(Patience);
-        Assert.True(wasTold.Task.IsCompleted);
-        Assert.Equal(0, broker.Groups.Look("g", static g => g.Members.Count));
+        Assert.True(wasCancelled.Task.IsCompleted);
+        Assert.Equal(0, broker.Groups.Inspect("g", static g => g.Members.Count));
     }
 
     /// <summary>Regression: DisposeAsync did not return until the callback did.</summary>
@@ -49,7 +49,7 @@ public sealed class ConsumerEndTests
         });
         await run.HoldsAsync(1);
         await run.DisposeAsync().AsTask().WaitAsync(Patience);
-        Assert.Equal(0, broker.Groups.Look("g", static g => g.Members.Count));
+        Assert.Equal(0, broker.Groups.Inspect("g", static g => g.Members.Count));
         never.SetResult();
     }
 

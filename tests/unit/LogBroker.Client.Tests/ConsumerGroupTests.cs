@@ -137,8 +137,8 @@ public sealed class ConsumerGroupTests
         var assigned = new ConcurrentQueue<string>();
         await using var run = new ConsumerRun(client, ConsumerRun.Options() with
         {
-            OnLost = (_, partitions, _) => Note(lost, partitions),
-            OnAssigned = (_, partitions, _) => Note(assigned, partitions),
+            OnLost = (_, partitions, _) => Track(lost, partitions),
+            OnAssigned = (_, partitions, _) => Track(assigned, partitions),
             OnRevoking = (_, _, _) => throw new InvalidOperationException("nothing is revoked"),
         });
         await ConsumerRun.ProduceAsync(client, 0, 5);
@@ -166,7 +166,7 @@ public sealed class ConsumerGroupTests
         await using Consumer consumer = client.CreateConsumer(ConsumerRun.Options() with
         {
             CommitMode = CommitMode.Manual,
-            OnLost = (_, partitions, _) => Note(lost, partitions),
+            OnLost = (_, partitions, _) => Track(lost, partitions),
         });
         await ConsumerRun.ProduceAsync(client, 0, 5);
         await foreach (IReadOnlyList<ConsumedRecord> batch in consumer.ConsumeBatchesAsync(5, TimeSpan.Zero))
@@ -187,17 +187,17 @@ public sealed class ConsumerGroupTests
         await using LogBrokerClient client = Clients.Of(broker);
         var lost = new ConcurrentQueue<string>();
         await using var run = new ConsumerRun(
-            client, ConsumerRun.Options() with { OnLost = (_, partitions, _) => Note(lost, partitions) });
+            client, ConsumerRun.Options() with { OnLost = (_, partitions, _) => Track(lost, partitions) });
         await run.HoldsAsync(2);
         await Wait.UntilAsync(() => run.Consumer.Assignment.All(static a => a.Position == 0));
-        int epoch = broker.Groups.Look("g", static g => g.Epoch);
+        int epoch = broker.Groups.Inspect("g", static g => g.Epoch);
         int joins = broker.Groups.JoinsSeen;
         broker.Groups.BreakStreams();
         await Wait.UntilAsync(() => broker.Groups.JoinsSeen > joins);
         await ProduceEverywhereAsync(client, 0, 5, partitions: 2);
         await run.HasSeenAsync(10);
         Assert.Empty(lost);
-        Assert.Equal(epoch, broker.Groups.Look("g", static g => g.Epoch));
+        Assert.Equal(epoch, broker.Groups.Inspect("g", static g => g.Epoch));
     }
 
     [Theory]
@@ -211,7 +211,7 @@ public sealed class ConsumerGroupTests
         groups.GivesHints = givesHints;
         var lost = new ConcurrentQueue<string>();
         await using var run = new ConsumerRun(
-            client, ConsumerRun.Options() with { OnLost = (_, partitions, _) => Note(lost, partitions) });
+            client, ConsumerRun.Options() with { OnLost = (_, partitions, _) => Track(lost, partitions) });
         await ProduceEverywhereAsync(client, 0, 5, partitions: 2);
         await run.HasSeenAsync(10);
         groups.MoveTo(cluster.Node(3));
@@ -255,7 +255,7 @@ public sealed class ConsumerGroupTests
         await cluster.Node(1).KillAsync();
         FakeGroups groups = cluster.Node(1).Groups;
         await using var run = new ConsumerRun(client, ConsumerRun.Options());
-        await Wait.UntilAsync(() => groups.CoordinatorsAsked >= 2);
+        await Wait.UntilAsync(() => groups.CoordinatorRequests >= 2);
         groups.MoveTo(cluster.Node(3));
         await run.HoldsAsync(1);
         await ConsumerRun.ProduceAsync(client, 0, 3);
@@ -279,7 +279,7 @@ public sealed class ConsumerGroupTests
             switch (random.Next(6))
             {
                 case 0 or 1 when runs.Count < 4:
-                    runs.Add(new ConsumerRun(client, ConsumerRun.Options() with { CommitInterval = TimeSpan.FromMilliseconds(10) }, Note));
+                    runs.Add(new ConsumerRun(client, ConsumerRun.Options() with { CommitInterval = TimeSpan.FromMilliseconds(10) }, Track));
                     break;
                 case 2 when runs.Count > 1:
                     ConsumerRun leaving = runs[random.Next(runs.Count)];
@@ -300,7 +300,7 @@ public sealed class ConsumerGroupTests
 
         if (runs.Count == 0)
         {
-            runs.Add(new ConsumerRun(client, ConsumerRun.Options(), Note));
+            runs.Add(new ConsumerRun(client, ConsumerRun.Options(), Track));
         }
 
         await Wait.UntilAsync(() => seen.Count == 3 * produced);
@@ -315,7 +315,7 @@ public sealed class ConsumerGroupTests
         // A commit never passes an undelivered record, and never moves back.
         Assert.All(Enumerable.Range(0, 3), p => Assert.Equal(produced, groups.CommittedOf("g", "t", p)));
 
-        ValueTask Note(ConsumedRecord record)
+        ValueTask Track(ConsumedRecord record)
         {
             seen.AddOrUpdate((record.Partition, record.Offset), 1, static (_, n) => n + 1);
             return ValueTask.CompletedTask;
@@ -407,7 +407,7 @@ public sealed class ConsumerGroupTests
         }
     }
 
-    private static ValueTask Note(ConcurrentQueue<string> notes, IReadOnlyList<TopicPartition> partitions)
+    private static ValueTask Track(ConcurrentQueue<string> notes, IReadOnlyList<TopicPartition> partitions)
     {
         notes.Enqueue(string.Join(' ', partitions));
         return ValueTask.CompletedTask;

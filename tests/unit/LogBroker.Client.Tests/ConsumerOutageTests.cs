@@ -101,7 +101,7 @@ public sealed class ConsumerOutageTests
         Assert.Equal(["0", "1"], await ConsumerRun.TakeAsync(older, 2));
         await using var newer = new ConsumerRun(client, options);
         await newer.HasSeenAsync(3);
-        for (int ask = 0; ask < 3; ask++)
+        for (int poll = 0; poll < 3; poll++)
         {
             LogBrokerException replaced = await Assert.ThrowsAsync<LogBrokerException>(async () =>
             {
@@ -116,7 +116,7 @@ public sealed class ConsumerOutageTests
         await ConsumerRun.ProduceAsync(client, 3, 1);
         await newer.HasSeenAsync(4);
         Assert.False(newer.HasFailed);
-        Assert.Equal(newer.Consumer.MemberId, broker.Groups.Look("g", static g => Assert.Single(g.Members).Key));
+        Assert.Equal(newer.Consumer.MemberId, broker.Groups.Inspect("g", static g => Assert.Single(g.Members).Key));
     }
 
     private static LogBrokerClient Impatient(FakeBroker broker, LogLines lines) => new(new LogBrokerClientOptions

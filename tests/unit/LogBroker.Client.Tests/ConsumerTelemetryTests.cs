@@ -57,7 +57,7 @@ public sealed class ConsumerTelemetryTests
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("watched", 1));
         var seen = new ConcurrentDictionary<string, double>();
-        using var telemetry = new ClientTelemetry(Note);
+        using var telemetry = new ClientTelemetry(OnMeasurement);
         await using LogBrokerClient client = Clients.Of(broker);
         await ConsumerRun.ProduceAsync(client, 0, 5, topic: "watched");
         await using (var run = new ConsumerRun(client, ConsumerRun.Options("watchers", "watched")))
@@ -73,7 +73,7 @@ public sealed class ConsumerTelemetryTests
         Assert.Equal("watchers", commit.GetTagItem("messaging.consumer.group.name"));
         Assert.Equal(ActivityKind.Client, commit.Kind);
 
-        void Note(Instrument instrument, double value, ReadOnlySpan<KeyValuePair<string, object?>> tags)
+        void OnMeasurement(Instrument instrument, double value, ReadOnlySpan<KeyValuePair<string, object?>> tags)
         {
             var found = new Dictionary<string, object?>(tags.ToArray());
             if (found.GetValueOrDefault("messaging.consumer.group.name") is "watchers")

@@ -258,9 +258,9 @@ public sealed class ConsumerTests
             Assert.True(await records.MoveNextAsync().AsTask().WaitAsync(Patience));
             Assert.True(await records.MoveNextAsync());
             clock.Advance(TimeSpan.FromSeconds(59));
-            Assert.Equal(1, broker.Groups.Look("g", static g => g.Members.Count));
+            Assert.Equal(1, broker.Groups.Inspect("g", static g => g.Members.Count));
             clock.Advance(TimeSpan.FromSeconds(61));
-            await Wait.UntilAsync(() => broker.Groups.Look("g", static g => g.Members.Count) == 0);
+            await Wait.UntilAsync(() => broker.Groups.Inspect("g", static g => g.Members.Count) == 0);
             await Wait.UntilAsync(() => consumer.Core.IsFaulted);
             PollIntervalExceededException late = await Assert.ThrowsAsync<PollIntervalExceededException>(
                 () => records.MoveNextAsync().AsTask().WaitAsync(Patience));
@@ -284,13 +284,13 @@ public sealed class ConsumerTests
         await ConsumerRun.ProduceAsync(client, 0, 5);
         await using Consumer consumer = client.CreateConsumer(
             ConsumerRun.Options() with { MaxPollInterval = TimeSpan.FromMinutes(1), SessionTimeout = TimeSpan.FromMinutes(30) });
-        await using IAsyncEnumerator<object> asks = (isBatch
+        await using IAsyncEnumerator<object> polls = (isBatch
             ? consumer.ConsumeBatchesAsync(1, TimeSpan.Zero).Select(static b => (object)b)
             : consumer.ConsumeAsync().Select(static r => (object)r.Offset)).GetAsyncEnumerator();
-        Assert.True(await asks.MoveNextAsync().AsTask().WaitAsync(Patience));
+        Assert.True(await polls.MoveNextAsync().AsTask().WaitAsync(Patience));
         clock.Advance(TimeSpan.FromSeconds(40));
         consumer.Core.Fail(new FormatException("a callback"));
-        await Assert.ThrowsAsync<FormatException>(() => asks.MoveNextAsync().AsTask().WaitAsync(Patience));
+        await Assert.ThrowsAsync<FormatException>(() => polls.MoveNextAsync().AsTask().WaitAsync(Patience));
         clock.Advance(TimeSpan.FromSeconds(40));
         Assert.False(consumer.Core.IsFaulted);
     }
@@ -307,7 +307,7 @@ public sealed class ConsumerTests
         await using LogBrokerClient client = Clients.Of(broker, clock);
         await ConsumerRun.ProduceAsync(client, 0, 5);
         var mayLeave = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        broker.Groups.AnswerGate = method => method == "LeaveGroup" ? mayLeave.Task : Task.CompletedTask;
+        broker.Groups.ResponseGate = method => method == "LeaveGroup" ? mayLeave.Task : Task.CompletedTask;
         await using Consumer consumer = client.CreateConsumer(
             ConsumerRun.Options() with { MaxPollInterval = TimeSpan.FromMinutes(1), SessionTimeout = TimeSpan.FromMinutes(30) });
         await using (IAsyncEnumerator<ConsumedRecord> records = consumer.ConsumeAsync().GetAsyncEnumerator())
@@ -315,7 +315,7 @@ public sealed class ConsumerTests
             Assert.True(await records.MoveNextAsync().AsTask().WaitAsync(Patience));
             Assert.True(await records.MoveNextAsync());
             clock.Advance(TimeSpan.FromSeconds(61));
-            await Wait.UntilAsync(() => broker.Groups.Asked.Contains("LeaveGroup"));
+            await Wait.UntilAsync(() => broker.Groups.CalledMethods.Contains("LeaveGroup"));
             await Assert.ThrowsAsync<PollIntervalExceededException>(() => records.MoveNextAsync().AsTask().WaitAsync(Patience));
         }
 
@@ -331,7 +331,7 @@ public sealed class ConsumerTests
         Assert.Equal(1, broker.Groups.JoinsSeen);
         mayLeave.SetResult();
         Assert.Equal(["1", "2", "3", "4"], await taking);
-        Assert.Equal((2, 1), (broker.Groups.JoinsSeen, broker.Groups.Asked.Count(static m => m == "LeaveGroup")));
+        Assert.Equal((2, 1), (broker.Groups.JoinsSeen, broker.Groups.CalledMethods.Count(static m => m == "LeaveGroup")));
     }
 
     [Fact]

@@ -57,7 +57,7 @@ public sealed class FailoverCallTests
     public async Task ATopicIsNotCreatedTwiceWhenTheResponseIsLost()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
-        cluster.Node(1).LosesAnswer = true;
+        cluster.Node(1).LosesResponse = true;
         await using LogBrokerClient client = cluster.Client();
         Assert.Equal("u", (await client.Topics.CreateAsync("u").WaitAsync(Patience)).Name);
     }
@@ -67,7 +67,7 @@ public sealed class FailoverCallTests
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
         await using LogBrokerClient client = cluster.Client();
-        cluster.Node(1).LosesAnswer = true;
+        cluster.Node(1).LosesResponse = true;
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => client.Topics.DeleteAsync("t").WaitAsync(Patience));
     }
 
@@ -211,7 +211,7 @@ public sealed class FailoverCallTests
     public async Task ALeaderHintIsUsedOnlyWhenItIsNewer(int knownNode, int knownEpoch, int node, int epoch, bool counts)
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
-        cluster.Belief = (_, _) => (knownNode, knownEpoch);
+        cluster.ReportedLeader = (_, _) => (knownNode, knownEpoch);
         await using LogBrokerClient client = cluster.Client();
         await client.Metadata.RefreshAsync("t", CancellationToken.None);
         var hint = new LogBrokerException(ErrorCode.NotLeader, "not me")
@@ -239,10 +239,10 @@ public sealed class FailoverCallTests
         cluster.Elect(0, 2);
         await using LogBrokerClient client = cluster.Client();
         await client.Metadata.RefreshAsync("t", CancellationToken.None);
-        cluster.Belief = (_, _) => (1, 1);
+        cluster.ReportedLeader = (_, _) => (1, 1);
         await client.Metadata.RefreshAsync("t", CancellationToken.None);
         Assert.Equal(2, client.Metadata.LeaderOf("t", 0)!.Value.NodeId);
-        cluster.Belief = (_, _) => (0, 7);
+        cluster.ReportedLeader = (_, _) => (0, 7);
         await client.Metadata.RefreshAsync("t", CancellationToken.None);
         Assert.Equal(2, client.Metadata.LeaderOf("t", 0)!.Value.NodeId);
     }

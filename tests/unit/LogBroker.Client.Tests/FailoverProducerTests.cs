@@ -16,10 +16,10 @@ public sealed class FailoverProducerTests
         await using LogBrokerClient client = cluster.Client(new LogBrokerClientOptions { TimeProvider = new FakeTimeProvider() });
         await using Producer producer = client.CreateProducer();
         await producer.ProduceAsync("t", ProducerFaultTests.Record(0, 0)).AsTask().WaitAsync(Patience);
-        int asked = cluster.Nodes.Sum(n => n.MetadataAsked);
+        int requestsBefore = cluster.Nodes.Sum(n => n.MetadataRequests);
         cluster.Elect(0, 3);
         Assert.Equal(1, (await producer.ProduceAsync("t", ProducerFaultTests.Record(1, 0)).AsTask().WaitAsync(Patience)).Offset);
-        Assert.Equal(asked, cluster.Nodes.Sum(n => n.MetadataAsked));
+        Assert.Equal(requestsBefore, cluster.Nodes.Sum(n => n.MetadataRequests));
         Assert.Equal(0, cluster.Node(2).BatchesSeen);
     }
 
@@ -50,7 +50,7 @@ public sealed class FailoverProducerTests
         int seen = cluster.Node(1).BatchesSeen;
 
         // Nodes 2 and 3 forget what they knew, as after a restart, and node 2 does not lead for a while.
-        cluster.Belief = (node, _) => node == 1 ? null : (1, 1);
+        cluster.ReportedLeader = (node, _) => node == 1 ? null : (1, 1);
         Func<int, bool> leads = cluster.Node(2).Leads;
         int refused = 0;
         cluster.Node(2).Leads = p => leads(p) && Interlocked.Increment(ref refused) > 3;
@@ -60,29 +60,29 @@ public sealed class FailoverProducerTests
     }
 
     [Theory]
-    [InlineData(Verdict.Serve)]
-    [InlineData(Verdict.WriteAndCut)]
-    [InlineData(Verdict.WriteAndKeepSilent)]
-    [InlineData(Verdict.SayUnknown)]
-    [InlineData(Verdict.WriteAndSayUnknown)]
-    internal async Task AKilledLeaderLosesAndRepeatsNothing(Verdict before)
+    [InlineData(BatchAction.Serve)]
+    [InlineData(BatchAction.WriteAndDisconnect)]
+    [InlineData(BatchAction.WriteWithoutAck)]
+    [InlineData(BatchAction.ReportUnknown)]
+    [InlineData(BatchAction.WriteAndReportUnknown)]
+    internal async Task AKilledLeaderLosesAndRepeatsNothing(BatchAction before)
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync(2);
         await using LogBrokerClient client = cluster.Client();
         await using Producer producer = client.CreateProducer(Clients.SmallBatches);
-        var heard = new Heard();
-        await heard.EnqueueAsync(producer, 300, 2);
+        var reports = new DeliveryReports();
+        await reports.EnqueueAsync(producer, 300, 2);
         await producer.FlushAsync().WaitAsync(Patience);
-        cluster.Node(1).Judge = (_, _) => before;
+        cluster.Node(1).OnBatch = (_, _) => before;
         int seen = cluster.Node(1).BatchesSeen;
-        await heard.EnqueueAsync(producer, 600, 2);
+        await reports.EnqueueAsync(producer, 600, 2);
         await Wait.UntilAsync(() => cluster.Node(1).BatchesSeen > seen);
         await cluster.Node(1).KillAsync();
         cluster.Elect(0, 2);
         cluster.Elect(1, 3);
-        await heard.EnqueueAsync(producer, 300, 2);
+        await reports.EnqueueAsync(producer, 300, 2);
         await producer.FlushAsync().WaitAsync(Patience);
-        heard.CheckAllWritten(cluster, 2);
+        reports.CheckAllWritten(cluster, 2);
         Assert.Equal(1, cluster.ProducersBegun);
         Assert.Equal(0, cluster.Nodes.Sum(n => n.EpochsBumped));
     }
@@ -93,24 +93,24 @@ public sealed class FailoverProducerTests
         await using FakeCluster cluster = await FakeCluster.StartAsync(2);
         await using LogBrokerClient client = cluster.Client();
         await using Producer producer = client.CreateProducer(Clients.SmallBatches);
-        var heard = new Heard();
-        await heard.EnqueueAsync(producer, 100, 2);
+        var reports = new DeliveryReports();
+        await reports.EnqueueAsync(producer, 100, 2);
         await producer.FlushAsync().WaitAsync(Patience);
 
         cluster.Node(1).Pause();
-        await heard.EnqueueAsync(producer, 400, 2);
+        await reports.EnqueueAsync(producer, 400, 2);
         cluster.Elect(0, 2);
         cluster.Elect(1, 3);
         await producer.FlushAsync().WaitAsync(Patience);
-        heard.CheckAllWritten(cluster, 2);
+        reports.CheckAllWritten(cluster, 2);
 
         // The old leader now refuses the earlier batches, too late, and then leads again.
         cluster.Node(1).Resume();
         cluster.Elect(0, 1);
         cluster.Elect(1, 1);
-        await heard.EnqueueAsync(producer, 400, 2);
+        await reports.EnqueueAsync(producer, 400, 2);
         await producer.FlushAsync().WaitAsync(Patience);
-        heard.CheckAllWritten(cluster, 2);
+        reports.CheckAllWritten(cluster, 2);
         Assert.Equal(0, cluster.Nodes.Sum(n => n.EpochsBumped));
     }
 
@@ -127,7 +127,7 @@ public sealed class FailoverProducerTests
         var second = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         cluster.Node(1).AckGate = late.Task;
         cluster.Node(1).Refusal = ErrorCode.InvalidTimestamp;
-        cluster.Node(1).Judge = (_, _) => Verdict.Refuse;
+        cluster.Node(1).OnBatch = (_, _) => BatchAction.Refuse;
         cluster.Node(2).AckGate = second.Task;
         int seen = cluster.Node(1).BatchesSeen;
         Task<ProduceReceipt> sent = producer.ProduceAsync("t", ProducerFaultTests.Record(1, 0)).AsTask();
@@ -152,7 +152,7 @@ public sealed class FailoverProducerTests
         await producer.ProduceAsync("t", ProducerFaultTests.Record(0, 0));
         var late = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         cluster.Node(1).AckGate = late.Task;
-        cluster.Node(1).Judge = (_, _) => Verdict.Refuse;
+        cluster.Node(1).OnBatch = (_, _) => BatchAction.Refuse;
         int seen = cluster.Node(1).BatchesSeen;
         Task first = producer.ProduceAsync("t", ProducerFaultTests.Record(1, 0)).AsTask();
         await Wait.UntilAsync(() => cluster.Node(1).BatchesSeen > seen);
@@ -182,19 +182,19 @@ public sealed class FailoverProducerTests
         await producer.ProduceAsync("t", ProducerFaultTests.Record(0, 0));
         cluster.Elect(0, 2);
         await producer.ProduceAsync("t", ProducerFaultTests.Record(1, 0)).AsTask().WaitAsync(Patience);
-        cluster.Node(2).Judge = (_, _) => Verdict.SayUnknown;
+        cluster.Node(2).OnBatch = (_, _) => BatchAction.ReportUnknown;
         await Assert.ThrowsAsync<OutcomeUnknownException>(
             async () => await producer.ProduceAsync("t", ProducerFaultTests.Record(2, 0)).AsTask().WaitAsync(Patience));
-        cluster.Node(2).Judge = (_, _) => Verdict.WriteAndKeepSilent;
-        Task<ProduceReceipt> silent = producer.ProduceAsync("t", ProducerFaultTests.Record(3, 0)).AsTask();
+        cluster.Node(2).OnBatch = (_, _) => BatchAction.WriteWithoutAck;
+        Task<ProduceReceipt> unacknowledged = producer.ProduceAsync("t", ProducerFaultTests.Record(3, 0)).AsTask();
         await Wait.UntilAsync(() => cluster.Node(1).Partition("t").Values().Count == 3);
         cluster.Elect(0, 3);
         await Wait.UntilAsync(() =>
         {
             clock.Advance(TimeSpan.FromMilliseconds(10));
-            return silent.IsCompleted;
+            return unacknowledged.IsCompleted;
         });
-        await Assert.ThrowsAsync<OutcomeUnknownException>(() => silent);
+        await Assert.ThrowsAsync<OutcomeUnknownException>(() => unacknowledged);
         Assert.Equal(3, (await producer.ProduceAsync("t", ProducerFaultTests.Record(4, 0)).AsTask().WaitAsync(Patience)).Offset);
         int[] written = [0, 1, 3, 4];
         Assert.Equal(written.Select(ProducerFaultTests.Text), cluster.Node(1).Partition("t").Values());
@@ -232,10 +232,10 @@ public sealed class FailoverProducerTests
         await using FakeCluster cluster = await FakeCluster.StartAsync(3);
         await using LogBrokerClient client = cluster.Client();
         await using Producer producer = client.CreateProducer(Clients.SmallBatches);
-        var heard = new Heard();
-        await new FailoverScript(cluster, seed).RunAsync(() => heard.EnqueueAsync(producer, 60, 3), steps: 25);
+        var reports = new DeliveryReports();
+        await new FailoverScript(cluster, seed).RunAsync(() => reports.EnqueueAsync(producer, 60, 3), steps: 25);
         await producer.FlushAsync().WaitAsync(Patience);
-        heard.CheckAllWritten(cluster, 3);
+        reports.CheckAllWritten(cluster, 3);
     }
 
     [Theory]
@@ -249,10 +249,10 @@ public sealed class FailoverProducerTests
         await using LogBrokerClient client = cluster.Client();
         ProducerOptions options = Clients.SmallBatches with { DeliveryTimeout = TimeSpan.FromMilliseconds(150) };
         await using Producer producer = client.CreateProducer(options);
-        var heard = new Heard();
-        await new FailoverScript(cluster, seed).RunAsync(() => heard.EnqueueAsync(producer, 60, 3), steps: 25);
-        await heard.WhenAllHeardAsync().WaitAsync(Patience);
-        heard.CheckOutcomes(cluster, 3);
+        var reports = new DeliveryReports();
+        await new FailoverScript(cluster, seed).RunAsync(() => reports.EnqueueAsync(producer, 60, 3), steps: 25);
+        await reports.WhenAllCompletedAsync().WaitAsync(Patience);
+        reports.CheckOutcomes(cluster, 3);
     }
 
     [Theory]
@@ -264,14 +264,14 @@ public sealed class FailoverProducerTests
         await using FakeCluster cluster = await FakeCluster.StartAsync(3);
         await using LogBrokerClient client = cluster.Client();
         await using Producer producer = client.CreateProducer(Clients.SmallBatches with { EnableIdempotence = false });
-        var heard = new Heard();
-        await new FailoverScript(cluster, seed).RunAsync(() => heard.EnqueueAsync(producer, 60, 3), steps: 25);
-        await heard.WhenAllHeardAsync().WaitAsync(Patience);
-        heard.CheckOutcomes(cluster, 3);
+        var reports = new DeliveryReports();
+        await new FailoverScript(cluster, seed).RunAsync(() => reports.EnqueueAsync(producer, 60, 3), steps: 25);
+        await reports.WhenAllCompletedAsync().WaitAsync(Patience);
+        reports.CheckOutcomes(cluster, 3);
     }
 
     /// <summary>Collects the outcome of each numbered record. Record n belongs to partition n modulo the partition count.</summary>
-    private sealed class Heard
+    private sealed class DeliveryReports
     {
         private readonly Lock _lock = new();
         private readonly Dictionary<int, (long Offset, LogBrokerException? Error)> _outcomes = [];
@@ -292,7 +292,7 @@ public sealed class FailoverProducerTests
             }
         }
 
-        public Task WhenAllHeardAsync() => Wait.UntilAsync(() =>
+        public Task WhenAllCompletedAsync() => Wait.UntilAsync(() =>
         {
             lock (_lock)
             {

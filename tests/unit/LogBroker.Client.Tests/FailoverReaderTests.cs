@@ -61,10 +61,10 @@ public sealed class FailoverReaderTests
         await FillAsync(client, 10);
         await using var reading = new Reading(client, new ReadOptions());
         await reading.HasReadAsync(0, 10);
-        int asked = cluster.Nodes.Sum(n => n.MetadataAsked);
+        int requestsBefore = cluster.Nodes.Sum(n => n.MetadataRequests);
         cluster.Elect(0, 3);
         await Wait.UntilAsync(() => cluster.Node(3).FetchesSeen > 0);
-        Assert.Equal(asked, cluster.Nodes.Sum(n => n.MetadataAsked));
+        Assert.Equal(requestsBefore, cluster.Nodes.Sum(n => n.MetadataRequests));
     }
 
     [Fact]

@@ -6,8 +6,14 @@ namespace LogBroker.Client.Tests;
 /// </summary>
 internal sealed class FailoverScript(FakeCluster cluster, int seed)
 {
-    private static readonly Verdict[] Faults =
-        [Verdict.WriteAndCut, Verdict.Refuse, Verdict.WriteAndSayUnknown, Verdict.SayUnknown, Verdict.Cut];
+    private static readonly BatchAction[] Faults =
+    [
+        BatchAction.WriteAndDisconnect,
+        BatchAction.Refuse,
+        BatchAction.WriteAndReportUnknown,
+        BatchAction.ReportUnknown,
+        BatchAction.Disconnect,
+    ];
 
     private readonly Random _random = new(seed);
     private readonly int _partitions = cluster.Node(1).Partitions("t").Count;
@@ -19,11 +25,11 @@ internal sealed class FailoverScript(FakeCluster cluster, int seed)
         var faults = new Random(seed + 1);
         foreach (FakeBroker node in cluster.Nodes)
         {
-            node.Judge = (_, _) =>
+            node.OnBatch = (_, _) =>
             {
                 lock (faults)
                 {
-                    return faults.Next(8) == 0 ? Faults[faults.Next(Faults.Length)] : Verdict.Serve;
+                    return faults.Next(8) == 0 ? Faults[faults.Next(Faults.Length)] : BatchAction.Serve;
                 }
             };
         }
@@ -34,12 +40,12 @@ internal sealed class FailoverScript(FakeCluster cluster, int seed)
             await ChangeAsync();
         }
 
-        cluster.Belief = (_, _) => null;
+        cluster.ReportedLeader = (_, _) => null;
         cluster.Controller = 1;
         foreach (FakeBroker node in cluster.Nodes)
         {
             node.Resume();
-            node.Judge = (_, _) => Verdict.Serve;
+            node.OnBatch = (_, _) => BatchAction.Serve;
         }
     }
 
@@ -60,7 +66,7 @@ internal sealed class FailoverScript(FakeCluster cluster, int seed)
             case 5:
                 cluster.GivesHints = _random.Next(2) == 0;
                 (int, int)[] past = [.. Enumerable.Range(0, _partitions).Select(cluster.Leader)];
-                cluster.Belief = (n, p) => n == node.NodeId ? past[p] : null;
+                cluster.ReportedLeader = (n, p) => n == node.NodeId ? past[p] : null;
                 break;
             case 6:
                 cluster.Controller = _random.Next(4);

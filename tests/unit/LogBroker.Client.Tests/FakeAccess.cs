@@ -14,13 +14,14 @@ internal sealed class FakeAccess
     public Dictionary<(QuotaEntity Entity, string Key), double> Quotas { get; } = [];
 
     /// <summary>The headers of the last WhoAmI.</summary>
-    public (string? Authorization, string? ClientId) Heard { get; private set; }
+    public (string? Authorization, string? ClientId) LastHeaders { get; private set; }
 
     public void AddTo(GrpcServices services, FakeBroker broker)
     {
         services.Unary(AccessMethods.WhoAmI, (_, context) =>
         {
-            Heard = (context.RequestHeaders.GetValue("authorization"), context.RequestHeaders.GetValue(AccessMessages.ClientIdHeader));
+            LastHeaders =
+                (context.RequestHeaders.GetValue("authorization"), context.RequestHeaders.GetValue(AccessMessages.ClientIdHeader));
             return Task.FromResult(new WhoAmIResponse { Principal = "User:ANONYMOUS", Method = "none" });
         });
         services.Unary(AccessMethods.SetUser, (request, _) =>

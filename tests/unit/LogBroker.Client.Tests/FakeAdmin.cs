@@ -42,7 +42,7 @@ internal static class FakeAdmin
             broker.RequireController();
             Topic topic = Describe(broker, request.Name);
             broker.RemoveTopic(request.Name);
-            broker.LoseAnswerOnce();
+            broker.LoseResponseOnce();
             return Task.FromResult(new DeleteTopicResponse { TopicId = topic.TopicId });
         });
         services.Unary(TopicMethods.DeleteRecords, (request, _) =>
@@ -95,7 +95,7 @@ internal static class FakeAdmin
         }
 
         broker.AddTopic(request.Name, Math.Max(1, request.Partitions));
-        broker.LoseAnswerOnce();
+        broker.LoseResponseOnce();
         return Describe(broker, request.Name);
     }
 

@@ -65,7 +65,7 @@ internal sealed partial class FakeBroker
     public Func<ProduceBatch, BrokerError?> RecordCheck { get; set; } = _ => null;
 
     /// <summary>Modifies a fetch response before it is sent.</summary>
-    public Action<FetchResponse> FetchTwist { get; set; } = _ => { };
+    public Action<FetchResponse> ModifyFetchResponse { get; set; } = _ => { };
 
     /// <summary>The error to return for offset requests of a partition.</summary>
     public Func<ListOffsetsPartition, ErrorCode> ListFault { get; set; } = _ => ErrorCode.None;
@@ -79,7 +79,7 @@ internal sealed partial class FakeBroker
     /// <summary>The age that it reports for every record; null imitates brokers that do not report ages.</summary>
     public long? AgeMs { get; set; }
 
-    public int MetadataAsked => _metadataAsked;
+    public int MetadataRequests => _metadataRequests;
 
     public int AcksSent => _acksSent;
 
@@ -97,7 +97,7 @@ internal sealed partial class FakeBroker
     public int ControllerRefusals => _controllerRefusals;
 
     // Calls run concurrently.
-    private int _metadataAsked;
+    private int _metadataRequests;
     private int _acksSent;
     private int _streamsOpened;
     private int _fetchesSeen;
@@ -138,13 +138,13 @@ internal sealed partial class FakeBroker
     }
 
     /// <summary>Drops the response to the next creation or deletion of a topic.</summary>
-    public bool LosesAnswer { get; set; }
+    public bool LosesResponse { get; set; }
 
-    public void LoseAnswerOnce()
+    public void LoseResponseOnce()
     {
-        if (LosesAnswer)
+        if (LosesResponse)
         {
-            LosesAnswer = false;
+            LosesResponse = false;
             throw new Rpc.RpcException(new Rpc.Status(Rpc.StatusCode.Unavailable, "the answer was lost"));
         }
     }
@@ -190,10 +190,10 @@ internal sealed partial class FakeBroker
             new BrokerError(code, $"refused by fake broker {NodeId}: {code} for {topic}/{partition}") { Metadata = metadata });
     }
 
-    private FetchedPartition FetchOne(FetchPartition asked, bool allowsFollower)
+    private FetchedPartition FetchOne(FetchPartition requested, bool allowsFollower)
     {
-        ErrorCode fault = FetchFault(asked);
-        if (fault == ErrorCode.None && !Leads(asked.Partition) && !allowsFollower)
+        ErrorCode fault = FetchFault(requested);
+        if (fault == ErrorCode.None && !Leads(requested.Partition) && !allowsFollower)
         {
             fault = ErrorCode.NotLeader;
         }
@@ -202,13 +202,13 @@ internal sealed partial class FakeBroker
         {
             return new FetchedPartition
             {
-                Topic = asked.Topic,
-                Partition = asked.Partition,
-                Error = ErrorOf(asked.Topic, asked.Partition, fault),
+                Topic = requested.Topic,
+                Partition = requested.Partition,
+                Error = ErrorOf(requested.Topic, requested.Partition, fault),
             };
         }
 
-        long end = Leads(asked.Partition) ? long.MaxValue : KnownEnd(asked.Partition);
-        return _topics[asked.Topic][asked.Partition].Fetch(asked.Offset, asked.MaxBytes, end);
+        long end = Leads(requested.Partition) ? long.MaxValue : KnownEnd(requested.Partition);
+        return _topics[requested.Topic][requested.Partition].Fetch(requested.Offset, requested.MaxBytes, end);
     }
 }

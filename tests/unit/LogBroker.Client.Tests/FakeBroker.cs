@@ -13,7 +13,7 @@ using WireReceipt = LogBroker.Protocol.V1.ProduceReceipt;
 namespace LogBroker.Client.Tests;
 
 /// <summary>What the fake broker does with a batch.</summary>
-internal enum Verdict
+internal enum BatchAction
 {
     /// <summary>Appends and acknowledges.</summary>
     Serve,
@@ -22,19 +22,19 @@ internal enum Verdict
     Refuse,
 
     /// <summary>Appends, and breaks the stream instead of sending an ack.</summary>
-    WriteAndCut,
+    WriteAndDisconnect,
 
     /// <summary>Breaks the stream without writing.</summary>
-    Cut,
+    Disconnect,
 
     /// <summary>Appends and never responds.</summary>
-    WriteAndKeepSilent,
+    WriteWithoutAck,
 
     /// <summary>Appends and reports an unknown outcome.</summary>
-    WriteAndSayUnknown,
+    WriteAndReportUnknown,
 
     /// <summary>Reports an unknown outcome without writing, like a leader that resigned and whose entry was discarded.</summary>
-    SayUnknown,
+    ReportUnknown,
 }
 
 /// <summary>An in-memory broker on the real gRPC server. Tests can kill it, restart it on its port, and inject faults.</summary>
@@ -47,7 +47,7 @@ internal sealed partial class FakeBroker : IAsyncDisposable
     private int _topicsMade;
 
     /// <summary>Chooses how to handle each batch. Batches are numbered from 1.</summary>
-    public Func<int, FakePartition, Verdict> Judge { get; set; } = (_, _) => Verdict.Serve;
+    public Func<int, FakePartition, BatchAction> OnBatch { get; set; } = (_, _) => BatchAction.Serve;
 
     /// <summary>The error to return for refused batches.</summary>
     public ErrorCode Refusal { get; set; } = ErrorCode.Busy;
@@ -262,7 +262,7 @@ internal sealed partial class FakeBroker : IAsyncDisposable
 
         response.Nodes.Add(nodes.Select(n => new Node { NodeId = n.Key, GrpcAddress = n.Value, Rack = $"rack{n.Key}" }));
         response.RemovedNodeIds.Add(Removed);
-        Interlocked.Increment(ref _metadataAsked);
+        Interlocked.Increment(ref _metadataRequests);
         return response;
     }
 
@@ -285,17 +285,17 @@ internal sealed partial class FakeBroker : IAsyncDisposable
         RequireAllowed("Produce");
         var failed = new HashSet<(string, int, long)>();
         var acks = System.Threading.Channels.Channel.CreateUnbounded<ProduceResponse>();
-        using var cut = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken);
-        Task writing = WriteAcksAsync(acks.Reader, responses, cut.Token);
+        using var abort = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken);
+        Task writing = WriteAcksAsync(acks.Reader, responses, abort.Token);
         try
         {
-            while (await requests.MoveNext(cut.Token))
+            while (await requests.MoveNext(abort.Token))
             {
                 ProduceRequest request = requests.Current;
                 if (request.Open is not null)
                 {
                     Interlocked.Increment(ref _streamsOpened);
-                    await OpenGate.WaitAsync(cut.Token);
+                    await OpenGate.WaitAsync(abort.Token);
                     var opened = new ProduceOpened
                     {
                         NodeId = NodeId,
@@ -319,7 +319,7 @@ internal sealed partial class FakeBroker : IAsyncDisposable
         {
             Interlocked.Exchange(ref _inFlight, 0);
             acks.Writer.TryComplete();
-            await cut.CancelAsync();
+            await abort.CancelAsync();
             await writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
@@ -327,13 +327,13 @@ internal sealed partial class FakeBroker : IAsyncDisposable
     private async Task WriteAcksAsync(
         System.Threading.Channels.ChannelReader<ProduceResponse> acks,
         Grpc.Core.IServerStreamWriter<ProduceResponse> responses,
-        CancellationToken cut)
+        CancellationToken abort)
     {
-        await foreach (ProduceResponse response in acks.ReadAllAsync(cut))
+        await foreach (ProduceResponse response in acks.ReadAllAsync(abort))
         {
             if (response.Ack is not null && AckGate is { } gate)
             {
-                await gate.WaitAsync(cut);
+                await gate.WaitAsync(abort);
             }
 
             if (response.Ack is not null)
@@ -357,9 +357,9 @@ internal sealed partial class FakeBroker : IAsyncDisposable
         }
 
         var header = new RecordBatch(batch.Records.Span);
-        (string, int, long) row = (batch.Topic, batch.Partition, header.ProducerId.Value);
-        Verdict verdict = Judge(Interlocked.Increment(ref _batchesSeen), partition);
-        if (verdict == Verdict.Cut)
+        (string, int, long) producerKey = (batch.Topic, batch.Partition, header.ProducerId.Value);
+        BatchAction action = OnBatch(Interlocked.Increment(ref _batchesSeen), partition);
+        if (action == BatchAction.Disconnect)
         {
             return false;
         }
@@ -372,37 +372,37 @@ internal sealed partial class FakeBroker : IAsyncDisposable
         {
             error = refusal;
         }
-        else if (verdict == Verdict.SayUnknown)
+        else if (action == BatchAction.ReportUnknown)
         {
             error = ErrorCode.OutcomeUnknown;
         }
-        else if (verdict != Verdict.Refuse && (badRecords = RecordCheck(batch)) is not null)
+        else if (action != BatchAction.Refuse && (badRecords = RecordCheck(batch)) is not null)
         {
             error = badRecords.Code;
         }
-        else if (verdict != Verdict.Refuse)
+        else if (action != BatchAction.Refuse)
         {
             (receipt, error) = partition.Append(batch.Records.Span, batch.HasExpectedOffset ? batch.ExpectedOffset : null);
             bool isGap = error is ErrorCode.OutOfOrderSequence or ErrorCode.UnknownProducer;
-            error = isGap && failed.Contains(row) ? ErrorCode.EarlierBatchFailed : error;
+            error = isGap && failed.Contains(producerKey) ? ErrorCode.EarlierBatchFailed : error;
         }
 
         if (error == ErrorCode.None)
         {
-            failed.Remove(row);
+            failed.Remove(producerKey);
         }
         else if (error != ErrorCode.DuplicateSequence && header.ProducerId.IsSome)
         {
-            failed.Add(row);
+            failed.Add(producerKey);
         }
 
         bool isTaken = refusal == ErrorCode.None;
-        if (isTaken && verdict is Verdict.WriteAndCut or Verdict.WriteAndKeepSilent)
+        if (isTaken && action is BatchAction.WriteAndDisconnect or BatchAction.WriteWithoutAck)
         {
-            return verdict == Verdict.WriteAndKeepSilent;
+            return action == BatchAction.WriteWithoutAck;
         }
 
-        if (isTaken && verdict == Verdict.WriteAndSayUnknown)
+        if (isTaken && action == BatchAction.WriteAndReportUnknown)
         {
             (receipt, error) = (null, ErrorCode.OutcomeUnknown);
         }
@@ -447,7 +447,7 @@ internal sealed partial class FakeBroker : IAsyncDisposable
             response.Partitions.Add(request.Partitions.Select(p => FetchOne(p, request.AllowFollower)));
             if (response.Partitions.Any(p => p.Error is not null || !p.Batches.IsEmpty) || wait.IsCancellationRequested || over.IsCompleted)
             {
-                FetchTwist(response);
+                ModifyFetchResponse(response);
                 return response;
             }
 

@@ -28,7 +28,7 @@ internal sealed class FakeCluster : IAsyncDisposable
     public bool GivesHints { get; set; } = true;
 
     /// <summary>The leader that a node reports for a partition; null for the real leader.</summary>
-    public Func<int, int, (int Node, int Epoch)?> Belief { get; set; } = (_, _) => null;
+    public Func<int, int, (int Node, int Epoch)?> ReportedLeader { get; set; } = (_, _) => null;
 
     /// <summary>All bootstrap servers.</summary>
     public string Servers => string.Join(',', Nodes.Select(n => n.Address));
@@ -117,12 +117,12 @@ internal sealed class FakeCluster : IAsyncDisposable
         node.EpochOf = p => Leader(p).Epoch;
         node.LeaderOf = p =>
         {
-            (int leader, int epoch) = Belief(node.NodeId, p) ?? Leader(p);
+            (int leader, int epoch) = ReportedLeader(node.NodeId, p) ?? Leader(p);
             return (leader, leader == 0 ? "" : Node(leader).Address, epoch);
         };
         node.HintOf = p =>
         {
-            (int leader, int epoch) = p < 0 ? (Controller, 1) : Belief(node.NodeId, p) ?? Leader(p);
+            (int leader, int epoch) = p < 0 ? (Controller, 1) : ReportedLeader(node.NodeId, p) ?? Leader(p);
             return !GivesHints || leader == 0 ? [] : new Dictionary<string, string>
             {
                 ["leaderNodeId"] = leader.ToString(CultureInfo.InvariantCulture),

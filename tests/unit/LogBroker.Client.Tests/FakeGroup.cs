@@ -84,7 +84,7 @@ internal sealed class FakeGroup(string id)
             }
 
             Attach(member, open, stream);
-            LetGo(member, held);
+            ReleaseRevoked(member, held);
             Send(member);
             return ErrorCode.None;
         }
@@ -110,14 +110,14 @@ internal sealed class FakeGroup(string id)
         member.Held = [.. beat.Held];
         if (beat.HasHeld && beat.Seen == member.Number)
         {
-            LetGo(member, Set(beat.Held));
+            ReleaseRevoked(member, Set(beat.Held));
         }
 
         member.Stream?.TryWrite(new JoinResponse { Heartbeat = new GroupHeartbeat { MemberEpoch = member.Epoch } });
     }
 
     /// <summary>Reassigns a member's revoked partitions once it has released all of them.</summary>
-    private void LetGo(FakeMember member, HashSet<TopicPartition> held)
+    private void ReleaseRevoked(FakeMember member, HashSet<TopicPartition> held)
     {
         if (member.Revoking.Count > 0 && !member.Revoking.Overlaps(held))
         {

@@ -44,18 +44,18 @@ internal sealed class FakeGroups
     public Func<JoinOpen, ErrorCode> JoinFault { get; set; } = _ => ErrorCode.None;
 
     /// <summary>Returns the task that a method, given by name, waits for before it runs.</summary>
-    public Func<string, Task> AnswerGate { get; set; } = _ => Task.CompletedTask;
+    public Func<string, Task> ResponseGate { get; set; } = _ => Task.CompletedTask;
 
     /// <summary>The names of the methods that were called.</summary>
-    public ConcurrentQueue<string> Asked { get; } = new();
+    public ConcurrentQueue<string> CalledMethods { get; } = new();
 
     public int CommitsSeen { get; private set; }
 
     public int JoinsSeen { get; private set; }
 
-    public int CoordinatorsAsked => _coordinatorsAsked;
+    public int CoordinatorRequests => _coordinatorRequests;
 
-    private int _coordinatorsAsked;
+    private int _coordinatorRequests;
 
     /// <summary>Every offset that was stored, in order.</summary>
     public List<(string Group, string Member, TopicPartition Partition, long Offset)> Stored { get; } = [];
@@ -71,15 +71,15 @@ internal sealed class FakeGroups
         FakeGroupsAdmin.Add(services, broker);
     }
 
-    /// <summary>Adds a method whose responses wait for <see cref="AnswerGate"/>.</summary>
+    /// <summary>Adds a method whose responses wait for <see cref="ResponseGate"/>.</summary>
     public static void Unary<TRequest, TResponse>(
         GrpcServices services, FakeBroker broker, Rpc.Method<TRequest, TResponse> method, Func<TRequest, TResponse> response)
         where TRequest : class
         where TResponse : class =>
         services.Unary(method, async (request, context) =>
         {
-            broker.Groups.Asked.Enqueue(method.Name);
-            await broker.Groups.AnswerGate(method.Name).WaitAsync(context.CancellationToken);
+            broker.Groups.CalledMethods.Enqueue(method.Name);
+            await broker.Groups.ResponseGate(method.Name).WaitAsync(context.CancellationToken);
             return response(request);
         });
 
@@ -98,11 +98,11 @@ internal sealed class FakeGroups
         }
     }
 
-    public T Look<T>(string group, Func<FakeGroup, T> look)
+    public T Inspect<T>(string group, Func<FakeGroup, T> inspect)
     {
         lock (_lock)
         {
-            return look(Group(group));
+            return inspect(Group(group));
         }
     }
 
@@ -126,7 +126,7 @@ internal sealed class FakeGroups
     }
 
     public long CommittedOf(string group, string topic, int partition = 0) =>
-        Look(group, g => g.Offsets.GetValueOrDefault(new TopicPartition(topic, partition))?.Offset ?? -1);
+        Inspect(group, g => g.Offsets.GetValueOrDefault(new TopicPartition(topic, partition))?.Offset ?? -1);
 
     /// <summary>Ends a session: the member's partitions are reassigned at once, and the member is notified.</summary>
     public void Fence(string group, string memberId, ErrorCode code = ErrorCode.FencedMemberEpoch) => With(group, g =>
@@ -137,12 +137,12 @@ internal sealed class FakeGroups
         }
     });
 
-    /// <summary>32 hex digits that change with each <see cref="Remake"/>; empty when there is no such topic.</summary>
+    /// <summary>32 hex digits that change with each <see cref="RecreateTopic"/>; empty when there is no such topic.</summary>
     public string TopicIdOf(string topic) =>
         _topics.TryGetTopic(topic, out FakePartition[] partitions) ? partitions[0].TopicId : string.Empty;
 
-    /// <summary>Recreates a topic without records or commits. Call <see cref="TellMembers"/> to announce it.</summary>
-    public void Remake(string topic)
+    /// <summary>Recreates a topic without records or commits. Call <see cref="NotifyMembers"/> to announce it.</summary>
+    public void RecreateTopic(string topic)
     {
         lock (_lock)
         {
@@ -155,7 +155,7 @@ internal sealed class FakeGroups
     }
 
     /// <summary>Resends the assignment, with the current topic id, to the members that have partitions of a topic.</summary>
-    public void TellMembers(string topic)
+    public void NotifyMembers(string topic)
     {
         lock (_lock)
         {
@@ -231,7 +231,7 @@ internal sealed class FakeGroups
 
     private FindCoordinatorResponse Find()
     {
-        Interlocked.Increment(ref _coordinatorsAsked);
+        Interlocked.Increment(ref _coordinatorRequests);
         return new FindCoordinatorResponse { NodeId = Coordinator.NodeId, GrpcAddress = Advertised ?? Coordinator.Address };
     }
 
@@ -300,14 +300,14 @@ internal sealed class FakeGroups
     /// <summary>The group as it will be with a new member, to know the topics of both.</summary>
     private static FakeGroup With(FakeGroup group, JoinOpen open)
     {
-        var look = new FakeGroup(group.Id);
+        var preview = new FakeGroup(group.Id);
         foreach (FakeMember member in group.Members.Values)
         {
-            look.Members[member.Id] = member;
+            preview.Members[member.Id] = member;
         }
 
-        look.Members[open.MemberId] = new FakeMember(open.MemberId) { Open = open };
-        return look;
+        preview.Members[open.MemberId] = new FakeMember(open.MemberId) { Open = open };
+        return preview;
     }
 
     private async Task ReadAsync(JoinOpen open, Grpc.Core.IAsyncStreamReader<JoinRequest> requests, CancellationToken cancellation)
@@ -360,18 +360,18 @@ internal sealed class FakeGroups
                     : request.MemberEpoch != member.Epoch ? ErrorCode.StaleMemberEpoch
                     : !member.Assigned.Contains(id) && !member.Revoking.Contains(id) ? ErrorCode.NotAssigned
                     : ErrorCode.None;
-                var answer = new CommittedOffset { Topic = offset.Topic, Partition = offset.Partition, Offset = offset.Offset };
+                var result = new CommittedOffset { Topic = offset.Topic, Partition = offset.Partition, Offset = offset.Offset };
                 if (error != ErrorCode.None)
                 {
-                    answer.Error = StatusDetails.ToStatus(new BrokerError(error, $"the offset of {id} was not stored: {error}"));
+                    result.Error = StatusDetails.ToStatus(new BrokerError(error, $"the offset of {id} was not stored: {error}"));
                 }
                 else
                 {
-                    group.Offsets[id] = answer.Clone();
+                    group.Offsets[id] = result.Clone();
                     Stored.Add((request.Group, request.MemberId, id, offset.Offset));
                 }
 
-                response.Offsets.Add(answer);
+                response.Offsets.Add(result);
             }
         }
 
@@ -395,10 +395,10 @@ internal sealed class FakeGroups
                 throw FakeBroker.Error(ErrorCode.UnknownGroup, $"there is no group \"{request.Group}\"");
             }
 
-            IEnumerable<TopicPartition> asked = request.Partitions.Count == 0
+            IEnumerable<TopicPartition> requested = request.Partitions.Count == 0
                 ? group.Offsets.Keys
                 : request.Partitions.SelectMany(static t => t.Partitions.Select(p => new TopicPartition(t.Topic, p)));
-            response.Offsets.Add(asked.Select(p => group.Offsets.TryGetValue(p, out CommittedOffset? known)
+            response.Offsets.Add(requested.Select(p => group.Offsets.TryGetValue(p, out CommittedOffset? known)
                 ? known
                 : new CommittedOffset { Topic = p.Topic, Partition = p.Partition, Offset = -1 }));
         }

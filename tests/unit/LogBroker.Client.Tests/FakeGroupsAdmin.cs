@@ -36,7 +36,7 @@ internal static class FakeGroupsAdmin
         FakeGroups.Unary(services, broker, GroupMethods.AlterOffsets, request =>
         {
             broker.Groups.Require(broker);
-            return broker.Groups.Look(request.Group, g => Alter(g, request));
+            return broker.Groups.Inspect(request.Group, g => Alter(g, request));
         });
         services.Unary(GroupMethods.DeleteGroup, (request, _) =>
         {
@@ -55,10 +55,10 @@ internal static class FakeGroupsAdmin
         });
     }
 
-    private static T Find<T>(FakeBroker broker, string group, Func<FakeGroup, T> look)
+    private static T Find<T>(FakeBroker broker, string group, Func<FakeGroup, T> inspect)
     {
         T? found = default;
-        return broker.Groups.With(group, g => found = look(g))
+        return broker.Groups.With(group, g => found = inspect(g))
             ? found!
             : throw FakeBroker.Error(ErrorCode.UnknownGroup, $"there is no group \"{group}\"");
     }

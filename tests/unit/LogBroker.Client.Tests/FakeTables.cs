@@ -7,7 +7,7 @@ namespace LogBroker.Client.Tests;
 /// <summary>The service Tables of a fake broker: a fold of each partition's log.</summary>
 internal static class FakeTables
 {
-    private const int EntriesPerAnswer = 2;
+    private const int EntriesPerResponse = 2;
 
     public static void Add(GrpcServices services, FakeBroker broker)
     {
@@ -35,12 +35,12 @@ internal static class FakeTables
                         && (request.After.IsEmpty || e.Key.AsSpan().SequenceCompareTo(request.After.Span) > 0))
                     .Select(static e => e.Value),
             ];
-            int answers = 0;
-            foreach (Protocol.V1.TableEntry[] some in found.Chunk(EntriesPerAnswer))
+            int responsesSent = 0;
+            foreach (Protocol.V1.TableEntry[] some in found.Chunk(EntriesPerResponse))
             {
-                if (answers++ > 0 && broker.LosesAnswer)
+                if (responsesSent++ > 0 && broker.LosesResponse)
                 {
-                    broker.LoseAnswerOnce();
+                    broker.LoseResponseOnce();
                 }
 
                 var response = new TableScanResponse { Freshness = Freshness(partition) };

@@ -20,12 +20,12 @@ public sealed class FetcherTests
         await seen.ReadUntilAsync(6);
 
         // The log start lookup never succeeds. Otherwise a fetch that was refused earlier would rightly fail as out of range.
-        int asked = 0;
-        broker.ListFault = _ => Interlocked.Increment(ref asked) > 0 ? code : ErrorCode.None;
-        broker.FetchFault = p => p.Partition == 0 && Volatile.Read(ref asked) == 0 ? ErrorCode.OffsetOutOfRange : ErrorCode.None;
+        int offsetRequests = 0;
+        broker.ListFault = _ => Interlocked.Increment(ref offsetRequests) > 0 ? code : ErrorCode.None;
+        broker.FetchFault = p => p.Partition == 0 && Volatile.Read(ref offsetRequests) == 0 ? ErrorCode.OffsetOutOfRange : ErrorCode.None;
         await ProduceEverywhereAsync(client, 3);
         Task reading = seen.ReadUntilAsync(12);
-        await Wait.UntilAsync(() => Volatile.Read(ref asked) > 0);
+        await Wait.UntilAsync(() => Volatile.Read(ref offsetRequests) > 0);
 
         // An unknown topic is not reported to the caller.
         if (code != ErrorCode.UnknownTopicOrPartition)
@@ -45,7 +45,7 @@ public sealed class FetcherTests
         await using LogBrokerClient client = Clients.Of(broker);
         await ProduceEverywhereAsync(client, 0);
         int twisted = 0;
-        broker.FetchTwist = response =>
+        broker.ModifyFetchResponse = response =>
         {
             if (response.Partitions.Count == 2 && Interlocked.Exchange(ref twisted, 1) == 0)
             {
@@ -56,8 +56,8 @@ public sealed class FetcherTests
         using var seen = new Seen(consumer);
         for (int partition = 0; partition < 2; partition++)
         {
-            LogBrokerException told = await Assert.ThrowsAsync<LogBrokerException>(() => seen.ReadUntilAsync(int.MaxValue));
-            Assert.Contains("partitions that the fetch did not request", told.Message);
+            LogBrokerException failure = await Assert.ThrowsAsync<LogBrokerException>(() => seen.ReadUntilAsync(int.MaxValue));
+            Assert.Contains("partitions that the fetch did not request", failure.Message);
         }
 
         await ProduceEverywhereAsync(client, 3);

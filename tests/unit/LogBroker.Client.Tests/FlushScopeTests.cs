@@ -21,7 +21,7 @@ public sealed class FlushScopeTests : IAsyncLifetime
     {
         _broker = await FakeBroker.StartAsync((Accepting, 3), (Refusing, 1));
         _broker.Refusal = ErrorCode.InvalidArgument;
-        _broker.Judge = (_, partition) => partition == _broker.Partition(Refusing) ? Verdict.Refuse : Verdict.Serve;
+        _broker.OnBatch = (_, partition) => partition == _broker.Partition(Refusing) ? BatchAction.Refuse : BatchAction.Serve;
         _client = Clients.Of(_broker);
         _producer = _client.CreateProducer();
     }
@@ -80,7 +80,7 @@ public sealed class FlushScopeTests : IAsyncLifetime
         Producer scope = producer.CreateFlushScope();
         await scope.EnqueueAsync(Refusing, Order);
         await producer.CreateFlushScope().FlushAsync();
-        _broker.Judge = static (_, _) => Verdict.WriteAndSayUnknown;
+        _broker.OnBatch = static (_, _) => BatchAction.WriteAndReportUnknown;
         await scope.EnqueueAsync(Accepting, Order);
 
         Assert.StartsWith("2 records", (await Assert.ThrowsAsync<OutcomeUnknownException>(() => scope.FlushAsync())).Message);
@@ -192,7 +192,7 @@ public sealed class FlushScopeTests : IAsyncLifetime
     });
 
     private void RefuseAtRandom(int seed) =>
-        _broker.Judge = (batch, _) => new Random((seed * 100_000) + batch).Next(6) == 0 ? Verdict.Refuse : Verdict.Serve;
+        _broker.OnBatch = (batch, _) => new Random((seed * 100_000) + batch).Next(6) == 0 ? BatchAction.Refuse : BatchAction.Serve;
 
     /// <summary>Enqueues up to three records directly, in helpers or in tasks, and flushes in one of those ways.</summary>
     private async Task<(bool HasThrown, bool HasLost)> EnqueueAndFlushAsync(IProducer producer, string name, Random random)

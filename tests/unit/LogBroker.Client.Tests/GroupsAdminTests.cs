@@ -89,10 +89,10 @@ public sealed class GroupsAdminTests
 
         await (await client.Groups.PlanResetAsync("g", Position.Start, ["t"])).ApplyAsync();
         broker.FetchFault = static _ => ErrorCode.Busy;
-        Task<GroupLag> asking = client.Groups.GetLagAsync("g");
+        Task<GroupLag> lagRequest = client.Groups.GetLagAsync("g");
         await Wait.UntilAsync(() => broker.FetchesSeen > 0);
         clock.Advance(client.Options.RequestTimeout);
-        GroupLag lag = await asking.WaitAsync(TimeSpan.FromSeconds(30));
+        GroupLag lag = await lagRequest.WaitAsync(TimeSpan.FromSeconds(30));
         Assert.Equal(20, lag.Records);
         Assert.All(lag.Partitions, static p => Assert.Null(p.Time));
     }

@@ -44,7 +44,7 @@ public sealed class ProducerDeadlineTests
     {
         var clock = new SkippingClock();
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
-        broker.Judge = static (_, _) => Verdict.WriteAndKeepSilent;
+        broker.OnBatch = static (_, _) => BatchAction.WriteWithoutAck;
         await using LogBrokerClient client = ClientOf(broker, clock);
         await using Producer producer = client.CreateProducer(new ProducerOptions { DeliveryTimeout = TimeSpan.FromMinutes(5) });
         broker.Pause();

@@ -96,7 +96,7 @@ public sealed class ProducerEdgeTests
         await using LogBrokerClient client = Clients.Of(broker);
         await using Producer producer = client.CreateProducer(new ProducerOptions { BufferBytes = 64 * 1024 });
         await producer.ProduceAsync("t", Record("known")).AsTask().WaitAsync(Patience);
-        broker.Judge = static (_, _) => Verdict.Refuse;
+        broker.OnBatch = static (_, _) => BatchAction.Refuse;
         broker.Refusal = ErrorCode.NotLeader;
         broker.MissingPartitionError = ErrorCode.NotLeader; // the first record keeps its memory until the producer knows
         var large = new ProducerRecord(new byte[70_000]) { Partition = 3 };

@@ -18,24 +18,24 @@ public sealed class ProducerFaultTests
     public async Task RecordsAreWrittenOnceAndInOrderWithFiveInFlight(string fault)
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 3));
-        broker.Judge = JudgeOf(fault);
+        broker.OnBatch = FaultInjector(fault);
         broker.Refusal = fault == "not leader" ? ErrorCode.NotLeader : ErrorCode.Busy;
         await using LogBrokerClient client = Clients.Of(broker);
         await using Producer producer = client.CreateProducer(Clients.SmallBatches);
 
-        var offsetsHeard = new List<long>[] { [], [], [] };
-        var errorsHeard = new List<Exception>();
+        var reportedOffsets = new List<long>[] { [], [], [] };
+        var reportedErrors = new List<Exception>();
         for (int i = 0; i < 3000; i++)
         {
             await producer.EnqueueAsync("t", Record(i, i % 3), (_, in receipt, error) =>
             {
                 if (error is not null)
                 {
-                    errorsHeard.Add(error);
+                    reportedErrors.Add(error);
                 }
                 else
                 {
-                    offsetsHeard[receipt.Partition].Add(receipt.Offset);
+                    reportedOffsets[receipt.Partition].Add(receipt.Offset);
                 }
             });
         }
@@ -46,10 +46,10 @@ public sealed class ProducerFaultTests
         {
             int partition = p;
             Assert.Equal(Enumerable.Range(0, 1000).Select(i => Text((i * 3) + partition)), broker.Partition("t", p).Values());
-            Assert.Equal(Enumerable.Range(0, 1000).Select(i => (long)i), offsetsHeard[p]);
+            Assert.Equal(Enumerable.Range(0, 1000).Select(i => (long)i), reportedOffsets[p]);
         }
 
-        Assert.Empty(errorsHeard);
+        Assert.Empty(reportedErrors);
         Assert.Equal(0, broker.EpochsBumped);
         Assert.Equal(1, broker.ProducersBegun);
         Assert.Equal(0, producer.BufferedBytes);
@@ -112,7 +112,7 @@ public sealed class ProducerFaultTests
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         broker.Refusal = ErrorCode.UnsupportedCompression;
-        broker.Judge = (n, _) => n == 3 ? Verdict.Refuse : Verdict.Serve;
+        broker.OnBatch = (n, _) => n == 3 ? BatchAction.Refuse : BatchAction.Serve;
         await using LogBrokerClient client = Clients.Of(broker);
         await using Producer producer = client.CreateProducer(Clients.SmallBatches);
         var failed = new List<int>();
@@ -156,15 +156,15 @@ public sealed class ProducerFaultTests
     public async Task NoResponseUntilTheDeadlineIsAnUnknownOutcomeAndTheNextRecordFollowsInOrder()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
-        broker.Judge = (n, _) => n == 1 ? Verdict.WriteAndKeepSilent : Verdict.Serve;
+        broker.OnBatch = (n, _) => n == 1 ? BatchAction.WriteWithoutAck : BatchAction.Serve;
         var clock = new FakeTimeProvider();
         await using LogBrokerClient client = Clients.Of(broker, clock);
         var options = new ProducerOptions { DeliveryTimeout = TimeSpan.FromSeconds(5) };
         await using Producer producer = client.CreateProducer(options);
-        Task<ProduceReceipt> silent = producer.ProduceAsync("t", Record(0, 0)).AsTask();
+        Task<ProduceReceipt> unacknowledged = producer.ProduceAsync("t", Record(0, 0)).AsTask();
         await Wait.UntilAsync(() => broker.BatchesSeen == 1);
         clock.Advance(options.DeliveryTimeout);
-        var e = await Assert.ThrowsAsync<OutcomeUnknownException>(() => silent.WaitAsync(Patience));
+        var e = await Assert.ThrowsAsync<OutcomeUnknownException>(() => unacknowledged.WaitAsync(Patience));
         Assert.False(e.IsRetriable);
         Assert.Equal("t", e.Topic);
         Assert.Equal(0, e.Partition);
@@ -196,7 +196,7 @@ public sealed class ProducerFaultTests
     public async Task WithoutIdempotenceALostAckIsAnUnknownOutcome()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
-        broker.Judge = (n, _) => n == 1 ? Verdict.WriteAndCut : Verdict.Serve;
+        broker.OnBatch = (n, _) => n == 1 ? BatchAction.WriteAndDisconnect : BatchAction.Serve;
         await using LogBrokerClient client = Clients.Of(broker);
         await using Producer producer = client.CreateProducer(new ProducerOptions { EnableIdempotence = false });
         var e = await Assert.ThrowsAsync<OutcomeUnknownException>(async () => await producer.ProduceAsync("t", Record(0, 0)));
@@ -210,7 +210,7 @@ public sealed class ProducerFaultTests
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         broker.Refusal = ErrorCode.InvalidTimestamp;
-        broker.Judge = (_, _) => Verdict.Refuse;
+        broker.OnBatch = (_, _) => BatchAction.Refuse;
         await using LogBrokerClient client = Clients.Of(broker);
         await using Producer producer = client.CreateProducer();
         await producer.EnqueueAsync("t", Record(0, 0));
@@ -232,10 +232,10 @@ public sealed class ProducerFaultTests
         first.Refusal = ErrorCode.NotLeader;
         await using LogBrokerClient client = Clients.Of(first);
         await using Producer producer = client.CreateProducer(Clients.SmallBatches);
-        first.Judge = (n, _) =>
+        first.OnBatch = (n, _) =>
         {
             leader = n >= 6 ? (2, second.Address, 2) : leader;
-            return n >= 6 ? Verdict.Refuse : Verdict.Serve;
+            return n >= 6 ? BatchAction.Refuse : BatchAction.Serve;
         };
         for (int i = 0; i < 1000; i++)
         {
@@ -253,7 +253,7 @@ public sealed class ProducerFaultTests
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         broker.Refusal = ErrorCode.InvalidTimestamp;
-        broker.Judge = (n, _) => n == 2 ? Verdict.Refuse : Verdict.Serve;
+        broker.OnBatch = (n, _) => n == 2 ? BatchAction.Refuse : BatchAction.Serve;
         var gate = new TaskCompletionSource();
         broker.AckGate = gate.Task;
         var clock = new FakeTimeProvider();
@@ -283,7 +283,7 @@ public sealed class ProducerFaultTests
         var options = new ProducerOptions { BufferBytes = 64 * 1024, BatchBytes = 4 * 1024 };
         await using Producer producer = client.CreateProducer(options);
         var more = new ConcurrentQueue<Task>();
-        int heard = 0;
+        int reported = 0;
         for (int i = 0; i < 300; i++)
         {
             await producer.EnqueueAsync(
@@ -292,9 +292,9 @@ public sealed class ProducerFaultTests
                 (state, in _, _) =>
                 {
                     int n = (int)state!;
-                    Interlocked.Increment(ref heard);
+                    Interlocked.Increment(ref reported);
                     ProducerRecord next = Record(n + 1000, n % 2) with { Headers = [new RecordHeader("padding", new byte[1000])] };
-                    more.Enqueue(producer.EnqueueAsync("t", next, (_, in _, _) => Interlocked.Increment(ref heard)).AsTask());
+                    more.Enqueue(producer.EnqueueAsync("t", next, (_, in _, _) => Interlocked.Increment(ref reported)).AsTask());
                 },
                 i);
         }
@@ -302,7 +302,7 @@ public sealed class ProducerFaultTests
         await Wait.UntilAsync(() => more.Count == 300);
         await Task.WhenAll(more).WaitAsync(Patience);
         await producer.FlushAsync().WaitAsync(Patience);
-        Assert.Equal(600, heard);
+        Assert.Equal(600, reported);
         IEnumerable<string> all = broker.Partitions("t").SelectMany(p => p.Values()).Order(StringComparer.Ordinal);
         Assert.Equal(Enumerable.Range(0, 300).Concat(Enumerable.Range(1000, 300)).Select(Text), all);
         Assert.Equal(0, producer.BufferedBytes);
@@ -313,7 +313,7 @@ public sealed class ProducerFaultTests
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         broker.Refusal = ErrorCode.InvalidTimestamp;
-        broker.Judge = (n, _) => n switch { 1 => Verdict.WriteAndCut, 2 => Verdict.Refuse, _ => Verdict.Serve };
+        broker.OnBatch = (n, _) => n switch { 1 => BatchAction.WriteAndDisconnect, 2 => BatchAction.Refuse, _ => BatchAction.Serve };
         await using LogBrokerClient client = Clients.Of(broker);
         await using Producer producer = client.CreateProducer();
         await Assert.ThrowsAsync<OutcomeUnknownException>(async () => await producer.ProduceAsync("t", Record(0, 0)));
@@ -326,7 +326,7 @@ public sealed class ProducerFaultTests
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         broker.Refusal = ErrorCode.ProducerFenced;
-        broker.Judge = (n, _) => n == 1 ? Verdict.WriteAndCut : Verdict.Refuse;
+        broker.OnBatch = (n, _) => n == 1 ? BatchAction.WriteAndDisconnect : BatchAction.Refuse;
         await using LogBrokerClient client = Clients.Of(broker);
         await using Producer producer = client.CreateProducer();
         await Assert.ThrowsAsync<OutcomeUnknownException>(async () => await producer.ProduceAsync("t", Record(0, 0)));
@@ -339,7 +339,7 @@ public sealed class ProducerFaultTests
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         broker.Refusal = ErrorCode.OutOfOrderSequence;
-        broker.Judge = (n, _) => n == 2 ? Verdict.Refuse : Verdict.Serve;
+        broker.OnBatch = (n, _) => n == 2 ? BatchAction.Refuse : BatchAction.Serve;
         await using LogBrokerClient client = Clients.Of(broker);
         await using Producer producer = client.CreateProducer();
         await producer.ProduceAsync("t", Record(0, 0));
@@ -352,18 +352,18 @@ public sealed class ProducerFaultTests
     internal static string Text(int i) => i.ToString("D8", CultureInfo.InvariantCulture);
 
     /// <summary>Draws from a fixed seed: a fixed period could hit the same batch for ever.</summary>
-    private static Func<int, FakePartition, Verdict> JudgeOf(string fault)
+    private static Func<int, FakePartition, BatchAction> FaultInjector(string fault)
     {
         var random = new Random(20260214);
-        Verdict[] faults = fault switch
+        BatchAction[] faults = fault switch
         {
-            "cut" => [Verdict.Cut],
-            "lost ack" => [Verdict.WriteAndCut],
-            "busy" or "not leader" => [Verdict.Refuse],
-            "unknown" => [Verdict.WriteAndSayUnknown],
-            "mixed" => [Verdict.WriteAndCut, Verdict.Refuse, Verdict.WriteAndSayUnknown, Verdict.Cut],
-            _ => [Verdict.Serve],
+            "cut" => [BatchAction.Disconnect],
+            "lost ack" => [BatchAction.WriteAndDisconnect],
+            "busy" or "not leader" => [BatchAction.Refuse],
+            "unknown" => [BatchAction.WriteAndReportUnknown],
+            "mixed" => [BatchAction.WriteAndDisconnect, BatchAction.Refuse, BatchAction.WriteAndReportUnknown, BatchAction.Disconnect],
+            _ => [BatchAction.Serve],
         };
-        return (_, _) => random.Next(6) == 0 ? faults[random.Next(faults.Length)] : Verdict.Serve;
+        return (_, _) => random.Next(6) == 0 ? faults[random.Next(faults.Length)] : BatchAction.Serve;
     }
 }

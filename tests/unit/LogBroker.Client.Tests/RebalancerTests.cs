@@ -87,24 +87,24 @@ public sealed class RebalancerTests
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
-        var told = new ConcurrentQueue<string>();
+        var callbacks = new ConcurrentQueue<string>();
         await using var run = new ConsumerRun(client, ConsumerRun.Options() with
         {
-            OnAssigned = (_, partitions, _) => Note("assigned", partitions),
-            OnRevoking = (_, partitions, _) => Note("revoking", partitions),
-            OnLost = (_, partitions, _) => Note("lost", partitions),
+            OnAssigned = (_, partitions, _) => Track("assigned", partitions),
+            OnRevoking = (_, partitions, _) => Track("revoking", partitions),
+            OnLost = (_, partitions, _) => Track("lost", partitions),
         });
         await ConsumerRun.ProduceAsync(client, 0, 5);
         await run.HasSeenAsync(5);
         await Wait.UntilAsync(() => HeldIds(broker, run) is [var id] && id == broker.Groups.TopicIdOf("t"));
-        broker.Groups.Remake("t");
-        broker.Groups.TellMembers("t");
-        await Wait.UntilAsync(() => told.Count == 3);
+        broker.Groups.RecreateTopic("t");
+        broker.Groups.NotifyMembers("t");
+        await Wait.UntilAsync(() => callbacks.Count == 3);
         await Wait.UntilAsync(() => HeldIds(broker, run) is [var id] && id == broker.Groups.TopicIdOf("t"));
         await ConsumerRun.ProduceAsync(client, 0, 3);
         await run.HasSeenAsync(8);
         Assert.Equal([0, 1, 2, 3, 4, 0, 1, 2], run.OffsetsOf(0));
-        Assert.Equal(["assigned t/0", "revoking t/0", "assigned t/0"], told);
+        Assert.Equal(["assigned t/0", "revoking t/0", "assigned t/0"], callbacks);
 
         // The old topic's offset is not committed for the new topic.
         Assert.Empty(broker.Groups.Stored);
@@ -113,11 +113,11 @@ public sealed class RebalancerTests
         await Wait.UntilAsync(() => broker.Groups.JoinsSeen > joins);
         Assert.Equal(
             broker.Groups.TopicIdOf("t"),
-            broker.Groups.Look("g", static g => Assert.Single(g.Members.Values.Single().Open.Held).TopicId));
+            broker.Groups.Inspect("g", static g => Assert.Single(g.Members.Values.Single().Open.Held).TopicId));
 
-        ValueTask Note(string what, IReadOnlyList<TopicPartition> partitions)
+        ValueTask Track(string what, IReadOnlyList<TopicPartition> partitions)
         {
-            told.Enqueue($"{what} {string.Join(' ', partitions)}");
+            callbacks.Enqueue($"{what} {string.Join(' ', partitions)}");
             return ValueTask.CompletedTask;
         }
     }
@@ -135,19 +135,19 @@ public sealed class RebalancerTests
         await ConsumerRun.ProduceAsync(client, 0, 5);
         await run.HasSeenAsync(5);
         int refused = 0;
-        broker.FetchTwist = fetched => Interlocked.Add(ref refused, fetched.Partitions.Count(static p => p.Error is not null));
-        broker.Groups.Remake("t");
+        broker.ModifyFetchResponse = fetched => Interlocked.Add(ref refused, fetched.Partitions.Count(static p => p.Error is not null));
+        broker.Groups.RecreateTopic("t");
 
         // The consumer acts on the second refusal. A fourth shows that it continued after that.
         await Wait.UntilAsync(() => Volatile.Read(ref refused) >= 4 || run.HasFailed);
-        broker.Groups.TellMembers("t");
+        broker.Groups.NotifyMembers("t");
         await ConsumerRun.ProduceAsync(client, 5, 2);
         await run.HasSeenAsync(7);
         Assert.Equal([0, 1, 2, 3, 4, 0, 1], run.OffsetsOf(0));
     }
 
     private static string[] HeldIds(FakeBroker broker, ConsumerRun run) =>
-        broker.Groups.Look("g", g => g.Members[run.Consumer.MemberId!].Held.Select(static t => t.TopicId).ToArray());
+        broker.Groups.Inspect("g", g => g.Members[run.Consumer.MemberId!].Held.Select(static t => t.TopicId).ToArray());
 
     private static PartitionKey Key(int partition) => new(new TopicPartition("t", partition), string.Empty);
 

@@ -31,7 +31,7 @@ public sealed class SharedProducerTests : IAsyncLifetime
     [Fact]
     public async Task ACallerLearnsOfItsFailureThoughAnotherHasFlushedInBetween()
     {
-        _broker.Judge = static (_, _) => Verdict.Refuse;
+        _broker.OnBatch = static (_, _) => BatchAction.Refuse;
         var otherHasFlushed = new TaskCompletionSource();
         async Task RequestAsync()
         {
@@ -57,10 +57,10 @@ public sealed class SharedProducerTests : IAsyncLifetime
             await _producer.FlushAsync();
         }
 
-        var accept = _broker.Judge;
-        _broker.Judge = static (_, _) => Verdict.Refuse;
+        var accept = _broker.OnBatch;
+        _broker.OnBatch = static (_, _) => BatchAction.Refuse;
         await Assert.ThrowsAsync<LogBrokerException>(RequestAsync);
-        _broker.Judge = accept;
+        _broker.OnBatch = accept;
         await RequestAsync();
     }
 
@@ -73,10 +73,10 @@ public sealed class SharedProducerTests : IAsyncLifetime
             await _producer.FlushAsync();
         }
 
-        var accept = _broker.Judge;
-        _broker.Judge = static (_, _) => Verdict.Refuse;
+        var accept = _broker.OnBatch;
+        _broker.OnBatch = static (_, _) => BatchAction.Refuse;
         await Assert.ThrowsAsync<LogBrokerException>(RequestAsync);
-        _broker.Judge = accept;
+        _broker.OnBatch = accept;
         await _producer.FlushAsync();
         await RequestAsync();
         Assert.Single(_broker.Partitions("shared")[0].Values());

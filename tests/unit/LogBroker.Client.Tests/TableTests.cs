@@ -58,9 +58,9 @@ public sealed class TableTests
             await stock.PutAsync($"b{i:D2}", -i);
         }
 
-        broker.LosesAnswer = true;
+        broker.LosesResponse = true;
         List<TableEntry<string, int>> found = await stock.ScanAsync("a").ToListAsync();
-        Assert.False(broker.LosesAnswer);
+        Assert.False(broker.LosesResponse);
         Assert.Equal(Enumerable.Range(0, 20), found.Select(static e => e.Value).Order());
         Assert.All(
             found.GroupBy(static e => e.Partition),

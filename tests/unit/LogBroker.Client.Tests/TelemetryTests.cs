@@ -11,7 +11,7 @@ public sealed class TelemetryTests
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("observed", 1));
         var places = new ConcurrentDictionary<string, string>();
-        using var telemetry = new ClientTelemetry(Note);
+        using var telemetry = new ClientTelemetry(OnMeasurement);
         await using LogBrokerClient client = Clients.Of(broker);
         await using (Producer producer = client.CreateProducer())
         {
@@ -37,7 +37,7 @@ public sealed class TelemetryTests
             telemetry.Spans.Where(s => s.DisplayName is "receive observed" or "send observed"),
             s => Assert.Equal(broker.Address, $"{s.GetTagItem("server.address")}:{s.GetTagItem("server.port")}"));
 
-        void Note(Instrument instrument, double value, ReadOnlySpan<KeyValuePair<string, object?>> tags)
+        void OnMeasurement(Instrument instrument, double value, ReadOnlySpan<KeyValuePair<string, object?>> tags)
         {
             var found = new Dictionary<string, object?>(tags.ToArray());
             if (found.GetValueOrDefault("messaging.destination.name") is "observed")

@@ -14,9 +14,9 @@ public sealed class UnavailableProducerTests
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     /// <summary>A short timeout that suffices for a first record if the client is already connected.</summary>
-    private static readonly ProducerOptions Hasty = new() { DeliveryTimeout = TimeSpan.FromSeconds(5), BatchesInFlightMax = 1 };
+    private static readonly ProducerOptions ShortTimeout = new() { DeliveryTimeout = TimeSpan.FromSeconds(5), BatchesInFlightMax = 1 };
 
-    private static readonly string InTime = $"within {Hasty.DeliveryTimeout.TotalSeconds} s";
+    private static readonly string InTime = $"within {ShortTimeout.DeliveryTimeout.TotalSeconds} s";
 
     [Fact]
     public async Task ARecordAlwaysRefusedForLackOfALeaderFailsAsUnavailable()
@@ -42,7 +42,7 @@ public sealed class UnavailableProducerTests
         await using FakeCluster cluster = await FakeCluster.StartAsync();
         await using LogBrokerClient client = cluster.Client();
         await Clients.ConnectAsync(client);
-        await using Producer producer = client.CreateProducer(Hasty);
+        await using Producer producer = client.CreateProducer(ShortTimeout);
         await producer.ProduceAsync("t", ProducerFaultTests.Record(0, 0));
         cluster.Controller = 2;
         await cluster.Node(1).KillAsync();
@@ -53,15 +53,15 @@ public sealed class UnavailableProducerTests
     }
 
     [Theory]
-    [InlineData(Verdict.WriteAndKeepSilent)]
-    [InlineData(Verdict.WriteAndCut)]
-    [InlineData(Verdict.WriteAndSayUnknown)]
-    internal async Task AnUnsentRecordAfterOneWithAnUnknownOutcomeFailsAsUnavailable(Verdict verdict)
+    [InlineData(BatchAction.WriteWithoutAck)]
+    [InlineData(BatchAction.WriteAndDisconnect)]
+    [InlineData(BatchAction.WriteAndReportUnknown)]
+    internal async Task AnUnsentRecordAfterOneWithAnUnknownOutcomeFailsAsUnavailable(BatchAction action)
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
         await using LogBrokerClient client = cluster.Client();
         await Clients.ConnectAsync(client);
-        await using Producer producer = client.CreateProducer(Hasty);
+        await using Producer producer = client.CreateProducer(ShortTimeout);
 
         // An old refusal that was resolved is not reported as the cause of a later failure.
         int refused = 0;
@@ -72,14 +72,14 @@ public sealed class UnavailableProducerTests
         cluster.Controller = 0;
         cluster.Node(1).Refusal = ErrorCode.NotLeader;
         int seen = cluster.Node(1).BatchesSeen;
-        cluster.Node(1).Judge = (n, _) => n == seen + 1 ? verdict : Verdict.Refuse;
+        cluster.Node(1).OnBatch = (n, _) => n == seen + 1 ? action : BatchAction.Refuse;
         Task<LogBrokerException> sent = FailsAsync(producer, 1);
         await Wait.UntilAsync(() => cluster.Node(1).BatchesSeen > seen);
         Task<LogBrokerException> waits = FailsAsync(producer, 2);
         Assert.IsType<OutcomeUnknownException>(await sent);
         LogBrokerException e = await waits;
         Assert.StartsWith($"not sent to t/0 {InTime}: ", e.Message, StringComparison.Ordinal);
-        if (verdict == Verdict.WriteAndKeepSilent)
+        if (action == BatchAction.WriteWithoutAck)
         {
             Assert.EndsWith($"{cluster.Node(1).Address} has not acknowledged an earlier batch", e.Message, StringComparison.Ordinal);
         }
@@ -93,7 +93,7 @@ public sealed class UnavailableProducerTests
         await using FakeCluster cluster = await FakeCluster.StartAsync();
         cluster.Controller = 0;
         await using LogBrokerClient client = cluster.Client();
-        await using Producer producer = client.CreateProducer(Hasty);
+        await using Producer producer = client.CreateProducer(ShortTimeout);
         LogBrokerException e = await FailsAsync(producer, 0);
         Assert.Equal($"not sent to t/0 {InTime}: no controller has given the producer an id", e.Message);
         AssertNotWritten(e, cluster, 0);
@@ -105,7 +105,7 @@ public sealed class UnavailableProducerTests
         await using FakeCluster cluster = await FakeCluster.StartAsync();
         cluster.Node(1).ProducerIdRefusal = ErrorCode.DiskFull;
         await using LogBrokerClient client = cluster.Client();
-        await using Producer producer = client.CreateProducer(Hasty);
+        await using Producer producer = client.CreateProducer(ShortTimeout);
         LogBrokerException e = await FailsAsync(producer, 0);
         Assert.Equal((ErrorCode.DiskFull, $"not sent to t/0 {InTime}: no producer id: DiskFull"), (e.Reason, e.Message));
     }
@@ -117,7 +117,7 @@ public sealed class UnavailableProducerTests
         await using LogBrokerClient client = cluster.Client();
         string known = await Clients.ConnectAsync(client);
         cluster.Node(1).Refusal = ErrorCode.Timeout;
-        cluster.Node(1).Judge = static (_, _) => Verdict.Refuse;
+        cluster.Node(1).OnBatch = static (_, _) => BatchAction.Refuse;
         LogBrokerException e = await FailsForSureAsync(client, 0);
         Assert.Equal(ErrorCode.Timeout, e.Reason);
         Assert.Equal([known], cluster.Node(1).Partition("t").Values());
@@ -130,7 +130,7 @@ public sealed class UnavailableProducerTests
         var clock = new FakeTimeProvider();
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker, clock);
-        await using Producer owner = client.CreateProducer(Hasty with { EnableIdempotence = false });
+        await using Producer owner = client.CreateProducer(ShortTimeout with { EnableIdempotence = false });
         ProducerCore core = owner.Core;
 
         // The producer's own sender is stuck connecting, and this sender replaces it.
@@ -148,7 +148,7 @@ public sealed class UnavailableProducerTests
         Assert.Equal(TakeOutcome.Batch, partition.TryTake(sender, 1, out OutgoingBatch? batch, out int attempt, out _));
         partition.OnUnsent(batch!, attempt, new ServerUnreachableException("the stream ended"));
         core.Batches.Release(batch!);
-        clock.Advance(Hasty.DeliveryTimeout);
+        clock.Advance(ShortTimeout.DeliveryTimeout);
         partition.Sweep();
         Assert.Equal($"not sent to t/0 {InTime}: the stream ended", failure?.Message);
         await sender.CloseAsync();
@@ -160,7 +160,7 @@ public sealed class UnavailableProducerTests
 
     private static async Task<LogBrokerException> FailsForSureAsync(LogBrokerClient client, int number)
     {
-        await using Producer producer = client.CreateProducer(Hasty);
+        await using Producer producer = client.CreateProducer(ShortTimeout);
         return await FailsForSureAsync(producer, number);
     }
 

@@ -106,10 +106,10 @@ public sealed class BadInputTests
     [InlineData(CompressionCodec.Zstd, 20_000_000)]
     [InlineData(CompressionCodec.Lz4, 100_000_000)]
     [InlineData(CompressionCodec.Snappy, 100_000_000)]
-    public void Input20_a_decompression_bomb_stops_at_the_limit(CompressionCodec codec, int inflatedBytes)
+    public void Input20_a_decompression_bomb_stops_at_the_limit(CompressionCodec codec, int decompressedBytes)
     {
         using var bomb = new RecordMemory();
-        RecordCodecs.Find(codec)!.Compress(new byte[inflatedBytes], null, bomb);
+        RecordCodecs.Find(codec)!.Compress(new byte[decompressedBytes], null, bomb);
         byte[] batch = Batches.Around(bomb.Written.Span, recordsCount: 1, attributes: (int)codec);
         BrokerError? refusal = BatchValidator.Check(batch, Batches.Rules with { BatchBytesMax = Limits.BatchBytesMax }, out _);
         Assert.Equal(ErrorCode.RecordTooLarge, refusal?.Code);

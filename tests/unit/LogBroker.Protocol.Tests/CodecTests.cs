@@ -68,9 +68,9 @@ public sealed class CodecTests
     {
         byte[] text = Encoding.UTF8.GetBytes(string.Join(' ', Enumerable.Range(0, 30_000)));
         byte[][] parts = [text[..10], text[10..100_000], text[100_000..]];
-        Assert.Equal(text, Inflate(codec, [.. parts.SelectMany(p => Deflate(codec, p))]));
-        byte[] cut = [.. parts.SelectMany(p => Deflate(codec, p)).SkipLast(30)];
-        Assert.Equal(ErrorCode.CorruptBatch, ErrorOf(codec, cut));
+        Assert.Equal(text, Decompress(codec, [.. parts.SelectMany(p => Compress(codec, p))]));
+        byte[] truncated = [.. parts.SelectMany(p => Compress(codec, p)).SkipLast(30)];
+        Assert.Equal(ErrorCode.CorruptBatch, ErrorOf(codec, truncated));
     }
 
     [Fact]
@@ -80,15 +80,15 @@ public sealed class CodecTests
         byte[] header = [0x82, .. "SNAPPY"u8, 0, 0, 0, 0, 1, 0, 0, 0, 1];
         byte[] Block(byte[] bytes)
         {
-            byte[] block = Deflate(CompressionCodec.Snappy, bytes);
+            byte[] block = Compress(CompressionCodec.Snappy, bytes);
             var length = new byte[4];
             BinaryPrimitives.WriteInt32BigEndian(length, block.Length);
             return [.. length, .. block];
         }
 
         byte[] stream = [.. header, .. Block(text[..32_768]), .. Block(text[32_768..])];
-        Assert.Equal(text, Inflate(CompressionCodec.Snappy, stream));
-        Assert.Equal([.. text, .. text], Inflate(CompressionCodec.Snappy, [.. stream, .. stream]));
+        Assert.Equal(text, Decompress(CompressionCodec.Snappy, stream));
+        Assert.Equal([.. text, .. text], Decompress(CompressionCodec.Snappy, [.. stream, .. stream]));
         foreach (int length in (int[])[stream.Length - 1, header.Length + 3, header.Length - 1])
         {
             Assert.Equal(ErrorCode.CorruptBatch, ErrorOf(CompressionCodec.Snappy, stream[..length]));
@@ -105,7 +105,7 @@ public sealed class CodecTests
         byte[] linked = [9, 0, 0, 0, 0x04, 8, 0, 0x50, .. "12345"u8, 2, 2, 2, 2];
         byte[] end = [0, 0, 0, 0, 3, 3, 3, 3];
         byte[] frame = [.. skipped, .. header, .. stored, .. linked, .. end];
-        Assert.Equal("abcdefghabcdefgh12345", Encoding.ASCII.GetString(Inflate(CompressionCodec.Lz4, frame)));
+        Assert.Equal("abcdefghabcdefgh12345", Encoding.ASCII.GetString(Decompress(CompressionCodec.Lz4, frame)));
         for (int length = skipped.Length + 1; length < frame.Length; length++)
         {
             Assert.Equal(ErrorCode.CorruptBatch, ErrorOf(CompressionCodec.Lz4, frame[..length]));
@@ -120,20 +120,20 @@ public sealed class CodecTests
     {
         byte[] text = Encoding.UTF8.GetBytes(string.Join(' ', Enumerable.Range(0, 30_000).Select(i => i * 7919 % 10_007)));
         (int min, int max) = CompressionLevels.Of(codec)!.Value;
-        int[] sizes = [.. new[] { Math.Max(min, 1), Math.Min(max, 12) }.Select(level => Deflate(codec, text, level).Length)];
+        int[] sizes = [.. new[] { Math.Max(min, 1), Math.Min(max, 12) }.Select(level => Compress(codec, text, level).Length)];
         Assert.True(sizes[1] < sizes[0], $"{sizes[0]} and {sizes[1]}");
         Assert.Throws<ArgumentOutOfRangeException>(() => new BatchBuilder(Limits.BatchBytesDefault, codec, max + 1));
         Assert.Throws<ArgumentOutOfRangeException>(() => new BatchBuilder(Limits.BatchBytesDefault, CompressionCodec.Snappy, 1));
     }
 
-    private static byte[] Deflate(CompressionCodec codec, byte[] bytes, int? level = null)
+    private static byte[] Compress(CompressionCodec codec, byte[] bytes, int? level = null)
     {
         using var memory = new RecordMemory();
         RecordCodecs.Find(codec)!.Compress(bytes, level, memory);
         return memory.Written.ToArray();
     }
 
-    private static byte[] Inflate(CompressionCodec codec, byte[] bytes)
+    private static byte[] Decompress(CompressionCodec codec, byte[] bytes)
     {
         using var memory = new RecordMemory();
         Assert.Null(RecordCodecs.Find(codec)!.Decompress(bytes, 1_000_000, memory));

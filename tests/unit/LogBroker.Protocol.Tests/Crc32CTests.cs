@@ -50,7 +50,7 @@ public sealed class Crc32CTests
             uint crc = Crc32C.Append(0, bytes.AsSpan(0, first));
             crc = Crc32C.Append(crc, bytes.AsSpan(first, second - first));
             Assert.Equal(whole, Crc32C.Append(crc, bytes.AsSpan(second)));
-            Assert.Equal(whole, Crc32C.Compute(Sequences.Cut(bytes, first, second)));
+            Assert.Equal(whole, Crc32C.Compute(Sequences.Split(bytes, first, second)));
         }
     }
 

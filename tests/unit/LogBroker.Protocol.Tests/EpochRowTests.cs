@@ -8,7 +8,7 @@ public sealed class EpochRowTests
         "0000000000000005" + "00000031" + "00000003" + "02" + "61537822" + "0020" + "FFFFFFFF"
         + "FFFFFFFFFFFFFFFF" + "FFFFFFFFFFFFFFFF" + "0000000000000005" + "FFFF" + "00000003" + "00000000";
 
-    private const string GoldenLists = "01" + "000000000000032C" + "03" + "000000010000000200000003" + "02" + "0000000400000001";
+    private const string GoldenVoterSets = "01" + "000000000000032C" + "03" + "000000010000000200000003" + "02" + "0000000400000001";
 
     private static readonly EpochRow Joint = new(new Epoch(3), new Offset(5))
     {
@@ -27,8 +27,8 @@ public sealed class EpochRowTests
     public void An_epoch_marker_round_trips_and_takes_no_offset()
     {
         byte[] bytes = Convert.FromHexString(Golden);
-        Assert.Equal(BatchFault.None, EpochRow.TryRead(bytes, out EpochRow row));
-        Assert.Equal(new EpochRow(new Epoch(3), new Offset(5)), row);
+        Assert.Equal(BatchFault.None, EpochRow.TryRead(bytes, out EpochRow marker));
+        Assert.Equal(new EpochRow(new Epoch(3), new Offset(5)), marker);
         Assert.Equal(BatchFault.None, RecordBatch.TryParse(bytes, Limits.BatchBytesMax, out RecordBatch batch));
         Assert.True(batch.IsEpochRow);
         Assert.Equal(new Offset(4), batch.LastOffset);
@@ -40,7 +40,7 @@ public sealed class EpochRowTests
     public void Voter_sets_follow_the_header_and_round_trip()
     {
         byte[] bytes = BytesOf(Joint);
-        Assert.Equal(GoldenLists, Convert.ToHexString(bytes.AsSpan(EpochRow.Bytes)));
+        Assert.Equal(GoldenVoterSets, Convert.ToHexString(bytes.AsSpan(EpochRow.Bytes)));
         Assert.Equal(BatchFault.None, RecordBatch.TryParse([.. bytes, 1, 2, 3], Limits.BatchBytesMax, out RecordBatch batch));
         Assert.Equal((bytes.Length, 0, new Offset(5)), (batch.TotalBytes, batch.RecordsCount, batch.NextOffset));
         Assert.Equal(BatchFault.None, new RecordBatch(bytes.AsSpan(0, BatchHeader.Bytes)).CheckHeader());
@@ -67,9 +67,9 @@ public sealed class EpochRowTests
     [InlineData("01" + "000000000000032C" + "02" + "0000000100000001" + "00")] // a node twice
     [InlineData("01" + "000000000000032C" + "01" + "00000001" + "01")] // the target voter set is missing
     [InlineData("01" + "000000000000032C" + "01" + "00000001" + "00" + "00000002")] // bytes after the voter sets
-    public void Invalid_voter_sets_count_as_damage_despite_a_valid_checksum(string lists)
+    public void Invalid_voter_sets_count_as_damage_despite_a_valid_checksum(string voterSets)
     {
-        byte[] bytes = Convert.FromHexString(Golden + lists);
+        byte[] bytes = Convert.FromHexString(Golden + voterSets);
         BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(BatchHeader.BatchLengthAt), bytes.Length - BatchHeader.LengthPrefixBytes);
         BatchHeader.StampCrc(bytes);
         Assert.Equal(BatchFault.BadHeader, new RecordBatch(bytes).Check());
@@ -78,9 +78,9 @@ public sealed class EpochRowTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Every_flipped_bit_is_found(bool hasLists)
+    public void Every_flipped_bit_is_found(bool hasVoterSets)
     {
-        byte[] golden = hasLists ? BytesOf(Joint) : Convert.FromHexString(Golden);
+        byte[] golden = hasVoterSets ? BytesOf(Joint) : Convert.FromHexString(Golden);
         for (int bit = 0; bit < golden.Length * 8; bit++)
         {
             byte[] bytes = [.. golden];
@@ -111,10 +111,10 @@ public sealed class EpochRowTests
         Assert.Equal(BatchFault.Incomplete, RecordBatch.TryParse([], Limits.BatchBytesMax, out _));
     }
 
-    private static byte[] BytesOf(EpochRow row)
+    private static byte[] BytesOf(EpochRow marker)
     {
-        var bytes = new byte[row.Length];
-        row.WriteTo(bytes);
+        var bytes = new byte[marker.Length];
+        marker.WriteTo(bytes);
         return bytes;
     }
 }

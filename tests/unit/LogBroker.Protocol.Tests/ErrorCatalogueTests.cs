@@ -105,7 +105,7 @@ public sealed class ErrorCatalogueTests
     {
         var cache = new NameCache(2);
         string first = cache.Get(new ReadOnlySequence<byte>("orders"u8.ToArray()));
-        Assert.Same(first, cache.Get(Sequences.Cut("orders"u8.ToArray(), 0, 1, 3)));
+        Assert.Same(first, cache.Get(Sequences.Split("orders"u8.ToArray(), 0, 1, 3)));
         cache.Get(new ReadOnlySequence<byte>("b"u8.ToArray()));
         string third = cache.Get(new ReadOnlySequence<byte>("c"u8.ToArray()));
         Assert.Equal("c", third);

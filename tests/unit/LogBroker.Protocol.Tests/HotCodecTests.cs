@@ -59,7 +59,7 @@ public sealed class HotCodecTests
         Samples.Holds(Samples.Acks, ack =>
         {
             byte[] bytes = Generated(ack).ToByteArray();
-            bool isRead = ProduceAckCodec.TryParse(Cut(bytes), out bool isAck, out ProduceAckView read);
+            bool isRead = ProduceAckCodec.TryParse(Split(bytes), out bool isAck, out ProduceAckView read);
             return AgreesOnAck(bytes) && isRead && isAck && read == ack;
         }).Check(Runs);
         Samples.Holds(Samples.Fields, AgreesOnAck).Check(4 * Runs);
@@ -166,7 +166,7 @@ public sealed class HotCodecTests
     /// </summary>
     private static bool AgreesOnProduce(byte[] bytes)
     {
-        bool isRead = ProduceCodec.TryParse(Cut(bytes), out ProduceRequestView view);
+        bool isRead = ProduceCodec.TryParse(Split(bytes), out ProduceRequestView view);
         if (!TryParse(ProduceRequest.Parser, bytes, out ProduceRequest? expected))
         {
             return true;
@@ -192,7 +192,7 @@ public sealed class HotCodecTests
 
     private static bool AgreesOnAck(byte[] bytes)
     {
-        bool isRead = ProduceAckCodec.TryParse(Cut(bytes), out bool isAck, out ProduceAckView view);
+        bool isRead = ProduceAckCodec.TryParse(Split(bytes), out bool isAck, out ProduceAckView view);
         if (!TryParse(ProduceResponse.Parser, bytes, out ProduceResponse? expected))
         {
             return true;
@@ -216,8 +216,8 @@ public sealed class HotCodecTests
 
     private static bool AgreesOnFetch(byte[] bytes)
     {
-        ReadOnlySequence<byte> cut = Cut(bytes);
-        FetchResponseReader reader = FetchCodec.Read(cut);
+        ReadOnlySequence<byte> segmented = Split(bytes);
+        FetchResponseReader reader = FetchCodec.Read(segmented);
         var read = new List<FetchedPartitionView>();
         while (reader.MoveNext())
         {
@@ -241,7 +241,7 @@ public sealed class HotCodecTests
 
     private static bool AgreesOnRead(byte[] bytes)
     {
-        bool isRead = ReadFrameCodec.TryParse(Cut(bytes), out bool isFrame, out ReadFrameHead head, out ReadOnlySequence<byte> batches);
+        bool isRead = ReadFrameCodec.TryParse(Split(bytes), out bool isFrame, out ReadFrameHead head, out ReadOnlySequence<byte> batches);
         if (!TryParse(ReadEvent.Parser, bytes, out ReadEvent? expected))
         {
             return true;
@@ -269,8 +269,8 @@ public sealed class HotCodecTests
     }
 
     /// <summary>Splits into segments of seven bytes, so that every field crosses a segment boundary in some sample.</summary>
-    private static ReadOnlySequence<byte> Cut(byte[] bytes) =>
-        Sequences.Cut(bytes, [.. Enumerable.Range(1, Math.Max(0, (bytes.Length - 1) / 7)).Select(i => i * 7)]);
+    private static ReadOnlySequence<byte> Split(byte[] bytes) =>
+        Sequences.Split(bytes, [.. Enumerable.Range(1, Math.Max(0, (bytes.Length - 1) / 7)).Select(i => i * 7)]);
 
     private static string Text(ReadOnlySequence<byte> utf8) => Encoding.UTF8.GetString(utf8);
 }

@@ -7,9 +7,9 @@ internal static class Mutations
     {
         if (seed.Length == 0 || random.Next(20) == 0)
         {
-            var nonsense = new byte[random.Next(200)];
-            random.NextBytes(nonsense);
-            return nonsense;
+            var noise = new byte[random.Next(200)];
+            random.NextBytes(noise);
+            return noise;
         }
 
         byte[] bytes = [.. seed];

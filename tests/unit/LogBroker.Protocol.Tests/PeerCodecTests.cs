@@ -49,7 +49,7 @@ public sealed class PeerCodecTests
             Repetition = repetition,
         };
 
-    private static readonly Gen<PeerFetchAnswer> Answers =
+    private static readonly Gen<PeerFetchAnswer> FetchResponses =
         from partition in Partitions
         from directory in Ids
         from epoch in Samples.Ints
@@ -107,7 +107,7 @@ public sealed class PeerCodecTests
             var bytes = new byte[PeerFetchCodec.SizeOf(fetch)];
             PeerFetchCodec.Write(fetch, bytes);
             return bytes.SequenceEqual(new Wire.PeerFrame { Fetch = Generated(fetch) }.ToByteArray())
-                && PeerFrameCodec.TryOpen(Cut(bytes), out PeerFrameKind kind, out ReadOnlySequence<byte> body)
+                && PeerFrameCodec.TryOpen(Split(bytes), out PeerFrameKind kind, out ReadOnlySequence<byte> body)
                 && kind == PeerFrameKind.Fetch
                 && PeerFetchCodec.TryParse(body, out PeerFetch read)
                 && read == fetch;
@@ -115,13 +115,13 @@ public sealed class PeerCodecTests
 
     [Fact]
     public void Fetch_responses_are_written_and_read_as_the_generated_codec_does() =>
-        Samples.Holds(Answers.SelectMany(a => Samples.Bytes.Select(b => (Answer: a, Items: b))), sample =>
+        Samples.Holds(FetchResponses.SelectMany(a => Samples.Bytes.Select(b => (Answer: a, Items: b))), sample =>
         {
             (PeerFetchAnswer response, byte[] items) = sample;
             bool isIntact = items.Length % 2 == 0;
             byte[] bytes = Written(response, items, isIntact);
             return bytes.SequenceEqual(new Wire.PeerFrame { FetchAnswer = Generated(response, items, isIntact) }.ToByteArray())
-                && PeerFrameCodec.TryOpen(Cut(bytes), out PeerFrameKind kind, out ReadOnlySequence<byte> body)
+                && PeerFrameCodec.TryOpen(Split(bytes), out PeerFrameKind kind, out ReadOnlySequence<byte> body)
                 && kind == PeerFrameKind.FetchAnswer
                 && PeerFetchAnswerCodec.TryParse(body, out PeerFetchAnswer read, out ReadOnlySequence<byte> readItems, out bool readIntact)
                 && read with { TargetLists = response.TargetLists } == response
@@ -137,7 +137,7 @@ public sealed class PeerCodecTests
             var bytes = new byte[PeerHeartbeatCodec.SizeOf(heartbeat)];
             PeerHeartbeatCodec.Write(heartbeat, bytes);
             return bytes.SequenceEqual(new Wire.PeerFrame { Heartbeat = Generated(heartbeat) }.ToByteArray())
-                && PeerFrameCodec.TryOpen(Cut(bytes), out PeerFrameKind kind, out ReadOnlySequence<byte> body)
+                && PeerFrameCodec.TryOpen(Split(bytes), out PeerFrameKind kind, out ReadOnlySequence<byte> body)
                 && kind == PeerFrameKind.Heartbeat
                 && PeerHeartbeatCodec.TryParse(body, out PeerHeartbeat read)
                 && read == heartbeat;
@@ -154,14 +154,14 @@ public sealed class PeerCodecTests
         byte[][] seeds =
         [
             .. Fetches.Sample(20).Select(f => Generated(f).ToByteArray()),
-            .. Answers.Sample(20).Select(a => Generated(a, [1, 2, 3], true).ToByteArray()),
+            .. FetchResponses.Sample(20).Select(a => Generated(a, [1, 2, 3], true).ToByteArray()),
             .. Heartbeats.Sample(20).Select(h => Generated(h).ToByteArray()),
         ];
         for (int i = 0; i < 8_000; i++)
         {
             byte[] bytes = Mutations.Of(seeds[random.Next(seeds.Length)], random);
             Assert.True(Agrees(bytes));
-            PeerFrameCodec.TryOpen(Cut(bytes), out _, out _);
+            PeerFrameCodec.TryOpen(Split(bytes), out _, out _);
         }
     }
 
@@ -194,12 +194,12 @@ public sealed class PeerCodecTests
     /// </summary>
     private static bool Agrees(byte[] bytes)
     {
-        bool isFetch = PeerFetchCodec.TryParse(Cut(bytes), out PeerFetch fetch);
-        bool isAnswer = PeerFetchAnswerCodec.TryParse(
-            Cut(bytes), out PeerFetchAnswer response, out ReadOnlySequence<byte> items, out bool isIntact);
-        bool isHeartbeat = PeerHeartbeatCodec.TryParse(Cut(bytes), out PeerHeartbeat heartbeat);
+        bool isFetch = PeerFetchCodec.TryParse(Split(bytes), out PeerFetch fetch);
+        bool isResponse = PeerFetchAnswerCodec.TryParse(
+            Split(bytes), out PeerFetchAnswer response, out ReadOnlySequence<byte> items, out bool isIntact);
+        bool isHeartbeat = PeerHeartbeatCodec.TryParse(Split(bytes), out PeerHeartbeat heartbeat);
         return Same(isFetch, Parsed(Wire.Fetch.Parser, bytes), f => Equals(Normal(f), Generated(fetch)))
-            && Same(isAnswer, Parsed(Wire.FetchAnswer.Parser, bytes), a =>
+            && Same(isResponse, Parsed(Wire.FetchAnswer.Parser, bytes), a =>
             {
                 Wire.FetchAnswer ours = Generated(response, items.ToArray(), isIntact);
                 ours.ClearItemsIntact();
@@ -332,6 +332,6 @@ public sealed class PeerCodecTests
         return new Guid(bytes);
     }
 
-    private static ReadOnlySequence<byte> Cut(byte[] bytes) =>
-        Sequences.Cut(bytes, [.. Enumerable.Range(1, Math.Max(0, (bytes.Length - 1) / 7)).Select(i => i * 7)]);
+    private static ReadOnlySequence<byte> Split(byte[] bytes) =>
+        Sequences.Split(bytes, [.. Enumerable.Range(1, Math.Max(0, (bytes.Length - 1) / 7)).Select(i => i * 7)]);
 }

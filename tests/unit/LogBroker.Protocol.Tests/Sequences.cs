@@ -6,17 +6,17 @@ namespace LogBroker.Protocol.Tests;
 internal static class Sequences
 {
     /// <summary>Splits the bytes at these ascending positions. A repeated position gives an empty segment.</summary>
-    public static ReadOnlySequence<byte> Cut(ReadOnlyMemory<byte> bytes, params ReadOnlySpan<int> cuts)
+    public static ReadOnlySequence<byte> Split(ReadOnlyMemory<byte> bytes, params ReadOnlySpan<int> boundaries)
     {
         int start = 0;
         Segment? first = null;
         Segment? last = null;
-        foreach (int cut in (ReadOnlySpan<int>)[.. cuts, bytes.Length])
+        foreach (int boundary in (ReadOnlySpan<int>)[.. boundaries, bytes.Length])
         {
-            var next = new Segment(bytes[start..cut], last);
+            var next = new Segment(bytes[start..boundary], last);
             first ??= next;
             last = next;
-            start = cut;
+            start = boundary;
         }
 
         return new ReadOnlySequence<byte>(first!, 0, last!, last!.Memory.Length);

@@ -21,10 +21,10 @@ public sealed class CertsCommandTests : IDisposable
         Assert.True(_home.IsPrivate("certs/ca.key") && _home.IsPrivate("certs/admin/tls.key"));
 
         await using FakeBroker broker = await FakeBroker.StartAsync();
-        using var front = new TlsFront(broker, Pair("node-1"));
-        (await _home.RunAsync($"profile set admin -s {front.Address} --tls-dir ~/certs/admin")).MustSucceed();
+        using var proxy = new TlsProxy(broker, Pair("node-1"));
+        (await _home.RunAsync($"profile set admin -s {proxy.Address} --tls-dir ~/certs/admin")).MustSucceed();
         (await _home.RunAsync("whoami")).MustSucceed();
-        Assert.Equal(["CN=admin"], front.Subjects);
+        Assert.Equal(["CN=admin"], proxy.Subjects);
     }
 
     [Fact]

@@ -14,7 +14,7 @@ public sealed class GroupCommandTests
         Assert.Equal("0\n1\n2\n", first.Output);
         Assert.Equal(3, broker.Groups.CommittedOf("g", "t"));
         Assert.Equal("3\n4\n", (await RunAsync(broker, "consume", "t", "-g", "g", "-n", "2")).MustSucceed().Output);
-        Assert.Equal(0, broker.Groups.Look("g", static g => g.Members.Count));
+        Assert.Equal(0, broker.Groups.Inspect("g", static g => g.Members.Count));
         Assert.Equal("t\t0\t5\n", (await RunAsync(broker, "group", "export", "g")).MustSucceed().Output);
     }
 
@@ -67,20 +67,20 @@ public sealed class GroupCommandTests
     [InlineData("FetchCommitted", "interrupted: nothing was changed\n")]
     [InlineData(
         "AlterOffsets", "interrupted: the offsets of group g may or may not have been set; check with: logbroker group export g\n")]
-    public async Task CtrlCDuringAResetReportsWhatWasApplied(string silent, string said)
+    public async Task CtrlCDuringAResetReportsWhatWasApplied(string hangingMethod, string expectedError)
     {
         await using FakeBroker broker = await BrokerAsync();
         await using LogBrokerClient client = Clients.Of(broker);
         await (await client.Groups.PlanResetAsync("g", Position.At(7), ["t"])).ApplyAsync();
-        broker.Groups.Asked.Clear();
+        broker.Groups.CalledMethods.Clear();
         var never = new TaskCompletionSource();
-        broker.Groups.AnswerGate = method => method == silent ? never.Task : Task.CompletedTask;
+        broker.Groups.ResponseGate = method => method == hangingMethod ? never.Task : Task.CompletedTask;
         using var interrupted = new CancellationTokenSource();
         Task<CliCall> running = CliCall.RunAsync(broker, ["group", "reset", "g", "--to", "start", "--apply"], interrupted.Token);
-        await Wait.UntilAsync(() => broker.Groups.Asked.Contains(silent) || running.IsCompleted);
+        await Wait.UntilAsync(() => broker.Groups.CalledMethods.Contains(hangingMethod) || running.IsCompleted);
         await interrupted.CancelAsync();
         CliCall run = await running.WaitAsync(TimeSpan.FromSeconds(30));
-        Assert.Equal((130, said), (run.ExitCode, run.Error));
+        Assert.Equal((130, expectedError), (run.ExitCode, run.Error));
         Assert.Equal(7, broker.Groups.CommittedOf("g", "t"));
         never.SetResult();
     }
@@ -92,17 +92,17 @@ public sealed class GroupCommandTests
         await using FakeBroker broker = await BrokerAsync();
         await using LogBrokerClient client = Clients.Of(broker);
         await (await client.Groups.PlanResetAsync("g", Position.At(7), ["t"])).ApplyAsync();
-        broker.Groups.Asked.Clear();
+        broker.Groups.CalledMethods.Clear();
         var never = new TaskCompletionSource();
-        broker.Groups.AnswerGate = _ => never.Task;
+        broker.Groups.ResponseGate = _ => never.Task;
         using var interrupted = new CancellationTokenSource();
         Task<CliCall> running = CliCall.RunAsync(broker, ["group", "reset", "g", "--to", "start"], interrupted.Token);
-        await Wait.UntilAsync(() => !broker.Groups.Asked.IsEmpty || running.IsCompleted);
+        await Wait.UntilAsync(() => !broker.Groups.CalledMethods.IsEmpty || running.IsCompleted);
         await interrupted.CancelAsync();
         CliCall run = await running.WaitAsync(TimeSpan.FromSeconds(30));
         Assert.Equal((130, "", "interrupted: nothing was changed\n"), (run.ExitCode, run.Output, run.Error));
         Assert.Equal(7, broker.Groups.CommittedOf("g", "t"));
-        Assert.DoesNotContain("AlterOffsets", broker.Groups.Asked);
+        Assert.DoesNotContain("AlterOffsets", broker.Groups.CalledMethods);
         never.SetResult();
     }
 
@@ -182,7 +182,7 @@ public sealed class GroupCommandTests
         await using LogBrokerClient client = Clients.Of(broker);
         await (await client.Groups.PlanResetAsync("g", Position.At(7), ["t"])).ApplyAsync();
         using var interrupted = new CancellationTokenSource();
-        using var stdout = new Looks();
+        using var stdout = new LineCounter();
         Task<CliCall> watching = CliCall.RunAsync(
             broker, ["group", "describe", "g", "--watch", "-o", "jsonl"], interrupted.Token, stdout: stdout);
         await Wait.UntilAsync(() => stdout.Count == 1 || watching.IsCompleted);
@@ -191,8 +191,8 @@ public sealed class GroupCommandTests
         await interrupted.CancelAsync();
         CliCall watched = await watching;
         Assert.Equal(130, watched.ExitCode);
-        string[] looks = watched.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
-        Assert.Equal([3, 0], looks.Select(static l => JsonDocument.Parse(l).RootElement.GetProperty("lag").GetInt64()));
+        string[] lineCounter = watched.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        Assert.Equal([3, 0], lineCounter.Select(static l => JsonDocument.Parse(l).RootElement.GetProperty("lag").GetInt64()));
     }
 
     /// <summary>Regression: the status message contains a countdown, so the whole output was reprinted every second.</summary>
@@ -292,7 +292,7 @@ public sealed class GroupCommandTests
     };
 
     /// <summary>A stdout that counts lines as they are written. Each line end arrives in a separate write.</summary>
-    private sealed class Looks : MemoryStream
+    private sealed class LineCounter : MemoryStream
     {
         private volatile int _count;
 

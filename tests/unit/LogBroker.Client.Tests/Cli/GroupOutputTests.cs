@@ -36,7 +36,7 @@ public sealed class GroupOutputTests
                 hasLost.Set();
                 return ErrorCode.CoordinatorLoading;
             };
-            broker.Groups.Fence("g", broker.Groups.Look("g", static g => Assert.Single(g.Members.Keys)));
+            broker.Groups.Fence("g", broker.Groups.Inspect("g", static g => Assert.Single(g.Members.Keys)));
             Assert.True(hasLost.Wait(TimeSpan.FromSeconds(30)));
         });
         CliCall run = await ConsumeThreeOfSixAsync(broker, client, stdout);

@@ -81,10 +81,10 @@ public sealed class TextFileInputTests
     [InlineData("{\"value\":1}\ufeff{\"value\":2}", "byte-order mark")]
     [InlineData("{\"value\":1}\r{\"value\":2}\r", "not in \\r alone")]
     [InlineData("{\"records\":[", "the document of consume -o json")]
-    public async Task UnreadableInputIsReported(string line, string said)
+    public async Task UnreadableInputIsReported(string line, string expectedError)
     {
         var e = await Assert.ThrowsAsync<CliException>(async () => await Json(Encoding.UTF8.GetBytes(line)).ReadAsync(default));
-        Assert.Contains(said, e.Message + e.Hint, StringComparison.Ordinal);
+        Assert.Contains(expectedError, e.Message + e.Hint, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -103,8 +103,8 @@ public sealed class TextFileInputTests
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         CliCall plain = (await CliCall.RunAsync(broker, ["produce", "t"], input: "a\r\nb\r\n")).MustSucceed();
         Assert.Contains("-D '\\r\\n'", plain.Error);
-        CliCall told = (await CliCall.RunAsync(broker, ["produce", "t", "-D", "\\r\\n"], input: "c\r\nd\r\n")).MustSucceed();
-        Assert.DoesNotContain("\\r", told.Error);
+        CliCall withDelimiter = (await CliCall.RunAsync(broker, ["produce", "t", "-D", "\\r\\n"], input: "c\r\nd\r\n")).MustSucceed();
+        Assert.DoesNotContain("\\r", withDelimiter.Error);
         CliCall bytes = (await CliCall.RunAsync(broker, ["produce", "t", "-i", "bytes"], input: "\ufeffe\r\n")).MustSucceed();
         Assert.DoesNotContain("mark", bytes.Error);
         Assert.Equal(["a\r", "b\r", "c", "d", "\ufeffe\r"], broker.Partition("t").Values());

@@ -174,14 +174,14 @@ public sealed class RegistrationTests
         await ConsumerRun.ProduceAsync(client, 0, 10);
         await (await client.Groups.PlanResetAsync("slow", Position.At(3), ["t"])).ApplyAsync();
         Assert.Equal(HealthStatus.Healthy, (await CheckAsync(broker, static o => o.Groups.Add("nobody"))).Status);
-        HealthReportEntry behind = await CheckAsync(broker, static o =>
+        HealthReportEntry lagging = await CheckAsync(broker, static o =>
         {
             o.Groups.Add("slow");
             o.LagDegraded = 6;
         });
-        Assert.Equal(HealthStatus.Degraded, behind.Status);
-        Assert.Contains("group slow is 7 records behind", behind.Description);
-        Assert.Equal(7L, behind.Data["lag.slow"]);
+        Assert.Equal(HealthStatus.Degraded, lagging.Status);
+        Assert.Contains("group slow is 7 records behind", lagging.Description);
+        Assert.Equal(7L, lagging.Data["lag.slow"]);
         HealthReportEntry far = await CheckAsync(broker, static o =>
         {
             o.Groups.Add("slow");
@@ -214,13 +214,13 @@ public sealed class RegistrationTests
         await using Consumer consumer = client.CreateConsumer(ConsumerRun.Options("stuck"));
         await using IAsyncEnumerator<ConsumedRecord> records = consumer.ConsumeAsync().GetAsyncEnumerator();
         Assert.True(await records.MoveNextAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(30)));
-        HealthReportEntry behind = await CheckAsync(broker, static o =>
+        HealthReportEntry lagging = await CheckAsync(broker, static o =>
         {
             o.Groups.Add("stuck");
             o.LagDegraded = 7;
         });
-        Assert.Equal(HealthStatus.Degraded, behind.Status);
-        Assert.Contains("group stuck is 8 records behind", behind.Description);
+        Assert.Equal(HealthStatus.Degraded, lagging.Status);
+        Assert.Contains("group stuck is 8 records behind", lagging.Description);
         GroupLag lag = await client.Groups.GetLagAsync("stuck");
         Assert.Equal((-1L, 8L), (lag.Partitions[0].Committed, lag.Partitions[0].Records));
         Assert.True(lag.Time > TimeSpan.Zero);

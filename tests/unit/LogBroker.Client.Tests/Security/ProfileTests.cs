@@ -72,9 +72,9 @@ public sealed class ProfileTests : IAsyncLifetime
     public async Task ADamagedFileIsNamedAndNotQuoted(string text)
     {
         File.WriteAllText(_home[Profiles], text);
-        string said = Assert.Throws<InvalidDataException>(() => Complete(new())).ToString();
-        Assert.Contains("profiles.json", said);
-        Assert.DoesNotContain("secret", said);
+        string message = Assert.Throws<InvalidDataException>(() => Complete(new())).ToString();
+        Assert.Contains("profiles.json", message);
+        Assert.DoesNotContain("secret", message);
         (await _home.RunAsync("version")).MustSucceed();
     }
 

@@ -17,15 +17,15 @@ public sealed class TlsClientTests : IDisposable
     public async Task EachConnectionUsesTheNewestCompleteCertificateAndKeyPair()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
-        using TlsFront front = FrontOf(broker);
-        await using var client = new LogBrokerClient(OptionsFor(front.Address));
+        using TlsProxy proxy = ProxyFor(broker);
+        await using var client = new LogBrokerClient(OptionsFor(proxy.Address));
         await client.Topics.GetAsync("t");
         _authority.Write(_home["tls"], _authority.Issue("second"));
         await Clients.ConnectAsync(client);
         File.WriteAllText(_home["tls/tls.crt"], _authority.Issue("third").ExportCertificatePem());
         File.Delete(_home["tls/ca.crt"]);
         Assert.Equal(1, await client.ReadAsync("t", Position.Start, Position.End).CountAsync());
-        Assert.Equal(["CN=first", "CN=second", "CN=second"], front.Subjects);
+        Assert.Equal(["CN=first", "CN=second", "CN=second"], proxy.Subjects);
     }
 
     [Theory]
@@ -35,13 +35,13 @@ public sealed class TlsClientTests : IDisposable
     public async Task AnUntrustedServerIsTriedOnceAndATrustedOneIsUsedInstead(string host, int untilDay, bool isSelfSigned, string words)
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
-        using var bad = new TlsFront(broker, _authority.Issue("node", [host], null, -2, untilDay, isSelfSigned));
+        using var bad = new TlsProxy(broker, _authority.Issue("node", [host], null, -2, untilDay, isSelfSigned));
         await using var client = new LogBrokerClient(OptionsFor(bad.Address));
         var e = await Assert.ThrowsAsync<LogBrokerException>(() => client.Topics.DeleteAsync("t"));
         Assert.Equal((ErrorCode.Unauthenticated, 1), (e.Reason, e.Attempts));
         Assert.Contains(words, e.Message);
 
-        using TlsFront good = FrontOf(broker);
+        using TlsProxy good = ProxyFor(broker);
         await using var ofBoth = new LogBrokerClient(OptionsFor($"{bad.Address},{good.Address}"));
         await ofBoth.Topics.DeleteAsync("t");
     }
@@ -50,8 +50,8 @@ public sealed class TlsClientTests : IDisposable
     public async Task TlsOnOnlyOneSideIsReported()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
-        using TlsFront front = FrontOf(broker);
-        CliCall plain = await _home.RunAsync($"topic create u -s {front.Address}");
+        using TlsProxy proxy = ProxyFor(broker);
+        CliCall plain = await _home.RunAsync($"topic create u -s {proxy.Address}");
         Assert.Contains("takes only TLS", plain.Error);
         Assert.Equal(5, plain.ExitCode);
 
@@ -64,15 +64,15 @@ public sealed class TlsClientTests : IDisposable
     public async Task EachCallHasTheClientIdAndTheNewestToken()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync();
-        using TlsFront front = FrontOf(broker);
+        using TlsProxy proxy = ProxyFor(broker);
         File.WriteAllText(_home["token"], "one\n");
         await using var client = new LogBrokerClient(
-            OptionsFor(front.Address) with { ClientId = "café 1", Credentials = Credentials.TokenFile(_home["token"]) });
+            OptionsFor(proxy.Address) with { ClientId = "café 1", Credentials = Credentials.TokenFile(_home["token"]) });
         foreach (string text in new[] { "two\r\n", "" })
         {
             File.WriteAllText(_home["token"], text, Encoding.Unicode);
             await client.Access.WhoAmIAsync();
-            Assert.Equal(("Bearer two", "caf%C3%A9%201"), broker.Access.Heard);
+            Assert.Equal(("Bearer two", "caf%C3%A9%201"), broker.Access.LastHeaders);
         }
     }
 
@@ -113,15 +113,15 @@ public sealed class TlsClientTests : IDisposable
     public async Task TheCommandLinePromptsForAPasswordOnce()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync();
-        using TlsFront front = FrontOf(broker);
-        string line = $"whoami -s {front.Address} --tls-ca ~/tls/ca.crt --user shop";
+        using TlsProxy proxy = ProxyFor(broker);
+        string line = $"whoami -s {proxy.Address} --tls-ca ~/tls/ca.crt --user shop";
         Assert.Contains("no terminal", (await _home.RunAsync(line)).Error);
         var responses = new Queue<string>(["pä:ss"]);
         (await _home.RunAsync(line, askHidden: _ => responses.Dequeue())).MustSucceed();
-        Assert.Equal("Basic " + Convert.ToBase64String("shop:pä:ss"u8), broker.Access.Heard.Authorization);
+        Assert.Equal("Basic " + Convert.ToBase64String("shop:pä:ss"u8), broker.Access.LastHeaders.Authorization);
     }
 
-    private TlsFront FrontOf(FakeBroker broker) => new(broker, _authority.Issue("node", ["127.0.0.1"]));
+    private TlsProxy ProxyFor(FakeBroker broker) => new(broker, _authority.Issue("node", ["127.0.0.1"]));
 
     private LogBrokerClientOptions OptionsFor(string servers) => new()
     {

@@ -9,11 +9,11 @@ namespace LogBroker.Client.Tests;
 /// <summary>
 /// A TLS proxy for a fake broker. It accepts any client certificate, and responds to plaintext with an alert, as brokers do.
 /// </summary>
-internal sealed class TlsFront : IDisposable
+internal sealed class TlsProxy : IDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
 
-    public TlsFront(FakeBroker broker, X509Certificate2 certificate)
+    public TlsProxy(FakeBroker broker, X509Certificate2 certificate)
     {
         _listener.Start();
         _ = AcceptAsync(IPEndPoint.Parse(broker.Address), certificate);
@@ -56,8 +56,8 @@ internal sealed class TlsFront : IDisposable
             ServerCertificate = certificate,
         });
         Subjects.Enqueue(tls.RemoteCertificate?.Subject);
-        using var behind = new TcpClient { NoDelay = true };
-        await behind.ConnectAsync(broker);
-        await Task.WhenAny(tls.CopyToAsync(behind.GetStream()), behind.GetStream().CopyToAsync(tls));
+        using var backend = new TcpClient { NoDelay = true };
+        await backend.ConnectAsync(broker);
+        await Task.WhenAny(tls.CopyToAsync(backend.GetStream()), backend.GetStream().CopyToAsync(tls));
     }
 }

@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Client.Tests;
 
 /// <summary>How a consumer recovers when it cannot determine the start position of a partition.</summary>
-public sealed class ConsumerPreparationTests
+public sealed class ConsumerStartPositionTests
 {
     /// <summary>Regression: the first poll failed and the second hung, even after a seek.</summary>
     [Fact]
@@ -13,7 +13,7 @@ public sealed class ConsumerPreparationTests
         await using LogBrokerClient client = Clients.Of(broker);
         await ConsumerRun.ProduceAsync(client, 0, 5);
         await using Consumer consumer = client.CreateConsumer(ConsumerRun.Options() with { AutoOffsetReset = AutoOffsetReset.None });
-        for (int ask = 0; ask < 3; ask++)
+        for (int poll = 0; poll < 3; poll++)
         {
             LogBrokerException refused = await Assert.ThrowsAsync<LogBrokerException>(() => ConsumerRun.TakeAsync(consumer, 1));
             Assert.Equal(ErrorCode.OffsetOutOfRange, refused.Reason);
