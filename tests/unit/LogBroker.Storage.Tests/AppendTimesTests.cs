@@ -13,7 +13,7 @@ public sealed class AppendTimesTests
     public void Imported_history_and_a_clock_ahead_do_not_change_when_a_record_was_appended()
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         long beganMs = world.NowMs;
         for (int i = 0; i < 5; i++)
         {
@@ -36,7 +36,7 @@ public sealed class AppendTimesTests
     public void Append_times_survive_a_restart(LossMode mode, bool isClosed)
     {
         var world = new LogWorld(new TopicConfig { SegmentBytesMax = 1 << 20 });
-        world.Row(1);
+        world.BeginEpoch(1);
         long beganMs = world.NowMs;
         for (int i = 0; i < 5; i++)
         {
@@ -62,7 +62,7 @@ public sealed class AppendTimesTests
     public void Without_stored_append_times_the_segment_time_or_a_plausible_record_timestamp_is_used()
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         long firstMs = world.NowMs;
         while (world.Log.SegmentCount < 3)
         {
@@ -87,7 +87,7 @@ public sealed class AppendTimesTests
     public void A_clock_that_was_ahead_hides_nothing_once_it_is_set_back()
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         long trueMs = world.NowMs;
         world.NowMs += 365 * KeyedLog.DayMs;
         world.Append(TestBatches.Of(1));
@@ -100,7 +100,7 @@ public sealed class AppendTimesTests
     public void Truncation_removes_the_append_times_of_the_truncated_records()
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         long beganMs = world.NowMs;
         world.Append(TestBatches.Of(5));
         world.NowMs += MinuteMs;
@@ -117,7 +117,7 @@ public sealed class AppendTimesTests
     public void A_replica_gets_the_append_times_of_its_source_log()
     {
         var leader = new LogWorld();
-        leader.Row(1);
+        leader.BeginEpoch(1);
         long beganMs = leader.NowMs;
         for (int i = 0; i < 3; i++)
         {
@@ -129,10 +129,10 @@ public sealed class AppendTimesTests
         while (copy.Log.Bounds.Appended < leader.Log.Bounds.Appended)
         {
             using LogSlice slice = leader.Log.ReadEntries(copy.Log.Bounds.Appended, bytesMax: 1).Value;
-            var items = new byte[slice.Length];
-            slice.CopyTo(0, items);
+            var entries = new byte[slice.Length];
+            slice.CopyTo(0, entries);
             long sinceMs = leader.Log.AppendedMsOf(copy.Log.Bounds.End, timestampMs: 0);
-            Assert.Null(copy.Log.AppendReplicated(items, new Epoch(1), copy.NowMs, sinceMs).Error);
+            Assert.Null(copy.Log.AppendReplicated(entries, new Epoch(1), copy.NowMs, sinceMs).Error);
         }
 
         Assert.Equal(
@@ -155,9 +155,10 @@ public sealed class AppendTimesTests
         for (int age = Step; age < Seconds; age = (age * 5 / 4) + 1)
         {
             long appendedMs = (Seconds - age) * 1_000L;
-            long saidMs = times.Find(new Offset(Seconds - age), timestampMs: 0)!.Value;
-            double wrong = (appendedMs - saidMs) / (age * 1_000.0);
-            Assert.True(wrong is >= 0 and < 0.35 || appendedMs - saidMs <= 2 * Step * 1_000, $"an age of {age} s is {wrong:P0} too high");
+            long reportedMs = times.Find(new Offset(Seconds - age), timestampMs: 0)!.Value;
+            double wrong = (appendedMs - reportedMs) / (age * 1_000.0);
+            Assert.True(
+                wrong is >= 0 and < 0.35 || appendedMs - reportedMs <= 2 * Step * 1_000, $"an age of {age} s is {wrong:P0} too high");
         }
 
         var state = new MemoryStateStore();

@@ -9,10 +9,10 @@ namespace LogBroker.Storage.Tests;
 public sealed class ChangingNodesTests
 {
     private static readonly NodeId Self = new(1);
-    private static readonly DataDirectoryOptions Alone = new(Self);
-    private static readonly DataDirectoryOptions OfOne = Alone with { Voters = [Self] };
-    private static readonly DataDirectoryOptions OfThree = Alone with { Voters = [Self, new(2), new(3)] };
-    private static readonly DataDirectoryOptions Joining = Alone with { Joins = true };
+    private static readonly DataDirectoryOptions SingleNode = new(Self);
+    private static readonly DataDirectoryOptions OfOne = SingleNode with { Voters = [Self] };
+    private static readonly DataDirectoryOptions OfThree = SingleNode with { Voters = [Self, new(2), new(3)] };
+    private static readonly DataDirectoryOptions Joining = SingleNode with { Joins = true };
     private static readonly TopicId Topic = new(Guid.Parse("01234567-89ab-cdef-0123-456789abcdef"));
     private static readonly PartitionId Moved = new(Topic, 1);
 
@@ -20,15 +20,15 @@ public sealed class ChangingNodesTests
     public void R44_the_format_version_rises_once_and_only_on_request()
     {
         var node = new Node();
-        Assert.Equal(1, node.Start(Alone).Meta.FormatVersion);
-        DataDirectory directory = node.Start(Alone);
+        Assert.Equal(1, node.Start(SingleNode).Meta.FormatVersion);
+        DataDirectory directory = node.Start(SingleNode);
         MetaFile before = directory.Meta;
         Assert.Equal(1, before.FormatVersion);
         Parallel.For(0, 4, _ => directory.RaiseFormat());
         long operations = node.Machine.Operations;
         directory.RaiseFormat();
         Assert.Equal(operations, node.Machine.Operations);
-        Assert.Equal(before with { FormatVersion = 2 }, node.Start(Alone).Meta);
+        Assert.Equal(before with { FormatVersion = 2 }, node.Start(SingleNode).Meta);
     }
 
     [Fact]
@@ -44,17 +44,17 @@ public sealed class ChangingNodesTests
             Assert.Equal(founders, node.Start(options).Meta.FormedWith);
         }
 
-        Assert.Contains("--join", node.Refusal(Alone), StringComparison.Ordinal);
+        Assert.Contains("--join", node.Refusal(SingleNode), StringComparison.Ordinal);
     }
 
     [Fact]
     public void A_single_node_cannot_join_another_cluster()
     {
         var node = new Node();
-        MetaFile before = node.Start(Alone).Meta;
+        MetaFile before = node.Start(SingleNode).Meta;
         Assert.Contains("--cluster 1@HOST:PORT", node.Refusal(OfThree), StringComparison.Ordinal);
         Assert.Contains("empty data directory", node.Refusal(OfOne with { Joins = true }), StringComparison.Ordinal);
-        Assert.Equal(before, node.Start(Alone).Meta);
+        Assert.Equal(before, node.Start(SingleNode).Meta);
     }
 
     [Theory]
@@ -67,13 +67,13 @@ public sealed class ChangingNodesTests
         for (bool isDone = false; !isDone;)
         {
             var node = new Node();
-            MetaFile alone = node.Start(Alone).Meta;
+            MetaFile singleNode = node.Start(SingleNode).Meta;
             isDone = node.Survives(++crashes, mode, () => node.Start(OfOne));
             MetaFile meta = node.Start(OfOne).Meta;
-            Assert.Equal((alone.ClusterId, false, 2), (meta.ClusterId, meta.IsSingleNode, meta.FormatVersion));
-            Assert.Equal([new FormedVoter(Self, alone.DirectoryId)], meta.FormedWith);
-            Assert.Equal(alone.DirectoryId, meta.DirectoryId);
-            Assert.Contains("start with --cluster 1@HOST:PORT", node.Refusal(Alone), StringComparison.Ordinal);
+            Assert.Equal((singleNode.ClusterId, false, 2), (meta.ClusterId, meta.IsSingleNode, meta.FormatVersion));
+            Assert.Equal([new FormedVoter(Self, singleNode.DirectoryId)], meta.FormedWith);
+            Assert.Equal(singleNode.DirectoryId, meta.DirectoryId);
+            Assert.Contains("start with --cluster 1@HOST:PORT", node.Refusal(SingleNode), StringComparison.Ordinal);
         }
 
         Assert.InRange(crashes, 6, 30);

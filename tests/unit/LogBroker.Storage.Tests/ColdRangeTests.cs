@@ -9,7 +9,7 @@ public sealed class ColdRangeTests
     public void A_closed_segment_counts_as_cold_until_it_is_read()
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         for (int i = 0; i < 20; i++)
         {
             world.Append(TestBatches.Of(4, valueBytes: 100));
@@ -29,7 +29,7 @@ public sealed class ColdRangeTests
     public void Reading_a_cold_segment_triggers_read_ahead(bool isFollower)
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         for (int i = 0; i < 20; i++)
         {
             world.Append(TestBatches.Of(4, valueBytes: 100));
@@ -40,12 +40,12 @@ public sealed class ColdRangeTests
         world.Disk.IsInMemory = false;
         world.Restart(LossMode.KeepAll);
         world.Log.RaiseHighWatermark(world.Log.Bounds.End);
-        var asked = new List<(string Path, long At, long Bytes)>();
-        world.Disk.WillBeNeeded = (path, at, bytes) => asked.Add((path, at, bytes));
+        var readAheads = new List<(string Path, long At, long Bytes)>();
+        world.Disk.WillBeNeeded = (path, at, bytes) => readAheads.Add((path, at, bytes));
         using LogSlice slice = isFollower
             ? world.Log.ReadEntries(new LogPosition(new Epoch(1), new Offset(4)), 1_000).Value
             : world.Log.Read(new Offset(4), new Offset(long.MaxValue), 1_000).Value;
-        (string file, long first, long count) = Assert.Single(asked);
+        (string file, long first, long count) = Assert.Single(readAheads);
         Assert.EndsWith("00000.log", file, StringComparison.Ordinal);
         Assert.True(first > 0 && count >= 1_000, $"{count} bytes from {first} on");
     }
@@ -56,7 +56,7 @@ public sealed class ColdRangeTests
     {
         var world = new LogWorld();
         world.Disk.IsInMemory = null;
-        world.Row(1);
+        world.BeginEpoch(1);
         for (int i = 0; i < 20; i++)
         {
             world.Append(TestBatches.Of(4, valueBytes: 100));
@@ -78,7 +78,7 @@ public sealed class ColdRangeTests
     public void A_cached_active_segment_and_the_log_end_are_not_cold()
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         world.Append(TestBatches.Of(2));
         world.Commit();
         Assert.False(world.Log.IsProbablyCold(Offset.Zero, 1000));
@@ -88,6 +88,7 @@ public sealed class ColdRangeTests
     [Fact]
     public void Newly_written_bytes_are_resident_on_a_real_disk_and_hints_change_nothing()
     {
+        Platform.RequireLinux("OsDisk makes Linux system calls");
         string directory = System.IO.Directory.CreateTempSubdirectory("logbroker-cold-").FullName;
         try
         {

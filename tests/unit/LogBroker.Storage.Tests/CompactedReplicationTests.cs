@@ -31,7 +31,7 @@ public sealed class CompactedReplicationTests
     public void An_overlapping_batch_is_refused_if_it_has_records_or_producer_state()
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         world.Append(TestBatches.Keyed([("a", "1")]));
         byte[] whole = TestBatches.Keyed([("a", "1"), ("b", "1")], producer: 4, sequence: 0);
         BatchHeader.StampLeaderEpoch(whole, new Epoch(1));
@@ -77,7 +77,7 @@ public sealed class CompactedReplicationTests
         })];
         int leader = 0;
         int away = -1;
-        logs[leader].World.Row(1);
+        logs[leader].World.BeginEpoch(1);
         for (int step = 0; step < 250; step++)
         {
             switch (random.Next(10))
@@ -89,7 +89,7 @@ public sealed class CompactedReplicationTests
                 case 1:
                     CopyToAll(logs, leader, away);
                     leader = Enumerable.Range(0, 3).Where(i => i != away).OrderBy(_ => random.Next()).First();
-                    logs[leader].World.Row(logs[leader].Log.Epochs.Last.Value + 1);
+                    logs[leader].World.BeginEpoch(logs[leader].Log.Epochs.Last.Value + 1);
                     break;
                 case 2 or 3:
                     CopyToAll(logs, leader, away);
@@ -140,7 +140,7 @@ public sealed class CompactedReplicationTests
     {
         appended = [];
         var leader = new KeyedLog { Appended = appended };
-        leader.World.Row(1);
+        leader.World.BeginEpoch(1);
         for (int i = 0; i < 40; i++)
         {
             leader.Append(("a", $"{i} {new string('v', 200)}"));
@@ -161,9 +161,9 @@ public sealed class CompactedReplicationTests
                 return;
             }
 
-            var items = new byte[slice.Length];
-            slice.CopyTo(0, items);
-            Assert.Null(to.Log.AppendReplicated(items, new Epoch(1_000), to.World.NowMs).Error);
+            var entries = new byte[slice.Length];
+            slice.CopyTo(0, entries);
+            Assert.Null(to.Log.AppendReplicated(entries, new Epoch(1_000), to.World.NowMs).Error);
         }
     }
 

@@ -31,7 +31,7 @@ public sealed class CompactionCrashTests
                 KeyedLog log = CrashAt(at);
                 log.Restart(mode, (int)at);
                 RequireWhole(log);
-                log.World.Row(log.Log.Epochs.Last.Value + 1);
+                log.World.BeginEpoch(log.Log.Epochs.Last.Value + 1);
                 log.Append(("k1", "behind the crash"));
                 log.Roll();
                 log.Compact();
@@ -85,7 +85,7 @@ public sealed class CompactionCrashTests
             DeleteRetentionMs = 100,
             RetentionMs = -1,
         });
-        log.World.Row(1);
+        log.World.BeginEpoch(1);
         return log;
     }
 
@@ -101,7 +101,7 @@ public sealed class CompactionCrashTests
     {
         Fill(log, batches: 14);
         log.Compact();
-        log.World.Row(2);
+        log.World.BeginEpoch(2);
         Fill(log, batches: 8);
         log.Append(("k2", null), ("k3", "left"));
         Fill(log, batches: 6);

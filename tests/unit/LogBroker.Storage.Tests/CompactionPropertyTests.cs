@@ -25,7 +25,7 @@ public sealed class CompactionPropertyTests
         };
         var log = new KeyedLog(config);
         var producers = new RandomProducers(random);
-        log.World.Row(1);
+        log.World.BeginEpoch(1);
         for (int step = 0; step < 40; step++)
         {
             Step(log, random, producers);
@@ -42,7 +42,7 @@ public sealed class CompactionPropertyTests
         switch (random.Next(12))
         {
             case 0:
-                log.World.Row(log.Log.Epochs.Last.Value + random.Next(1, 3));
+                log.World.BeginEpoch(log.Log.Epochs.Last.Value + random.Next(1, 3));
                 break;
             case 1 or 2:
                 log.MapBytes = random.Next(24 * 20, 24 * 200);

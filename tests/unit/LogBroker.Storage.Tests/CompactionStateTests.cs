@@ -18,20 +18,20 @@ public sealed class CompactionStateTests
         CompactionResult result = Run(log);
         FlushMark? late = null;
         log.Log.FlushListener = new Catch(m => late = m);
-        log.World.Row(2);
+        log.World.BeginEpoch(2);
         log.Append(("k1", "of epoch 2"));
         log.World.Flush();
         Assert.True(log.Log.FinishCompaction(result));
         Assert.True(log.Log.CompleteFlush(late!.Value));
         log.Append(("k1", "more of epoch 2"));
-        LogEpochs rows = log.Log.Epochs;
+        LogEpochs epochs = log.Log.Epochs;
         log.Log.FlushListener = log.World;
         log.World.Flush();
         RecoveryCheckpoint stored = RecoveryCheckpoint.Load(log.World.State, LogWorld.Id)!;
         Assert.Equal((new Epoch(2), new Epoch(2)), (stored.Position.Epoch, stored.Epochs.Last));
         log.Log.Close();
         log.World.Start();
-        Assert.Equal(rows.Markers, log.Log.Epochs.Markers);
+        Assert.Equal(epochs.Markers, log.Log.Epochs.Markers);
     }
 
     [Fact]
@@ -39,9 +39,9 @@ public sealed class CompactionStateTests
     {
         KeyedLog log = Filled();
         LogEpochs first = log.Log.Epochs;
-        log.World.Row(2);
+        log.World.BeginEpoch(2);
         log.Append(("k1", "of epoch 2"));
-        LogEpochs rows = log.Log.Epochs;
+        LogEpochs epochs = log.Log.Epochs;
         log.World.Commit();
         log.Log.Close();
         var batch = new StateBatch();
@@ -50,7 +50,7 @@ public sealed class CompactionStateTests
         log.World.Start();
         Assert.Null(log.World.Opening.Damage);
         Assert.False(log.World.Opening.Report.StateWasLost);
-        Assert.Equal(rows.Markers, log.Log.Epochs.Markers);
+        Assert.Equal(epochs.Markers, log.Log.Epochs.Markers);
     }
 
     /// <summary>
@@ -60,7 +60,7 @@ public sealed class CompactionStateTests
     [Fact]
     public void A_tombstone_stays_while_the_deleted_value_remains_in_segments_that_were_not_replaced()
     {
-        KeyedLog log = TwoSmallSegmentsAndOneBehind();
+        KeyedLog log = TwoSmallSegmentsThenAFullOne();
         CompactionResult result = Run(log);
         Offset second = new(log.Appended.First(r => r is { Key: "deleted" }).Offset);
         log.Log.AdvanceLogStart(second);
@@ -87,7 +87,7 @@ public sealed class CompactionStateTests
     public void A_truncation_after_an_unreported_group_commit_lowers_the_checkpoint(LossMode mode)
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         world.Append(TestBatches.Of(5));
         world.Flush();
         world.Append(TestBatches.Of(3));
@@ -119,7 +119,7 @@ public sealed class CompactionStateTests
     public void A_log_that_opens_shorter_than_its_compacted_range_lowers_its_compacted_offset()
     {
         var world = new LogWorld(KeyedLog.Compacted);
-        world.Row(1);
+        world.BeginEpoch(1);
         world.Append(TestBatches.Of(5));
         world.Commit();
         var batch = new StateBatch();
@@ -140,7 +140,7 @@ public sealed class CompactionStateTests
     private static KeyedLog Filled()
     {
         var log = new KeyedLog();
-        log.World.Row(1);
+        log.World.BeginEpoch(1);
         for (int i = 0; i < 60; i++)
         {
             log.Append(($"k{i % 3}", $"value {i} {new string('v', 200)}"));
@@ -150,7 +150,7 @@ public sealed class CompactionStateTests
     }
 
     /// <summary>Two segments that fit into one and hold an old value, followed by a full segment that deletes it.</summary>
-    private static KeyedLog TwoSmallSegmentsAndOneBehind()
+    private static KeyedLog TwoSmallSegmentsThenAFullOne()
     {
         var log = new KeyedLog(KeyedLog.Compacted with
         {
@@ -158,7 +158,7 @@ public sealed class CompactionStateTests
             Cleanup = TopicCleanup.CompactAndDelete,
             RetentionMs = -1,
         });
-        log.World.Row(1);
+        log.World.BeginEpoch(1);
         log.Append(("first", "1"), ("first", "2"));
         RollByAge(log);
         log.Append(("deleted", "1"));

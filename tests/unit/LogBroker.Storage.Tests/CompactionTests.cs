@@ -66,7 +66,7 @@ public sealed class CompactionTests
     {
         TopicConfig config = KeyedLog.Compacted with { CompactionLagMsMin = 1_000, CompactionLagMsMax = 60_000, DirtyRatioMin = 1 };
         var log = new KeyedLog(config);
-        log.World.Row(1);
+        log.World.BeginEpoch(1);
         Fill(log, keys: 1, batches: 30);
         log.World.Commit();
         Assert.Null(log.Compact());
@@ -103,7 +103,7 @@ public sealed class CompactionTests
     public void A_tombstone_gets_its_delete_horizon_at_the_first_compaction_and_is_removed_after_it_expires()
     {
         var log = new KeyedLog();
-        log.World.Row(1);
+        log.World.BeginEpoch(1);
         log.Append(("a", "1"), ("b", "1"));
         log.Append(("a", null));
         log.Roll();
@@ -135,23 +135,23 @@ public sealed class CompactionTests
         var log = new KeyedLog();
         for (int epoch = 1; epoch <= 4; epoch++)
         {
-            log.World.Row(epoch);
+            log.World.BeginEpoch(epoch);
             Fill(log, keys: 1, batches: 25);
         }
 
-        log.World.Row(9);
-        log.World.Row(10);
+        log.World.BeginEpoch(9);
+        log.World.BeginEpoch(10);
         log.Append(("k0", "last"));
         log.Roll();
-        LogEpochs rows = log.Log.Epochs;
+        LogEpochs epochs = log.Log.Epochs;
         log.Compact();
         log.Roll();
         log.Compact(); // small segments are merged now, and so are empty batches of two of them
         List<DumpedBatch> dump = log.Dump();
         Assert.InRange(dump.Count(d => d.Batch.IsEmpty), 1, 8);
-        Assert.Equal(rows.Markers, log.Log.Epochs.Markers);
+        Assert.Equal(epochs.Markers, log.Log.Epochs.Markers);
         log.World.Restart(LossMode.LoseUnsynced);
-        Assert.Equal(rows.Markers, log.Log.Epochs.Markers);
+        Assert.Equal(epochs.Markers, log.Log.Epochs.Markers);
         log.Log.RaiseHighWatermark(log.Log.Bounds.End);
         log.Check();
     }
@@ -203,7 +203,7 @@ public sealed class CompactionTests
     public void A_producers_last_batch_is_kept_without_its_records_until_the_producer_expires()
     {
         var log = new KeyedLog();
-        log.World.Row(1);
+        log.World.BeginEpoch(1);
         Offset first = log.AppendOf(7, 0, ("a", "1"), ("b", "1"));
         Offset last = log.AppendOf(7, 2, ("a", "2"), ("b", "2"));
         log.Append(("a", "3"), ("b", "3"));
@@ -227,12 +227,12 @@ public sealed class CompactionTests
     {
         KeyedLog log = Filled(keys: 2, batches: 60);
         log.World.Commit();
-        using LogSlice lease = log.Log.Read(Offset.Zero, new Offset(long.MaxValue), 2_000).Value;
+        using LogSlice slice = log.Log.Read(Offset.Zero, new Offset(long.MaxValue), 2_000).Value;
         Assert.NotNull(log.Compact());
-        var bytes = new byte[lease.Length];
-        lease.CopyTo(0, bytes);
-        Offset next = lease.BaseOffset;
-        Assert.Equal(log.Appended.Take((int)lease.NextOffset.Value), KeyedLog.Records(bytes, ref next));
+        var bytes = new byte[slice.Length];
+        slice.CopyTo(0, bytes);
+        Offset next = slice.BaseOffset;
+        Assert.Equal(log.Appended.Take((int)slice.NextOffset.Value), KeyedLog.Records(bytes, ref next));
         log.Check();
     }
 
@@ -259,13 +259,13 @@ public sealed class CompactionTests
     public void An_idle_log_that_ends_with_an_epoch_marker_is_compacted_in_time()
     {
         var log = new KeyedLog(KeyedLog.Compacted with { SegmentBytesMax = 1 << 20, CompactionLagMsMax = KeyedLog.DayMs });
-        log.World.Row(1);
+        log.World.BeginEpoch(1);
         for (int i = 0; i < 20; i++)
         {
             log.Append(("key", "value " + i));
         }
 
-        log.World.Row(2);
+        log.World.BeginEpoch(2);
         log.World.Commit();
         log.World.NowMs += KeyedLog.DayMs + 1;
         Assert.True(log.Log.MeasureDirty(log.World.NowMs).IsDue);
@@ -382,7 +382,7 @@ public sealed class CompactionTests
     public void A_needed_tombstone_stays_and_the_log_stores_how_far_tombstones_were_removed()
     {
         var log = new KeyedLog();
-        log.World.Row(1);
+        log.World.BeginEpoch(1);
         log.Append(("a", "1"), ("b", "1"));
         log.Append(("a", null));
         log.Append(("b", null));
@@ -424,7 +424,7 @@ public sealed class CompactionTests
     public void Records_without_a_key_from_before_compaction_was_enabled_are_kept()
     {
         var log = new KeyedLog();
-        log.World.Row(1);
+        log.World.BeginEpoch(1);
         log.World.Append(TestBatches.Of(3));
         log.World.Append(TestBatches.Keyed([("a", "1"), ("a", "2")]));
         for (int segments = log.Log.SegmentCount; log.Log.SegmentCount == segments;)
@@ -470,7 +470,7 @@ public sealed class CompactionTests
     private static KeyedLog Filled(int keys, int batches, TopicConfig? with = null, CompressionCodec codec = CompressionCodec.None)
     {
         var log = new KeyedLog(with) { Codec = codec };
-        log.World.Row(1);
+        log.World.BeginEpoch(1);
         Fill(log, keys, batches);
         return log;
     }

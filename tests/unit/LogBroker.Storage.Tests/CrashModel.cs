@@ -15,7 +15,7 @@ internal sealed class CrashModel
     public long Start { get; private set; }
 
     /// <summary>The log start that was requested last.</summary>
-    public long StartAsked { get; private set; }
+    public long RequestedStart { get; private set; }
 
     /// <summary>Whether each topic exists; null while it is being created or deleted.</summary>
     public Dictionary<string, bool?> Topics { get; } = [];
@@ -26,20 +26,20 @@ internal sealed class CrashModel
 
     public void Flushed(int end) => Durable = Math.Max(Durable, end);
 
-    public void StartMoves(long to) => StartAsked = to;
+    public void StartMoves(long to) => RequestedStart = to;
 
-    public void StartMoved() => Start = StartAsked;
+    public void StartMoved() => Start = RequestedStart;
 
-    public void CutBegins(int end) => Durable = Math.Min(Durable, end);
+    public void BeginTruncation(int end) => Durable = Math.Min(Durable, end);
 
-    public void CutDone(int end) => _appended.RemoveRange(end, _appended.Count - end);
+    public void CompleteTruncation(int end) => _appended.RemoveRange(end, _appended.Count - end);
 
     /// <summary>Checks a recovered log against the allowed states, and continues from its state.</summary>
     public void Check(PartitionLog log, List<(long Offset, int Epoch, byte[] Value)> records, string when)
     {
         LogBounds bounds = log.Bounds;
         long start = bounds.LogStart.Value;
-        Assert.True(start == Start || start == StartAsked, $"{when}: log start {start}, not {Start} or {StartAsked}");
+        Assert.True(start == Start || start == RequestedStart, $"{when}: log start {start}, not {Start} or {RequestedStart}");
         Assert.True(bounds.End.Value >= Durable, $"{when}: end {bounds.End}, but {Durable} records were flushed");
         Assert.True(bounds.End.Value <= End, $"{when}: end {bounds.End}, but only {End} records were appended");
         Assert.Equal(bounds.Appended, bounds.Durable);
@@ -51,8 +51,8 @@ internal sealed class CrashModel
             Assert.True(epoch == dueEpoch, $"{when}: epoch {epoch} at offset {offset} where {dueEpoch} is due");
         }
 
-        Start = StartAsked = start;
+        Start = RequestedStart = start;
         Durable = (int)bounds.End.Value;
-        CutDone(Durable);
+        CompleteTruncation(Durable);
     }
 }

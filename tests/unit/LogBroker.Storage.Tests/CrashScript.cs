@@ -59,13 +59,13 @@ internal sealed class CrashScript : IFlushListener
         Produce(groups: 10);
         Log!.RaiseHighWatermark(new Offset(Model.Durable));
         _ = ApplyRetention();
-        CutTail(records: 9);
+        TruncateTail(records: 9);
         Produce(groups: 3);
         CloseInOrder();
         Open();
         Produce(groups: 4);
         DeleteOther();
-        CutTail(records: 2);
+        TruncateTail(records: 2);
         Produce(groups: 8);
         AdvanceTo(Model.Durable - 1);
         Produce(groups: 2);
@@ -233,20 +233,20 @@ internal sealed class CrashScript : IFlushListener
         }
     }
 
-    private void CutTail(int records)
+    private void TruncateTail(int records)
     {
-        Offset cut = Log!.Bounds.End - records;
-        if (cut < Log.Bounds.HighWatermark)
+        Offset truncateAt = Log!.Bounds.End - records;
+        if (truncateAt < Log.Bounds.HighWatermark)
         {
             Produce(groups: 6);
-            cut = Log.Bounds.End - records;
+            truncateAt = Log.Bounds.End - records;
         }
 
         // Truncation removes whole batches, so the model takes the actual offset from the log.
-        Epoch epoch = Log.Epochs.At(cut);
-        Model.CutBegins((int)cut.Value - 4);
-        Log.Truncate(epoch, cut);
-        Model.CutDone((int)Log.Bounds.End.Value);
+        Epoch epoch = Log.Epochs.At(truncateAt);
+        Model.BeginTruncation((int)truncateAt.Value - 4);
+        Log.Truncate(epoch, truncateAt);
+        Model.CompleteTruncation((int)Log.Bounds.End.Value);
         Model.Flushed((int)Log.Bounds.Flushed.Value);
     }
 

@@ -18,7 +18,7 @@ public sealed class DamageTests
         for (int left = 0; left <= whole; left++)
         {
             var world = new LogWorld();
-            world.Row(1);
+            world.BeginEpoch(1);
             world.Append(TestBatches.Of(4));
             world.Commit();
             int start = End(world, FirstLog);
@@ -36,11 +36,11 @@ public sealed class DamageTests
 
             world.Start();
             int batches = 0;
-            int behind = last[0].Length;
-            while (batches < 3 && IsWhole(last, behind, left, byZeros))
+            int batchEnd = last[0].Length;
+            while (batches < 3 && IsWhole(last, batchEnd, left, byZeros))
             {
                 batches++;
-                behind += batches < 3 ? last[batches].Length : 0;
+                batchEnd += batches < 3 ? last[batches].Length : 0;
             }
 
             long due = 4 + last.Take(batches).Sum(b => new RecordBatch(b).RecordsCount);
@@ -56,18 +56,18 @@ public sealed class DamageTests
     public void Fault13_a_bit_flipped_anywhere_below_the_checkpoint_quarantines_the_partition()
     {
         var template = new LogWorld();
-        template.Row(1);
+        template.BeginEpoch(1);
         template.Append(TestBatches.Of(2, 7), TestBatches.Of(1, 9));
-        template.Row(2);
+        template.BeginEpoch(2);
         template.Append(TestBatches.Of(1, 3));
         template.Commit();
         int end = End(template, FirstLog);
         for (int at = 0; at < end; at++)
         {
             var world = new LogWorld();
-            world.Row(1);
+            world.BeginEpoch(1);
             world.Append(TestBatches.Of(2, 7), TestBatches.Of(1, 9));
-            world.Row(2);
+            world.BeginEpoch(2);
             world.Append(TestBatches.Of(1, 3));
             world.Commit();
             world.Log.Dispose();
@@ -84,7 +84,7 @@ public sealed class DamageTests
     public void Fault13_a_flip_above_the_checkpoint_truncates_and_saves_the_bytes_when_valid_batches_follow()
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         world.Append(TestBatches.Of(4));
         world.Commit();
         int start = End(world, FirstLog);
@@ -251,7 +251,7 @@ public sealed class DamageTests
     public void Fault15_a_stale_chunk_is_not_served()
     {
         var world = new LogWorld(new TopicConfig { SegmentBytesMax = 64 * 1024, IndexIntervalBytes = 1024 });
-        world.Row(1);
+        world.BeginEpoch(1);
         for (int i = 0; i < 20; i++)
         {
             world.Append(TestBatches.Of(5, 100, fill: i));
@@ -296,7 +296,7 @@ public sealed class DamageTests
     public void Fault13_a_bit_flipped_in_the_active_segment_is_detected_before_it_is_served()
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         world.Append(TestBatches.Of(3, 60));
         world.Commit();
         world.Disk.Corrupt(FirstLog, b => b[150] ^= 16);
@@ -313,7 +313,7 @@ public sealed class DamageTests
     private static LogWorld Rolled()
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         for (int i = 0; i < 30; i++)
         {
             world.Append(TestBatches.Of(5, 40, timestampMs: 1_000 + (i * 5), fill: i));

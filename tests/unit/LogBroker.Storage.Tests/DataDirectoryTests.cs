@@ -120,6 +120,7 @@ public sealed class DataDirectoryTests
     [Fact]
     public void A_damaged_rocksdb_is_moved_aside_and_its_loss_is_reported()
     {
+        Platform.RequireLinux("OsDisk makes Linux system calls");
         string root = Directory.CreateTempSubdirectory("logbroker-data-").FullName;
         try
         {

@@ -234,7 +234,7 @@ public sealed class DeleteSchedulerTests
         var log = new KeyedLog(KeyedLog.Compacted with { SegmentBytesMax = SegmentBytes }, openFilesMax);
         log.World.Deletions = Stepped;
         log.World.Restart(LossMode.KeepAll);
-        log.World.Row(1);
+        log.World.BeginEpoch(1);
         for (int i = 0; log.Log.SegmentCount < segments; i++)
         {
             log.Append(($"k{i % 7}", new string('v', 900)));

@@ -222,7 +222,14 @@ public abstract class RealDiskContractTests(IDisk disk) : DiskContractTests
     }
 }
 
-public sealed class OsDiskContractTests() : RealDiskContractTests(new OsDisk());
+public sealed class OsDiskContractTests() : RealDiskContractTests(LinuxDisk())
+{
+    private static OsDisk LinuxDisk()
+    {
+        Platform.RequireLinux("OsDisk makes Linux system calls");
+        return new OsDisk();
+    }
+}
 
 public sealed class PortableDiskContractTests() : RealDiskContractTests(new PortableDisk());
 

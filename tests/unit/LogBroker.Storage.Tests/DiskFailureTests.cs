@@ -14,12 +14,12 @@ public sealed class DiskFailureTests
     public void Fault9_a_failed_fsync_ends_the_process_and_nothing_is_acknowledged_after_it(int errno)
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         world.Append(TestBatches.Of(1));
         world.Commit();
         world.Append(TestBatches.Of(1));
-        int asked = 0;
-        world.Disk.Fault = (operation, path) => operation == "fdatasync" && ++asked == 1
+        int syncs = 0;
+        world.Disk.Fault = (operation, path) => operation == "fdatasync" && ++syncs == 1
             ? new DiskFailedException(operation, path, errno, "test")
             : null;
         Assert.Throws<DiskFailedException>(world.Flush);
@@ -27,7 +27,7 @@ public sealed class DiskFailureTests
         Assert.Equal(1, world.FlushesSeen);
         world.Flushes.Request(world.Log);
         Assert.Equal(0, world.Flushes.RunFlush());
-        Assert.Equal(1, asked);
+        Assert.Equal(1, syncs);
         Assert.Equal((1, 1), (world.FlushesSeen, world.Log.Bounds.Flushed.Value));
     }
 
@@ -35,7 +35,7 @@ public sealed class DiskFailureTests
     public void Fault9_after_a_failed_fsync_the_next_start_rewrites_the_unsynced_bytes()
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         world.Append(TestBatches.Of(1));
         world.Commit();
         world.Append(TestBatches.Of(2));
@@ -55,7 +55,7 @@ public sealed class DiskFailureTests
     public void A_failed_write_ends_the_process_and_nothing_is_accepted_after_it()
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         world.Disk.Fault = (operation, path) => operation == "pwrite" ? new DiskFailedException(operation, path, 5, "test") : null;
         Assert.Throws<DiskFailedException>(() => world.TryAppend(TestBatches.Of(1)));
         Assert.NotNull(world.Failure.Cause);
@@ -67,7 +67,7 @@ public sealed class DiskFailureTests
     public void A_failed_state_write_ends_the_process_before_the_group_commit_is_acknowledged()
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         world.Append(TestBatches.Of(1));
         world.State.Fault = () => new DiskFailedException("write", "state", 5, "test");
         Assert.Throws<DiskFailedException>(world.Flush);
@@ -80,7 +80,7 @@ public sealed class DiskFailureTests
     {
         var world = new LogWorld(new TopicConfig { SegmentBytesMax = 16 * 1024, RetentionBytes = 20_000 });
         world.Disk.TotalBytes = 80 * 1024;
-        world.Row(1);
+        world.BeginEpoch(1);
         AppendOutcome outcome;
         long accepted = 0;
         while ((outcome = world.TryAppend(TestBatches.Of(10, 90, fill: (int)accepted), TestBatches.Of(3, 90))).Error is null)
@@ -107,13 +107,13 @@ public sealed class DiskFailureTests
     [Fact]
     public void Fault11_refused_batches_never_reappear()
     {
-        for (int room = 0; room < 9; room++)
+        for (int extraPages = 0; extraPages < 9; extraPages++)
         {
             var world = new LogWorld(new TopicConfig { SegmentBytesMax = 1024 * 1024 });
-            world.Row(1);
+            world.BeginEpoch(1);
             world.Append(TestBatches.Of(1, 10));
             world.Commit();
-            world.Disk.TotalBytes = 4096 * (1 + room);
+            world.Disk.TotalBytes = 4096 * (1 + extraPages);
 
             // Only some batches of the second group fit on the disk, so all of them are refused.
             byte[][] group = [.. Enumerable.Range(0, 20).Select(i => TestBatches.Of(1, 2_000, fill: i))];
@@ -121,7 +121,7 @@ public sealed class DiskFailureTests
             Assert.Equal((0, ErrorCode.DiskFull), (outcome.Count, outcome.Error!.Code));
             foreach (LossMode mode in Enum.GetValues<LossMode>())
             {
-                world.Restart(mode, room);
+                world.Restart(mode, extraPages);
                 Assert.Equal(1, world.Log.Bounds.End.Value);
                 Assert.Null(world.Opening.Damage);
             }
@@ -147,7 +147,7 @@ public sealed class DiskFailureTests
     public void Running_out_of_file_descriptors_is_a_busy_error_and_not_fatal()
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         world.Append(TestBatches.Of(10, 300));
         world.Disk.Fault = (operation, path) => operation == "open" ? new DiskBusyException("open", path, 24, "too many open files") : null;
         AppendOutcome outcome = world.TryAppend(TestBatches.Of(10, 300));

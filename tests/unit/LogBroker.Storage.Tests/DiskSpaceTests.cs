@@ -20,6 +20,9 @@ public sealed class DiskSpaceTests
         Assert.Equal(new DiskSpace(freeBytes, totalBytes), DiskSpace.OfBlocks(freeBlocks, totalBlocks, blockBytes));
 
     [Fact]
-    public void Both_disks_report_the_same_size() =>
+    public void Both_disks_report_the_same_size()
+    {
+        Platform.RequireLinux("OsDisk makes Linux system calls");
         Assert.Equal(new PortableDisk().Space(Path.GetTempPath()).TotalBytes, new OsDisk().Space(Path.GetTempPath()).TotalBytes);
+    }
 }

@@ -81,7 +81,7 @@ public sealed class FirstSegmentTests
     private static LogWorld Rolled()
     {
         var world = new LogWorld(new TopicConfig { SegmentBytesMax = 1024 });
-        world.Row(1);
+        world.BeginEpoch(1);
         world.Append(TestBatches.Of(5, 100), TestBatches.Of(5, 100));
         Assert.Equal(2, world.Log.SegmentCount);
         return world;

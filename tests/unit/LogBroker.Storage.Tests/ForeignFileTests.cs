@@ -27,6 +27,7 @@ public sealed class ForeignFileTests : IDisposable
     [InlineData(true, "/fast")]
     public void A_journal_that_is_a_link_is_refused_by_name_and_nothing_changes(bool isPortable, string target)
     {
+        Platform.RequireLinux("OsDisk makes Linux system calls");
         using (DataDirectory directory = Open(new MemoryStateStore()))
         {
             directory.MarkCleanShutdown();
@@ -43,6 +44,7 @@ public sealed class ForeignFileTests : IDisposable
     [Fact]
     public void A_mount_point_is_distinguished_from_a_directory()
     {
+        Platform.RequireLinux("OsDisk makes Linux system calls");
         Assert.True(new OsDisk().IsLinkOrMountPoint("/proc"));
         Assert.False(new OsDisk().IsLinkOrMountPoint(Target));
         Assert.False(new OsDisk().IsLinkOrMountPoint(Data));
@@ -51,6 +53,7 @@ public sealed class ForeignFileTests : IDisposable
     [Fact]
     public void Deleting_a_topic_removes_only_its_own_files_from_a_linked_directory()
     {
+        Platform.RequireLinux("OsDisk makes Linux system calls");
         var state = new MemoryStateStore();
         using DataDirectory directory = Open(state);
         directory.CreatePartition("orders", Id, 1);
@@ -63,6 +66,7 @@ public sealed class ForeignFileTests : IDisposable
     [Fact]
     public void Emptying_the_tables_removes_only_their_files_from_a_linked_directory()
     {
+        Platform.RequireLinux("OsDisk makes Linux system calls");
         using (DataDirectory directory = Open(new MemoryStateStore()))
         {
             Directory.CreateSymbolicLink(Data + "/tables", Target);

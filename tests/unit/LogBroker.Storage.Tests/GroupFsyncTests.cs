@@ -10,7 +10,7 @@ public sealed class GroupFsyncTests
     public void AGroupCommitOfOnlyClosedLogsSyncsNothingAndTheNextOneWorks()
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         world.Append(TestBatches.Of(1));
         world.Flushes.Request(world.Log);
         world.Log.Dispose();
@@ -28,11 +28,11 @@ public sealed class GroupFsyncTests
     [InlineData(3)]
     public void TheFsyncPoolRunsExactlyAsOftenAsRequested(int threads)
     {
-        using var crew = new FsyncPool(threads);
+        using var pool = new FsyncPool(threads);
         foreach (int count in (int[])[0, 1, 0, 2, 7, 0, 3])
         {
             int ran = 0;
-            crew.Run(count, _ => Interlocked.Increment(ref ran));
+            pool.Run(count, _ => Interlocked.Increment(ref ran));
             Assert.Equal(count, ran);
         }
     }

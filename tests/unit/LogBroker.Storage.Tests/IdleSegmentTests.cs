@@ -16,25 +16,25 @@ public sealed class IdleSegmentTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public void Expired_records_are_removed_although_epoch_markers_follow_them(int rows)
+    public void Expired_records_are_removed_although_epoch_markers_follow_them(int markers)
     {
-        LogWorld world = Idle(rows);
+        LogWorld world = Idle(markers);
         LogPosition position = world.Log.Bounds.Appended;
         world.NowMs += HourMs + 1;
         Assert.Equal(1, world.Log.ApplyRetention(world.NowMs));
         Assert.Equal(position.Offset, world.Log.Bounds.LogStart);
-        Assert.Equal((1 + rows) * EpochRow.Bytes, world.Log.SizeBytes);
-        CheckIsAt(world, position, rows);
+        Assert.Equal((1 + markers) * EpochRow.Bytes, world.Log.SizeBytes);
+        CheckIsAt(world, position, markers);
         world.Restart(LossMode.LoseUnsynced);
-        CheckIsAt(world, position, rows);
-        GoOn(world, position.Epoch.Value);
+        CheckIsAt(world, position, markers);
+        AssertStillWritable(world, position.Epoch.Value);
         Assert.Equal([Records, Records + 1], world.ReadAll().Select(r => r.Offset));
     }
 
     [Fact]
     public void Deleting_all_records_frees_the_segment_at_once()
     {
-        LogWorld world = Idle(rows: 1);
+        LogWorld world = Idle(markers: 1);
         world.Log.AdvanceLogStart(world.Log.Bounds.End);
         Assert.Equal(2 * EpochRow.Bytes, world.Log.SizeBytes);
         Assert.False(world.Log.DeleteSegmentsBeforeLogStart());
@@ -43,12 +43,12 @@ public sealed class IdleSegmentTests
     [Fact]
     public void A_slice_keeps_the_segment_until_it_is_released()
     {
-        LogWorld world = Idle(rows: 1);
-        LogSlice lease = world.Log.Read(Offset.Zero, new Offset(Records), 1_000).Value;
+        LogWorld world = Idle(markers: 1);
+        LogSlice slice = world.Log.Read(Offset.Zero, new Offset(Records), 1_000).Value;
         world.Log.AdvanceLogStart(world.Log.Bounds.End);
         Assert.False(world.Log.DeleteSegmentsBeforeLogStart());
-        Assert.Equal(0, LogWorld.Records(lease)[0].Offset);
-        lease.Dispose();
+        Assert.Equal(0, LogWorld.Records(slice)[0].Offset);
+        slice.Dispose();
         Assert.True(world.Log.DeleteSegmentsBeforeLogStart());
         Assert.Equal(2 * EpochRow.Bytes, world.Log.SizeBytes);
     }
@@ -56,8 +56,8 @@ public sealed class IdleSegmentTests
     [Fact]
     public void An_epoch_marker_that_is_not_durable_yet_is_not_moved()
     {
-        LogWorld world = Idle(rows: 1);
-        world.Row(9);
+        LogWorld world = Idle(markers: 1);
+        world.BeginEpoch(9);
         world.Log.AdvanceLogStart(world.Log.Bounds.End);
         Assert.Equal(1, world.Log.SegmentCount);
         Assert.True(world.Log.SizeBytes > 1_000);
@@ -69,7 +69,7 @@ public sealed class IdleSegmentTests
     [Fact]
     public void On_a_full_disk_the_segment_stays_until_there_is_free_space()
     {
-        LogWorld world = Idle(rows: 1);
+        LogWorld world = Idle(markers: 1);
         world.NowMs += HourMs + 1;
         world.Disk.TotalBytes = 1;
         Assert.Equal(0, world.Log.ApplyRetention(world.NowMs));
@@ -88,14 +88,14 @@ public sealed class IdleSegmentTests
     {
         foreach (long ageMs in (long[])[HourMs + 1, 1]) // all has expired; the segment is only old enough to be closed
         {
-            LogWorld whole = Idle(rows: 2, cleanup: TopicCleanup.CompactAndDelete);
+            LogWorld whole = Idle(markers: 2, cleanup: TopicCleanup.CompactAndDelete);
             long first = whole.Machine.Operations;
             _ = whole.Log.ApplyRetention(whole.NowMs + ageMs);
             long last = whole.Machine.Operations;
             Assert.Equal(ageMs > HourMs ? 1 : 2, whole.Log.SegmentCount);
             for (long at = first + 1; at <= last; at++)
             {
-                LogWorld world = Idle(rows: 2, cleanup: TopicCleanup.CompactAndDelete);
+                LogWorld world = Idle(markers: 2, cleanup: TopicCleanup.CompactAndDelete);
                 LogPosition position = world.Log.Bounds.Appended;
                 world.Machine.CrashAt = at;
                 _ = Assert.Throws<SimulatedCrashException>(() => world.Log.ApplyRetention(world.NowMs + ageMs));
@@ -117,11 +117,11 @@ public sealed class IdleSegmentTests
             Assert.Null(world.Opening.Report.Truncation);
         }
 
-        CheckIsAt(world, position, rows: 2);
+        CheckIsAt(world, position, markers: 2);
         world.Log.RaiseHighWatermark(position.Offset);
         int left = world.ReadAll().Count;
         Assert.True(left == Records || (mayBeEmpty && left == 0), $"{left} records are left");
-        GoOn(world, position.Epoch.Value);
+        AssertStillWritable(world, position.Epoch.Value);
         world.Restart(LossMode.LoseUnsynced);
         Assert.Null(world.Opening.Damage);
         world.Log.RaiseHighWatermark(world.Log.Bounds.End);
@@ -129,26 +129,26 @@ public sealed class IdleSegmentTests
         Assert.All(LogVerifier.Verify(world.Disk, LogWorld.Directory), r => Assert.Empty(r.Findings));
     }
 
-    private static void CheckIsAt(LogWorld world, LogPosition position, int rows)
+    private static void CheckIsAt(LogWorld world, LogPosition position, int markers)
     {
         Assert.Equal(position, world.Log.Bounds.Appended);
         Assert.Equal(position, world.Log.Bounds.Durable);
-        Assert.Equal(rows, world.Log.Epochs.Markers.Count(r => r.Start == position.Offset && r.Epoch.Value > 1));
+        Assert.Equal(markers, world.Log.Epochs.Markers.Count(r => r.Start == position.Offset && r.Epoch.Value > 1));
     }
 
-    private static void GoOn(LogWorld world, int epoch)
+    private static void AssertStillWritable(LogWorld world, int epoch)
     {
-        world.Row(epoch + 1);
+        world.BeginEpoch(epoch + 1);
         world.Append(TestBatches.Of(2));
         world.Commit();
     }
 
     /// <summary>The epoch markers after the records cross a page boundary, so a truncation there may be torn.</summary>
-    private static LogWorld Idle(int rows, TopicCleanup cleanup = TopicCleanup.Delete)
+    private static LogWorld Idle(int markers, TopicCleanup cleanup = TopicCleanup.Delete)
     {
         var config = new TopicConfig { SegmentBytesMax = 1 << 16, RetentionMs = HourMs, SegmentAgeMsMax = 1, Cleanup = cleanup };
         var world = new LogWorld(config);
-        world.Row(1);
+        world.BeginEpoch(1);
         for (int i = 0; i < (Records / 5) - 1; i++)
         {
             world.Append(TestBatches.Of(5, 40, fill: i));
@@ -158,9 +158,9 @@ public sealed class IdleSegmentTests
         world.Append(TestBatches.Of(5, 40 + ((due - TestBatches.Of(5, 40).Length) / 5)));
         world.Commit();
         Assert.InRange(world.Log.SizeBytes, (2 * PageBytes) - (2 * EpochRow.Bytes), 2 * PageBytes);
-        for (int i = 0; i < rows; i++)
+        for (int i = 0; i < markers; i++)
         {
-            world.Row(2 + i);
+            world.BeginEpoch(2 + i);
         }
 
         world.Commit();

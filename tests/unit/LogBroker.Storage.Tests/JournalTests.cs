@@ -11,7 +11,7 @@ public sealed class JournalTests
     private const int Block = 4096;
 
     /// <summary>A journal so large that no test fills a file and no checkpoint runs. Commits 1 and 2 count its two files.</summary>
-    private static readonly JournalSettings Roomy =
+    private static readonly JournalSettings LargeJournal =
         JournalNode.Small with { FileBytes = 256 * 1024, BytesMax = 1 << 20, CheckpointInterval = TimeSpan.MaxValue };
 
     private static readonly TopicConfig OneSegment = new() { SegmentBytesMax = 1 << 20 };
@@ -32,7 +32,7 @@ public sealed class JournalTests
         long Stored() => RecoveryCheckpoint.Load(node.State, node.Logs[0].Id)!.Position.Offset.Value;
         Assert.True(Stored() < node.Durable(0));
 
-        node.Time.Advance(Roomy.RecoveryCheckpointDelay * 1.1);
+        node.Time.Advance(LargeJournal.RecoveryCheckpointDelay * 1.1);
         node.Append(1);
         node.Flush();
         Assert.Equal(node.Durable(0), Stored());
@@ -58,7 +58,7 @@ public sealed class JournalTests
     {
         JournalNode node = Start();
         byte[] before = node.Disk.ReadAll(FirstFile);
-        node.Append(0, valueBytes: Roomy.EntryBytesMax);
+        node.Append(0, valueBytes: LargeJournal.EntryBytesMax);
         node.Flush();
         Assert.Equal(before, node.Disk.ReadAll(FirstFile));
 
@@ -71,7 +71,7 @@ public sealed class JournalTests
     {
         JournalNode node = new JournalNode(1)
         {
-            Settings = Roomy with { FileBytes = 64 * 1024, BytesMax = 4 << 20 },
+            Settings = LargeJournal with { FileBytes = 64 * 1024, BytesMax = 4 << 20 },
             Config = new TopicConfig { SegmentBytesMax = 4 << 20 },
         }.Start();
         for (int commit = 0; commit < 24; commit++)
@@ -88,9 +88,9 @@ public sealed class JournalTests
     [Fact]
     public void A_quiet_node_and_one_with_a_small_disk_have_no_journal()
     {
-        var quiet = new JournalNode(1) { Settings = Roomy with { SyncsBeforeStart = 100 } };
-        var small = new JournalNode(1) { Settings = Roomy };
-        small.Disk.TotalBytes = 32 * ((2 * Roomy.FileBytes) - 1);
+        var quiet = new JournalNode(1) { Settings = LargeJournal with { SyncsBeforeStart = 100 } };
+        var small = new JournalNode(1) { Settings = LargeJournal };
+        small.Disk.TotalBytes = 32 * ((2 * LargeJournal.FileBytes) - 1);
         foreach (JournalNode node in new[] { quiet, small })
         {
             node.Open();
@@ -207,7 +207,7 @@ public sealed class JournalTests
     [Fact]
     public void J1_a_new_segment_is_journaled_only_after_the_old_one_is_synced()
     {
-        JournalNode node = new JournalNode(logs: 1) { Settings = Roomy }.Start();
+        JournalNode node = new JournalNode(logs: 1) { Settings = LargeJournal }.Start();
         while (node.Logs[0].SegmentCount == 1)
         {
             node.Append(0);
@@ -394,7 +394,7 @@ public sealed class JournalTests
     [Fact]
     public void J1_segments_with_entries_take_a_third_of_the_open_files()
     {
-        JournalNode node = new JournalNode(logs: 10) { Settings = Roomy, Config = OneSegment, OpenFilesMax = 12 }.Start();
+        JournalNode node = new JournalNode(logs: 10) { Settings = LargeJournal, Config = OneSegment, OpenFilesMax = 12 }.Start();
         Assert.Equal(1 + (10 - 4), SyncsOf(node, () => node.AppendToAll(times: 1)));
         RestartAndCheck(node);
     }
@@ -434,7 +434,7 @@ public sealed class JournalTests
     }
 
     private static JournalNode Start(int logs = 3, bool isInCluster = false) =>
-        new JournalNode(logs) { Settings = Roomy, Config = OneSegment, IsInCluster = isInCluster }.Start();
+        new JournalNode(logs) { Settings = LargeJournal, Config = OneSegment, IsInCluster = isInCluster }.Start();
 
     private static void RestartAndCheck(JournalNode node)
     {

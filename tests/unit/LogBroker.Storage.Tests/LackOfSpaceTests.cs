@@ -13,15 +13,16 @@ public sealed class LackOfSpaceTests
     public void Fault11_a_write_that_cannot_be_rolled_back_has_an_unknown_outcome_and_is_removed_before_the_next_write()
     {
         LogWorld world = WithOneRecord(out byte[][] group);
-        bool mayCut = false;
-        world.Disk.Fault = (operation, path) => operation == "ftruncate" && !mayCut ? new DiskFullException(operation, path, 28) : null;
+        bool mayTruncate = false;
+        world.Disk.Fault = (operation, path) =>
+            operation == "ftruncate" && !mayTruncate ? new DiskFullException(operation, path, 28) : null;
 
         Assert.Equal(ErrorCode.OutcomeUnknown, world.TryAppend(group).Error!.Code);
         Assert.Equal(ErrorCode.DiskFull, world.TryAppend(TestBatches.Of(1, 10)).Error!.Code);
         Assert.Single(world.ReadAll());
         Assert.True(world.Env.Space.IsFull);
 
-        mayCut = true;
+        mayTruncate = true;
         world.Disk.TotalBytes = 1 << 30;
         Assert.False(world.Env.Space.IsFull);
         Assert.Null(world.TryAppend(TestBatches.Of(1, 10, fill: 7)).Error);
@@ -36,10 +37,11 @@ public sealed class LackOfSpaceTests
     public void Fault11_a_file_that_cannot_be_extended_again_grows_as_it_is_written()
     {
         LogWorld world = WithOneRecord(out byte[][] group);
-        int cuts = 0;
-        world.Disk.Fault = (operation, path) => operation == "ftruncate" && ++cuts == 2 ? new DiskFullException(operation, path, 28) : null;
+        int truncations = 0;
+        world.Disk.Fault = (operation, path) =>
+            operation == "ftruncate" && ++truncations == 2 ? new DiskFullException(operation, path, 28) : null;
         Assert.Equal(ErrorCode.DiskFull, world.TryAppend(group).Error!.Code);
-        Assert.Equal(2, cuts);
+        Assert.Equal(2, truncations);
         world.Disk.TotalBytes = 1 << 30;
         Assert.Null(world.TryAppend(group).Error);
         world.Commit();
@@ -52,7 +54,7 @@ public sealed class LackOfSpaceTests
     public void Fault11_segments_are_rolled_and_closed_on_a_disk_that_cannot_truncate_them()
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         long before = world.Disk.AllFiles.Count;
         world.Disk.Fault = (operation, path) =>
             operation == "ftruncate" && world.Disk.AllFiles.Count > before ? new DiskFullException(operation, path, 28) : null;
@@ -103,7 +105,7 @@ public sealed class LackOfSpaceTests
     private static LogWorld WithOneRecord(out byte[][] group)
     {
         var world = new LogWorld(new TopicConfig { SegmentBytesMax = 1024 * 1024 });
-        world.Row(1);
+        world.BeginEpoch(1);
         world.Append(TestBatches.Of(1, 10));
         world.Commit();
         world.Disk.TotalBytes = 4096 * 5;

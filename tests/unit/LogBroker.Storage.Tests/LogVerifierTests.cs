@@ -49,7 +49,7 @@ public sealed class LogVerifierTests
     public void A_torn_end_of_the_last_segment_is_a_note_and_a_bad_batch_before_good_ones_is_damage()
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         world.Append(TestBatches.Of(2));
         world.Append(TestBatches.Of(2));
         world.Commit();
@@ -110,12 +110,12 @@ public sealed class LogVerifierTests
     private static LogWorld RolledLog()
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         for (int i = 0; i < 30; i++)
         {
             if (i == 15)
             {
-                world.Row(2);
+                world.BeginEpoch(2);
             }
 
             world.Append(TestBatches.Of(3, valueBytes: 100, timestampMs: 1_000 + (i * 10), fill: i));

@@ -81,7 +81,7 @@ internal sealed class LogWorld : IFlushListener
         Start();
     }
 
-    public void Row(int epoch, VoterLists? lists = null) => Assert.Null(Log.AppendMarker(new Epoch(epoch), NowMs, lists));
+    public void BeginEpoch(int epoch, VoterLists? lists = null) => Assert.Null(Log.AppendMarker(new Epoch(epoch), NowMs, lists));
 
     /// <summary>Appends batches as one group and returns the base offset.</summary>
     public Offset Append(params byte[][] batches)

@@ -25,6 +25,7 @@ public sealed class ManySegmentsTests : IDisposable, IFlushListener
     [Fact]
     public async Task Segments_beyond_the_limit_of_open_files_are_written_read_deleted_and_opened_again()
     {
+        Platform.RequireLinux("OsDisk makes Linux system calls");
         LogEnvironment env = Environment();
         PartitionLog log = Open(env);
         Assert.Null(log.AppendMarker(new Epoch(1), 1));

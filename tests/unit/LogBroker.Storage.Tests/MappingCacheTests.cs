@@ -15,7 +15,7 @@ public sealed class MappingCacheTests
     {
         _world.Time = _clock;
         _world.Restart(LossMode.KeepAll);
-        _world.Row(1);
+        _world.BeginEpoch(1);
         for (int i = 0; i < Segments; i++)
         {
             _world.Append(TestBatches.Of(1, 3_000, fill: i));
@@ -97,7 +97,7 @@ public sealed class MappingCacheTests
         for (int period = 1; period <= 5; period++)
         {
             var log = new KeyedLog(KeyedLog.Compacted with { SegmentBytesMax = 600_000 });
-            log.World.Row(1);
+            log.World.BeginEpoch(1);
             for (int i = 0; i < 100; i++)
             {
                 log.Append(($"key{i % 30}", new string('v', 10_000 + i)));

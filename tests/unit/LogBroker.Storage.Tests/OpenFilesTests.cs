@@ -83,7 +83,7 @@ public sealed class OpenFilesTests
     public void A_slice_survives_retention_compaction_and_truncation_although_no_file_is_kept_open()
     {
         var log = new KeyedLog(openFilesMax: 1);
-        log.World.Row(1);
+        log.World.BeginEpoch(1);
         for (int i = 0; i < 60; i++)
         {
             log.Append(($"k{i % 2}", $"value {i}"));
@@ -188,7 +188,7 @@ public sealed class OpenFilesTests
     private static LogWorld Filled(int openFilesMax)
     {
         var world = new LogWorld(openFilesMax: openFilesMax);
-        world.Row(1);
+        world.BeginEpoch(1);
         for (int i = 0; i < Records / 5; i++)
         {
             world.Append(TestBatches.Of(5, 40, fill: i));

@@ -24,6 +24,7 @@ public sealed class OsLogTests : IDisposable, IFlushListener
     [Fact]
     public void Group_commits_on_the_flush_thread_make_appends_durable_and_concurrent_readers_see_them()
     {
+        Platform.RequireLinux("OsDisk makes Linux system calls");
         using var flushes = new FlushQueue(_env, withThread: true);
         PartitionLog log = Open(new TopicConfig { SegmentBytesMax = 128 * 1024 });
         Assert.Null(log.AppendMarker(new Epoch(1), 1));
@@ -59,6 +60,7 @@ public sealed class OsLogTests : IDisposable, IFlushListener
     [Fact]
     public void A_closed_segment_takes_only_its_bytes_and_the_active_one_is_sparse()
     {
+        Platform.RequireLinux("OsDisk makes Linux system calls");
         PartitionLog log = Open(new TopicConfig { SegmentBytesMax = 1 << 20 });
         Assert.Null(log.AppendMarker(new Epoch(1), 1));
         Assert.Null(log.Append([TestBatches.Of(1, 1_000)], new Epoch(1), 1).Error);
@@ -72,6 +74,7 @@ public sealed class OsLogTests : IDisposable, IFlushListener
     [Fact]
     public void A_segment_that_exceeds_its_size_limit_is_read_whole()
     {
+        Platform.RequireLinux("OsDisk makes Linux system calls");
         PartitionLog log = Open(new TopicConfig { SegmentBytesMax = 64 * 1024 });
         Assert.Null(log.AppendMarker(new Epoch(1), 1));
         Assert.Null(log.Append([TestBatches.Of(300, 1_000)], new Epoch(1), 1).Error);
@@ -84,6 +87,7 @@ public sealed class OsLogTests : IDisposable, IFlushListener
     [Fact]
     public void A_group_of_large_batches_goes_out_in_one_gather_write()
     {
+        Platform.RequireLinux("OsDisk makes Linux system calls");
         PartitionLog log = Open(new TopicConfig());
         Assert.Null(log.AppendMarker(new Epoch(1), 1));
         Memory<byte>[] group = [.. Enumerable.Range(0, 30).Select(i => (Memory<byte>)TestBatches.Of(20, 1_000, fill: i))];
@@ -96,6 +100,7 @@ public sealed class OsLogTests : IDisposable, IFlushListener
     [Fact]
     public void No_allocation_per_record_on_append_and_read()
     {
+        Platform.RequireLinux("OsDisk makes Linux system calls");
         PartitionLog log = Open(new TopicConfig());
         Assert.Null(log.AppendMarker(new Epoch(1), 1));
 
@@ -112,6 +117,7 @@ public sealed class OsLogTests : IDisposable, IFlushListener
     [Fact]
     public void A_flush_allocates_no_more_after_a_thousand_epochs()
     {
+        Platform.RequireLinux("OsDisk makes Linux system calls");
         PartitionLog log = Open(new TopicConfig());
         Assert.Null(log.AppendMarker(new Epoch(1), 1));
         long young = Enumerable.Range(0, 3).Min(_ => AllocatedByFlush(log));
@@ -127,6 +133,7 @@ public sealed class OsLogTests : IDisposable, IFlushListener
     [Fact]
     public void The_metrics_count_syncs()
     {
+        Platform.RequireLinux("OsDisk makes Linux system calls");
         using var listener = new System.Diagnostics.Metrics.MeterListener();
         int syncs = 0;
         listener.InstrumentPublished = (instrument, l) =>
@@ -191,9 +198,9 @@ public sealed class OsLogTests : IDisposable, IFlushListener
 
     private void Commit(PartitionLog log)
     {
-        using var turn = new FlushQueue(_env, withThread: false);
-        turn.Request(log);
-        Assert.Equal(1, turn.RunFlush());
+        using var queue = new FlushQueue(_env, withThread: false);
+        queue.Request(log);
+        Assert.Equal(1, queue.RunFlush());
         Complete(log, _marks.Take());
     }
 

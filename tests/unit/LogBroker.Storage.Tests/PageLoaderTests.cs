@@ -19,6 +19,7 @@ public sealed partial class PageLoaderTests : IDisposable
     [Fact]
     public async Task AHintLoadsItsRangeEvenWhenTheFileIsClosedMeanwhile()
     {
+        Platform.RequireLinux("OsDisk makes Linux system calls");
         using (IDiskFile file = new OsDisk().Open(_path, DiskAccess.ReadWrite))
         {
             file.Write(0, new byte[Bytes]);
@@ -40,6 +41,7 @@ public sealed partial class PageLoaderTests : IDisposable
     [Fact]
     public async Task ALoadBringsBackOnlyItsRangeOfWhatWasWrittenBackAndEvicted()
     {
+        Platform.RequireLinux("OsDisk makes Linux system calls");
         using IDiskFile file = new OsDisk().Open(_path, DiskAccess.ReadWrite);
         file.Write(0, new byte[Bytes]);
         file.WriteBack(0, Bytes);
@@ -57,6 +59,7 @@ public sealed partial class PageLoaderTests : IDisposable
     [InlineData(10_000)]
     public void ALargeWriteCanBeWrittenBackInSmallPieces(int partBytes)
     {
+        Platform.RequireLinux("OsDisk makes Linux system calls");
         Assert.SkipUnless(File.Exists(ThreadIoPath), "this kernel does not count the I/O of threads");
         using IDiskFile file = new OsDisk().Open(_path, DiskAccess.ReadWrite);
         file.Write(0, [.. new byte[Bytes].Chunk(partBytes).Select(part => new ReadOnlyMemory<byte>(part))]);

@@ -9,7 +9,7 @@ public sealed class PartitionLogTests
     public void Records_appended_flushed_and_committed_are_read_with_dense_offsets()
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         Assert.Equal(0, world.Append(TestBatches.Of(3), TestBatches.Of(2)).Value);
         Assert.Equal(5, world.Append(TestBatches.Of(1)).Value);
         Assert.Equal(0, world.Log.Bounds.Flushed.Value);
@@ -22,10 +22,10 @@ public sealed class PartitionLogTests
     public void A_slice_ends_before_an_epoch_marker_and_the_next_begins_after_it()
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         world.Append(TestBatches.Of(2));
-        world.Row(2);
-        world.Row(3);
+        world.BeginEpoch(2);
+        world.BeginEpoch(3);
         world.Append(TestBatches.Of(2));
         world.Commit();
         using LogSlice first = world.Log.Read(Offset.Zero, new Offset(100), 10_000).Value;
@@ -39,7 +39,7 @@ public sealed class PartitionLogTests
     public void A_read_returns_whole_batches_within_the_byte_limit_but_at_least_one_and_never_past_the_high_watermark()
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         byte[] batch = TestBatches.Of(4, valueBytes: 50);
         world.Append(batch, TestBatches.Of(4, 50), TestBatches.Of(4, 50));
         world.Commit();
@@ -57,7 +57,7 @@ public sealed class PartitionLogTests
     public void Segments_are_rolled_by_size_and_each_later_one_begins_with_a_restated_epoch_marker()
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         for (int i = 0; i < 40; i++)
         {
             world.Append(TestBatches.Of(5, 40, fill: i));
@@ -68,9 +68,9 @@ public sealed class PartitionLogTests
         Assert.Equal(200, world.ReadAll().Count);
         foreach (string path in world.Disk.AllFiles.Where(f => f.EndsWith(".log", StringComparison.Ordinal)).Skip(1))
         {
-            Assert.Equal(BatchFault.None, EpochRow.TryRead(world.Disk.ReadAll(path), out EpochRow row));
-            Assert.Equal(new Epoch(1), row.Epoch);
-            Assert.Contains(row.Start.ToString(), path, StringComparison.Ordinal);
+            Assert.Equal(BatchFault.None, EpochRow.TryRead(world.Disk.ReadAll(path), out EpochRow marker));
+            Assert.Equal(new Epoch(1), marker.Epoch);
+            Assert.Contains(marker.Start.ToString(), path, StringComparison.Ordinal);
         }
     }
 
@@ -82,7 +82,7 @@ public sealed class PartitionLogTests
     public void Flushed_records_survive_a_crash(LossMode mode)
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         for (int i = 0; i < 30; i++)
         {
             world.Append(TestBatches.Of(5, 40, fill: i));
@@ -96,7 +96,7 @@ public sealed class PartitionLogTests
         Assert.True(world.Log.Bounds.End.Value is 150 or 155);
         world.Log.RaiseHighWatermark(new Offset(150));
         Assert.Equal(before, world.ReadAll(), new RecordComparer());
-        world.Row(2);
+        world.BeginEpoch(2);
         world.Append(TestBatches.Of(1));
         world.Commit();
     }
@@ -105,7 +105,7 @@ public sealed class PartitionLogTests
     public void After_an_orderly_close_nothing_is_scanned()
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         for (int i = 0; i < 30; i++)
         {
             world.Append(TestBatches.Of(5, 40, fill: i));
@@ -117,7 +117,7 @@ public sealed class PartitionLogTests
         Assert.Equal(150, world.Log.Bounds.End.Value);
         world.Log.RaiseHighWatermark(new Offset(150));
         Assert.Equal(150, world.ReadAll().Count);
-        world.Row(2);
+        world.BeginEpoch(2);
         world.Append(TestBatches.Of(5, 40));
         world.Commit();
         Assert.Equal(155, world.ReadAll().Count);
@@ -133,7 +133,7 @@ public sealed class PartitionLogTests
         foreach (int batches in new[] { 60, 240 })
         {
             var world = new LogWorld();
-            world.Row(1);
+            world.BeginEpoch(1);
             for (int i = 0; i < batches; i++)
             {
                 world.Append(TestBatches.Of(5, 40, fill: i));

@@ -34,6 +34,7 @@ public sealed class PortableDiskTests : IDisposable
     [Fact]
     public void The_locks_of_both_disks_exclude_each_other()
     {
+        Platform.RequireLinux("OsDisk makes Linux system calls");
         using (IDisposable? held = new OsDisk().TryLock(_root + "/LOCK"))
         {
             Assert.Null(new PortableDisk().TryLock(_root + "/LOCK"));
@@ -47,6 +48,7 @@ public sealed class PortableDiskTests : IDisposable
     [Fact]
     public void A_write_without_free_space_throws_a_disk_full_error()
     {
+        Platform.RequireLinux("it writes to /dev/full");
         using IDiskFile full = new PortableDisk().Open("/dev/full", DiskAccess.ReadWrite);
         Assert.Throws<DiskFullException>(() => full.Write(0, "x"u8));
     }

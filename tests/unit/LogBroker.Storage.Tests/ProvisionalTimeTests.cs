@@ -13,7 +13,7 @@ public sealed class ProvisionalTimeTests
 
     private readonly LogWorld _world = new(new TopicConfig { SegmentBytesMax = 1 << 20, RetentionMs = RetentionMs }) { NowMs = NowMs };
 
-    public ProvisionalTimeTests() => _world.Row(1);
+    public ProvisionalTimeTests() => _world.BeginEpoch(1);
 
     [Fact]
     public void Records_expire_by_a_provisional_time_while_no_final_one_is_known()

@@ -25,9 +25,9 @@ public sealed class QuietLogTests
     public void Tombstones_are_removed_when_they_expire_despite_restarts(LossMode? restart)
     {
         KeyedLog log = Written();
-        Assert.False(LookAndFlush(log).IsDue);
+        Assert.False(CheckAndFlush(log).IsDue);
         log.World.NowMs += RetentionMs;
-        Assert.True(LookAndFlush(log).IsDue);
+        Assert.True(CheckAndFlush(log).IsDue);
         Assert.NotNull(log.Compact());
         Assert.Equal(["b=1", "a="], Left(log)); // readers have delete.retention.ms to see it
         log.World.NowMs += RetentionMs - 1;
@@ -37,14 +37,14 @@ public sealed class QuietLogTests
             log.Restart(mode);
         }
 
-        Assert.False(LookAndFlush(log).IsDue);
+        Assert.False(CheckAndFlush(log).IsDue);
         Assert.Null(log.Compact());
         log.World.NowMs += 1;
-        Assert.True(LookAndFlush(log).IsDue);
+        Assert.True(CheckAndFlush(log).IsDue);
         Assert.NotNull(log.Compact());
         Assert.Equal(["b=1"], Left(log));
         log.World.NowMs += 10 * KeyedLog.DayMs;
-        Assert.False(LookAndFlush(log).IsDue);
+        Assert.False(CheckAndFlush(log).IsDue);
         Assert.Null(log.Compact());
         log.RequireSound();
     }
@@ -55,17 +55,17 @@ public sealed class QuietLogTests
     {
         KeyedLog log = Written();
         log.World.NowMs += RetentionMs;
-        _ = LookAndFlush(log);
+        _ = CheckAndFlush(log);
         Assert.NotNull(log.Compact());
         log.Reopen();
         var batch = new StateBatch();
         batch.Delete(StateKey.Of(LogWorld.Id, StateKind.TombstonesExpiry));
         log.World.State.Write(batch, sync: true);
         log.Restart(LossMode.KeepAll);
-        Assert.True(LookAndFlush(log).IsDue);
+        Assert.True(CheckAndFlush(log).IsDue);
         Assert.NotNull(log.Compact());
         Assert.Equal(["b=1", "a="], Left(log));
-        Assert.False(LookAndFlush(log).IsDue);
+        Assert.False(CheckAndFlush(log).IsDue);
         log.World.NowMs += RetentionMs;
         Assert.NotNull(log.Compact());
         Assert.Equal(["b=1"], Left(log));
@@ -77,14 +77,14 @@ public sealed class QuietLogTests
     {
         KeyedLog log = Written();
         log.World.NowMs += RetentionMs;
-        _ = LookAndFlush(log);
+        _ = CheckAndFlush(log);
         Assert.NotNull(log.Compact());
         log.World.NowMs += RetentionMs;
         Assert.NotNull(log.Compact(tombstonesStayFrom: Offset.Zero));
         Assert.Equal(["b=1", "a="], Left(log));
-        Assert.False(LookAndFlush(log).IsDue);
+        Assert.False(CheckAndFlush(log).IsDue);
         log.World.NowMs += 60_000;
-        Assert.True(LookAndFlush(log).IsDue);
+        Assert.True(CheckAndFlush(log).IsDue);
         Assert.NotNull(log.Compact());
         Assert.Equal(["b=1"], Left(log));
     }
@@ -96,7 +96,7 @@ public sealed class QuietLogTests
         for (int i = 0; i < 10; i++)
         {
             log.World.NowMs += RetentionMs - 1;
-            Assert.False(LookAndFlush(log).IsDue);
+            Assert.False(CheckAndFlush(log).IsDue);
             Assert.Equal(1, log.Log.SegmentCount);
             log.Append(("c", $"{i}"));
         }
@@ -105,7 +105,7 @@ public sealed class QuietLogTests
     private static KeyedLog Written()
     {
         var log = new KeyedLog(Config);
-        log.World.Row(1);
+        log.World.BeginEpoch(1);
         log.Append(("a", "1"), ("b", "1"));
         log.Append(("a", null));
         log.World.Commit();
@@ -113,7 +113,7 @@ public sealed class QuietLogTests
     }
 
     /// <summary>As in the broker, a rolled segment is flushed before it counts for compaction.</summary>
-    private static DirtyStats LookAndFlush(KeyedLog log)
+    private static DirtyStats CheckAndFlush(KeyedLog log)
     {
         _ = log.Log.MeasureDirty(log.World.NowMs);
         log.World.Commit();

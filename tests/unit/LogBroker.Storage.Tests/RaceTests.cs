@@ -72,7 +72,7 @@ public sealed class RaceTests
     public void A_group_commit_that_runs_out_of_descriptors_is_retried_and_acknowledges_nothing()
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         world.Append(TestBatches.Of(2));
         world.Disk.Fault = (operation, path) =>
             operation == "fsync" ? new DiskBusyException("open", path, 24, "too many open files") : null;
@@ -148,13 +148,13 @@ public sealed class RaceTests
     public void A_search_by_time_continues_in_the_segments_that_compaction_swapped_in()
     {
         var log = new KeyedLog();
-        log.World.Row(1);
+        log.World.BeginEpoch(1);
         long firstMs = log.FirstTimestampMs;
         log.FirstTimestampMs = firstMs + 1_000_000;
         log.Append(("late", "in front of the log start, so that the first segment is looked at"));
         log.FirstTimestampMs = firstMs;
         log.Roll();
-        long askedMs = log.FirstTimestampMs;
+        long targetMs = log.FirstTimestampMs;
         Offset due = log.Append(("kept", "v"));
         log.Roll();
         log.Append(("last", "v"));
@@ -171,22 +171,22 @@ public sealed class RaceTests
 
             return null;
         };
-        TimestampHit? hit = log.Log.FindTimestamp(askedMs, new Offset(long.MaxValue)).Value;
+        TimestampHit? hit = log.Log.FindTimestamp(targetMs, new Offset(long.MaxValue)).Value;
         Assert.True(isCompacted);
         Assert.Equal(due, hit?.Offset);
         log.Log.Dispose();
-        Assert.Null(log.Log.FindTimestamp(askedMs, new Offset(long.MaxValue)).Value);
+        Assert.Null(log.Log.FindTimestamp(targetMs, new Offset(long.MaxValue)).Value);
     }
 
     [Fact]
     public void A_closed_log_counts_as_in_use_until_its_slices_are_released()
     {
         LogWorld world = Rolled(new CallingClock());
-        LogSlice lease = world.Log.Read(Offset.Zero, new Offset(1_000), 500).Value;
+        LogSlice slice = world.Log.Read(Offset.Zero, new Offset(1_000), 500).Value;
         world.Log.Dispose();
         Assert.True(world.Env.DeletedSegments.HeldBytes > 0);
-        Assert.NotEmpty(LogWorld.Records(lease));
-        lease.Dispose();
+        Assert.NotEmpty(LogWorld.Records(slice));
+        slice.Dispose();
         world.Env.DeletedSegments.Sweep();
         Assert.Equal(0, world.Env.DeletedSegments.HeldBytes);
     }
@@ -205,7 +205,7 @@ public sealed class RaceTests
         world.Start();
         Assert.Null(world.Opening.Damage);
         Assert.Equal(end, world.Log.Bounds.Appended);
-        world.Row(2);
+        world.BeginEpoch(2);
         world.Append(TestBatches.Of(1));
         world.Commit();
         Assert.Equal([150], world.ReadAll().Select(r => r.Offset));
@@ -215,7 +215,7 @@ public sealed class RaceTests
     {
         var world = new LogWorld { Time = clock };
         world.Restart(LossMode.KeepAll);
-        world.Row(1);
+        world.BeginEpoch(1);
         for (int i = 0; i < 30; i++)
         {
             world.Append(TestBatches.Of(5, 40, fill: i));

@@ -10,7 +10,7 @@ public abstract class ReadPathContractTests : IDisposable, IFlushListener
 {
     private const int SegmentBytes = 1 << 20;
 
-    private readonly string _root = Directory.CreateTempSubdirectory("logbroker-reads-").FullName;
+    private readonly string _root;
     private readonly MemoryStateStore _state = new();
     private readonly Socket _sender = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { SendBufferSize = 64 * 1024 };
     private readonly NetworkStream _receiver;
@@ -20,6 +20,8 @@ public abstract class ReadPathContractTests : IDisposable, IFlushListener
 
     protected ReadPathContractTests(int mappingsMax)
     {
+        Platform.RequireLinux("OsDisk makes Linux system calls");
+        _root = Directory.CreateTempSubdirectory("logbroker-reads-").FullName;
         var disk = new OsDisk();
         _mappingsMax = mappingsMax;
         _env = new(disk, _state, new RecordedFailure(), new DiskSpaceGuard(disk, _root, 0), new StorageMetrics(), TimeProvider.System);

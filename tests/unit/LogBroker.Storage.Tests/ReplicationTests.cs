@@ -28,17 +28,17 @@ public sealed class ReplicationTests
     public void A_mismatched_entry_is_refused_and_those_before_it_are_appended()
     {
         var world = new LogWorld();
-        Assert.Null(Take(world, Row(1, 0), maxEpoch: 1).Error);
+        Assert.Null(Take(world, Marker(1, 0), maxEpoch: 1).Error);
         Assert.Equal(ErrorCode.CorruptBatch, Take(world, Batch(1, 5)).Error!.Code);
         Assert.Equal(ErrorCode.CorruptBatch, Take(world, Batch(2, 0)).Error!.Code);
-        Assert.Equal(ErrorCode.CorruptBatch, Take(world, Row(2, 0), maxEpoch: 1).Error!.Code);
-        Assert.Equal(ErrorCode.CorruptBatch, Take(world, Row(2, 1)).Error!.Code);
+        Assert.Equal(ErrorCode.CorruptBatch, Take(world, Marker(2, 0), maxEpoch: 1).Error!.Code);
+        Assert.Equal(ErrorCode.CorruptBatch, Take(world, Marker(2, 1)).Error!.Code);
         byte[] flipped = Batch(1, 0);
         flipped[70] ^= 1;
         Assert.Equal(ErrorCode.CorruptBatch, Take(world, flipped).Error!.Code);
         Assert.Equal(new LogPosition(new Epoch(1), Offset.Zero), world.Log.Bounds.Appended);
 
-        ReplicationOutcome outcome = Take(world, [.. Batch(1, 0), .. Row(1, 3), .. Row(3, 3), .. Batch(3, 3), .. Row(2, 6)]);
+        ReplicationOutcome outcome = Take(world, [.. Batch(1, 0), .. Marker(1, 3), .. Marker(3, 3), .. Batch(3, 3), .. Marker(2, 6)]);
         Assert.Equal(ErrorCode.CorruptBatch, outcome.Error!.Code);
         Assert.Equal(new LogPosition(new Epoch(3), new Offset(6)), outcome.Position);
         Assert.Equal(new LogPosition(new Epoch(3), new Offset(6)), world.Log.Bounds.Appended);
@@ -49,9 +49,9 @@ public sealed class ReplicationTests
     public void R31_an_epoch_marker_without_voter_sets_is_refused_after_one_with_voter_sets()
     {
         var world = new LogWorld();
-        world.Row(3, TestLists.Of(3));
-        Assert.Contains("without voter sets", Take(world, Row(4, 0)).Error!.Message, StringComparison.Ordinal);
-        Assert.Throws<InvariantViolationException>(() => world.Row(4));
+        world.BeginEpoch(3, TestLists.Of(3));
+        Assert.Contains("without voter sets", Take(world, Marker(4, 0)).Error!.Message, StringComparison.Ordinal);
+        Assert.Throws<InvariantViolationException>(() => world.BeginEpoch(4));
         world.Restart(LossMode.KeepAll);
         Assert.Equal(new Epoch(3), world.Log.Epochs.Last);
     }
@@ -66,8 +66,8 @@ public sealed class ReplicationTests
         var world = new LogWorld();
         byte[] batch = Batch(1, 0);
         var committed = new Offset(3 + (long)(behind * ReplicatedAppender.CachedBytes / batch.Length * 3));
-        byte[] items = [.. Row(1, 0), .. batch];
-        Assert.Null(world.Log.AppendReplicated(items, new Epoch(1), world.NowMs, committed: committed).Error);
+        byte[] entries = [.. Marker(1, 0), .. batch];
+        Assert.Null(world.Log.AppendReplicated(entries, new Epoch(1), world.NowMs, committed: committed).Error);
         Assert.Equal(0, world.Disk.Evictions);
         world.Commit();
         Assert.Equal(evictions, world.Disk.Evictions);
@@ -80,7 +80,7 @@ public sealed class ReplicationTests
         var leader = new LogWorld();
         for (int epoch = 1; epoch <= 12; epoch++)
         {
-            leader.Row(epoch, TestLists.Of(epoch));
+            leader.BeginEpoch(epoch, TestLists.Of(epoch));
             for (int i = 0; i < epoch % 4; i++)
             {
                 leader.Append(TestBatches.Of(1 + i, 60, fill: epoch), TestBatches.Of(2, 200, fill: i));
@@ -97,21 +97,21 @@ public sealed class ReplicationTests
             Assert.True(turn < 1_000);
             using LogSlice slice = leader.Log.ReadEntries(follower.Log.Bounds.Appended, bytesMax).Value;
             Assert.True(slice.Length > 0, $"nothing behind {follower.Log.Bounds.Appended}");
-            var items = new byte[slice.Length];
-            slice.CopyTo(0, items);
-            ReplicationOutcome outcome = follower.Log.AppendReplicated(items, leader.Log.Epochs.Last, follower.NowMs);
+            var entries = new byte[slice.Length];
+            slice.CopyTo(0, entries);
+            ReplicationOutcome outcome = follower.Log.AppendReplicated(entries, leader.Log.Epochs.Last, follower.NowMs);
             Assert.Null(outcome.Error);
         }
     }
 
-    private static ReplicationOutcome Take(LogWorld world, byte[] items, int maxEpoch = 9) =>
-        world.Log.AppendReplicated(items, new Epoch(maxEpoch), world.NowMs);
+    private static ReplicationOutcome Take(LogWorld world, byte[] entries, int maxEpoch = 9) =>
+        world.Log.AppendReplicated(entries, new Epoch(maxEpoch), world.NowMs);
 
-    private static byte[] Row(int epoch, long start)
+    private static byte[] Marker(int epoch, long start)
     {
-        var row = new byte[EpochRow.Bytes];
-        new EpochRow(new Epoch(epoch), new Offset(start)).WriteTo(row);
-        return row;
+        var marker = new byte[EpochRow.Bytes];
+        new EpochRow(new Epoch(epoch), new Offset(start)).WriteTo(marker);
+        return marker;
     }
 
     private static byte[] Batch(int epoch, long baseOffset)

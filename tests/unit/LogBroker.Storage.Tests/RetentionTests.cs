@@ -29,7 +29,7 @@ public sealed class RetentionTests
     {
         var config = new TopicConfig { SegmentBytesMax = 4096, IndexIntervalBytes = 256, RetentionMs = HourMs };
         var world = new LogWorld(config);
-        world.Row(1);
+        world.BeginEpoch(1);
         for (int i = 0; i < 30; i++)
         {
             // The clients claim a time far in the past, and far in the future.
@@ -72,7 +72,7 @@ public sealed class RetentionTests
     public void Uncommitted_or_unflushed_records_are_not_deleted()
     {
         var world = new LogWorld(new TopicConfig { SegmentBytesMax = 4096, RetentionBytes = 0 });
-        world.Row(1);
+        world.BeginEpoch(1);
         for (int i = 0; i < 30; i++)
         {
             world.Append(TestBatches.Of(5, 40, fill: i));
@@ -117,23 +117,23 @@ public sealed class RetentionTests
     public void A_deleted_segment_held_by_a_slice_counts_as_used_until_the_slice_is_too_old()
     {
         LogWorld world = Filled(new TopicConfig { SegmentBytesMax = 4096, RetentionBytes = 5_000 });
-        LogSlice lease = world.Log.Read(Offset.Zero, new Offset(1_000), 600).Value;
+        LogSlice heldSlice = world.Log.Read(Offset.Zero, new Offset(1_000), 600).Value;
         Assert.True(world.Log.ApplyRetention(world.NowMs) > 0);
         Assert.True(world.Env.DeletedSegments.HeldBytes > 0);
-        Assert.NotEmpty(LogWorld.Records(lease));
+        Assert.NotEmpty(LogWorld.Records(heldSlice));
         world.Env.DeletedSegments.Sweep();
         Assert.True(world.Env.DeletedSegments.HeldBytes > 0);
         world.Env.DeletedSegments.Sweep(sliceAgeMsMax: -1);
         world.Env.DeletedSegments.Sweep();
         Assert.Equal(0, world.Env.DeletedSegments.HeldBytes);
-        Assert.Throws<DiskReadException>(() => lease.CopyTo(0, new byte[10]));
-        lease.Dispose();
+        Assert.Throws<DiskReadException>(() => heldSlice.CopyTo(0, new byte[10]));
+        heldSlice.Dispose();
     }
 
     private static LogWorld Filled(TopicConfig config)
     {
         var world = new LogWorld(config);
-        world.Row(1);
+        world.BeginEpoch(1);
         for (int i = 0; i < 30; i++)
         {
             world.Append(TestBatches.Of(5, 40, fill: i));

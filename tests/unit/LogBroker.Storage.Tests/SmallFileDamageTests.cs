@@ -123,7 +123,7 @@ public sealed class SmallFileDamageTests
     private static LogWorld Rolled()
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         for (int i = 0; i < 30; i++)
         {
             world.Append(TestBatches.Of(5, 40, timestampMs: 1_000 + (i * 5), fill: i));

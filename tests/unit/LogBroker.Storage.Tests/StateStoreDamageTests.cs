@@ -10,12 +10,14 @@ public sealed class StateStoreDamageTests : IDisposable
 {
     private const int Synced = 30;
 
-    private readonly string _root = Directory.CreateTempSubdirectory("logbroker-damage-").FullName;
+    private readonly string _root;
     private readonly string _killed;
 
     /// <summary>Writes some state to a table file and some to the log, with unsynced batches between and after the synced ones.</summary>
     public StateStoreDamageTests()
     {
+        Platform.RequireLinux("it copies the files of an open RocksDB, including its lock file");
+        _root = Directory.CreateTempSubdirectory("logbroker-damage-").FullName;
         string state = _root + "/state";
         using (RocksStateStore first = RocksStateStore.Open(state))
         {

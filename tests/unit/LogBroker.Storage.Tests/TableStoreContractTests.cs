@@ -101,6 +101,7 @@ public sealed class RocksTableStoreContractTests : TableStoreContractTests
     [Fact]
     public void A_damaged_store_is_replaced_by_an_empty_one()
     {
+        Platform.RequireLinux("OsDisk makes Linux system calls");
         Result<DataDirectory> directory = DataDirectory.Open(new OsDisk(), _root + "/data", new DataDirectoryOptions(new NodeId(1)));
         using DataDirectory opened = directory.Value;
         using (ITableStore store = opened.OpenTableStore())
@@ -122,6 +123,7 @@ public sealed class RocksTableStoreContractTests : TableStoreContractTests
     [Fact]
     public void Fault13_after_a_read_finds_damage_the_next_start_creates_an_empty_store()
     {
+        Platform.RequireLinux("OsDisk makes Linux system calls");
         using DataDirectory directory = DataDirectory.Open(new OsDisk(), _root + "/data", new DataDirectoryOptions(new NodeId(1))).Value;
         using (ITableStore store = directory.OpenTableStore())
         {

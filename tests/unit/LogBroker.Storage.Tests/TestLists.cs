@@ -14,7 +14,8 @@ internal static class TestLists
     };
 
     /// <summary>Asserts that every epoch marker of a log has the voter sets of its epoch.</summary>
-    public static void Check(PartitionLog log) => Assert.All(log.Epochs.Markers, row => Assert.Equal(Of(row.Epoch.Value), row.Lists));
+    public static void Check(PartitionLog log) =>
+        Assert.All(log.Epochs.Markers, marker => Assert.Equal(Of(marker.Epoch.Value), marker.Lists));
 
     private static NodeId[] Nodes(int first, int count) => [.. Enumerable.Range(first, count).Select(n => new NodeId(n))];
 }

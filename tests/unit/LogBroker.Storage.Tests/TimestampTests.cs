@@ -10,13 +10,13 @@ public sealed class TimestampTests
     {
         var random = new Random(11);
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         var times = new List<long>();
         for (int i = 0; i < 60; i++)
         {
             if (i % 20 == 19)
             {
-                world.Row(2 + i);
+                world.BeginEpoch(2 + i);
             }
 
             long timestampMs = 10_000 + (i * 10) + random.Next(-40, 40);
@@ -36,10 +36,10 @@ public sealed class TimestampTests
                 world.Log.RaiseHighWatermark(world.Log.Bounds.End);
             }
 
-            for (long asked = 9_900; asked < 10_700; asked += 7)
+            for (long targetMs = 9_900; targetMs < 10_700; targetMs += 7)
             {
-                int due = times.FindIndex(5, t => t >= asked);
-                TimestampHit? hit = world.Log.FindTimestamp(asked, new Offset(long.MaxValue)).Value;
+                int due = times.FindIndex(5, t => t >= targetMs);
+                TimestampHit? hit = world.Log.FindTimestamp(targetMs, new Offset(long.MaxValue)).Value;
                 Assert.Equal(due, hit?.Offset.Value ?? -1);
                 Assert.True(hit is null || hit.Value.TimestampMs == times[due]);
             }
@@ -50,7 +50,7 @@ public sealed class TimestampTests
     public void Nothing_above_the_high_watermark_or_the_limit_is_found()
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         world.Append(TestBatches.Of(5, timestampMs: 100));
         world.Commit();
         world.Append(TestBatches.Of(5, timestampMs: 200));

@@ -10,7 +10,7 @@ public sealed class TruncationTests
     public void S9_epoch_markers_at_the_truncation_offset_stay_unless_their_epoch_is_higher()
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         world.Append(TestBatches.Of(1));
         world.Flush();
         world.Log.Truncate(new Epoch(1), Offset.Zero);
@@ -22,7 +22,7 @@ public sealed class TruncationTests
     public void S10_a_marker_of_a_higher_epoch_is_removed_even_at_the_truncation_offset()
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         world.Flush();
         world.Log.Truncate(Epoch.None, Offset.Zero);
         Assert.Equal(LogPosition.Zero, world.Log.Bounds.Appended);
@@ -38,7 +38,7 @@ public sealed class TruncationTests
     public void Damage_before_the_truncation_offset_quarantines_the_partition_and_nothing_is_truncated()
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         world.Append(TestBatches.Of(3));
         world.Append(TestBatches.Of(3));
         world.Flush();
@@ -55,7 +55,7 @@ public sealed class TruncationTests
     public void A_read_error_before_a_truncation_quarantines_the_partition_and_changes_nothing()
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         world.Append(TestBatches.Of(3));
         world.Append(TestBatches.Of(3));
         world.Flush();
@@ -75,11 +75,11 @@ public sealed class TruncationTests
         for (int seed = 0; seed < 20; seed++)
         {
             var world = new LogWorld();
-            world.Row(1);
+            world.BeginEpoch(1);
             world.Append(TestBatches.Of(1));
             world.Flush();
             world.Log.Truncate(Epoch.None, Offset.Zero);
-            world.Row(2);
+            world.BeginEpoch(2);
             world.Restart(mode, seed);
             Assert.Null(world.Opening.Damage);
             Assert.Equal(0, world.Log.Bounds.End.Value);
@@ -91,13 +91,13 @@ public sealed class TruncationTests
     public void A_truncation_below_the_checkpoint_lowers_it_first_so_that_recovery_finds_no_damage()
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         for (int i = 0; i < 40; i++)
         {
             world.Append(TestBatches.Of(5, 40, fill: i));
         }
 
-        world.Row(2);
+        world.BeginEpoch(2);
         world.Append(TestBatches.Of(2));
         world.Flush();
         int segments = world.Log.SegmentCount;
@@ -108,7 +108,7 @@ public sealed class TruncationTests
         world.Restart(LossMode.LoseUnsynced);
         Assert.Null(world.Opening.Damage);
         Assert.Equal(45, world.Log.Bounds.End.Value);
-        world.Row(3);
+        world.BeginEpoch(3);
         world.Append(TestBatches.Of(3, 40, fill: 77));
         world.Commit();
         Assert.Equal(48, world.ReadAll().Count);
@@ -118,14 +118,14 @@ public sealed class TruncationTests
     public void A_flush_that_began_before_a_truncation_marks_nothing_durable_after_it()
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         world.Append(TestBatches.Of(5));
         FlushMark? late = null;
         world.Log.FlushListener = new Catch(m => late = m);
         world.Flushes.Request(world.Log);
         world.Flushes.RunFlush();
         world.Log.Truncate(new Epoch(1), Offset.Zero);
-        world.Row(2);
+        world.BeginEpoch(2);
         Assert.False(world.Log.CompleteFlush(late!.Value));
         Assert.Equal(new LogPosition(Epoch.None, Offset.Zero), world.Log.Bounds.Durable);
     }
@@ -134,7 +134,7 @@ public sealed class TruncationTests
     public void A_truncation_below_the_high_watermark_is_an_invariant_violation()
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         world.Append(TestBatches.Of(5));
         world.Commit();
         Assert.Throws<InvariantViolationException>(() => world.Log.Truncate(Epoch.None, Offset.Zero));
@@ -144,18 +144,18 @@ public sealed class TruncationTests
     public void A_slice_of_truncated_bytes_stays_readable()
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         world.Append(TestBatches.Of(4, 30), TestBatches.Of(4, 30));
         world.Commit();
-        using LogSlice lease = world.Log.Read(Offset.Zero, new Offset(100), 10_000).Value;
+        using LogSlice slice = world.Log.Read(Offset.Zero, new Offset(100), 10_000).Value;
         world.Append(TestBatches.Of(9, 30));
         world.Log.Truncate(new Epoch(1), new Offset(8));
         world.Append(TestBatches.Of(1, 7));
-        Assert.Equal(8, LogWorld.Records(lease).Count);
+        Assert.Equal(8, LogWorld.Records(slice).Count);
         world.Commit();
         Assert.Equal(9, world.ReadAll().Count);
         Assert.True(world.Env.DeletedSegments.HeldBytes > 0);
-        lease.Dispose();
+        slice.Dispose();
         world.Env.DeletedSegments.Sweep();
         Assert.Equal(0, world.Env.DeletedSegments.HeldBytes);
     }
@@ -164,7 +164,7 @@ public sealed class TruncationTests
     public void S17_S18_a_reset_begins_at_the_leaders_log_start_with_a_restated_epoch_marker()
     {
         var world = new LogWorld();
-        world.Row(1);
+        world.BeginEpoch(1);
         world.Append(TestBatches.Of(3));
         world.Flush();
         var start = new LogPosition(new Epoch(4), new Offset(100));
@@ -173,7 +173,7 @@ public sealed class TruncationTests
         world.Restart(LossMode.LoseUnsynced);
         Assert.Equal(start, world.Log.Bounds.Appended);
         Assert.Equal(100, world.Log.Bounds.LogStart.Value);
-        world.Row(5);
+        world.BeginEpoch(5);
         world.Append(TestBatches.Of(2));
         world.Commit();
         world.Restart(LossMode.LoseUnsynced);
@@ -187,7 +187,7 @@ public sealed class TruncationTests
         for (int at = 1; at < 30; at++)
         {
             var world = new LogWorld();
-            world.Row(1);
+            world.BeginEpoch(1);
             world.Append(TestBatches.Of(3));
             world.Flush();
             var start = new LogPosition(new Epoch(4), new Offset(100));

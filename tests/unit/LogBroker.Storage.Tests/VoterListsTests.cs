@@ -26,7 +26,7 @@ public sealed class VoterListsTests
     public void A_start_finds_the_voter_sets_in_the_checkpoint_or_in_the_files(Loss loss)
     {
         LogWorld world = Moved();
-        EpochRow[] rows = [.. world.Log.Epochs.Markers];
+        EpochRow[] markers = [.. world.Log.Epochs.Markers];
         long bytes = world.Log.SizeBytes;
         if (loss != Loss.OrderlyEnd)
         {
@@ -43,7 +43,7 @@ public sealed class VoterListsTests
         }
 
         world.Restart(LossMode.KeepAll);
-        Assert.Equal(rows, world.Log.Epochs.Markers);
+        Assert.Equal(markers, world.Log.Epochs.Markers);
         (long least, long most) = loss switch { Loss.Nothing => (0L, 0L), Loss.OrderlyEnd => (1L, 4096L), _ => (bytes, bytes) };
         Assert.InRange(world.Opening.Report.ScannedBytes, least, most);
     }
@@ -61,17 +61,17 @@ public sealed class VoterListsTests
     public void S42_voter_sets_survive_the_deletion_of_the_file_with_their_epoch_marker()
     {
         var world = new LogWorld();
-        world.Row(3, TestLists.Of(3));
+        world.BeginEpoch(3, TestLists.Of(3));
         Fill(world, batches: 40);
-        world.Row(4, TestLists.Of(4));
+        world.BeginEpoch(4, TestLists.Of(4));
         world.Commit();
         world.Log.AdvanceLogStart(world.Log.Bounds.End);
-        EpochRow[] rows = [.. ((int[])[3, 4]).Select(e => new EpochRow(new Epoch(e), world.Log.Bounds.End) { Lists = TestLists.Of(e) })];
-        Assert.Equal(rows, world.Log.Epochs.Markers);
-        Assert.Equal(rows.Sum(r => r.Length), world.Log.SizeBytes);
+        EpochRow[] markers = [.. ((int[])[3, 4]).Select(e => new EpochRow(new Epoch(e), world.Log.Bounds.End) { Lists = TestLists.Of(e) })];
+        Assert.Equal(markers, world.Log.Epochs.Markers);
+        Assert.Equal(markers.Sum(r => r.Length), world.Log.SizeBytes);
         world.State.Wipe();
         world.Restart(LossMode.LoseUnsynced);
-        Assert.Equal(rows, world.Log.Epochs.Markers);
+        Assert.Equal(markers, world.Log.Epochs.Markers);
         RequireSound(world);
     }
 
@@ -79,11 +79,11 @@ public sealed class VoterListsTests
     public void Truncating_an_epoch_marker_removes_its_voter_sets()
     {
         var world = new LogWorld();
-        world.Row(2);
+        world.BeginEpoch(2);
         Fill(world, batches: 2);
         Offset end = world.Log.Bounds.End;
-        world.Row(3, TestLists.Of(3));
-        world.Row(4, TestLists.Of(4));
+        world.BeginEpoch(3, TestLists.Of(3));
+        world.BeginEpoch(4, TestLists.Of(4));
         Fill(world, batches: 30);
         world.Flush();
         foreach (int epoch in (int[])[3, 2])
@@ -102,16 +102,16 @@ public sealed class VoterListsTests
         var log = new KeyedLog();
         for (int epoch = 2; epoch <= 6; epoch++)
         {
-            log.World.Row(epoch, TestLists.Of(epoch));
+            log.World.BeginEpoch(epoch, TestLists.Of(epoch));
             log.Append(("key", $"of epoch {epoch}"));
             log.Roll();
         }
 
-        EpochRow[] rows = [.. log.Log.Epochs.Markers];
+        EpochRow[] markers = [.. log.Log.Epochs.Markers];
         Assert.NotNull(log.Compact());
         log.World.State.Wipe();
         log.Restart(LossMode.LoseUnsynced);
-        Assert.Equal(rows, log.Log.Epochs.Markers);
+        Assert.Equal(markers, log.Log.Epochs.Markers);
         log.RequireSameTable();
         log.RequireNoDamage();
     }
@@ -121,7 +121,7 @@ public sealed class VoterListsTests
     public void A_reset_discards_voter_sets_that_the_leader_never_had()
     {
         var world = new LogWorld();
-        world.Row(3, TestLists.Of(3));
+        world.BeginEpoch(3, TestLists.Of(3));
         Fill(world, batches: 5);
         world.Flush();
         world.Log.Reset(LeadersStart, lists: null);
@@ -143,7 +143,7 @@ public sealed class VoterListsTests
         for (bool isDone = false; !isDone;)
         {
             var world = new LogWorld();
-            world.Row(3, TestLists.Of(3));
+            world.BeginEpoch(3, TestLists.Of(3));
             Fill(world, batches: 25); // extends past the leader's log start, with other records
             world.Flush();
             LogPosition before = world.Log.Bounds.Appended;
@@ -185,8 +185,8 @@ public sealed class VoterListsTests
         LogWorld world = Moved();
         RequireSound(world);
         string last = world.Disk.AllFiles.Last(f => f.EndsWith(".log", StringComparison.Ordinal));
-        EpochRow row = EpochRow.Of(new RecordBatch(world.Disk.ReadAll(last)));
-        world.Disk.Corrupt(last, b => (row with { Lists = row.Lists! with { Change = 999 } }).WriteTo(b));
+        EpochRow marker = EpochRow.Of(new RecordBatch(world.Disk.ReadAll(last)));
+        world.Disk.Corrupt(last, b => (marker with { Lists = marker.Lists! with { Change = 999 } }).WriteTo(b));
         Assert.Contains(Findings(world), f => f.Severity == VerifySeverity.Damage && f.Reason.Contains("other voter sets"));
         world.Restart(LossMode.KeepAll);
         Assert.Contains("other voter sets", world.Opening.Damage?.Reason, StringComparison.Ordinal);
@@ -205,11 +205,11 @@ public sealed class VoterListsTests
             }
         };
         world.Restart(LossMode.KeepAll);
-        world.Row(2);
+        world.BeginEpoch(2);
         Assert.Equal(ErrorCode.DiskFull, world.Log.AppendMarker(new Epoch(3), world.NowMs, TestLists.Of(3))?.Code);
         Assert.Equal(EpochRow.Bytes, world.Log.SizeBytes);
         isFull = false;
-        world.Row(3, TestLists.Of(3));
+        world.BeginEpoch(3, TestLists.Of(3));
         Assert.Null(world.Failure.Cause);
     }
 
@@ -219,7 +219,7 @@ public sealed class VoterListsTests
         var world = new LogWorld();
         for (int epoch = 1; epoch <= Epochs; epoch++)
         {
-            world.Row(epoch, TestLists.Of(epoch));
+            world.BeginEpoch(epoch, TestLists.Of(epoch));
             Fill(world, batches: epoch == 5 ? 0 : 7);
         }
 

@@ -136,6 +136,7 @@ public sealed class DirectoryFaultTests
     [Fact]
     public async Task Nodes_share_a_directory_although_each_removes_empty_subdirectories()
     {
+        Platform.RequireLinux("OsDisk makes Linux system calls");
         DirectoryInfo directory = Directory.CreateTempSubdirectory("logbroker-objects-");
         await Task.WhenAll(Enumerable.Range(1, 3).Select(async node =>
         {

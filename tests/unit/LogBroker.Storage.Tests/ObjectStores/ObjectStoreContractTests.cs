@@ -181,7 +181,14 @@ public abstract class RealDirectoryContractTests(IDisk disk) : ObjectStoreContra
         new DirectoryObjectStore(disk, new(_directory.FullName) { NamesMax = 3 }, TimeProvider.System);
 }
 
-public sealed class DirectoryContractTests() : RealDirectoryContractTests(new OsDisk());
+public sealed class DirectoryContractTests() : RealDirectoryContractTests(LinuxDisk())
+{
+    private static OsDisk LinuxDisk()
+    {
+        Platform.RequireLinux("OsDisk makes Linux system calls");
+        return new OsDisk();
+    }
+}
 
 public sealed class PortableDirectoryContractTests() : RealDirectoryContractTests(new PortableDisk());
 
