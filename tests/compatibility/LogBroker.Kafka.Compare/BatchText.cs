@@ -8,8 +8,8 @@ namespace LogBroker.Kafka.Compare;
 internal static class BatchText
 {
     /// <param name="records">The records of a fetch response.</param>
-    /// <param name="say">Formats a header field so that it is the same in every run.</param>
-    public static IEnumerable<string> Of(KafkaRecords records, Func<string, object, string> say)
+    /// <param name="format">Formats a header field so that it is the same in every run.</param>
+    public static IEnumerable<string> Of(KafkaRecords records, Func<string, object, string> format)
     {
         byte[] bytes = records.Bytes.ToArray();
         if (bytes.Length == 0)
@@ -28,14 +28,14 @@ internal static class BatchText
             }
 
             int length = (int)BatchHeader.ReadTotalBytes(rest);
-            batches.Add(One(rest[..length], say));
+            batches.Add(One(rest[..length], format));
             at += length;
         }
 
         return batches;
     }
 
-    private static string One(ReadOnlySpan<byte> batch, Func<string, object, string> say)
+    private static string One(ReadOnlySpan<byte> batch, Func<string, object, string> format)
     {
         long first = BinaryPrimitives.ReadInt64BigEndian(batch);
         int attributes = BinaryPrimitives.ReadUInt16BigEndian(batch[BatchHeader.AttributesAt..]);
@@ -45,11 +45,11 @@ internal static class BatchText
             + $"{BinaryPrimitives.ReadInt32BigEndian(batch[BatchHeader.RecordsCountAt..])} records "
             + $"{Crc32C.Compute(batch[BatchHeader.Bytes..]):x8}, "
             + $"attributes {attributes}, "
-            + $"{say("", BinaryPrimitives.ReadInt64BigEndian(batch[BatchHeader.BaseTimestampAt..]))} to "
-            + say("", BinaryPrimitives.ReadInt64BigEndian(batch[BatchHeader.MaxTimestampAt..]));
+            + $"{format("", BinaryPrimitives.ReadInt64BigEndian(batch[BatchHeader.BaseTimestampAt..]))} to "
+            + format("", BinaryPrimitives.ReadInt64BigEndian(batch[BatchHeader.MaxTimestampAt..]));
         if (producer >= 0)
         {
-            text += $", {say("ProducerId", producer)} epoch {BinaryPrimitives.ReadInt16BigEndian(batch[BatchHeader.ProducerEpochAt..])} "
+            text += $", {format("ProducerId", producer)} epoch {BinaryPrimitives.ReadInt16BigEndian(batch[BatchHeader.ProducerEpochAt..])} "
                 + $"from {BinaryPrimitives.ReadInt32BigEndian(batch[BatchHeader.BaseSequenceAt..])}";
         }
 

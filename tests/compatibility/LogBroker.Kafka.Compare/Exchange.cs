@@ -20,15 +20,15 @@ internal static class Exchange
     /// <param name="connection">The connection to the broker.</param>
     /// <param name="request">The request.</param>
     /// <param name="version">Its version.</param>
-    /// <param name="answerVersion">The version of the response.</param>
+    /// <param name="responseVersion">The version of the response.</param>
     /// <exception cref="KafkaFormatException">The response is malformed, or has trailing bytes.</exception>
     /// <exception cref="OperationCanceledException">No response arrived in time.</exception>
-    public static async Task<T?> AskAsync<T>(KafkaConnection connection, IKafkaMessage request, short version, short answerVersion)
+    public static async Task<T?> CallAsync<T>(KafkaConnection connection, IKafkaMessage request, short version, short responseVersion)
         where T : class, IKafkaMessage<T>
     {
         int correlationId = Random.Shared.Next();
         await TrySendAsync(connection, FrameOf(request, version, correlationId));
-        return await connection.ReceiveFrameAsync() is { } frame ? Read<T>(frame, ApiOf(request), answerVersion, correlationId) : null;
+        return await connection.ReceiveFrameAsync() is { } frame ? Read<T>(frame, ApiOf(request), responseVersion, correlationId) : null;
     }
 
     /// <summary>Sends bytes and ignores a closed connection, which the next read detects.</summary>

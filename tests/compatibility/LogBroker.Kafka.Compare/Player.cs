@@ -28,7 +28,7 @@ internal static class Player
             var text = new ResponseText(scenario.Suffix, scenario.BaseMs, scenario.Stage.Ids);
             steps.AddRange(scenario.Steps.Select(step => new RecordedStep(
                 $"[{level.ToString().ToLowerInvariant()}] {step.What}: {step.Request}",
-                step.Answer is null ? [step.Outcome] : text.Of(step.Answer))));
+                step.Response is null ? [step.Outcome] : text.Of(step.Response))));
             if (end.Length > 0)
             {
                 steps.Add(new RecordedStep($"[{level.ToString().ToLowerInvariant()}] the end", [end]));

@@ -9,7 +9,7 @@ namespace LogBroker.Kafka.Compare;
 internal sealed record ScenarioStep(string What, string Request)
 {
     /// <summary>The response, or null if there was none.</summary>
-    public object? Answer { get; set; }
+    public object? Response { get; set; }
 
     /// <summary>Describes what happened instead of a response.</summary>
     public string Outcome { get; set; } = "";
@@ -70,17 +70,17 @@ internal sealed class Scenario : IAsyncDisposable
     /// <param name="what">A description of the request.</param>
     /// <param name="request">The request.</param>
     /// <param name="version">Its version; that of the level when null.</param>
-    /// <param name="answerVersion">The version of the response, where it differs.</param>
+    /// <param name="responseVersion">The version of the response, where it differs.</param>
     /// <param name="on">The connection; a new name opens one.</param>
-    public async Task<T> AskAsync<T>(
-        string what, IKafkaMessage request, short? version = null, short? answerVersion = null, string on = "first")
+    public async Task<T> CallAsync<T>(
+        string what, IKafkaMessage request, short? version = null, short? responseVersion = null, string on = "first")
         where T : class, IKafkaMessage<T>, new()
     {
         var api = Exchange.ApiOf(request);
-        short asked = version ?? VersionOf(api);
-        var step = new ScenarioStep(what, $"{api} {asked}");
+        short sent = version ?? VersionOf(api);
+        var step = new ScenarioStep(what, $"{api} {sent}");
         _steps.Add(step);
-        if (!IsOffered(api, asked) && answerVersion is null)
+        if (!IsOffered(api, sent) && responseVersion is null)
         {
             step.Outcome = "this version is not offered";
             return new T();
@@ -88,8 +88,8 @@ internal sealed class Scenario : IAsyncDisposable
 
         try
         {
-            var response = await Exchange.AskAsync<T>(await ConnectionAsync(on), request, asked, answerVersion ?? asked);
-            step.Answer = response;
+            var response = await Exchange.CallAsync<T>(await ConnectionAsync(on), request, sent, responseVersion ?? sent);
+            step.Response = response;
             if (response is null)
             {
                 await CloseAsync(on);
@@ -107,7 +107,7 @@ internal sealed class Scenario : IAsyncDisposable
     }
 
     /// <summary>Repeats a request until the response has settled, and records the last response.</summary>
-    public async Task<T> AskUntilAsync<T>(string what, IKafkaMessage request, Func<T, bool> isSettled, string on = "first")
+    public async Task<T> PollAsync<T>(string what, IKafkaMessage request, Func<T, bool> isSettled, string on = "first")
         where T : class, IKafkaMessage<T>, new()
     {
         short version = VersionOf(Exchange.ApiOf(request));
@@ -116,18 +116,18 @@ internal sealed class Scenario : IAsyncDisposable
             await ScenarioStage.TryUntilAsync(async () => isSettled(await QuietAsync<T>(request, version)));
         }
 
-        return await AskAsync<T>(what, request, on: on);
+        return await CallAsync<T>(what, request, on: on);
     }
 
     /// <summary>Retries a request with side effects while its response calls for a retry, and records the last response.</summary>
-    public async Task<T> AskAgainAsync<T>(string what, IKafkaMessage request, Func<T, bool> mustRepeat)
+    public async Task<T> RetryAsync<T>(string what, IKafkaMessage request, Func<T, bool> mustRepeat)
         where T : class, IKafkaMessage<T>, new()
     {
         (int before, T response) = (_steps.Count, new T());
         await ScenarioStage.TryUntilAsync(async () =>
         {
             _steps.RemoveRange(before, _steps.Count - before);
-            return !mustRepeat(response = await AskAsync<T>(what, request));
+            return !mustRepeat(response = await CallAsync<T>(what, request));
         });
         return response;
     }
@@ -135,17 +135,17 @@ internal sealed class Scenario : IAsyncDisposable
     /// <summary>Sends malformed bytes or a request without a response, and records the broker's reaction.</summary>
     public async Task SendAsync(string what, byte[] bytes)
     {
-        const int Sign = 77;
+        const int ProbeId = 77;
         var step = new ScenarioStep(what, "bytes");
         _steps.Add(step);
         await using var connection = await KafkaConnection.OpenAsync(_address);
         await Exchange.TrySendAsync(connection, bytes);
 
         // The broker responds to this probe unless it has closed the connection.
-        await Exchange.TrySendAsync(connection, Exchange.FrameOf(new ApiVersionsRequest(), 0, Sign));
+        await Exchange.TrySendAsync(connection, Exchange.FrameOf(new ApiVersionsRequest(), 0, ProbeId));
         byte[]? response = await connection.ReceiveFrameAsync();
         step.Outcome = response is null ? "closed without an answer"
-            : Exchange.CorrelationOf(response) == Sign ? "no answer, and the connection goes on"
+            : Exchange.CorrelationOf(response) == ProbeId ? "no answer, and the connection goes on"
             : "answered";
     }
 
@@ -159,7 +159,7 @@ internal sealed class Scenario : IAsyncDisposable
             return new T();
         }
 
-        var response = await Exchange.AskAsync<T>(await ConnectionAsync(Connection), request, version, version);
+        var response = await Exchange.CallAsync<T>(await ConnectionAsync(Connection), request, version, version);
         if (response is null)
         {
             await CloseAsync(Connection);

@@ -41,8 +41,8 @@ public sealed class ArchiveTests(PackagesFixture packages)
         await using var broker = await RunningBroker.StartAsync(packages.Unpacked, packages.NewDirectory());
         // Container engines pass their proxy variables to every container.
         Task<Command> ProbeAsync() => Command.RunAsync(
-            Logbrokerd, ["probe", "--http", broker.Ready.Http], packages.Root, Command.Patience, ("http_proxy", "http://" + broker.Server));
-        await Wait.UntilAsync(async () => await ProbeAsync() is { ExitCode: 0, Output: "ready\n" }, Command.Patience);
+            Logbrokerd, ["probe", "--http", broker.Ready.Http], packages.Root, Command.Deadline, ("http_proxy", "http://" + broker.Server));
+        await Wait.UntilAsync(async () => await ProbeAsync() is { ExitCode: 0, Output: "ready\n" }, Command.Deadline);
         await broker.StopAsync();
         Command stopped = await ProbeAsync();
         Assert.Equal(1, stopped.ExitCode);
@@ -79,7 +79,7 @@ public sealed class ArchiveTests(PackagesFixture packages)
         File.Move(library, library + ".away");
         try
         {
-            Command ran = await Command.RunAsync(Logbrokerd, RunningBroker.FreePorts, packages.NewDirectory(), Command.Patience);
+            Command ran = await Command.RunAsync(Logbrokerd, RunningBroker.FreePorts, packages.NewDirectory(), Command.Deadline);
             Assert.Equal(78, ran.ExitCode);
             Assert.Empty(ran.Output);
             string line = Assert.Single(ran.Error.Split('\n'), line => line.StartsWith("logbrokerd: ", StringComparison.Ordinal));

@@ -6,12 +6,12 @@ namespace LogBroker.Packaging.Tests;
 internal sealed record Command(string Line, int ExitCode, string Output, string Error)
 {
     /// <summary>The time limit for a command that compiles nothing.</summary>
-    internal static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+    internal static readonly TimeSpan Deadline = TimeSpan.FromMinutes(3);
 
     internal static string InRepository(string path) => Path.Combine(RepositoryRoot.Path, path);
 
     /// <summary>Runs a command whose directory does not matter.</summary>
-    internal static Task<Command> RunAsync(string file, params string[] args) => RunAsync(file, args, RepositoryRoot.Path, Patience);
+    internal static Task<Command> RunAsync(string file, params string[] args) => RunAsync(file, args, RepositoryRoot.Path, Deadline);
 
     /// <summary>Runs a command that must succeed, and returns its output.</summary>
     internal static async Task<string> OutputAsync(string file, params string[] args) => (await RunAsync(file, args)).MustSucceed().Output;

@@ -23,7 +23,7 @@ internal static class MainJob
         await using var broker = await RunningBroker.StartAsync(programs, directory, environment);
         string logbroker = Path.Combine(programs, "logbroker");
         await DoAsync(args => Command.RunAsync(
-            logbroker, [.. args, "-s", broker.Server, "--timeout", "2m"], directory, Command.Patience, environment));
+            logbroker, [.. args, "-s", broker.Server, "--timeout", "2m"], directory, Command.Deadline, environment));
         using var browser = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         browser.DefaultRequestHeaders.Add("Accept", "text/html");
         Assert.Contains("<html", await browser.GetStringAsync($"http://{broker.Ready.Http}/"), StringComparison.Ordinal);

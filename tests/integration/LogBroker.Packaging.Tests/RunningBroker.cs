@@ -22,7 +22,7 @@ internal sealed class RunningBroker : IAsyncDisposable
         var broker = new RunningBroker(Command.Start(Path.Combine(programs, "logbrokerd"), FreePorts, directory, environment));
         try
         {
-            string line = await broker._run.WaitForOutputAsync(_ => true, Command.Patience);
+            string line = await broker._run.WaitForOutputAsync(_ => true, Command.Deadline);
             broker.Ready = ReadyLine.TryParse(line) ?? throw new InvalidOperationException("logbrokerd is not ready: " + line);
             return broker;
         }
@@ -37,7 +37,7 @@ internal sealed class RunningBroker : IAsyncDisposable
     internal async Task StopAsync()
     {
         Signals.Send(_run.ProcessId, Signals.Terminate);
-        int exitCode = await _run.WaitForExitAsync(Command.Patience);
+        int exitCode = await _run.WaitForExitAsync(Command.Deadline);
         Assert.True(exitCode == 0, $"exit code {exitCode}: {_run.DescribeOutput()}");
     }
 

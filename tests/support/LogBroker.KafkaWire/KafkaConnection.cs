@@ -17,7 +17,7 @@ public sealed class KafkaConnection : IAsyncDisposable
 {
     private const int FrameBytesMax = 256 * 1024 * 1024;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);
 
     private readonly Stream _stream;
     private readonly Queue<KafkaHeader> _unanswered = new();
@@ -51,11 +51,11 @@ public sealed class KafkaConnection : IAsyncDisposable
     }
 
     /// <summary>Sends a request and reads its response. The responses to earlier requests must have been read.</summary>
-    public async Task<TAnswer> AskAsync<TAnswer>(IKafkaMessage request, short version, CancellationToken cancellation = default)
-        where TAnswer : IKafkaMessage<TAnswer>
+    public async Task<TResponse> AskAsync<TResponse>(IKafkaMessage request, short version, CancellationToken cancellation = default)
+        where TResponse : IKafkaMessage<TResponse>
     {
         await SendAsync(request, version, cancellation);
-        return await ReceiveAsync<TAnswer>(cancellation);
+        return await ReceiveAsync<TResponse>(cancellation);
     }
 
     /// <summary>Sends a request; its response is read by <see cref="ReceiveAsync"/>, in the order of the requests.</summary>
@@ -89,20 +89,20 @@ public sealed class KafkaConnection : IAsyncDisposable
     /// <summary>Reads the next response.</summary>
     /// <exception cref="EndOfStreamException">The broker closed the connection.</exception>
     /// <exception cref="InvalidDataException">The response belongs to another request.</exception>
-    public async Task<TAnswer> ReceiveAsync<TAnswer>(CancellationToken cancellation = default)
-        where TAnswer : IKafkaMessage<TAnswer>
+    public async Task<TResponse> ReceiveAsync<TResponse>(CancellationToken cancellation = default)
+        where TResponse : IKafkaMessage<TResponse>
     {
         KafkaHeader header = _unanswered.Dequeue();
         byte[] frame = await ReceiveFrameAsync(cancellation)
             ?? throw new EndOfStreamException($"the broker closed the connection instead of answering {header}");
-        return Read<TAnswer>(header, frame);
+        return Read<TResponse>(header, frame);
     }
 
     /// <summary>Reads a frame, without its size; null when the broker has closed the connection.</summary>
     public async Task<byte[]?> ReceiveFrameAsync(CancellationToken cancellation = default)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeout.CancelAfter(Patience);
+        timeout.CancelAfter(Deadline);
         var size = new byte[sizeof(int)];
         if (!await TryFillAsync(size, timeout.Token))
         {
@@ -138,8 +138,8 @@ public sealed class KafkaConnection : IAsyncDisposable
         return ValueTask.CompletedTask;
     }
 
-    private static TAnswer Read<TAnswer>(in KafkaHeader header, byte[] frame)
-        where TAnswer : IKafkaMessage<TAnswer>
+    private static TResponse Read<TResponse>(in KafkaHeader header, byte[] frame)
+        where TResponse : IKafkaMessage<TResponse>
     {
         var reader = new KafkaReader(new ReadOnlySequence<byte>(frame));
         int correlationId = reader.Int32();
@@ -153,7 +153,7 @@ public sealed class KafkaConnection : IAsyncDisposable
             reader.SkipTags();
         }
 
-        return TAnswer.Read(ref reader, header.Version);
+        return TResponse.Read(ref reader, header.Version);
     }
 
     private KafkaHeader HeaderOf(IKafkaMessage request, short version)

@@ -7,7 +7,7 @@ namespace LogBroker.TestTools;
 internal sealed record CliRun(int ExitCode, string Output, string Error)
 {
     /// <summary>A command that still runs after this time is interrupted, as by Ctrl-C.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
+    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(4);
 
     /// <summary>
     /// The timeout of commands that specify none. On a busy machine, a broker that has just started does not always accept a connection
@@ -25,7 +25,7 @@ internal sealed record CliRun(int ExitCode, string Output, string Error)
         bool isTerminal = false,
         Dictionary<string, string>? environment = null,
         byte[]? inputBytes = null,
-        TimeSpan? nodePatience = null,
+        TimeSpan? nodeTimeout = null,
         IFullScreen? screen = null,
         CancellationToken interrupted = default)
     {
@@ -41,10 +41,10 @@ internal sealed record CliRun(int ExitCode, string Output, string Error)
             StdinIsTerminal = isTerminal,
             OpenScreen = screen is null ? null : () => screen,
             UsesColor = false,
-            NodeTimeout = nodePatience ?? TimeSpan.FromMinutes(1),
+            NodeTimeout = nodeTimeout ?? TimeSpan.FromMinutes(1),
             Environment = name => environment?.GetValueOrDefault(name) ?? (name == "LOGBROKER_TIMEOUT" ? Timeout : null),
         };
-        using var limit = new CancellationTokenSource(Patience);
+        using var limit = new CancellationTokenSource(Deadline);
         int exit = (int)await CliApp.RunAsync(args, host, interrupted.CanBeCanceled ? interrupted : limit.Token);
         return new CliRun(exit, Encoding.UTF8.GetString(stdout.ToArray()), stderr.ToString());
     }

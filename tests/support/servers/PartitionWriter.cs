@@ -17,7 +17,7 @@ internal sealed class PartitionWriter
     private readonly string _topic;
     private readonly ProducerId _producer;
     private readonly Random _random;
-    private readonly List<Sent> _unanswered = [];
+    private readonly List<Sent> _inFlight = [];
     private TaskCompletionSource _reached = new();
     private int _sent;
     private int _acknowledged;
@@ -61,16 +61,16 @@ internal sealed class PartitionWriter
         catch (RpcException e)
             when (e.StatusCode is StatusCode.Unavailable or StatusCode.Cancelled or StatusCode.Internal or StatusCode.Unknown)
         {
-            UnansweredCount += _unanswered.Count;
+            UnansweredCount += _inFlight.Count;
         }
     }
 
     /// <summary>Resends the unacknowledged batches and waits for their acknowledgements.</summary>
     public async Task FinishAsync(TestClient client)
     {
-        if (_unanswered.Count > 0)
+        if (_inFlight.Count > 0)
         {
-            await RunAsync(client, () => _unanswered.Count > 0, isLast: true);
+            await RunAsync(client, () => _inFlight.Count > 0, isLast: true);
         }
 
         Assert.Equal(_sent, _acknowledged);
@@ -81,9 +81,9 @@ internal sealed class PartitionWriter
     {
         CheckDense(records);
         Assert.InRange(records.Count, _acknowledged, _sent);
-        if (_unanswered.Count > 0)
+        if (_inFlight.Count > 0)
         {
-            Assert.Contains(records.Count, _unanswered.Select(b => b.First).Append(_sent)); // no partial batch
+            Assert.Contains(records.Count, _inFlight.Select(b => b.First).Append(_sent)); // no partial batch
         }
     }
 
@@ -106,17 +106,17 @@ internal sealed class PartitionWriter
         using var stream = client.Channel.Duplex(ProducerMethods.Produce);
         await stream.RequestStream.WriteAsync(new ProduceRequest { Open = new ProduceOpen { ClientId = $"writer {Partition}" } });
         Assert.Equal(ProduceResponse.MessageOneofCase.Opened, (await TestClient.NextAsync(stream)).MessageCase);
-        foreach (var batch in _unanswered.ToList())
+        foreach (var batch in _inFlight.ToList())
         {
             await SendAsync(stream, batch);
         }
 
         while (goesOn())
         {
-            while (!isLast && _unanswered.Count < Limits.ProducerWindowBatches)
+            while (!isLast && _inFlight.Count < Limits.ProducerWindowBatches)
             {
                 var batch = NextBatch();
-                _unanswered.Add(batch);
+                _inFlight.Add(batch);
                 _sent += batch.Count;
                 await SendAsync(stream, batch);
             }
@@ -150,8 +150,8 @@ internal sealed class PartitionWriter
     {
         var ack = (await TestClient.NextAsync(stream)).Ack;
         Assert.True(ack.Error is null, ack.Error?.ToString());
-        var batch = _unanswered[0];
-        _unanswered.RemoveAt(0);
+        var batch = _inFlight[0];
+        _inFlight.RemoveAt(0);
         Assert.Equal(((ulong)batch.First, batch.First), (ack.CorrelationId, ack.Receipt.BaseOffset));
         Assert.Equal(Durability.QuorumFsync, ack.Receipt.Durability);
         _acknowledged = batch.First + batch.Count;

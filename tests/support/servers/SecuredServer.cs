@@ -152,8 +152,14 @@ public sealed class SecuredServer : IAsyncLifetime
         string shown = string.Join('\n', Server.ErrorLines.Concat(Server.OutputLines))
             + await http.GetStringAsync("/metrics/detail")
             + string.Join('\n', await Admin.Cluster.ListConfigAsync())
-            + File.ReadAllText($"/proc/{Server.ProcessId}/cmdline");
+            + (OperatingSystem.IsLinux() ? File.ReadAllText($"/proc/{Server.ProcessId}/cmdline") : "");
         Assert.All(secrets, secret => Assert.DoesNotContain(secret, shown, StringComparison.Ordinal));
+
+        // Windows has no grep, and locks the files that the broker has open.
+        if (OperatingSystem.IsWindows())
+        {
+            return;
+        }
 
         string[] patterns = [.. secrets.SelectMany(secret => (string[])["-e", secret])];
         ProgramResult inFiles = await ProgramRun.RunAsync("grep", ["-rlFs", .. patterns, Server.DataDirectory]);

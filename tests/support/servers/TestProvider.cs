@@ -22,7 +22,7 @@ public sealed class TestProvider : IAsyncDisposable
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
             kestrel.Listen(IPAddress.Loopback, 0, listen => _ = certificate is null ? listen : listen.UseHttps(certificate)));
         _host = builder.Build();
-        _host.Run(AnswerAsync);
+        _host.Run(RespondAsync);
     }
 
     public string Issuer => _host.Urls.Single();
@@ -72,7 +72,7 @@ public sealed class TestProvider : IAsyncDisposable
 
     private static string Encode(object json) => Base64Url.EncodeToString(JsonSerializer.SerializeToUtf8Bytes(json));
 
-    private Task AnswerAsync(HttpContext context)
+    private Task RespondAsync(HttpContext context)
     {
         context.Response.StatusCode = IsAway ? 503 : 200;
         return context.Response.WriteAsync(

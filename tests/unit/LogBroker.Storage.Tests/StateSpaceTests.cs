@@ -45,7 +45,7 @@ public sealed class StateSpaceTests : IDisposable
                     Interlocked.Increment(ref written);
                 }
             });
-            await StandsStill(() => Interlocked.Read(ref written));
+            await WaitUntilUnchangedAsync(() => Interlocked.Read(ref written));
             Assert.False(writing.IsCompleted, writing.Exception?.ToString() ?? "the disk had room for all");
             File.Delete(_root + "/others");
             await writing.WaitAsync(TimeSpan.FromSeconds(30));
@@ -102,7 +102,7 @@ public sealed class StateSpaceTests : IDisposable
     }
 
     /// <summary>Waits until a number stays unchanged for longer than the store's interval between checks for free space.</summary>
-    private static async Task StandsStill(Func<long> number)
+    private static async Task WaitUntilUnchangedAsync(Func<long> number)
     {
         long before = -1;
         while (number() is var now && now != before)

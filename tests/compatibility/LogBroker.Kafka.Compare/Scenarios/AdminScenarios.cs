@@ -36,7 +36,7 @@ internal static class AdminScenarios
         await ChangeAsync(scenario, "an operation that does not exist", topic, 9, "retention.ms", "1");
         await ChangeAsync(scenario, "a topic that is not there", scenario.Name("missing"), 0, "retention.ms", "1");
         await DescribeAsync(scenario, "what came of it", OfTopic, topic, KeysOfTopics, "segment.bytes", "20000000");
-        await scenario.AskAsync<AlterConfigsResponse>("all values are replaced", new AlterConfigsRequest
+        await scenario.CallAsync<AlterConfigsResponse>("all values are replaced", new AlterConfigsRequest
         {
             Resources =
             [
@@ -69,7 +69,7 @@ internal static class AdminScenarios
             OfBroker);
         string written = await scenario.Stage.TopicAsync("bills");
         await scenario.Stage.WriteAsync(written, Batches.Of(scenario, 3));
-        await scenario.AskAsync<DeleteRecordsResponse>("records are deleted with a timeout of 0", new DeleteRecordsRequest
+        await scenario.CallAsync<DeleteRecordsResponse>("records are deleted with a timeout of 0", new DeleteRecordsRequest
         {
             Topics = [new() { Name = written, Partitions = [new() { Offset = 2 }] }],
         });
@@ -91,18 +91,18 @@ internal static class AdminScenarios
         await MoveAsync(scenario, "to nowhere", topic, []);
         await MoveAsync(scenario, "a move that is not under way is cancelled", topic, null);
         await MoveAsync(scenario, "of a topic that is not there", scenario.Name("missing"), [1]);
-        await scenario.AskAsync<ListPartitionReassignmentsResponse>("moves under way", new ListPartitionReassignmentsRequest());
+        await scenario.CallAsync<ListPartitionReassignmentsResponse>("moves under way", new ListPartitionReassignmentsRequest());
         await scenario.Stage.WriteAsync(topic, Batches.Of(scenario, 3));
-        await scenario.AskAsync<DescribeLogDirsResponse>(
+        await scenario.CallAsync<DescribeLogDirsResponse>(
             "disk space of a topic", new DescribeLogDirsRequest { Topics = [new() { Topic = topic, Partitions = [0, 1] }] });
-        await scenario.AskAsync<DescribeLogDirsResponse>(
+        await scenario.CallAsync<DescribeLogDirsResponse>(
             "disk space of a topic that is not there",
             new DescribeLogDirsRequest { Topics = [new() { Topic = scenario.Name("missing"), Partitions = [0] }] });
     }
 
     public static async Task ClusterAsync(Scenario scenario)
     {
-        var quorum = await scenario.AskAsync<DescribeQuorumResponse>("the quorum", new DescribeQuorumRequest
+        var quorum = await scenario.CallAsync<DescribeQuorumResponse>("the quorum", new DescribeQuorumRequest
         {
             Topics = [new() { TopicName = "__cluster_metadata", Partitions = [new()] }],
         });
@@ -116,18 +116,18 @@ internal static class AdminScenarios
             }
         }
 
-        await scenario.AskAsync<DescribeQuorumResponse>("the quorum of an ordinary topic", new DescribeQuorumRequest
+        await scenario.CallAsync<DescribeQuorumResponse>("the quorum of an ordinary topic", new DescribeQuorumRequest
         {
             Topics = [new() { TopicName = scenario.Name("missing"), Partitions = [new()] }],
         });
-        await scenario.AskAsync<DescribeAclsResponse>("who may do what", new DescribeAclsRequest
+        await scenario.CallAsync<DescribeAclsResponse>("who may do what", new DescribeAclsRequest
         {
             ResourceTypeFilter = 1,
             PatternTypeFilter = 1,
             Operation = 1,
             PermissionType = 1,
         });
-        await scenario.AskAsync<ListConfigResourcesResponse>(
+        await scenario.CallAsync<ListConfigResourcesResponse>(
             "what has settings of its own", new ListConfigResourcesRequest { ResourceTypes = [16] });
     }
 
@@ -141,20 +141,20 @@ internal static class AdminScenarios
             IncludeSynonyms = keys is not null,
         };
         return awaitedKey.Length == 0
-            ? scenario.AskAsync<DescribeConfigsResponse>(what, request)
-            : scenario.AskUntilAsync<DescribeConfigsResponse>(
+            ? scenario.CallAsync<DescribeConfigsResponse>(what, request)
+            : scenario.PollAsync<DescribeConfigsResponse>(
                 what, request, response => response.Results.All(r => r.Configs.Any(c => c.Name == awaitedKey && c.Value == awaitedValue)));
     }
 
     private static Task QuotaAsync(Scenario scenario, string what, string type, string name, AlterClientQuotasRequest.OpData change) =>
-        scenario.AskAsync<AlterClientQuotasResponse>(what, new AlterClientQuotasRequest
+        scenario.CallAsync<AlterClientQuotasResponse>(what, new AlterClientQuotasRequest
         {
             Entries = [new() { Entity = [new() { EntityType = type, EntityName = name }], Ops = [change] }],
         });
 
     private static Task ChangeAsync(
         Scenario scenario, string what, string name, sbyte operation, string key, string? value, sbyte kind = OfTopic) =>
-        scenario.AskAsync<IncrementalAlterConfigsResponse>(what, new IncrementalAlterConfigsRequest
+        scenario.CallAsync<IncrementalAlterConfigsResponse>(what, new IncrementalAlterConfigsRequest
         {
             Resources =
             [
@@ -168,11 +168,11 @@ internal static class AdminScenarios
         });
 
     private static Task ElectAsync(Scenario scenario, string what, string topic, int partition) =>
-        scenario.AskAsync<ElectLeadersResponse>(
+        scenario.CallAsync<ElectLeadersResponse>(
             what, new ElectLeadersRequest { TopicPartitions = [new() { Topic = topic, Partitions = [partition] }], TimeoutMs = 10_000 });
 
     private static Task MoveAsync(Scenario scenario, string what, string topic, int[]? replicas) =>
-        scenario.AskAsync<AlterPartitionReassignmentsResponse>(what, new AlterPartitionReassignmentsRequest
+        scenario.CallAsync<AlterPartitionReassignmentsResponse>(what, new AlterPartitionReassignmentsRequest
         {
             Topics = [new() { Name = topic, Partitions = [new() { Replicas = replicas }] }],
             TimeoutMs = 10_000,

@@ -75,18 +75,18 @@ internal static class ClassicGroupScenarios
         string topic = await scenario.Stage.TopicAsync("orders");
         string group = scenario.Name("readers");
         await FindAsync(scenario, group, "the coordinator");
-        await new ClassicMember(scenario, "", "first", topic).AskToJoinAsync("no group");
-        await new ClassicMember(scenario, group, "first", topic) { SessionTimeoutMs = 10 }.AskToJoinAsync("a session that is too short");
-        await new ClassicMember(scenario, group, "first", topic) { SessionTimeoutMs = 2_000_000 }.AskToJoinAsync(
+        await new ClassicMember(scenario, "", "first", topic).JoinOnceAsync("no group");
+        await new ClassicMember(scenario, group, "first", topic) { SessionTimeoutMs = 10 }.JoinOnceAsync("a session that is too short");
+        await new ClassicMember(scenario, group, "first", topic) { SessionTimeoutMs = 2_000_000 }.JoinOnceAsync(
             "a session that is too long");
-        await new ClassicMember(scenario, group, "first", topic) { Protocol = "" }.AskToJoinAsync("no protocols");
-        await new ClassicMember(scenario, group, "first", topic) { ProtocolType = "" }.AskToJoinAsync("no type");
-        await new ClassicMember(scenario, group, "first", topic) { Id = "stranger" }.AskToJoinAsync("an unknown member");
+        await new ClassicMember(scenario, group, "first", topic) { Protocol = "" }.JoinOnceAsync("no protocols");
+        await new ClassicMember(scenario, group, "first", topic) { ProtocolType = "" }.JoinOnceAsync("no type");
+        await new ClassicMember(scenario, group, "first", topic) { Id = "stranger" }.JoinOnceAsync("an unknown member");
         var member = new ClassicMember(scenario, group, "first", topic);
         await member.JoinAsync("a good one");
         await member.SyncAsync("its assignment", (member, "all"));
-        await new ClassicMember(scenario, group, "second", topic) { ProtocolType = "connect" }.AskToJoinAsync("another type");
-        await new ClassicMember(scenario, group, "second", topic) { Protocol = "sticky" }.AskToJoinAsync("no protocol in common");
+        await new ClassicMember(scenario, group, "second", topic) { ProtocolType = "connect" }.JoinOnceAsync("another type");
+        await new ClassicMember(scenario, group, "second", topic) { Protocol = "sticky" }.JoinOnceAsync("no protocol in common");
         await member.LeaveAsync("the good one leaves");
     }
 
@@ -124,21 +124,21 @@ internal static class ClassicGroupScenarios
 
     /// <summary>Retries until the coordinator is available.</summary>
     public static Task FindAsync(Scenario scenario, string group, string what, sbyte kind = 0) =>
-        scenario.AskUntilAsync<FindCoordinatorResponse>(
+        scenario.PollAsync<FindCoordinatorResponse>(
             what,
             new FindCoordinatorRequest { Key = group, CoordinatorKeys = [group], KeyType = kind },
             response => (KafkaError)response.ErrorCode != KafkaError.CoordinatorNotAvailable
                 && response.Coordinators.All(c => (KafkaError)c.ErrorCode != KafkaError.CoordinatorNotAvailable));
 
-    public static Task DescribeAsync(Scenario scenario, string what, string group) => scenario.AskAsync<DescribeGroupsResponse>(
+    public static Task DescribeAsync(Scenario scenario, string what, string group) => scenario.CallAsync<DescribeGroupsResponse>(
         what, new DescribeGroupsRequest { Groups = [group], IncludeAuthorizedOperations = true });
 
     public static Task DeleteAsync(Scenario scenario, string what, string group) =>
-        scenario.AskAsync<DeleteGroupsResponse>(what, new DeleteGroupsRequest { GroupsNames = [group] });
+        scenario.CallAsync<DeleteGroupsResponse>(what, new DeleteGroupsRequest { GroupsNames = [group] });
 
     public static async Task ListAsync(Scenario scenario, string what, string[]? states = null, string[]? types = null)
     {
-        var all = await scenario.AskAsync<ListGroupsResponse>(
+        var all = await scenario.CallAsync<ListGroupsResponse>(
             what, new ListGroupsRequest { StatesFilter = states ?? [], TypesFilter = types ?? [] });
         all.Groups = [.. all.Groups.Where(g => g.GroupId.EndsWith(scenario.Suffix, StringComparison.Ordinal))];
     }

@@ -25,11 +25,11 @@ internal sealed class ClassicMember(Scenario scenario, string group, string conn
     /// <summary>Joins the group. If the broker first assigns a member id, joins again with that id, as clients do.</summary>
     public async Task<JoinGroupResponse> JoinAsync(string what)
     {
-        var response = await AskToJoinAsync(what);
+        var response = await JoinOnceAsync(what);
         if ((KafkaError)response.ErrorCode == KafkaError.MemberIdRequired)
         {
             Id = response.MemberId;
-            response = await AskToJoinAsync($"{what}, with its id");
+            response = await JoinOnceAsync($"{what}, with its id");
         }
 
         if (response.ErrorCode == 0)
@@ -41,7 +41,7 @@ internal sealed class ClassicMember(Scenario scenario, string group, string conn
     }
 
     /// <summary>Sends one JoinGroup request.</summary>
-    public Task<JoinGroupResponse> AskToJoinAsync(string what) => scenario.AskAsync<JoinGroupResponse>(
+    public Task<JoinGroupResponse> JoinOnceAsync(string what) => scenario.CallAsync<JoinGroupResponse>(
         what,
         new JoinGroupRequest
         {
@@ -58,7 +58,7 @@ internal sealed class ClassicMember(Scenario scenario, string group, string conn
 
     /// <summary>Sends SyncGroup. The group's leader includes the assignments of all members.</summary>
     public Task<SyncGroupResponse> SyncAsync(string what, params (ClassicMember Member, string Assignment)[] assignments) =>
-        scenario.AskAsync<SyncGroupResponse>(
+        scenario.CallAsync<SyncGroupResponse>(
             what,
             new SyncGroupRequest
             {
@@ -80,13 +80,13 @@ internal sealed class ClassicMember(Scenario scenario, string group, string conn
             on: connection);
 
     /// <summary>Sends a heartbeat. If an error is expected, repeats it until the error arrives.</summary>
-    public Task<HeartbeatResponse> BeatAsync(string what, KafkaError error = KafkaError.None) => scenario.AskUntilAsync<HeartbeatResponse>(
+    public Task<HeartbeatResponse> BeatAsync(string what, KafkaError error = KafkaError.None) => scenario.PollAsync<HeartbeatResponse>(
         what,
         new HeartbeatRequest { GroupId = group, MemberId = Id, GroupInstanceId = InstanceId, GenerationId = Generation },
         response => error == KafkaError.None || (KafkaError)response.ErrorCode == error,
         on: connection);
 
-    public Task<LeaveGroupResponse> LeaveAsync(string what) => scenario.AskAsync<LeaveGroupResponse>(
+    public Task<LeaveGroupResponse> LeaveAsync(string what) => scenario.CallAsync<LeaveGroupResponse>(
         what,
         new LeaveGroupRequest { GroupId = group, MemberId = Id, Members = [new() { MemberId = Id, GroupInstanceId = InstanceId }] },
         on: connection);

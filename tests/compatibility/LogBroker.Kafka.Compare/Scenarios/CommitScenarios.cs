@@ -65,7 +65,7 @@ internal static class CommitScenarios
         int partition = 0,
         string member = "",
         int generation = -1,
-        string metadata = "") => await scenario.AskAsync<OffsetCommitResponse>(what, new OffsetCommitRequest
+        string metadata = "") => await scenario.CallAsync<OffsetCommitResponse>(what, new OffsetCommitRequest
         {
             GroupId = group,
             MemberId = member,
@@ -84,7 +84,7 @@ internal static class CommitScenarios
     public static async Task FetchAsync(Scenario scenario, string what, string group, string topic, params int[] partitions)
     {
         var id = await scenario.Stage.IdOfAsync(topic);
-        await scenario.AskAsync<OffsetFetchResponse>(what, new OffsetFetchRequest
+        await scenario.CallAsync<OffsetFetchResponse>(what, new OffsetFetchRequest
         {
             GroupId = group,
             Topics = [new() { Name = topic, PartitionIndexes = partitions }],
@@ -96,13 +96,13 @@ internal static class CommitScenarios
     {
         if (scenario.VersionOf(KafkaApi.OffsetFetch) >= 2)
         {
-            await scenario.AskAsync<OffsetFetchResponse>(
+            await scenario.CallAsync<OffsetFetchResponse>(
                 what, new OffsetFetchRequest { GroupId = group, Topics = null, Groups = [new() { GroupId = group, Topics = null }] });
         }
     }
 
     private static Task DeleteOffsetAsync(Scenario scenario, string what, string group, string topic, int partition) =>
-        scenario.AskAsync<OffsetDeleteResponse>(what, new OffsetDeleteRequest
+        scenario.CallAsync<OffsetDeleteResponse>(what, new OffsetDeleteRequest
         {
             GroupId = group,
             Topics = [new() { Name = topic, Partitions = [new() { PartitionIndex = partition }] }],

@@ -8,17 +8,17 @@ internal static class ConnectionScenarios
     public static async Task VersionsAsync(Scenario scenario)
     {
         var client = new ApiVersionsRequest { ClientSoftwareName = "compare", ClientSoftwareVersion = "1.0" };
-        await scenario.AskAsync<ApiVersionsResponse>("which versions there are", client, 0);
+        await scenario.CallAsync<ApiVersionsResponse>("which versions there are", client, 0);
         foreach (short version in new short[] { 3, 4 })
         {
-            var response = await scenario.AskAsync<ApiVersionsResponse>("which features there are", client, version);
+            var response = await scenario.CallAsync<ApiVersionsResponse>("which features there are", client, version);
             response.ApiKeys = [.. response.ApiKeys.Where(k => k.ApiKey == (short)KafkaApi.ApiVersions)];
         }
 
-        await scenario.AskAsync<ApiVersionsResponse>("a version that does not exist", client, 5, answerVersion: 0);
-        await scenario.AskAsync<ApiVersionsResponse>(
+        await scenario.CallAsync<ApiVersionsResponse>("a version that does not exist", client, 5, responseVersion: 0);
+        await scenario.CallAsync<ApiVersionsResponse>(
             "an empty name of the software", new ApiVersionsRequest { ClientSoftwareVersion = "1" }, 3);
-        await scenario.AskAsync<ApiVersionsResponse>(
+        await scenario.CallAsync<ApiVersionsResponse>(
             "a space in the name of the software", new ApiVersionsRequest { ClientSoftwareName = "a b", ClientSoftwareVersion = "1" }, 3);
     }
 

@@ -15,16 +15,16 @@ internal static class ConsumerGroupScenarios
         string topic = await scenario.Stage.TopicAsync("orders", 2);
         string group = scenario.Name("readers");
         await ClassicGroupScenarios.FindAsync(scenario, group, "the coordinator");
-        var joined = await AskAsync(scenario, "a member joins", Join(scenario, group, topic, FirstId));
+        var joined = await CallAsync(scenario, "a member joins", Join(scenario, group, topic, FirstId));
         string id = joined.MemberId ?? "";
         int epoch = await SettleAsync(scenario, topic, Beat(group, id, joined.MemberEpoch));
         var everything = Join(scenario, group, topic, id);
         everything.MemberEpoch = epoch;
         everything.TopicPartitions = await HeldAsync(scenario, topic);
-        await AskAsync(scenario, "it says all of itself again", everything);
-        await AskAsync(scenario, "a heartbeat", Beat(group, id, epoch));
-        await AskAsync(scenario, "an epoch to come", Beat(group, id, epoch + 4));
-        await AskAsync(scenario, "an unknown member", Beat(group, "0f5a1b7e-0000-4000-8000-000000000009", epoch));
+        await CallAsync(scenario, "it says all of itself again", everything);
+        await CallAsync(scenario, "a heartbeat", Beat(group, id, epoch));
+        await CallAsync(scenario, "an epoch to come", Beat(group, id, epoch + 4));
+        await CallAsync(scenario, "an unknown member", Beat(group, "0f5a1b7e-0000-4000-8000-000000000009", epoch));
         await DescribeAsync(scenario, "the group", group);
         await ClassicGroupScenarios.DescribeAsync(scenario, "the group, asked for as a classic one", group);
         await ClassicGroupScenarios.ListAsync(scenario, "all groups");
@@ -35,8 +35,8 @@ internal static class ConsumerGroupScenarios
             await CommitScenarios.CommitAsync(scenario, "a commit of an epoch to come", group, topic, 4, member: id, generation: epoch + 4);
         }
 
-        await AskAsync(scenario, "the member leaves", Beat(group, id, -1));
-        await AskAsync(scenario, "the member leaves again", Beat(group, id, -1));
+        await CallAsync(scenario, "the member leaves", Beat(group, id, -1));
+        await CallAsync(scenario, "the member leaves again", Beat(group, id, -1));
         await DescribeAsync(scenario, "the group without members", group);
         await ClassicGroupScenarios.DeleteAsync(scenario, "the group is deleted", group);
         await DescribeAsync(scenario, "a group that is not there", group);
@@ -47,18 +47,18 @@ internal static class ConsumerGroupScenarios
         string topic = await scenario.Stage.TopicAsync("orders");
         string group = scenario.Name("readers");
         await ClassicGroupScenarios.FindAsync(scenario, group, "the coordinator");
-        await AskAsync(scenario, "no group", Join(scenario, "", topic, FirstId));
-        await AskAsync(scenario, "no subscription", With(Join(scenario, group, topic, FirstId), r => r.SubscribedTopicNames = null));
-        await AskAsync(scenario, "no timeout", With(Join(scenario, group, topic, FirstId), r => r.RebalanceTimeoutMs = -1));
-        await AskAsync(scenario, "no list of partitions", With(Join(scenario, group, topic, FirstId), r => r.TopicPartitions = null));
-        await AskAsync(scenario, "an unknown assignor", With(Join(scenario, group, topic, FirstId), r => r.ServerAssignor = "by-dice"));
-        await AskAsync(scenario, "an empty instance id", With(Join(scenario, group, topic, FirstId), r => r.InstanceId = ""));
-        await AskAsync(scenario, "an epoch below -2", Beat(group, FirstId, -3));
-        await AskAsync(scenario, "no member", Beat(group, FirstId, 3));
+        await CallAsync(scenario, "no group", Join(scenario, "", topic, FirstId));
+        await CallAsync(scenario, "no subscription", With(Join(scenario, group, topic, FirstId), r => r.SubscribedTopicNames = null));
+        await CallAsync(scenario, "no timeout", With(Join(scenario, group, topic, FirstId), r => r.RebalanceTimeoutMs = -1));
+        await CallAsync(scenario, "no list of partitions", With(Join(scenario, group, topic, FirstId), r => r.TopicPartitions = null));
+        await CallAsync(scenario, "an unknown assignor", With(Join(scenario, group, topic, FirstId), r => r.ServerAssignor = "by-dice"));
+        await CallAsync(scenario, "an empty instance id", With(Join(scenario, group, topic, FirstId), r => r.InstanceId = ""));
+        await CallAsync(scenario, "an epoch below -2", Beat(group, FirstId, -3));
+        await CallAsync(scenario, "no member", Beat(group, FirstId, 3));
         if (IsIdOfClient(scenario))
         {
-            await AskAsync(scenario, "no member id", With(Join(scenario, group, topic, FirstId), r => r.MemberId = ""));
-            await AskAsync(scenario, "a bad regular expression", With(Join(scenario, group, topic, FirstId), r =>
+            await CallAsync(scenario, "no member id", With(Join(scenario, group, topic, FirstId), r => r.MemberId = ""));
+            await CallAsync(scenario, "a bad regular expression", With(Join(scenario, group, topic, FirstId), r =>
             {
                 r.SubscribedTopicNames = null;
                 r.SubscribedTopicRegex = "ord[ers";
@@ -77,17 +77,17 @@ internal static class ConsumerGroupScenarios
         string topic = await scenario.Stage.TopicAsync("orders", 2);
         string group = scenario.Name("moving");
         await ClassicGroupScenarios.FindAsync(scenario, group, "the coordinator");
-        await AskAsync(scenario, "a member joins by the new protocol", Join(scenario, group, topic, FirstId));
+        await CallAsync(scenario, "a member joins by the new protocol", Join(scenario, group, topic, FirstId));
         var classic = new ClassicMember(scenario, group, "second", topic);
-        await classic.AskToJoinAsync("one of another type joins");
-        await new ClassicMember(scenario, group, "second", topic) { ProtocolType = "connect" }.AskToJoinAsync("one of Connect joins");
-        await AskAsync(scenario, "the member leaves", Beat(group, FirstId, -1));
+        await classic.JoinOnceAsync("one of another type joins");
+        await new ClassicMember(scenario, group, "second", topic) { ProtocolType = "connect" }.JoinOnceAsync("one of Connect joins");
+        await CallAsync(scenario, "the member leaves", Beat(group, FirstId, -1));
 
         string other = scenario.Name("opaque");
         var opaque = new ClassicMember(scenario, other, "third", topic) { ProtocolType = "connect" };
         await opaque.JoinAsync("a worker of Connect joins a group");
         await opaque.SyncAsync("its assignment", (opaque, "all"));
-        await AskAsync(scenario, "a member of the new protocol joins it", Join(scenario, other, topic, SecondId));
+        await CallAsync(scenario, "a member of the new protocol joins it", Join(scenario, other, topic, SecondId));
         await opaque.LeaveAsync("the worker leaves");
     }
 
@@ -135,10 +135,10 @@ internal static class ConsumerGroupScenarios
         return beat.MemberEpoch;
     }
 
-    private static async Task<ConsumerGroupHeartbeatResponse> AskAsync(
+    private static async Task<ConsumerGroupHeartbeatResponse> CallAsync(
         Scenario scenario, string what, ConsumerGroupHeartbeatRequest request)
     {
-        var response = await scenario.AskAsync<ConsumerGroupHeartbeatResponse>(what, request);
+        var response = await scenario.CallAsync<ConsumerGroupHeartbeatResponse>(what, request);
         if (request.MemberEpoch == 0)
         {
             // Whether a new member gets its partitions in the first response depends on the assignor's timing.
@@ -149,5 +149,5 @@ internal static class ConsumerGroupScenarios
     }
 
     private static Task DescribeAsync(Scenario scenario, string what, string group) =>
-        scenario.AskAsync<ConsumerGroupDescribeResponse>(what, new ConsumerGroupDescribeRequest { GroupIds = [group] });
+        scenario.CallAsync<ConsumerGroupDescribeResponse>(what, new ConsumerGroupDescribeRequest { GroupIds = [group] });
 }

@@ -30,12 +30,12 @@ internal static class FetchScenarios
 
         var both = await OfAsync(scenario, topic, 0);
         both.Topics[0].Partitions = [Partition(0, 0), Partition(1, 0)];
-        await scenario.AskAsync<FetchResponse>("two partitions", both);
+        await scenario.CallAsync<FetchResponse>("two partitions", both);
         both.MaxBytes = 1;
-        await scenario.AskAsync<FetchResponse>("two partitions, 1 byte at most", both);
+        await scenario.CallAsync<FetchResponse>("two partitions, 1 byte at most", both);
         var committed = await OfAsync(scenario, topic, 0);
         committed.IsolationLevel = 1;
-        await scenario.AskAsync<FetchResponse>("committed records only", committed);
+        await scenario.CallAsync<FetchResponse>("committed records only", committed);
         if (scenario.VersionOf(KafkaApi.Fetch) >= 9)
         {
             int epoch = await scenario.Stage.EpochOfAsync(topic);
@@ -57,31 +57,31 @@ internal static class FetchScenarios
         var request = await OfAsync(scenario, topic, 0);
         request.Topics[0].Partitions = [Partition(0, 0), Partition(1, 0)];
         request.SessionEpoch = 0;
-        var opened = await scenario.AskAsync<FetchResponse>("a session begins", request);
+        var opened = await scenario.CallAsync<FetchResponse>("a session begins", request);
         request.SessionId = opened.SessionId;
         request.SessionEpoch = 1;
         request.Topics[0].Partitions = [Partition(0, 3)];
-        await scenario.AskAsync<FetchResponse>("one partition is at its end", request);
+        await scenario.CallAsync<FetchResponse>("one partition is at its end", request);
         request.SessionEpoch = 2;
         request.Topics = [];
-        await scenario.AskAsync<FetchResponse>("nothing is new", request);
+        await scenario.CallAsync<FetchResponse>("nothing is new", request);
         await scenario.Stage.WriteAsync(topic, Batches.Of(scenario, 2), partition: 1);
         request.SessionEpoch = 3;
-        await scenario.AskAsync<FetchResponse>("one partition has new records", request);
+        await scenario.CallAsync<FetchResponse>("one partition has new records", request);
         request.SessionEpoch = 3;
-        await scenario.AskAsync<FetchResponse>("the same epoch again", request);
+        await scenario.CallAsync<FetchResponse>("the same epoch again", request);
         request.SessionEpoch = 4;
         request.ForgottenTopicsData = [new() { Topic = topic, TopicId = await scenario.Stage.IdOfAsync(topic), Partitions = [1] }];
-        await scenario.AskAsync<FetchResponse>("one partition is forgotten", request);
+        await scenario.CallAsync<FetchResponse>("one partition is forgotten", request);
         request.ForgottenTopicsData = [];
         request.SessionId = opened.SessionId + 1;
         request.SessionEpoch = 5;
-        await scenario.AskAsync<FetchResponse>("a session that is not there", request);
+        await scenario.CallAsync<FetchResponse>("a session that is not there", request);
         request = await OfAsync(scenario, topic, 0);
         request.SessionId = opened.SessionId;
-        await scenario.AskAsync<FetchResponse>("the session is closed", request);
+        await scenario.CallAsync<FetchResponse>("the session is closed", request);
         request.SessionEpoch = 6;
-        await scenario.AskAsync<FetchResponse>("and gone", request);
+        await scenario.CallAsync<FetchResponse>("and gone", request);
     }
 
     public static async Task DeletedRecordsAsync(Scenario scenario)
@@ -110,7 +110,7 @@ internal static class FetchScenarios
         request.Topics[0].Partitions[0].Partition = partition;
         request.Topics[0].Partitions[0].PartitionMaxBytes = partitionBytesMax;
         request.Topics[0].Partitions[0].CurrentLeaderEpoch = epoch;
-        await scenario.AskAsync<FetchResponse>(what, request);
+        await scenario.CallAsync<FetchResponse>(what, request);
     }
 
     public static async Task<FetchRequest> OfAsync(Scenario scenario, string topic, long offset) => new()
@@ -124,7 +124,7 @@ internal static class FetchScenarios
     private static FetchRequest.FetchPartition Partition(int partition, long offset) =>
         new() { Partition = partition, FetchOffset = offset, PartitionMaxBytes = ManyBytes };
 
-    public static Task DeleteAsync(Scenario scenario, string what, string topic, long offset) => scenario.AskAsync<DeleteRecordsResponse>(
+    public static Task DeleteAsync(Scenario scenario, string what, string topic, long offset) => scenario.CallAsync<DeleteRecordsResponse>(
         what,
         new DeleteRecordsRequest { Topics = [new() { Name = topic, Partitions = [new() { Offset = offset }] }], TimeoutMs = 10_000 });
 }

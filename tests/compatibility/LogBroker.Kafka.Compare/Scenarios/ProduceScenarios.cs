@@ -11,14 +11,14 @@ internal static class ProduceScenarios
     {
         string topic = await scenario.Stage.TopicAsync("orders", 2);
         string stamped = await scenario.Stage.TopicAsync("stamped", 1, ("message.timestamp.type", "LogAppendTime"));
-        await AskAsync(scenario, "three records", topic, Batches.Of(scenario, 3));
-        await AskAsync(scenario, "acknowledged by the leader", topic, Batches.Of(scenario, 2), acks: 1);
-        await AskAsync(scenario, "gzip", topic, Batches.Of(scenario, 20, codec: CompressionCodec.Gzip));
-        await AskAsync(scenario, "to a topic that stamps", stamped, Batches.Of(scenario, 2));
-        await AskAsync(scenario, "two acknowledgements", topic, Batches.Of(scenario, 1), acks: 2);
-        await AskAsync(scenario, "a partition that is not there", topic, Batches.Of(scenario, 1), partition: 9);
-        await AskAsync(scenario, "a topic that is not there", scenario.Name("missing"), Batches.Of(scenario, 1));
-        await AskAsync(scenario, "one batch for each of two partitions, one of them bad", new ProduceRequest
+        await CallAsync(scenario, "three records", topic, Batches.Of(scenario, 3));
+        await CallAsync(scenario, "acknowledged by the leader", topic, Batches.Of(scenario, 2), acks: 1);
+        await CallAsync(scenario, "gzip", topic, Batches.Of(scenario, 20, codec: CompressionCodec.Gzip));
+        await CallAsync(scenario, "to a topic that stamps", stamped, Batches.Of(scenario, 2));
+        await CallAsync(scenario, "two acknowledgements", topic, Batches.Of(scenario, 1), acks: 2);
+        await CallAsync(scenario, "a partition that is not there", topic, Batches.Of(scenario, 1), partition: 9);
+        await CallAsync(scenario, "a topic that is not there", scenario.Name("missing"), Batches.Of(scenario, 1));
+        await CallAsync(scenario, "one batch for each of two partitions, one of them bad", new ProduceRequest
         {
             Acks = -1,
             TimeoutMs = TimeoutMs,
@@ -47,34 +47,34 @@ internal static class ProduceScenarios
         byte[] good = Batches.Of(scenario, 3);
         byte[] broken = [.. good];
         broken[^1]++;
-        await AskAsync(scenario, "a wrong checksum", topic, broken);
-        await AskAsync(scenario, "magic 1", topic, Batches.With8(good, BatchHeader.MagicAt, 1));
-        await AskAsync(scenario, "magic 3", topic, Batches.With8(good, BatchHeader.MagicAt, 3));
-        await AskAsync(scenario, "a base offset", topic, Batches.With64(good, BatchHeader.BaseOffsetAt, 5));
-        await AskAsync(scenario, "a count that is too large", topic, Batches.With32(good, BatchHeader.RecordsCountAt, 4));
-        await AskAsync(scenario, "a count that is too small", topic, Batches.With32(good, BatchHeader.RecordsCountAt, 2));
-        await AskAsync(scenario, "a last offset that does not fit", topic, Batches.With32(good, BatchHeader.LastOffsetDeltaAt, 9));
-        await AskAsync(scenario, "a control batch", topic, Batches.With16(good, BatchHeader.AttributesAt, BatchHeader.ControlBit));
-        await AskAsync(
+        await CallAsync(scenario, "a wrong checksum", topic, broken);
+        await CallAsync(scenario, "magic 1", topic, Batches.With8(good, BatchHeader.MagicAt, 1));
+        await CallAsync(scenario, "magic 3", topic, Batches.With8(good, BatchHeader.MagicAt, 3));
+        await CallAsync(scenario, "a base offset", topic, Batches.With64(good, BatchHeader.BaseOffsetAt, 5));
+        await CallAsync(scenario, "a count that is too large", topic, Batches.With32(good, BatchHeader.RecordsCountAt, 4));
+        await CallAsync(scenario, "a count that is too small", topic, Batches.With32(good, BatchHeader.RecordsCountAt, 2));
+        await CallAsync(scenario, "a last offset that does not fit", topic, Batches.With32(good, BatchHeader.LastOffsetDeltaAt, 9));
+        await CallAsync(scenario, "a control batch", topic, Batches.With16(good, BatchHeader.AttributesAt, BatchHeader.ControlBit));
+        await CallAsync(
             scenario, "of a transaction, without one", topic, Batches.With16(good, BatchHeader.AttributesAt, BatchHeader.TransactionalBit));
-        await AskAsync(scenario, "a codec that does not exist", topic, Batches.With16(good, BatchHeader.AttributesAt, 5));
-        await AskAsync(scenario, "an unused attribute", topic, Batches.With16(good, BatchHeader.AttributesAt, 128));
-        await AskAsync(
+        await CallAsync(scenario, "a codec that does not exist", topic, Batches.With16(good, BatchHeader.AttributesAt, 5));
+        await CallAsync(scenario, "an unused attribute", topic, Batches.With16(good, BatchHeader.AttributesAt, 128));
+        await CallAsync(
             scenario, "the time type of the broker", topic, Batches.With16(good, BatchHeader.AttributesAt, BatchHeader.LogAppendTimeBit));
-        await AskAsync(scenario, "a length that is too short", topic, Batches.With32(good, BatchHeader.BatchLengthAt, 20));
-        await AskAsync(scenario, "a length that is too long", topic, Batches.With32(good, BatchHeader.BatchLengthAt, 2000));
-        await AskAsync(scenario, "half a batch", topic, good[..40]);
-        await AskAsync(scenario, "two batches", topic, [.. good, .. good]);
-        await AskAsync(scenario, "no bytes", topic, []);
-        await AskAsync(scenario, "no largest timestamp", topic, Batches.With64(good, BatchHeader.MaxTimestampAt, -1));
-        await AskAsync(
+        await CallAsync(scenario, "a length that is too short", topic, Batches.With32(good, BatchHeader.BatchLengthAt, 20));
+        await CallAsync(scenario, "a length that is too long", topic, Batches.With32(good, BatchHeader.BatchLengthAt, 2000));
+        await CallAsync(scenario, "half a batch", topic, good[..40]);
+        await CallAsync(scenario, "two batches", topic, [.. good, .. good]);
+        await CallAsync(scenario, "no bytes", topic, []);
+        await CallAsync(scenario, "no largest timestamp", topic, Batches.With64(good, BatchHeader.MaxTimestampAt, -1));
+        await CallAsync(
             scenario, "a largest timestamp that is not the largest", topic,
             Batches.With64(good, BatchHeader.MaxTimestampAt, scenario.BaseMs));
-        await AskAsync(scenario, "timestamps before 1970", topic, Batches.With64(
+        await CallAsync(scenario, "timestamps before 1970", topic, Batches.With64(
             Batches.With64(good, BatchHeader.BaseTimestampAt, -1000), BatchHeader.MaxTimestampAt, -998));
-        await AskAsync(scenario, "a producer without a sequence", topic, Batches.With64(good, BatchHeader.ProducerIdAt, 4000));
+        await CallAsync(scenario, "a producer without a sequence", topic, Batches.With64(good, BatchHeader.ProducerIdAt, 4000));
         await FetchScenarios.ReadAsync(scenario, "what was taken", topic, 0);
-        await AskAsync(scenario, "gzip that is none", topic, Batches.With16(good, BatchHeader.AttributesAt, 1));
+        await CallAsync(scenario, "gzip that is none", topic, Batches.With16(good, BatchHeader.AttributesAt, 1));
     }
 
     /// <summary>Topics whose settings reject some batches.</summary>
@@ -83,37 +83,38 @@ internal static class ProduceScenarios
         string small = await scenario.Stage.TopicAsync("small", 1, ("max.message.bytes", "500"));
         string compacted = await scenario.Stage.TopicAsync("compacted", 1, ("cleanup.policy", "compact"));
         string punctual = await scenario.Stage.TopicAsync("punctual", 1, ("message.timestamp.before.max.ms", "60000"));
-        await AskAsync(scenario, "a batch that is larger than the topic takes", small, Batches.Of(scenario, 1, valueBytes: 600));
-        await AskAsync(scenario, "one that is not", small, Batches.Of(scenario, 1, valueBytes: 300));
-        await AskAsync(scenario, "a record without a key for a compacted topic", compacted, Batches.Of(scenario, 2, hasKeys: false));
-        await AskAsync(scenario, "with keys", compacted, Batches.Of(scenario, 2));
-        await AskAsync(scenario, "records that are too old for the topic", punctual, Batches.Of(scenario, 2));
+        await CallAsync(scenario, "a batch that is larger than the topic takes", small, Batches.Of(scenario, 1, valueBytes: 600));
+        await CallAsync(scenario, "one that is not", small, Batches.Of(scenario, 1, valueBytes: 300));
+        await CallAsync(scenario, "a record without a key for a compacted topic", compacted, Batches.Of(scenario, 2, hasKeys: false));
+        await CallAsync(scenario, "with keys", compacted, Batches.Of(scenario, 2));
+        await CallAsync(scenario, "records that are too old for the topic", punctual, Batches.Of(scenario, 2));
     }
 
     public static async Task IdempotentAsync(Scenario scenario)
     {
         string topic = await scenario.Stage.TopicAsync("orders");
         var init = new InitProducerIdRequest { TransactionTimeoutMs = 60_000 };
-        var first = await scenario.AskUntilAsync<InitProducerIdResponse>(
+        var first = await scenario.PollAsync<InitProducerIdResponse>(
             "a producer id", init, response => (KafkaError)response.ErrorCode != KafkaError.CoordinatorLoadInProgress);
-        var second = await scenario.AskAsync<InitProducerIdResponse>("another one", init);
-        await AskAsync(scenario, "the first batch", topic, Batches.OfProducer(scenario, first.ProducerId, 0, 0));
-        await AskAsync(scenario, "the second batch", topic, Batches.OfProducer(scenario, first.ProducerId, 0, 2));
-        await AskAsync(scenario, "the second batch again", topic, Batches.OfProducer(scenario, first.ProducerId, 0, 2));
-        await AskAsync(scenario, "the first batch again", topic, Batches.OfProducer(scenario, first.ProducerId, 0, 0));
-        await AskAsync(scenario, "a batch is missing", topic, Batches.OfProducer(scenario, first.ProducerId, 0, 8));
-        await AskAsync(scenario, "half of the second batch again", topic, Batches.OfProducer(scenario, first.ProducerId, 0, 3, records: 1));
-        await AskAsync(scenario, "the next epoch begins", topic, Batches.OfProducer(scenario, first.ProducerId, 1, 0));
-        await AskAsync(scenario, "the epoch before", topic, Batches.OfProducer(scenario, first.ProducerId, 0, 4));
-        await AskAsync(scenario, "the next epoch does not begin at 0", topic, Batches.OfProducer(scenario, first.ProducerId, 2, 6));
-        await AskAsync(scenario, "an unknown producer does not begin at 0", topic, Batches.OfProducer(scenario, second.ProducerId, 0, 7));
+        var second = await scenario.CallAsync<InitProducerIdResponse>("another one", init);
+        await CallAsync(scenario, "the first batch", topic, Batches.OfProducer(scenario, first.ProducerId, 0, 0));
+        await CallAsync(scenario, "the second batch", topic, Batches.OfProducer(scenario, first.ProducerId, 0, 2));
+        await CallAsync(scenario, "the second batch again", topic, Batches.OfProducer(scenario, first.ProducerId, 0, 2));
+        await CallAsync(scenario, "the first batch again", topic, Batches.OfProducer(scenario, first.ProducerId, 0, 0));
+        await CallAsync(scenario, "a batch is missing", topic, Batches.OfProducer(scenario, first.ProducerId, 0, 8));
+        await CallAsync(
+            scenario, "half of the second batch again", topic, Batches.OfProducer(scenario, first.ProducerId, 0, 3, records: 1));
+        await CallAsync(scenario, "the next epoch begins", topic, Batches.OfProducer(scenario, first.ProducerId, 1, 0));
+        await CallAsync(scenario, "the epoch before", topic, Batches.OfProducer(scenario, first.ProducerId, 0, 4));
+        await CallAsync(scenario, "the next epoch does not begin at 0", topic, Batches.OfProducer(scenario, first.ProducerId, 2, 6));
+        await CallAsync(scenario, "an unknown producer does not begin at 0", topic, Batches.OfProducer(scenario, second.ProducerId, 0, 7));
         await FetchScenarios.ReadAsync(scenario, "what was taken", topic, 0);
-        await scenario.AskAsync<InitProducerIdResponse>(
+        await scenario.CallAsync<InitProducerIdResponse>(
             "an empty transactional id", new InitProducerIdRequest { TransactionalId = "", TransactionTimeoutMs = 60_000 });
     }
 
-    public static async Task AskAsync(Scenario scenario, string what, string topic, byte[] batch, short acks = -1, int partition = 0) =>
-        await AskAsync(scenario, what, new ProduceRequest
+    public static async Task CallAsync(Scenario scenario, string what, string topic, byte[] batch, short acks = -1, int partition = 0) =>
+        await CallAsync(scenario, what, new ProduceRequest
         {
             Acks = acks,
             TimeoutMs = TimeoutMs,
@@ -128,6 +129,6 @@ internal static class ProduceScenarios
             ],
         });
 
-    private static Task AskAsync(Scenario scenario, string what, ProduceRequest request) =>
-        scenario.AskAsync<ProduceResponse>(what, request);
+    private static Task CallAsync(Scenario scenario, string what, ProduceRequest request) =>
+        scenario.CallAsync<ProduceResponse>(what, request);
 }

@@ -165,7 +165,7 @@ internal static class TransactionScenarios
         ];
         foreach ((string what, ListTransactionsRequest request) in lists)
         {
-            await scenario.AskAsync<ListTransactionsResponse>(what, request);
+            await scenario.CallAsync<ListTransactionsResponse>(what, request);
         }
 
         await AbortAsync(producer with { Epoch = -1 }, "an operator names an older epoch", topic);
@@ -196,7 +196,7 @@ internal static class TransactionScenarios
         {
             FetchRequest fetch = await FetchScenarios.OfAsync(scenario, topic, 0);
             fetch.IsolationLevel = isolation;
-            await scenario.AskAsync<FetchResponse>($"{what}, {level} records", fetch);
+            await scenario.CallAsync<FetchResponse>($"{what}, {level} records", fetch);
             foreach ((long timestamp, string where) in new[] { (-1, "end"), (scenario.BaseMs, "first record by time") })
             {
                 await ListOffsetAsync(scenario, $"{what}, the {level} {where}", topic, isolation, timestamp);
@@ -205,7 +205,7 @@ internal static class TransactionScenarios
     }
 
     private static Task ListOffsetAsync(Scenario scenario, string what, string topic, sbyte isolation, long timestamp) =>
-        scenario.AskAsync<ListOffsetsResponse>(what, new ListOffsetsRequest
+        scenario.CallAsync<ListOffsetsResponse>(what, new ListOffsetsRequest
         {
             ReplicaId = -1,
             IsolationLevel = isolation,
@@ -213,13 +213,13 @@ internal static class TransactionScenarios
         });
 
     private static Task DescribeProducersAsync(Scenario scenario, string what, string topic) =>
-        scenario.AskAsync<DescribeProducersResponse>(
+        scenario.CallAsync<DescribeProducersResponse>(
         what, new DescribeProducersRequest { Topics = [new() { Name = topic, PartitionIndexes = [0, 7] }] });
 
     private static async Task FetchOffsetAsync(Scenario scenario, string what, string group, string topic, bool isStable)
     {
         Guid id = await scenario.Stage.IdOfAsync(topic);
-        await scenario.AskAsync<OffsetFetchResponse>(what, new OffsetFetchRequest
+        await scenario.CallAsync<OffsetFetchResponse>(what, new OffsetFetchRequest
         {
             GroupId = group,
             RequireStable = isStable,
@@ -229,7 +229,7 @@ internal static class TransactionScenarios
     }
 
     private static Task AbortAsync(TransactionalProducer producer, string what, string topic) =>
-        producer.Scenario.AskAsync<WriteTxnMarkersResponse>(
+        producer.Scenario.CallAsync<WriteTxnMarkersResponse>(
         what,
         new WriteTxnMarkersRequest
         {

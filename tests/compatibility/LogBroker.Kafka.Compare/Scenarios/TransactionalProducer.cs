@@ -16,11 +16,11 @@ internal sealed record TransactionalProducer(Scenario Scenario, string Id)
     {
         var request = new InitProducerIdRequest { TransactionalId = Id, TransactionTimeoutMs = timeoutMs };
         (request.ProducerId, request.ProducerEpoch) = isSameProducer ? (ProducerId, Epoch) : (-1, (short)-1);
-        var response = await Scenario.AskAgainAsync<InitProducerIdResponse>(what, request, r => MayPass(r.ErrorCode));
+        var response = await Scenario.RetryAsync<InitProducerIdResponse>(what, request, r => MayPass(r.ErrorCode));
         (ProducerId, Epoch) = response.ErrorCode == 0 ? (response.ProducerId, response.ProducerEpoch) : (ProducerId, Epoch);
     }
 
-    public Task AddAsync(string what, string topic, params int[] partitions) => Scenario.AskAgainAsync<AddPartitionsToTxnResponse>(
+    public Task AddAsync(string what, string topic, params int[] partitions) => Scenario.RetryAsync<AddPartitionsToTxnResponse>(
         what,
         new AddPartitionsToTxnRequest
         {
@@ -31,7 +31,7 @@ internal sealed record TransactionalProducer(Scenario Scenario, string Id)
         },
         r => r.Results.SelectMany(t => t.ResultsByPartition).Any(p => MayPass(p.PartitionErrorCode)));
 
-    public Task AddGroupAsync(string what, string group) => Scenario.AskAgainAsync<AddOffsetsToTxnResponse>(
+    public Task AddGroupAsync(string what, string group) => Scenario.RetryAsync<AddOffsetsToTxnResponse>(
         what,
         new AddOffsetsToTxnRequest { TransactionalId = Id, ProducerId = ProducerId, ProducerEpoch = Epoch, GroupId = group },
         r => MayPass(r.ErrorCode));
@@ -41,7 +41,7 @@ internal sealed record TransactionalProducer(Scenario Scenario, string Id)
         byte[] batch = Batches.OfProducer(Scenario, ProducerId, Epoch, sequence);
         BatchHeader.StampTransactional(batch, isTransactional);
         Guid topicId = await Scenario.Stage.IdOfAsync(topic);
-        await Scenario.AskAsync<ProduceResponse>(what, new ProduceRequest
+        await Scenario.CallAsync<ProduceResponse>(what, new ProduceRequest
         {
             TransactionalId = namesId ? Id : null,
             Acks = acks,
@@ -52,7 +52,7 @@ internal sealed record TransactionalProducer(Scenario Scenario, string Id)
 
     public Task CommitOffsetAsync(
         string what, string group, string topic, long offset, string member = "", int generation = -1, string? instanceId = null) =>
-        Scenario.AskAgainAsync<TxnOffsetCommitResponse>(
+        Scenario.RetryAsync<TxnOffsetCommitResponse>(
             what,
             new TxnOffsetCommitRequest
             {
@@ -70,7 +70,7 @@ internal sealed record TransactionalProducer(Scenario Scenario, string Id)
     /// <summary>Ends the transaction, and waits until its markers are written.</summary>
     public async Task EndAsync(string what, bool commits)
     {
-        var response = await Scenario.AskAgainAsync<EndTxnResponse>(
+        var response = await Scenario.RetryAsync<EndTxnResponse>(
             what,
             new EndTxnRequest { TransactionalId = Id, ProducerId = ProducerId, ProducerEpoch = Epoch, Committed = commits },
             r => MayPass(r.ErrorCode));
@@ -82,7 +82,7 @@ internal sealed record TransactionalProducer(Scenario Scenario, string Id)
     }
 
     public Task DescribeAsync(string what) =>
-        Scenario.AskAsync<DescribeTransactionsResponse>(what, new DescribeTransactionsRequest { TransactionalIds = [Id] });
+        Scenario.CallAsync<DescribeTransactionsResponse>(what, new DescribeTransactionsRequest { TransactionalIds = [Id] });
 
     private static bool MayPass(short code) => (KafkaError)code
         is KafkaError.ConcurrentTransactions or KafkaError.CoordinatorLoadInProgress or KafkaError.CoordinatorNotAvailable

@@ -11,7 +11,7 @@ internal static class UnusualBatchScenarios
     {
         string topic = await scenario.Stage.TopicAsync("orders");
         byte[] good = Of(scenario, 3);
-        Task Send(string what, byte[] batch) => ProduceScenarios.AskAsync(scenario, what, topic, batch);
+        Task Send(string what, byte[] batch) => ProduceScenarios.CallAsync(scenario, what, topic, batch);
 
         await Send("epoch and sequence without a producer id", OfProducer(scenario, -1, 0, 0));
         await Send("producer id -2", OfProducer(scenario, -2, 0, 0));
@@ -25,7 +25,7 @@ internal static class UnusualBatchScenarios
         await Send("a producer id without an epoch", OfProducer(scenario, 4000, -1, 0));
 
         string punctual = await scenario.Stage.TopicAsync("punctual", 1, ("message.timestamp.before.max.ms", "60000"));
-        await ProduceScenarios.AskAsync(scenario, "no timestamp, where old records are refused", punctual, With64(
+        await ProduceScenarios.CallAsync(scenario, "no timestamp, where old records are refused", punctual, With64(
             With64(Of(scenario, 1), BatchHeader.BaseTimestampAt, -1), BatchHeader.MaxTimestampAt, -1));
     }
 
@@ -36,7 +36,7 @@ internal static class UnusualBatchScenarios
             string codec = isCompressed ? "gzip" : "plain";
             string topic = await scenario.Stage.TopicAsync(codec);
             Task Send(string what, int count, byte[] records) =>
-                ProduceScenarios.AskAsync(scenario, $"{codec}, {what}", topic, Around(scenario, records, count, isCompressed));
+                ProduceScenarios.CallAsync(scenario, $"{codec}, {what}", topic, Around(scenario, records, count, isCompressed));
 
             await Send("all offset deltas 0", 3, [.. Record(0), .. Record(0), .. Record(0)]);
             await Send("offset deltas with gaps", 3, [.. Record(1), .. Record(5), .. Record(9)]);

@@ -30,7 +30,7 @@ internal static class UnusualGroupScenarios
         {
             var request = ConsumerGroupScenarios.Join(scenario, scenario.Name($"readers-{groups++}"), topic, "member");
             change(request);
-            var response = await scenario.AskAsync<ConsumerGroupHeartbeatResponse>(what, request);
+            var response = await scenario.CallAsync<ConsumerGroupHeartbeatResponse>(what, request);
 
             // Compares only whether it is accepted, because the rest depends on the assignor's timing.
             (response.Assignment, response.MemberEpoch, response.HeartbeatIntervalMs) = (null, 0, 0);

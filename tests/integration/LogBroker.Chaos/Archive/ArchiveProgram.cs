@@ -8,7 +8,7 @@ internal static class ArchiveProgram
 {
     public const string Url = $"s3://{MinioServer.Bucket}/chaos";
 
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    public static readonly TimeSpan Deadline = TimeSpan.FromSeconds(90);
 
     private const string Usage = """
         Three nodes write ten times their local retention to MinIO, while nodes and MinIO are killed. The SDK and Confluent.Kafka must
@@ -49,7 +49,7 @@ internal static class ArchiveProgram
     }
 
     public static LogBrokerClient Connect(ChaosCluster cluster) =>
-        new(new LogBrokerClientOptions { Servers = cluster.Servers, RequestTimeout = Patience, ConnectTimeout = Patience });
+        new(new LogBrokerClientOptions { Servers = cluster.Servers, RequestTimeout = Deadline, ConnectTimeout = Deadline });
 
     /// <summary>Ends the run unless a condition holds.</summary>
     public static void Require(bool holds, string violation)
@@ -66,7 +66,7 @@ internal static class ArchiveProgram
         ArchiveStatus? status = null;
         await Wait.UntilAsync(
             async () => holds(status = await client.Archive.GetStatusAsync()),
-            Patience,
+            Deadline,
             () => $"{what}:\n{string.Join('\n', status!.Nodes)}\n{string.Join('\n', status.Partitions)}");
         return status!;
     }

@@ -40,7 +40,7 @@ internal sealed class ArchiveReads(ChaosCluster cluster, LogBrokerClient client)
                 long expected = records.First(r => r.TimestampMs >= time).Offset;
                 ListedOffset sdk = (await client.ListOffsetsAsync(Topic, Position.AtTimestampMs(time), [partition]))[0];
                 var wanted = new TopicPartitionTimestamp(Topic, partition, new Timestamp(time, TimestampType.CreateTime));
-                long kafka = consumer.OffsetsForTimes([wanted], ArchiveProgram.Patience)[0].Offset.Value;
+                long kafka = consumer.OffsetsForTimes([wanted], ArchiveProgram.Deadline)[0].Offset.Value;
                 ArchiveProgram.Require(
                     sdk.Offset == kafka && (kafka == expected || (kafka < expected && IsMarkerAtOrAfter(time, sdk, records))),
                     $"time {time} is at offset {expected} of partition {partition}, but the SDK got {sdk} and Confluent.Kafka {kafka}");
@@ -78,7 +78,7 @@ internal sealed class ArchiveReads(ChaosCluster cluster, LogBrokerClient client)
         var records = new List<ArchivedRecord>();
         for (var ended = new HashSet<int>(); ended.Count < Partitions;)
         {
-            ConsumeResult<Ignore, byte[]> next = consumer.Consume(ArchiveProgram.Patience)
+            ConsumeResult<Ignore, byte[]> next = consumer.Consume(ArchiveProgram.Deadline)
                 ?? throw new TimeoutException($"Confluent.Kafka got nothing more after {records.Count} records");
             if (next.IsPartitionEOF)
             {

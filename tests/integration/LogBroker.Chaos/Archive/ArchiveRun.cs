@@ -77,7 +77,7 @@ internal sealed class ArchiveRun(ChaosCluster cluster, MinioServer minio, int se
 
     private async Task ProduceAsync(LogBrokerClient client, CancellationToken end)
     {
-        await using Producer producer = client.CreateProducer(new ProducerOptions { DeliveryTimeout = 2 * Patience });
+        await using Producer producer = client.CreateProducer(new ProducerOptions { DeliveryTimeout = 2 * Deadline });
         while (!end.IsCancellationRequested)
         {
             await Task.WhenAll(NextIds().Select(async id =>
@@ -95,8 +95,8 @@ internal sealed class ArchiveRun(ChaosCluster cluster, MinioServer minio, int se
         await using TransactionalProducer producer = client.CreateTransactionalProducer(new TransactionOptions
         {
             TransactionalId = "chaos",
-            Timeout = 3 * Patience,
-            Producer = new ProducerOptions { DeliveryTimeout = 2 * Patience },
+            Timeout = 3 * Deadline,
+            Producer = new ProducerOptions { DeliveryTimeout = 2 * Deadline },
         });
         for (int number = 0; !end.IsCancellationRequested; number++)
         {
@@ -140,13 +140,13 @@ internal sealed class ArchiveRun(ChaosCluster cluster, MinioServer minio, int se
 
             // Producers must not notice that the store is down.
             int steps = Steps + (killsStore ? 40 : 0);
-            await Wait.UntilAsync(() => Steps >= steps, Patience);
+            await Wait.UntilAsync(() => Steps >= steps, Deadline);
             await Wait.ForAsync(TimeSpan.FromMilliseconds(random.Next(1_000)), stop);
             await Task.WhenAll([.. victims.Select(cluster.StartAsync), killsStore ? minio.StartAsync() : Task.CompletedTask]);
             Require(cluster.UnexpectedEnds.Count == 0, string.Join('\n', cluster.UnexpectedEnds));
         }
 
-        await Wait.UntilAsync(() => Steps >= StepsMin, Patience);
+        await Wait.UntilAsync(() => Steps >= StepsMin, Deadline);
     }
 
     private async Task WaitForUploadsAsync(LogBrokerClient client)

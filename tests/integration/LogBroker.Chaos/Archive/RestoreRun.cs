@@ -128,7 +128,7 @@ internal sealed class RestoreRun(ChaosCluster cluster, MinioServer minio)
     private async Task RunCliAsync(params string[] words)
     {
         (int code, string output, string error) =
-            await Shell.TryRunAsync(Programs.Cli, Patience, [.. words, "--servers", cluster.Servers, "--timeout", "80s", "-o", "table"]);
+            await Shell.TryRunAsync(Programs.Cli, Deadline, [.. words, "--servers", cluster.Servers, "--timeout", "80s", "-o", "table"]);
         Console.Error.Write(output + error);
         Require(code == 0, $"logbroker {string.Join(' ', words)} ended with {code}");
     }

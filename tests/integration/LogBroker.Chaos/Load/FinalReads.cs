@@ -9,10 +9,10 @@ internal sealed class FinalReads(LoadContext context)
     private const int FetchBytesMax = 4 << 20;
     private const int AgainMax = 3;
     private static readonly TimeSpan CallTime = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan AnswerTime = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan ResponseTime = TimeSpan.FromSeconds(60);
 
     private readonly SyncProbe _probe = new(context);
-    private readonly HashSet<int> _silent = [];
+    private readonly HashSet<int> _unreachable = [];
     private readonly Dictionary<int, NodeClient> _clients =
         context.Cluster.Nodes.ToDictionary(node => node.Id, node => new NodeClient(context.Cluster.Network.ClientAddress(node.Id)));
 
@@ -94,12 +94,12 @@ internal sealed class FinalReads(LoadContext context)
                 var wanted = new FetchPartition { Topic = context.Topic, Partition = partition, Offset = next, MaxBytes = FetchBytesMax };
                 var response = await NodeClient.AnswerAsync(
                     () => client.FetchHereAsync([wanted], CallTime, bytesMax: FetchBytesMax),
-                    _silent.Contains(node) ? TimeSpan.Zero : AnswerTime);
+                    _unreachable.Contains(node) ? TimeSpan.Zero : ResponseTime);
                 fetched = response.Partitions.Single();
             }
             catch (TimeoutException e)
             {
-                _silent.Add(node); // one such wait is enough
+                _unreachable.Add(node); // one such wait is enough
                 context.AddProblem($"node {node} could not be read in the end: {e.Message}");
                 return null;
             }

@@ -19,7 +19,7 @@ internal sealed class LeaderWatch(LoadContext context)
     public int EpochOf(int partition) => _latest.GetValueOrDefault(partition).Epoch;
 
     /// <summary>Waits until a leader was observed for each partition. Only then does the next leader count as a change.</summary>
-    public Task AllHeardAsync(TimeSpan deadline) =>
+    public Task AllKnownAsync(TimeSpan deadline) =>
         Wait.UntilAsync(() => _latest.Count == context.PartitionsCount, deadline, () => "each partition has had a leader");
 
     /// <summary>Polls until stopped, including nodes that join later.</summary>

@@ -48,26 +48,26 @@ internal sealed class NodeClient : IAsyncDisposable
 
     /// <summary>Retries an idempotent request until any response arrives. On a busy machine even connecting can time out.</summary>
     /// <exception cref="TimeoutException">No response arrived in time.</exception>
-    public static async Task<T> AnswerAsync<T>(Func<Task<T>> ask, TimeSpan deadline)
+    public static async Task<T> AnswerAsync<T>(Func<Task<T>> request, TimeSpan deadline)
     {
         T? response = default;
-        string said = "nothing";
+        string lastError = "nothing";
         await Wait.UntilAsync(
             async () =>
             {
                 try
                 {
-                    response = await ask();
+                    response = await request();
                     return true;
                 }
                 catch (RpcException e)
                 {
-                    said = $"{e.Status}";
+                    lastError = $"{e.Status}";
                     return false;
                 }
             },
             deadline,
-            () => $"there is an answer, but {said}");
+            () => $"there is an answer, but {lastError}");
         return response!;
     }
 

@@ -57,15 +57,15 @@ internal sealed class ReplicaReader(LoadContext context, int node)
             throw;
         }
 
-        var told = new List<PlacedRecord>();
+        var watermarks = new List<PlacedRecord>();
         var records = new List<PlacedRecord>();
         foreach (var fetched in response.Partitions.Where(fetched => fetched.Error is null))
         {
-            told.Add(new PlacedRecord(fetched.Partition, fetched.HighWatermark, RecordValue.Unreadable));
+            watermarks.Add(new PlacedRecord(fetched.Partition, fetched.HighWatermark, RecordValue.Unreadable));
             AddRecords(fetched, _next[fetched.Partition], records);
         }
 
-        context.Recorder.Mark(process, OpAction.Watermark, [.. told]);
+        context.Recorder.Mark(process, OpAction.Watermark, [.. watermarks]);
         context.Recorder.Complete(invocation, OpType.Ok, [.. records]);
         foreach (var record in records)
         {

@@ -9,7 +9,7 @@ namespace LogBroker.Chaos;
 /// </summary>
 internal sealed class ClusterOperator(LoadContext context, MembershipTally tally) : IAsyncDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    public static readonly TimeSpan Deadline = TimeSpan.FromSeconds(90);
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
@@ -17,10 +17,10 @@ internal sealed class ClusterOperator(LoadContext context, MembershipTally tally
 
     /// <summary>Retries a call until it succeeds, because one node is down most of the time.</summary>
     /// <exception cref="TimeoutException">The call kept failing.</exception>
-    public async Task<T> AskAsync<T>(string what, Func<ClusterAdmin, Task<T>> call)
+    public async Task<T> CallAsync<T>(string what, Func<ClusterAdmin, Task<T>> call)
     {
         T? response = default;
-        string said = "";
+        string lastError = "";
         await Wait.UntilAsync(
             async () =>
             {
@@ -31,19 +31,19 @@ internal sealed class ClusterOperator(LoadContext context, MembershipTally tally
                 }
                 catch (LogBrokerException e)
                 {
-                    said = $"{e.Reason}: {e.Message}";
-                    tally.Hear($"refused, {said}");
+                    lastError = $"{e.Reason}: {e.Message}";
+                    tally.CountReason($"refused, {lastError}");
                     await Wait.ForAsync(Pause);
                     return false;
                 }
             },
-            Patience,
-            () => $"the cluster takes \"{what}\"; it says {said}");
+            Deadline,
+            () => $"the cluster takes \"{what}\"; it says {lastError}");
         return response!;
     }
 
-    /// <inheritdoc cref="AskAsync"/>
-    public Task OrderAsync(string what, Func<ClusterAdmin, Task> call) => AskAsync(what, async admin =>
+    /// <inheritdoc cref="CallAsync"/>
+    public Task OrderAsync(string what, Func<ClusterAdmin, Task> call) => CallAsync(what, async admin =>
     {
         await call(admin);
         return true;
@@ -60,10 +60,10 @@ internal sealed class ClusterOperator(LoadContext context, MembershipTally tally
         return Wait.UntilAsync(
             async () =>
             {
-                report = await AskAsync("list the moves", admin => admin.ListMovesAsync());
+                report = await CallAsync("list the moves", admin => admin.ListMovesAsync());
                 foreach (var move in report.Moves.Where(move => !move.HasEnded))
                 {
-                    tally.Hear($"{move.State}: {move.Reason}");
+                    tally.CountReason($"{move.State}: {move.Reason}");
                     if (string.IsNullOrWhiteSpace(move.Reason))
                     {
                         context.AddProblem($"a move has not ended and says no reason: {Describe(move)}");
@@ -78,7 +78,7 @@ internal sealed class ClusterOperator(LoadContext context, MembershipTally tally
                 await Wait.ForAsync(Pause);
                 return context.Cluster.UnexpectedEnds is [var end, ..] ? throw new InvalidOperationException(end) : false;
             },
-            Patience,
+            Deadline,
             () => $"{what}; to be removed: [{string.Join(',', report!.RemovingNodeIds)}], from the controller: {report.IsFromController}"
                 + string.Concat(report.Moves.Where(move => !move.HasEnded).Take(10).Select(move => $"\n  {Describe(move)}")));
     }
@@ -88,8 +88,8 @@ internal sealed class ClusterOperator(LoadContext context, MembershipTally tally
     {
         Placement? placement = null;
         await Wait.UntilAsync(
-            async () => (placement = await AskAsync("list the partitions", OfControllerAsync)) is not null,
-            Patience,
+            async () => (placement = await CallAsync("list the partitions", OfControllerAsync)) is not null,
+            Deadline,
             () => "a node says that it is the controller");
         return placement!;
     }

@@ -32,7 +32,7 @@ internal static class MembershipReport
 
         Line($"| verdict | **{(outcome.IsValid ? "nothing lost, nothing wrong, every move ended" : "failed")}** |");
         Table("what was done", tally.Changes);
-        Table("what unfinished moves and refused calls said", tally.Said);
+        Table("what unfinished moves and refused calls said", tally.Reasons);
         Line($"");
         Line($"```");
         Line(outcome.ToString().TrimEnd());

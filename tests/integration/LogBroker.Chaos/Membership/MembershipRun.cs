@@ -25,9 +25,9 @@ internal sealed class MembershipRun
     {
         (_scenario, _operator, _tally, _progress) = (scenario, op, tally, progress);
         _random = new Random(scenario.Settings.Seed);
-        var faults = new OneNodeFaults(scenario.Load, op, tally, new Random(_random.Next()), Note);
-        var nodes = new NodeChanges(scenario.Load, op, faults, tally, _random, Note);
-        var partitions = new PartitionChanges(scenario.Load, op, faults, tally, _random, Note);
+        var faults = new OneNodeFaults(scenario.Load, op, tally, new Random(_random.Next()), Log);
+        var nodes = new NodeChanges(scenario.Load, op, faults, tally, _random, Log);
+        var partitions = new PartitionChanges(scenario.Load, op, faults, tally, _random, Log);
         var add = new Change("a node is added", nodes.AddAsync, MembershipTally.Added, NodesMax: NodesMax - 1);
         _removal = new Change("a node is removed", nodes.RemoveAsync, MembershipTally.Removed, NodesMin + 1);
         _kinds =
@@ -72,9 +72,9 @@ internal sealed class MembershipRun
         var watching = Task.Run(() => leaders.RunAsync(stop.Token), CancellationToken.None);
         try
         {
-            await leaders.AllHeardAsync(ClusterOperator.Patience);
+            await leaders.AllKnownAsync(ClusterOperator.Deadline);
             await ChangeAsync(cancellation);
-            Note($"{_scenario.Load.Acked} records acknowledged; the cluster settles, and all replicas are read");
+            Log($"{_scenario.Load.Acked} records acknowledged; the cluster settles, and all replicas are read");
             var placement = await new SettledCluster(_scenario.Load, _operator).WaitAsync();
             _scenario.Load.Placement = [.. Enumerable.Range(0, _scenario.Settings.Partitions).Select(placement.Of)];
         }
@@ -104,7 +104,7 @@ internal sealed class MembershipRun
         {
             cancellation.ThrowIfCancellationRequested();
             var change = Next(isOvertime: overtime > 0);
-            Note($"--- {change.Name}");
+            Log($"--- {change.Name}");
             await change.MakeAsync();
             _tally.CountChange(change.Name);
             var after = await _operator.PlacementAsync();
@@ -143,7 +143,7 @@ internal sealed class MembershipRun
     private Task ServiceAsync()
     {
         long goal = _scenario.Load.Acked + (2 * _scenario.Settings.Partitions);
-        return Wait.UntilAsync(() => _scenario.Load.Acked >= goal, ClusterOperator.Patience, () => "records are acknowledged again");
+        return Wait.UntilAsync(() => _scenario.Load.Acked >= goal, ClusterOperator.Deadline, () => "records are acknowledged again");
     }
 
     // The new member must start at the committed offsets, wherever their partition has moved.
@@ -153,7 +153,7 @@ internal sealed class MembershipRun
         _scenario.AddMember();
     }
 
-    private void Note(string what)
+    private void Log(string what)
     {
         _scenario.Load.Recorder.Mark(OpAction.Fault, what);
         _progress.WriteLine($"{DateTime.UtcNow:HH:mm:ss.fff} {what}");

@@ -24,7 +24,7 @@ internal sealed partial class MembershipTally
     public SortedDictionary<string, int> Changes { get; } = [];
 
     /// <summary>Counts of the reasons given for pending reassignments and rejected calls, with numbers stripped.</summary>
-    public SortedDictionary<string, int> Said { get; } = [];
+    public SortedDictionary<string, int> Reasons { get; } = [];
 
     /// <summary>The required events that never occurred. A run that lacks any is inconclusive.</summary>
     public string[] Lacking
@@ -42,7 +42,7 @@ internal sealed partial class MembershipTally
 
     public void CountChange(string name) => Add(Changes, name, 1);
 
-    public void Hear(string sentence) => Add(Said, Numbers().Replace(sentence, "N"), 1);
+    public void CountReason(string sentence) => Add(Reasons, Numbers().Replace(sentence, "N"), 1);
 
     private void Add(IDictionary<string, int> table, string key, int times)
     {

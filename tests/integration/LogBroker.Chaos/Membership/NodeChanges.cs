@@ -66,9 +66,9 @@ internal sealed class NodeChanges(
         await OrderAsync($"add-node {id} {address}", admin => admin.AddNodeAsync(id, address));
         await Cluster.JoinAsync(id, through);
         await Wait.UntilAsync(
-            () => op.AskAsync("list the nodes", async admin =>
+            () => op.CallAsync("list the nodes", async admin =>
                 (await admin.ListNodesAsync()).Nodes.Any(node => node.NodeId == id && node.Address.Length > 0)),
-            ClusterOperator.Patience,
+            ClusterOperator.Deadline,
             () => $"node {id} has registered");
         return id;
     }

@@ -54,7 +54,7 @@ internal sealed class OneNodeFaults(LoadContext context, ClusterOperator op, Mem
         await Cluster.Network.IsolateAsync(node);
         try
         {
-            await Wait.UntilAsync(() => IsAloneAsync(node), ClusterOperator.Patience, () => $"node {node} hears nobody");
+            await Wait.UntilAsync(() => IsAloneAsync(node), ClusterOperator.Deadline, () => $"node {node} hears nobody");
             await Wait.ForAsync(hold);
             tally.Count(MembershipTally.Cuts);
         }
@@ -65,7 +65,7 @@ internal sealed class OneNodeFaults(LoadContext context, ClusterOperator op, Mem
         }
     }
 
-    private Task<bool> IsAloneAsync(int node) => op.AskAsync($"list the nodes at node {node}", async admin =>
+    private Task<bool> IsAloneAsync(int node) => op.CallAsync($"list the nodes at node {node}", async admin =>
         !Cluster.Node(node).IsUp
         || (await admin.ListNodesAsync(Cluster.Network.ClientAddress(node))).Nodes
             .All(other => other.NodeId == node || other.State != NodeState.Heard));

@@ -18,7 +18,7 @@ internal sealed class PartitionChanges(
     /// <summary>Reassigns some partitions. Half of the time a second target assignment is set before the first completes.</summary>
     public async Task MoveAsync()
     {
-        WantedNodes[] first = Wishes(() => Replicas);
+        WantedNodes[] first = RandomTargets(() => Replicas);
         WantedNodes[] second = random.Next(2) == 0 ? [] : [.. first.Select(target => target with { NodeIds = Choose(Replicas) })];
         var pause = TimeSpan.FromMilliseconds(random.Next(1000));
         await faults.DuringAsync(async () =>
@@ -36,7 +36,7 @@ internal sealed class PartitionChanges(
     /// <summary>Changes the replication factor of some partitions to between 1 and the node count, then back to 3.</summary>
     public async Task ResizeAsync()
     {
-        WantedNodes[] resized = Wishes(() => random.Next(1, Cluster.Nodes.Count + 1));
+        WantedNodes[] resized = RandomTargets(() => random.Next(1, Cluster.Nodes.Count + 1));
         await faults.DuringAsync(() => ReassignAsync(resized));
         await EndsOnAsync(resized);
         WantedNodes[] back = [.. resized.Select(target => target with { NodeIds = Choose(Replicas) })];
@@ -47,7 +47,7 @@ internal sealed class PartitionChanges(
     /// <summary>Carries out the plan that the cluster proposes.</summary>
     public async Task EvenOutAsync()
     {
-        WantedNodes[] planned = [.. (await op.AskAsync("reassign", admin => admin.PlanMovesAsync())).Wanted];
+        WantedNodes[] planned = [.. (await op.CallAsync("reassign", admin => admin.PlanMovesAsync())).Wanted];
         await faults.DuringAsync(() => ReassignAsync(planned));
         await EndsOnAsync(planned);
     }
@@ -108,15 +108,15 @@ internal sealed class PartitionChanges(
     {
         string command = $"cancel-moves of {target.Topic}/{target.Partition}";
         note(command);
-        var plan = await op.AskAsync(command, admin => admin.CancelMovesAsync([new TopicPartition(target.Topic, target.Partition)]));
+        var plan = await op.CallAsync(command, admin => admin.CancelMovesAsync([new TopicPartition(target.Topic, target.Partition)]));
         return plan.Moves.Count == 0 ? null : target with { NodeIds = before.Of(target.Partition) };
     }
 
-    private Task ReassignAsync(WantedNodes[] wishes)
+    private Task ReassignAsync(WantedNodes[] targets)
     {
-        string command = $"reassign {string.Join("; ", wishes.Take(context.PartitionsCount).Select(Describe))} ({wishes.Length} in all)";
+        string command = $"reassign {string.Join("; ", targets.Take(context.PartitionsCount).Select(Describe))} ({targets.Length} in all)";
         note(command);
-        return op.OrderAsync(command, admin => admin.ReassignAsync(wishes));
+        return op.OrderAsync(command, admin => admin.ReassignAsync(targets));
     }
 
     private Task ThrottleAsync(int bytesPerSecond)
@@ -125,11 +125,11 @@ internal sealed class PartitionChanges(
         return op.OrderAsync("throttle", admin => admin.ThrottleMovesAsync(bytesPerSecond));
     }
 
-    private async Task EndsOnAsync(WantedNodes[] wishes)
+    private async Task EndsOnAsync(WantedNodes[] targets)
     {
         await op.RestAsync();
         var after = await op.PlacementAsync();
-        foreach (var target in wishes)
+        foreach (var target in targets)
         {
             if (after.Partitions[new TopicPartition(target.Topic, target.Partition)] is var nodes && !nodes.SequenceEqual(target.NodeIds))
             {
@@ -138,7 +138,7 @@ internal sealed class PartitionChanges(
         }
     }
 
-    private WantedNodes[] Wishes(Func<int> replicas) =>
+    private WantedNodes[] RandomTargets(Func<int> replicas) =>
     [
         .. Shuffled(Enumerable.Range(0, context.PartitionsCount))
             .Take(random.Next(2, context.PartitionsCount + 1))

@@ -15,8 +15,8 @@ internal sealed class SettledCluster(LoadContext context, ClusterOperator op)
         var placement = await op.PlacementAsync();
         string[] wrong = [];
         await Wait.UntilAsync(
-            async () => (wrong = await op.AskAsync("list the partitions", admin => WrongAsync(admin, placement))).Length == 0,
-            ClusterOperator.Patience,
+            async () => (wrong = await op.CallAsync("list the partitions", admin => WrongAsync(admin, placement))).Length == 0,
+            ClusterOperator.Deadline,
             () => $"the cluster has settled; {string.Join("; ", wrong.Take(10))}");
         return placement;
     }

@@ -167,7 +167,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
         }
 
         // SIGSTOP reaches the threads one by one. Wait for all, so that a late write is in every snapshot or in none.
-        await Wait.UntilAsync(() => ids.All(id => Node(id).Process!.StandsStill), StartTime, () => "the nodes stand still");
+        await Wait.UntilAsync(() => ids.All(id => Node(id).Process!.IsFullyStopped), StartTime, () => "the nodes stand still");
         await Disks.FreezeAsync(ids);
         foreach (int id in ids)
         {

@@ -44,7 +44,7 @@ internal sealed class NodeProcess : IAsyncDisposable
     public bool HasEnded => _process.HasExited;
 
     /// <summary>True when each of its threads has stopped, or it has ended.</summary>
-    public bool StandsStill => HasEnded || Directory.GetDirectories($"/proc/{Id}/task").All(IsStopped);
+    public bool IsFullyStopped => HasEnded || Directory.GetDirectories($"/proc/{Id}/task").All(IsStopped);
 
     public int ExitCode => _process.ExitCode;
 

@@ -14,7 +14,7 @@ internal sealed class QueueRun(ChaosCluster cluster, LogBrokerClient client, Job
 
     private const int Partitions = 3;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(90);
 
     private int _produced;
     private int _nodeKills;
@@ -26,7 +26,7 @@ internal sealed class QueueRun(ChaosCluster cluster, LogBrokerClient client, Job
         await using var stage = await ChaosEnvironment.StartAsync(
             new ScenarioSettings { Network = new DirectNetwork(servesKafka: true), Directory = directory });
         await using var client = new LogBrokerClient(
-            new LogBrokerClientOptions { Servers = stage.Cluster.Servers, RequestTimeout = Patience });
+            new LogBrokerClientOptions { Servers = stage.Cluster.Servers, RequestTimeout = Deadline });
         await using var workers = new JobWorkers(stage);
         var run = new QueueRun(stage.Cluster, client, workers, seed);
         await run.CreateQueueAsync(stop);
@@ -34,7 +34,7 @@ internal sealed class QueueRun(ChaosCluster cluster, LogBrokerClient client, Job
         Task producing = run.ProduceAsync(faultsEnded.Token);
         try
         {
-            await workers.StartAsync(Patience).WaitAsync(stop);
+            await workers.StartAsync(Deadline).WaitAsync(stop);
             await run.KillAsync(time, stop);
         }
         finally
@@ -61,7 +61,7 @@ internal sealed class QueueRun(ChaosCluster cluster, LogBrokerClient client, Job
     public async Task ProduceAsync(CancellationToken end)
     {
         var random = new Random(seed);
-        await using Producer producer = client.CreateProducer(new ProducerOptions { DeliveryTimeout = 2 * Patience });
+        await using Producer producer = client.CreateProducer(new ProducerOptions { DeliveryTimeout = 2 * Deadline });
         while (!end.IsCancellationRequested)
         {
             JobKind kind = random.Next(1_000) switch
@@ -108,7 +108,7 @@ internal sealed class QueueRun(ChaosCluster cluster, LogBrokerClient client, Job
                 return before.Index().All(partition => workers.AcknowledgedIn(partition.Index) >= partition.Item + 30);
             }
 
-            await Wait.UntilAsync(AllPartitionsAcknowledge, Patience).WaitAsync(stop);
+            await Wait.UntilAsync(AllPartitionsAcknowledge, Deadline).WaitAsync(stop);
         }
     }
 
@@ -131,7 +131,7 @@ internal sealed class QueueRun(ChaosCluster cluster, LogBrokerClient client, Job
             return queue is { IsComplete: true, Total.Unfinished: 0 } && queue.Partitions.Sum(p => p.End) >= _produced;
         }
 
-        await Wait.UntilAsync(IsDrainedAsync, Patience, () => $"the queue is empty:\n{string.Join('\n', queue!.Partitions)}");
+        await Wait.UntilAsync(IsDrainedAsync, Deadline, () => $"the queue is empty:\n{string.Join('\n', queue!.Partitions)}");
         await workers.DisposeAsync();
         return queue!.Total;
     }

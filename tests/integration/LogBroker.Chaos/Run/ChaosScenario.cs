@@ -58,7 +58,7 @@ internal sealed class ChaosScenario : IAsyncDisposable
             await scenario.Load.MakeTopicAsync(settings.SegmentBytes, LeaderTime);
             scenario.BeginLoad();
             await scenario.ProgressAsync(10 * settings.Partitions);
-            await scenario.Leaders.AllHeardAsync(LeaderTime);
+            await scenario.Leaders.AllKnownAsync(LeaderTime);
             return scenario;
         }
         catch (Exception e)

@@ -7,7 +7,7 @@ namespace LogBroker.Chaos;
 /// <summary>Kills and freezes nodes under two instances of <see cref="OrderService"/>, restarts those, and checks the history.</summary>
 internal sealed class ServiceRun(ChaosCluster cluster, LogBrokerClient client, LoadBalancer balancer, CancellationToken stop)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(90);
 
     /// <summary>Longer than a connection's ping and its timeout.</summary>
     private static readonly TimeSpan FreezeTime = TimeSpan.FromSeconds(25);
@@ -18,7 +18,7 @@ internal sealed class ServiceRun(ChaosCluster cluster, LogBrokerClient client, L
     {
         await using var stage = await ChaosEnvironment.StartAsync(new ScenarioSettings { Network = new DirectNetwork(servesKafka: false) });
         await using var client = new LogBrokerClient(
-            new LogBrokerClientOptions { Servers = stage.Cluster.Servers, RequestTimeout = Patience });
+            new LogBrokerClientOptions { Servers = stage.Cluster.Servers, RequestTimeout = Deadline });
         await client.Topics.EnsureAsync(OrderService.Topic, topic => (topic.Partitions, topic.ReplicationFactor) = (6, 3), stop);
 
         await using var balancer = new LoadBalancer(stage.Cluster.Servers);
@@ -52,7 +52,7 @@ internal sealed class ServiceRun(ChaosCluster cluster, LogBrokerClient client, L
             int failed = _history.Failed.Count;
             int[] victims = round % 4 == 1 ? [1, 2, 3] : [random.Next(1, 4)];
             await Task.WhenAll(victims.Select(cluster.KillAsync));
-            await Wait.UntilAsync(() => victims.Length == 1 || _history.Failed.Count >= failed + 16, Patience).WaitAsync(stop);
+            await Wait.UntilAsync(() => victims.Length == 1 || _history.Failed.Count >= failed + 16, Deadline).WaitAsync(stop);
             await Task.WhenAll(victims.Select(cluster.StartAsync));
 
             await UntilWorkingAsync();
@@ -87,7 +87,7 @@ internal sealed class ServiceRun(ChaosCluster cluster, LogBrokerClient client, L
     {
         int flushed = _history.Flushed.Count;
         int handled = _history.Handled.Count;
-        await Wait.UntilAsync(() => _history.Flushed.Count > flushed + 60 && _history.Handled.Count > handled + 20, Patience)
+        await Wait.UntilAsync(() => _history.Flushed.Count > flushed + 60 && _history.Handled.Count > handled + 20, Deadline)
             .WaitAsync(stop);
         await client.Groups.GetCommittedAsync("billing", stop);
     }
@@ -98,7 +98,7 @@ internal sealed class ServiceRun(ChaosCluster cluster, LogBrokerClient client, L
         List<long> log = await client.ReadAsync<string, long>(OrderService.Topic, Position.Start, Position.End)
             .Select(record => record.Value).ToListAsync(stop);
         await Wait.UntilAsync(
-            async () => (await client.Groups.GetCommittedAsync("billing", stop)).Sum(o => o.Offset) >= log.Count, Patience);
+            async () => (await client.Groups.GetCommittedAsync("billing", stop)).Sum(o => o.Offset) >= log.Count, Deadline);
         await StopAsync(last);
 
         string[] faults = [.. cluster.UnexpectedEnds, .. _history.Check(log)];

@@ -149,7 +149,7 @@ internal sealed class FeatureLoad(ChaosCluster cluster, LogBrokerClient client)
             await using Producer producer = visitor.CreateProducer();
             await producer.ProduceAsync(topic, new ProducerRecord(new byte[10]));
             await using Consumer consumer = visitor.CreateConsumer(topic, topic);
-            await consumer.ConsumeAsync().FirstAsync().AsTask().WaitAsync(Patience);
+            await consumer.ConsumeAsync().FirstAsync().AsTask().WaitAsync(Deadline);
             await visitor.Queues.DeleteAsync($"{topic}-queue");
         }
         finally

@@ -10,7 +10,7 @@ internal sealed class SoakRun(ChaosScenario scenario, IReadOnlyList<RecordFlow> 
     private const int JobsPerSecond = 10;
 
     private static readonly TimeSpan KillIntervalMax = TimeSpan.FromMinutes(3);
-    private static readonly TimeSpan JudgedFrom = TimeSpan.FromMinutes(30);
+    private static readonly TimeSpan GrowthCheckedFrom = TimeSpan.FromMinutes(30);
 
     public static async Task<(string Report, bool IsValid)> RunAsync(int seed, TimeSpan time, string? directory, CancellationToken stop)
     {
@@ -25,14 +25,14 @@ internal sealed class SoakRun(ChaosScenario scenario, IReadOnlyList<RecordFlow> 
         var features = new FeatureLoad(stage.Cluster, client);
         var usage = new NodeUsage(stage.Cluster.Node(1).Process!.Id, client);
         await queue.CreateQueueAsync(stop);
-        await Task.WhenAll(sdk.StartAsync(Patience), kafka.StartAsync(Patience));
+        await Task.WhenAll(sdk.StartAsync(Deadline), kafka.StartAsync(Deadline));
 
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
         Task[] loads = [queue.ProduceAsync(ended.Token), features.RunAsync(ended.Token), usage.RunAsync(time, ended.Token)];
         Task<int> kills;
         try
         {
-            await workers.StartAsync(Patience).WaitAsync(stop);
+            await workers.StartAsync(Deadline).WaitAsync(stop);
             kills = new SoakRun(scenario, [sdk, kafka], seed).KillAsync(time, ended.Token);
             await await Task.WhenAny([kills, .. loads]);
         }
@@ -44,7 +44,7 @@ internal sealed class SoakRun(ChaosScenario scenario, IReadOnlyList<RecordFlow> 
         await Task.WhenAll(loads).WaitAsync(stop);
         (string jobs, bool areJobsValid) = await queue.ReportAsync(await queue.DrainAsync(stop), await kills);
         ChaosOutcome history = await scenario.FinishAsync(new CheckOptions { AcksMin = (long)time.TotalSeconds * 10 }).WaitAsync(stop);
-        string[] faults = [.. features.Faults(), .. time >= JudgedFrom ? usage.Faults() : []];
+        string[] faults = [.. features.Faults(), .. time >= GrowthCheckedFrom ? usage.Faults() : []];
         string report = $"""
             # All features for {time.TotalMinutes:0} minutes, seed {seed}
 
@@ -95,7 +95,7 @@ internal sealed class SoakRun(ChaosScenario scenario, IReadOnlyList<RecordFlow> 
             await scenario.AllInSyncAsync();
             foreach (RecordFlow flow in flows)
             {
-                Require(await flow.FlowsAsync(Patience), $"the group of {flow.GetType().Name} gets no records after the kill");
+                Require(await flow.FlowsAsync(Deadline), $"the group of {flow.GetType().Name} gets no records after the kill");
             }
 
             Require(scenario.Cluster.UnexpectedEnds.Count == 0, string.Join('\n', scenario.Cluster.UnexpectedEnds));

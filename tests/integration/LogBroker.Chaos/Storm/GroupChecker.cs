@@ -63,7 +63,7 @@ internal sealed class GroupChecker
                 Store(e);
                 break;
             case GroupEventKind.Asked:
-                Ask(e);
+                CheckQuery(e);
                 break;
             case GroupEventKind.Refused:
                 _counts.RefusedCommits++;
@@ -83,20 +83,20 @@ internal sealed class GroupChecker
         switch (e.Kind)
         {
             case GroupEventKind.Paused:
-                member.FallSilent(e.Ns, _options.HeartbeatNs);
+                member.BeginOutage(e.Ns, _options.HeartbeatNs);
                 _counts.Pauses++;
                 break;
             case GroupEventKind.Stalled:
-                member.FallSilent(e.Ns, _options.HeartbeatNs);
+                member.BeginOutage(e.Ns, _options.HeartbeatNs);
                 break;
             case GroupEventKind.Heard:
-                member.Hear(e.InvokedNs);
+                member.OnHeartbeat(e.InvokedNs);
                 break;
             case GroupEventKind.Resumed:
                 member.ResumedNs = e.Ns;
                 break;
             case GroupEventKind.Killed:
-                member.FallSilent(e.Ns, _options.HeartbeatNs);
+                member.BeginOutage(e.Ns, _options.HeartbeatNs);
                 _counts.Kills++;
                 break;
             case GroupEventKind.Ended:
@@ -135,14 +135,14 @@ internal sealed class GroupChecker
         own.IsDoubtful = false;
         foreach (var (other, holding) in partition.Holdings.Where(h => h.Key != e.Member && h.Value.TakenNs == 0))
         {
-            var silent = Member(other);
+            var previous = Member(other);
             holding.TakenNs = own.AssignedNs;
             _counts.Takeovers++;
-            long heardNs = Math.Min(silent.SilentFromNs - _options.HeartbeatNs, silent.HeardNs);
-            bool wasHeard = silent.ResumedNs <= holding.AssignedNs || silent.SilentFromNs == long.MaxValue;
-            if (wasHeard || own.AssignedNs < heardNs + _options.SessionNs)
+            long lastSeenNs = Math.Min(previous.OutageFromNs - _options.HeartbeatNs, previous.LastHeartbeatNs);
+            bool wasAlive = previous.ResumedNs <= holding.AssignedNs || previous.OutageFromNs == long.MaxValue;
+            if (wasAlive || own.AssignedNs < lastSeenNs + _options.SessionNs)
             {
-                Find(e, $"partition {e.Partition} was given to it while member {other} had it, which was {silent.Say(e.Ns)}");
+                Find(e, $"partition {e.Partition} was given to it while member {other} had it, which was {previous.DescribeOutage(e.Ns)}");
             }
         }
 
@@ -245,7 +245,7 @@ internal sealed class GroupChecker
         }
     }
 
-    private void Ask(GroupEvent e)
+    private void CheckQuery(GroupEvent e)
     {
         _counts.Asked++;
         var partition = Of(e.Partition);
@@ -384,20 +384,20 @@ internal sealed class GroupChecker
 
     private sealed class MemberState
     {
-        public long SilentFromNs { get; private set; } = long.MaxValue;
+        public long OutageFromNs { get; private set; } = long.MaxValue;
 
         /// <summary>When it was last resumed; long.MaxValue while it is not running.</summary>
         public long ResumedNs { get; set; }
 
         /// <summary>The coordinator's time of its last heartbeat before the outage; long.MaxValue until that is queried.</summary>
-        public long HeardNs { get; private set; } = long.MaxValue;
+        public long LastHeartbeatNs { get; private set; } = long.MaxValue;
 
         /// <summary>Starts an outage. One that starts before the next heartbeat is due extends the previous outage.</summary>
-        public void FallSilent(long ns, long heartbeatNs)
+        public void BeginOutage(long ns, long heartbeatNs)
         {
-            if (SilentFromNs == long.MaxValue || (ResumedNs != long.MaxValue && ns - ResumedNs > heartbeatNs))
+            if (OutageFromNs == long.MaxValue || (ResumedNs != long.MaxValue && ns - ResumedNs > heartbeatNs))
             {
-                (SilentFromNs, HeardNs) = (ns, long.MaxValue);
+                (OutageFromNs, LastHeartbeatNs) = (ns, long.MaxValue);
             }
 
             ResumedNs = long.MaxValue;
@@ -407,16 +407,16 @@ internal sealed class GroupChecker
         /// Records the time of the last heartbeat, which on a busy machine can be older than the heartbeat interval. Only reports during an
         /// outage count, because before it another heartbeat may follow.
         /// </summary>
-        public void Hear(long ns)
+        public void OnHeartbeat(long ns)
         {
             if (ResumedNs == long.MaxValue)
             {
-                HeardNs = HeardNs == long.MaxValue ? ns : Math.Max(HeardNs, ns);
+                LastHeartbeatNs = LastHeartbeatNs == long.MaxValue ? ns : Math.Max(LastHeartbeatNs, ns);
             }
         }
 
-        public string Say(long nowNs) => SilentFromNs == long.MaxValue
+        public string DescribeOutage(long nowNs) => OutageFromNs == long.MaxValue
             ? "never silent"
-            : $"silent since {Seconds(nowNs - SilentFromNs)} s" + (ResumedNs == long.MaxValue ? "" : " and is no more");
+            : $"silent since {Seconds(nowNs - OutageFromNs)} s" + (ResumedNs == long.MaxValue ? "" : " and is no more");
     }
 }

@@ -44,9 +44,9 @@ internal sealed class GroupWatch(StormScenario scenario)
             try
             {
                 await AskAsync(client, stop);
-                long askedNs = GroupHistory.NowNs;
+                long sentNs = GroupHistory.NowNs;
                 var described = await client.Groups.DescribeAsync(StormScenario.Group, stop);
-                Look(described, askedNs);
+                Look(described, sentNs);
                 if (i % ForgeEach == 0)
                 {
                     await ForgeAsync(described);
@@ -80,7 +80,7 @@ internal sealed class GroupWatch(StormScenario scenario)
         return committed.ToDictionary(offset => offset.Partition, offset => offset.Offset);
     }
 
-    private void Look(GroupDescription described, long askedNs)
+    private void Look(GroupDescription described, long sentNs)
     {
         _holders = described.Members.Count(member => member.Held.Count > 0);
         _coordinator = described.CoordinatorNodeId;
@@ -93,9 +93,9 @@ internal sealed class GroupWatch(StormScenario scenario)
         foreach (var member in described.Members)
         {
             _epochs[member.MemberId] = Math.Max(member.Epoch, _epochs.GetValueOrDefault(member.MemberId));
-            scenario.History.Add(new GroupEvent(askedNs, MemberArguments.NumberOf(member.ClientId), GroupEventKind.Heard)
+            scenario.History.Add(new GroupEvent(sentNs, MemberArguments.NumberOf(member.ClientId), GroupEventKind.Heard)
             {
-                InvokedNs = askedNs - (long)member.Silence.TotalNanoseconds,
+                InvokedNs = sentNs - (long)member.Silence.TotalNanoseconds,
             });
             foreach (var partition in member.Target)
             {

@@ -12,16 +12,16 @@ internal sealed class KafkaMember
     private const int PauseMsMax = 30;
     private static readonly TimeSpan PollTime = TimeSpan.FromMilliseconds(50);
 
-    private readonly MemberReporter _voice;
+    private readonly MemberReporter _reporter;
     private readonly ConsumerConfig _config;
     private readonly string _topic;
     private readonly Random _random;
     private readonly Dictionary<int, long> _ends = [];
     private int _uncommitted;
 
-    public KafkaMember(MemberArguments order, MemberReporter voice)
+    public KafkaMember(MemberArguments order, MemberReporter reporter)
     {
-        _voice = voice;
+        _reporter = reporter;
         _topic = order.Topic;
         _random = new Random(order.Seed);
         _config = new ConsumerConfig
@@ -44,10 +44,11 @@ internal sealed class KafkaMember
     public void Run(CancellationToken stop)
     {
         using var consumer = new ConsumerBuilder<byte[], byte[]>(_config)
-            .SetErrorHandler((_, error) => _voice.SayError($"{error.Code} {error.Reason}"))
-            .SetPartitionsAssignedHandler((_, partitions) => _voice.Say(GroupEventKind.Assigned, partitions.Select(p => p.Partition.Value)))
-            .SetPartitionsRevokedHandler((member, partitions) => LetGo(member, GroupEventKind.Revoked, partitions))
-            .SetPartitionsLostHandler((member, partitions) => LetGo(member, GroupEventKind.Lost, partitions))
+            .SetErrorHandler((_, error) => _reporter.ReportError($"{error.Code} {error.Reason}"))
+            .SetPartitionsAssignedHandler(
+                (_, partitions) => _reporter.Report(GroupEventKind.Assigned, partitions.Select(p => p.Partition.Value)))
+            .SetPartitionsRevokedHandler((member, partitions) => Release(member, GroupEventKind.Revoked, partitions))
+            .SetPartitionsLostHandler((member, partitions) => Release(member, GroupEventKind.Lost, partitions))
             .Build();
         consumer.Subscribe(_topic);
         while (!stop.IsCancellationRequested)
@@ -68,7 +69,7 @@ internal sealed class KafkaMember
             }
             catch (ConsumeException e)
             {
-                _voice.SayError($"{e.Error.Code} {e.Error.Reason}");
+                _reporter.ReportError($"{e.Error.Code} {e.Error.Reason}");
             }
         }
 
@@ -78,7 +79,7 @@ internal sealed class KafkaMember
 
     private void Handle(ConsumeResult<byte[], byte[]> read)
     {
-        _voice.Say(new GroupEvent(GroupHistory.NowNs, 0, GroupEventKind.Processed, read.Partition.Value, read.Offset.Value)
+        _reporter.Report(new GroupEvent(GroupHistory.NowNs, 0, GroupEventKind.Processed, read.Partition.Value, read.Offset.Value)
         {
             Value = ValueCoding.Decode(read.Message.Key, read.Message.Value),
         });
@@ -86,7 +87,7 @@ internal sealed class KafkaMember
         _uncommitted++;
     }
 
-    private void LetGo(IConsumer<byte[], byte[]> consumer, GroupEventKind how, List<TopicPartitionOffset> partitions)
+    private void Release(IConsumer<byte[], byte[]> consumer, GroupEventKind how, List<TopicPartitionOffset> partitions)
     {
         if (how == GroupEventKind.Revoked)
         {
@@ -98,7 +99,7 @@ internal sealed class KafkaMember
             _ends.Remove(partition.Partition.Value);
         }
 
-        _voice.Say(how, partitions.Select(p => p.Partition.Value));
+        _reporter.Report(how, partitions.Select(p => p.Partition.Value));
     }
 
     private void Commit(IConsumer<byte[], byte[]> consumer)
@@ -124,7 +125,7 @@ internal sealed class KafkaMember
         catch (KafkaException e)
         {
             refused = [.. ends.Select(end => end.Partition.Value)];
-            _voice.SayError($"{e.Error.Code} {e.Error.Reason}");
+            _reporter.ReportError($"{e.Error.Code} {e.Error.Reason}");
         }
 
         // Retry them with the next commit: a member with a stale epoch gets the new one with its next heartbeat.
@@ -134,7 +135,7 @@ internal sealed class KafkaMember
         }
 
         long now = GroupHistory.NowNs;
-        _voice.Say([.. ends.Select(end => new GroupEvent(
+        _reporter.Report([.. ends.Select(end => new GroupEvent(
             now,
             0,
             refused.Contains(end.Partition.Value) ? GroupEventKind.Refused : GroupEventKind.Stored,

@@ -22,18 +22,18 @@ internal static class MemberProgram
             stop.Cancel();
         });
         var order = MemberArguments.Parse(words);
-        var voice = new MemberReporter();
-        _ = Task.Run(() => voice.PulseAsync(TimeSpan.FromSeconds(order.SessionSeconds)));
+        var reporter = new MemberReporter();
+        _ = Task.Run(() => reporter.PulseAsync(TimeSpan.FromSeconds(order.SessionSeconds)));
         if (order.Kind is MemberKind.SdkAuto or MemberKind.SdkManual)
         {
-            await StormMember.RunAsync(order, voice, stop.Token);
+            await StormMember.RunAsync(order, reporter, stop.Token);
         }
         else
         {
-            new KafkaMember(order, voice).Run(stop.Token);
+            new KafkaMember(order, reporter).Run(stop.Token);
         }
 
-        voice.Say(new GroupEvent(GroupHistory.NowNs, 0, GroupEventKind.Ended));
+        reporter.Report(new GroupEvent(GroupHistory.NowNs, 0, GroupEventKind.Ended));
         return 0;
     }
 }

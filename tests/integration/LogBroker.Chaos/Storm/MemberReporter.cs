@@ -13,7 +13,7 @@ internal sealed class MemberReporter
     private readonly Stream _output = Console.OpenStandardOutput();
     private readonly Lock _gate = new();
 
-    public void Say(params ReadOnlySpan<GroupEvent> events)
+    public void Report(params ReadOnlySpan<GroupEvent> events)
     {
         var text = new StringBuilder();
         foreach (var e in events)
@@ -25,14 +25,14 @@ internal sealed class MemberReporter
     }
 
     /// <summary>Reports an event for each partition.</summary>
-    public void Say(GroupEventKind kind, IEnumerable<int> partitions)
+    public void Report(GroupEventKind kind, IEnumerable<int> partitions)
     {
         long now = GroupHistory.NowNs;
-        Say([.. partitions.Select(partition => new GroupEvent(now, 0, kind, partition))]);
+        Report([.. partitions.Select(partition => new GroupEvent(now, 0, kind, partition))]);
     }
 
     /// <summary>Reports an error that the client received.</summary>
-    public void SayError(string text) => Write($"! {text.ReplaceLineEndings(" ")}\n");
+    public void ReportError(string text) => Write($"! {text.ReplaceLineEndings(" ")}\n");
 
     /// <summary>
     /// Reports when this process was starved of CPU long enough for its session to expire, which is not a group bug. This loop waits for a
@@ -48,7 +48,7 @@ internal sealed class MemberReporter
             long now = GroupHistory.NowNs;
             if (now - dueNs > stallNs)
             {
-                Say(new GroupEvent(dueNs, 0, GroupEventKind.Stalled), new GroupEvent(now, 0, GroupEventKind.Resumed));
+                Report(new GroupEvent(dueNs, 0, GroupEventKind.Stalled), new GroupEvent(now, 0, GroupEventKind.Resumed));
             }
         }
     }

@@ -48,7 +48,7 @@ internal sealed class StormEnd(StormScenario scenario, HistoryRecorder recorder,
             ReadsMin = (long)(scenario.Settings.Time.TotalSeconds * 20 * scenario.Readers.Count),
         });
         return new StormOutcome(
-            group, writes, scenario.Load.Problems, scenario.Watch.Forged, scenario.Watch.CoordinatorsCount, scenario.Said, settled,
+            group, writes, scenario.Load.Problems, scenario.Watch.Forged, scenario.Watch.CoordinatorsCount, scenario.MemberErrors, settled,
             scenario.TailOfLogs());
     }
 

@@ -7,16 +7,16 @@ internal sealed class StormMember
 {
     private const int BatchMax = 40;
 
-    private readonly MemberReporter _voice;
+    private readonly MemberReporter _reporter;
     private readonly Dictionary<int, long> _committed = [];
     private readonly ConsumerOptions _options;
     private readonly string _servers;
     private readonly string _clientId;
     private readonly Random _random;
 
-    private StormMember(MemberArguments order, MemberReporter voice)
+    private StormMember(MemberArguments order, MemberReporter reporter)
     {
-        _voice = voice;
+        _reporter = reporter;
         _servers = order.Servers;
         _clientId = order.ClientId;
         _random = new Random(order.Seed);
@@ -28,15 +28,15 @@ internal sealed class StormMember
             CommitInterval = TimeSpan.FromMilliseconds(100),
             SessionTimeout = TimeSpan.FromSeconds(order.SessionSeconds),
             RebalanceTimeout = TimeSpan.FromMinutes(1),
-            OnAssigned = (_, partitions, _) => Say(GroupEventKind.Assigned, partitions),
-            OnRevoking = (_, partitions, _) => Say(GroupEventKind.Revoked, partitions),
-            OnLost = (_, partitions, _) => Say(GroupEventKind.Lost, partitions),
+            OnAssigned = (_, partitions, _) => Report(GroupEventKind.Assigned, partitions),
+            OnRevoking = (_, partitions, _) => Report(GroupEventKind.Revoked, partitions),
+            OnLost = (_, partitions, _) => Report(GroupEventKind.Lost, partitions),
         };
     }
 
     /// <summary>Runs until stopped.</summary>
-    public static Task RunAsync(MemberArguments order, MemberReporter voice, CancellationToken stop) =>
-        new StormMember(order, voice).ConsumeAsync(stop);
+    public static Task RunAsync(MemberArguments order, MemberReporter reporter, CancellationToken stop) =>
+        new StormMember(order, reporter).ConsumeAsync(stop);
 
     private async Task ConsumeAsync(CancellationToken stop)
     {
@@ -65,7 +65,7 @@ internal sealed class StormMember
                 }
                 catch (LogBrokerException e)
                 {
-                    _voice.SayError($"{e.Reason} {e.Message}");
+                    _reporter.ReportError($"{e.Reason} {e.Message}");
                 }
             }
         }
@@ -73,9 +73,9 @@ internal sealed class StormMember
 
     private async Task HandleAsync(Consumer consumer, IReadOnlyList<ConsumedRecord> batch)
     {
-        SayCommitted(consumer);
+        ReportCommitted(consumer);
         long now = GroupHistory.NowNs;
-        _voice.Say([.. batch.Select(record => new GroupEvent(now, 0, GroupEventKind.Processed, record.Partition, record.Offset)
+        _reporter.Report([.. batch.Select(record => new GroupEvent(now, 0, GroupEventKind.Processed, record.Partition, record.Offset)
         {
             Value = ValueCoding.Decode(record.Key, record.Value),
         })]);
@@ -107,7 +107,7 @@ internal sealed class StormMember
         }
 
         long now = GroupHistory.NowNs;
-        _voice.Say([.. ends.Select(end => new GroupEvent(
+        _reporter.Report([.. ends.Select(end => new GroupEvent(
             now, 0, refused.Contains(end.Key) ? GroupEventKind.Refused : GroupEventKind.Stored, end.Key, end.Value)
         {
             InvokedNs = invokedNs,
@@ -115,7 +115,7 @@ internal sealed class StormMember
     }
 
     // Reports the results of auto-commit.
-    private void SayCommitted(Consumer consumer)
+    private void ReportCommitted(Consumer consumer)
     {
         foreach (var partition in consumer.Assignment)
         {
@@ -125,13 +125,13 @@ internal sealed class StormMember
             }
 
             _committed[partition.Partition] = partition.Committed;
-            _voice.Say(new GroupEvent(GroupHistory.NowNs, 0, GroupEventKind.Stored, partition.Partition, partition.Committed));
+            _reporter.Report(new GroupEvent(GroupHistory.NowNs, 0, GroupEventKind.Stored, partition.Partition, partition.Committed));
         }
     }
 
-    private ValueTask Say(GroupEventKind kind, IReadOnlyList<Protocol.TopicPartition> partitions)
+    private ValueTask Report(GroupEventKind kind, IReadOnlyList<Protocol.TopicPartition> partitions)
     {
-        _voice.Say(kind, partitions.Select(partition => partition.Partition));
+        _reporter.Report(kind, partitions.Select(partition => partition.Partition));
         return ValueTask.CompletedTask;
     }
 }

@@ -9,7 +9,7 @@ namespace LogBroker.Chaos;
 /// <param name="Problems">Other failures.</param>
 /// <param name="Forged">Counts of the errors returned for commits with stale epochs.</param>
 /// <param name="CoordinatorsCount">How many nodes have coordinated.</param>
-/// <param name="Said">Errors that members received, one per line.</param>
+/// <param name="MemberErrors">Errors that members received, one per line.</param>
 /// <param name="Settled">From the end of the storm until everything was committed.</param>
 /// <param name="Logs">The tails of the nodes' logs.</param>
 internal sealed record StormOutcome(
@@ -18,7 +18,7 @@ internal sealed record StormOutcome(
     IReadOnlyList<string> Problems,
     IReadOnlyDictionary<string, int> Forged,
     int CoordinatorsCount,
-    IReadOnlyList<string> Said,
+    IReadOnlyList<string> MemberErrors,
     TimeSpan Settled,
     string Logs)
 {
@@ -51,14 +51,14 @@ internal sealed record StormOutcome(
             text.Append(CultureInfo.InvariantCulture, $"former epoch: {reason}: {count}\n");
         }
 
-        foreach (string line in Said.Take(20))
+        foreach (string line in MemberErrors.Take(20))
         {
             text.Append(line).Append('\n');
         }
 
-        if (Said.Count > 20)
+        if (MemberErrors.Count > 20)
         {
-            text.Append(CultureInfo.InvariantCulture, $"and {Said.Count - 20} more\n");
+            text.Append(CultureInfo.InvariantCulture, $"and {MemberErrors.Count - 20} more\n");
         }
 
         if (!IsValid)

@@ -46,7 +46,7 @@ internal sealed class StormScenario : IAsyncDisposable
     public IReadOnlyList<StormProcess> Members => [.. _members.Values];
 
     /// <summary>The errors that members reported, by reason and count.</summary>
-    public IReadOnlyList<string> Said
+    public IReadOnlyList<string> MemberErrors
     {
         get
         {
@@ -104,7 +104,7 @@ internal sealed class StormScenario : IAsyncDisposable
             [Programs.Chaos, .. order.Words],
             new Dictionary<string, string>(),
             Path.Combine(_directory, $"member{id}.log"),
-            line => Hear(id, line));
+            line => OnMemberLine(id, line));
         _members[id] = new StormProcess(id, process);
     }
 
@@ -204,7 +204,7 @@ internal sealed class StormScenario : IAsyncDisposable
         _members.Remove(member.Id);
     }
 
-    private void Hear(int member, string line)
+    private void OnMemberLine(int member, string line)
     {
         if (MemberLine.TryParse(line, member, out var e))
         {

@@ -149,7 +149,7 @@ public sealed class DevClusterTests : IDisposable
 
         // The CLI polls the node, which never responds, so keep the timeout short.
         CliRun up = await CliRun.With(
-            ["dev", "up", "-n", "1", "--server-path", program, "--dir", _directory.Path], nodePatience: TimeSpan.FromSeconds(1));
+            ["dev", "up", "-n", "1", "--server-path", program, "--dir", _directory.Path], nodeTimeout: TimeSpan.FromSeconds(1));
         Assert.Equal(1, up.ExitCode);
         Assert.Contains("node 1 exited", up.Error);
         Assert.Contains("the moon is full", up.Error);

@@ -165,7 +165,7 @@ public sealed class ChartTests(PackagesFixture packages)
         string secret = Path.Combine(packages.NewDirectory(), "secret");
         await File.WriteAllBytesAsync(secret, release.Objects.OfType<V1Secret>().Single().Data["secret"]);
         string[] validate = ["config", "validate", "--peer-secret-file", secret];
-        (await Command.RunAsync(logbrokerd, validate, packages.Root, Command.Patience, environment)).MustSucceed();
+        (await Command.RunAsync(logbrokerd, validate, packages.Root, Command.Deadline, environment)).MustSucceed();
     }
 
     /// <summary>Other clusters kept dialing the old address of a pod, or never met again after all pods had moved.</summary>
@@ -199,15 +199,15 @@ public sealed class ChartTests(PackagesFixture packages)
         }
 
         // A pod starts before its DNS name exists. Until then it must count as alive but not ready.
-        await Task.WhenAll(pods.Select(pod => pod.Container.ServesAsync()));
-        await Wait.UntilAsync(() => PassesAsync(release.Container.StartupProbe, pods[0].Host), Command.Patience);
+        await Task.WhenAll(pods.Select(pod => pod.Container.WaitUntilReadyAsync()));
+        await Wait.UntilAsync(() => PassesAsync(release.Container.StartupProbe, pods[0].Host), Command.Deadline);
         Assert.True(await PassesAsync(release.Container.LivenessProbe, pods[0].Host));
         Assert.False(await PassesAsync(release.Container.ReadinessProbe, pods[0].Host));
         pods.ForEach(pod => network.Name(release.HostOf(pod.Ordinal), pod.Host));
         network.Name(Release.ServiceHost, pods[1].Host);
         foreach (var pod in pods)
         {
-            await Wait.UntilAsync(() => PassesAsync(release.Container.ReadinessProbe, pod.Host), Command.Patience);
+            await Wait.UntilAsync(() => PassesAsync(release.Container.ReadinessProbe, pod.Host), Command.Deadline);
         }
 
         (await network.RunAsync(pods[0].Host, pods[0].Spec with { Command = ["logbrokerd", "probe", "live"] })).MustSucceed();
@@ -221,7 +221,7 @@ public sealed class ChartTests(PackagesFixture packages)
         foreach (var pod in pods[..moved])
         {
             string newHost = await network.AddHostAsync();
-            await network.Start(newHost, pod.Spec).ServesAsync();
+            await network.Start(newHost, pod.Spec).WaitUntilReadyAsync();
             network.Name(release.HostOf(pod.Ordinal), newHost);
             network.Name(Release.ServiceHost, newHost);
         }

@@ -18,13 +18,13 @@ public sealed class ComposeTests(PackagesFixture packages)
         network.Name("logbroker", host);
         string other = await network.AddHostAsync();
         Container node = network.Start(host, spec);
-        await node.ServesAsync();
+        await node.WaitUntilReadyAsync();
         await UntilHealthyAsync(image, network, host, spec);
         await MainJob.DoAsync(args => network.RunAsync(other, spec.Client([.. args, "-s", "logbroker:7070"])));
         await AssertPublishedAsync(network, host, spec, service);
         await node.StopAsync();
 
-        await network.Start(host, spec).ServesAsync();
+        await network.Start(host, spec).WaitUntilReadyAsync();
         await MainJob.ReadAsync(args => network.RunAsync(host, spec.Client(args)));
     }
 
@@ -48,8 +48,8 @@ public sealed class ComposeTests(PackagesFixture packages)
             nodes.Add((spec, network.Start(host, spec)));
         }
 
-        await Task.WhenAll(nodes.Select(node => node.Container.ServesAsync()));
-        await watching.SaysAsync("healthy");
+        await Task.WhenAll(nodes.Select(node => node.Container.WaitUntilReadyAsync()));
+        await watching.WaitForOutputAsync("healthy");
         await UntilHealthyAsync(image, network, host, nodes[2].Spec);
         await MainJob.DoAsync(args => network.RunAsync(other, watcher.Client([.. args, "-s", "cluster:7070"])));
         await Task.WhenAll(nodes.Select(node => AssertPublishedAsync(network, host, node.Spec, services["cluster"]!)));
@@ -71,7 +71,7 @@ public sealed class ComposeTests(PackagesFixture packages)
     }
 
     private static Task UntilHealthyAsync(Image image, Network network, string host, ContainerSpec spec) => Wait.UntilAsync(
-        async () => (await network.RunAsync(host, spec with { Command = image.ListIn("HEALTHCHECK") })).ExitCode == 0, Command.Patience);
+        async () => (await network.RunAsync(host, spec with { Command = image.ListIn("HEALTHCHECK") })).ExitCode == 0, Command.Deadline);
 
     private static async Task<JsonObject> ServicesOfAsync(string file)
     {

@@ -35,11 +35,11 @@ internal sealed class Network : IAsyncDisposable
         var holder = Command.Start("unshare", ["--net", "--mount", "sh", "-ec", Script], directory);
         try
         {
-            await holder.WaitForOutputAsync(line => line == "made", Command.Patience);
+            await holder.WaitForOutputAsync(line => line == "made", Command.Deadline);
         }
         catch (InvalidOperationException)
         {
-            await holder.WaitForExitAsync(Command.Patience);
+            await holder.WaitForExitAsync(Command.Deadline);
             Assert.Skip("network namespaces cannot be made here: " + string.Join('\n', holder.ErrorLines));
         }
 
