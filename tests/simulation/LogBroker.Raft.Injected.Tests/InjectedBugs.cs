@@ -74,10 +74,10 @@ public static class InjectedBugs
     };
 
     /// <summary>S9, S10: removes all epoch markers at the truncation point, or keeps them all.</summary>
-    public static LogPosition Cut(LogPosition cut, IReadOnlyList<EpochRow> rows) => _present switch
+    public static LogPosition Cut(LogPosition cut, IReadOnlyList<EpochRow> markers) => _present switch
     {
-        9 => cut with { Epoch = rows.Last(r => r.Start < cut.Offset || r == rows[0]).Epoch },
-        10 => cut with { Epoch = rows.Last(r => r.Start <= cut.Offset).Epoch },
+        9 => cut with { Epoch = markers.Last(r => r.Start < cut.Offset || r == markers[0]).Epoch },
+        10 => cut with { Epoch = markers.Last(r => r.Start <= cut.Offset).Epoch },
         _ => cut,
     };
 

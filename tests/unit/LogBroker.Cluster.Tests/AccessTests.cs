@@ -44,7 +44,7 @@ public sealed class AccessTests
     public async Task AnInvalidChangeIsRefusedAndStillAllowsADowngrade()
     {
         await using TestBroker node = await TestBroker.Open();
-        (AccessChange Change, string Said)[] bad =
+        (AccessChange Change, string Expected)[] bad =
         [
             (new AccessChange.OfRule(Rule with { Principal = "shop" }, true), "must be User:NAME"),
             (new AccessChange.OfRule(Rule with { Name = "orders*" }, true), "would match no topic"),
@@ -58,10 +58,10 @@ public sealed class AccessTests
             (new AccessChange.OfQuota(new("shop"), QuotaKeys.ProducerByteRate, double.NaN), "above 0"),
             (new AccessChange.OfQuota(new(Ip: "127.0.0.1"), QuotaKeys.ProducerByteRate, 1), "is for users"),
         ];
-        foreach ((AccessChange change, string said) in bad)
+        foreach ((AccessChange change, string expected) in bad)
         {
             Result<AccessChange[]> made = await node.Broker.Access.Change(_ => [Allow, change], default);
-            Assert.Contains(said, made.Error!.Message, StringComparison.Ordinal);
+            Assert.Contains(expected, made.Error!.Message, StringComparison.Ordinal);
         }
 
         Assert.Same(AccessState.Empty, node.Broker.Access.State);

@@ -51,7 +51,7 @@ public sealed class AllocationTests
     private static long Run(Broker broker, int records)
     {
         byte[] batch = TestBatches.Of(records);
-        var sink = new Counting();
+        var callback = new Counting();
         var partition = new TopicPartition("a", 0);
         var threads = (PumpedThreads)broker.Threads;
         Offset at = broker.DescribeTopic("a").Value.Partitions[0].HighWatermark;
@@ -60,13 +60,13 @@ public sealed class AllocationTests
         for (int i = 0; i < Batches; i++)
         {
             var command = new ProduceCommand(partition, (ulong)i, RequiredAcks.Quorum, 30_000, Epoch.None);
-            _ = broker.Produce(command, BatchBuffer.CopyOf(new ReadOnlySequence<byte>(batch)), sink);
+            _ = broker.Produce(command, BatchBuffer.CopyOf(new ReadOnlySequence<byte>(batch)), callback);
             while (threads.Step())
             {
             }
         }
 
-        Assert.Equal(Batches, sink.Acknowledged);
+        Assert.Equal(Batches, callback.Acknowledged);
         for (int i = 0; i < Batches; i++)
         {
             var fetch = new FetchCommand([new FetchItem(partition, at, 1, Epoch.None)], 1, 1, 0); // one batch

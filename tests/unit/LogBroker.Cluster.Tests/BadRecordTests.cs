@@ -34,10 +34,10 @@ public sealed class BadRecordTests
         Assert.Equal(
             [ErrorCode.RecordWithoutKey, ErrorCode.RecordWithoutKey, ErrorCode.RecordWithoutKey, ErrorCode.EarlierBatchFailed,
                 ErrorCode.RecordWithoutKey],
-            sent.Select(o => o.Answer.Error!.Code));
+            sent.Select(o => o.Response.Error!.Code));
         Outcome other = broker.Send("a", 0, Keyed(0, 2), RequiredAcks.Quorum, stream);
         broker.Pump();
-        Assert.Equal((null, Offset.Zero), (other.Answer.Error, other.Answer.BaseOffset));
+        Assert.Equal((null, Offset.Zero), (other.Response.Error, other.Response.BaseOffset));
     }
 
     [Fact]

@@ -21,16 +21,16 @@ public sealed class CatchUpSharesTests
     [InlineData(1_000, MiB)]
     public void Partitions_that_catch_up_at_one_node_share_its_bytes(int partitions, int bytes)
     {
-        AskAll(partitions, nowMs: 900);
-        Assert.Equal(bytes, Ask(node: 2, partition: 0, nowMs: 1_100));
+        RequestAll(partitions, nowMs: 900);
+        Assert.Equal(bytes, RequestShare(node: 2, partition: 0, nowMs: 1_100));
     }
 
     [Fact]
     public void Other_nodes_and_caught_up_partitions_do_not_reduce_a_share()
     {
-        AskAll(100, nowMs: 0);
-        Assert.Equal(4 * MiB, Ask(node: 3, partition: 0, nowMs: 0));
-        Assert.Equal(4 * MiB, Ask(node: 2, partition: 0, nowMs: 2_000));
+        RequestAll(100, nowMs: 0);
+        Assert.Equal(4 * MiB, RequestShare(node: 3, partition: 0, nowMs: 0));
+        Assert.Equal(4 * MiB, RequestShare(node: 2, partition: 0, nowMs: 2_000));
     }
 
     /// <summary>
@@ -62,14 +62,14 @@ public sealed class CatchUpSharesTests
         Assert.True(coldReads > 0);
     }
 
-    private void AskAll(int partitions, long nowMs)
+    private void RequestAll(int partitions, long nowMs)
     {
         for (int partition = 0; partition < partitions; partition++)
         {
-            Ask(node: 2, partition, nowMs);
+            RequestShare(node: 2, partition, nowMs);
         }
     }
 
-    private int Ask(int node, int partition, long nowMs) =>
+    private int RequestShare(int node, int partition, long nowMs) =>
         _shares.BytesMax(new NodeId(node), new PartitionId(Topic, partition), Settings, nowMs);
 }

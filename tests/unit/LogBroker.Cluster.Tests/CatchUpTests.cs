@@ -25,12 +25,12 @@ public sealed class CatchUpTests
         Assert.Null(cluster.Brokers[await cluster.WaitForLeader(Orders)]!.Hosted.Find(Orders, out HostedPartition hosted));
         PartitionReplica replica = hosted.Replica!;
         var slice = new WatchedSlice();
-        await cluster.Until(() => Ask(replica, core => core.Peers.Any(p => p.WantsEntries && p.Position == core.AppendedPosition)));
-        Assert.True(Ask(replica, core =>
+        await cluster.Until(() => QueryCore(replica, core => core.Peers.Any(p => p.WantsEntries && p.Position == core.AppendedPosition)));
+        Assert.True(QueryCore(replica, core =>
         {
             Progress peer = core.Peers.First(p => p.WantsEntries && p.Position == core.AppendedPosition);
-            var asked = new ReplicaOutbox.ColdRead(peer.Node, peer.Position, new Epoch(core.Epoch.Value - epochsAgo));
-            replica.Outbox.CompleteColdRead(asked, (Result<LogSlice>)(LogSlice)slice);
+            var coldRead = new ReplicaOutbox.ColdRead(peer.Node, peer.Position, new Epoch(core.Epoch.Value - epochsAgo));
+            replica.Outbox.CompleteColdRead(coldRead, (Result<LogSlice>)(LogSlice)slice);
             return true;
         }));
         await cluster.Until(() => slice.IsDisposed);
@@ -69,10 +69,10 @@ public sealed class CatchUpTests
         Assert.Contains(loggers.Lines, l => l.Contains("which is far behind", StringComparison.Ordinal));
     }
 
-    private static T Ask<T>(PartitionReplica replica, Func<RaftCore, T> ask)
+    private static T QueryCore<T>(PartitionReplica replica, Func<RaftCore, T> query)
     {
         var done = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        replica.Post(() => done.SetResult(ask(replica.Core)));
+        replica.Post(() => done.SetResult(query(replica.Core)));
         return done.Task.WaitAsync(TimeSpan.FromSeconds(30)).GetAwaiter().GetResult();
     }
 

@@ -225,7 +225,7 @@ public sealed class CompactedTopicTests
 
         // The replica that never had the producer's record becomes the leader, and still detects the duplicate.
         NodeId to = cluster.Brokers[away]!.NodeId;
-        await cluster.LetLead(Table, to);
+        await cluster.MoveLeaderTo(Table, to);
         ProduceOutcome again = await cluster.Produce(Table, last);
         Assert.True(again.Error is null && again.IsDuplicate, again.Error?.ToString());
         Assert.Equal(at, again.BaseOffset);

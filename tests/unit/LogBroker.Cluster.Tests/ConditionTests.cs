@@ -28,13 +28,13 @@ public sealed class ConditionTests
         await broker.Create("a");
         var stream = new Outcomes();
         Outcome plain = broker.Send("a", 0, TestBatches.Of(3), stream: stream);
-        Outcome[] asked = [.. new long[] { 0, 3, 3, 4 }.Select(o => broker.Send("a", 0, TestBatches.Of(1), stream: stream, expects: o))];
+        Outcome[] results = [.. new long[] { 0, 3, 3, 4 }.Select(o => broker.Send("a", 0, TestBatches.Of(1), stream: stream, expects: o))];
         broker.Pump();
-        Assert.Null(plain.Answer.Error);
-        Assert.Equal(ErrorCode.OffsetMismatch, asked[0].Answer.Error!.Code);
-        Assert.Equal(new Offset(3), asked[1].Answer.BaseOffset);
-        Assert.Equal("4", asked[2].Answer.Error!.Metadata["actual"]);
-        Assert.Equal(new Offset(4), asked[3].Answer.BaseOffset);
+        Assert.Null(plain.Response.Error);
+        Assert.Equal(ErrorCode.OffsetMismatch, results[0].Response.Error!.Code);
+        Assert.Equal(new Offset(3), results[1].Response.BaseOffset);
+        Assert.Equal("4", results[2].Response.Error!.Metadata["actual"]);
+        Assert.Equal(new Offset(4), results[3].Response.BaseOffset);
         Assert.Equal(5, (await broker.ReadAll("a")).Count);
     }
 
@@ -49,11 +49,11 @@ public sealed class ConditionTests
         var stream = new Outcomes();
         Outcome early = broker.Send("a", 0, TestBatches.Of(1), stream: stream, expects: 1);
         Outcome plain = broker.Send("a", 0, TestBatches.Of(3, 5_000), stream: stream);
-        Outcome behind = broker.Send("a", 0, TestBatches.Of(1), stream: stream, expects: 2);
+        Outcome later = broker.Send("a", 0, TestBatches.Of(1), stream: stream, expects: 2);
         broker.Pump();
-        Assert.Equal("2", early.Answer.Error!.Metadata["actual"]);
-        Assert.Equal(ErrorCode.DiskFull, plain.Answer.Error!.Code);
-        Assert.Equal(ErrorCode.DiskFull, behind.Answer.Error!.Code);
+        Assert.Equal("2", early.Response.Error!.Metadata["actual"]);
+        Assert.Equal(ErrorCode.DiskFull, plain.Response.Error!.Code);
+        Assert.Equal(ErrorCode.DiskFull, later.Response.Error!.Code);
         broker.Disk.TotalBytes = 1L << 40;
         Assert.Equal(new Offset(2), (await Expecting(broker, 2, TestBatches.Of(1))).BaseOffset);
     }
@@ -88,15 +88,15 @@ public sealed class ConditionTests
         var stream = new Outcomes();
         Outcome first = broker.Send("a", 0, ProducerBatches.Of(7, 0, 0), stream: stream);
         Outcome wrong = broker.Send("a", 0, ProducerBatches.Of(7, 0, 1), stream: stream, expects: 9);
-        Outcome behind = broker.Send("a", 0, ProducerBatches.Of(7, 0, 2), stream: stream);
+        Outcome later = broker.Send("a", 0, ProducerBatches.Of(7, 0, 2), stream: stream);
         broker.Pump();
-        Assert.Null(first.Answer.Error);
-        Assert.Equal(ErrorCode.OffsetMismatch, wrong.Answer.Error!.Code);
-        Assert.Equal(ErrorCode.EarlierBatchFailed, behind.Answer.Error!.Code);
+        Assert.Null(first.Response.Error);
+        Assert.Equal(ErrorCode.OffsetMismatch, wrong.Response.Error!.Code);
+        Assert.Equal(ErrorCode.EarlierBatchFailed, later.Response.Error!.Code);
         Outcome instead = broker.Send("a", 0, ProducerBatches.Of(7, 0, 1, fill: 100), stream: stream);
         broker.Pump();
-        Assert.Null(instead.Answer.Error);
-        Assert.Equal(new Offset(1), instead.Answer.BaseOffset);
+        Assert.Null(instead.Response.Error);
+        Assert.Equal(new Offset(1), instead.Response.BaseOffset);
     }
 
     [Fact]

@@ -15,14 +15,14 @@ public sealed class CrashEverywhereTests
     [InlineData(LossMode.Torn)]
     [InlineData(LossMode.Reordered)]
     public Task NothingAcknowledgedIsLost(LossMode mode) =>
-        CrashableLife.CrashEverywhere(() => new BrokerLife(), mode, operationsMin: 100, operationsMax: 2_000);
+        CrashScenario.CrashEverywhere(() => new BrokerScenario(), mode, operationsMin: 100, operationsMax: 2_000);
 
     [Fact]
     public async Task TwoRunsOfTheScenarioHaveTheSameDiskOperations()
     {
-        var first = new BrokerLife();
+        var first = new BrokerScenario();
         await first.Run(crashAt: null);
-        var second = new BrokerLife();
+        var second = new BrokerScenario();
         await second.Run(crashAt: null);
         Assert.Equal(first.Operations, second.Operations);
         Assert.Equal(first.Acknowledged, second.Acknowledged);

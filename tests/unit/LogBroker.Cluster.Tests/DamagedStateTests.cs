@@ -82,7 +82,7 @@ public sealed class DamagedStateTests : IDisposable
     /// Returns a data directory as a killed process leaves it. The first run writes half of the records. The second writes the rest and
     /// deletes records up to an offset inside a segment.
     /// </summary>
-    private async Task<string> Killed(Action<string> betweenLives)
+    private async Task<string> Killed(Action<string> betweenRuns)
     {
         string live = _root + "/live";
         Broker first = await Open(live);
@@ -91,7 +91,7 @@ public sealed class DamagedStateTests : IDisposable
         await Produce(first, 0, Records / 2);
         await CreateTable(first);
         await first.StopAsync(CancellationToken.None);
-        betweenLives(live);
+        betweenRuns(live);
         Broker second = await Open(live);
         try
         {

@@ -5,7 +5,7 @@ public sealed class DeletionClockTests
     private const long HourMs = 3_600_000;
     private const long DayMs = 24 * HourMs;
 
-    private readonly List<(long ByMs, long HeldMs)> _told = [];
+    private readonly List<(long ByMs, long HeldMs)> _reported = [];
 
     [Fact]
     public void ItFollowsAWallClockThatKeepsPaceWithMonotonicTime()
@@ -13,7 +13,7 @@ public sealed class DeletionClockTests
         DeletionClock clock = New();
         Assert.Equal(1_000_000 + HourMs, clock.At(1_000_000 + HourMs, HourMs));
         Assert.Equal(1_000_000 + (2 * HourMs) + 599_000, clock.At(1_000_000 + (2 * HourMs) + 599_000, 2 * HourMs));
-        Assert.Empty(_told);
+        Assert.Empty(_reported);
     }
 
     [Fact]
@@ -23,7 +23,7 @@ public sealed class DeletionClockTests
         Assert.Equal(1_000_001, clock.At(1_000_001 + DayMs, 1));
         Assert.Equal(1_000_000 + HourMs, clock.At(1_000_000 + HourMs + DayMs, HourMs));
         Assert.Equal(1_000_001 + HourMs + DayMs, clock.At(1_000_001 + HourMs + DayMs, HourMs + 1));
-        Assert.Equal([(DayMs, HourMs)], _told);
+        Assert.Equal([(DayMs, HourMs)], _reported);
     }
 
     [Fact]
@@ -33,7 +33,7 @@ public sealed class DeletionClockTests
         clock.At(1_000_001 + DayMs, 1);
         Assert.Equal(1_000_002, clock.At(1_000_002, 2));
         Assert.Equal(1_000_000 + HourMs, clock.At(1_000_000 + HourMs + DayMs, HourMs));
-        Assert.Equal(2, _told.Count);
+        Assert.Equal(2, _reported.Count);
     }
 
     [Fact]
@@ -41,8 +41,8 @@ public sealed class DeletionClockTests
     {
         Assert.Equal(500, New().At(500, 10_000));
         Assert.Equal(1_000_001 + DayMs, New(holdMs: 0).At(1_000_001 + DayMs, 1));
-        Assert.Empty(_told);
+        Assert.Empty(_reported);
     }
 
-    private DeletionClock New(long holdMs = HourMs) => new(1_000_000, holdMs, (byMs, heldMs) => _told.Add((byMs, heldMs)));
+    private DeletionClock New(long holdMs = HourMs) => new(1_000_000, holdMs, (byMs, heldMs) => _reported.Add((byMs, heldMs)));
 }

@@ -196,7 +196,7 @@ public sealed class ForgottenProducerTests
     {
         Outcome outcome = Send(node.Broker, connection, sequence);
         node.Pump();
-        return outcome.Answer.Error?.Code;
+        return outcome.Response.Error?.Code;
     }
 
     private static async Task<ErrorCode?> Produce(ThreeNodes cluster, int sequence)

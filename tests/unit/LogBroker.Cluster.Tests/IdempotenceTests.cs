@@ -12,7 +12,7 @@ public sealed class IdempotenceTests
     {
         await using TestBroker broker = await TestBroker.Open();
         var ids = new HashSet<long>();
-        for (int life = 0; life < 4; life++)
+        for (int run = 0; run < 4; run++)
         {
             for (int i = 0; i < 700; i++)
             {
@@ -21,7 +21,7 @@ public sealed class IdempotenceTests
                 Assert.True(ids.Add(producer.Value.Id.Value));
             }
 
-            await (life % 2 == 0 ? broker.Restart() : broker.Crash(LossMode.LoseUnsynced));
+            await (run % 2 == 0 ? broker.Restart() : broker.Crash(LossMode.LoseUnsynced));
         }
     }
 
@@ -156,15 +156,15 @@ public sealed class IdempotenceTests
             broker.Send("a", 0, TestBatches.Of(1), stream: stream),
         ];
         broker.Pump();
-        ErrorCode?[] codes = [.. outcomes.Select(o => o.Answer.Error?.Code)];
+        ErrorCode?[] codes = [.. outcomes.Select(o => o.Response.Error?.Code)];
         Assert.Equal(
             [null, ErrorCode.CorruptBatch, ErrorCode.EarlierBatchFailed, ErrorCode.EarlierBatchFailed, null, null, null], codes);
-        Assert.Equal("5", outcomes[2].Answer.Error!.Metadata["expectedSequence"]);
+        Assert.Equal("5", outcomes[2].Response.Error!.Metadata["expectedSequence"]);
 
         byte[][] again = [good, ProducerBatches.Of(7, 0, 10, 5), ProducerBatches.Of(7, 0, 15, 5)];
         Outcome[] resent = [.. again.Select(b => broker.Send("a", 0, b, stream: stream))];
         broker.Pump();
-        Assert.All(resent, o => Assert.Null(o.Answer.Error));
+        Assert.All(resent, o => Assert.Null(o.Response.Error));
 
         // Without an earlier refusal on the stream, a sequence gap is fatal.
         ProduceOutcome gap = await broker.Produce("a", 0, ProducerBatches.Of(7, 0, 30), stream: new Outcomes());
@@ -178,7 +178,7 @@ public sealed class IdempotenceTests
         await using TestBroker broker = await TestBroker.Open();
         var stream = new Outcomes();
         Outcome nowhere = broker.Send("a", 0, ProducerBatches.Of(7, 0, 0, 5), stream: stream);
-        Assert.Equal(ErrorCode.UnknownTopicOrPartition, nowhere.Answer.Error!.Code);
+        Assert.Equal(ErrorCode.UnknownTopicOrPartition, nowhere.Response.Error!.Code);
         await broker.Create("a");
         ProduceOutcome second = await broker.Produce("a", 0, ProducerBatches.Of(7, 0, 5, 5), stream: stream);
         Assert.Equal(ErrorCode.EarlierBatchFailed, second.Error!.Code);
@@ -189,10 +189,10 @@ public sealed class IdempotenceTests
         Outcome refused = broker.Send("a", 0, ProducerBatches.Of(7, 0, 5, 5), (RequiredAcks)9, stream);
         Outcome third = broker.Send("a", 0, ProducerBatches.Of(7, 0, 10, 5), stream: stream);
         broker.Pump();
-        Assert.Null(first.Answer.Error);
-        Assert.Equal(ErrorCode.InvalidRequiredAcks, refused.Answer.Error!.Code);
-        Assert.Equal(ErrorCode.EarlierBatchFailed, third.Answer.Error!.Code);
-        Assert.Equal("5", third.Answer.Error.Metadata["expectedSequence"]);
+        Assert.Null(first.Response.Error);
+        Assert.Equal(ErrorCode.InvalidRequiredAcks, refused.Response.Error!.Code);
+        Assert.Equal(ErrorCode.EarlierBatchFailed, third.Response.Error!.Code);
+        Assert.Equal("5", third.Response.Error.Metadata["expectedSequence"]);
 
         Assert.Null((await broker.Produce("a", 0, ProducerBatches.Of(7, 0, 5, 5), stream: stream)).Error);
         Assert.Null((await broker.Produce("a", 0, ProducerBatches.Of(7, 0, 10, 5), stream: stream)).Error);
@@ -211,7 +211,7 @@ public sealed class IdempotenceTests
         await broker.Create("a");
         var stream = new Outcomes();
         Assert.Null((await broker.Produce("a", 0, ProducerBatches.Of(7, 0, 0, 5), stream: stream)).Error);
-        Assert.NotNull(broker.Send("a", 0, ProducerBatches.Of(7, 0, 5, 5), (RequiredAcks)9, stream).Answer.Error);
+        Assert.NotNull(broker.Send("a", 0, ProducerBatches.Of(7, 0, 5, 5), (RequiredAcks)9, stream).Response.Error);
         List<ErrorCode?> codes = [];
         for (int attempt = 0; attempt < 3; attempt++)
         {

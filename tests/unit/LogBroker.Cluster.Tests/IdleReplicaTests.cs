@@ -11,20 +11,20 @@ public sealed class IdleReplicaTests
     [Fact]
     public void A_caller_during_a_poll_is_notified_of_that_poll_only()
     {
-        int told = 0;
+        int notified = 0;
         int polls = 0;
-        ReplicaScheduler? turns = null;
-        turns = new ReplicaScheduler(new NoLoop(), () =>
+        ReplicaScheduler? replicaScheduler = null;
+        replicaScheduler = new ReplicaScheduler(new NoLoop(), () =>
         {
             if (++polls == 1)
             {
-                turns!.AfterNextPoll(() => told++);
+                replicaScheduler!.AfterNextPoll(() => notified++);
             }
         });
-        turns.Poll();
-        Assert.Equal(1, told);
-        turns.Poll();
-        Assert.Equal(1, told);
+        replicaScheduler.Poll();
+        Assert.Equal(1, notified);
+        replicaScheduler.Poll();
+        Assert.Equal(1, notified);
     }
 
     [Fact]
@@ -50,7 +50,7 @@ public sealed class IdleReplicaTests
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create("orders", 1);
-        PartitionReplica leader = await UntilAtRest(cluster);
+        PartitionReplica leader = await UntilIdle(cluster);
         int away = (cluster.LeaderOf(Orders) + 1) % 3;
 
         await cluster.Kill(away);
@@ -65,7 +65,7 @@ public sealed class IdleReplicaTests
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create("orders", 1);
-        await UntilAtRest(cluster);
+        await UntilIdle(cluster);
         await cluster.Kill(cluster.LeaderOf(Orders));
         Assert.Equal(new Offset(5), ReplicaOf(cluster, await cluster.WaitForLeader(Orders)).Log.Bounds.HighWatermark);
     }
@@ -78,12 +78,12 @@ public sealed class IdleReplicaTests
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create("orders", 1);
-        await UntilAtRest(cluster);
+        await UntilIdle(cluster);
         await cluster.Until(() => Enumerable.Range(0, 3).All(at => ReplicaOf(cluster, at).ProducersRemembered == 1));
     }
 
     /// <summary>Writes five records, and returns the leader once it is idle.</summary>
-    private static async Task<PartitionReplica> UntilAtRest(ThreeNodes cluster)
+    private static async Task<PartitionReplica> UntilIdle(ThreeNodes cluster)
     {
         Assert.Null((await cluster.Produce(Orders, TestBatches.Of(5))).Error);
         PartitionReplica leader = ReplicaOf(cluster, await cluster.WaitForLeader(Orders));

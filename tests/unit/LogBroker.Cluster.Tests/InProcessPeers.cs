@@ -26,9 +26,9 @@ internal sealed class InProcessPeers
 
     private void MeetAll(Node node)
     {
-        foreach (Node other in _nodes.Values.Where(n => n != node && (node.Lists(n) || n.Lists(node))))
+        foreach (Node other in _nodes.Values.Where(n => n != node && (node.HasPeer(n) || n.HasPeer(node))))
         {
-            if (Meet(node, other) && node.Lists(other) && other.Lists(node))
+            if (Meet(node, other) && node.HasPeer(other) && other.HasPeer(node))
             {
                 other.Receiver!.LinkUp(node.Self!);
                 node.Receiver!.LinkUp(other.Self!);
@@ -62,7 +62,7 @@ internal sealed class InProcessPeers
             hub.MeetAll(this);
         }
 
-        public bool Lists(Node other) => _peers.Others.Any(n => n.Node == other.Id);
+        public bool HasPeer(Node other) => _peers.Others.Any(n => n.Node == other.Id);
 
         public void SetPeers(PeerList peers)
         {
@@ -99,7 +99,7 @@ internal sealed class InProcessPeers
                 message = partition with { Entries = null, Received = BatchBuffer.CopyOf(new ReadOnlySequence<byte>(bytes)) };
             }
 
-            if (hub._nodes.ContainsKey(id) && hub._nodes.TryGetValue(to, out Node? other) && Lists(other) && other.Lists(this))
+            if (hub._nodes.ContainsKey(id) && hub._nodes.TryGetValue(to, out Node? other) && HasPeer(other) && other.HasPeer(this))
             {
                 other.Post(() => other.Receiver!.Received(Self!, message));
             }

@@ -34,7 +34,7 @@ public sealed class JoinTests
         Assert.True(opened.IsOk, opened.Error?.ToString());
         await using Broker broker = opened.Value;
         Assert.Empty(broker.Hosted.Replicas); // the join is still running
-        cluster.GoOn.Set();
+        cluster.MayContinue.Set();
         using var timeout = new CancellationTokenSource(EagerCluster.WaitMax);
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(5));
         while (!broker.Hosted.Replicas.Any())
@@ -54,7 +54,7 @@ public sealed class JoinTests
 
         private readonly ManualResetEventSlim _joined = new();
 
-        public ManualResetEventSlim GoOn { get; } = new();
+        public ManualResetEventSlim MayContinue { get; } = new();
 
         public void Start(PeerIdentity self, ClusterId? cluster, IPeerReceiver receiver)
         {
@@ -68,7 +68,7 @@ public sealed class JoinTests
         public void Joined(ClusterId cluster)
         {
             _joined.Set();
-            GoOn.Wait(WaitMax);
+            MayContinue.Wait(WaitMax);
         }
 
         public void SetPeers(PeerList peers)
@@ -90,7 +90,7 @@ public sealed class JoinTests
         public ValueTask DisposeAsync()
         {
             _joined.Dispose();
-            GoOn.Dispose();
+            MayContinue.Dispose();
             return ValueTask.CompletedTask;
         }
     }

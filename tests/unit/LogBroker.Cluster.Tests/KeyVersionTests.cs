@@ -51,8 +51,8 @@ public sealed class KeyVersionTests
         Outcome first = broker.Send("t", 0, Keyed.At(1_000, ("a", "1")), stream: stream, expectsVersion: -1);
         Outcome second = broker.Send("t", 0, Keyed.At(1_000, ("a", "2")), stream: stream, expectsVersion: -1);
         broker.Pump();
-        Assert.Equal(new Offset(1), first.Answer.BaseOffset);
-        Mismatch(second.Answer, expected: -1, actual: 1);
+        Assert.Equal(new Offset(1), first.Response.BaseOffset);
+        Mismatch(second.Response, expected: -1, actual: 1);
         broker.Time.Advance(TimeSpan.FromSeconds(61));
         Assert.Null((await Set(broker, "a", "2", -1)).Error);
     }
@@ -68,7 +68,7 @@ public sealed class KeyVersionTests
         Outcome both = broker.Send("t", 0, Keyed.At(1_000, ("b", "1")));
         Outcome next = broker.Send("t", 0, Keyed.At(1_000, ("a", "2")), expectsVersion: 0);
         broker.Pump();
-        Assert.True(both.Answer.Error is null && next.Answer.Error is null);
+        Assert.True(both.Response.Error is null && next.Response.Error is null);
     }
 
     [Fact]
@@ -97,7 +97,7 @@ public sealed class KeyVersionTests
         string large = new('k', 150_000);
         Outcome[] sent = [.. Enumerable.Range(0, 130).Select(i => broker.Send("t", 0, Keyed.Of(($"{i} {large}", "v")), stream: stream))];
         broker.Pump();
-        Assert.All(sent, s => Assert.Null(s.Answer.Error));
+        Assert.All(sent, s => Assert.Null(s.Response.Error));
         Mismatch(await Set(broker, $"7 {large}", "2", -1), expected: -1, actual: 8);
         Assert.Null((await Set(broker, "a", "2", 0)).Error);
     }
@@ -122,7 +122,7 @@ public sealed class KeyVersionTests
         Assert.Equal(
             [ErrorCode.None, ErrorCode.KeyVersionMismatch, ErrorCode.None, ErrorCode.KeyVersionMismatch, ErrorCode.None, ErrorCode.None,
                 ErrorCode.None],
-            sent.Select(s => s.Answer.Error?.Code ?? ErrorCode.None));
+            sent.Select(s => s.Response.Error?.Code ?? ErrorCode.None));
         Assert.Equal(["6", "5"], (await TableTests.Get(broker, "a", "b")).Entries.Select(TableTests.Text));
     }
 
@@ -149,7 +149,7 @@ public sealed class KeyVersionTests
         await broker.Create("plain");
         Outcome plain = broker.Send("plain", 0, Keyed.Of(("a", "1")), expectsVersion: -1);
         broker.Pump();
-        Assert.Equal(ErrorCode.NotATable, plain.Answer.Error!.Code);
+        Assert.Equal(ErrorCode.NotATable, plain.Response.Error!.Code);
     }
 
     [Fact]

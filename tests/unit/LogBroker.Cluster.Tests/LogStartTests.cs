@@ -127,7 +127,7 @@ public sealed class LogStartTests
             b => b!.Hosted.Find(Topic, out HostedPartition hosted) is null
                 && hosted.Replica is { Log: { Damage: null, Bounds: { HighWatermark.Value: 2, End.Value: 2 } } } replica
                 && replica.Log.Epochs.Markers.SequenceEqual(Replica(cluster.Brokers[leader]!).Log.Epochs.Markers)));
-        await cluster.LetLead(Topic, new NodeId(kept + 1)); // it has its vote again
+        await cluster.MoveLeaderTo(Topic, new NodeId(kept + 1)); // it has its vote again
     }
 
     /// <summary>Makes syncs of the topic's segments fail for now, so their data stays in memory.</summary>

@@ -14,7 +14,7 @@ public sealed class MembersFileTests : IDisposable
     private readonly SimDisk _disk;
     private readonly SimStateStore _state;
     private readonly DataDirectory _directory;
-    private readonly ClusterMembers _roster = new(
+    private readonly ClusterMembers _members = new(
         new ClusterId(Guid.NewGuid()),
         [new FormedVoter(Founder, new DirectoryId(Guid.NewGuid()))],
         [new ClusterNode(Founder, "[::1]:7071"), new ClusterNode(Self, "four:7071")],
@@ -28,16 +28,16 @@ public sealed class MembersFileTests : IDisposable
         _directory = DataDirectory.Open(_disk, "/data", new DataDirectoryOptions(Self) { Joins = true }).Value;
         _state = new SimStateStore(machine);
         _ = _directory.Attach(_state);
-        MembersFile.Write(_disk, _directory, _roster);
+        MembersFile.Write(_disk, _directory, _members);
     }
 
     [Fact]
     public void The_member_list_applies_once_the_directory_belongs_to_its_cluster()
     {
         Assert.Null(Load());
-        _directory.Join(_roster.Cluster, _roster.FormedWith);
+        _directory.Join(_members.Cluster, _members.FormedWith);
         ClusterMembers read = Load()!;
-        Assert.True(read.HasSameNodes(_roster));
+        Assert.True(read.HasSameNodes(_members));
         Assert.Equal(812, read.Version);
     }
 
@@ -48,25 +48,25 @@ public sealed class MembersFileTests : IDisposable
     {
         Assert.Equal(1, _directory.Meta.FormatVersion);
         var epoch = new Epoch(10_004);
-        ClusterMembers roster = isFenced
-            ? _roster with { FencedAt = epoch } : _roster with { Recovery = new RecoveryMark(epoch, Guid.NewGuid()) };
-        MembersFile.Write(_disk, _directory, roster);
+        ClusterMembers memberList = isFenced
+            ? _members with { FencedAt = epoch } : _members with { Recovery = new RecoveryMark(epoch, Guid.NewGuid()) };
+        MembersFile.Write(_disk, _directory, memberList);
         Assert.Equal(3, MetaFile.TryRead(_disk, "/data")!.Value.Value.FormatVersion);
     }
 
     [Fact]
     public void A_file_with_any_byte_changed_loads_the_stored_members_or_the_bootstrap_members()
     {
-        _directory.Join(_roster.Cluster, _roster.FormedWith);
+        _directory.Join(_members.Cluster, _members.FormedWith);
         using IDiskFile file = _disk.Open(MembersFile.PathOf(_directory), DiskAccess.ReadWrite);
         var text = new byte[file.Length];
         _ = file.Read(0, text);
-        ClusterMembers forming = KnownNodes.OfBootstrap(_roster.Cluster, _roster.FormedWith);
+        ClusterMembers bootstrap = KnownNodes.OfBootstrap(_members.Cluster, _members.FormedWith);
         for (int at = 0; at < text.Length; at++)
         {
             file.Write(at, [(byte)(text[at] ^ (1 << (at % 8)))]);
             ClusterMembers read = Load()!;
-            Assert.True(read.Version == 812 ? read.HasSameNodes(_roster) : read.HasSameNodes(forming), $"byte {at}");
+            Assert.True(read.Version == 812 ? read.HasSameNodes(_members) : read.HasSameNodes(bootstrap), $"byte {at}");
             file.Write(at, [text[at]]);
         }
     }
@@ -74,7 +74,7 @@ public sealed class MembersFileTests : IDisposable
     [Fact]
     public void After_a_cluster_restore_any_member_list_in_the_metadata_log_is_newer()
     {
-        _directory.Join(_roster.Cluster, _roster.FormedWith);
+        _directory.Join(_members.Cluster, _members.FormedWith);
         Restore();
         Assert.Equal(1, Load()!.Version);
     }
@@ -82,7 +82,7 @@ public sealed class MembersFileTests : IDisposable
     [Fact]
     public void Each_restore_counts_once_also_when_a_crash_leaves_its_signal()
     {
-        _directory.Join(_roster.Cluster, _roster.FormedWith);
+        _directory.Join(_members.Cluster, _members.FormedWith);
         Restore();
         Assert.Equal(1, Load()!.Restores);
         Restore();
@@ -99,13 +99,13 @@ public sealed class MembersFileTests : IDisposable
     private void Restore()
     {
         _disk.Open("/data/restored.signal", DiskAccess.CreateNew).Dispose();
-        ClusterMembers? roster = Load();
-        Assert.True(RestoredCluster.RestoreIfSignaled(_disk, _directory, _state, ref roster));
+        ClusterMembers? memberList = Load();
+        Assert.True(RestoredCluster.RestoreIfSignaled(_disk, _directory, _state, ref memberList));
     }
 
     private ClusterMembers? Load()
     {
-        Assert.Null(MemberListSync.Load(_disk, _directory, NullLogger.Instance, out ClusterMembers? roster));
-        return roster;
+        Assert.Null(MemberListSync.Load(_disk, _directory, NullLogger.Instance, out ClusterMembers? memberList));
+        return memberList;
     }
 }

@@ -146,7 +146,9 @@ public sealed class PartitionLookupTests
         await cluster.Until(() => other.Find(Orders).Leader.Value != leader + 1);
         Assert.True(await other.WaitForLeader(Orders, 20_000, CancellationToken.None));
         Assert.NotEqual(leader + 1, other.Find(Orders).Leader.Value);
-        Assert.True(await other.WaitForLeader(new TopicPartition("none", 0), 20_000, CancellationToken.None)); // that partition will never have a leader
+
+        // That partition will never have a leader.
+        Assert.True(await other.WaitForLeader(new TopicPartition("none", 0), 20_000, CancellationToken.None));
     }
 
     private static async Task<Epoch> RecordEpochAt(TestBroker broker, long offset) =>

@@ -54,7 +54,7 @@ public sealed class TableTests
     public async Task InvalidRequestsAreRefused()
     {
         await using TestBroker broker = await Open();
-        async Task<ErrorCode> CodeOf(TableGet ask) => (await broker.Broker.GetTable(ask, CancellationToken.None)).Error!.Code;
+        async Task<ErrorCode> CodeOf(TableGet request) => (await broker.Broker.GetTable(request, CancellationToken.None)).Error!.Code;
         var keys = new ReadOnlyMemory<byte>[Limits.TableKeysMax + 1];
         Assert.Equal(ErrorCode.LimitExceeded, await CodeOf(new TableGet(Table, keys)));
         Assert.Equal(ErrorCode.UnknownTopicOrPartition, await CodeOf(new TableGet(new TopicPartition("t", 9), [])));
@@ -281,16 +281,16 @@ public sealed class TableTests
         for (int i = 0; i < 5; i++)
         {
             await broker.ProduceOk("t", 0, Keyed.Of(("a", $"new {i}")));
-            var ask = new TableGet(Table, ["a"u8.ToArray()]) { Linearizable = true };
-            Task<Result<TableGetResult>> asked = broker.Broker.GetTable(ask, CancellationToken.None).AsTask();
-            bool IsAnswered()
+            var request = new TableGet(Table, ["a"u8.ToArray()]) { Linearizable = true };
+            Task<Result<TableGetResult>> requested = broker.Broker.GetTable(request, CancellationToken.None).AsTask();
+            bool HasResponse()
             {
                 broker.Pump();
-                return asked.IsCompleted;
+                return requested.IsCompleted;
             }
 
-            Assert.True(SpinWait.SpinUntil(IsAnswered, TimeSpan.FromSeconds(10)), $"question {i}"); // its clock stands still
-            BrokerError error = (await asked).Error!;
+            Assert.True(SpinWait.SpinUntil(HasResponse, TimeSpan.FromSeconds(10)), $"question {i}"); // its clock stands still
+            BrokerError error = (await requested).Error!;
             Assert.Equal(ErrorCode.Busy, error.Code);
             Assert.Contains("the table's disk is away", error.Message, StringComparison.Ordinal);
         }
@@ -314,22 +314,22 @@ public sealed class TableTests
         int follower = (leader + 1) % 3;
         var relaxed = new TableGet(Table, ["a"u8.ToArray()]) { AllowsFollower = true };
         Result<TableGetResult> seen = default;
-        bool Asks(Func<bool> holds)
+        bool ReadMatches(Func<bool> holds)
         {
-            ValueTask<Result<TableGetResult>> asked = cluster.Brokers[follower]!.GetTable(relaxed, CancellationToken.None);
-            seen = asked.IsCompleted ? asked.Result : default;
-            return asked.IsCompleted && holds();
+            ValueTask<Result<TableGetResult>> requested = cluster.Brokers[follower]!.GetTable(relaxed, CancellationToken.None);
+            seen = requested.IsCompleted ? requested.Result : default;
+            return requested.IsCompleted && holds();
         }
 
-        await cluster.Until(() => Asks(() => seen.IsOk && seen.Value is { Freshness.BehindMs: 0 } a && Text(a.Entries[0]) == "1"));
+        await cluster.Until(() => ReadMatches(() => seen.IsOk && seen.Value is { Freshness.BehindMs: 0 } a && Text(a.Entries[0]) == "1"));
         await cluster.Kill(leader);
         await cluster.Kill((leader + 2) % 3);
-        await cluster.Until(() => Asks(() => seen.IsOk && seen.Value is { Freshness.BehindMs: > 0 } a && Text(a.Entries[0]) == "1"));
+        await cluster.Until(() => ReadMatches(() => seen.IsOk && seen.Value is { Freshness.BehindMs: > 0 } a && Text(a.Entries[0]) == "1"));
         await cluster.Kill(follower);
         await cluster.Open(follower);
         for (int i = 0; i < 20; i++)
         {
-            Assert.True(Asks(() => true));
+            Assert.True(ReadMatches(() => true));
             Assert.Equal(ErrorCode.NotLeader, seen.Error?.Code);
         }
 
@@ -337,7 +337,7 @@ public sealed class TableTests
         await cluster.Open((leader + 2) % 3);
         Assert.Null((await cluster.Produce(Table, Keyed.Of(("a", "2")))).Error);
         follower = (await cluster.WaitForLeader(Table) + 1) % 3;
-        await cluster.Until(() => Asks(() => seen.IsOk && seen.Value is { Freshness.BehindMs: 0 } a && Text(a.Entries[0]) == "2"));
+        await cluster.Until(() => ReadMatches(() => seen.IsOk && seen.Value is { Freshness.BehindMs: 0 } a && Text(a.Entries[0]) == "2"));
     }
 
     [Fact]
@@ -361,8 +361,8 @@ public sealed class TableTests
         Result<TableGetResult> seen = default;
         await cluster.Until(() =>
         {
-            ValueTask<Result<TableGetResult>> asked = follower.GetTable(relaxed, CancellationToken.None);
-            seen = asked.IsCompleted ? asked.Result : default;
+            ValueTask<Result<TableGetResult>> requested = follower.GetTable(relaxed, CancellationToken.None);
+            seen = requested.IsCompleted ? requested.Result : default;
             return seen.IsOk && seen.Value is not null && Text(seen.Value.Entries[0]) == "49";
         });
 
@@ -374,11 +374,11 @@ public sealed class TableTests
     /// <summary>A linearizable read, retried while the leader changes or the table lags.</summary>
     private static async Task<string?> ReadAtLeader(ThreeNodes cluster, ReadOnlyMemory<byte>[] keys)
     {
-        var ask = new TableGet(Table, keys) { Linearizable = true };
+        var request = new TableGet(Table, keys) { Linearizable = true };
         Result<TableGetResult> response = default;
         await cluster.Until(async () =>
         {
-            response = await cluster.Brokers[await cluster.WaitForLeader(Table)]!.GetTable(ask, CancellationToken.None);
+            response = await cluster.Brokers[await cluster.WaitForLeader(Table)]!.GetTable(request, CancellationToken.None);
             return response.Error?.Code is not (ErrorCode.NotLeader or ErrorCode.OffsetNotAvailable or ErrorCode.Busy);
         });
         Assert.Null(response.Error);
@@ -415,8 +415,8 @@ public sealed class TableTests
 
     internal static async Task<TableGetResult> Get(TestBroker broker, params string[] keys)
     {
-        ReadOnlyMemory<byte>[] asked = [.. keys.Select(k => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(k))];
-        ValueTask<Result<TableGetResult>> response = broker.Broker.GetTable(new TableGet(Table, asked), CancellationToken.None);
+        ReadOnlyMemory<byte>[] requested = [.. keys.Select(k => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(k))];
+        ValueTask<Result<TableGetResult>> response = broker.Broker.GetTable(new TableGet(Table, requested), CancellationToken.None);
         broker.Pump();
         Result<TableGetResult> got = await response;
         Assert.Null(got.Error);
@@ -437,19 +437,19 @@ public sealed class TableTests
     {
         var found = new List<string>();
         ReadOnlyMemory<byte>? behind = after.Length == 0 ? default(ReadOnlyMemory<byte>?) : Encoding.UTF8.GetBytes(after);
-        var ask = new TableScan(Table, Encoding.UTF8.GetBytes(prefix), behind) { EntriesMax = entriesMax };
+        var request = new TableScan(Table, Encoding.UTF8.GetBytes(prefix), behind) { EntriesMax = entriesMax };
         while (true)
         {
-            ValueTask<Result<TablePage>> asked = broker.Broker.ScanTable(ask, CancellationToken.None);
+            ValueTask<Result<TablePage>> requested = broker.Broker.ScanTable(request, CancellationToken.None);
             broker.Pump();
-            TablePage page = (await asked).Value;
+            TablePage page = (await requested).Value;
             found.AddRange(page.Entries.Select(e => $"{Encoding.UTF8.GetString(e.Key.Span)}={Text(e)}"));
             if (page.Next is not { } next || found.Count >= entriesMax)
             {
                 return found;
             }
 
-            ask = ask with { After = next };
+            request = request with { After = next };
         }
     }
 }

@@ -252,7 +252,7 @@ internal sealed class Outcome(ulong id)
     public bool IsDone => _done.Task.IsCompleted;
 
     /// <summary>The result. The batch must have completed.</summary>
-    public ProduceOutcome Answer
+    public ProduceOutcome Response
     {
         get
         {

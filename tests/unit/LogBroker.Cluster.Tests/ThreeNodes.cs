@@ -184,7 +184,7 @@ internal sealed class ThreeNodes : IAsyncDisposable
     }
 
     /// <summary>Transfers a leadership. Retries, because a node that has just started is not reachable at once.</summary>
-    public async Task LetLead(TopicPartition partition, NodeId to)
+    public async Task MoveLeaderTo(TopicPartition partition, NodeId to)
     {
         Result<NodeId> moved = default;
         await Until(async () =>
@@ -197,12 +197,12 @@ internal sealed class ThreeNodes : IAsyncDisposable
     }
 
     /// <summary>Sends a request to the controller, and retries while the controller changes.</summary>
-    public async Task<BrokerError?> AtController(Func<Broker, ValueTask<BrokerError?>> ask)
+    public async Task<BrokerError?> AtController(Func<Broker, ValueTask<BrokerError?>> request)
     {
         BrokerError? error = null;
         await Until(async () =>
         {
-            error = await ask(Brokers[await WaitForLeader(new TopicPartition(MetadataPartition.TopicName, 0))]!);
+            error = await request(Brokers[await WaitForLeader(new TopicPartition(MetadataPartition.TopicName, 0))]!);
             return error?.Code is not (ErrorCode.NotLeader or ErrorCode.OutcomeUnknown or ErrorCode.Busy);
         });
         return error;
@@ -271,7 +271,7 @@ internal sealed class ThreeNodes : IAsyncDisposable
         var command = new ProduceCommand(partition, outcome.Id, acks, timeoutMs, Epoch.None);
         await broker.Produce(command, BatchBuffer.CopyOf(new ReadOnlySequence<byte>(batch)), outcomes);
         await Until(() => outcome.IsDone);
-        return outcome.Answer;
+        return outcome.Response;
     }
 
     /// <summary>True when a partition is led by its preferred leader, or by another while that one is away.</summary>

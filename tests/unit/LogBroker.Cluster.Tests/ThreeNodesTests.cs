@@ -161,7 +161,7 @@ public sealed class ThreeNodesTests
         await cluster.Create("orders", 3);
         int leader = await cluster.WaitForLeader(Orders);
         var to = new NodeId(((leader + 1) % 3) + 1);
-        await cluster.LetLead(Orders, to);
+        await cluster.MoveLeaderTo(Orders, to);
 
         Assert.Null(await cluster.AtController(b => b.SetDraining(to, true, CancellationToken.None)));
         Broker drained = cluster.Brokers[to.Value - 1]!;
@@ -216,7 +216,7 @@ public sealed class ThreeNodesTests
         Assert.Null((await cluster.Produce(Orders, TestBatches.Of(20, 1_000))).Error);
         int leader = await cluster.WaitForLeader(Orders);
         int next = (leader + 1) % 3;
-        await cluster.LetLead(Orders, new NodeId(next + 1));
+        await cluster.MoveLeaderTo(Orders, new NodeId(next + 1));
         PartitionLog[] logs = [.. cluster.Brokers.Select(b => b!.Hosted.Replicas.Single(r => r.Name == Orders).Log)];
         await cluster.Until(() => logs.All(l => l.Bounds.Durable.Epoch == logs[next].Bounds.Durable.Epoch && !l.IsDirty));
         Assert.All(logs, l => Assert.True(l.SizeBytes > 20_000));
@@ -225,7 +225,9 @@ public sealed class ThreeNodesTests
         {
             Broker led = cluster.Brokers[await cluster.WaitForLeader(Orders)]!;
             deleted = await led.DeleteRecords(Orders, Offset.None, false, CancellationToken.None);
-            return deleted.Error?.Code is not (ErrorCode.NotLeader or ErrorCode.OutcomeUnknown); // leadership returns to the preferred leader
+
+            // Leadership returns to the preferred leader.
+            return deleted.Error?.Code is not (ErrorCode.NotLeader or ErrorCode.OutcomeUnknown);
         });
         Assert.Equal(new Offset(20), deleted.Value);
         await cluster.Until(() => logs.All(l => l.SizeBytes < 200));
@@ -252,13 +254,13 @@ public sealed class ThreeNodesTests
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create("orders", 2);
-        int asked = 0;
+        int attempts = 0;
         BrokerError? error = await cluster.AtController(async b =>
         {
-            asked++;
+            attempts++;
             return (await b.DeleteTopic("orders", null, false, CancellationToken.None)).Error;
         });
-        Assert.True(error is null || (asked > 1 && error.Code == ErrorCode.UnknownTopicOrPartition), error?.ToString());
+        Assert.True(error is null || (attempts > 1 && error.Code == ErrorCode.UnknownTopicOrPartition), error?.ToString());
         await cluster.Until(() => cluster.Brokers.All(b => b!.Topics.Find("orders") is null));
     }
 

@@ -19,12 +19,12 @@ public sealed class TopicTests
     [InlineData("a\nb", "\\u000A")]
     [InlineData("tоpic", "\\u043E")]
     [InlineData("a\u202Eb", "\\u202E")]
-    public async Task Input1To5_InvalidNamesAreRefused(string name, string says)
+    public async Task Input1To5_InvalidNamesAreRefused(string name, string expected)
     {
         await using TestBroker broker = await TestBroker.Open();
         BrokerError error = (await broker.TryCreate(name)).Error!;
         Assert.Equal(ErrorCode.InvalidTopic, error.Code);
-        Assert.Contains(says, error.Message, StringComparison.Ordinal);
+        Assert.Contains(expected, error.Message, StringComparison.Ordinal);
         Assert.Single(broker.Broker.Topics.Topics);
         Assert.Contains("\\uD800", (await broker.TryCreate("a\uD800")).Error!.Message, StringComparison.Ordinal);
     }

@@ -17,22 +17,22 @@ public sealed class ChangingPeersTests
     public async Task An_unknown_node_is_linked_when_its_handshake_makes_it_a_peer_and_unlinked_when_it_is_removed()
     {
         await using var one = await TestNode.StartAsync(_nodes, 1, s => s with { Nodes = [] });
-        one.Receiver.OnMeet = (peer, card) =>
+        one.Receiver.HandshakeCheck = (peer, peerData) =>
         {
-            if (card.Members is null)
+            if (peerData.Members is null)
             {
                 return "no card";
             }
 
-            one.Transport.SetPeers(new PeerList("", [new ClusterNode(peer.Node, card.Address)]));
+            one.Transport.SetPeers(new PeerList("", [new ClusterNode(peer.Node, peerData.Address)]));
             return null;
         };
         await using var two = await TestNode.StartAsync(_nodes[..2], 2);
-        two.Receiver.Handshake = new HandshakeData(two.Address, PeerSamples.Roster);
+        two.Receiver.Handshake = new HandshakeData(two.Address, PeerSamples.MemberList);
         await one.Receiver.WaitAsync<LinkUpEvent>(2);
         await two.Receiver.WaitAsync<LinkUpEvent>(2);
 
-        one.Receiver.OnMeet = (_, _) => "node 2 was removed";
+        one.Receiver.HandshakeCheck = (_, _) => "node 2 was removed";
         one.Transport.SetPeers(new PeerList("", []));
         await two.Receiver.WaitAsync<LinkDownEvent>(2);
     }
@@ -41,15 +41,15 @@ public sealed class ChangingPeersTests
     public async Task A_refused_node_receives_the_handshake_data_and_the_reason()
     {
         await using var one = await TestNode.StartAsync(_nodes, 1, s => s with { Nodes = [] });
-        one.Receiver.Handshake = new HandshakeData("", PeerSamples.Roster);
-        one.Receiver.OnMeet = (_, _) => "node 3 was removed";
+        one.Receiver.Handshake = new HandshakeData("", PeerSamples.MemberList);
+        one.Receiver.HandshakeCheck = (_, _) => "node 3 was removed";
         await using var three = await TestNode.StartAsync(_nodes, 3, s => s with { Nodes = [] });
         var seen = new TaskCompletionSource<HandshakeData>(TaskCreationOptions.RunContinuationsAsynchronously);
-        three.Receiver.OnMeet = (_, card) => seen.TrySetResult(card) ? null : "once is enough";
+        three.Receiver.HandshakeCheck = (_, peerData) => seen.TrySetResult(peerData) ? null : "once is enough";
         three.Transport.SetPeers(new PeerList("", [_nodes[0]]));
 
         Assert.Contains("node 3 was removed", await three.Log.WaitAsync(1056), StringComparison.Ordinal);
-        Assert.Equal(PeerSamples.Roster.Removed, (await seen.Task).Members!.Removed);
+        Assert.Equal(PeerSamples.MemberList.Removed, (await seen.Task).Members!.Removed);
         Assert.Empty(one.Receiver.All.Concat(three.Receiver.All));
     }
 
@@ -58,13 +58,13 @@ public sealed class ChangingPeersTests
     {
         ClusterNode[] members = [.. Enumerable.Range(1, 500).Select(n => new ClusterNode(new NodeId(n), $"node-{n}.rack.example:7071"))];
         await using var one = await TestNode.StartAsync(_nodes[..2], 1);
-        one.Receiver.Handshake = new HandshakeData("", PeerSamples.Roster with { Members = members });
+        one.Receiver.Handshake = new HandshakeData("", PeerSamples.MemberList with { Members = members });
         await using var two = await TestNode.StartAsync(
             _nodes, 2, s => s with { Nodes = [], EndPoints = [], BackoffMax = TimeSpan.FromMilliseconds(20) });
         var seen = new TaskCompletionSource<HandshakeData>(TaskCreationOptions.RunContinuationsAsynchronously);
-        two.Receiver.OnMeet = (_, card) =>
+        two.Receiver.HandshakeCheck = (_, peerData) =>
         {
-            seen.TrySetResult(card);
+            seen.TrySetResult(peerData);
             return null;
         };
         two.Transport.Probe(one.Address);
@@ -88,25 +88,25 @@ public sealed class ChangingPeersTests
     [InlineData("another secret", "another peer secret")]
     [InlineData("an older version", "upgrade the cluster first")]
     [InlineData("the id of a living node", "node id 2 is used twice")]
-    public async Task A_failed_probe_reveals_no_handshake_data_and_logs_the_reason(string what, string said)
+    public async Task A_failed_probe_reveals_no_handshake_data_and_logs_the_reason(string what, string expected)
     {
         await using var one = await TestNode.StartAsync(_nodes, 1, s => what == "an older version" ? s with { Features = [] } : s);
         await using var living = new RawPeer(one, node: 2);
         await living.ProveAsync();
-        await using var visitor = await TestNode.StartAsync(_nodes, 2, s => s with
+        await using var prober = await TestNode.StartAsync(_nodes, 2, s => s with
         {
             Nodes = [],
             EndPoints = [],
             Secret = what == "another secret" ? PeerSecret.Of("another secret, as long"u8) : s.Secret,
         });
         bool hasMet = false;
-        visitor.Receiver.OnMeet = (_, _) =>
+        prober.Receiver.HandshakeCheck = (_, _) =>
         {
             hasMet = true;
             return null;
         };
-        visitor.Transport.Probe(one.Address);
-        Assert.Contains(said, await visitor.Log.WaitAsync(1066), StringComparison.Ordinal);
+        prober.Transport.Probe(one.Address);
+        Assert.Contains(expected, await prober.Log.WaitAsync(1066), StringComparison.Ordinal);
         Assert.False(hasMet);
     }
 
@@ -114,7 +114,7 @@ public sealed class ChangingPeersTests
     public async Task An_old_node_gets_no_handshake_data_and_is_refused_once_membership_changes_are_in_use()
     {
         await using var one = await TestNode.StartAsync(_nodes, 1);
-        one.Receiver.Handshake = new HandshakeData("", PeerSamples.Roster);
+        one.Receiver.Handshake = new HandshakeData("", PeerSamples.MemberList);
         await using var old = new RawPeer(one, node: 2) { Reads = [] };
         await old.ProveAsync();
         one.Transport.Require(ClusterFeature.Membership);

@@ -23,7 +23,7 @@ public sealed class DialerTests
     [InlineData("a wrong proof", "another peer secret")]
     [InlineData("the proof of the other role", "another peer secret")]
     [InlineData("an answer instead", "nothing is accepted before a proof")]
-    public async Task A_dialed_peer_with_the_wrong_identity_is_disconnected(string what, string said)
+    public async Task A_dialed_peer_with_the_wrong_identity_is_disconnected(string what, string expected)
     {
         var nodes = TestNode.Nodes(2);
         await using var impostor = await ImpostorAsync(nodes[1], async (stream, cancellationToken) =>
@@ -31,7 +31,7 @@ public sealed class DialerTests
             Assert.True(await stream.MoveNext(cancellationToken));
             var hello = Assert.IsType<Wire.Hello>(stream.Current.Body);
             var response = what == "an answer instead"
-                ? PeerFrame.Of(PeerSamples.Answer(null))
+                ? PeerFrame.Of(PeerSamples.FetchResponse(null))
                 : new PeerFrame(PeerFrameKind.Challenge, null, Challenge(what, hello));
             await stream.WriteAsync(response, WriteHint.Flush, cancellationToken);
             // A dialer that accepted this peer would send its proof.
@@ -39,7 +39,7 @@ public sealed class DialerTests
         });
         await using var one = await TestNode.StartAsync(nodes, 1, cluster: new ClusterId(Guid.NewGuid()));
         string line = await one.Log.WaitAsync(1056);
-        Assert.Contains(said, line, StringComparison.Ordinal);
+        Assert.Contains(expected, line, StringComparison.Ordinal);
         Assert.Contains("node 2", line, StringComparison.OrdinalIgnoreCase);
         Assert.Empty(one.Receiver.All);
     }

@@ -17,7 +17,7 @@ public sealed class FrameTests
     [Fact]
     public void Every_message_is_read_as_it_was_written_and_as_the_generated_parser_reads_it()
     {
-        foreach (var message in PeerSamples.Questions.Concat(PeerSamples.Answers))
+        foreach (var message in PeerSamples.Requests.Concat(PeerSamples.Responses))
         {
             byte[] bytes = Write(PeerFrame.Of(message));
             PeerSamples.Same(message, Marshaller.Deserialize(new ReadOnlySequence<byte>(bytes)).Message!);
@@ -31,8 +31,8 @@ public sealed class FrameTests
     [Fact]
     public void Partition_offsets_are_requested_in_a_frame_that_older_nodes_support()
     {
-        var asked = new PartitionEndsQuery(1, [new LagPosition(PeerSamples.Partition, Offset.None)]);
-        byte[] bytes = Write(PeerFrame.Of(asked));
+        var request = new PartitionEndsQuery(1, [new LagPosition(PeerSamples.Partition, Offset.None)]);
+        byte[] bytes = Write(PeerFrame.Of(request));
         Assert.True(PeerFrameCodec.TryOpen(new ReadOnlySequence<byte>(bytes), out var kind, out _));
         Assert.Equal(PeerFrameKind.LedAsked, kind);
         Assert.True(kind < PeerFrameKind.OffsetsTopicAsked);
@@ -42,8 +42,8 @@ public sealed class FrameTests
     [Fact]
     public void A_time_before_1970_breaks_no_link()
     {
-        var told = new PartitionEndsReport(5, [new PartitionEnd(new Offset(3), new Offset(9), -5)]);
-        byte[] bytes = Write(PeerFrame.Of(told));
+        var report = new PartitionEndsReport(5, [new PartitionEnd(new Offset(3), new Offset(9), -5)]);
+        byte[] bytes = Write(PeerFrame.Of(report));
         var read = Assert.IsType<PartitionEndsReport>(Marshaller.Deserialize(new ReadOnlySequence<byte>(bytes)).Message);
         Assert.Equal(0, Assert.Single(read.Ends).FirstMs);
     }
@@ -51,7 +51,7 @@ public sealed class FrameTests
     [Fact]
     public void Only_fetch_responses_with_entries_or_a_reset_may_carry_bytes()
     {
-        foreach (var response in PeerSamples.Answers.OfType<PartitionMessage>().Where(a => a.Message is FetchResult))
+        foreach (var response in PeerSamples.Responses.OfType<PartitionMessage>().Where(a => a.Message is FetchResult))
         {
             byte[] bytes = Write(PeerFrame.Of(response with { Entries = FakeSlice.Random(300) }));
             if (((FetchResult)response.Message).Outcome is FetchOutcome.Items or FetchOutcome.Reset)
@@ -74,8 +74,8 @@ public sealed class FrameTests
     {
         byte[][] seeds =
         [
-            .. PeerSamples.Questions.Concat(PeerSamples.Answers).Select(m => Write(PeerFrame.Of(m))),
-            Write(PeerFrame.Of(PeerSamples.Answer(FakeSlice.Random(300)))),
+            .. PeerSamples.Requests.Concat(PeerSamples.Responses).Select(m => Write(PeerFrame.Of(m))),
+            Write(PeerFrame.Of(PeerSamples.FetchResponse(FakeSlice.Random(300)))),
             new Wire.PeerFrame { Hello = new Wire.Hello { FormatVersion = 1, NodeId = 2, Nonce = ByteString.CopyFrom(new byte[32]) } }
                 .ToByteArray(),
             new Wire.PeerFrame { Proof = new Wire.Proof { Mac = ByteString.CopyFrom(new byte[32]) } }.ToByteArray(),
@@ -124,7 +124,7 @@ public sealed class FrameTests
     {
         var outbox = new PeerOutbox(10);
         var slice = FakeSlice.Random(100);
-        Assert.True(outbox.TryAdd(PeerFrame.Of(PeerSamples.Answer(slice))));
+        Assert.True(outbox.TryAdd(PeerFrame.Of(PeerSamples.FetchResponse(slice))));
         Assert.True(outbox.TryAdd(PeerFrame.Of(PeerSamples.VoteResult)));
         Assert.Equal(100, outbox.EntryBytes);
         Assert.True(outbox.TryTake(out var first));
@@ -141,11 +141,11 @@ public sealed class FrameTests
     {
         var outbox = new PeerOutbox(10);
         var waiting = FakeSlice.Random(100);
-        outbox.TryAdd(PeerFrame.Of(PeerSamples.Answer(waiting)));
+        outbox.TryAdd(PeerFrame.Of(PeerSamples.FetchResponse(waiting)));
         Assert.True(outbox.Close());
         Assert.False(outbox.Close());
         var late = FakeSlice.Random(100);
-        Assert.True(outbox.TryAdd(PeerFrame.Of(PeerSamples.Answer(late))));
+        Assert.True(outbox.TryAdd(PeerFrame.Of(PeerSamples.FetchResponse(late))));
         Assert.Equal((1, 1, 0L), (waiting.Disposed, late.Disposed, outbox.EntryBytes));
     }
 
@@ -155,7 +155,7 @@ public sealed class FrameTests
         var outbox = new PeerOutbox(1);
         var slice = FakeSlice.Random(100);
         Assert.True(outbox.TryAdd(PeerFrame.Of(PeerSamples.VoteResult)));
-        Assert.False(outbox.TryAdd(PeerFrame.Of(PeerSamples.Answer(slice))));
+        Assert.False(outbox.TryAdd(PeerFrame.Of(PeerSamples.FetchResponse(slice))));
         Assert.Equal(1, slice.Disposed);
     }
 
@@ -171,9 +171,9 @@ public sealed class FrameTests
     {
         if (random.Next(20) == 0)
         {
-            var nonsense = new byte[random.Next(200)];
-            random.NextBytes(nonsense);
-            return nonsense;
+            var invalid = new byte[random.Next(200)];
+            random.NextBytes(invalid);
+            return invalid;
         }
 
         byte[] bytes = [.. seed];

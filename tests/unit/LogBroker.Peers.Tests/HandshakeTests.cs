@@ -29,7 +29,7 @@ public sealed class HandshakeTests : IAsyncLifetime
         { "the id of the dialed node", h => h.NodeId = 1, ["node id 1"] },
     };
 
-    public static TheoryData<string, Action<Wire.Hello>> Nonsense => new()
+    public static TheoryData<string, Action<Wire.Hello>> InvalidHellos => new()
     {
         { "a directory id of 3 bytes", h => h.DirectoryId = ByteString.CopyFrom(1, 2, 3) },
         { "no boot id", h => h.BootId = ByteString.Empty },
@@ -51,7 +51,7 @@ public sealed class HandshakeTests : IAsyncLifetime
         await using var raw = new RawPeer(Node, node: 2);
         var hello = raw.Hello();
         change(hello);
-        await raw.SayAsync(PeerFrameKind.Hello, hello);
+        await raw.SendAsync(PeerFrameKind.Hello, hello);
         var end = await raw.EndAsync();
         Assert.Equal(StatusCode.FailedPrecondition, end.StatusCode);
         Assert.All(named, value => Assert.Contains(value, end.Detail, StringComparison.Ordinal));
@@ -60,14 +60,14 @@ public sealed class HandshakeTests : IAsyncLifetime
     }
 
     [Theory]
-    [MemberData(nameof(Nonsense))]
+    [MemberData(nameof(InvalidHellos))]
     public async Task An_invalid_hello_is_refused(string what, Action<Wire.Hello> change)
     {
         Assert.NotEmpty(what);
         await using var raw = new RawPeer(Node, node: 2);
         var hello = raw.Hello();
         change(hello);
-        await raw.SayAsync(PeerFrameKind.Hello, hello);
+        await raw.SendAsync(PeerFrameKind.Hello, hello);
         Assert.Equal(StatusCode.InvalidArgument, (await raw.EndAsync()).StatusCode);
         Assert.Empty(Node.Receiver.All);
     }
@@ -124,7 +124,7 @@ public sealed class HandshakeTests : IAsyncLifetime
         foreach (var message in (PeerMessage[])[PeerSamples.Vote, PeerSamples.Fetch, new LedPartitionsQuery()])
         {
             await using var raw = new RawPeer(Node, node: 2);
-            await raw.SayAsync(message);
+            await raw.SendAsync(message);
             Assert.Equal(StatusCode.PermissionDenied, (await raw.EndAsync()).StatusCode);
         }
 
@@ -137,9 +137,9 @@ public sealed class HandshakeTests : IAsyncLifetime
         foreach (var message in (PeerMessage[])[PeerSamples.Vote, PeerSamples.Fetch])
         {
             await using var raw = new RawPeer(Node, node: 2);
-            await raw.SayAsync(PeerFrameKind.Hello, raw.Hello());
+            await raw.SendAsync(PeerFrameKind.Hello, raw.Hello());
             Assert.IsType<Wire.Challenge>((await raw.NextAsync()).Body);
-            await raw.SayAsync(message);
+            await raw.SendAsync(message);
             Assert.Equal(StatusCode.PermissionDenied, (await raw.EndAsync()).StatusCode);
         }
 
@@ -154,9 +154,9 @@ public sealed class HandshakeTests : IAsyncLifetime
     public async Task Input44_a_bad_proof_is_refused(string kind)
     {
         await using var raw = new RawPeer(Node, node: 2);
-        await raw.SayAsync(PeerFrameKind.Hello, raw.Hello());
+        await raw.SendAsync(PeerFrameKind.Hello, raw.Hello());
         var challenge = Assert.IsType<Wire.Challenge>((await raw.NextAsync()).Body);
-        await raw.SayAsync(PeerFrameKind.Proof, new Wire.Proof
+        await raw.SendAsync(PeerFrameKind.Proof, new Wire.Proof
         {
             Mac = kind switch
             {
@@ -166,7 +166,7 @@ public sealed class HandshakeTests : IAsyncLifetime
                 _ => ByteString.CopyFrom(challenge.Mac.Span[..31]),
             },
         });
-        await raw.TrySayAsync(PeerSamples.Vote);
+        await raw.TrySendAsync(PeerSamples.Vote);
         var end = await raw.EndAsync();
         Assert.Equal(StatusCode.PermissionDenied, end.StatusCode);
         Assert.Empty(Node.Receiver.All);
@@ -186,7 +186,7 @@ public sealed class HandshakeTests : IAsyncLifetime
     public async Task A_frame_over_4_KiB_is_refused_before_the_handshake()
     {
         await using var raw = new RawPeer(Node, node: 2);
-        await raw.SayBytesAsync(new byte[(4 * 1024) + 1]);
+        await raw.SendBytesAsync(new byte[(4 * 1024) + 1]);
         Assert.Equal(StatusCode.ResourceExhausted, (await raw.EndAsync()).StatusCode);
     }
 
@@ -227,7 +227,7 @@ public sealed class HandshakeTests : IAsyncLifetime
         var (one, two) = await TestNode.PairAsync(s => s with { Secret = null });
         await using var oneEnd = one;
         await using var twoEnd = two;
-        Assert.All(one.Receiver.All, told => Assert.Equal(new LinkUpEvent(two.Self), told));
+        Assert.All(one.Receiver.All, peerEvent => Assert.Equal(new LinkUpEvent(two.Self), peerEvent));
     }
 
     [Fact]
@@ -237,9 +237,9 @@ public sealed class HandshakeTests : IAsyncLifetime
         await using var one = await TestNode.StartAsync(nodes, 1);
         await using var two = await TestNode.StartAsync(nodes, 2, s => s with { Secret = null });
         await using var raw = new RawPeer(one, node: 2);
-        await raw.SayAsync(PeerFrameKind.Hello, raw.Hello());
+        await raw.SendAsync(PeerFrameKind.Hello, raw.Hello());
         Assert.IsType<Wire.Challenge>((await raw.NextAsync()).Body);
-        await raw.SayAsync(PeerFrameKind.Proof, new Wire.Proof());
+        await raw.SendAsync(PeerFrameKind.Proof, new Wire.Proof());
         Assert.Contains("--peer-secret-file", (await raw.EndAsync()).Detail, StringComparison.Ordinal);
         Assert.Empty(one.Receiver.All);
         Assert.Empty(two.Receiver.All);

@@ -13,10 +13,10 @@ public sealed class LargeFrameTests
     public void Small_entries_overtake_large_ones_but_do_not_starve_them()
     {
         var outbox = new PeerOutbox(100);
-        outbox.TryAdd(PeerFrame.Of(PeerSamples.Answer(FakeSlice.Random(Large))));
+        outbox.TryAdd(PeerFrame.Of(PeerSamples.FetchResponse(FakeSlice.Random(Large))));
         for (int i = 0; i < 50; i++)
         {
-            outbox.TryAdd(PeerFrame.Of(PeerSamples.Answer(FakeSlice.Random(60_000))));
+            outbox.TryAdd(PeerFrame.Of(PeerSamples.FetchResponse(FakeSlice.Random(60_000))));
         }
 
         int overtaking = 0;
@@ -37,10 +37,10 @@ public sealed class LargeFrameTests
         var pair = await TestNode.PairAsync(s => s.Self.Value == 1 ? s : s with { Received = new(bytesMax: 1), Features = features });
         await using var leader = pair.One;
         await using var follower = pair.Two;
-        leader.Send(2, PeerSamples.Answer(FakeSlice.Random(Large)));
+        leader.Send(2, PeerSamples.FetchResponse(FakeSlice.Random(Large)));
         var first = (PartitionMessage)(await follower.Receiver.WaitAsync<MessageEvent>()).Message;
-        leader.Send(2, PeerSamples.Answer(FakeSlice.Random(32 * Large)));
-        leader.Send(2, PeerSamples.Answer(FakeSlice.Random(100)));
+        leader.Send(2, PeerSamples.FetchResponse(FakeSlice.Random(32 * Large)));
+        leader.Send(2, PeerSamples.FetchResponse(FakeSlice.Random(100)));
         leader.Send(2, PeerSamples.Vote);
 
         await follower.Receiver.WaitAsync<MessageEvent>(isSupported ? 3 : 2);
@@ -62,10 +62,10 @@ public sealed class LargeFrameTests
         await using var receiver = pair.Two;
         sender.Send(2, PeerSamples.Fetch);
         await receiver.Receiver.WaitAsync<MessageEvent>();
-        sender.Send(2, PeerSamples.Answer(FakeSlice.Random(Large)));
+        sender.Send(2, PeerSamples.FetchResponse(FakeSlice.Random(Large)));
         await receiver.Receiver.WaitAsync<MessageEvent>(2);
 
-        sender.Send(2, PeerSamples.Answer(FakeSlice.Random(32 * Large)));
+        sender.Send(2, PeerSamples.FetchResponse(FakeSlice.Random(32 * Large)));
         sender.Send(2, PeerSamples.Fetch);
         await receiver.Receiver.WaitAsync<MessageEvent>(3);
         Assert.Equal([Large], ReceivedBytes(receiver));
@@ -82,9 +82,9 @@ public sealed class LargeFrameTests
         var pair = await TestNode.PairAsync(s => s.Self.Value == 1 ? s : s with { Received = new(bytesMax: 1), Features = features });
         await using var voter = pair.One;
         await using var candidate = pair.Two;
-        voter.Send(2, PeerSamples.Answer(FakeSlice.Random(Large)));
+        voter.Send(2, PeerSamples.FetchResponse(FakeSlice.Random(Large)));
         var first = (PartitionMessage)(await candidate.Receiver.WaitAsync<MessageEvent>()).Message;
-        voter.Send(2, PeerSamples.Answer(FakeSlice.Random(32 * Large)));
+        voter.Send(2, PeerSamples.FetchResponse(FakeSlice.Random(32 * Large)));
         voter.Send(2, PeerSamples.VoteResult);
         if (!isSupported)
         {

@@ -13,8 +13,8 @@ public sealed class LinkTests
         var (one, two) = await TestNode.PairAsync();
         await using var oneEnd = one;
         await using var twoEnd = two;
-        PeerMessage[] requests = [.. PeerSamples.Questions];
-        PeerMessage[] responses = [.. PeerSamples.Answers];
+        PeerMessage[] requests = [.. PeerSamples.Requests];
+        PeerMessage[] responses = [.. PeerSamples.Responses];
         foreach (var message in requests)
         {
             one.Send(2, message);
@@ -33,8 +33,8 @@ public sealed class LinkTests
         Assert.All(
             requests.OrderBy(IsFetch).Zip(two.Receiver.Messages.OrderBy(IsFetch)), pair => PeerSamples.Same(pair.First, pair.Second));
         Assert.All(responses.Zip(one.Receiver.Messages), pair => PeerSamples.Same(pair.First, pair.Second));
-        Assert.All(two.Receiver.All.OfType<MessageEvent>(), told => Assert.Equal(one.Self, told.From));
-        Assert.All(one.Receiver.All.OfType<LinkUpEvent>(), told => Assert.Equal(two.Self, told.Peer));
+        Assert.All(two.Receiver.All.OfType<MessageEvent>(), peerEvent => Assert.Equal(one.Self, peerEvent.From));
+        Assert.All(one.Receiver.All.OfType<LinkUpEvent>(), peerEvent => Assert.Equal(two.Self, peerEvent.Peer));
     }
 
     [Theory]
@@ -49,12 +49,12 @@ public sealed class LinkTests
         await using var oneEnd = one;
         await using var twoEnd = two;
         var slice = FakeSlice.Random(length);
-        two.Send(1, PeerSamples.Answer(slice));
-        var told = await one.Receiver.WaitAsync<MessageEvent>();
-        var message = Assert.IsType<PartitionMessage>(told.Message);
+        two.Send(1, PeerSamples.FetchResponse(slice));
+        var peerEvent = await one.Receiver.WaitAsync<MessageEvent>();
+        var message = Assert.IsType<PartitionMessage>(peerEvent.Message);
         Assert.True(message.Received!.Value.Span.SequenceEqual(slice.ToArray()));
         message.Received.Value.Return();
-        PeerSamples.Same(PeerSamples.Answer(null), message with { Received = null });
+        PeerSamples.Same(PeerSamples.FetchResponse(null), message with { Received = null });
         await two.Receiver.WaitAsync<DrainedEvent>();
         Assert.Equal((1, 0L), (slice.Disposed, two.Transport.QueuedBytes(new NodeId(1))));
     }
@@ -67,10 +67,10 @@ public sealed class LinkTests
         await using var twoEnd = two;
         var bad = FakeSlice.Random(1024 * 1024, failsAt: 300_000);
         var good = FakeSlice.Random(100_000); // a small one would overtake it
-        two.Send(1, PeerSamples.Answer(bad));
-        two.Send(1, PeerSamples.Answer(good));
-        var told = await one.Receiver.WaitAsync<MessageEvent>();
-        Assert.Equal(good.Length, ((PartitionMessage)told.Message).Received!.Value.Length);
+        two.Send(1, PeerSamples.FetchResponse(bad));
+        two.Send(1, PeerSamples.FetchResponse(good));
+        var peerEvent = await one.Receiver.WaitAsync<MessageEvent>();
+        Assert.Equal(good.Length, ((PartitionMessage)peerEvent.Message).Received!.Value.Length);
         Assert.Single(one.Receiver.All.OfType<MessageEvent>());
         Assert.Empty(one.Receiver.All.OfType<LinkDownEvent>());
         Assert.Equal(1, bad.Disposed);
@@ -84,13 +84,13 @@ public sealed class LinkTests
         await using var one = await TestNode.StartAsync(nodes, 1);
         var toAbsent = FakeSlice.Random(100);
         var toUnknown = FakeSlice.Random(100);
-        one.Send(2, PeerSamples.Answer(toAbsent));
-        one.Send(9, PeerSamples.Answer(toUnknown));
+        one.Send(2, PeerSamples.FetchResponse(toAbsent));
+        one.Send(9, PeerSamples.FetchResponse(toUnknown));
         one.Send(2, PeerSamples.Vote);
         Assert.Equal((1, 1), (toAbsent.Disposed, toUnknown.Disposed));
         await one.DisposeAsync();
         var afterEnd = FakeSlice.Random(100);
-        one.Send(2, PeerSamples.Answer(afterEnd));
+        one.Send(2, PeerSamples.FetchResponse(afterEnd));
         Assert.Equal(1, afterEnd.Disposed);
     }
 
@@ -105,7 +105,7 @@ public sealed class LinkTests
         FakeSlice[] slices = [.. Enumerable.Range(0, 40).Select(_ => FakeSlice.Random(1024 * 1024))];
         foreach (var slice in slices)
         {
-            one.Send(2, PeerSamples.Answer(slice));
+            one.Send(2, PeerSamples.FetchResponse(slice));
         }
 
         Assert.True(one.Transport.QueuedBytes(new NodeId(2)) > 16 * 1024 * 1024);
@@ -134,7 +134,7 @@ public sealed class LinkTests
         await one.Receiver.WaitAsync<LinkUpEvent>();
         for (int i = 0; i < 80; i++)
         {
-            one.Send(2, PeerSamples.Answer(FakeSlice.Random(512 * 1024)));
+            one.Send(2, PeerSamples.FetchResponse(FakeSlice.Random(512 * 1024)));
         }
 
         Assert.True(one.Transport.QueuedBytes(new NodeId(2)) > 8 * 1024 * 1024); // The peer has not read anything yet.
@@ -153,7 +153,7 @@ public sealed class LinkTests
         await raw.ProveAsync();
         await one.Receiver.WaitAsync<LinkUpEvent>();
         var slice = FakeSlice.Random(32 * 1024 * 1024); // The peer does not read, so the writer blocks mid-frame.
-        one.Send(2, PeerSamples.Answer(slice));
+        one.Send(2, PeerSamples.FetchResponse(slice));
         // Small messages would overtake entries whose write has not begun.
         await slice.Reading.WaitAsync(TimeSpan.FromSeconds(60), TestContext.Current.CancellationToken);
         for (int i = 0; i < 2000; i++)
@@ -192,7 +192,7 @@ public sealed class LinkTests
     public async Task A_killed_peer_process_is_reported_as_gone()
     {
         var nodes = TestNode.Nodes(2);
-        await using var one = await TestNode.StartAsync(nodes, 1, Patient);
+        await using var one = await TestNode.StartAsync(nodes, 1, WithLongTimeout);
         using var child = await ChildNode.StartAsync(nodes);
         await one.Receiver.WaitAsync<LinkUpEvent>(2);
         child.Kill();
@@ -219,7 +219,7 @@ public sealed class LinkTests
     public async Task When_an_accepted_link_breaks_the_node_dials_to_check_the_peer()
     {
         var nodes = TestNode.Nodes(2);
-        await using var one = await TestNode.StartAsync(nodes, 1, Patient);
+        await using var one = await TestNode.StartAsync(nodes, 1, WithLongTimeout);
         await using var raw = new RawPeer(one, node: 2);
         await raw.ProveAsync();
         await one.Receiver.WaitAsync<LinkUpEvent>();
@@ -228,6 +228,6 @@ public sealed class LinkTests
     }
 
     /// <summary>On a loaded machine the response may take a while.</summary>
-    private static PeerTransportSettings Patient(PeerTransportSettings settings) =>
+    private static PeerTransportSettings WithLongTimeout(PeerTransportSettings settings) =>
         settings with { ProbeTimeout = TimeSpan.FromSeconds(30) };
 }

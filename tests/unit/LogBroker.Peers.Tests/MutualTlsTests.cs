@@ -78,7 +78,7 @@ public sealed class MutualTlsTests : IDisposable
     {
         await using TestNode one = await StartAsync(1, _authority.Issue("one", Here, node: 1), knowsPeers: false);
         await using TestNode two = await StartAsync(2, _authority.Issue("two", Here, node: namesNode ? 2 : null), knowsPeers: false);
-        (Task<HandshakeData> atOne, Task<HandshakeData> atTwo) = (CardShownTo(one), CardShownTo(two));
+        (Task<HandshakeData> atOne, Task<HandshakeData> atTwo) = (HandshakeDataSentTo(one), HandshakeDataSentTo(two));
         two.Transport.Probe(one.Address);
         Assert.Equal(namesNode, (await atOne).Members is not null);
         Assert.Equal(namesNode, (await atTwo).Members!.Members.Count > 0);
@@ -116,13 +116,13 @@ public sealed class MutualTlsTests : IDisposable
 
     public void Dispose() => _directory.Delete(recursive: true);
 
-    private static Task<HandshakeData> CardShownTo(TestNode node)
+    private static Task<HandshakeData> HandshakeDataSentTo(TestNode node)
     {
         var shown = new TaskCompletionSource<HandshakeData>(TaskCreationOptions.RunContinuationsAsynchronously);
-        node.Receiver.Handshake = new HandshakeData("", PeerSamples.Roster);
-        node.Receiver.OnMeet = (_, card) =>
+        node.Receiver.Handshake = new HandshakeData("", PeerSamples.MemberList);
+        node.Receiver.HandshakeCheck = (_, peerData) =>
         {
-            shown.TrySetResult(card);
+            shown.TrySetResult(peerData);
             return null;
         };
         return shown.Task.WaitAsync(TimeSpan.FromSeconds(60));

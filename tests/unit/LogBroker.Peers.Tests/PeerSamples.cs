@@ -16,7 +16,7 @@ internal static class PeerSamples
 
     private static readonly MoveProgress Copying = new(MoveState.Copying, "node 4 copies", 1200, 1L << 40, 500, -1);
 
-    public static ClusterMembers Roster { get; } = new(
+    public static ClusterMembers MemberList { get; } = new(
         new ClusterId(Guid.NewGuid()),
         [new FormedVoter(new NodeId(1), Directory), new FormedVoter(new NodeId(3), Directory)],
         [new ClusterNode(new NodeId(1), "one:7071"), new ClusterNode(new NodeId(2), "[::1]:7071")],
@@ -37,7 +37,7 @@ internal static class PeerSamples
     public static PartitionMessage VoteResult { get; } =
         Of(new VoteResult(Seven, new Epoch(8), IsGranted: true, IsPreVote: true, new NodeId(2), Directory));
 
-    public static IEnumerable<PeerMessage> Questions { get; } =
+    public static IEnumerable<PeerMessage> Requests { get; } =
     [
         Fetch,
         Of(new FetchRequest(Epoch.None, default, default, Offset.Zero, 0, false, false)),
@@ -71,7 +71,7 @@ internal static class PeerSamples
         new ClusterOffered(
             new ClusterId(Guid.NewGuid()), [new FormedVoter(new NodeId(1), Directory), new FormedVoter(new NodeId(2), Directory)]),
         new NodeRegistration(new NodeRecord(new NodeId(2), Directory, "host:7070", "host:7071", "räck", "1.2")),
-        new MemberListUpdate(Roster),
+        new MemberListUpdate(MemberList),
         new VotersReport([new ReportedVoters(Partition, new SettledVoters(Seven, new ReplicaAssignment(Ids(4, 2, 9), 812)))]),
         new MetadataAppliedMessage(new()),
         new MetadataAppliedMessage(new() { Applied = 812 }),
@@ -81,12 +81,12 @@ internal static class PeerSamples
         new LoadsReport(3, [new PartitionLoad(Partition, 9, true, null), new PartitionLoad(Partition, 0, false, Copying)], IsLast: true),
     ];
 
-    public static IEnumerable<PeerMessage> Answers { get; } =
+    public static IEnumerable<PeerMessage> Responses { get; } =
     [
         VoteResult,
         new ForwardedResponse(Guid.NewGuid(), new byte[] { 1, 2, 3 }),
         new ForwardedResponse(Guid.NewGuid(), ReadOnlyMemory<byte>.Empty),
-        Answer(null),
+        FetchResponse(null),
         Of(new FetchResult(Seven, FetchOutcome.Diverging, default, Directory, new LogPosition(Seven, new Offset(9)), 1, Offset.Zero,
             new Offset(4), Readmit: true, new NodeId(2))),
         Of(new FetchResult(Seven, FetchOutcome.Reset, default, Directory, new LogPosition(Seven, new Offset(9)), 1, Offset.Zero,
@@ -96,14 +96,14 @@ internal static class PeerSamples
         {
             TargetVoters = new VoterLists(Ids(1, 2, 3), Ids(4, 5, 6), 812),
         }),
-        Of((FetchResult)Answer(null).Message with { ConfirmedRepetition = 300 }),
+        Of((FetchResult)FetchResponse(null).Message with { ConfirmedRepetition = 300 }),
         Of(new FetchResult(Seven, FetchOutcome.NotLeader, default, Directory, default, 0, Offset.Zero, Offset.Zero, false, NodeId.None)),
     ];
 
-    public static PartitionMessage Answer(LogSlice? items) => Of(new FetchResult(
+    public static PartitionMessage FetchResponse(LogSlice? entries) => Of(new FetchResult(
         Seven, FetchOutcome.Items, new LogPosition(Seven, new Offset(300)), Directory, default, 12, new Offset(299), new Offset(4), false,
         new NodeId(2))) with
-    { Entries = items };
+    { Entries = entries };
 
     /// <summary>Asserts that two messages are equal, comparing lists by their contents.</summary>
     public static void Same(PeerMessage expected, PeerMessage actual)
@@ -114,10 +114,10 @@ internal static class PeerSamples
                 static (PartitionId, Epoch, string) Flat(LedPartition p) => (p.Partition, p.Epoch, string.Join(',', p.Lagging));
                 Assert.Equal(led.Partitions.Select(Flat), Assert.IsType<LedPartitions>(actual).Partitions.Select(Flat));
                 break;
-            case VotersReport told:
+            case VotersReport report:
                 static string Text(ReportedVoters o) =>
                     $"{o.Partition} {o.Settled.Epoch} {VoterLists.Of(o.Settled.Voters.Nodes)} {o.Settled.Voters.ReassignmentId}";
-                Assert.Equal(told.Outcomes.Select(Text), Assert.IsType<VotersReport>(actual).Outcomes.Select(Text));
+                Assert.Equal(report.Outcomes.Select(Text), Assert.IsType<VotersReport>(actual).Outcomes.Select(Text));
                 break;
             case MemberListUpdate { Members: var sent }:
                 ClusterMembers got = Assert.IsType<MemberListUpdate>(actual).Members;
@@ -130,21 +130,21 @@ internal static class PeerSamples
                 Assert.IsType(expected.GetType(), actual);
                 Assert.Equivalent(expected, actual, strict: true);
                 break;
-            case PartitionEndsQuery asked:
-                Assert.Equal(asked.Round, Assert.IsType<PartitionEndsQuery>(actual).Round);
-                Assert.Equal(asked.Positions, ((PartitionEndsQuery)actual).Positions);
+            case PartitionEndsQuery request:
+                Assert.Equal(request.Round, Assert.IsType<PartitionEndsQuery>(actual).Round);
+                Assert.Equal(request.Positions, ((PartitionEndsQuery)actual).Positions);
                 break;
-            case PartitionEndsReport told:
-                Assert.Equal(told.Round, Assert.IsType<PartitionEndsReport>(actual).Round);
-                Assert.Equal(told.Ends, ((PartitionEndsReport)actual).Ends);
+            case PartitionEndsReport report:
+                Assert.Equal(report.Round, Assert.IsType<PartitionEndsReport>(actual).Round);
+                Assert.Equal(report.Ends, ((PartitionEndsReport)actual).Ends);
                 break;
-            case ForwardedRequest asked:
-                Assert.Equal(asked.Id, Assert.IsType<ForwardedRequest>(actual).Id);
-                Assert.Equal(asked.Payload.ToArray(), ((ForwardedRequest)actual).Payload.ToArray());
+            case ForwardedRequest request:
+                Assert.Equal(request.Id, Assert.IsType<ForwardedRequest>(actual).Id);
+                Assert.Equal(request.Payload.ToArray(), ((ForwardedRequest)actual).Payload.ToArray());
                 break;
-            case ForwardedResponse answered:
-                Assert.Equal(answered.Id, Assert.IsType<ForwardedResponse>(actual).Id);
-                Assert.Equal(answered.Payload.ToArray(), ((ForwardedResponse)actual).Payload.ToArray());
+            case ForwardedResponse response:
+                Assert.Equal(response.Id, Assert.IsType<ForwardedResponse>(actual).Id);
+                Assert.Equal(response.Payload.ToArray(), ((ForwardedResponse)actual).Payload.ToArray());
                 break;
             case ClusterOffered offered:
                 Assert.Equal(offered.Cluster, Assert.IsType<ClusterOffered>(actual).Cluster);

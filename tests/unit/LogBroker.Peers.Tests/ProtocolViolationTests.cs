@@ -30,19 +30,20 @@ public sealed class ProtocolViolationTests : IAsyncLifetime
     public Task A_malformed_frame_closes_the_link(string what, byte[] bytes, StatusCode status)
     {
         Assert.NotEmpty(what);
-        return CutsTheLinkAsync(bytes, status);
+        return AssertClosesLinkAsync(bytes, status);
     }
 
     // Not a case of the theory, because millions of bytes in a test's name take half a minute.
     [Fact]
-    public Task A_frame_over_16_MiB_closes_the_link() => CutsTheLinkAsync(new byte[(16 * 1024 * 1024) + 1], StatusCode.ResourceExhausted);
+    public Task A_frame_over_16_MiB_closes_the_link() =>
+        AssertClosesLinkAsync(new byte[(16 * 1024 * 1024) + 1], StatusCode.ResourceExhausted);
 
     [Fact]
     public async Task A_large_response_in_the_wrong_direction_closes_the_link_and_releases_its_buffer()
     {
         await using var raw = new RawPeer(Node, node: 2);
         await raw.ProveAsync();
-        await raw.SayAsync(PeerSamples.Answer(FakeSlice.Random(100_000)));
+        await raw.SendAsync(PeerSamples.FetchResponse(FakeSlice.Random(100_000)));
         var end = await raw.EndAsync();
         Assert.Equal(StatusCode.InvalidArgument, end.StatusCode);
         Assert.Contains("wrong direction", end.Detail, StringComparison.Ordinal);
@@ -54,8 +55,8 @@ public sealed class ProtocolViolationTests : IAsyncLifetime
     {
         await using var raw = new RawPeer(Node, node: 2);
         await raw.ProveAsync();
-        await raw.SayAsync(PeerSamples.Fetch);
-        await raw.SayBytesAsync([1]);
+        await raw.SendAsync(PeerSamples.Fetch);
+        await raw.SendBytesAsync([1]);
         await raw.EndAsync();
         PeerSamples.Same(PeerSamples.Fetch, (await Node.Receiver.WaitAsync<MessageEvent>()).Message);
     }
@@ -69,7 +70,7 @@ public sealed class ProtocolViolationTests : IAsyncLifetime
         Assert.Equal(StatusCode.Unimplemented, refused.StatusCode);
     }
 
-    private async Task CutsTheLinkAsync(byte[] bytes, StatusCode status)
+    private async Task AssertClosesLinkAsync(byte[] bytes, StatusCode status)
     {
         var self = TestNode.Identity(2);
         for (int i = 1; i <= 3; i++)
@@ -78,7 +79,7 @@ public sealed class ProtocolViolationTests : IAsyncLifetime
             await raw.ProveAsync();
             try
             {
-                await raw.SayBytesAsync(bytes);
+                await raw.SendBytesAsync(bytes);
             }
             catch (RpcException)
             {

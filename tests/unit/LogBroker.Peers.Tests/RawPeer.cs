@@ -60,22 +60,22 @@ internal sealed class RawPeer : IAsyncDisposable
             .DialAsync(_target.Self.Node, _call.RequestStream, _call.ResponseStream, () => { }, _deadline.Token);
     }
 
-    public ValueTask SayAsync(PeerFrame frame) => _call.RequestStream.WriteAsync(frame, WriteHint.Flush, _deadline.Token);
+    public ValueTask SendAsync(PeerFrame frame) => _call.RequestStream.WriteAsync(frame, WriteHint.Flush, _deadline.Token);
 
-    public ValueTask SayAsync(PeerFrameKind kind, IMessage body) => SayAsync(new PeerFrame(kind, null, body));
+    public ValueTask SendAsync(PeerFrameKind kind, IMessage body) => SendAsync(new PeerFrame(kind, null, body));
 
-    public ValueTask SayAsync(PeerMessage message) => SayAsync(PeerFrame.Of(message));
+    public ValueTask SendAsync(PeerMessage message) => SendAsync(PeerFrame.Of(message));
 
     /// <summary>Sends arbitrary bytes as a message.</summary>
-    public ValueTask SayBytesAsync(byte[] bytes) =>
-        SayAsync(new PeerFrame(PeerFrameKind.None, null, new BytesValue { Value = ByteString.CopyFrom(bytes) }));
+    public ValueTask SendBytesAsync(byte[] bytes) =>
+        SendAsync(new PeerFrame(PeerFrameKind.None, null, new BytesValue { Value = ByteString.CopyFrom(bytes) }));
 
-    /// <summary>As <see cref="SayAsync(PeerMessage)"/>, when the other end may have ended the stream already.</summary>
-    public async Task TrySayAsync(PeerMessage message)
+    /// <summary>As <see cref="SendAsync(PeerMessage)"/>, when the other end may have ended the stream already.</summary>
+    public async Task TrySendAsync(PeerMessage message)
     {
         try
         {
-            await SayAsync(message);
+            await SendAsync(message);
         }
         catch (RpcException)
         {

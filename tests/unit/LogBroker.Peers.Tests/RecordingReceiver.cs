@@ -20,7 +20,7 @@ internal sealed class RecordingReceiver : IPeerReceiver
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(60);
 
     private readonly Lock _lock = new();
-    private readonly List<PeerEvent> _told = [];
+    private readonly List<PeerEvent> _events = [];
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public IReadOnlyList<PeerEvent> All
@@ -29,7 +29,7 @@ internal sealed class RecordingReceiver : IPeerReceiver
         {
             lock (_lock)
             {
-                return [.. _told];
+                return [.. _events];
             }
         }
     }
@@ -42,9 +42,9 @@ internal sealed class RecordingReceiver : IPeerReceiver
     public HandshakeData Handshake { get; set; } = HandshakeData.Blank;
 
     /// <summary>Called in each handshake. Returning a reason refuses the peer.</summary>
-    public Func<PeerIdentity, HandshakeData, string?>? OnMeet { get; set; }
+    public Func<PeerIdentity, HandshakeData, string?>? HandshakeCheck { get; set; }
 
-    public string? OnHandshake(PeerIdentity peer, HandshakeData card) => OnMeet?.Invoke(peer, card);
+    public string? OnHandshake(PeerIdentity peer, HandshakeData peerData) => HandshakeCheck?.Invoke(peer, peerData);
 
     public void Received(PeerIdentity from, PeerMessage message)
     {
@@ -68,7 +68,7 @@ internal sealed class RecordingReceiver : IPeerReceiver
             Task changed;
             lock (_lock)
             {
-                if (_told.OfType<T>().Where(t => isIt?.Invoke(t) ?? true).Skip(count - 1).FirstOrDefault() is { } found)
+                if (_events.OfType<T>().Where(t => isIt?.Invoke(t) ?? true).Skip(count - 1).FirstOrDefault() is { } found)
                 {
                     return found;
                 }
@@ -80,12 +80,12 @@ internal sealed class RecordingReceiver : IPeerReceiver
         }
     }
 
-    private void Keep(PeerEvent told)
+    private void Keep(PeerEvent peerEvent)
     {
         TaskCompletionSource changed;
         lock (_lock)
         {
-            _told.Add(told);
+            _events.Add(peerEvent);
             changed = _changed;
             _changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         }

@@ -8,7 +8,7 @@ public sealed class AdmissionTests
     private static readonly NodeId A = new(1);
     private static readonly NodeId B = new(2);
     private static readonly NodeId C = new(3);
-    private static readonly NodeId Stranger = new(9);
+    private static readonly NodeId UnknownNode = new(9);
 
     public static TheoryData<string> Kinds => ["vote", "ask", "reply", "begin", "end", "fetch"];
 
@@ -48,7 +48,7 @@ public sealed class AdmissionTests
     public void R35_AnUnknownNodeRaisesTheEpochOnlyAsCandidateOrLeader(string kind)
     {
         RaftCore core = Core(A);
-        core.Receive(From(Stranger), Message(kind, new Epoch(5)));
+        core.Receive(From(UnknownNode), Message(kind, new Epoch(5)));
         Assert.False(core.Receive(From(new NodeId(10)), Result(new Epoch(6))));
         Assert.Equal(kind is "vote" or "begin" or "end" ? new Epoch(5) : Epoch.None, core.Epoch);
     }
@@ -57,8 +57,8 @@ public sealed class AdmissionTests
     public void R35_ALeaderClaimIsAcceptedFromAnyNode()
     {
         RaftCore core = Core(A);
-        core.OnLeaderClaim(Stranger, new Epoch(5));
-        Assert.Equal((Stranger, new Epoch(5)), (core.Leader, core.Epoch));
+        core.OnLeaderClaim(UnknownNode, new Epoch(5));
+        Assert.Equal((UnknownNode, new Epoch(5)), (core.Leader, core.Epoch));
     }
 
     [Fact]

@@ -8,24 +8,24 @@ public sealed class EpochTableTests
     [Fact]
     public void LookupsMatchAPlainListOfEntries()
     {
-        foreach (List<Item> log in Logs())
+        foreach (List<LogEntry> log in Logs())
         {
             EpochTable table = Table(log);
-            var end = new Offset(log.Count(i => !i.IsRow));
+            var end = new Offset(log.Count(i => !i.IsMarker));
             for (long o = 0; o < end.Value; o++)
             {
-                Assert.Equal(log.First(i => !i.IsRow && i.Offset == o).Epoch, table.EpochOf(new Offset(o)).Value);
+                Assert.Equal(log.First(i => !i.IsMarker && i.Offset == o).Epoch, table.EpochOf(new Offset(o)).Value);
             }
 
             for (int e = 0; e <= 4; e++)
             {
-                bool has = e == 0 || log.Any(i => i.IsRow && i.Epoch == e);
+                bool has = e == 0 || log.Any(i => i.IsMarker && i.Epoch == e);
                 Assert.Equal(has, table.Contains(new Epoch(e)));
-                int? below = new[] { 0 }.Concat(log.Where(i => i.IsRow).Select(i => i.Epoch)).Where(x => x < e).Cast<int?>().Max();
+                int? below = new[] { 0 }.Concat(log.Where(i => i.IsMarker).Select(i => i.Epoch)).Where(x => x < e).Cast<int?>().Max();
                 Assert.Equal(below, table.GreatestBelow(new Epoch(e))?.Value);
                 if (has)
                 {
-                    long expected = log.Where(i => i.IsRow && i.Epoch > e).Select(i => i.Offset).DefaultIfEmpty(end.Value).First();
+                    long expected = log.Where(i => i.IsMarker && i.Epoch > e).Select(i => i.Offset).DefaultIfEmpty(end.Value).First();
                     Assert.Equal(expected, table.EndOf(new Epoch(e), end).Value);
                 }
             }
@@ -35,19 +35,19 @@ public sealed class EpochTableTests
     [Fact]
     public void R17_S9_S10_TruncatesAtTheFirstEntryThatIsTooNew()
     {
-        foreach (List<Item> log in Logs())
+        foreach (List<LogEntry> log in Logs())
         {
-            var end = new Offset(log.Count(i => !i.IsRow));
+            var end = new Offset(log.Count(i => !i.IsMarker));
             for (int d = 0; d <= 3; d++)
             {
                 for (long o = 0; o <= end.Value + 1; o++)
                 {
-                    List<Item> kept = [.. log.TakeWhile(i => !(i.IsRow && i.Epoch > d) && !(!i.IsRow && i.Offset >= o))];
+                    List<LogEntry> kept = [.. log.TakeWhile(i => !(i.IsMarker && i.Epoch > d) && !(!i.IsMarker && i.Offset >= o))];
                     EpochTable table = Table(log);
-                    LogPosition cut = table.TruncationPoint(new Epoch(d), new Offset(o), end);
-                    Assert.Equal(kept.Where(i => i.IsRow).Select(i => i.Epoch).DefaultIfEmpty(0).Last(), cut.Epoch.Value);
-                    Assert.Equal(kept.Count(i => !i.IsRow), cut.Offset.Value);
-                    table.Truncate(cut);
+                    LogPosition truncation = table.TruncationPoint(new Epoch(d), new Offset(o), end);
+                    Assert.Equal(kept.Where(i => i.IsMarker).Select(i => i.Epoch).DefaultIfEmpty(0).Last(), truncation.Epoch.Value);
+                    Assert.Equal(kept.Count(i => !i.IsMarker), truncation.Offset.Value);
+                    table.Truncate(truncation);
                     Assert.Equal(Table(kept).Markers, table.Markers);
                 }
             }
@@ -80,18 +80,18 @@ public sealed class EpochTableTests
         Assert.Equal(new Epoch(3), table.LastEpoch);
     }
 
-    private static EpochTable Table(IEnumerable<Item> log)
+    private static EpochTable Table(IEnumerable<LogEntry> log)
     {
-        IEnumerable<EpochRow> rows = log.Where(i => i.IsRow).Select(i => new EpochRow(new Epoch(i.Epoch), new Offset(i.Offset)));
-        return new EpochTable([new EpochRow(Epoch.None, Offset.Zero), .. rows]);
+        IEnumerable<EpochRow> markers = log.Where(i => i.IsMarker).Select(i => new EpochRow(new Epoch(i.Epoch), new Offset(i.Offset)));
+        return new EpochTable([new EpochRow(Epoch.None, Offset.Zero), .. markers]);
     }
 
     /// <summary>All logs of up to three epochs out of 1 to 3 with 0 to 2 records each.</summary>
-    private static IEnumerable<List<Item>> Logs()
+    private static IEnumerable<List<LogEntry>> Logs()
     {
         for (int code = 0; code < 64; code++)
         {
-            var log = new List<Item>();
+            var log = new List<LogEntry>();
             long offset = 0;
             for (int epoch = 1, rest = code; epoch <= 3; epoch++, rest /= 4)
             {
@@ -100,10 +100,10 @@ public sealed class EpochTableTests
                     continue;
                 }
 
-                log.Add(new Item(true, epoch, offset));
+                log.Add(new LogEntry(true, epoch, offset));
                 for (int r = 0; r < rest % 4; r++)
                 {
-                    log.Add(new Item(false, epoch, offset++));
+                    log.Add(new LogEntry(false, epoch, offset++));
                 }
             }
 
@@ -111,5 +111,5 @@ public sealed class EpochTableTests
         }
     }
 
-    private sealed record Item(bool IsRow, int Epoch, long Offset);
+    private sealed record LogEntry(bool IsMarker, int Epoch, long Offset);
 }

@@ -54,13 +54,13 @@ public sealed class KnownBugTests
     public void AFlushOfTruncatedEntriesIsAViolation()
     {
         World world = World.Of(new Epoch(2), "1 1", "2", "2");
-        LogPosition cut = world["A"].Core.AppendedPosition;
+        LogPosition truncated = world["A"].Core.AppendedPosition;
         var verbs = new Verbs(world);
         verbs.Do(["elect", "B", "with", "C"]);
         verbs.Do(["heard", "A", "B", "3"]);
         verbs.Do(["deliver", "all"]);
-        Assert.True(world["A"].Core.AppendedPosition > cut);
-        var gone = new LogPosition(new Epoch(2), cut.Offset);
+        Assert.True(world["A"].Core.AppendedPosition > truncated);
+        var gone = new LogPosition(new Epoch(2), truncated.Offset);
         Assert.Throws<InvariantViolationException>(() => world["A"].Core.Flushed(gone));
     }
 

@@ -93,8 +93,8 @@ public sealed class LogStartTests
         Assert.Equal(FetchOutcome.Diverging, Assert.IsType<FetchResult>(leader.TakeReady().Messages.Single().Message).Outcome);
         Assert.Equal(Offset.Zero, leader.PeersLogStart);
 
-        var cut = new LogPosition(new Epoch(1), new Offset(1));
-        leader.Receive(sender, new FetchRequest(leader.Epoch, cut, cut, cut.Offset, 0, true, true, new Offset(1)));
+        var truncation = new LogPosition(new Epoch(1), new Offset(1));
+        leader.Receive(sender, new FetchRequest(leader.Epoch, truncation, truncation, truncation.Offset, 0, true, true, new Offset(1)));
         Assert.Equal(new Offset(1), leader.PeersLogStart);
     }
 
@@ -147,14 +147,14 @@ public sealed class LogStartTests
         {
             RaftCore core = world[name].Core;
             core.CampaignSoon();
-            int asked = 0;
-            for (int tick = 1; asked == 0; tick++)
+            int campaignTick = 0;
+            for (int tick = 1; campaignTick == 0; tick++)
             {
                 core.Tick(new RaftTick(false, 3));
-                asked = core.TakeReady().Messages.Count > 0 ? tick : 0;
+                campaignTick = core.TakeReady().Messages.Count > 0 ? tick : 0;
             }
 
-            Assert.Equal(ticks, asked);
+            Assert.Equal(ticks, campaignTick);
         }
 
         RaftCore old = World.Of(new Epoch(1), "1", "1", "1")["A"].Core;

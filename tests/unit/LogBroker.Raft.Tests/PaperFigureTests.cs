@@ -25,13 +25,13 @@ public sealed class PaperFigureTests
         verbs.Do(["elect", "A", "with", "C"]);
         Assert.Equal(new Epoch(8), world["A"].Core.Epoch);
         verbs.Do(["stabilize"]);
-        Assert.True(world["A"].Log.Items.SequenceEqual(world["B"].Log.Items), $"{follower}: {world["B"].Log}");
+        Assert.True(world["A"].Log.Entries.SequenceEqual(world["B"].Log.Entries), $"{follower}: {world["B"].Log}");
         Assert.Equal(new Offset(10), world["A"].Core.End);
         Assert.Equal(new Offset(10), world["B"].Core.HighWatermark);
 
         // Each diverging response truncates at least one whole epoch.
-        int cuts = follower switch { "a" or "b" => 0, "f" => 2, _ => 1 };
-        Assert.InRange(world["B"].Cuts, Math.Min(cuts, 1), cuts);
+        int truncations = follower switch { "a" or "b" => 0, "f" => 2, _ => 1 };
+        Assert.InRange(world["B"].Truncations, Math.Min(truncations, 1), truncations);
     }
 
     /// <summary>Figure 7, section 5.4.1: those with a log that is older vote for the leader, c and d do not.</summary>

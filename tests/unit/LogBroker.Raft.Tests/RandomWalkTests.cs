@@ -12,22 +12,23 @@ public sealed class RandomWalkTests
     public void TheInvariantsHoldAtEveryStep(int voters, int observers, int firstSeed, int few)
     {
         int seeds = TestEffort.Seeds(few);
-        int committed = 0, epochs = 0, cuts = 0, resets = 0, readmissions = 0, crashes = 0;
+        int committed = 0, epochs = 0, truncations = 0, resets = 0, readmissions = 0, crashes = 0;
         for (int seed = firstSeed; seed < firstSeed + seeds; seed++)
         {
             Walk walk = Live(seed, voters, observers);
             committed += walk.World.Invariants.CommittedCount;
             epochs += walk.World.Invariants.EpochsLed;
-            cuts += walk.Cuts;
+            truncations += walk.Truncations;
             resets += walk.Resets;
             readmissions += walk.Readmissions;
             crashes += walk.Crashes;
         }
 
-        string what = $"{committed} records, {epochs} epochs, {cuts} cuts, {resets} resets, {readmissions} readmissions, {crashes} crashes";
+        string what =
+            $"{committed} records, {epochs} epochs, {truncations} cuts, {resets} resets, {readmissions} readmissions, {crashes} crashes";
         TestContext.Current.TestOutputHelper?.WriteLine(what);
         Assert.True(committed > seeds && epochs > seeds && crashes > seeds, what);
-        Assert.True(voters != 3 || (cuts > 0 && resets > 0 && readmissions > 0), what);
+        Assert.True(voters != 3 || (truncations > 0 && resets > 0 && readmissions > 0), what);
     }
 
     /// <summary>
@@ -38,23 +39,23 @@ public sealed class RandomWalkTests
     [InlineData(3, 3, 7000)]
     [InlineData(3, 1, 8000)]
     [InlineData(1, 1, 9000)]
-    public void VotersChangeAndNothingIsLostOrStuck(int voters, int wishedMin, int firstSeed)
+    public void VotersChangeAndNothingIsLostOrStuck(int voters, int targetSizeMin, int firstSeed)
     {
         int seeds = TestEffort.Seeds(8);
-        int committed = 0, outcomes = 0, undone = 0, cancels = 0, deletions = 0;
+        int committed = 0, completions = 0, undone = 0, cancels = 0, deletions = 0;
         for (int seed = firstSeed; seed < firstSeed + seeds; seed++)
         {
-            Walk walk = Live(seed, voters, observers: 0, wishedMin: wishedMin);
+            Walk walk = Live(seed, voters, observers: 0, targetSizeMin: targetSizeMin);
             committed += walk.World.Invariants.CommittedCount;
-            outcomes += walk.World.Wishes.Outcomes;
+            completions += walk.World.Moves.Completions;
             undone += walk.World.Invariants.ChangesUndone;
             cancels += walk.Cancels;
             deletions += walk.World.Replicas.Sum(r => r.Deletions);
         }
 
-        string what = $"{committed} records, {outcomes} outcomes, {cancels} cancels, {undone} changes undone, {deletions} deletions";
+        string what = $"{committed} records, {completions} outcomes, {cancels} cancels, {undone} changes undone, {deletions} deletions";
         TestContext.Current.TestOutputHelper?.WriteLine(what);
-        Assert.True(committed > seeds && outcomes > seeds && cancels > 0 && undone > 0 && deletions > seeds, what);
+        Assert.True(committed > seeds && completions > seeds && cancels > 0 && undone > 0 && deletions > seeds, what);
     }
 
     [Fact]
@@ -77,10 +78,10 @@ public sealed class RandomWalkTests
         }
     }
 
-    private static Walk Live(int seed, int voters, int observers, bool hasNodeLiveness = true, int wishedMin = 0)
+    private static Walk Live(int seed, int voters, int observers, bool hasNodeLiveness = true, int targetSizeMin = 0)
     {
         int step = 0;
-        var walk = new Walk((ulong)seed, voters, observers, wishedMin);
+        var walk = new Walk((ulong)seed, voters, observers, targetSizeMin);
         try
         {
             for (; step < 1500; step++)

@@ -11,7 +11,7 @@ internal sealed class SingleVoter
     public static readonly NodeId Node = new(1);
     public static readonly DirectoryId Directory = new(new Guid("00000000-0000-0000-0000-00000000d15c"));
 
-    private readonly List<EpochRow> _rows = [];
+    private readonly List<EpochRow> _markers = [];
     private HardState? _stored;
     private LogPosition _flushed;
 
@@ -23,7 +23,7 @@ internal sealed class SingleVoter
 
     public List<Epoch> Led { get; } = [];
 
-    public IReadOnlyList<EpochRow> Rows => _rows;
+    public IReadOnlyList<EpochRow> Markers => _markers;
 
     public static RaftConfig Config { get; } = new(Node, Directory, [Node], HasVotingRights: true);
 
@@ -45,12 +45,12 @@ internal sealed class SingleVoter
             Core.HardStatePersisted(state);
         }
 
-        if (ready.AppendMarker is { } row)
+        if (ready.AppendMarker is { } marker)
         {
-            Assert.True(_stored?.Epoch >= row.Epoch, "R2: hard state first");
-            _rows.Add(row);
-            Core.MarkerAppended(row);
-            Led.Add(row.Epoch);
+            Assert.True(_stored?.Epoch >= marker.Epoch, "R2: hard state first");
+            _markers.Add(marker);
+            Core.MarkerAppended(marker);
+            Led.Add(marker.Epoch);
         }
 
         return ready;
@@ -64,27 +64,27 @@ internal sealed class SingleVoter
 
     public void Append(int records) => Core.Appended(Core.End + records);
 
-    /// <summary>Loses all unflushed entries except the first <paramref name="itemsKept"/>, and restarts.</summary>
-    public void Crash(int itemsKept = 0, bool losesState = false)
+    /// <summary>Loses all unflushed entries except the first <paramref name="entriesKept"/>, and restarts.</summary>
+    public void Crash(int entriesKept = 0, bool losesState = false)
     {
         Offset end = Core.End;
-        int rowsKept = _rows.FindLastIndex(r => r.Epoch <= _flushed.Epoch) + 1;
+        int markersKept = _markers.FindLastIndex(r => r.Epoch <= _flushed.Epoch) + 1;
         Offset at = _flushed.Offset;
-        while (itemsKept > 0)
+        while (entriesKept > 0)
         {
-            if (rowsKept < _rows.Count && _rows[rowsKept].Start == at)
+            if (markersKept < _markers.Count && _markers[markersKept].Start == at)
             {
-                rowsKept++;
+                markersKept++;
             }
             else if (at < end)
             {
                 at += 1;
             }
 
-            itemsKept--;
+            entriesKept--;
         }
 
-        _rows.RemoveRange(rowsKept, _rows.Count - rowsKept);
+        _markers.RemoveRange(markersKept, _markers.Count - markersKept);
         _stored = losesState ? null : _stored;
         Core = Start(at);
         _flushed = Core.AppendedPosition;
@@ -92,5 +92,5 @@ internal sealed class SingleVoter
 
     private RaftCore Start(Offset end = default) => new(
         Config,
-        new RecoveredReplica(_stored, [new EpochRow(Epoch.None, Offset.Zero), .. _rows], Offset.Zero, end, HighWatermarkCheckpoint));
+        new RecoveredReplica(_stored, [new EpochRow(Epoch.None, Offset.Zero), .. _markers], Offset.Zero, end, HighWatermarkCheckpoint));
 }

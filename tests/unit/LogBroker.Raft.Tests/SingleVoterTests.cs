@@ -148,7 +148,7 @@ public sealed class SingleVoterTests
         voter.Flush();
         voter.Append(2);
         voter.HighWatermarkCheckpoint = new Offset(2);
-        voter.Crash(itemsKept: 1);
+        voter.Crash(entriesKept: 1);
         Assert.Equal(new Offset(1), voter.Core.HighWatermark);
     }
 

@@ -52,33 +52,33 @@ public sealed class ClientTests
     public async Task AnEncodingThatWasNotOfferedIsRefused() => await AssertFailsAsync(StatusCode.Internal, context =>
     {
         context.Response.Headers["grpc-encoding"] = "gzip";
-        return FakeServer.Answer(EmptyMessage, "0")(context);
+        return FakeServer.Respond(EmptyMessage, "0")(context);
     });
 
     [Fact]
     public async Task BrokenBodiesAreRefused()
     {
-        await AssertFailsAsync(StatusCode.Internal, FakeServer.Answer([1, 0, 0, 0, 0], "0"));
-        await AssertFailsAsync(StatusCode.Internal, FakeServer.Answer([0, 0, 0, 0, 9, 1], "0"));
-        await AssertFailsAsync(StatusCode.Internal, FakeServer.Answer([0, 0], "0"));
-        await AssertFailsAsync(StatusCode.Internal, FakeServer.Answer([0, 0, 0, 0, 1, 0xff], "0"));
-        await AssertFailsAsync(StatusCode.Internal, FakeServer.Answer([], "0"));
-        await AssertFailsAsync(StatusCode.Internal, FakeServer.Answer([.. EmptyMessage, .. EmptyMessage], "0"));
+        await AssertFailsAsync(StatusCode.Internal, FakeServer.Respond([1, 0, 0, 0, 0], "0"));
+        await AssertFailsAsync(StatusCode.Internal, FakeServer.Respond([0, 0, 0, 0, 9, 1], "0"));
+        await AssertFailsAsync(StatusCode.Internal, FakeServer.Respond([0, 0], "0"));
+        await AssertFailsAsync(StatusCode.Internal, FakeServer.Respond([0, 0, 0, 0, 1, 0xff], "0"));
+        await AssertFailsAsync(StatusCode.Internal, FakeServer.Respond([], "0"));
+        await AssertFailsAsync(StatusCode.Internal, FakeServer.Respond([.. EmptyMessage, .. EmptyMessage], "0"));
     }
 
     [Fact]
     public async Task StatusesAreReadFromTrailers()
     {
-        await AssertFailsAsync(StatusCode.Unknown, FakeServer.Answer(EmptyMessage, null));
-        await AssertFailsAsync(StatusCode.Unknown, FakeServer.Answer(EmptyMessage, "abc"));
-        await AssertFailsAsync(StatusCode.Unknown, FakeServer.Answer(EmptyMessage, "17"));
-        await AssertFailsAsync(StatusCode.DataLoss, FakeServer.Answer(EmptyMessage, "15"));
+        await AssertFailsAsync(StatusCode.Unknown, FakeServer.Respond(EmptyMessage, null));
+        await AssertFailsAsync(StatusCode.Unknown, FakeServer.Respond(EmptyMessage, "abc"));
+        await AssertFailsAsync(StatusCode.Unknown, FakeServer.Respond(EmptyMessage, "17"));
+        await AssertFailsAsync(StatusCode.DataLoss, FakeServer.Respond(EmptyMessage, "15"));
     }
 
     [Fact]
     public async Task AHugeDeclaredLengthAllocatesNothing()
     {
-        await using var server = await FakeServer.StartAsync(FakeServer.Answer([0, 0xff, 0xff, 0xff, 0xff, 1], "0"));
+        await using var server = await FakeServer.StartAsync(FakeServer.Respond([0, 0xff, 0xff, 0xff, 0xff, 1], "0"));
         await Allocated.AssertUnderAsync(1_000_000, () => AssertFailsAsync(StatusCode.ResourceExhausted, server));
     }
 
@@ -86,7 +86,7 @@ public sealed class ClientTests
     public async Task AllocationForALargeDeclaredLengthIsBounded()
     {
         var options = new GrpcChannelOptions { ReceiveBytesMax = int.MaxValue };
-        await using var server = await FakeServer.StartAsync(FakeServer.Answer([0, 0x7f, 0xff, 0xff, 0x00, 1], "0"), options);
+        await using var server = await FakeServer.StartAsync(FakeServer.Respond([0, 0x7f, 0xff, 0xff, 0x00, 1], "0"), options);
         await Allocated.AssertUnderAsync(4_000_000, () => AssertFailsAsync(StatusCode.Internal, server));
     }
 

@@ -136,8 +136,8 @@ public sealed class CodingTests
     public void UntrustedTextIsTruncatedAndEscaped()
     {
         Assert.Equal("a\\u0000b", Escaped.Truncate("a\0b"));
-        var cut = Escaped.Truncate(new string('ä', 1000));
-        Assert.True(cut.Length <= 65 && cut.EndsWith('…'), cut);
+        var truncated = Escaped.Truncate(new string('ä', 1000));
+        Assert.True(truncated.Length <= 65 && truncated.EndsWith('…'), truncated);
     }
 
     [Fact]

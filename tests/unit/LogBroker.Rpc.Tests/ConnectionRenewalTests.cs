@@ -13,10 +13,10 @@ public sealed class ConnectionRenewalTests
     [InlineData(true)]
     public async Task APingWithoutAResponseEndsACallAsUnavailable(bool reconnects)
     {
-        using var silent = new TcpListener(IPAddress.Loopback, 0);
-        silent.Start();
+        using var unresponsive = new TcpListener(IPAddress.Loopback, 0);
+        unresponsive.Start();
         var second = TimeSpan.FromSeconds(1);
-        using var channel = GrpcChannel.ForAddress($"http://{silent.LocalEndpoint}", new GrpcChannelOptions
+        using var channel = GrpcChannel.ForAddress($"http://{unresponsive.LocalEndpoint}", new GrpcChannelOptions
         {
             ConnectTimeout = TimeSpan.FromMinutes(1),
             KeepAlivePingDelay = second,
@@ -41,7 +41,7 @@ public sealed class ConnectionRenewalTests
         {
             connections.Enqueue(context.Connection.Id);
             await (firstHasArrived.TrySetResult() ? firstMayEnd.Task : Task.CompletedTask);
-            await FakeServer.Answer([0, 0, 0, 0, 0], "0")(context);
+            await FakeServer.Respond([0, 0, 0, 0, 0], "0")(context);
         });
         Task first = server.Channel.Unary(TestServiceMethods.EmptyCall, new Empty()).ResponseAsync;
         await firstHasArrived.Task;

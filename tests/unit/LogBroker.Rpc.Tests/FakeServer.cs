@@ -33,7 +33,7 @@ internal sealed class FakeServer : IAsyncDisposable
     }
 
     /// <summary>Responds with bytes and, if given, a status in the trailers.</summary>
-    public static RequestDelegate Answer(byte[] body, string? status) => async context =>
+    public static RequestDelegate Respond(byte[] body, string? status) => async context =>
     {
         context.Response.ContentType = "application/grpc";
         await context.Response.StartAsync();

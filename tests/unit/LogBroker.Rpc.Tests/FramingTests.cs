@@ -20,7 +20,7 @@ public sealed class FramingTests
             async context =>
             {
                 context.Response.ContentType = "application/grpc";
-                foreach (var piece in Cut(random, wire))
+                foreach (var piece in Fragment(random, wire))
                 {
                     await context.Response.Body.WriteAsync(piece);
                     await context.Response.Body.FlushAsync();
@@ -63,7 +63,7 @@ public sealed class FramingTests
         }));
         using var raw = await RawHttp2.OpenAsync(server.Port);
         await raw.SendFrameAsync(RawHttp2.Headers, RawHttp2.EndHeaders, 1, RawHttp2.RequestHeaders(method.FullName));
-        foreach (var piece in Cut(random, wire))
+        foreach (var piece in Fragment(random, wire))
         {
             await raw.SendFrameAsync(RawHttp2.Data, 0, 1, piece);
         }
@@ -86,7 +86,7 @@ public sealed class FramingTests
         return messages;
     }
 
-    private static IEnumerable<byte[]> Cut(Random random, byte[] wire)
+    private static IEnumerable<byte[]> Fragment(Random random, byte[] wire)
     {
         for (var at = 0; at < wire.Length;)
         {

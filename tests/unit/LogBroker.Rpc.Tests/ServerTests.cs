@@ -193,12 +193,12 @@ public sealed class ServerTests
     [Fact]
     public async Task StoppingNotifiesHandlersAndCancelsThoseThatKeepRunning()
     {
-        var told = new TaskCompletionSource();
+        var notified = new TaskCompletionSource();
         var options = new GrpcServerOptions { CancelledCallGrace = TimeSpan.FromHours(1) };
         await using var server = await TestServer.StartAsync(options, s => s
             .Duplex(TestServiceMethods.FullDuplexCall, async (requests, responses, context) =>
             {
-                context.Stopping.Register(told.SetResult);
+                context.Stopping.Register(notified.SetResult);
                 while (await requests.MoveNext(context.CancellationToken))
                 {
                     await responses.WriteAsync(new StreamingOutputCallResponse());
@@ -207,7 +207,7 @@ public sealed class ServerTests
         using var call = server.Channel.Duplex(TestServiceMethods.FullDuplexCall);
         await PingAsync(call);
         var stop = server.Server.StopAsync(TimeSpan.FromMilliseconds(100));
-        await told.Task.WaitAsync(TimeSpan.FromSeconds(20));
+        await notified.Task.WaitAsync(TimeSpan.FromSeconds(20));
         var exception = await FailsAsync(StatusCode.Unavailable, call.ResponseStream.MoveNext().AsTask());
         Assert.Contains("stopping", exception.Status.Detail);
         await stop.WaitAsync(TimeSpan.FromSeconds(20));

@@ -117,6 +117,7 @@ public sealed class SocketListenerTests
     [Fact]
     public void The_limit_is_the_soft_one_of_this_process()
     {
+        Platform.RequireLinux("it reads /proc");
         string line = File.ReadLines("/proc/self/limits").Single(static l => l.StartsWith("Max open files", StringComparison.Ordinal));
         Assert.Equal(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[3], $"{DescriptorBudget.ForClients.Limit}");
     }

@@ -23,7 +23,7 @@ internal static class TestService
     private static async Task<SimpleResponse> UnaryCall(SimpleRequest request, ServerCallContext context)
     {
         await EchoMetadata(context);
-        ThrowIfAsked(request.ResponseStatus);
+        ThrowIfRequested(request.ResponseStatus);
         return new SimpleResponse { Payload = PayloadOf(request.ResponseSize) };
     }
 
@@ -31,7 +31,7 @@ internal static class TestService
         StreamingOutputCallRequest request, Grpc.Core.IServerStreamWriter<StreamingOutputCallResponse> responses, ServerCallContext context)
     {
         await EchoMetadata(context);
-        await Answer(request, responses, context);
+        await Respond(request, responses, context);
     }
 
     private static async Task<StreamingInputCallResponse> StreamingInputCall(
@@ -55,7 +55,7 @@ internal static class TestService
         await EchoMetadata(context);
         while (await requests.MoveNext(context.CancellationToken))
         {
-            await Answer(requests.Current, responses, context);
+            await Respond(requests.Current, responses, context);
         }
     }
 
@@ -73,14 +73,14 @@ internal static class TestService
 
         foreach (var request in all)
         {
-            await Answer(request, responses, context);
+            await Respond(request, responses, context);
         }
     }
 
-    private static async Task Answer(
+    private static async Task Respond(
         StreamingOutputCallRequest request, Grpc.Core.IServerStreamWriter<StreamingOutputCallResponse> responses, ServerCallContext context)
     {
-        ThrowIfAsked(request.ResponseStatus);
+        ThrowIfRequested(request.ResponseStatus);
         foreach (var parameters in request.ResponseParameters)
         {
             if (parameters.IntervalUs > 0)
@@ -105,7 +105,7 @@ internal static class TestService
         }
     }
 
-    private static void ThrowIfAsked(EchoStatus? status)
+    private static void ThrowIfRequested(EchoStatus? status)
     {
         if (status is { Code: not 0 })
         {

@@ -16,7 +16,7 @@ internal sealed class ClassicClient(IGroups groups, string group, string clientI
     public int[] Holds { get; private set; } = [];
 
     /// <summary>Sends later requests to another node.</summary>
-    public void GoTo(IGroups elsewhere) => groups = elsewhere;
+    public void ConnectTo(IGroups elsewhere) => groups = elsewhere;
 
     /// <summary>Joins as a client of version 4 or newer does, and fetches its assignment. Returns the last error code.</summary>
     public async Task<KafkaError> Join(int partitions)

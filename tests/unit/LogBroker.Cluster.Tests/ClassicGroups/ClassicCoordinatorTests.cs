@@ -49,7 +49,7 @@ public sealed class ClassicCoordinatorTests
         ClassicClient a = await Join(broker);
         await broker.Restart();
         broker.Pump();
-        a.GoTo(broker.Broker.Groups);
+        a.ConnectTo(broker.Broker.Groups);
         Assert.Equal(KafkaError.None, await ClassicTester.Run(broker, a.Beat()));
         Assert.Equal(KafkaError.None, await ClassicTester.Run(broker, a.Commit(2, 5)));
         broker.Time.Advance(TimeSpan.FromSeconds(7));
@@ -61,13 +61,13 @@ public sealed class ClassicCoordinatorTests
     public async Task ACommitWithoutAMemberCreatesTheGroupAndIsRefusedOnceItHasMembers()
     {
         await using TestBroker broker = await ClassicTester.Open(Group);
-        var nobody = new ClassicClient(broker.Broker.Groups, Group, "c");
-        Assert.Equal(KafkaError.GroupIdNotFound, await ClassicTester.Run(broker, nobody.Commit(0, 3, generation: 4)));
-        Assert.Equal(KafkaError.None, await ClassicTester.Run(broker, nobody.Commit(0, 3)));
+        var nonMember = new ClassicClient(broker.Broker.Groups, Group, "c");
+        Assert.Equal(KafkaError.GroupIdNotFound, await ClassicTester.Run(broker, nonMember.Commit(0, 3, generation: 4)));
+        Assert.Equal(KafkaError.None, await ClassicTester.Run(broker, nonMember.Commit(0, 3)));
         GroupListing listed = Assert.Single(await broker.Broker.Groups.List(CancellationToken.None));
         Assert.Equal((GroupKind.Classic, "Empty", ""), (listed.Kafka.Kind, listed.Kafka.State, listed.Kafka.ProtocolType));
         await Join(broker);
-        Assert.Equal(KafkaError.UnknownMemberId, await ClassicTester.Run(broker, nobody.Commit(0, 4)));
+        Assert.Equal(KafkaError.UnknownMemberId, await ClassicTester.Run(broker, nonMember.Commit(0, 4)));
         Assert.Equal(3, await broker.Broker.Groups.Committed(Group, "t", 0));
     }
 
@@ -115,7 +115,7 @@ public sealed class ClassicCoordinatorTests
         Assert.Equal(KafkaError.None, await ClassicTester.Run(broker, a.Leave()));
         TestMember member = new TestMember(broker.Broker.Groups, Group, "m").Join("t");
         broker.Pump();
-        Assert.Equal("t/0 t/1 t/2 t/3", member.Ear.Holds);
+        Assert.Equal("t/0 t/1 t/2 t/3", member.Inbox.Holds);
         Assert.True(member.Epoch > a.Generation);
         Assert.Null(await member.Leave());
         broker.Pump();

@@ -37,7 +37,7 @@ public sealed class ClassicGroupTests
         group.Pass(2_000);
         long second = group.Join();
         group.Pass(1_500);
-        Assert.False(group.IsAnswered(first));
+        Assert.False(group.HasResponse(first));
         group.Pass(2_500);
         Assert.Equal((1, 1), (group.Joined(first).Generation, group.Joined(second).Generation));
     }
@@ -48,7 +48,7 @@ public sealed class ClassicGroupTests
         var group = new ClassicScript();
         ClassicJoinResponse first = group.Settled(1)[0];
         long other = group.Join();
-        Assert.False(group.IsAnswered(other));
+        Assert.False(group.HasResponse(other));
         Assert.Equal(KafkaError.RebalanceInProgress, group.Beat(first));
         ClassicJoinResponse leader = group.Joined(group.Join(Of(first)));
         ClassicJoinResponse follower = group.Joined(other);
@@ -62,24 +62,24 @@ public sealed class ClassicGroupTests
     public void TheGroupPicksTheMostPreferredProtocolThatAllMembersSupport()
     {
         var group = new ClassicScript(new GroupLimits { InitialDelayMs = 100 });
-        long[] asks =
+        long[] requests =
         [
             group.Join(protocols: ["own", "range", "sticky"]), group.Join(protocols: ["sticky", "range"]),
             group.Join(protocols: ["sticky", "range"]),
         ];
         group.Pass(1_000);
-        Assert.All(asks, a => Assert.Equal("sticky", group.Joined(a).Protocol));
+        Assert.All(requests, a => Assert.Equal("sticky", group.Joined(a).Protocol));
     }
 
     [Fact]
     public void FollowersWaitForTheLeadersSyncAndAnOmittedMemberGetsAnEmptyAssignment()
     {
         var group = new ClassicScript(new GroupLimits { InitialDelayMs = 100 });
-        long[] asks = [group.Join(), group.Join(), group.Join()];
+        long[] requests = [group.Join(), group.Join(), group.Join()];
         group.Pass(1_000);
-        ClassicJoinResponse[] joined = [.. asks.Select(group.Joined)];
+        ClassicJoinResponse[] joined = [.. requests.Select(group.Joined)];
         long waits = group.Sync(joined[1]);
-        Assert.False(group.IsAnswered(waits));
+        Assert.False(group.HasResponse(waits));
         Assert.Equal(KafkaError.None, group.Beat(joined[2]));
         Assert.Equal("a", group.Synced(group.Sync(joined[0], (joined[0].MemberId, "a"), (joined[1].MemberId, "b"))));
         Assert.Equal("b", group.Synced(waits));
@@ -96,7 +96,8 @@ public sealed class ClassicGroupTests
         Assert.Equal(KafkaError.UnknownMemberId, group.Beat(joined with { MemberId = "another" }));
         Assert.Equal(KafkaError.IllegalGeneration, group.CodeOf(group.Sync(Of(joined), 7)));
         var sync = new ClassicSync(ClassicScript.Group, Of(joined), joined.Generation, "connect", null, []);
-        Assert.Equal(KafkaError.InconsistentGroupProtocol, group.CodeOf(group.Ask(ask => new ClassicEvent.Synced(ask, sync))));
+        Assert.Equal(
+            KafkaError.InconsistentGroupProtocol, group.CodeOf(group.Submit(requestId => new ClassicEvent.Synced(requestId, sync))));
         Assert.Equal(KafkaError.UnknownMemberId, group.Leave("another"));
     }
 
@@ -111,13 +112,13 @@ public sealed class ClassicGroupTests
     {
         var group = new ClassicScript();
         ClassicJoinResponse member = group.Settled(1)[0];
-        long ask = group.Join(with: j => j with
+        long requestId = group.Join(with: j => j with
         {
             SessionTimeoutMs = sessionMs,
             ProtocolType = type,
             Protocols = protocol is null ? [] : [new ClassicProtocol(protocol, [])],
         });
-        Assert.Equal(expected, group.CodeOf(ask));
+        Assert.Equal(expected, group.CodeOf(requestId));
         Assert.Equal(KafkaError.None, group.Beat(member));
     }
 
@@ -135,10 +136,10 @@ public sealed class ClassicGroupTests
     {
         var group = new ClassicScript();
         ClassicJoinResponse[] members = group.Settled(2);
-        long ask = group.Join(Of(members[0]));
-        Assert.False(group.IsAnswered(ask));
+        long requestId = group.Join(Of(members[0]));
+        Assert.False(group.HasResponse(requestId));
         Assert.Equal(KafkaError.None, group.Leave(members[1].MemberId));
-        Assert.Single(group.Joined(ask).Members);
+        Assert.Single(group.Joined(requestId).Members);
     }
 
     [Fact]
@@ -146,16 +147,16 @@ public sealed class ClassicGroupTests
     {
         var group = new ClassicScript();
         ClassicJoinResponse[] members = group.Settled(2);
-        long ask = group.Join(Of(members[0]));
+        long requestId = group.Join(Of(members[0]));
         for (int second = 0; second < 59; second++)
         {
             group.Pass(1_000);
             Assert.Equal(KafkaError.RebalanceInProgress, group.Beat(members[1]));
         }
 
-        Assert.False(group.IsAnswered(ask));
+        Assert.False(group.HasResponse(requestId));
         group.Pass(1_000);
-        Assert.Single(group.Joined(ask).Members);
+        Assert.Single(group.Joined(requestId).Members);
         Assert.Equal(KafkaError.UnknownMemberId, group.Beat(members[1]));
     }
 
@@ -184,7 +185,7 @@ public sealed class ClassicGroupTests
         long waits = group.Sync(group.Joined(other));
         for (int second = 0; second < 60; second++)
         {
-            Assert.False(group.IsAnswered(waits));
+            Assert.False(group.HasResponse(waits));
             Assert.Equal(KafkaError.None, group.Beat(leader));
             group.Pass(1_000);
         }
@@ -203,7 +204,7 @@ public sealed class ClassicGroupTests
         Assert.Equal(KafkaError.None, group.Beat(members[0]));
 
         // The leader requests a rebalance in this way, for instance because a topic has more partitions.
-        Assert.False(group.IsAnswered(group.Join(Of(members[0]))));
+        Assert.False(group.HasResponse(group.Join(Of(members[0]))));
         Assert.Equal(KafkaError.RebalanceInProgress, group.Beat(members[1]));
     }
 
@@ -244,11 +245,11 @@ public sealed class ClassicGroupTests
     public void CommitsFollowKafkasRules()
     {
         var group = new ClassicScript();
-        var nobody = new ClassicIdentity("", null);
+        var nonMember = new ClassicIdentity("", null);
         KafkaError Commit(ClassicIdentity member, int generation) => group.Machine.ValidateCommit(member, generation, group.NowMs);
-        Assert.Equal(KafkaError.None, Commit(nobody, -1));
+        Assert.Equal(KafkaError.None, Commit(nonMember, -1));
         ClassicJoinResponse[] members = group.Settled(2);
-        Assert.Equal(KafkaError.UnknownMemberId, Commit(nobody, -1));
+        Assert.Equal(KafkaError.UnknownMemberId, Commit(nonMember, -1));
         Assert.Equal(KafkaError.UnknownMemberId, Commit(new ClassicIdentity("another", null), 2));
         Assert.Equal(KafkaError.UnknownMemberId, Commit(new ClassicIdentity(members[0].MemberId, "no instance"), 2));
         Assert.Equal(KafkaError.IllegalGeneration, Commit(Of(members[0]), 1));

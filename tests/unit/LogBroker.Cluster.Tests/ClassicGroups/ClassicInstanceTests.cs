@@ -11,9 +11,9 @@ public sealed class ClassicInstanceTests
     private static (ClassicScript Group, ClassicJoinResponse Leader, ClassicJoinResponse Other) Begin()
     {
         var group = new ClassicScript(new GroupLimits { InitialDelayMs = 100 });
-        long[] asks = [group.Join(Instance), group.Join(new ClassicIdentity("", "i2"))];
+        long[] requests = [group.Join(Instance), group.Join(new ClassicIdentity("", "i2"))];
         group.Pass(1_000);
-        (ClassicJoinResponse leader, ClassicJoinResponse other) = (group.Joined(asks[0]), group.Joined(asks[1]));
+        (ClassicJoinResponse leader, ClassicJoinResponse other) = (group.Joined(requests[0]), group.Joined(requests[1]));
         Assert.Equal((leader.MemberId, "i1-1"), (leader.Leader, leader.MemberId));
         group.Sync(new ClassicIdentity(leader.MemberId, "i1"), 1, (leader.MemberId, "a"), (other.MemberId, "b"));
         group.Sync(new ClassicIdentity(other.MemberId, "i2"), 1);
@@ -60,8 +60,8 @@ public sealed class ClassicInstanceTests
     public void ARestartedMemberThatWantsOtherTopicsCausesARebalance()
     {
         (ClassicScript group, _, ClassicJoinResponse other) = Begin();
-        long ask = group.Join(Instance, j => j with { Protocols = [new ClassicProtocol("range", ClassicScript.Wants("payments"))] });
-        Assert.False(group.IsAnswered(ask));
+        long requestId = group.Join(Instance, j => j with { Protocols = [new ClassicProtocol("range", ClassicScript.Wants("payments"))] });
+        Assert.False(group.HasResponse(requestId));
         Assert.Equal(KafkaError.RebalanceInProgress, group.Beat(other, "i2"));
     }
 
@@ -69,14 +69,14 @@ public sealed class ClassicInstanceTests
     public void AStaticMemberStaysInTheGroupThroughARebalanceThatItMisses()
     {
         (ClassicScript group, ClassicJoinResponse leader, ClassicJoinResponse other) = Begin();
-        long ask = group.Join(new ClassicIdentity(leader.MemberId, "i1"));
+        long requestId = group.Join(new ClassicIdentity(leader.MemberId, "i1"));
         for (int second = 0; second < 60; second++)
         {
             group.Beat(other, "i2");
             group.Pass(1_000);
         }
 
-        Assert.Equal(2, group.Joined(ask).Members.Count);
+        Assert.Equal(2, group.Joined(requestId).Members.Count);
     }
 
     [Fact]

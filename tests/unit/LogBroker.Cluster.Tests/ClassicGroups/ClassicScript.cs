@@ -11,9 +11,9 @@ internal sealed class ClassicScript(GroupLimits? limits = null)
     public const string Group = "billing";
 
     private readonly GroupLimits _limits = limits ?? new GroupLimits { InitialDelayMs = 0 };
-    private readonly Dictionary<long, ClassicResponse> _answers = [];
+    private readonly Dictionary<long, ClassicResponse> _responses = [];
     private byte[] _record = ClassicRecord.Value(new GroupMetadataValue());
-    private long _lastAsk;
+    private long _lastRequestId;
     private int _lastId;
     private long? _wakeAtMs;
     private ClassicGroupMachine? _machine;
@@ -30,10 +30,10 @@ internal sealed class ClassicScript(GroupLimits? limits = null)
         Versioned.Write(new ConsumerProtocolSubscription { Topics = topics }, version: 1);
 
     /// <summary>Submits a request, and returns the id under which its response will be stored.</summary>
-    public long Ask(Func<long, ClassicEvent> happened)
+    public long Submit(Func<long, ClassicEvent> happened)
     {
-        Apply(happened(++_lastAsk));
-        return _lastAsk;
+        Apply(happened(++_lastRequestId));
+        return _lastRequestId;
     }
 
     public long Join(ClassicIdentity member = default, Func<ClassicJoin, ClassicJoin>? with = null, params string[] protocols)
@@ -49,7 +49,7 @@ internal sealed class ClassicScript(GroupLimits? limits = null)
             "consumer",
             [.. names.Select(n => new ClassicProtocol(n, Wants("orders")))]);
         join = with is null ? join : with(join);
-        return Ask(ask => new ClassicEvent.Joined(ask, join, $"{join.Member.InstanceId ?? join.ClientId}-{++_lastId}"));
+        return Submit(requestId => new ClassicEvent.Joined(requestId, join, $"{join.Member.InstanceId ?? join.ClientId}-{++_lastId}"));
     }
 
     public long Sync(ClassicJoinResponse joined, params (string MemberId, string Assignment)[] assignments) => Sync(
@@ -58,31 +58,34 @@ internal sealed class ClassicScript(GroupLimits? limits = null)
     public long Sync(ClassicIdentity member, int generation, params (string MemberId, string Assignment)[] assignments)
     {
         (string, byte[])[] given = [.. assignments.Select(a => (a.MemberId, System.Text.Encoding.UTF8.GetBytes(a.Assignment)))];
-        return Ask(ask => new ClassicEvent.Synced(ask, new ClassicSync(Group, member, generation, null, null, given)));
+        return Submit(requestId => new ClassicEvent.Synced(requestId, new ClassicSync(Group, member, generation, null, null, given)));
     }
 
-    public KafkaError Beat(ClassicJoinResponse joined, string? instanceId = null, int? generation = null) => CodeOf(Ask(ask =>
-        new ClassicEvent.Heartbeat(ask, new ClassicIdentity(joined.MemberId, instanceId), generation ?? joined.Generation)));
+    public KafkaError Beat(ClassicJoinResponse joined, string? instanceId = null, int? generation = null) => CodeOf(Submit(requestId =>
+        new ClassicEvent.Heartbeat(requestId, new ClassicIdentity(joined.MemberId, instanceId), generation ?? joined.Generation)));
 
     public KafkaError Leave(string memberId, string? instanceId = null) =>
-        ((ClassicResponse.Left)_answers[Ask(ask => new ClassicEvent.Left(ask, [new ClassicIdentity(memberId, instanceId)]))]).Members[0];
+        ((ClassicResponse.Left)_responses[Submit(id => new ClassicEvent.Left(id, [new ClassicIdentity(memberId, instanceId)]))])
+            .Members[0];
 
-    public bool IsAnswered(long ask) => _answers.ContainsKey(ask);
+    public bool HasResponse(long requestId) => _responses.ContainsKey(requestId);
 
-    public ClassicJoinResponse Joined(long ask) => Assert.IsType<ClassicResponse.Joined>(_answers.GetValueOrDefault(ask)).Value;
+    public ClassicJoinResponse Joined(long requestId) =>
+        Assert.IsType<ClassicResponse.Joined>(_responses.GetValueOrDefault(requestId)).Value;
 
-    public string Synced(long ask) =>
-        System.Text.Encoding.UTF8.GetString(Assert.IsType<ClassicResponse.Synced>(_answers.GetValueOrDefault(ask)).Value.Assignment);
+    public string Synced(long requestId) =>
+        System.Text.Encoding.UTF8.GetString(
+            Assert.IsType<ClassicResponse.Synced>(_responses.GetValueOrDefault(requestId)).Value.Assignment);
 
-    public KafkaError CodeOf(long ask) => Assert.IsType<ClassicResponse.Code>(_answers.GetValueOrDefault(ask)).Error;
+    public KafkaError CodeOf(long requestId) => Assert.IsType<ClassicResponse.Code>(_responses.GetValueOrDefault(requestId)).Error;
 
     /// <summary>Joins and syncs members. Each gets its own id as its assignment, and the first one leads.</summary>
     public ClassicJoinResponse[] Settled(int count)
     {
-        long[] asks = [.. Enumerable.Range(0, count).Select(_ => Join())];
-        asks[0] = count > 1 ? Join(new ClassicIdentity(Joined(asks[0]).MemberId, null)) : asks[0]; // the others wait for it
+        long[] requests = [.. Enumerable.Range(0, count).Select(_ => Join())];
+        requests[0] = count > 1 ? Join(new ClassicIdentity(Joined(requests[0]).MemberId, null)) : requests[0]; // the others wait for it
 
-        ClassicJoinResponse[] joined = [.. asks.Select(Joined)];
+        ClassicJoinResponse[] joined = [.. requests.Select(Joined)];
         (string, string)[] each = [.. joined.Select(j => (j.MemberId, "for " + j.MemberId))];
         long[] syncs = [.. joined.Select(j => Sync(j, j.Leader == j.MemberId ? each : []))];
         Assert.Equal(joined.Select(j => "for " + j.MemberId), syncs.Select(Synced));
@@ -116,7 +119,7 @@ internal sealed class ClassicScript(GroupLimits? limits = null)
         _wakeAtMs = effects.WakeAtMs;
         foreach (ClassicResponse response in effects.Responses)
         {
-            _answers.Add(response.RequestId, response);
+            _responses.Add(response.RequestId, response);
         }
 
         if (effects.MustWriteRecord)

@@ -14,12 +14,12 @@ internal sealed class ClassicWalk
     private readonly SimRandom _random;
     private readonly GroupLimits _limits;
     private readonly List<WalkClient> _clients = [];
-    private readonly Dictionary<long, WalkClient> _asks = [];
+    private readonly Dictionary<long, WalkClient> _requests = [];
     private ClassicGroupMachine _machine;
     private byte[] _record = ClassicRecord.Value(new GroupMetadataValue());
     private long _nowMs = 1_000;
     private long? _wakeAtMs;
-    private long _lastAsk;
+    private long _lastRequestId;
     private int _lastId;
     private int _written;
 
@@ -41,7 +41,7 @@ internal sealed class ClassicWalk
         switch (_random.Next(100))
         {
             case < 45:
-                Hear();
+                DeliverResponse();
                 break;
             case < 80 when _clients.Count > 0:
                 Live(_random.Pick(_clients));
@@ -60,7 +60,7 @@ internal sealed class ClassicWalk
     /// <summary>
     /// Stops the faults. Every remaining client must get an assignment in bounded time, and all partitions must be assigned.
     /// </summary>
-    public void Calm()
+    public void Stabilize()
     {
         _clients.RemoveAll(c => c.IsDead);
         foreach (WalkClient client in _clients)
@@ -70,7 +70,7 @@ internal sealed class ClassicWalk
 
         for (int round = 0; round < 2_000; round++)
         {
-            while (Hear())
+            while (DeliverResponse())
             {
                 Check();
             }
@@ -98,7 +98,7 @@ internal sealed class ClassicWalk
     /// <summary>Lets a client send its next request.</summary>
     private void Live(WalkClient client)
     {
-        if (client.IsDead || client.IsPaused || client.Ask != 0)
+        if (client.IsDead || client.IsPaused || client.PendingRequest != 0)
         {
             return;
         }
@@ -112,17 +112,17 @@ internal sealed class ClassicWalk
                 MaySkipAssignment = client.IsNew,
             };
             client.Held = []; // an eager client revokes all partitions first
-            Send(client, ask => new ClassicEvent.Joined(ask, join, $"m{++_lastId}"));
+            Send(client, requestId => new ClassicEvent.Joined(requestId, join, $"m{++_lastId}"));
         }
         else if (client.HasSynced)
         {
-            Send(client, ask => new ClassicEvent.Heartbeat(ask, client.Identity, client.Generation));
+            Send(client, requestId => new ClassicEvent.Heartbeat(requestId, client.Identity, client.Generation));
         }
         else
         {
             (string, byte[])[] given = [.. client.ToAssign.Select((id, i) => (id, Share(i, client.ToAssign.Length)))];
             var sync = new ClassicSync("g", client.Identity, client.Generation, null, null, given);
-            Send(client, ask => new ClassicEvent.Synced(ask, sync));
+            Send(client, requestId => new ClassicEvent.Synced(requestId, sync));
         }
     }
 
@@ -131,13 +131,13 @@ internal sealed class ClassicWalk
 
     private void Send(WalkClient client, Func<long, ClassicEvent> happened)
     {
-        client.Ask = ++_lastAsk;
-        _asks[client.Ask] = client;
-        Apply(happened(client.Ask));
+        client.PendingRequest = ++_lastRequestId;
+        _requests[client.PendingRequest] = client;
+        Apply(happened(client.PendingRequest));
     }
 
     /// <summary>Delivers a response to a client. Returns false when none is in flight.</summary>
-    private bool Hear()
+    private bool DeliverResponse()
     {
         WalkClient[] waiting = [.. _clients.Where(c => c.Inbox.Count > 0 && !c.IsPaused)];
         if (waiting.Length == 0)
@@ -147,9 +147,9 @@ internal sealed class ClassicWalk
 
         WalkClient client = _random.Pick(waiting);
         ClassicResponse response = client.Inbox.Dequeue();
-        if (response.RequestId == client.Ask)
+        if (response.RequestId == client.PendingRequest)
         {
-            client.Ask = 0;
+            client.PendingRequest = 0;
             client.Take(response);
         }
 
@@ -176,13 +176,13 @@ internal sealed class ClassicWalk
             case 4 when client is not null:
                 client.IsPaused = !client.IsPaused;
                 break;
-            case 5 when client is { IsDead: false, Ask: 0 }:
-                Apply(new ClassicEvent.Left(++_lastAsk, [client.Identity]));
+            case 5 when client is { IsDead: false, PendingRequest: 0 }:
+                Apply(new ClassicEvent.Left(++_lastRequestId, [client.Identity]));
                 client.IsDead = true;
                 client.Held = [];
                 break;
             case 6 when client is { IsDead: false }:
-                client.Ask = 0; // the request times out, and a late response is ignored
+                client.PendingRequest = 0; // the request times out, and a late response is ignored
                 break;
             case 7:
                 FailOver();
@@ -198,12 +198,12 @@ internal sealed class ClassicWalk
     {
         Failovers++;
         _machine = Rebuild();
-        foreach (WalkClient client in _asks.Values)
+        foreach (WalkClient client in _requests.Values)
         {
-            client.Ask = 0; // the client learns that the coordinator has moved
+            client.PendingRequest = 0; // the client learns that the coordinator has moved
         }
 
-        _asks.Clear();
+        _requests.Clear();
         Apply(new ClassicEvent.TimePassed());
     }
 
@@ -229,7 +229,7 @@ internal sealed class ClassicWalk
         Assert.True(_wakeAtMs is null || _wakeAtMs > _nowMs || e is not ClassicEvent.TimePassed, "it would wake for ever");
         foreach (ClassicResponse response in effects.Responses)
         {
-            if (_asks.Remove(response.RequestId, out WalkClient? client))
+            if (_requests.Remove(response.RequestId, out WalkClient? client))
             {
                 client.Inbox.Enqueue(response);
             }
@@ -297,7 +297,7 @@ internal sealed class WalkClient(string? instanceId, int sessionMs, int rebalanc
     public string[] ToAssign { get; private set; } = [];
 
     /// <summary>The id of the pending request, or 0.</summary>
-    public long Ask { get; set; }
+    public long PendingRequest { get; set; }
 
     public Queue<ClassicResponse> Inbox { get; } = new();
 
@@ -306,7 +306,7 @@ internal sealed class WalkClient(string? instanceId, int sessionMs, int rebalanc
     public bool IsDead { get; set; }
 
     public override string ToString() => $"{_id}/{instanceId}: {Generation}{(HasToJoin ? " joins" : HasSynced ? "" : " syncs")}"
-        + $"{(IsDead ? " dead" : "")} asks {Ask}";
+        + $"{(IsDead ? " dead" : "")} asks {PendingRequest}";
 
     public bool IsSettled(ClassicGroupMachine machine) => HasSynced && !HasToJoin && Generation == machine.Generation;
 

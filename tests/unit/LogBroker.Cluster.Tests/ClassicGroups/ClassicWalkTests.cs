@@ -35,7 +35,7 @@ public sealed class ClassicWalkTests
                 walk.Step();
             }
 
-            walk.Calm();
+            walk.Stabilize();
             return walk;
         }
         catch (Exception e)

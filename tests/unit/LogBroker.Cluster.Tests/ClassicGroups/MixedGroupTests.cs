@@ -47,7 +47,7 @@ public sealed class MixedGroupTests
             }
         }
 
-        string[] held = [.. classic.SelectMany(c => c.Holds.Select(p => $"t/{p}")), .. others.SelectMany(m => m.Ear.Holds.Split(' '))];
+        string[] held = [.. classic.SelectMany(c => c.Holds.Select(p => $"t/{p}")), .. others.SelectMany(m => m.Inbox.Holds.Split(' '))];
         Assert.Equal(["t/0", "t/1", "t/2", "t/3"], held.Order(StringComparer.Ordinal));
         return joins;
     }
@@ -61,7 +61,7 @@ public sealed class MixedGroupTests
         Assert.Equal(KafkaError.None, await ClassicTester.Run(broker, a.Commit(3, 7)));
         TestMember b = JoinOther(broker, "b");
         Assert.Equal(KafkaError.None, await ClassicTester.Run(broker, a.Commit(3, 8)));
-        Assert.Equal("", b.Ear.Holds);
+        Assert.Equal("", b.Inbox.Holds);
         await Settle(broker, [a], b);
         Assert.Equal((2, true), (a.Holds.Length, a.Generation > generation));
         Assert.Equal(KafkaError.IllegalGeneration, await ClassicTester.Run(broker, a.Commit(3, 9, generation)));
@@ -98,14 +98,14 @@ public sealed class MixedGroupTests
         TestMember b = JoinOther(broker, "b");
         ClassicClient a = await Join(broker);
         await Settle(broker, [a], b);
-        (int generation, string held) = (a.Generation, b.Ear.Holds);
+        (int generation, string held) = (a.Generation, b.Inbox.Holds);
         await broker.Restart();
         broker.Pump();
-        a.GoTo(broker.Broker.Groups);
+        a.ConnectTo(broker.Broker.Groups);
         b.Resume(broker.Broker.Groups, "t");
         broker.Pump();
         Assert.Equal(0, await Settle(broker, [a], b));
-        Assert.Equal((generation, held), (a.Generation, b.Ear.Holds));
+        Assert.Equal((generation, held), (a.Generation, b.Inbox.Holds));
     }
 
     [Fact]
@@ -145,8 +145,8 @@ public sealed class MixedGroupTests
         ClassicJoinResponse worker = await joining;
         Assert.Equal(KafkaError.None, worker.Error);
         TestMember b = JoinOther(broker, "b");
-        Assert.Equal(ErrorCode.UnknownGroup, b.Ear.Error?.Code);
-        Assert.Contains("\"connect\"", b.Ear.Error!.Message, StringComparison.Ordinal);
+        Assert.Equal(ErrorCode.UnknownGroup, b.Inbox.Error?.Code);
+        Assert.Contains("\"connect\"", b.Inbox.Error!.Message, StringComparison.Ordinal);
         Assert.Equal(KafkaError.None, await ClassicTester.Run(broker, broker.Broker.Groups.Classic.Heartbeat(
             Group, new ClassicIdentity(worker.MemberId, null), worker.Generation, CancellationToken.None).AsTask()));
     }

@@ -25,7 +25,7 @@ public sealed class ThreeNodesClassicTests
         KafkaError heard = KafkaError.NotCoordinator;
         await cluster.Until(async () =>
         {
-            a.GoTo(cluster.Brokers[await cluster.WaitForLeader(Place)]!.Groups);
+            a.ConnectTo(cluster.Brokers[await cluster.WaitForLeader(Place)]!.Groups);
             heard = await a.Beat();
             return heard is not (KafkaError.NotCoordinator or KafkaError.CoordinatorLoadInProgress or KafkaError.CoordinatorNotAvailable);
         });

@@ -275,10 +275,10 @@ public sealed class CommitTests
 
     private static ErrorCode? Ended(IGroups groups, string group)
     {
-        var ear = new MemberEar();
-        groups.Join(new OpenMemberStreamRequest(group, "m", 0) { Topics = ["t"] }, ear);
-        Assert.True(ear.HasEnded);
-        return ear.Error?.Code;
+        var inbox = new MemberInbox();
+        groups.Join(new OpenMemberStreamRequest(group, "m", 0) { Topics = ["t"] }, inbox);
+        Assert.True(inbox.HasEnded);
+        return inbox.Error?.Code;
     }
 
     private static void Pass(TestBroker broker, TimeSpan time)

@@ -100,7 +100,7 @@ public sealed class CoordinatorStoreTests
     [InlineData(LossMode.Reordered)]
     [Trait(TestTraits.Category, TestTraits.CrashPoints)]
     public Task NoCrashLosesAnAcknowledgedChange(LossMode mode) =>
-        CrashableLife.CrashEverywhere(() => new Life(), mode, operationsMin: 50, operationsMax: 2_000);
+        CrashScenario.CrashEverywhere(() => new CommitScenario(), mode, operationsMin: 50, operationsMax: 2_000);
 
     private static async Task<TestBroker> OpenWithRecords()
     {
@@ -131,13 +131,13 @@ public sealed class CoordinatorStoreTests
     }
 
     /// <summary>Commits, a deletion, a member that joins and leaves, and checkpoints. Records which changes were acknowledged.</summary>
-    private sealed class Life : CrashableLife
+    private sealed class CommitScenario : CrashScenario
     {
-        private readonly Dictionary<string, (long Answered, long Begun)> _offsets = [];
+        private readonly Dictionary<string, (long Acknowledged, long Begun)> _offsets = [];
         private bool _deleteBegun;
         private bool _deleteDone;
 
-        public Life() => Node.Settings = GroupTester.FewPartitions(Node.Settings);
+        public CommitScenario() => Node.Settings = GroupTester.FewPartitions(Node.Settings);
 
         public override async Task RecoverAndCheck(LossMode mode, int seed)
         {
@@ -145,18 +145,18 @@ public sealed class CoordinatorStoreTests
             Node.Pump(); // lets the coordinators load
             if (Node.Broker.Topics.Find(OffsetsTopic.Name) is null)
             {
-                Assert.DoesNotContain(_offsets, o => o.Value.Answered >= 0);
+                Assert.DoesNotContain(_offsets, o => o.Value.Acknowledged >= 0);
                 return;
             }
 
-            foreach ((string group, (long answered, long begun)) in _offsets)
+            foreach ((string group, (long acknowledged, long begun)) in _offsets)
             {
                 long found = await Node.Broker.Groups.Committed(group, "t", 0);
                 bool mayBeGone = group == "gone" && _deleteBegun;
                 bool mustBeGone = group == "gone" && _deleteDone;
                 Assert.True(
-                    mustBeGone ? found == -1 : (mayBeGone && found == -1) || (found >= answered && found <= begun),
-                    $"{group}: {found} is committed, {answered} was answered, {begun} was begun");
+                    mustBeGone ? found == -1 : (mayBeGone && found == -1) || (found >= acknowledged && found <= begun),
+                    $"{group}: {found} is committed, {acknowledged} was answered, {begun} was begun");
             }
 
             if (Node.Broker.Topics.Find("t") is not null)
@@ -182,7 +182,7 @@ public sealed class CoordinatorStoreTests
             await Commit("b", 4);
             TestMember member = new TestMember(Node.Broker.Groups, "with-members", "m").Join("t");
             Node.Pump();
-            Assert.Equal("t/0", member.Ear.Holds);
+            Assert.Equal("t/0", member.Inbox.Holds);
             Assert.Null(await member.Leave());
             await Node.Restart();
             Node.Pump(); // lets the coordinators load
@@ -197,8 +197,8 @@ public sealed class CoordinatorStoreTests
 
         private async Task Commit(string group, long offset)
         {
-            long answered = _offsets.GetValueOrDefault(group, (-1, -1)).Item1;
-            _offsets[group] = (answered, offset);
+            long acknowledged = _offsets.GetValueOrDefault(group, (-1, -1)).Item1;
+            _offsets[group] = (acknowledged, offset);
             await Node.Broker.Groups.CommitOk(group, "t", 0, offset);
             _offsets[group] = (offset, offset);
         }

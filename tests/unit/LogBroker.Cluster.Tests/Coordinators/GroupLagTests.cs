@@ -18,7 +18,7 @@ public sealed class GroupLagTests
         await broker.Broker.Groups.Coordinate(Group);
         TestMember member = new TestMember(broker.Broker.Groups, Group, "m").Join("t");
         Later(broker, member);
-        Assert.Equal("t/0 t/1", member.Ear.Holds);
+        Assert.Equal("t/0 t/1", member.Inbox.Holds);
         Assert.Equal(4, Read(broker, "logbroker_consumer_group_lag"));
         Assert.Equal(3, Read(broker, "logbroker_consumer_group_lag_max"));
         Assert.Equal(2, Read(broker, "logbroker_consumer_group_lag_seconds"));

@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster.Tests;
 
 /// <summary>Records the messages that a member received, in order. Thread-safe.</summary>
-internal sealed class MemberEar : IMemberSink
+internal sealed class MemberInbox : IMemberSink
 {
     private readonly Lock _lock = new();
     private readonly List<MemberMessage.Assigned> _assignments = [];
@@ -70,9 +70,9 @@ internal sealed class TestMember(IGroups groups, string group, string id, int se
 
     public string Id => id;
 
-    public MemberEar Ear { get; private set; } = new();
+    public MemberInbox Inbox { get; private set; } = new();
 
-    public int Epoch => Ear.Last?.Epoch ?? 0;
+    public int Epoch => Inbox.Last?.Epoch ?? 0;
 
     public TestMember Join(params string[] topics) => Open(0, topics, []);
 
@@ -86,7 +86,7 @@ internal sealed class TestMember(IGroups groups, string group, string id, int se
     }
 
     /// <summary>Sends a heartbeat that acknowledges the last assignment.</summary>
-    public void Acknowledge() => _membership!.Heartbeat(Epoch, Ear.Last?.Number ?? 0, Held());
+    public void Acknowledge() => _membership!.Heartbeat(Epoch, Inbox.Last?.Number ?? 0, Held());
 
     public void Break() => _membership!.Close();
 
@@ -99,7 +99,7 @@ internal sealed class TestMember(IGroups groups, string group, string id, int se
 
     private TestMember Open(int epoch, string[] topics, IReadOnlyList<HeldPartitions> held)
     {
-        Ear = new MemberEar();
+        Inbox = new MemberInbox();
         _membership = groups.Join(
             new OpenMemberStreamRequest(group, id, epoch)
             {
@@ -108,12 +108,12 @@ internal sealed class TestMember(IGroups groups, string group, string id, int se
                 SessionTimeoutMs = sessionTimeoutMs,
                 ClientId = id,
             },
-            Ear);
+            Inbox);
         return this;
     }
 
     private IReadOnlyList<HeldPartitions> Held() =>
-        Ear.Last is { } last ? [.. last.Topics.Select(t => new HeldPartitions(t.Name, t.Id, t.Partitions))] : [];
+        Inbox.Last is { } last ? [.. last.Topics.Select(t => new HeldPartitions(t.Name, t.Id, t.Partitions))] : [];
 }
 
 /// <summary>Shorthands to commit and fetch offsets.</summary>
@@ -153,10 +153,10 @@ internal static class GroupTester
     /// Creates the offsets topic and waits until the group's preferred coordinator serves. Any other coordinator would transfer its
     /// leadership in the middle of the test.
     /// </summary>
-    public static async Task Coordinate(this ThreeNodes cluster, string group, TopicPartition place, int asked)
+    public static async Task Coordinate(this ThreeNodes cluster, string group, TopicPartition place, int viaNode)
     {
         CancellationToken cancellation = TestContext.Current.CancellationToken;
-        await cluster.Until(async () => (await cluster.Brokers[asked]!.Groups.FindCoordinator(group, cancellation)).IsOk);
+        await cluster.Until(async () => (await cluster.Brokers[viaNode]!.Groups.FindCoordinator(group, cancellation)).IsOk);
         await cluster.Until(() => cluster.Brokers.All(b => b!.Topics.Find(OffsetsTopic.Name) is not null));
         await cluster.Until(() => cluster.IsLedAsPreferred(place));
         await cluster.Until(async () =>

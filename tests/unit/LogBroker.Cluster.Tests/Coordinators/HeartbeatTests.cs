@@ -19,9 +19,9 @@ public sealed class HeartbeatTests
     }
 
     /// <summary>A member that behaves like Kafka's clients: it sends all fields when it joins, and then only those that change.</summary>
-    private sealed class Asker(TestBroker broker, string id, string? instance = null)
+    private sealed class HeartbeatMember(TestBroker broker, string id, string? instance = null)
     {
-        private Result<MemberHeartbeatResult>? _answer;
+        private Result<MemberHeartbeatResult>? _response;
 
         public int Epoch { get; private set; }
 
@@ -29,17 +29,17 @@ public sealed class HeartbeatTests
 
         public IReadOnlyList<HeldPartitions> Held { get; private set; } = [];
 
-        public ErrorCode? Refusal => _answer?.Error?.Code;
+        public ErrorCode? Refusal => _response?.Error?.Code;
 
-        public bool IsAnswered => _answer is not null;
+        public bool HasResponse => _response is not null;
 
         /// <summary>True when the last response had an assignment.</summary>
         public bool WasAssigned { get; private set; }
 
-        public Asker Join(params string[] topics)
+        public HeartbeatMember Join(params string[] topics)
         {
             (Epoch, Held, Holds) = (0, [], "");
-            return Ask(Full(topics) with { MemberEpoch = 0 });
+            return Send(Full(topics) with { MemberEpoch = 0 });
         }
 
         public MemberHeartbeat Full(params string[] topics) => new(Group, id, Epoch)
@@ -51,18 +51,18 @@ public sealed class HeartbeatTests
         };
 
         /// <summary>Sends a heartbeat without optional fields.</summary>
-        public Asker Beat() => Ask(new MemberHeartbeat(Group, id, Epoch) { InstanceId = instance });
+        public HeartbeatMember Beat() => Send(new MemberHeartbeat(Group, id, Epoch) { InstanceId = instance });
 
         /// <summary>Sends a heartbeat with the owned partitions, as after a changed assignment.</summary>
-        public Asker Acknowledge() => Ask(new MemberHeartbeat(Group, id, Epoch) { InstanceId = instance, Held = Held });
+        public HeartbeatMember Acknowledge() => Send(new MemberHeartbeat(Group, id, Epoch) { InstanceId = instance, Held = Held });
 
-        public Asker Ask(MemberHeartbeat heartbeat, bool isLost = false)
+        public HeartbeatMember Send(MemberHeartbeat heartbeat, bool isLost = false)
         {
-            _answer = null;
+            _response = null;
             WasAssigned = false;
             broker.Broker.Coordinators.Single().Heartbeats.Handle(heartbeat, response =>
             {
-                _answer = response;
+                _response = response;
                 if (!isLost && response.IsOk)
                 {
                     Epoch = response.Value.MemberEpoch;
@@ -91,7 +91,7 @@ public sealed class HeartbeatTests
     }
 
     /// <summary>Sends heartbeats for all members until no assignment changes.</summary>
-    private static void Settle(TestBroker broker, params Asker[] members)
+    private static void Settle(TestBroker broker, params HeartbeatMember[] members)
     {
         for (int i = 0; i < 6; i++)
         {
@@ -104,11 +104,11 @@ public sealed class HeartbeatTests
     public async Task TheJoinResponseCarriesTheAssignment()
     {
         await using TestBroker broker = await Open();
-        Asker a = new Asker(broker, "rL/3+x==").Join("t");
+        HeartbeatMember a = new HeartbeatMember(broker, "rL/3+x==").Join("t");
         Assert.Equal("t/0,1,2,3", a.Holds);
         Assert.True(a.Epoch > 0);
         Assert.False(a.Acknowledge().WasAssigned);
-        Assert.True(a.Ask(a.Full("t")).WasAssigned);
+        Assert.True(a.Send(a.Full("t")).WasAssigned);
         Assert.Equal(MemberProtocol.Consumer, (await Described(broker)).Members.Single().Metadata.Protocol);
     }
 
@@ -116,11 +116,11 @@ public sealed class HeartbeatTests
     public async Task AJoinCompletesWhenTheTargetAssignmentIsReady()
     {
         await using TestBroker broker = await Open();
-        Asker a = new Asker(broker, "a").Join("t");
-        Asker b = new Asker(broker, "b").Join("t");
-        Assert.False(b.IsAnswered);
+        HeartbeatMember a = new HeartbeatMember(broker, "a").Join("t");
+        HeartbeatMember b = new HeartbeatMember(broker, "b").Join("t");
+        Assert.False(b.HasResponse);
         Pass(broker, 100);
-        Assert.True(b.IsAnswered);
+        Assert.True(b.HasResponse);
         Assert.Equal("", b.Holds);
         Settle(broker, a, b);
         Assert.Equal(("t/0,1", "t/2,3"), Ordered(a, b));
@@ -131,10 +131,10 @@ public sealed class HeartbeatTests
     public async Task AMemberKeepsItsEpochUntilItsNextHeartbeat()
     {
         await using TestBroker broker = await Open();
-        Asker a = new Asker(broker, "a").Join("t");
+        HeartbeatMember a = new HeartbeatMember(broker, "a").Join("t");
         Pass(broker, 100);
         int epoch = a.Epoch;
-        Asker b = new Asker(broker, "b").Join("t");
+        HeartbeatMember b = new HeartbeatMember(broker, "b").Join("t");
         Pass(broker, 100);
         Assert.Equal(epoch, (await Described(broker)).Members[0].Epoch);
         a.Beat();
@@ -149,7 +149,7 @@ public sealed class HeartbeatTests
     public async Task StreamingAndHeartbeatingMembersShareOneGroup()
     {
         await using TestBroker broker = await Open();
-        Asker a = new Asker(broker, "a").Join("t");
+        HeartbeatMember a = new HeartbeatMember(broker, "a").Join("t");
         TestMember b = new TestMember(broker.Broker.Groups, Group, "b").Join("t");
         for (int i = 0; i < 6; i++)
         {
@@ -159,7 +159,7 @@ public sealed class HeartbeatTests
             broker.Pump();
         }
 
-        Assert.Equal(("t/0,1", "t/2 t/3"), (a.Holds, b.Ear.Holds));
+        Assert.Equal(("t/0,1", "t/2 t/3"), (a.Holds, b.Inbox.Holds));
         Assert.Null(await b.Leave());
         Pass(broker, 100);
         Assert.Equal("t/0,1,2,3", a.Beat().Holds);
@@ -170,7 +170,7 @@ public sealed class HeartbeatTests
     public async Task ANewCoordinatorAcceptsAHeartbeatThatOmitsUnchangedFields()
     {
         await using TestBroker broker = await Open();
-        Asker a = new Asker(broker, "a").Join("t");
+        HeartbeatMember a = new HeartbeatMember(broker, "a").Join("t");
         await broker.Restart();
         broker.Pump();
         a.Beat();
@@ -180,7 +180,7 @@ public sealed class HeartbeatTests
         await broker.Create("u", 1);
         Pass(broker, 100);
         Assert.Equal("t/0,1,2,3", a.Beat().Holds);
-        a.Ask(new MemberHeartbeat(Group, "a", a.Epoch) { Topics = ["t", "u"] });
+        a.Send(new MemberHeartbeat(Group, "a", a.Epoch) { Topics = ["t", "u"] });
         Settle(broker, a);
         Assert.Contains("u/0", a.Holds, StringComparison.Ordinal);
     }
@@ -189,17 +189,18 @@ public sealed class HeartbeatTests
     public async Task ALostResponseIsSentAgain()
     {
         await using TestBroker broker = await Open();
-        Asker a = new Asker(broker, "a").Join("t");
-        Asker b = new Asker(broker, "b").Join("t");
+        HeartbeatMember a = new HeartbeatMember(broker, "a").Join("t");
+        HeartbeatMember b = new HeartbeatMember(broker, "b").Join("t");
         Settle(broker, a, b);
-        Asker c = new Asker(broker, "c").Join("t");
+        HeartbeatMember c = new HeartbeatMember(broker, "c").Join("t");
         Pass(broker, 100);
         string before = a.Holds;
         int epoch = a.Epoch;
         a.Acknowledge();
-        a.Ask(new MemberHeartbeat(Group, "a", a.Epoch) { Held = a.Held }, isLost: true);
-        Assert.Equal(ErrorCode.FencedMemberEpoch, new Asker(broker, "a").Ask(new MemberHeartbeat(Group, "a", a.Epoch + 9)).Refusal);
-        a.Ask(a.Full("t"));
+        a.Send(new MemberHeartbeat(Group, "a", a.Epoch) { Held = a.Held }, isLost: true);
+        Assert.Equal(
+            ErrorCode.FencedMemberEpoch, new HeartbeatMember(broker, "a").Send(new MemberHeartbeat(Group, "a", a.Epoch + 9)).Refusal);
+        a.Send(a.Full("t"));
         Assert.Null(a.Refusal);
         Assert.True(a.WasAssigned);
         Settle(broker, a, b, c);
@@ -211,8 +212,8 @@ public sealed class HeartbeatTests
     public async Task AMemberWithoutHeartbeatsIsRemoved()
     {
         await using TestBroker broker = await Open();
-        Asker a = new Asker(broker, "a").Join("t");
-        Asker b = new Asker(broker, "b").Join("t");
+        HeartbeatMember a = new HeartbeatMember(broker, "a").Join("t");
+        HeartbeatMember b = new HeartbeatMember(broker, "b").Join("t");
         Settle(broker, a, b);
         for (int i = 0; i < 7; i++)
         {
@@ -231,10 +232,10 @@ public sealed class HeartbeatTests
     public async Task AStaticMemberComesBackToItsPartitions()
     {
         await using TestBroker broker = await Open();
-        Asker a = new Asker(broker, "a", "one").Join("t");
-        Asker b = new Asker(broker, "b", "two").Join("t");
+        HeartbeatMember a = new HeartbeatMember(broker, "a", "one").Join("t");
+        HeartbeatMember b = new HeartbeatMember(broker, "b", "two").Join("t");
         Settle(broker, a, b);
-        Asker second = new Asker(broker, "a2", "one").Join("t");
+        HeartbeatMember second = new HeartbeatMember(broker, "a2", "one").Join("t");
         Assert.Equal(ErrorCode.UnreleasedInstanceId, second.Refusal);
         Assert.Null(a.Beat().Refusal);
         string before = b.Holds;
@@ -248,11 +249,11 @@ public sealed class HeartbeatTests
     public async Task AFullGroupRefusesNewMembers()
     {
         await using TestBroker broker = await Open(membersMax: 1);
-        Assert.Null(new Asker(broker, "a").Join("t").Refusal);
-        Assert.Equal(ErrorCode.GroupFull, new Asker(broker, "b").Join("t").Refusal);
+        Assert.Null(new HeartbeatMember(broker, "a").Join("t").Refusal);
+        Assert.Equal(ErrorCode.GroupFull, new HeartbeatMember(broker, "b").Join("t").Refusal);
     }
 
-    private static (string First, string Second) Ordered(Asker a, Asker b) =>
+    private static (string First, string Second) Ordered(HeartbeatMember a, HeartbeatMember b) =>
         string.CompareOrdinal(a.Holds, b.Holds) < 0 ? (a.Holds, b.Holds) : (b.Holds, a.Holds);
 
     private static async Task<GroupDescription> Described(TestBroker broker)

@@ -17,21 +17,21 @@ public sealed class LargeChangeTests
     {
         await using TestBroker broker = await Open();
         (TestMember a, TestMember b, TestMember c) = JoinThree(broker);
-        string held = a.Ear.Holds;
+        string held = a.Inbox.Holds;
         LimitBatches(broker, 100);
         Task<BrokerError?> left = a.Leave().AsTask();
         broker.Pump();
         Assert.Equal(ErrorCode.LimitExceeded, (await left)?.Code);
         TestMember d = new TestMember(broker.Broker.Groups, Group, "d").Join("t");
         broker.Pump();
-        Assert.Equal(ErrorCode.LimitExceeded, d.Ear.Error?.Code);
+        Assert.Equal(ErrorCode.LimitExceeded, d.Inbox.Error?.Code);
         Pass(broker, 30, a, b, c); // three seconds in which a new target would be tried
-        Assert.All([a, b, c], m => Assert.False(m.Ear.HasEnded, m.Ear.Error?.ToString()));
-        Assert.Equal(held, a.Ear.Holds);
+        Assert.All([a, b, c], m => Assert.False(m.Inbox.HasEnded, m.Inbox.Error?.ToString()));
+        Assert.Equal(held, a.Inbox.Holds);
         Assert.Equal(Partitions, CountOf(c));
 
         LimitBatches(broker, 1 << 16);
-        Assert.Null((await b.Commit("t", b.Ear.Last!.Topics[0].Partitions[0], 0)).Value[0]);
+        Assert.Null((await b.Commit("t", b.Inbox.Last!.Topics[0].Partitions[0], 0)).Value[0]);
         Assert.Null((await c.Commit("t", 0, 7)).Value[0]);
         Assert.Null(await a.Leave());
         Pass(broker, 20, b, c);
@@ -46,16 +46,16 @@ public sealed class LargeChangeTests
     {
         await using TestBroker broker = await Open();
         (TestMember a, TestMember b, TestMember c) = JoinThree(broker);
-        string held = b.Ear.Holds;
+        string held = b.Inbox.Holds;
         LimitBatches(broker, 290); // fits three tombstones and an epoch, but no full target assignment
         Task<BrokerError?> left = a.Leave().AsTask();
         broker.Pump();
         Assert.Null(await left);
-        Assert.True(a.Ear.HasEnded);
-        Assert.Null(a.Ear.Error);
+        Assert.True(a.Inbox.HasEnded);
+        Assert.Null(a.Inbox.Error);
         Pass(broker, 30, b, c);
-        Assert.All([b, c], m => Assert.False(m.Ear.HasEnded, m.Ear.Error?.ToString()));
-        Assert.Equal(held, b.Ear.Holds);
+        Assert.All([b, c], m => Assert.False(m.Inbox.HasEnded, m.Inbox.Error?.ToString()));
+        Assert.Equal(held, b.Inbox.Holds);
 
         LimitBatches(broker, 1 << 16);
         Pass(broker, 20, b, c);
@@ -85,11 +85,11 @@ public sealed class LargeChangeTests
         }
 
         Pass(broker, 55, living);
-        Assert.False(a.Ear.HasEnded, a.Ear.Error?.ToString());
+        Assert.False(a.Inbox.HasEnded, a.Inbox.Error?.ToString());
         Pass(broker, 10, living); // its session is 6 s
-        Assert.True(a.Ear.HasEnded);
-        Assert.Equal(ErrorCode.UnknownMember, a.Ear.Error?.Code);
-        Assert.All(living, m => Assert.False(m.Ear.HasEnded, m.Ear.Error?.ToString()));
+        Assert.True(a.Inbox.HasEnded);
+        Assert.Equal(ErrorCode.UnknownMember, a.Inbox.Error?.Code);
+        Assert.All(living, m => Assert.False(m.Inbox.HasEnded, m.Inbox.Error?.ToString()));
 
         LimitBatches(broker, 1 << 16);
         Pass(broker, 30, living);
@@ -140,7 +140,7 @@ public sealed class LargeChangeTests
         }
     }
 
-    private static int CountOf(TestMember member) => member.Ear.Holds.Split(' ').Length;
+    private static int CountOf(TestMember member) => member.Inbox.Holds.Split(' ').Length;
 
     private static void LimitBatches(TestBroker broker, int bytesMax)
     {

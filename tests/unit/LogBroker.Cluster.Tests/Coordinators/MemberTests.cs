@@ -39,7 +39,7 @@ public sealed class MemberTests
 
     /// <summary>Lets all members acknowledge until no assignment changes.</summary>
     private static void Settle(TestBroker broker, params TestMember[] members) =>
-        Pass(broker, 10, TimeSpan.FromMilliseconds(100), members.Where(m => !m.Ear.HasEnded));
+        Pass(broker, 10, TimeSpan.FromMilliseconds(100), members.Where(m => !m.Inbox.HasEnded));
 
     /// <summary>Time passes in steps, in each of which the members acknowledge.</summary>
     private static void Pass(TestBroker broker, int steps, TimeSpan step, IEnumerable<TestMember> members)
@@ -62,7 +62,7 @@ public sealed class MemberTests
     {
         await using TestBroker broker = await Open();
         TestMember a = Join(broker, "a");
-        Assert.Equal("t/0 t/1 t/2 t/3", a.Ear.Holds);
+        Assert.Equal("t/0 t/1 t/2 t/3", a.Inbox.Holds);
         Assert.Null((await a.Commit("t", 2, 5)).Value[0]);
         Assert.Equal(5, await broker.Broker.Groups.Committed(Group, "t", 2));
     }
@@ -72,15 +72,15 @@ public sealed class MemberTests
     {
         await using TestBroker broker = await Open();
         (TestMember a, TestMember b) = JoinTwo(broker);
-        Assert.Equal(2, a.Ear.Holds.Split(' ').Length);
-        Assert.Equal(2, b.Ear.Holds.Split(' ').Length);
-        Assert.Equal("t/0 t/1 t/2 t/3", string.Join(' ', $"{a.Ear.Holds} {b.Ear.Holds}".Split(' ').Order(StringComparer.Ordinal)));
+        Assert.Equal(2, a.Inbox.Holds.Split(' ').Length);
+        Assert.Equal(2, b.Inbox.Holds.Split(' ').Length);
+        Assert.Equal("t/0 t/1 t/2 t/3", string.Join(' ', $"{a.Inbox.Holds} {b.Inbox.Holds}".Split(' ').Order(StringComparer.Ordinal)));
 
         Assert.Null(await b.Leave());
         broker.Pump();
-        Assert.True(b.Ear.HasEnded);
+        Assert.True(b.Inbox.HasEnded);
         Settle(broker, a);
-        Assert.Equal("t/0 t/1 t/2 t/3", a.Ear.Holds);
+        Assert.Equal("t/0 t/1 t/2 t/3", a.Inbox.Holds);
         Assert.Equal(ErrorCode.UnknownMember, (await b.Leave())?.Code);
     }
 
@@ -92,7 +92,7 @@ public sealed class MemberTests
         a.Acknowledge();
         a.Acknowledge();
         broker.Pump();
-        Assert.Equal(2, a.Ear.Heartbeats);
+        Assert.Equal(2, a.Inbox.Heartbeats);
     }
 
     [Fact]
@@ -108,7 +108,7 @@ public sealed class MemberTests
             broker.Pump();
         }
 
-        Assert.Equal("t/0 t/1 t/2 t/3", a.Ear.Holds);
+        Assert.Equal("t/0 t/1 t/2 t/3", a.Inbox.Holds);
         Assert.Equal(ErrorCode.UnknownMember, (await b.Commit("t", 0, 1)).Error?.Code);
         Assert.Equal(-1, await broker.Broker.Groups.Committed(Group, "t", 0));
     }
@@ -118,7 +118,7 @@ public sealed class MemberTests
     {
         await using TestBroker broker = await Open();
         (TestMember a, TestMember b) = JoinTwo(broker);
-        string held = b.Ear.Holds;
+        string held = b.Inbox.Holds;
         int epoch = b.Epoch;
         b.Break();
         broker.Pump();
@@ -126,8 +126,8 @@ public sealed class MemberTests
         broker.Pump();
         b.Resume(broker.Broker.Groups, "t");
         broker.Pump();
-        Assert.False(b.Ear.HasEnded, b.Ear.Error?.ToString());
-        Assert.Equal(held, b.Ear.Holds);
+        Assert.False(b.Inbox.HasEnded, b.Inbox.Error?.ToString());
+        Assert.Equal(held, b.Inbox.Holds);
         Assert.Equal(epoch, b.Epoch);
     }
 
@@ -136,11 +136,11 @@ public sealed class MemberTests
     {
         await using TestBroker broker = await Open();
         TestMember a = Join(broker, "a");
-        MemberEar first = a.Ear;
+        MemberInbox first = a.Inbox;
         a.Resume(broker.Broker.Groups, "t");
         broker.Pump();
         Assert.Equal(ErrorCode.FencedMemberEpoch, first.Error?.Code);
-        Assert.Equal("t/0 t/1 t/2 t/3", a.Ear.Holds);
+        Assert.Equal("t/0 t/1 t/2 t/3", a.Inbox.Holds);
     }
 
     [Fact]
@@ -148,18 +148,18 @@ public sealed class MemberTests
     {
         await using TestBroker broker = await Open();
         (TestMember a, TestMember b) = JoinTwo(broker);
-        string held = b.Ear.Holds;
+        string held = b.Inbox.Holds;
         int epoch = b.Epoch;
         Assert.Null((await b.Commit("t", Partition(b), 4)).Value[0]);
         int committed = Partition(b);
         await broker.Restart();
         broker.Pump(); // lets the coordinators load
-        Assert.True(b.Ear.HasEnded);
+        Assert.True(b.Inbox.HasEnded);
         a.Resume(broker.Broker.Groups, "t");
         b.Resume(broker.Broker.Groups, "t");
         broker.Pump();
-        Assert.Null(b.Ear.Error);
-        Assert.Equal(held, b.Ear.Holds);
+        Assert.Null(b.Inbox.Error);
+        Assert.Equal(held, b.Inbox.Holds);
         Assert.Equal(epoch, b.Epoch);
         Assert.Equal(4, await broker.Broker.Groups.Committed(Group, "t", committed));
         Assert.Null((await b.Commit("t", committed, 6)).Value[0]);
@@ -174,7 +174,7 @@ public sealed class MemberTests
     {
         await using TestBroker broker = await Open();
         (_, TestMember b) = JoinTwo(broker);
-        (string held, int epoch) = (b.Ear.Holds, b.Epoch);
+        (string held, int epoch) = (b.Inbox.Holds, b.Epoch);
         bool isReachable = false;
         broker.Settings = broker.Settings with { Groups = broker.Settings.Groups with { IsReachable = () => isReachable } };
         await broker.Restart();
@@ -183,8 +183,8 @@ public sealed class MemberTests
         PassSeconds(broker, 5);
         b.Resume(broker.Broker.Groups, "t");
         broker.Pump();
-        Assert.Null(b.Ear.Error);
-        Assert.Equal((held, epoch), (b.Ear.Holds, b.Epoch));
+        Assert.Null(b.Inbox.Error);
+        Assert.Equal((held, epoch), (b.Inbox.Holds, b.Epoch));
     }
 
     [Fact]
@@ -240,8 +240,8 @@ public sealed class MemberTests
         await broker.Broker.Groups.Coordinate(Group);
         TestMember a = Join(broker, "a");
         TestMember b = Join(broker, "b");
-        Assert.Equal(ErrorCode.GroupFull, b.Ear.Error?.Code);
-        Assert.Equal("t/0 t/1", a.Ear.Holds);
+        Assert.Equal(ErrorCode.GroupFull, b.Inbox.Error?.Code);
+        Assert.Equal("t/0 t/1", a.Inbox.Holds);
         GroupListing listed = Assert.Single(await broker.Broker.Groups.List(CancellationToken.None));
         Assert.Equal(1, listed.Members);
     }
@@ -279,7 +279,7 @@ public sealed class MemberTests
         TestMember a = Join(broker, "a");
         Assert.True((await broker.AddPartitions("t", 5)).IsOk);
         Settle(broker, a);
-        Assert.Equal("t/0 t/1 t/2 t/3 t/4", a.Ear.Holds);
+        Assert.Equal("t/0 t/1 t/2 t/3 t/4", a.Inbox.Holds);
     }
 
     [Fact]
@@ -334,7 +334,7 @@ public sealed class MemberTests
         Assert.Equal((Group, 1), (Assert.Single(listed).Group, listed[0].Members));
     }
 
-    private static int Partition(TestMember member) => member.Ear.Last!.Topics[0].Partitions[0];
+    private static int Partition(TestMember member) => member.Inbox.Last!.Topics[0].Partitions[0];
 
     [Fact]
     public async Task TheCoordinatorRecoversFromAChangeTooLargeForABatch()
@@ -351,15 +351,15 @@ public sealed class MemberTests
         string[] names = [.. Enumerable.Range(0, 900).Select(i => $"{new string('n', 200)}-{i}")];
         TestMember large = new TestMember(broker.Broker.Groups, "large", "l").Join(names);
         broker.Pump();
-        Assert.Equal(ErrorCode.LimitExceeded, large.Ear.Error?.Code);
+        Assert.Equal(ErrorCode.LimitExceeded, large.Inbox.Error?.Code);
 
         broker.Time.Advance(TimeSpan.FromSeconds(2));
         broker.Pump();
         a.Resume(broker.Broker.Groups, "t");
         broker.Pump();
         Settle(broker, a);
-        Assert.False(a.Ear.HasEnded);
-        Assert.Equal("t/0 t/1 t/2 t/3", a.Ear.Holds);
+        Assert.False(a.Inbox.HasEnded);
+        Assert.Equal("t/0 t/1 t/2 t/3", a.Inbox.Holds);
         Assert.Null((await a.Commit("t", 2, 0)).Value[0]);
         await broker.Restart();
         broker.Pump();

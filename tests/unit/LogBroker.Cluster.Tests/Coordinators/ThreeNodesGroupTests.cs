@@ -38,17 +38,17 @@ public sealed class ThreeNodesGroupTests
         TestMember a = new TestMember(groups, Group, "a").Join("t");
         TestMember b = new TestMember(groups, Group, "b").Join("t");
         await Settled(cluster, a, b);
-        (string heldByA, string heldByB) = (a.Ear.Holds, b.Ear.Holds);
+        (string heldByA, string heldByB) = (a.Inbox.Holds, b.Inbox.Holds);
         (int epochA, int epochB) = (a.Epoch, b.Epoch);
-        var answered = new Dictionary<int, long>();
+        var acknowledged = new Dictionary<int, long>();
         foreach (TestMember member in new[] { a, b })
         {
-            foreach (int partition in member.Ear.Last!.Topics[0].Partitions)
+            foreach (int partition in member.Inbox.Last!.Topics[0].Partitions)
             {
                 for (long offset = 1; offset <= 5; offset++)
                 {
                     Assert.Null((await member.Commit("t", partition, offset)).Value[0]);
-                    answered[partition] = offset;
+                    acknowledged[partition] = offset;
                 }
             }
         }
@@ -58,14 +58,14 @@ public sealed class ThreeNodesGroupTests
         await Resumed(cluster, a);
         await Resumed(cluster, b);
         IGroups next = cluster.Brokers[await cluster.WaitForLeader(Place)]!.Groups;
-        Assert.Equal((heldByA, heldByB), (a.Ear.Holds, b.Ear.Holds));
+        Assert.Equal((heldByA, heldByB), (a.Inbox.Holds, b.Inbox.Holds));
         Assert.Equal((epochA, epochB), (a.Epoch, b.Epoch));
-        foreach ((int partition, long offset) in answered)
+        foreach ((int partition, long offset) in acknowledged)
         {
             Assert.Equal(offset, await next.Committed(Group, "t", partition));
         }
 
-        int mine = a.Ear.Last!.Topics[0].Partitions[0];
+        int mine = a.Inbox.Last!.Topics[0].Partitions[0];
         Assert.Equal(ErrorCode.StaleMemberEpoch, (await a.Commit("t", mine, 6, epoch: epochA - 1)).Error?.Code);
         Assert.Equal(5, await next.Committed(Group, "t", mine));
         Assert.Null((await a.Commit("t", mine, 6)).Value[0]);
@@ -92,13 +92,13 @@ public sealed class ThreeNodesGroupTests
         await using ThreeNodes cluster = await Start();
         int first = await cluster.WaitForLeader(Place);
         TestMember a = new TestMember(cluster.Brokers[first]!.Groups, Group, "a").Join("t");
-        await cluster.Until(() => a.Ear.Last is not null);
-        string held = a.Ear.Holds;
-        await cluster.LetLead(Place, new NodeId(((first + 1) % 3) + 1));
-        await cluster.Until(() => a.Ear.HasEnded);
-        Assert.True(a.Ear.Error?.Code is ErrorCode.NotCoordinator or ErrorCode.CoordinatorLoading, a.Ear.Error?.ToString());
+        await cluster.Until(() => a.Inbox.Last is not null);
+        string held = a.Inbox.Holds;
+        await cluster.MoveLeaderTo(Place, new NodeId(((first + 1) % 3) + 1));
+        await cluster.Until(() => a.Inbox.HasEnded);
+        Assert.True(a.Inbox.Error?.Code is ErrorCode.NotCoordinator or ErrorCode.CoordinatorLoading, a.Inbox.Error?.ToString());
         await Resumed(cluster, a);
-        Assert.Equal(held, a.Ear.Holds);
+        Assert.Equal(held, a.Inbox.Holds);
     }
 
     /// <summary>
@@ -124,13 +124,13 @@ public sealed class ThreeNodesGroupTests
 
         time.Later = TimeSpan.FromHours(5);
         await cluster.Open(away);
-        var cared = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var maintained = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await cluster.Until(() => cluster.Brokers[away]!.Coordinators.Count() == 3);
         GroupCoordinator coordinator = cluster.Brokers[away]!.Coordinators.ElementAt(Place.Partition);
         coordinator.Runtime.Post(coordinator.Runtime.Refresh);
         coordinator.Runtime.Post(coordinator.Runtime.Refresh);
-        coordinator.Runtime.Post(cared.SetResult);
-        await cared.Task.WaitAsync(TestContext.Current.CancellationToken);
+        coordinator.Runtime.Post(maintained.SetResult);
+        await maintained.Task.WaitAsync(TestContext.Current.CancellationToken);
         long fourHoursAgoMs = time.GetUtcNow().AddHours(-4).ToUnixTimeMilliseconds();
         Assert.True(AsOfMs() < fourHoursAgoMs, "it does not know what was committed meanwhile");
         await cluster.Open((away + 1) % 3);
@@ -145,13 +145,13 @@ public sealed class ThreeNodesGroupTests
         await cluster.Until(async () =>
         {
             error = await cluster.Brokers[await cluster.WaitForLeader(Place)]!.Groups.Commit(Group, "t", 0, offset);
-            return error is null || !PassesInAMoment(error);
+            return error is null || !IsTransient(error);
         });
         Assert.Null(error);
     }
 
     /// <summary>True for errors that clients retry, including those of a node that has not loaded the metadata yet.</summary>
-    private static bool PassesInAMoment(BrokerError error) =>
+    private static bool IsTransient(BrokerError error) =>
         error.Code is ErrorCode.NotCoordinator or ErrorCode.CoordinatorLoading or ErrorCode.OutcomeUnknown or ErrorCode.NotLeader;
 
     /// <summary>A wall clock that is ahead.</summary>
@@ -172,33 +172,33 @@ public sealed class ThreeNodesGroupTests
         }
 
         await cluster.Until(() => cluster.Brokers.All(b => b!.Topics.Find("t") is not null));
-        int asked =
+        int viaNode =
             (await cluster.WaitForLeader(new TopicPartition(MetadataPartition.TopicName, 0)) + 1) % 3; // this node must call the controller
-        await cluster.Coordinate(Group, Place, asked);
+        await cluster.Coordinate(Group, Place, viaNode);
         return cluster;
     }
 
     private static Task Settled(ThreeNodes cluster, params TestMember[] members) => cluster.Until(() =>
     {
-        foreach (TestMember member in members.Where(m => m.Ear.Last is not null))
+        foreach (TestMember member in members.Where(m => m.Inbox.Last is not null))
         {
             member.Acknowledge();
         }
 
-        return members.All(m => m.Ear.Last is not null && m.Ear.Holds.Split(' ').Length == 4 / members.Length);
+        return members.All(m => m.Inbox.Last is not null && m.Inbox.Holds.Split(' ').Length == 4 / members.Length);
     });
 
     /// <summary>Reopens the stream until the coordinator accepts it.</summary>
     private static async Task Resumed(ThreeNodes cluster, TestMember member)
     {
-        MemberMessage.Assigned? before = member.Ear.Last;
+        MemberMessage.Assigned? before = member.Inbox.Last;
         await cluster.Until(async () =>
         {
-            member.Ear.Recall(before);
+            member.Inbox.Recall(before);
             member.Resume(cluster.Brokers[await cluster.WaitForLeader(Place)]!.Groups, "t");
-            await cluster.Until(() => member.Ear.HasEnded || member.Ear.Last is not null);
-            return !(member.Ear.HasEnded && member.Ear.Error is { } error && PassesInAMoment(error));
+            await cluster.Until(() => member.Inbox.HasEnded || member.Inbox.Last is not null);
+            return !(member.Inbox.HasEnded && member.Inbox.Error is { } error && IsTransient(error));
         });
-        Assert.False(member.Ear.HasEnded, member.Ear.Error?.ToString());
+        Assert.False(member.Inbox.HasEnded, member.Inbox.Error?.ToString());
     }
 }

@@ -95,7 +95,7 @@ public sealed class ThreeNodesLagTests
             Assert.Null((await cluster.Produce(new TopicPartition("t", p), GroupTester.Records(10))).Error);
         }
 
-        await cluster.Coordinate(Group, Place, asked: 0);
+        await cluster.Coordinate(Group, Place, viaNode: 0);
         return cluster;
     }
 }

@@ -158,6 +158,7 @@ public sealed class GroupAssignorTests
     [InlineData(GroupAssignors.Range, true)]
     public void AThousandPartitionsOverAHundredMembersCostLittle(string assignor, bool hasRacks)
     {
+        Platform.RequireLinux("it reads the thread's CPU time from libc");
         string[] racks = ["a", "b", "c"];
         GroupTopic topic = GroupScript.Topic(
             "orders", 1_000, hasRacks ? [.. Enumerable.Range(0, 1_000).Select(i => new[] { racks[i % 3], racks[(i + 1) % 3] })] : []);

@@ -27,9 +27,9 @@ public sealed class GroupInstanceTests
         }
 
         Assert.Null(script.Join("a2", j => j with { InstanceId = "a" }));
-        Assert.Equal(held, GroupScript.Show(script.Told["a2"].Topics));
+        Assert.Equal(held, GroupScript.Show(script.LastAssigned["a2"].Topics));
         Assert.Equal(["a2", "b1"], script.Machine.MemberIds);
-        Assert.Equal((epoch, epoch), (script.Machine.Epoch, script.Told["a2"].Epoch)); // no other member is affected
+        Assert.Equal((epoch, epoch), (script.Machine.Epoch, script.LastAssigned["a2"].Epoch)); // no other member is affected
     }
 
     [Fact]
@@ -45,10 +45,10 @@ public sealed class GroupInstanceTests
             "with \"a2\", which was started later with the same instance_id \"a\"", fenced.Error.Message, StringComparison.Ordinal);
 
         // The older member missed the fencing: its stream had broken, or its machine slept for longer than its session.
-        MemberMessage.Assigned told = script.Told["a1"];
+        MemberMessage.Assigned assignment = script.LastAssigned["a1"];
         Assert.Equal(
             ErrorCode.UnreleasedInstanceId,
-            script.Join("a1", j => j with { InstanceId = "a", MemberEpoch = told.Epoch, Held = told.Partitions })!.Code);
+            script.Join("a1", j => j with { InstanceId = "a", MemberEpoch = assignment.Epoch, Held = assignment.Partitions })!.Code);
         Assert.Equal(ErrorCode.UnreleasedInstanceId, script.Join("a1", j => j with { InstanceId = "a", WasMember = true })!.Code);
         script.Failover();
         Assert.Equal(ErrorCode.UnreleasedInstanceId, script.Join("a1", j => j with { InstanceId = "a", WasMember = true })!.Code);
@@ -65,7 +65,7 @@ public sealed class GroupInstanceTests
         var script = new GroupScript(Orders);
         script.Join("a1", j => j with { InstanceId = "a" });
         script.Settle();
-        int epoch = script.Told["a1"].Epoch;
+        int epoch = script.LastAssigned["a1"].Epoch;
         Assert.Null(script.Machine.ValidateCommit("a1", epoch));
         script.Join("a2", j => j with { InstanceId = "a" });
         Assert.Equal(ErrorCode.UnknownMember, script.Machine.ValidateCommit("a1", epoch)!.Code);
@@ -82,10 +82,10 @@ public sealed class GroupInstanceTests
         script.Settle();
         script.Join("b1");
         script.Break("a1");
-        Assert.Equal("", GroupScript.Show(script.Told["b1"].Topics));
+        Assert.Equal("", GroupScript.Show(script.LastAssigned["b1"].Topics));
         script.Join("a2", j => j with { InstanceId = "a" });
-        Assert.Equal("orders/2,3", GroupScript.Show(script.Told["b1"].Topics));
-        Assert.Equal("orders/0,1", GroupScript.Show(script.Told["a2"].Topics));
+        Assert.Equal("orders/2,3", GroupScript.Show(script.LastAssigned["b1"].Topics));
+        Assert.Equal("orders/0,1", GroupScript.Show(script.LastAssigned["a2"].Topics));
     }
 
     [Fact]

@@ -34,8 +34,8 @@ public sealed class GroupMembershipTests
         script.Break("a");
         script.Pass(44_999);
         Assert.Null(script.Return("a"));
-        Assert.Equal("orders/0,1,2,3", GroupScript.Show(script.Told["a"].Topics));
-        Assert.Equal(1, script.Told["a"].Epoch);
+        Assert.Equal("orders/0,1,2,3", GroupScript.Show(script.LastAssigned["a"].Topics));
+        Assert.Equal(1, script.LastAssigned["a"].Epoch);
         script.Break("a");
         script.Pass(45_000);
         Assert.Equal(ErrorCode.UnknownMember, script.Return("a")!.Code);
@@ -70,7 +70,7 @@ public sealed class GroupMembershipTests
         GroupMemberMetadata facts = script.Machine.DescribeAt(0).Members[0].Metadata;
         Assert.Equal((45_000, 300_000), (facts.SessionTimeoutMs, facts.RebalanceTimeoutMs));
         Assert.Null(script.Join("b", j => j with { SessionTimeoutMs = 6_000 }));
-        Assert.Equal(2_000, script.Told["b"].HeartbeatIntervalMs);
+        Assert.Equal(2_000, script.LastAssigned["b"].HeartbeatIntervalMs);
         Assert.Null(script.Join("c", j => j with { SessionTimeoutMs = 1_800_000, RebalanceTimeoutMs = 1_800_000 }));
     }
 
@@ -106,8 +106,8 @@ public sealed class GroupMembershipTests
         script.Join("b");
         Assert.Equal("orders/0,1,2,3", script.HeldBy("a"));
         Assert.Null(script.Join("a"));
-        Assert.Equal("orders/0,1", GroupScript.Show(script.Told["a"].Topics));
-        Assert.Equal("orders/2,3", GroupScript.Show(script.Told["b"].Topics));
+        Assert.Equal("orders/0,1", GroupScript.Show(script.LastAssigned["a"].Topics));
+        Assert.Equal("orders/2,3", GroupScript.Show(script.LastAssigned["b"].Topics));
     }
 
     [Fact]
@@ -150,10 +150,10 @@ public sealed class GroupMembershipTests
         script.Pass(20_000);
         script.Beat("b1");
         Assert.Null(script.Join("a2", j => j with { InstanceId = "a" }));
-        Assert.Equal(held, GroupScript.Show(script.Told["a2"].Topics));
+        Assert.Equal(held, GroupScript.Show(script.LastAssigned["a2"].Topics));
         Assert.Equal(["a2", "b1"], script.Machine.MemberIds);
         Assert.Equal(epoch, script.Machine.Epoch);
-        Assert.Equal(epoch, script.Told["a2"].Epoch);
+        Assert.Equal(epoch, script.LastAssigned["a2"].Epoch);
         script.Leave("a2", temporarily: true);
         script.Pass(44_000);
         script.Beat("b1");
@@ -168,7 +168,7 @@ public sealed class GroupMembershipTests
         script.Join("a1", j => j with { InstanceId = "a" });
         script.Leave("a1", temporarily: true);
         script.Join("b");
-        Assert.Equal("orders/2,3", GroupScript.Show(script.Told["b"].Topics));
+        Assert.Equal("orders/2,3", GroupScript.Show(script.LastAssigned["b"].Topics));
         Assert.Equal("orders/0,1", script.HeldBy("a1"));
     }
 

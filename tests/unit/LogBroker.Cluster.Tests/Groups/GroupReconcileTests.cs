@@ -13,8 +13,9 @@ public sealed class GroupReconcileTests
         var script = new GroupScript(Orders);
         Assert.Equal(GroupPhase.Empty, script.Machine.Phase);
         Assert.Null(script.Join("a"));
-        Assert.Equal("orders/0,1,2,3", GroupScript.Show(script.Told["a"].Topics));
-        Assert.Equal((1, 1, 5_000), (script.Told["a"].Epoch, script.Told["a"].Number, script.Told["a"].HeartbeatIntervalMs));
+        Assert.Equal("orders/0,1,2,3", GroupScript.Show(script.LastAssigned["a"].Topics));
+        Assert.Equal(
+            (1, 1, 5_000), (script.LastAssigned["a"].Epoch, script.LastAssigned["a"].Number, script.LastAssigned["a"].HeartbeatIntervalMs));
         Assert.Equal(GroupPhase.Stable, script.Machine.Phase);
     }
 
@@ -24,9 +25,9 @@ public sealed class GroupReconcileTests
         var script = new GroupScript(Orders);
         script.Join("a");
         script.Join("b");
-        Assert.Equal("orders/0,1", GroupScript.Show(script.Told["a"].Topics));
-        Assert.Equal(1, script.Told["a"].Epoch);
-        Assert.Equal((2, ""), (script.Told["b"].Epoch, GroupScript.Show(script.Told["b"].Topics)));
+        Assert.Equal("orders/0,1", GroupScript.Show(script.LastAssigned["a"].Topics));
+        Assert.Equal(1, script.LastAssigned["a"].Epoch);
+        Assert.Equal((2, ""), (script.LastAssigned["b"].Epoch, GroupScript.Show(script.LastAssigned["b"].Topics)));
         Assert.Equal(GroupPhase.Reconciling, script.Machine.Phase);
     }
 
@@ -39,11 +40,11 @@ public sealed class GroupReconcileTests
         script.Ack("a", held: script.Set("orders", 0, 1, 2, 3)); // it has seen the message, and still commits
         Assert.Equal("", script.HeldBy("b"));
         script.Ack("a", held: script.Set("orders", 0, 1, 3));
-        Assert.Equal("orders/2", GroupScript.Show(script.Told["b"].Topics));
+        Assert.Equal("orders/2", GroupScript.Show(script.LastAssigned["b"].Topics));
         Assert.Equal(1, script.EpochOf("a"));
         script.Ack("a", held: script.Set("orders", 0, 1));
-        Assert.Equal("orders/2,3", GroupScript.Show(script.Told["b"].Topics));
-        Assert.Equal((2, 2), (script.EpochOf("a"), script.Told["a"].Epoch));
+        Assert.Equal("orders/2,3", GroupScript.Show(script.LastAssigned["b"].Topics));
+        Assert.Equal((2, 2), (script.EpochOf("a"), script.LastAssigned["a"].Epoch));
         Assert.Equal(GroupPhase.Stable, script.Machine.Phase);
     }
 
@@ -72,7 +73,7 @@ public sealed class GroupReconcileTests
         var script = new GroupScript(Orders);
         script.Join("a");
         script.Join("b");
-        int before = script.Told["b"].Number;
+        int before = script.LastAssigned["b"].Number;
         script.Ack("a"); // 2 and 3 are assigned to b, whose earlier heartbeat is still in flight
         script.Topics = new GroupTopics([]);
         script.Apply(new GroupEvent.TopicsChanged()); // and revoked from b again
@@ -119,7 +120,7 @@ public sealed class GroupReconcileTests
         script.Join("b");
         script.Settle();
         Assert.Null(script.Leave("a"));
-        Assert.Equal("orders/0,1,2,3", GroupScript.Show(script.Told["b"].Topics));
+        Assert.Equal("orders/0,1,2,3", GroupScript.Show(script.LastAssigned["b"].Topics));
         Assert.IsType<MemberMessage.Ended>(script.Effects.Send[0]);
         script.Leave("b");
         Assert.Equal(GroupPhase.Empty, script.Machine.Phase);
@@ -156,9 +157,9 @@ public sealed class GroupReconcileTests
         var again = new GroupTopic("orders", new TopicId(new Guid(1, 2, 3, new byte[8])), 2);
         script.Topics = new GroupTopics([again]);
         script.Apply(new GroupEvent.TopicsChanged());
-        Assert.Empty(script.Told["a"].Partitions);
+        Assert.Empty(script.LastAssigned["a"].Partitions);
         script.Settle();
-        Assert.Equal(again.Id, Assert.Single(script.Told["a"].Topics).Id);
+        Assert.Equal(again.Id, Assert.Single(script.LastAssigned["a"].Topics).Id);
     }
 
     [Fact]
@@ -183,10 +184,10 @@ public sealed class GroupReconcileTests
         Assert.Equal(1, script.Machine.Rebalances);
         Assert.Equal(GroupPhase.Assigning, script.Machine.Phase);
         Assert.Contains("is computed in 25 ms", script.Machine.DescribeAt(script.NowMs).WaitingFor, StringComparison.Ordinal);
-        Assert.False(script.Told.ContainsKey("m49"));
+        Assert.False(script.LastAssigned.ContainsKey("m49"));
         script.Settle();
         Assert.Equal(2, script.Machine.Rebalances);
-        Assert.Equal(2, script.Told["m49"].Partitions.Count);
+        Assert.Equal(2, script.LastAssigned["m49"].Partitions.Count);
     }
 
     [Fact]
@@ -196,13 +197,13 @@ public sealed class GroupReconcileTests
         script.Join("a");
         script.Join("b");
         script.Settle();
-        GroupPartitionSet held = script.Told["a"].Partitions;
+        GroupPartitionSet held = script.LastAssigned["a"].Partitions;
         script.Pass(44_000);
         script.Failover();
         script.Pass(44_000);
         Assert.Null(script.Return("a"));
         Assert.Null(script.Return("b"));
-        Assert.Equal((held, 1), (script.Told["a"].Partitions, script.Told["a"].Number));
+        Assert.Equal((held, 1), (script.LastAssigned["a"].Partitions, script.LastAssigned["a"].Number));
         Assert.Equal(GroupPhase.Stable, script.Machine.Phase);
         Assert.Equal(0, script.Machine.Rebalances);
     }
@@ -215,11 +216,11 @@ public sealed class GroupReconcileTests
         script.Join("b");
         script.Failover();
         script.Return("b");
-        Assert.Equal("", GroupScript.Show(script.Told["b"].Topics));
+        Assert.Equal("", GroupScript.Show(script.LastAssigned["b"].Topics));
         script.Return("a", held: script.Set("orders", 0, 1, 2, 3));
-        Assert.Equal("orders/0,1", GroupScript.Show(script.Told["a"].Topics));
+        Assert.Equal("orders/0,1", GroupScript.Show(script.LastAssigned["a"].Topics));
         script.Ack("a");
-        Assert.Equal("orders/2,3", GroupScript.Show(script.Told["b"].Topics));
+        Assert.Equal("orders/2,3", GroupScript.Show(script.LastAssigned["b"].Topics));
     }
 
     [Fact]
@@ -231,8 +232,8 @@ public sealed class GroupReconcileTests
         script.Join("b"); // a is unreachable
         Assert.Equal("orders/0,1,2,3", script.HeldBy("a"));
         script.Return("a", held: script.Set("orders", 0, 3));
-        Assert.Equal("orders/2", GroupScript.Show(script.Told["b"].Topics));
-        Assert.Equal("orders/0,1", GroupScript.Show(script.Told["a"].Topics));
+        Assert.Equal("orders/2", GroupScript.Show(script.LastAssigned["b"].Topics));
+        Assert.Equal("orders/0,1", GroupScript.Show(script.LastAssigned["a"].Topics));
     }
 
     [Fact]
@@ -241,13 +242,13 @@ public sealed class GroupReconcileTests
         var script = new GroupScript(Orders);
         script.Join("a");
         script.Ack("a", held: GroupPartitionSet.Empty); // it may still be applying the assignment
-        int told = script.Told["a"].Number;
+        int assignment = script.LastAssigned["a"].Number;
         script.Ack("a", held: GroupPartitionSet.Empty);
-        Assert.Equal(told + 1, script.Told["a"].Number);
-        Assert.Equal("orders/0,1,2,3", GroupScript.Show(script.Told["a"].Topics));
+        Assert.Equal(assignment + 1, script.LastAssigned["a"].Number);
+        Assert.Equal("orders/0,1,2,3", GroupScript.Show(script.LastAssigned["a"].Topics));
         script.Ack("a");
         script.Ack("a");
         script.Ack("a");
-        Assert.Equal(told + 1, script.Told["a"].Number);
+        Assert.Equal(assignment + 1, script.LastAssigned["a"].Number);
     }
 }

@@ -38,7 +38,7 @@ internal sealed class GroupScript
     public GroupEffects Effects { get; } = new();
 
     /// <summary>The last assignment that a member was sent.</summary>
-    public Dictionary<string, MemberMessage.Assigned> Told { get; } = [];
+    public Dictionary<string, MemberMessage.Assigned> LastAssigned { get; } = [];
 
     /// <summary>Every message in order.</summary>
     public List<MemberMessage> Sent { get; } = [];
@@ -59,9 +59,9 @@ internal sealed class GroupScript
         Sent.AddRange(Effects.Send);
         foreach (MemberMessage message in Effects.Send)
         {
-            if (message is MemberMessage.Assigned told)
+            if (message is MemberMessage.Assigned assignment)
             {
-                Told[told.MemberId] = told;
+                LastAssigned[assignment.MemberId] = assignment;
             }
         }
 
@@ -86,25 +86,25 @@ internal sealed class GroupScript
     /// <summary>Opens a stream for a member that reconnects with its last assignment, or with the given partitions.</summary>
     public BrokerError? Return(string member, GroupPartitionSet? held = null, int? epoch = null) => Join(
         member,
-        j => j with { MemberEpoch = epoch ?? Told[member].Epoch, Held = held ?? Told[member].Partitions });
+        j => j with { MemberEpoch = epoch ?? LastAssigned[member].Epoch, Held = held ?? LastAssigned[member].Partitions });
 
     /// <summary>Sends a heartbeat that reports the last assignment, or the given partitions, as owned.</summary>
     public BrokerError? Ack(string member, GroupPartitionSet? held = null, int? seen = null, int? epoch = null) =>
         Apply(new GroupEvent.HeartbeatReceived(
             _streams[member],
             member,
-            epoch ?? Told[member].Epoch,
-            seen ?? Told[member].Number,
-            held ?? Told[member].Partitions));
+            epoch ?? LastAssigned[member].Epoch,
+            seen ?? LastAssigned[member].Number,
+            held ?? LastAssigned[member].Partitions));
 
     /// <summary>Sends a heartbeat without the owned partitions.</summary>
     public BrokerError? Beat(string member) =>
-        Apply(new GroupEvent.HeartbeatReceived(_streams[member], member, Told[member].Epoch, Told[member].Number, null));
+        Apply(new GroupEvent.HeartbeatReceived(_streams[member], member, LastAssigned[member].Epoch, LastAssigned[member].Number, null));
 
     public void Break(string member) => Apply(new GroupEvent.StreamClosed(_streams[member], member));
 
     public BrokerError? Leave(string member, bool temporarily = false) =>
-        Apply(new GroupEvent.MemberLeft(member, Told[member].Epoch, temporarily));
+        Apply(new GroupEvent.MemberLeft(member, LastAssigned[member].Epoch, temporarily));
 
     /// <summary>Lets all members acknowledge their assignments until the group is stable.</summary>
     public void Settle()
@@ -112,7 +112,7 @@ internal sealed class GroupScript
         for (int round = 0; Machine.Phase != GroupPhase.Stable; round++)
         {
             Assert.True(round < 1_000, "the group does not settle: " + Machine.DescribeAt(NowMs).WaitingFor);
-            foreach (string member in Told.Keys.Where(_streams.ContainsKey).Where(Machine.MemberIds.Contains).ToArray())
+            foreach (string member in LastAssigned.Keys.Where(_streams.ContainsKey).Where(Machine.MemberIds.Contains).ToArray())
             {
                 Ack(member);
             }

@@ -10,6 +10,7 @@ public sealed class GroupSizeTests
     [Fact]
     public void AThousandPartitionsOverAHundredMembersConverge()
     {
+        Platform.RequireLinux("it reads the thread's CPU time from libc");
         (TimeSpan elapsed, int events) = Enumerable.Range(0, 6).Select(_ => Converge()).Min(); // the first runs include JIT compilation
         TestContext.Current.TestOutputHelper?.WriteLine($"{elapsed.TotalMilliseconds:0.0} ms for {events} events");
         Assert.True(elapsed < TimeSpan.FromMilliseconds(200), $"{elapsed} for {events} events");
@@ -30,9 +31,9 @@ public sealed class GroupSizeTests
 
         while (machine.Phase != GroupPhase.Stable)
         {
-            if (inbox.TryDequeue(out MemberMessage.Assigned? told))
+            if (inbox.TryDequeue(out MemberMessage.Assigned? sent))
             {
-                Apply(new GroupEvent.HeartbeatReceived(told.Stream, told.MemberId, told.Epoch, told.Number, told.Partitions));
+                Apply(new GroupEvent.HeartbeatReceived(sent.Stream, sent.MemberId, sent.Epoch, sent.Number, sent.Partitions));
                 continue;
             }
 
@@ -50,9 +51,9 @@ public sealed class GroupSizeTests
             effects.Clear();
             machine.Apply(e, nowMs, topics, effects);
             events++;
-            foreach (MemberMessage.Assigned told in effects.Send.OfType<MemberMessage.Assigned>())
+            foreach (MemberMessage.Assigned sent in effects.Send.OfType<MemberMessage.Assigned>())
             {
-                inbox.Enqueue(told);
+                inbox.Enqueue(sent);
             }
         }
     }

@@ -22,8 +22,8 @@ public sealed class GroupSubscriptionTests
     [InlineData("none", "")]
     public void AnExpressionMatchesWholeNamesThatAreNotInternal(string pattern, string expected)
     {
-        Assert.Null(Ask(pattern));
-        Assert.Equal(expected, string.Join(' ', _script.Told["a"].Topics.Select(t => t.ToString()).Order(StringComparer.Ordinal)));
+        Assert.Null(Subscribe(pattern));
+        Assert.Equal(expected, string.Join(' ', _script.LastAssigned["a"].Topics.Select(t => t.ToString()).Order(StringComparer.Ordinal)));
     }
 
     [Theory]
@@ -48,7 +48,7 @@ public sealed class GroupSubscriptionTests
     [InlineData(@"[]\]](a{100}){100}", "> 256")]
     public void AnExpressionThatIsWrongOrNotAllowedIsRefusedByName(string pattern, string problem)
     {
-        BrokerError error = Ask(pattern)!;
+        BrokerError error = Subscribe(pattern)!;
         Assert.Equal(ErrorCode.InvalidSubscription, error.Code);
         Assert.Contains("topic_regex", error.Message, StringComparison.Ordinal);
         Assert.Contains(problem, error.Message, StringComparison.Ordinal);
@@ -58,8 +58,8 @@ public sealed class GroupSubscriptionTests
     [Fact]
     public void AnExpressionHasAtMost256Bytes()
     {
-        Assert.Null(Ask(new string('x', 256)));
-        BrokerError error = Ask(new string('ü', 129))!;
+        Assert.Null(Subscribe(new string('x', 256)));
+        BrokerError error = Subscribe(new string('ü', 129))!;
         Assert.Equal(ErrorCode.InvalidSubscription, error.Code);
         Assert.Contains("258 > 256", error.Message, StringComparison.Ordinal);
     }
@@ -73,7 +73,7 @@ public sealed class GroupSubscriptionTests
     {
         var script = new GroupScript(GroupScript.Topic(topic, 1), GroupScript.Topic("-", 1));
         Assert.Null(script.Join("a", j => j with { Topics = [], TopicRegex = pattern }));
-        Assert.Equal(topic, Assert.Single(script.Told["a"].Topics).Name);
+        Assert.Equal(topic, Assert.Single(script.LastAssigned["a"].Topics).Name);
     }
 
     [Theory]
@@ -88,6 +88,7 @@ public sealed class GroupSubscriptionTests
     [InlineData(".*a.{90}b.*")]
     public void NoExpressionTakesLong(string pattern)
     {
+        Platform.RequireLinux("it reads the thread's CPU time from libc");
         var script = new GroupScript(
             [.. Enumerable.Range(0, 200).Select(i => GroupScript.Topic($"{i:000}" + new string('a', 240), 1))]);
         TimeSpan start = ThreadCpu.Now;
@@ -99,7 +100,7 @@ public sealed class GroupSubscriptionTests
     public void ASubscriptionIsTheUnionOfItsNamesAndItsExpression()
     {
         _script.Join("a", j => j with { Topics = ["orders", "__consumer_offsets", "later", "orders"], TopicRegex = "orders-.*" });
-        Assert.Equal(3, _script.Told["a"].Partitions.Count);
+        Assert.Equal(3, _script.LastAssigned["a"].Partitions.Count);
         Assert.Equal(["__consumer_offsets", "later", "orders"], _script.Machine.DescribeAt(0).Members[0].Metadata.Topics);
         Assert.True(_script.Machine.IsSubscribedTo("later"));
         Assert.True(_script.Machine.IsSubscribedTo("orders-us"));
@@ -110,16 +111,16 @@ public sealed class GroupSubscriptionTests
     [Fact]
     public void ATopicThatMatchesLaterIsPickedUp()
     {
-        Ask("orders.*");
+        Subscribe("orders.*");
         _script.Topics = new GroupTopics([.. _script.Topics.All, GroupScript.Topic("orders-us", 2)]);
         _script.Apply(new GroupEvent.TopicsChanged());
-        Assert.Equal(4, _script.Told["a"].Partitions.Count);
+        Assert.Equal(4, _script.LastAssigned["a"].Partitions.Count);
     }
 
     [Fact]
     public void AnEmptyOrOversizedSubscriptionIsRefused()
     {
-        Assert.Equal(ErrorCode.InvalidSubscription, Ask("")!.Code);
+        Assert.Equal(ErrorCode.InvalidSubscription, Subscribe("")!.Code);
         string[] many = [.. Enumerable.Range(0, 10_001).Select(i => $"t{i}")];
         BrokerError error = _script.Join("a", j => j with { Topics = many })!;
         Assert.Equal(ErrorCode.InvalidSubscription, error.Code);
@@ -140,14 +141,14 @@ public sealed class GroupSubscriptionTests
     [Fact]
     public void AReconnectingMemberMayChangeItsSubscription()
     {
-        Ask("orders.*");
+        Subscribe("orders.*");
         int epoch = _script.Machine.Epoch;
-        _script.Join("a", j => j with { MemberEpoch = 1, Held = _script.Told["a"].Partitions }, topic: "my-orders");
+        _script.Join("a", j => j with { MemberEpoch = 1, Held = _script.LastAssigned["a"].Partitions }, topic: "my-orders");
         Assert.Equal(epoch + 1, _script.Machine.Epoch);
-        Assert.Empty(_script.Told["a"].Partitions);
+        Assert.Empty(_script.LastAssigned["a"].Partitions);
         _script.Ack("a");
-        Assert.Equal("my-orders/0", GroupScript.Show(_script.Told["a"].Topics));
+        Assert.Equal("my-orders/0", GroupScript.Show(_script.LastAssigned["a"].Topics));
     }
 
-    private BrokerError? Ask(string pattern) => _script.Join("a", j => j with { Topics = [], TopicRegex = pattern });
+    private BrokerError? Subscribe(string pattern) => _script.Join("a", j => j with { Topics = [], TopicRegex = pattern });
 }

@@ -26,7 +26,7 @@ internal sealed class GroupWalk
     private long _lastNumber;
     private int _lastId;
     private int _quiet;
-    private bool _isCalm;
+    private bool _isStabilizing;
 
     public GroupWalk(ulong seed)
     {
@@ -83,9 +83,9 @@ internal sealed class GroupWalk
     }
 
     /// <summary>Stops the faults. All members must reach their target assignment in bounded time.</summary>
-    public void Calm()
+    public void Stabilize()
     {
-        _isCalm = true;
+        _isStabilizing = true;
         foreach (WalkMember member in _members)
         {
             member.IsPaused = false;
@@ -147,9 +147,9 @@ internal sealed class GroupWalk
             return;
         }
 
-        if (_isCalm || _random.Chance(0.5))
+        if (_isStabilizing || _random.Chance(0.5))
         {
-            member.LetGo();
+            member.ReleaseRevoked();
         }
 
         Beat(member);
@@ -183,7 +183,7 @@ internal sealed class GroupWalk
 
     private void Beat(WalkMember member)
     {
-        GroupPartitionSet? held = _isCalm || _random.Chance(0.8) ? member.Held : null;
+        GroupPartitionSet? held = _isStabilizing || _random.Chance(0.8) ? member.Held : null;
         (int epoch, int seen) = (member.Epoch, member.Seen);
         member.Stream!.Up.Enqueue((_nowMs, number => new GroupEvent.HeartbeatReceived(number, member.Id, epoch, seen, held)));
     }
@@ -193,7 +193,7 @@ internal sealed class GroupWalk
         WalkStream[] waiting = [.. _streams.Where(s => isUp ? s.Up.Count > 0 : s.Down.Count > 0 && s.Member.IsActive)];
         if (waiting.Length == 0)
         {
-            foreach (WalkStream stream in _isCalm ? _streams.Where(s => !s.Member.IsActive) : [])
+            foreach (WalkStream stream in _isStabilizing ? _streams.Where(s => !s.Member.IsActive) : [])
             {
                 stream.Down.Clear();
             }
@@ -247,8 +247,8 @@ internal sealed class GroupWalk
         member.LeaseFromMs = Math.Max(member.LeaseFromMs, echoMs);
         switch (message)
         {
-            case MemberMessage.Assigned told:
-                member.Take(told);
+            case MemberMessage.Assigned assignment:
+                member.Take(assignment);
                 Beat(member);
                 break;
             case MemberMessage.Fenced or MemberMessage.Ended:
@@ -327,7 +327,7 @@ internal sealed class GroupWalk
                 Break(member);
                 break;
             case 7 when member is { IsActive: true, Epoch: > 0 }:
-                GoAway(member);
+                LeaveGroup(member);
                 break;
             case 8:
                 ChangeTopics();
@@ -371,7 +371,7 @@ internal sealed class GroupWalk
     }
 
     /// <summary>A clean leave; a static member may come back under another id.</summary>
-    private void GoAway(WalkMember member)
+    private void LeaveGroup(WalkMember member)
     {
         bool isTemporary = _random.Chance(0.5);
         int epoch = member.Epoch;
@@ -436,7 +436,7 @@ internal sealed class GroupWalk
             }
             else if (record is GroupRecord.Tombstone { KeyVersion: 8 } forgotten)
             {
-                NoteEnd(e, forgotten.MemberId);
+                OnMemberRemoved(e, forgotten.MemberId);
             }
         }
 
@@ -458,7 +458,7 @@ internal sealed class GroupWalk
     /// A member notices by itself that its session has expired. It cannot notice that it was fenced for releasing partitions too late, or
     /// that a newer member replaced it.
     /// </summary>
-    private void NoteEnd(GroupEvent e, string memberId)
+    private void OnMemberRemoved(GroupEvent e, string memberId)
     {
         bool wasRevoking = _current.Remove(memberId, out GroupRecord.CurrentAssignmentRecord? last) && last.PendingRevocation.Count > 0;
         bool isReplaced = e is GroupEvent.MemberJoined joined && joined.MemberId != memberId;

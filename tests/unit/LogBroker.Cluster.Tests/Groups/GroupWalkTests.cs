@@ -43,7 +43,7 @@ public sealed class GroupWalkTests
                 walk.Step();
             }
 
-            walk.Calm();
+            walk.Stabilize();
             RequireBalance(walk);
             return walk;
         }

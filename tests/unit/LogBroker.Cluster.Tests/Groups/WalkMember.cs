@@ -56,16 +56,16 @@ internal sealed class WalkMember(string id, string instanceId, int sessionMs, in
     public GroupPartitionSet Believed(long nowMs) =>
         IsActive && !IsTooLate && nowMs - LeaseFromMs < SessionMs ? Held : GroupPartitionSet.Empty;
 
-    public void Take(MemberMessage.Assigned told)
+    public void Take(MemberMessage.Assigned assignment)
     {
-        (Epoch, Seen, HadPlace) = (told.Epoch, told.Number, true);
-        GroupPartitionSet may = told.Partitions;
+        (Epoch, Seen, HadPlace) = (assignment.Epoch, assignment.Number, true);
+        GroupPartitionSet may = assignment.Partitions;
         Revoking = Held.Except(may);
         Held = Held.Union(may);
     }
 
     /// <summary>Releases the revoked partitions. Returns false when there were none.</summary>
-    public bool LetGo()
+    public bool ReleaseRevoked()
     {
         bool hadSome = Revoking.Count > 0;
         Held = Held.Except(Revoking);

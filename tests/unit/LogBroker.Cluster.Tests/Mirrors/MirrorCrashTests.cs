@@ -15,9 +15,9 @@ public sealed class MirrorCrashTests
     [InlineData(LossMode.Reordered)]
     [Trait(TestTraits.Category, TestTraits.CrashPoints)]
     public Task TheCopyContinuesWhereverItWasInterrupted(LossMode mode) =>
-        CrashableLife.CrashEverywhere(() => new MirrorLife(), mode, operationsMin: 100, operationsMax: 1_000);
+        CrashScenario.CrashEverywhere(() => new MirrorScenario(), mode, operationsMin: 100, operationsMax: 1_000);
 
-    private sealed class MirrorLife : CrashableLife
+    private sealed class MirrorScenario : CrashScenario
     {
         private const long End = 3 * Far;
 

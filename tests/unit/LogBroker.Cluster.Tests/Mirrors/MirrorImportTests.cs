@@ -46,7 +46,7 @@ public sealed class MirrorImportTests
             node.SendImport(40, 51, [.. emptied, .. At(50, 1)]),
         ];
         node.Pump();
-        Assert.All(sent, outcome => Assert.Equal(ReachedDurability.QuorumFsync, outcome.Answer.Durability));
+        Assert.All(sent, outcome => Assert.Equal(ReachedDurability.QuorumFsync, outcome.Response.Durability));
         Assert.Equal([3, 4, 12, 17, 50], await node.Offsets());
         Assert.Equal([50], await node.Offsets(from: 18));
     }

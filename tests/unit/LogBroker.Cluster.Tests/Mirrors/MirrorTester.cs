@@ -36,7 +36,7 @@ internal static class MirrorTester
     {
         Outcome outcome = node.SendImport(from, end, batches, source);
         node.Pump();
-        return outcome.Answer.Error;
+        return outcome.Response.Error;
     }
 
     /// <summary>An empty source promotes the topic.</summary>

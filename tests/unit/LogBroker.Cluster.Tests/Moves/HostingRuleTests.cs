@@ -67,6 +67,6 @@ public sealed class HostingRuleTests
 
     private long WantedFor(int node) => HostingRule.RequiredMoveId(_script.Partition("t"), new NodeId(node));
 
-    private bool Deletes(int node, long madeFor, VoterLists? lists = null) =>
-        HostingRule.MustDelete(_script.Partition("t"), new NodeId(node), madeFor, lists);
+    private bool Deletes(int node, long madeFor, VoterLists? voterSets = null) =>
+        HostingRule.MustDelete(_script.Partition("t"), new NodeId(node), madeFor, voterSets);
 }

@@ -19,7 +19,7 @@ internal sealed class MetadataScript
     public MetadataState State { get; }
 
     /// <summary>The nodes that the controller cannot reach.</summary>
-    public HashSet<int> Silent { get; } = [];
+    public HashSet<int> Unreachable { get; } = [];
 
     public ClusterMap Map => new(
         new TopicCatalog(State.Catalog.Topics.Append(State.MetadataTopic)),
@@ -29,7 +29,7 @@ internal sealed class MetadataScript
                 m.Node,
                 m.PeerAddress,
                 State.Node(m.Node),
-                State.Node(m.Node) is not null && !Silent.Contains(m.Node.Value),
+                State.Node(m.Node) is not null && !Unreachable.Contains(m.Node.Value),
                 State.Members.Leaving.Contains(m.Node),
                 IsDraining: false)),
         ],

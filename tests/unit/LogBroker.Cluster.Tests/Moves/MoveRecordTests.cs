@@ -63,7 +63,9 @@ public sealed class MoveRecordTests
         script.Create("t", [1]);
         PartitionId id = script.Partition("t").Id;
         long change = script.SetTarget("t", 3, 2);
-        Assert.Null(MoveCompletions.RecordOf(script.State, id, new ReplicaAssignment(Nodes(1), change))); // a reassignment that was rolled back
+
+        // A reassignment that was rolled back.
+        Assert.Null(MoveCompletions.RecordOf(script.State, id, new ReplicaAssignment(Nodes(1), change)));
         Assert.Null(MoveCompletions.RecordOf(script.State, id, new ReplicaAssignment(Nodes(3, 2), change + 1)));
         Assert.Null(MoveCompletions.RecordOf(script.State, id with { Index = 1 }, new ReplicaAssignment(Nodes(3, 2), change)));
 

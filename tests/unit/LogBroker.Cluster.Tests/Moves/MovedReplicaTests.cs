@@ -55,10 +55,10 @@ public sealed class MovedReplicaTests
     {
         using ScriptedHost host = Prepared();
         Move(host, to: 2);
-        Offset beforeWish = host.Broker.Cluster.AppliedOffset;
+        Offset beforeReassignment = host.Broker.Cluster.AppliedOffset;
         SetTarget(host, 1);
         ReplicaIdentity? made = IdentityOf(host);
-        RestartWithMetadataUpTo(host, beforeWish);
+        RestartWithMetadataUpTo(host, beforeReassignment);
         Assert.False(PartitionOf(host).Includes(new NodeId(1)));
         PartitionReplica? opened = ReplicaOf(host);
         host.Settle();
@@ -115,13 +115,13 @@ public sealed class MovedReplicaTests
     public void TheListOfMovesReportsWhyAMoveWaitsAndHowItEnded()
     {
         using ScriptedHost host = Prepared();
-        PartitionMove Listed() => Assert.Single(host.Ask(() => host.Broker.Moves.List(CancellationToken.None)).Moves);
+        PartitionMove Listed() => Assert.Single(host.RunOk(() => host.Broker.Moves.List(CancellationToken.None)).Moves);
         SetTarget(host, 2);
         host.Until(() => ReplicaOf(host)!.Move is not null);
         Assert.Equal(MoveState.Waiting, Listed().Progress.State);
         Assert.Equal("node 2 has never joined; start it with: logbrokerd --node-id 2 --join node-1:7071", Listed().Progress.Reason);
 
-        host.Ask(() => host.Broker.Moves.Cancel(null, CancellationToken.None));
+        host.RunOk(() => host.Broker.Moves.Cancel(null, CancellationToken.None));
         host.Until(() => PartitionOf(host).Target is null);
         Assert.Equal((MoveState.Cancelled, "1", "1"), (Listed().Progress.State, Text(Listed().From), Text(Listed().To)));
 
@@ -140,7 +140,7 @@ public sealed class MovedReplicaTests
         host.Settle();
         IMoves moves = host.Broker.Moves;
         host.Add(1);
-        host.Ask(() => moves.Cancel(null, CancellationToken.None));
+        host.RunOk(() => moves.Cancel(null, CancellationToken.None));
         Assert.Null(host.Run(() => moves.Throttle(0, CancellationToken.None)));
         Assert.Equal(ErrorCode.InvalidArgument, host.Run(() => moves.Throttle(-1, CancellationToken.None))?.Code);
         Assert.Equal(ErrorCode.InvalidArgument, host.Run(() => moves.AddNode(new NodeId(2), "nowhere", CancellationToken.None))?.Code);
@@ -171,15 +171,15 @@ public sealed class MovedReplicaTests
         host.Settle();
         host.Add(2);
         host.Add(3);
-        host.Hear(2, new NodeRegistration(new NodeRecord(new NodeId(2), DirectoryOf(2), "node-2:7070", AddressOf(2), "", "")));
+        host.ReceiveFrom(2, new NodeRegistration(new NodeRecord(new NodeId(2), DirectoryOf(2), "node-2:7070", AddressOf(2), "", "")));
         host.Until(() => host.Broker.Cluster.Nodes.Length == 2);
         host.Until(() => host.Broker.Cluster.Metadata.Replica.Context.Env.Peers.Liveness!.Knows(new NodeId(2)));
-        host.Hear(2, new Heartbeat(1, default, 0, 0, 0, IsLeaving: false) { Disk = new DiskGeneration(DirectoryOf(2), 1) });
+        host.ReceiveFrom(2, new Heartbeat(1, default, 0, 0, 0, IsLeaving: false) { Disk = new DiskGeneration(DirectoryOf(2), 1) });
         host.Create(Name.Topic, Limits.PartitionsPerTopicMax, node: 2);
-        MovePlan plan = host.Ask(() => host.Broker.Moves.ReplaceNode(new NodeId(2), new NodeId(3), false, CancellationToken.None));
+        MovePlan plan = host.RunOk(() => host.Broker.Moves.ReplaceNode(new NodeId(2), new NodeId(3), false, CancellationToken.None));
         Assert.Equal(Limits.PartitionsPerTopicMax, plan.Moves.Count);
 
-        host.HearOutcomes(PartitionInfo.MovingOf(PartitionOf(host).Topic));
+        host.ReportCompletedMoves(PartitionInfo.MovingOf(PartitionOf(host).Topic));
         host.Until(() => host.Broker.Cluster.Removed.Count == 1);
         Assert.All(host.Broker.Locate(Name.Topic)!.Partitions, p => Assert.Equal(3, Assert.Single(p.Replicas).Value));
     }
@@ -227,12 +227,12 @@ public sealed class MovedReplicaTests
     }
 
     private static void SetTarget(ScriptedHost host, params int[] nodes) =>
-        host.Ask(() => host.Broker.Moves.Reassign([new WantedNodes(Name, Nodes(nodes))], validateOnly: false, CancellationToken.None));
+        host.RunOk(() => host.Broker.Moves.Reassign([new WantedNodes(Name, Nodes(nodes))], validateOnly: false, CancellationToken.None));
 
     private static void Move(ScriptedHost host, int to)
     {
         SetTarget(host, to);
-        host.HearOutcomes([PartitionOf(host)]);
+        host.ReportCompletedMoves([PartitionOf(host)]);
         host.Until(() => PartitionOf(host).Target is null);
         host.Settle();
         Assert.False(HasFiles(host));

@@ -25,7 +25,7 @@ public sealed class NodeChangeTests
     public void AnAddedNodeCanChangeItsAddressBeforeItJoinsAndReuseThatOfADeadNode()
     {
         var script = new MetadataScript(3);
-        script.Silent.Add(3);
+        script.Unreachable.Add(3);
         Assert.Equal(1, script.Commit(script.Add(4, "[::1]:7071")));
         Assert.Equal(1, script.Commit(script.Add(4, AddressOf(3))));
         Assert.Equal(0, script.Commit(script.Add(4, AddressOf(3))));
@@ -48,7 +48,7 @@ public sealed class NodeChangeTests
         Refused(ErrorCode.InvalidReplicationFactor, "only 2 nodes", script.Replace(3, 2));
 
         script.Create("narrow", [3]);
-        script.Silent.Add(3);
+        script.Unreachable.Add(3);
         Refused(ErrorCode.InvalidArgument, "last node of partition narrow/0", script.Remove(3));
         Refused(ErrorCode.InvalidArgument, "last node of the cluster", new MetadataScript(1).Remove(1));
     }
@@ -59,7 +59,7 @@ public sealed class NodeChangeTests
         var script = new MetadataScript(3);
         script.Create("t", [3, 1, 2], [1, 2, 3]);
         script.Create(OffsetsTopic.Name, [2, 3, 1]);
-        script.Silent.Add(3);
+        script.Unreachable.Add(3);
         script.Commit(script.Add(7));
         script.Commit(script.Replace(3, 7));
         Assert.Equal(["1,2,7", "2,7,1", "7,1,2", "1,2,7"], script.Map.Partitions.Select(p => Text(p.FinalNodes)));
@@ -91,7 +91,7 @@ public sealed class NodeChangeTests
         var script = new MetadataScript(1);
         script.Create(OffsetsTopic.Name, [1], [1], [1]);
         var counts = new List<(int Metadata, int Groups)>();
-        void Note()
+        void RecordCounts()
         {
             script.EndMoves();
             counts.Add((script.Metadata.Nodes.Count, script.Partition(OffsetsTopic.Name, 2).Nodes.Count));
@@ -100,14 +100,14 @@ public sealed class NodeChangeTests
         for (int node = 2; node <= 6; node++)
         {
             script.Join(node);
-            Note();
+            RecordCounts();
         }
 
         Assert.Equal("1,2,3", Text(PartitionInfo.AllOf(script.Partition(OffsetsTopic.Name).Topic).Select(p => p.Nodes[0])));
         for (int node = 1; node <= 5; node++)
         {
             script.Commit(script.Remove(node, move: false));
-            Note();
+            RecordCounts();
         }
 
         Assert.Equal([(1, 1), (3, 3), (3, 3), (5, 3), (5, 3), (5, 3), (3, 3), (3, 3), (1, 1), (1, 1)], counts);
@@ -126,7 +126,7 @@ public sealed class NodeChangeTests
         }
 
         Assert.Equal("1,3,4", Text(Assert.Single(NodeChanges.FollowUp(script.Map).Targets).Nodes));
-        script.Silent.Add(3);
+        script.Unreachable.Add(3);
         Assert.Equal("1,4,2", Text(Assert.Single(NodeChanges.FollowUp(script.Map).Targets).Nodes));
     }
 
@@ -135,7 +135,7 @@ public sealed class NodeChangeTests
     public void ADeadNodeInATargetAssignmentIsReplacedWhenLiveNodesJoin()
     {
         var script = new MetadataScript(3);
-        script.Silent.Add(3);
+        script.Unreachable.Add(3);
         script.Commit(script.Remove(1));
         script.EndMoves();
         script.Commit(script.Remove(2));
@@ -162,7 +162,7 @@ public sealed class NodeChangeTests
         var script = new MetadataScript(3);
         script.Join(4);
         script.Create("t", [4]);
-        script.Silent.Add(4);
+        script.Unreachable.Add(4);
         script.Commit(script.Replace(4, 1));
         Assert.Equal(0, script.Commit(NodeChanges.FollowUp(script.Map)));
         script.Apply(new MetadataRecord.TopicDeleted(script.Partition("t").Topic.Id));

@@ -70,7 +70,7 @@ public sealed class PartitionChangeTests
     {
         _script.Join(4, 5);
         Assert.Equal(0, _script.Commit(PartitionChanges.Cancel(_script.Map, null)));
-        _script.Silent.Add(5);
+        _script.Unreachable.Add(5);
         Assert.Equal(0, _script.Commit(PartitionChanges.Cancel(_script.Map, null)));
         Assert.Equal(1, _script.Commit(PartitionChanges.Cancel(_script.Map, [_script.Metadata.Name])));
         _script.EndMoves();
@@ -88,7 +88,7 @@ public sealed class PartitionChangeTests
         Refused(ErrorCode.UnknownTopicOrPartition, "does not exist", Plan(0, "other"));
         Refused(ErrorCode.InvalidReplicationFactor, "outside 1 to 3", Plan(4));
         Refused(ErrorCode.InvalidReplicationFactor, "outside 1 to 3", Plan(-1));
-        _script.Silent.Add(3);
+        _script.Unreachable.Add(3);
         Refused(ErrorCode.InvalidReplicationFactor, "only 2 nodes", Plan(3));
     }
 }

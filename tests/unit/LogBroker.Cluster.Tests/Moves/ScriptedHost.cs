@@ -57,7 +57,7 @@ internal sealed class ScriptedHost : IDisposable
             },
         };
         var around = new BrokerDependencies(settings, Disk, State, _process.Time, NullLoggerFactory.Instance, _fatal, _wire);
-        _broker = Ask(() => BrokerStart.Open(around, isPumped: true, null, CancellationToken.None));
+        _broker = RunOk(() => BrokerStart.Open(around, isPumped: true, null, CancellationToken.None));
     }
 
     /// <summary>Runs until the node leads the metadata log, has registered, and hosts all that is committed.</summary>
@@ -84,7 +84,7 @@ internal sealed class ScriptedHost : IDisposable
     }
 
     /// <summary>Runs a call that must succeed, and returns its value.</summary>
-    public T Ask<T>(Func<Task<Result<T>>> call)
+    public T RunOk<T>(Func<Task<Result<T>>> call)
     {
         Result<T> result = Run(call);
         Assert.True(result.IsOk, result.Error?.ToString());
@@ -100,7 +100,7 @@ internal sealed class ScriptedHost : IDisposable
         {
             Replicas = [.. Enumerable.Repeat(MetadataScript.Nodes(node), partitions)],
         };
-        Ask(() => Broker.CreateTopic(command, CancellationToken.None).AsTask());
+        RunOk(() => Broker.CreateTopic(command, CancellationToken.None).AsTask());
     }
 
     public void Produce(TopicPartition partition, byte[] batch)
@@ -110,16 +110,16 @@ internal sealed class ScriptedHost : IDisposable
         var command = new ProduceCommand(partition, outcome.Id, RequiredAcks.Quorum, 30_000, Epoch.None);
         _process.Enter(() => _ = Broker.Produce(command, BatchBuffer.CopyOf(new ReadOnlySequence<byte>(batch)), outcomes).AsTask());
         Until(() => outcome.IsDone);
-        Assert.Null(outcome.Answer.Error);
+        Assert.Null(outcome.Response.Error);
     }
 
     /// <summary>Delivers a message from another node.</summary>
-    public void Hear(int node, PeerMessage message) => _process.Enter(
+    public void ReceiveFrom(int node, PeerMessage message) => _process.Enter(
         () => _wire.Receiver!.Received(new PeerIdentity(new NodeId(node), MetadataScript.DirectoryOf(node), default), message));
 
     /// <summary>Node 2 reports that the moves of these partitions have reached their targets.</summary>
-    public void HearOutcomes(IEnumerable<PartitionInfo> partitions) =>
-        Hear(2, new VotersReport([.. partitions.Select(p => new ReportedVoters(p.Id, new SettledVoters(new Epoch(9), p.Target!)))]));
+    public void ReportCompletedMoves(IEnumerable<PartitionInfo> partitions) =>
+        ReceiveFrom(2, new VotersReport([.. partitions.Select(p => new ReportedVoters(p.Id, new SettledVoters(new Epoch(9), p.Target!)))]));
 
     public void Until(Func<bool> holds)
     {

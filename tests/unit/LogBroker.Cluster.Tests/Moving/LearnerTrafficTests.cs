@@ -49,18 +49,18 @@ public sealed class LearnerTrafficTests
     [Fact]
     public void TheEightLowestReassignmentIdsGetTheCopySlots()
     {
-        var turns = new CopySlots();
+        var slots = new CopySlots();
         var woken = new List<long>();
         CopySlot[] all = [.. Enumerable.Range(0, 20).Select(i => new CopySlot(i, 100 - i, () => woken.Add(i)))];
-        foreach (CopySlot turn in all.OrderByDescending(t => t.ReassignmentId))
+        foreach (CopySlot slot in all.OrderByDescending(t => t.ReassignmentId))
         {
-            turns.Add(turn);
+            slots.Add(slot);
         }
 
         Assert.Equal(all[..8], all.Where(t => t.IsGranted));
         woken.Clear();
-        turns.Remove(all[3]);
-        turns.Remove(all[15]);
+        slots.Remove(all[3]);
+        slots.Remove(all[15]);
         Assert.Equal([0, 1, 2, 4, 5, 6, 7, 8], all.Where(t => t.IsGranted).Select(t => t.ReassignmentId));
         Assert.Equal([8], woken);
     }

@@ -20,8 +20,10 @@ public sealed class RenewalTests
         Broker leader = cluster.Brokers[await cluster.WaitForLeader(Data)]!;
         PartitionReplica[] replicas = [ReplicaOf(leader, Data), ReplicaOf(cluster.Brokers[await cluster.WaitForLeader(Place)]!, Place)];
         IGroups groups = cluster.Brokers[await cluster.WaitForLeader(Place)]!.Groups;
-        TestMember member = new TestMember(groups, Group, "a", sessionTimeoutMs: 600_000).Join(Data.Topic); // no heartbeats between the moves
-        await cluster.Until(() => member.Ear.Holds.Length > 0);
+
+        // No heartbeats between the moves.
+        TestMember member = new TestMember(groups, Group, "a", sessionTimeoutMs: 600_000).Join(Data.Topic);
+        await cluster.Until(() => member.Inbox.Holds.Length > 0);
         Epoch[] first = [.. replicas.Select(r => r.View.Epoch)];
         IReadOnlyList<NodeId>[] voters = [.. replicas.Select(r => r.Voters)];
         var outcomes = new Outcomes();
@@ -49,8 +51,8 @@ public sealed class RenewalTests
         await cluster.Until(() => sent.TrueForAll(s => s.IsDone));
         Assert.Equal(
             Enumerable.Range(0, sent.Count).Select(i => ((BrokerError?)null, new Offset(i))),
-            sent.Select(s => (s.Answer.Error, s.Answer.BaseOffset)));
-        Assert.False(member.Ear.HasEnded, member.Ear.Error?.ToString());
+            sent.Select(s => (s.Response.Error, s.Response.BaseOffset)));
+        Assert.False(member.Inbox.HasEnded, member.Inbox.Error?.ToString());
         Assert.Equal(first, replicas.Select(r => r.View.ServesSince));
         Assert.All(replicas.Zip(first), r => Assert.InRange(r.First.View.Epoch.Value, r.Second.Value + 8, int.MaxValue));
     }

@@ -14,15 +14,16 @@ internal sealed class ChangeVerbs(World world)
         switch (verb)
         {
             case "wish": // wish A B [for C]: sets the target assignment
-                world.Wishes.Reassign([.. rest.TakeWhile(w => w != "for").Select(Replica.IdOf)]);
+                world.Moves.Reassign([.. rest.TakeWhile(w => w != "for").Select(Replica.IdOf)]);
                 Read(rest);
                 break;
             case "outcome": // outcome A [for C]: the leader reports the current assignment
-                world.Note(world.Wishes.Tell(world[rest[0]].Core) ? $"{rest[0]} tells its outcome" : $"{rest[0]} has no outcome to tell");
+                bool isReported = world.Moves.ReportCompletion(world[rest[0]].Core);
+                world.Note(isReported ? $"{rest[0]} tells its outcome" : $"{rest[0]} has no outcome to tell");
                 Read(rest);
                 break;
             case "read": // read B 0: the number of metadata entries to apply
-                world.Wishes.Read(world[rest[0]], int.Parse(rest[1], CultureInfo.InvariantCulture));
+                world.Moves.Read(world[rest[0]], int.Parse(rest[1], CultureInfo.InvariantCulture));
                 break;
             case "renew": // renew A {ABC>A}
                 Renew(world[rest[0]], rest[1]);
@@ -55,7 +56,7 @@ internal sealed class ChangeVerbs(World world)
             : world.Replicas;
         foreach (Replica node in nodes)
         {
-            world.Wishes.Read(node, world.Wishes.Count);
+            world.Moves.Read(node, world.Moves.Count);
         }
     }
 
@@ -64,7 +65,7 @@ internal sealed class ChangeVerbs(World world)
         NodeId[][] lists = [.. text.Trim('{', '}').Split('>').Select(l => l.Select(n => Replica.IdOf($"{n}")).ToArray())];
         try
         {
-            leader.Core.RenewEpoch(new VoterLists(lists[0], lists.Length > 1 ? lists[1] : [], world.Wishes.Newest));
+            leader.Core.RenewEpoch(new VoterLists(lists[0], lists.Length > 1 ? lists[1] : [], world.Moves.Newest));
         }
         catch (InvariantViolationException)
         {

@@ -30,10 +30,10 @@ internal readonly struct Complaint
 internal sealed class Invariants(World world)
 {
     private readonly Dictionary<Epoch, (NodeId Node, DirectoryId Directory, RaftCore Core)> _leaders = [];
-    private readonly SortedDictionary<Offset, (Item Item, Epoch By)> _committed = [];
-    private readonly Dictionary<Epoch, EpochRow> _committedRows = [];
+    private readonly SortedDictionary<Offset, (LogEntry Entry, Epoch By)> _committed = [];
+    private readonly Dictionary<Epoch, EpochRow> _committedMarkers = [];
     private readonly Dictionary<RaftCore, Offset> _highWatermarks = [];
-    private readonly ListInvariants _lists = new(world);
+    private readonly VoterSetInvariants _voterSets = new(world);
     private EpochRow _lastCommitted;
 
     /// <summary>Records ever committed.</summary>
@@ -74,9 +74,9 @@ internal sealed class Invariants(World world)
             CheckDurable();
         }
 
-        if (world.Wishes.Count > 0)
+        if (world.Moves.Count > 0)
         {
-            _lists.Check(_lastCommitted);
+            _voterSets.Check(_lastCommitted);
         }
     }
 
@@ -93,7 +93,7 @@ internal sealed class Invariants(World world)
         RaftCore core = replica.Core;
         ModelLog log = replica.Log;
         Require(core.AppendedPosition == log.Position, "BatchEpochMatchesMarker", $"{replica.Name}: {core.AppendedPosition} and {log}");
-        Require(core.Epochs.Markers.SequenceEqual(log.Rows), "BatchEpochMatchesMarker", $"{replica.Name}: rows and {log}");
+        Require(core.Epochs.Markers.SequenceEqual(log.Markers), "BatchEpochMatchesMarker", $"{replica.Name}: rows and {log}");
         Require(core.Durable <= log.DurablePosition, "DurableIsPrefix", $"{replica.Name}: {core.Durable} and {log}");
         Require(core.Violations == 0, "DurableMarkerImpliesMatch", $"{replica.Name}");
         Offset before = _highWatermarks.GetValueOrDefault(core);
@@ -117,70 +117,73 @@ internal sealed class Invariants(World world)
             _leaders[core.Epoch] = (replica.Id, replica.Directory, core);
         }
 
-        foreach (Item item in replica.Log.Items.Where(i => !i.IsRow && i.Offset < core.HighWatermark))
+        foreach (LogEntry entry in replica.Log.Entries.Where(i => !i.IsMarker && i.Offset < core.HighWatermark))
         {
-            if (_committed.TryGetValue(item.Offset, out (Item Item, Epoch By) committed))
+            if (_committed.TryGetValue(entry.Offset, out (LogEntry Entry, Epoch By) committed))
             {
-                Require(committed.Item == item, "CommittedNeverChanges", $"{item.Offset}: {committed.Item}, and {item} at {replica.Name}");
+                Require(
+                    committed.Entry == entry,
+                    "CommittedNeverChanges",
+                    $"{entry.Offset}: {committed.Entry}, and {entry} at {replica.Name}");
             }
             else
             {
-                _committed[item.Offset] = (item, core.Epoch);
+                _committed[entry.Offset] = (entry, core.Epoch);
             }
         }
 
-        EpochRow row = replica.Log.Rows[^1];
-        bool isCommitted = core.MayServe && (core.IsMarkerCommitted || IsRowCounted(replica, row));
-        if (isCommitted && _committedRows.TryAdd(core.Epoch, row) && row.Epoch > _lastCommitted.Epoch)
+        EpochRow marker = replica.Log.Markers[^1];
+        bool isCommitted = core.MayServe && (core.IsMarkerCommitted || IsMarkerCounted(replica, marker));
+        if (isCommitted && _committedMarkers.TryAdd(core.Epoch, marker) && marker.Epoch > _lastCommitted.Epoch)
         {
-            ChangesUndone += replica.Log.Rows is [.., { Lists: { IsJoint: true } joint }, _] && row.Lists is { IsJoint: false } one
+            ChangesUndone += replica.Log.Markers is [.., { Lists: { IsJoint: true } joint }, _] && marker.Lists is { IsJoint: false } one
                 && VoterSets.AreSame(joint.Voters, one.Voters) ? 1 : 0;
-            _lastCommitted = row;
+            _lastCommitted = marker;
         }
 
         CheckComplete(replica);
     }
 
-    private bool IsRowCounted(Replica leader, EpochRow row)
+    private bool IsMarkerCounted(Replica leader, EpochRow marker)
     {
         RaftCore core = leader.Core;
         IEnumerable<NodeId> counted = core.Peers.Where(p => p.IsVoter && p.MatchOffset is not null).Select(p => p.Node);
-        int self = core.Durable.Epoch == core.Epoch ? ListInvariants.MaskOf([leader.Id]) : 0;
-        return ListInvariants.IsMajority(ListInvariants.MaskOf(counted) | self, world.ListsOf(row));
+        int self = core.Durable.Epoch == core.Epoch ? VoterSetInvariants.MaskOf([leader.Id]) : 0;
+        return VoterSetInvariants.IsMajority(VoterSetInvariants.MaskOf(counted) | self, world.VoterSetsOf(marker));
     }
 
     private void CheckComplete(Replica leader)
     {
         RaftCore core = leader.Core;
-        foreach ((Offset offset, (Item item, Epoch by)) in _committed)
+        foreach ((Offset offset, (LogEntry entry, Epoch by)) in _committed)
         {
             Require(
-                by > core.Epoch || offset < leader.Log.FilesBegin.Start || leader.Log.Items.Contains(item),
+                by > core.Epoch || offset < leader.Log.FilesBegin.Start || leader.Log.Entries.Contains(entry),
                 "LeaderCompleteness",
-                $"{leader.Name} leads {core.Epoch} without {item}: {leader.Log}");
+                $"{leader.Name} leads {core.Epoch} without {entry}: {leader.Log}");
         }
 
-        foreach (EpochRow row in _committedRows.Values)
+        foreach (EpochRow marker in _committedMarkers.Values)
         {
             Require(
-                row.Epoch > core.Epoch || Has(leader, row),
+                marker.Epoch > core.Epoch || Has(leader, marker),
                 "LeaderCompleteness",
-                $"{leader.Name} leads {core.Epoch} without row {row.Epoch}@{row.Start}: {leader.Log}");
+                $"{leader.Name} leads {core.Epoch} without row {marker.Epoch}@{marker.Start}: {leader.Log}");
         }
     }
 
-    private static bool Has(Replica replica, EpochRow row) =>
-        row.Epoch <= replica.Log.FilesBegin.Epoch || replica.Log.Items.Contains(Item.Of(row));
+    private static bool Has(Replica replica, EpochRow marker) =>
+        marker.Epoch <= replica.Log.FilesBegin.Epoch || replica.Log.Entries.Contains(LogEntry.Of(marker));
 
     private void CheckExposed(Replica replica)
     {
         Offset shown = replica.IsUp ? replica.Core.HighWatermark : Offset.Zero;
-        foreach (Item item in replica.Log.Items.Where(i => !i.IsRow && i.Offset < shown))
+        foreach (LogEntry entry in replica.Log.Entries.Where(i => !i.IsMarker && i.Offset < shown))
         {
             Require(
-                _committed.TryGetValue(item.Offset, out (Item Item, Epoch By) committed) && committed.Item == item,
+                _committed.TryGetValue(entry.Offset, out (LogEntry Entry, Epoch By) committed) && committed.Entry == entry,
                 "ExposedIsCommitted",
-                $"{item} at {replica.Name}: {replica.Log} below {shown}");
+                $"{entry} at {replica.Name}: {replica.Log} below {shown}");
         }
     }
 
@@ -190,28 +193,28 @@ internal sealed class Invariants(World world)
     /// </summary>
     private void CheckDurable()
     {
-        VoterLists lists = world.ListsOf(_lastCommitted);
-        var voters = lists.All.Select(v => world[v]).Select(v => (v, v.Log.Items.Take(v.Log.Durable).ToHashSet())).ToList();
-        foreach ((Offset offset, (Item item, _)) in _committed)
+        VoterLists lists = world.VoterSetsOf(_lastCommitted);
+        var voters = lists.All.Select(v => world[v]).Select(v => (v, v.Log.Entries.Take(v.Log.Durable).ToHashSet())).ToList();
+        foreach ((Offset offset, (LogEntry entry, _)) in _committed)
         {
-            Require(IsOnMajority(item, v => offset < v.Log.FilesBegin.Start), "CommittedIsDurable", $"{item} by {lists}");
+            Require(IsOnMajority(entry, v => offset < v.Log.FilesBegin.Start), "CommittedIsDurable", $"{entry} by {lists}");
         }
 
-        foreach (EpochRow row in _committedRows.Values)
+        foreach (EpochRow marker in _committedMarkers.Values)
         {
-            var item = Item.Of(row);
-            Require(IsOnMajority(item, v => row.Epoch <= v.Log.FilesBegin.Epoch), "CommittedMarkerIsDurable", $"{item} by {lists}");
+            var entry = LogEntry.Of(marker);
+            Require(IsOnMajority(entry, v => marker.Epoch <= v.Log.FilesBegin.Epoch), "CommittedMarkerIsDurable", $"{entry} by {lists}");
         }
 
-        bool IsOnMajority(Item item, Func<Replica, bool> isTrimmed)
+        bool IsOnMajority(LogEntry entry, Func<Replica, bool> isTrimmed)
         {
             int having = 0;
-            foreach ((Replica voter, HashSet<Item> durable) in voters)
+            foreach ((Replica voter, HashSet<LogEntry> durable) in voters)
             {
-                having |= voter.IsWiped || isTrimmed(voter) || durable.Contains(item) ? 1 << voter.Id.Value : 0;
+                having |= voter.IsWiped || isTrimmed(voter) || durable.Contains(entry) ? 1 << voter.Id.Value : 0;
             }
 
-            return ListInvariants.IsMajority(having, lists);
+            return VoterSetInvariants.IsMajority(having, lists);
         }
     }
 
@@ -220,8 +223,8 @@ internal sealed class Invariants(World world)
     {
         Offset from = Offset.Max(one.Log.FilesBegin.Start, other.Log.FilesBegin.Start);
         Epoch above = one.Log.FilesBegin.Epoch > other.Log.FilesBegin.Epoch ? one.Log.FilesBegin.Epoch : other.Log.FilesBegin.Epoch;
-        List<Item> a = Above(one.Log);
-        List<Item> b = Above(other.Log);
+        List<LogEntry> a = Above(one.Log);
+        List<LogEntry> b = Above(other.Log);
         int shared = 0;
         for (int i = 0; i < a.Count; i++)
         {
@@ -236,8 +239,9 @@ internal sealed class Invariants(World world)
             "LogMatching",
             $"{one.Name} {one.Log} and {other.Name} {other.Log}");
 
-        List<Item> Above(ModelLog log) => [.. log.Items.Where(i => i.IsRow ? i.Epoch > above : i.Offset >= from)];
+        List<LogEntry> Above(ModelLog log) => [.. log.Entries.Where(i => i.IsMarker ? i.Epoch > above : i.Offset >= from)];
 
-        static bool IsSame(Item x, Item y) => x.IsRow == y.IsRow && x.Epoch == y.Epoch && (x.IsRow || x.Offset == y.Offset);
+        static bool IsSame(LogEntry x, LogEntry y) =>
+            x.IsMarker == y.IsMarker && x.Epoch == y.Epoch && (x.IsMarker || x.Offset == y.Offset);
     }
 }

@@ -3,13 +3,13 @@ using LogBroker.Protocol;
 namespace LogBroker.Raft.Tests;
 
 /// <summary>A log entry: an epoch marker, or a record with a client's value and its epoch.</summary>
-internal readonly record struct Item(Epoch Epoch, Offset Offset, string? Payload, VoterLists? Lists = null)
+internal readonly record struct LogEntry(Epoch Epoch, Offset Offset, string? Payload, VoterLists? Lists = null)
 {
-    public bool IsRow => Payload is null;
+    public bool IsMarker => Payload is null;
 
-    public EpochRow Row => new(Epoch, Offset) { Lists = Lists };
+    public EpochRow Marker => new(Epoch, Offset) { Lists = Lists };
 
-    public static Item Of(EpochRow row) => new(row.Epoch, row.Start, null, row.Lists);
+    public static LogEntry Of(EpochRow marker) => new(marker.Epoch, marker.Start, null, marker.Lists);
 
     public override string ToString() => Payload ?? $"{Epoch}@{Offset}{Rendering.Of(Lists)}";
 }
@@ -20,12 +20,12 @@ internal readonly record struct Item(Epoch Epoch, Offset Offset, string? Payload
 /// </summary>
 internal sealed class ModelLog
 {
-    private readonly List<Item> _items = [];
+    private readonly List<LogEntry> _entries = [];
 #if INJECTED
-    private readonly List<Item> _ghosts = []; // stale bytes left by a truncation
+    private readonly List<LogEntry> _ghosts = []; // stale bytes left by a truncation
 #endif
 
-    public IReadOnlyList<Item> Items => _items;
+    public IReadOnlyList<LogEntry> Entries => _entries;
 
     /// <summary>The epoch marker at the start of the files: a repeated marker, or (0, 0).</summary>
     public EpochRow FilesBegin { get; private set; } = new(Epoch.None, Offset.Zero);
@@ -35,60 +35,60 @@ internal sealed class ModelLog
     /// <summary>The number of flushed entries.</summary>
     public int Durable { get; private set; }
 
-    public LogPosition Position => PositionBehind(_items.Count);
+    public LogPosition Position => PositionAfter(_entries.Count);
 
-    public LogPosition DurablePosition => PositionBehind(Durable);
+    public LogPosition DurablePosition => PositionAfter(Durable);
 
-    public IReadOnlyList<EpochRow> Rows => [FilesBegin, .. _items.Where(i => i.IsRow).Select(i => i.Row)];
+    public IReadOnlyList<EpochRow> Markers => [FilesBegin, .. _entries.Where(i => i.IsMarker).Select(i => i.Marker)];
 
-    public LogPosition PositionBehind(int items)
+    public LogPosition PositionAfter(int entries)
     {
         Epoch epoch = FilesBegin.Epoch;
         Offset end = FilesBegin.Start;
-        foreach (Item item in _items.Take(items))
+        foreach (LogEntry entry in _entries.Take(entries))
         {
-            (epoch, end) = item.IsRow ? (item.Epoch, end) : (epoch, item.Offset + 1);
+            (epoch, end) = entry.IsMarker ? (entry.Epoch, end) : (epoch, entry.Offset + 1);
         }
 
         return new LogPosition(epoch, end);
     }
 
     /// <summary>Appends an entry, which must continue the log (R10).</summary>
-    public void Append(Item item)
+    public void Append(LogEntry entry)
     {
         LogPosition at = Position;
-        Assert.Equal(at.Offset, item.Offset);
-        Assert.True(item.IsRow ? item.Epoch > at.Epoch : item.Epoch == at.Epoch, $"{item} of epoch {item.Epoch} behind {at}");
-        _items.Add(item);
+        Assert.Equal(at.Offset, entry.Offset);
+        Assert.True(entry.IsMarker ? entry.Epoch > at.Epoch : entry.Epoch == at.Epoch, $"{entry} of epoch {entry.Epoch} behind {at}");
+        _entries.Add(entry);
     }
 
     public void Flush(LogPosition upTo)
     {
-        while (Durable < _items.Count && PositionBehind(Durable + 1) <= upTo)
+        while (Durable < _entries.Count && PositionAfter(Durable + 1) <= upTo)
         {
             Durable++;
         }
     }
 
     /// <summary>R15 (e): the entries after a position, in log order.</summary>
-    public IEnumerable<Item> Behind(LogPosition position)
+    public IEnumerable<LogEntry> EntriesAfter(LogPosition position)
     {
         int at = 0;
-        while (at < _items.Count && PositionBehind(at + 1) <= position)
+        while (at < _entries.Count && PositionAfter(at + 1) <= position)
         {
             at++;
         }
 
-        return _items.Skip(at);
+        return _entries.Skip(at);
     }
 
     /// <summary>R17: the number of entries that a truncation keeps.</summary>
     public int KeptBy(LogPosition diverging)
     {
-        Func<Item, bool> goes = i => i.IsRow ? i.Epoch > diverging.Epoch : i.Offset >= diverging.Offset;
-        int kept = _items.TakeWhile(i => !goes(i)).Count();
+        Func<LogEntry, bool> goes = i => i.IsMarker ? i.Epoch > diverging.Epoch : i.Offset >= diverging.Offset;
+        int kept = _entries.TakeWhile(i => !goes(i)).Count();
 #if INJECTED
-        while (InjectedBugs.Has(9) && kept > 0 && _items[kept - 1].IsRow && _items[kept - 1].Offset == diverging.Offset)
+        while (InjectedBugs.Has(9) && kept > 0 && _entries[kept - 1].IsMarker && _entries[kept - 1].Offset == diverging.Offset)
         {
             kept--;
         }
@@ -97,19 +97,19 @@ internal sealed class ModelLog
     }
 
     /// <summary>Truncates the log durably to this number of entries.</summary>
-    public void CutTo(int items)
+    public void TruncateTo(int entries)
     {
 #if INJECTED
-        _ghosts.AddRange(_items.Skip(items));
+        _ghosts.AddRange(_entries.Skip(entries));
 #endif
-        _items.RemoveRange(items, _items.Count - items);
-        Durable = Math.Min(Durable, items);
+        _entries.RemoveRange(entries, _entries.Count - entries);
+        Durable = Math.Min(Durable, entries);
     }
 
     /// <summary>Resets the log to a leader's log start (R26).</summary>
     public void Reset(LogPosition start, VoterLists? lists = null)
     {
-        _items.Clear();
+        _entries.Clear();
         Durable = 0;
         Start = start;
         FilesBegin = new EpochRow(start.Epoch, start.Offset) { Lists = lists };
@@ -124,17 +124,17 @@ internal sealed class ModelLog
             return;
         }
 
-        EpochRow restated = Rows.Last(r => r.Epoch <= start.Epoch) with { Start = start.Offset };
-        int gone = _items.TakeWhile(i => i.Offset < start.Offset).Count();
+        EpochRow restated = Markers.Last(r => r.Epoch <= start.Epoch) with { Start = start.Offset };
+        int gone = _entries.TakeWhile(i => i.Offset < start.Offset).Count();
 #if INJECTED
         restated = InjectedBugs.Has(42) ? restated with { Lists = null } : restated;
         if (InjectedBugs.Has(19))
         {
-            gone = _items.TakeWhile(i => i.Offset < start.Offset || i.IsRow).Count();
-            restated = restated with { Epoch = PositionBehind(gone).Epoch };
+            gone = _entries.TakeWhile(i => i.Offset < start.Offset || i.IsMarker).Count();
+            restated = restated with { Epoch = PositionAfter(gone).Epoch };
         }
 #endif
-        _items.RemoveRange(0, gone);
+        _entries.RemoveRange(0, gone);
         Durable -= gone;
         FilesBegin = restated;
     }
@@ -142,12 +142,12 @@ internal sealed class ModelLog
     /// <summary>A power loss: keeps the flushed entries and the first few of the others.</summary>
     public void LoseUnflushed(int kept)
     {
-        int left = Math.Min(Durable + kept, _items.Count);
-        _items.RemoveRange(left, _items.Count - left);
+        int left = Math.Min(Durable + kept, _entries.Count);
+        _entries.RemoveRange(left, _entries.Count - left);
 #if INJECTED
         if (InjectedBugs.Has(11))
         {
-            _items.AddRange(_ghosts.Where(g => !g.IsRow && g.Offset == Position.Offset).Take(1).ToList());
+            _entries.AddRange(_ghosts.Where(g => !g.IsMarker && g.Offset == Position.Offset).Take(1).ToList());
         }
 #endif
     }
@@ -161,7 +161,7 @@ internal sealed class ModelLog
             return;
         }
 #endif
-        Durable = _items.Count;
+        Durable = _entries.Count;
     }
 
     /// <summary>A new, empty disk.</summary>
@@ -172,8 +172,8 @@ internal sealed class ModelLog
 
     public override string ToString()
     {
-        string front = FilesBegin.Start == Offset.Zero ? "" : $"({Item.Of(FilesBegin)}) ";
-        IEnumerable<string> items = _items.Select((item, i) => (i == Durable ? "~ " : "") + item);
-        return $"[{front}{string.Join(' ', items)}]".Replace(" ]", "]", StringComparison.Ordinal);
+        string prefix = FilesBegin.Start == Offset.Zero ? "" : $"({LogEntry.Of(FilesBegin)}) ";
+        IEnumerable<string> entries = _entries.Select((entry, i) => (i == Durable ? "~ " : "") + entry);
+        return $"[{prefix}{string.Join(' ', entries)}]".Replace(" ]", "]", StringComparison.Ordinal);
     }
 }

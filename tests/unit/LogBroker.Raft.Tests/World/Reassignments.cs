@@ -11,34 +11,34 @@ internal sealed class Reassignments(World world)
     private readonly List<Entry> _entries = [];
     private readonly Dictionary<NodeId, int> _read = [];
 
-    private sealed record Entry(bool IsOutcome, IReadOnlyList<NodeId> Nodes, long Change);
+    private sealed record Entry(bool IsCompletion, IReadOnlyList<NodeId> Nodes, long Change);
 
     public int Count => _entries.Count;
 
     /// <summary>The id of the newest reassignment.</summary>
-    public long Newest => _entries.FindLast(e => !e.IsOutcome)?.Change ?? VoterLists.NoChange;
+    public long Newest => _entries.FindLast(e => !e.IsCompletion)?.Change ?? VoterLists.NoChange;
 
     /// <summary>The nodes of the current assignment.</summary>
-    public IReadOnlyList<NodeId> Hosts => OutcomeIn(_entries).Nodes;
+    public IReadOnlyList<NodeId> Hosts => CurrentAssignmentIn(_entries).Nodes;
 
-    public bool AreFulfilled => OutcomeIn(_entries).Change == Newest;
+    public bool AreFulfilled => CurrentAssignmentIn(_entries).Change == Newest;
 
-    public int Outcomes => _entries.Count(e => e.IsOutcome);
+    public int Completions => _entries.Count(e => e.IsCompletion);
 
     public void Reassign(IReadOnlyList<NodeId> nodes) => _entries.Add(new Entry(false, nodes, _entries.Count));
 
     /// <summary>Lets a leader report a completed reassignment, if it has one (R39).</summary>
-    public bool Tell(RaftCore leader)
+    public bool ReportCompletion(RaftCore leader)
     {
         VoterLists lists = leader.VoterConfig;
-        bool isOutcome = leader.IsMarkerCommitted && !lists.IsJoint
+        bool isCompletion = leader.IsMarkerCommitted && !lists.IsJoint
             && OpenIn(_entries).Exists(w => w.Change == lists.Change && VoterSets.AreSame(w.Nodes, lists.Voters));
-        if (isOutcome)
+        if (isCompletion)
         {
             _entries.Add(new Entry(true, lists.Voters, lists.Change));
         }
 
-        return isOutcome;
+        return isCompletion;
     }
 
     /// <summary>A node acts on the first entries. After a restart these may be fewer than before.</summary>
@@ -46,10 +46,10 @@ internal sealed class Reassignments(World world)
     {
         _read[node.Id] = entries;
         List<Entry> known = _entries[..entries];
-        Entry outcome = OutcomeIn(known);
+        Entry current = CurrentAssignmentIn(known);
         Entry? naming = OpenIn(known).FindLast(w => w.Nodes.Contains(node.Id));
-        bool isNamed = naming is not null || outcome.Nodes.Contains(node.Id);
-        bool goes = !isNamed && outcome.Change > node.MadeFor;
+        bool isNamed = naming is not null || current.Nodes.Contains(node.Id);
+        bool goes = !isNamed && current.Change > node.MadeFor;
 #if INJECTED
         goes |= InjectedBugs.Has(45) && OpenIn(known) is [.., var newest] && !newest.Nodes.Contains(node.Id) && node.MadeFor >= 0;
         goes |= InjectedBugs.Has(46) && !isNamed;
@@ -77,14 +77,14 @@ internal sealed class Reassignments(World world)
     {
         RaftCore core = leader.Core;
         VoterLists lists = core.VoterConfig;
-        if (!core.IsMarkerCommitted || Tell(core))
+        if (!core.IsMarkerCommitted || ReportCompletion(core))
         {
             return;
         }
 
         Entry? target = OpenIn(_entries[..ReadBy(leader)]).FindLast(w => w.Change >= lists.Change)
             ?? (lists.IsJoint ? new Entry(false, lists.Next, lists.Change) : null);
-        if (target is not null && NextLists(core, target) is { } next && next != lists)
+        if (target is not null && NextVoterSets(core, target) is { } next && next != lists)
         {
             if (next.Contains(leader.Id))
             {
@@ -99,7 +99,7 @@ internal sealed class Reassignments(World world)
         world.Settle(leader);
     }
 
-    private static VoterLists? NextLists(RaftCore core, Entry target)
+    private static VoterLists? NextVoterSets(RaftCore core, Entry target)
     {
         VoterLists lists = core.VoterConfig;
         if (VoterSets.AreSame(lists.Voters, target.Nodes) || VoterSets.AreSame(lists.Next, target.Nodes))
@@ -113,12 +113,12 @@ internal sealed class Reassignments(World world)
                 : null;
     }
 
-    private Entry OutcomeIn(List<Entry> entries) =>
-        entries.FindLast(e => e.IsOutcome) ?? new Entry(true, world.Voters, VoterLists.NoChange);
+    private Entry CurrentAssignmentIn(List<Entry> entries) =>
+        entries.FindLast(e => e.IsCompletion) ?? new Entry(true, world.Voters, VoterLists.NoChange);
 
     private List<Entry> OpenIn(List<Entry> entries)
     {
-        long done = OutcomeIn(entries).Change;
-        return entries.FindAll(e => !e.IsOutcome && e.Change > done);
+        long done = CurrentAssignmentIn(entries).Change;
+        return entries.FindAll(e => !e.IsCompletion && e.Change > done);
     }
 }

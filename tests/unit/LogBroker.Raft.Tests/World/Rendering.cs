@@ -6,7 +6,7 @@ namespace LogBroker.Raft.Tests;
 internal static class Rendering
 {
     public static string Of(Packet packet) =>
-        $"{Replica.NameOf(packet.From.Node)}>{Replica.NameOf(packet.To)} {Of(packet.Message)}{Items(packet)}";
+        $"{Replica.NameOf(packet.From.Node)}>{Replica.NameOf(packet.To)} {Of(packet.Message)}{Entries(packet)}";
 
     /// <summary>For example <c>{ABC>BCD}</c>. Empty for an epoch marker without voter sets.</summary>
     public static string Of(VoterLists? lists) => lists is null
@@ -50,5 +50,5 @@ internal static class Rendering
 
     private static string Led(NodeId leader) => leader == NodeId.None ? "" : $" under {Replica.NameOf(leader)}";
 
-    private static string Items(Packet packet) => packet.Items.Count == 0 ? "" : $": {string.Join(' ', packet.Items)}";
+    private static string Entries(Packet packet) => packet.Entries.Count == 0 ? "" : $": {string.Join(' ', packet.Entries)}";
 }

@@ -10,7 +10,7 @@ internal sealed class Replica(World world, NodeId id)
     private static readonly string[] Names = ["-", "A", "B", "C", "D", "E", "O", "P"];
     private RaftCore? _core;
     private int _disks;
-    private VoterLists? _resetLists;
+    private VoterLists? _resetVoterSets;
 
     public NodeId Id => id;
 
@@ -37,7 +37,7 @@ internal sealed class Replica(World world, NodeId id)
     public Offset HighWatermarkCheckpoint { get; set; }
 
     /// <summary>The epoch markers that the state store caches (S20).</summary>
-    public IReadOnlyList<EpochRow>? CachedRows { get; set; }
+    public IReadOnlyList<EpochRow>? CachedMarkers { get; set; }
 
     public bool IsUp => _core is not null;
 
@@ -47,15 +47,15 @@ internal sealed class Replica(World world, NodeId id)
     public bool HoldsPersists { get; set; }
 
     /// <summary>While true, truncations and resets wait.</summary>
-    public bool HoldsCuts { get; set; }
+    public bool HoldsTruncations { get; set; }
 
     public Queue<HardState> Persisting { get; } = new();
 
-    public LogPosition? PendingCut { get; private set; }
+    public LogPosition? PendingTruncation { get; private set; }
 
     public LogPosition? PendingReset { get; private set; }
 
-    public int Cuts { get; private set; }
+    public int Truncations { get; private set; }
 
     public int Resets { get; private set; }
 
@@ -76,10 +76,10 @@ internal sealed class Replica(World world, NodeId id)
             var epoch = new Epoch(int.Parse(word, System.Globalization.CultureInfo.InvariantCulture));
             if (epoch != Log.Position.Epoch)
             {
-                Log.Append(new Item(epoch, Log.Position.Offset, null));
+                Log.Append(new LogEntry(epoch, Log.Position.Offset, null));
             }
 
-            Log.Append(new Item(epoch, Log.Position.Offset, $"e{epoch}o{Log.Position.Offset}"));
+            Log.Append(new LogEntry(epoch, Log.Position.Offset, $"e{epoch}o{Log.Position.Offset}"));
         }
     }
 
@@ -87,26 +87,26 @@ internal sealed class Replica(World world, NodeId id)
     public void Start()
     {
         Log.Recover();
-        IReadOnlyList<EpochRow> rows = Log.Rows;
+        IReadOnlyList<EpochRow> markers = Log.Markers;
 #if INJECTED
-        rows = InjectedBugs.Has(20) && CachedRows is not null ? CachedRows : rows;
+        markers = InjectedBugs.Has(20) && CachedMarkers is not null ? CachedMarkers : markers;
 #endif
         _core = new RaftCore(
             world.Config(id, Directory, IsReadmitted) with { ReassignmentId = MadeFor },
-            new RecoveredReplica(Stored, rows, Log.Start.Offset, Log.Position.Offset, HighWatermarkCheckpoint));
+            new RecoveredReplica(Stored, markers, Log.Start.Offset, Log.Position.Offset, HighWatermarkCheckpoint));
         _core.CommitBeforeFsync(world.IsMemoryTopic);
         CarryOut();
     }
 
     /// <summary>Ends the process and loses all but the first unflushed entries. A pending truncation may be partly done.</summary>
-    public void Crash(int itemsKept = 0, bool losesState = false, int? cutKeeps = null)
+    public void Crash(int entriesKept = 0, bool losesState = false, int? truncationKeeps = null)
     {
-        if (PendingCut is { } cut && cutKeeps is { } more)
+        if (PendingTruncation is { } truncation && truncationKeeps is { } more)
         {
-            Log.CutTo(Math.Min(Log.KeptBy(cut) + more, Log.Items.Count));
+            Log.TruncateTo(Math.Min(Log.KeptBy(truncation) + more, Log.Entries.Count));
         }
 
-        Log.LoseUnflushed(itemsKept);
+        Log.LoseUnflushed(entriesKept);
         if (losesState)
         {
             LoseState();
@@ -196,7 +196,7 @@ internal sealed class Replica(World world, NodeId id)
             }
         }
 
-        SendAnswers();
+        SendResponses();
     }
 
     private RaftReady TakeReady()
@@ -218,7 +218,7 @@ internal sealed class Replica(World world, NodeId id)
 
     public void Propose(string payload)
     {
-        Log.Append(new Item(Core.Epoch, Core.End, payload));
+        Log.Append(new LogEntry(Core.Epoch, Core.End, payload));
         Core.Appended(Core.End + 1);
     }
 
@@ -229,13 +229,13 @@ internal sealed class Replica(World world, NodeId id)
         Core.Flushed(position);
     }
 
-    public void Cut()
+    public void FinishTruncation()
     {
-        if (PendingCut is { } cut)
+        if (PendingTruncation is { } truncation)
         {
-            PendingCut = null;
-            Cuts++;
-            Log.CutTo(Log.KeptBy(cut));
+            PendingTruncation = null;
+            Truncations++;
+            Log.TruncateTo(Log.KeptBy(truncation));
             world.Note($"{Name} cuts to {Log}");
             Core.Truncated(Log.Position, Log.DurablePosition);
         }
@@ -244,7 +244,7 @@ internal sealed class Replica(World world, NodeId id)
         {
             PendingReset = null;
             Resets++;
-            Log.Reset(start, _resetLists);
+            Log.Reset(start, _resetVoterSets);
             world.Note($"{Name} begins anew at {start}");
             Core.ResetDone(start);
         }
@@ -259,26 +259,26 @@ internal sealed class Replica(World world, NodeId id)
     }
 
     /// <summary>Receives a fetch result with its entries.</summary>
-    public void Take(RaftSender from, FetchResult result, IReadOnlyList<Item> items, bool isRefused)
+    public void Take(RaftSender from, FetchResult result, IReadOnlyList<LogEntry> entries, bool isRefused)
     {
         if (!Core.Receive(from, result))
         {
             return;
         }
 
-        List<Item> taken = [.. isRefused ? [] : items.SkipWhile(i => i.IsRow && i.Epoch == Log.Position.Epoch)];
+        List<LogEntry> taken = [.. isRefused ? [] : entries.SkipWhile(i => i.IsMarker && i.Epoch == Log.Position.Epoch)];
         taken.ForEach(Log.Append);
-        Core.EntriesAppended(result, [.. taken.Where(i => i.IsRow).Select(i => i.Row)], Log.Position.Offset, isRefused);
+        Core.EntriesAppended(result, [.. taken.Where(i => i.IsMarker).Select(i => i.Marker)], Log.Position.Offset, isRefused);
     }
 
     private void CarryOutLog(in RaftReady ready)
     {
-        if (ready.AppendMarker is { } row)
+        if (ready.AppendMarker is { } marker)
         {
-            Assert.True(Stored?.Epoch >= row.Epoch, "R2: the hard state is stored before the row");
-            Log.Append(Item.Of(row));
-            world.Note($"{Name} leads {row.Epoch}: {Log}");
-            Core.MarkerAppended(row);
+            Assert.True(Stored?.Epoch >= marker.Epoch, "R2: the hard state is stored before the row");
+            Log.Append(LogEntry.Of(marker));
+            world.Note($"{Name} leads {marker.Epoch}: {Log}");
+            Core.MarkerAppended(marker);
         }
 
         if (ready.HighWatermark is { } highWatermark)
@@ -286,15 +286,15 @@ internal sealed class Replica(World world, NodeId id)
             world.Note($"{Name} hw {highWatermark}");
         }
 
-        PendingCut = ready.Truncate ?? PendingCut;
-        (PendingReset, _resetLists) = ready.Reset is null ? (PendingReset, _resetLists) : (ready.Reset, ready.ResetVoters);
-        if (!HoldsCuts)
+        PendingTruncation = ready.Truncate ?? PendingTruncation;
+        (PendingReset, _resetVoterSets) = ready.Reset is null ? (PendingReset, _resetVoterSets) : (ready.Reset, ready.ResetVoters);
+        if (!HoldsTruncations)
         {
-            Cut();
+            FinishTruncation();
         }
     }
 
-    private void SendAnswers()
+    private void SendResponses()
     {
         if (!Core.IsLeader)
         {
@@ -305,9 +305,9 @@ internal sealed class Replica(World world, NodeId id)
         {
             if (Core.IsResponseDue(peer))
             {
-                List<Item> items = peer.WantsEntries ? [.. Log.Behind(peer.Position).Take(world.ItemsPerAnswer)] : [];
-                FetchResult result = Core.Respond(peer, items.Count > 0);
-                world.Send(this, peer.Node, result, result.Outcome == FetchOutcome.Items ? items : []);
+                List<LogEntry> entries = peer.WantsEntries ? [.. Log.EntriesAfter(peer.Position).Take(world.EntriesPerResponse)] : [];
+                FetchResult result = Core.Respond(peer, entries.Count > 0);
+                world.Send(this, peer.Node, result, result.Outcome == FetchOutcome.Items ? entries : []);
             }
         }
     }
@@ -316,7 +316,7 @@ internal sealed class Replica(World world, NodeId id)
     {
         Forget();
         MadeFor = VoterLists.NoChange;
-        if (!world.ListsOf(Log.Rows[^1]).IsOnly(id))
+        if (!world.VoterSetsOf(Log.Markers[^1]).IsOnly(id))
         {
             IsWiped = true; // R23; a single voter keeps its vote (R30, R40)
             LoseVote();
@@ -327,7 +327,7 @@ internal sealed class Replica(World world, NodeId id)
     {
         Stored = null;
         HighWatermarkCheckpoint = Offset.Zero;
-        CachedRows = null;
+        CachedMarkers = null;
     }
 
     private void LoseVote()
@@ -340,7 +340,7 @@ internal sealed class Replica(World world, NodeId id)
     {
         _core = null;
         Persisting.Clear();
-        PendingCut = null;
+        PendingTruncation = null;
         PendingReset = null;
     }
 }

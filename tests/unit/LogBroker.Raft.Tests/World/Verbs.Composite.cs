@@ -21,7 +21,7 @@ internal sealed partial class Verbs
             It.Settle(voter);
         }
 
-        for (int i = 0; i < StepsMax && !It.Network.Exists(p => IsAsking(p, replica)) && !replica.Core.IsLeader; i++)
+        for (int i = 0; i < StepsMax && !It.Network.Exists(p => IsCampaigning(p, replica)) && !replica.Core.IsLeader; i++)
         {
             replica.Core.Tick(new RaftTick(false, 1));
             It.Settle(replica);
@@ -33,7 +33,7 @@ internal sealed partial class Verbs
             It.Deliver(It.Network.FindLast(p => Fits(p, [$"{voter.Name}>{replica.Name}", "reply"]))!);
         }
 
-        It.Network.RemoveAll(p => IsAsking(p, replica));
+        It.Network.RemoveAll(p => IsCampaigning(p, replica));
     }
 
     /// <summary>The replica times out and is elected by the named replicas. The others receive no message.</summary>
@@ -54,7 +54,7 @@ internal sealed partial class Verbs
     /// Fetches this many entries from a leader; 0 means one exchange without entries. Messages in flight between the two are lost, except
     /// the replica's last fetch.
     /// </summary>
-    private void FetchFrom(Replica replica, Replica leader, int items)
+    private void FetchFrom(Replica replica, Replica leader, int entries)
     {
         It.Network.RemoveAll(p => Fits(p, [$"{replica.Name}>{leader.Name}"]));
         It.Network.RemoveAll(p => Fits(p, [$"{leader.Name}>{replica.Name}"]));
@@ -67,25 +67,25 @@ internal sealed partial class Verbs
 
         It.Settle(replica);
         int taken = 0;
-        int perAnswer = It.ItemsPerAnswer;
-        It.ItemsPerAnswer = items == 0 ? 0 : perAnswer;
+        int perResponse = It.EntriesPerResponse;
+        It.EntriesPerResponse = entries == 0 ? 0 : perResponse;
         for (int i = 0; i < StepsMax; i++)
         {
             It.Deliver(Find([$"{replica.Name}>{leader.Name}", "fetch"]));
             while (It.Network.Find(p => Fits(p, [$"{leader.Name}>{replica.Name}", "result"])) is { } result)
             {
-                int before = replica.Log.Items.Count;
+                int before = replica.Log.Entries.Count;
                 It.Deliver(result);
-                taken += Math.Max(0, replica.Log.Items.Count - before);
-                if (items > 0 && taken >= items)
+                taken += Math.Max(0, replica.Log.Entries.Count - before);
+                if (entries > 0 && taken >= entries)
                 {
                     return;
                 }
             }
 
-            if (items == 0)
+            if (entries == 0)
             {
-                It.ItemsPerAnswer = perAnswer;
+                It.EntriesPerResponse = perResponse;
                 return;
             }
         }
@@ -121,6 +121,6 @@ internal sealed partial class Verbs
         }
     }
 
-    private static bool IsAsking(Packet packet, Replica replica) =>
+    private static bool IsCampaigning(Packet packet, Replica replica) =>
         packet.From.Node == replica.Id && packet.Message is VoteRequest { IsPreVote: true };
 }

@@ -18,10 +18,10 @@ internal sealed partial class Verbs(World? world = null)
         switch (words[0])
         {
             case "voters":
-                World = new World(NodesBehind("voters", words), NodesBehind("observers", words), spare: NodesBehind("spare", words));
+                World = new World(NodesAfter("voters", words), NodesAfter("observers", words), spare: NodesAfter("spare", words));
                 break;
             case "limit":
-                It.ItemsPerAnswer = Number(rest[0]);
+                It.EntriesPerResponse = Number(rest[0]);
                 break;
             case "memory-topic":
                 It.IsMemoryTopic = true;
@@ -53,7 +53,7 @@ internal sealed partial class Verbs(World? world = null)
 
     private static int Number(string word) => int.Parse(word, CultureInfo.InvariantCulture);
 
-    private static NodeId[] NodesBehind(string word, string[] words) =>
+    private static NodeId[] NodesAfter(string word, string[] words) =>
         [.. words.SkipWhile(w => w != word).Skip(1).TakeWhile(w => w.Length == 1).Select(Replica.IdOf)];
 
     private bool DoNetwork(string verb, string[] rest)
@@ -185,20 +185,20 @@ internal sealed partial class Verbs(World? world = null)
                 replica.Core.Resign(rest is ["to", _] ? Replica.IdOf(rest[1]) : NodeId.None);
                 break;
             case "hold":
-                (replica.HoldsPersists, replica.HoldsCuts) = (rest.Contains("persists"), rest.Contains("cuts"));
+                (replica.HoldsPersists, replica.HoldsTruncations) = (rest.Contains("persists"), rest.Contains("cuts"));
                 break;
             case "persist":
                 replica.Persist();
                 break;
             case "cut":
-                replica.Cut();
+                replica.FinishTruncation();
                 break;
             case "trim":
                 replica.Trim(new Offset(Number(rest[0])), rest.Contains("unlink"));
                 break;
             case "checkpoint":
                 replica.HighWatermarkCheckpoint = replica.Core.HighWatermark;
-                replica.CachedRows = replica.Log.Rows;
+                replica.CachedMarkers = replica.Log.Markers;
                 break;
             default:
                 throw new InvalidOperationException("unknown command");
@@ -251,7 +251,7 @@ internal sealed partial class Verbs(World? world = null)
                 "committed" => core.IsMarkerCommitted.ToString(),
                 "in-office" => core.HoldsLeadership.ToString(),
                 "knows-hw" => core.KnowsHighWatermark.ToString(),
-                "ready" => string.Concat(It.Replicas.Where(r => core.IsReady(r.Id, It.Wishes.Newest, int.MaxValue)).Select(r => r.Name)),
+                "ready" => string.Concat(It.Replicas.Where(r => core.IsReady(r.Id, It.Moves.Newest, int.MaxValue)).Select(r => r.Name)),
                 _ => core.Peers.First(p => p.Node == Replica.IdOf(pair[0])).MatchOffset?.ToString() ?? "none",
             };
             Assert.Equal($"{replica.Name} {fact}", $"{replica.Name} {pair[0]}={actual}");

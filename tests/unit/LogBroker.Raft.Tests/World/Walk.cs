@@ -10,7 +10,7 @@ namespace LogBroker.Raft.Tests;
 internal sealed class Walk
 {
     private const int PacketsMax = 24;
-    private const int ItemsMax = 40;
+    private const int EntriesMax = 40;
 
     private readonly Random _random;
     private readonly World _world;
@@ -18,27 +18,27 @@ internal sealed class Walk
     private int _records;
     private bool _hasNodeLiveness;
 
-    /// <summary>With <paramref name="wishedMin"/> above 0, the voters change among five nodes, to sets of at least that size.</summary>
-    public Walk(ulong seed, int voters, int observers, int wishedMin = 0)
+    /// <summary>With <paramref name="targetSizeMin"/> above 0, the voters change among five nodes, to sets of at least that size.</summary>
+    public Walk(ulong seed, int voters, int observers, int targetSizeMin = 0)
     {
         _random = new Random((int)seed);
         _world = new World(
             [.. Enumerable.Range(1, voters).Select(v => new NodeId(v))],
             [.. Enumerable.Range(6, observers).Select(o => new NodeId(o))],
             seed,
-            wishedMin == 0 ? [] : [.. Enumerable.Range(voters + 1, 5 - voters).Select(s => new NodeId(s))])
+            targetSizeMin == 0 ? [] : [.. Enumerable.Range(voters + 1, 5 - voters).Select(s => new NodeId(s))])
         {
             IsNoting = false,
-            ItemsPerAnswer = 1 + (int)(seed % 3),
+            EntriesPerResponse = 1 + (int)(seed % 3),
         };
-        _changes = wishedMin == 0 ? null : new WalkChanges(_world, _random, wishedMin);
+        _changes = targetSizeMin == 0 ? null : new WalkChanges(_world, _random, targetSizeMin);
     }
 
     public World World => _world;
 
     public int Cancels => _changes?.Cancels ?? 0;
 
-    public int Cuts => _world.Replicas.Sum(r => r.Cuts);
+    public int Truncations => _world.Replicas.Sum(r => r.Truncations);
 
     public int Resets => _world.Replicas.Sum(r => r.Resets);
 
@@ -91,7 +91,7 @@ internal sealed class Walk
         _hasNodeLiveness = hasNodeLiveness;
         foreach (Replica replica in _world.Replicas)
         {
-            (replica.HoldsPersists, replica.HoldsCuts) = (false, false);
+            (replica.HoldsPersists, replica.HoldsTruncations) = (false, false);
             if (!replica.Exists)
             {
                 continue;
@@ -103,7 +103,7 @@ internal sealed class Walk
             }
 
             PersistAll(replica);
-            replica.Cut();
+            replica.FinishTruncation();
             replica.Core.Refresh();
             _world.Settle(replica);
         }
@@ -191,7 +191,7 @@ internal sealed class Walk
                 (int old, int next) = (core.VoterConfig.Voters.Count, core.VoterConfig.Next.Count);
                 core.Tick(new RaftTick(_random.Next(3) == 0, _random.Next(1, old + 1), next == 0 ? 0 : _random.Next(next + 1)));
                 break;
-            case < 660 when core.MayServe && any.Log.Items.Count < ItemsMax:
+            case < 660 when core.MayServe && any.Log.Entries.Count < EntriesMax:
                 any.Propose($"r{++_records}");
                 break;
             case < 740:
@@ -199,7 +199,7 @@ internal sealed class Walk
                 break;
             default:
                 PersistAll(any);
-                any.Cut();
+                any.FinishTruncation();
                 break;
         }
 
@@ -216,9 +216,9 @@ internal sealed class Walk
                 any.HoldsPersists = _random.Next(3) == 0;
                 break;
             case 1:
-                any.HoldsCuts = _random.Next(3) == 0;
+                any.HoldsTruncations = _random.Next(3) == 0;
                 break;
-            case 2 when core.LogStart < core.HighWatermark && !any.HoldsCuts:
+            case 2 when core.LogStart < core.HighWatermark && !any.HoldsTruncations:
                 any.Trim(core.LogStart + 1 + _random.Next(2), _random.Next(2) == 0);
                 break;
             case 3:
@@ -245,7 +245,7 @@ internal sealed class Walk
             case 10:
                 core.Refresh();
                 break;
-            case 11 when core.HasVotingRights && any.PendingCut is null && any.PendingReset is null && core.IsVoter:
+            case 11 when core.HasVotingRights && any.PendingTruncation is null && any.PendingReset is null && core.IsVoter:
                 NodeId from = core.Leader == NodeId.None ? _world.Voters.FirstOrDefault(v => v != any.Id) : core.Leader;
                 core.Receive(new RaftSender(from, default), new EndEpoch(core.Epoch, [any.Id]));
                 break;
@@ -260,14 +260,14 @@ internal sealed class Walk
         bool mayWipe = _changes is null
             ? _world.Voters.Count > 2 && _world.Voters.All(v => _world[v].IsReadmitted || v == any.Id)
             : _changes.AllowsWipes && _world.Replicas.All(r => !r.IsWiped || r == any);
-        bool isLone = _changes is null && _world.Voters.Count == 1;
+        bool isSingleVoter = _changes is null && _world.Voters.Count == 1;
         Replica down = Pick(_world.Replicas);
         switch (dice)
         {
             case < 973 when any.IsUp:
                 Crashes++;
-                int? cutKeeps = any.PendingCut is null ? null : _random.Next(3);
-                any.Crash(_random.Next(4), losesState: (mayWipe || isLone) && _random.Next(12) == 0, cutKeeps);
+                int? truncationKeeps = any.PendingTruncation is null ? null : _random.Next(3);
+                any.Crash(_random.Next(4), losesState: (mayWipe || isSingleVoter) && _random.Next(12) == 0, truncationKeeps);
                 break;
             case < 975 when any.IsUp && mayWipe:
                 any.Wipe();
@@ -335,7 +335,7 @@ internal sealed class Walk
     {
         Replica? leader = Up.Find(r => r.Core.IsLeader);
         bool hasChangeEnded = _changes is null
-            || (_world.Wishes.AreFulfilled && VoterSets.AreSame([.. Up.Select(r => r.Id)], _world.Wishes.Hosts)); // ChangeEnds
+            || (_world.Moves.AreFulfilled && VoterSets.AreSame([.. Up.Select(r => r.Id)], _world.Moves.Hosts)); // ChangeEnds
         return leader is not null && hasChangeEnded && _world.Network.Count == 0 && Up.All(r =>
             r.Core.AppendedPosition == leader.Core.AppendedPosition
             && r.Core.HighWatermark == leader.Core.End

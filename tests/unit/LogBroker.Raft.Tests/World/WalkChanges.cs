@@ -18,25 +18,25 @@ internal sealed class WalkChanges(World world, Random random, int nodesMin)
 
     public void Step()
     {
-        Reassignments wishes = world.Wishes;
+        Reassignments moves = world.Moves;
         Replica node = world.Replicas[random.Next(world.Replicas.Count)];
         switch (random.Next(100))
         {
-            case < 8 when wishes.AreFulfilled || random.Next(12) == 0:
-                wishes.Reassign([.. world.Replicas.Select(r => r.Id).OrderBy(_ => random.Next()).Take(random.Next(nodesMin, 5))]);
+            case < 8 when moves.AreFulfilled || random.Next(12) == 0:
+                moves.Reassign([.. world.Replicas.Select(r => r.Id).OrderBy(_ => random.Next()).Take(random.Next(nodesMin, 5))]);
                 break;
-            case 8 when !wishes.AreFulfilled:
+            case 8 when !moves.AreFulfilled:
                 Cancels++;
-                wishes.Reassign(wishes.Hosts);
+                moves.Reassign(moves.Hosts);
                 break;
             case < 12:
-                wishes.Read(node, random.Next(wishes.ReadBy(node) + 1));
+                moves.Read(node, random.Next(moves.ReadBy(node) + 1));
                 break;
             case < 40:
-                wishes.Read(node, random.Next(3) > 0 ? wishes.Count : random.Next(wishes.ReadBy(node), wishes.Count + 1));
+                moves.Read(node, random.Next(3) > 0 ? moves.Count : random.Next(moves.ReadBy(node), moves.Count + 1));
                 break;
             default:
-                Calm();
+                DeliverReliably();
                 break;
         }
     }
@@ -46,7 +46,7 @@ internal sealed class WalkChanges(World world, Random random, int nodesMin)
     {
         foreach (Replica node in world.Replicas)
         {
-            world.Wishes.Read(node, world.Wishes.Count);
+            world.Moves.Read(node, world.Moves.Count);
         }
 
         Lead();
@@ -55,7 +55,7 @@ internal sealed class WalkChanges(World world, Random random, int nodesMin)
     /// <summary>
     /// Delivers messages reliably for a moment. A reassignment needs many consecutive messages, and would rarely get far otherwise.
     /// </summary>
-    private void Calm()
+    private void DeliverReliably()
     {
         Lead();
         for (int i = random.Next(24); i > 0 && world.Network.Count > 0; i--)
@@ -89,7 +89,7 @@ internal sealed class WalkChanges(World world, Random random, int nodesMin)
     {
         foreach (Replica leader in world.Replicas.Where(r => r.IsUp && r.Core.IsLeader))
         {
-            world.Wishes.Lead(leader);
+            world.Moves.Lead(leader);
         }
     }
 }

@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Raft.Tests;
 
 /// <summary>A message in flight, with the entries of a fetch result.</summary>
-internal sealed record Packet(RaftSender From, NodeId To, RaftMessage Message, IReadOnlyList<Item> Items);
+internal sealed record Packet(RaftSender From, NodeId To, RaftMessage Message, IReadOnlyList<LogEntry> Entries);
 
 /// <summary>
 /// A few replicas of one partition and the network between them, driven step by step by a test. Every event is recorded, and the invariants
@@ -13,14 +13,14 @@ internal sealed class World
 {
     private readonly Invariants _invariants;
     private readonly List<string> _notes = [];
-    private readonly VoterLists _forming;
+    private readonly VoterLists _initialVoters;
 
     /// <summary>Creates the initial voters, the initial learners, and spare nodes that have no replica yet.</summary>
     public World(IReadOnlyList<NodeId> voters, IReadOnlyList<NodeId> observers, ulong seed = 1, IReadOnlyList<NodeId>? spare = null)
     {
         Voters = voters;
-        _forming = VoterLists.Of(voters);
-        Wishes = new Reassignments(this);
+        _initialVoters = VoterLists.Of(voters);
+        Moves = new Reassignments(this);
         Seed = seed;
         Replicas = [.. voters.Concat(observers).Concat(spare ?? []).Select(n => new Replica(this, n))];
         _invariants = new Invariants(this);
@@ -40,7 +40,7 @@ internal sealed class World
     /// <summary>The initial voters.</summary>
     public IReadOnlyList<NodeId> Voters { get; }
 
-    public Reassignments Wishes { get; }
+    public Reassignments Moves { get; }
 
     public IReadOnlyList<Replica> Replicas { get; }
 
@@ -51,7 +51,7 @@ internal sealed class World
     /// <summary>Packets set aside, to be delivered late.</summary>
     public Dictionary<string, Packet> Late { get; } = [];
 
-    public int ItemsPerAnswer { get; set; } = 1;
+    public int EntriesPerResponse { get; set; } = 1;
 
     public bool IsMemoryTopic { get; set; }
 
@@ -90,7 +90,7 @@ internal sealed class World
     }
 
     /// <summary>The voter sets that apply under an epoch marker (R31).</summary>
-    public VoterLists ListsOf(EpochRow row) => row.Lists ?? _forming;
+    public VoterLists VoterSetsOf(EpochRow marker) => marker.Lists ?? _initialVoters;
 
     public void Note(string what)
     {
@@ -107,9 +107,9 @@ internal sealed class World
         return notes;
     }
 
-    public void Send(Replica from, NodeId to, RaftMessage message, IReadOnlyList<Item> items)
+    public void Send(Replica from, NodeId to, RaftMessage message, IReadOnlyList<LogEntry> entries)
     {
-        var packet = new Packet(new RaftSender(from.Id, from.Directory), to, message, items);
+        var packet = new Packet(new RaftSender(from.Id, from.Directory), to, message, entries);
         Network.Add(packet);
         if (IsNoting && IsNotingMessages)
         {
@@ -129,7 +129,7 @@ internal sealed class World
 
         if (packet.Message is FetchResult result)
         {
-            to.Take(packet.From, result, packet.Items, isRefused);
+            to.Take(packet.From, result, packet.Entries, isRefused);
         }
         else
         {

@@ -5,7 +5,7 @@ namespace LogBroker.Cluster.Tests;
 /// <summary>
 /// A broker scenario that can crash at any disk operation. It records the acknowledged changes and checks them after recovery.
 /// </summary>
-internal abstract class CrashableLife
+internal abstract class CrashScenario
 {
     public long Operations => Node.Machine.Operations;
 
@@ -15,9 +15,9 @@ internal abstract class CrashableLife
     /// Runs the scenario to count its disk operations, then again with a crash at one of them each time. Every run must recover all
     /// acknowledged changes. At effort 2, the four loss modes divide the operations among them.
     /// </summary>
-    public static async Task CrashEverywhere(Func<CrashableLife> begin, LossMode mode, long operationsMin, long operationsMax)
+    public static async Task CrashEverywhere(Func<CrashScenario> begin, LossMode mode, long operationsMin, long operationsMax)
     {
-        CrashableLife whole = begin();
+        CrashScenario whole = begin();
         var points = new SimCrashPoints();
         whole.Node.Machine.Recorder = points;
         Assert.True(await whole.Run(crashAt: null));
@@ -25,12 +25,12 @@ internal abstract class CrashableLife
         Assert.InRange(operations, operationsMin, operationsMax);
         foreach (long at in points.Sample(TestEffort.Stride(4), mode))
         {
-            CrashableLife life = begin();
-            bool ended = await life.Run(at);
+            CrashScenario scenario = begin();
+            bool ended = await scenario.Run(at);
             Assert.False(ended, $"operation {at} of {operations} was not reached");
             try
             {
-                await life.RecoverAndCheck(mode, seed: (int)at);
+                await scenario.RecoverAndCheck(mode, seed: (int)at);
             }
             catch (Exception e)
             {

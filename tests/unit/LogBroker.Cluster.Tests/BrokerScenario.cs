@@ -7,7 +7,7 @@ namespace LogBroker.Cluster.Tests;
 /// A scenario for one broker: topic creation and deletion, batches, segment rolls, record deletion, retention and a clean restart. It
 /// records each started or acknowledged operation, and <see cref="RecoverAndCheck"/> compares the state after a crash with them.
 /// </summary>
-internal sealed class BrokerLife : CrashableLife
+internal sealed class BrokerScenario : CrashScenario
 {
     private const string Kept = "kept";
     private const string Memory = "memory";
@@ -43,7 +43,7 @@ internal sealed class BrokerLife : CrashableLife
         }
 
         await CheckProducer();
-        await CheckGoesOn();
+        await CheckAcceptsNewWork();
         Assert.Null(Node.Fatal.Cause);
         await Node.Broker.StopAsync(CancellationToken.None);
     }
@@ -145,7 +145,7 @@ internal sealed class BrokerLife : CrashableLife
         _sent.Add(sent);
         Outcome outcome = Node.Send(sent.Topic, sent.Partition, batch);
         Node.Pump();
-        ProduceOutcome response = outcome.Answer;
+        ProduceOutcome response = outcome.Response;
         Assert.Null(response.Error);
         sent.Offset = response.BaseOffset.Value;
         Assert.Equal(sent.Topic == Memory ? ReachedDurability.QuorumMemory : ReachedDurability.QuorumFsync, response.Durability);
@@ -238,7 +238,7 @@ internal sealed class BrokerLife : CrashableLife
     }
 
     /// <summary>Checks that the broker accepts new work and hands out unused producer ids.</summary>
-    private async Task CheckGoesOn()
+    private async Task CheckAcceptsNewWork()
     {
         Result<ProducerIdentity> producer = await Node.Broker.InitProducer(null, CancellationToken.None);
         Assert.True(producer.IsOk && _producerIds.Add(producer.Value.Id.Value));

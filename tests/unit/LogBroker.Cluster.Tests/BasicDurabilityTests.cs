@@ -4,7 +4,7 @@ using LogBroker.TestKit;
 namespace LogBroker.Cluster.Tests;
 
 /// <summary>The shortest path through the broker: produce a record, lose power, and fetch it.</summary>
-public sealed class ThinThreadTests
+public sealed class BasicDurabilityTests
 {
     [Fact]
     public async Task AnAcknowledgedRecordSurvivesAPowerLoss()

@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Raft.Tests;
 
 /// <summary>The invariants of docs/internals/replication.md about voter sets. A set of nodes is a mask with a bit for each id.</summary>
-internal sealed class ListInvariants(World world)
+internal sealed class VoterSetInvariants(World world)
 {
     private readonly HashSet<(VoterLists Before, VoterLists Next)> _met = [];
     private int _checkedState;
@@ -26,8 +26,8 @@ internal sealed class ListInvariants(World world)
         _checkedState = state.ToHashCode();
         foreach (Replica replica in world.Replicas)
         {
-            CheckRows(replica, committed);
-            if (replica.IsUp && replica.Core.IsLeader && !world.ListsOf(replica.Log.Rows[^1]).Contains(replica.Id))
+            CheckMarkers(replica, committed);
+            if (replica.IsUp && replica.Core.IsLeader && !world.VoterSetsOf(replica.Log.Markers[^1]).Contains(replica.Id))
             {
                 throw new InvariantBrokenException("LeaderIsVoter", $"{replica.Name}: {replica.Log}");
             }
@@ -46,13 +46,13 @@ internal sealed class ListInvariants(World world)
 
     private static IEnumerable<int> SubsetsOf(int nodes) => Enumerable.Range(0, nodes + 1).Where(s => (s & ~nodes) == 0);
 
-    private void CheckRows(Replica replica, EpochRow committed)
+    private void CheckMarkers(Replica replica, EpochRow committed)
     {
-        IReadOnlyList<EpochRow> rows = replica.Log.Rows;
+        IReadOnlyList<EpochRow> markers = replica.Log.Markers;
         int changes = 0;
-        for (int i = 1; i < rows.Count; i++)
+        for (int i = 1; i < markers.Count; i++)
         {
-            (VoterLists before, VoterLists next) = (world.ListsOf(rows[i - 1]), world.ListsOf(rows[i]));
+            (VoterLists before, VoterLists next) = (world.VoterSetsOf(markers[i - 1]), world.VoterSetsOf(markers[i]));
             int all = MaskOf(before.All.Union(next.All));
             if (_met.Add((before, next)) && SubsetsOf(all).Any(s => IsMajority(s, before) && IsMajority(all & ~s, next)))
             {
@@ -60,7 +60,7 @@ internal sealed class ListInvariants(World world)
             }
 
             bool isTakenBack = before.IsJoint && !next.IsJoint && VoterSets.AreSame(before.Voters, next.Voters);
-            changes += rows[i].Epoch > committed.Epoch && before != next && !isTakenBack ? 1 : 0;
+            changes += markers[i].Epoch > committed.Epoch && before != next && !isTakenBack ? 1 : 0;
         }
 
         if (changes > 1)
@@ -74,12 +74,13 @@ internal sealed class ListInvariants(World world)
     /// </summary>
     private void CheckNotStuck(EpochRow committed)
     {
-        var voters = world.Replicas.Where(r => r.IsReadmitted).Select(r => (r.Id, r.Log.Position, r.Log.Rows)).ToList();
-        foreach (int living in SubsetsOf(MaskOf(voters.Select(v => v.Id))).Where(s => IsMajority(s, world.ListsOf(committed))))
+        var voters = world.Replicas.Where(r => r.IsReadmitted).Select(r => (r.Id, r.Log.Position, r.Log.Markers)).ToList();
+        foreach (int living in SubsetsOf(MaskOf(voters.Select(v => v.Id))).Where(s => IsMajority(s, world.VoterSetsOf(committed))))
         {
             var these = voters.FindAll(v => (living & (1 << v.Id.Value)) != 0);
-            bool areEnough = these.SelectMany(v => v.Rows).All(r => r.Epoch <= committed.Epoch || IsMajority(living, world.ListsOf(r)));
-            bool canElect = these.Exists(c => world.ListsOf(c.Rows[^1]) is var lists
+            bool areEnough = these.SelectMany(v => v.Markers)
+                .All(r => r.Epoch <= committed.Epoch || IsMajority(living, world.VoterSetsOf(r)));
+            bool canElect = these.Exists(c => world.VoterSetsOf(c.Markers[^1]) is var lists
                 && lists.Contains(c.Id)
                 && IsMajority(MaskOf(these.Where(v => v.Position <= c.Position).Select(v => v.Id)), lists));
             if (areEnough && !canElect)

@@ -8,7 +8,7 @@ namespace LogBroker.Peers.Tests;
 /// Closing a link while a frame is being written. The write used to be cancelled, so Kestrel reset the stream, and the peer received
 /// INTERNAL instead of the reason.
 /// </summary>
-public sealed class CutLinkTests
+public sealed class LinkCloseTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
@@ -17,7 +17,7 @@ public sealed class CutLinkTests
     {
         var output = new SlowWriter();
         var link = LinkWith(probeTime: Patience * 2);
-        var running = link.RunAsync(new SilentReader(), output);
+        var running = link.RunAsync(new IdleReader(), output);
         link.Post(PeerFrame.Of(PeerSamples.Vote));
         var token = await output.Writing.WaitAsync(Patience, TestContext.Current.CancellationToken);
         link.Close(PeerRefusals.Replaced());
@@ -32,7 +32,7 @@ public sealed class CutLinkTests
     {
         var output = new SlowWriter();
         var link = LinkWith(probeTime: TimeSpan.FromMilliseconds(20));
-        var running = link.RunAsync(new SilentReader(), output);
+        var running = link.RunAsync(new IdleReader(), output);
         link.Post(PeerFrame.Of(PeerSamples.Vote));
         await output.Writing.WaitAsync(Patience, TestContext.Current.CancellationToken);
         link.Close(PeerRefusals.Replaced());
@@ -46,7 +46,7 @@ public sealed class CutLinkTests
             LinkSide.Accepted, PeerInfo.Of(TestNode.Identity(2), null), settings, new RecordingReceiver(), static (_, _) => { });
     }
 
-    private sealed class SilentReader : IAsyncStreamReader<PeerFrame>
+    private sealed class IdleReader : IAsyncStreamReader<PeerFrame>
     {
         public PeerFrame Current => throw new InvalidOperationException("nothing came");
 
