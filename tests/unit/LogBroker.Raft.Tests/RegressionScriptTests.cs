@@ -91,7 +91,7 @@ public sealed class RegressionScriptTests
     public void S27_PauseAndPowerCut() => Script.Passes(nameof(S27_PauseAndPowerCut));
 
     [Fact]
-    public void S28_LoneVoterReusesEpoch() => Script.Passes(nameof(S28_LoneVoterReusesEpoch));
+    public void S28_SingleVoterReusesEpoch() => Script.Passes(nameof(S28_SingleVoterReusesEpoch));
 
     [Fact]
     public void S29_OneByOneAtOnce() => Script.Passes(nameof(S29_OneByOneAtOnce));
@@ -121,7 +121,7 @@ public sealed class RegressionScriptTests
     public void S35_LearnerRefusesVote() => Script.Passes(nameof(S35_LearnerRefusesVote));
 
     [Fact]
-    public void S36_StrangerRefused() => Script.Passes(nameof(S36_StrangerRefused));
+    public void S36_UnknownCandidateRefused() => Script.Passes(nameof(S36_UnknownCandidateRefused));
 
     [Fact]
     public void S37_MarkerToLearnerAtOnce() => Script.Passes(nameof(S37_MarkerToLearnerAtOnce));
@@ -145,7 +145,7 @@ public sealed class RegressionScriptTests
     public void S43_VotersFromMetadata() => Script.Passes(nameof(S43_VotersFromMetadata));
 
     [Fact]
-    public void S44_LoneVoterServesAtOnce() => Script.Passes(nameof(S44_LoneVoterServesAtOnce));
+    public void S44_SingleVoterServesAtOnce() => Script.Passes(nameof(S44_SingleVoterServesAtOnce));
 
     [Fact]
     public void S45_CancelDeletesAtOnce() => Script.Passes(nameof(S45_CancelDeletesAtOnce));
