@@ -39,11 +39,12 @@ if [ "$mode" = compile ]; then
   wait $!
 fi
 
-# Only now, for the compiler reads the output. A program that is running keeps its old files.
+# Only now, because the compiler reads the output. With a rename, a failed copy damages nothing, and a running program keeps its files.
 for assembly in "${assemblies[@]}"; do
   directory=$(directory_of "$assembly")
   if [ -f "$directory/${assembly##*/}" ]; then
-    cp -p --remove-destination "$directory/${assembly##*/}" "$output/"
+    cp -p "$directory/${assembly##*/}" "$output/precompiled.tmp"
+    mv -f "$output/precompiled.tmp" "$output/${assembly##*/}"
     touch "$directory"
   fi
 done
