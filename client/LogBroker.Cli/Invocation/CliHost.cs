@@ -54,15 +54,16 @@ internal sealed class CliHost
     {
         bool stdoutIsTerminal = !Console.IsOutputRedirected;
         bool stderrIsTerminal = !Console.IsErrorRedirected;
-        var stderr = new StreamWriter(Console.OpenStandardError(), new UTF8Encoding(false), 1024) { AutoFlush = true };
-        var stdout = new BufferedStream(StandardStream.OpenOutput(), 64 * 1024);
+        Stream errorStream = WindowsConsole.OpenOutput(Console.OpenStandardError, stderrIsTerminal);
+        var stderr = new StreamWriter(errorStream, new UTF8Encoding(false), 1024) { AutoFlush = true };
+        var stdout = new BufferedStream(WindowsConsole.OpenOutput(StandardStream.OpenOutput, stdoutIsTerminal), 64 * 1024);
         bool hasScreen = stdoutIsTerminal && !Console.IsInputRedirected && System.Environment.GetEnvironmentVariable("TERM") != "dumb";
         return new CliHost
         {
             Stdout = stdout,
             OpenScreen = hasScreen ? () => new FullScreen(stdout) : null,
             Stderr = TextWriter.Synchronized(stderr),
-            Stdin = Console.OpenStandardInput(),
+            Stdin = WindowsConsole.OpenInput(),
             IsStdoutClosed = StandardStream.IsOutputClosed,
             StdoutIsTerminal = stdoutIsTerminal,
             StderrIsTerminal = stderrIsTerminal,
