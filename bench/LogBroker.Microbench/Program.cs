@@ -7,11 +7,8 @@ using BenchmarkDotNet.Running;
 using BenchmarkDotNet.Toolchains.InProcess.Emit;
 using LogBroker.Microbench;
 
-// dotnet run -c Release --project bench/LogBroker.Microbench -- --filter '*Crc*' [--baseline]
+// dotnet run -c Release --project bench/LogBroker.Microbench -- --filter '*Crc*'
 // In process and in short runs by default: enough to see what a change does, in minutes. All options of BenchmarkDotNet work.
-bool writesBaseline = args.Contains("--baseline");
-string[] rest = [.. args.Where(a => a != "--baseline")];
-
 ManualConfig config = ManualConfig.CreateEmpty()
     .AddJob(Job.ShortRun.WithToolchain(InProcessEmitToolchain.Instance))
     .AddDiagnoser(MemoryDiagnoser.Default)
@@ -20,11 +17,5 @@ ManualConfig config = ManualConfig.CreateEmpty()
     .WithArtifactsPath(Path.Combine(Path.GetTempPath(), "logbroker-microbench"))
     .WithOptions(ConfigOptions.JoinSummary);
 
-var load = MachineLoad.Read();
-var summaries = BenchmarkSwitcher.FromAssembly(typeof(MachineLoad).Assembly).Run(rest, config).ToList();
-if (writesBaseline)
-{
-    Console.WriteLine($"Baseline: {BaselineFile.Merge(summaries, load)}");
-}
-
+var summaries = BenchmarkSwitcher.FromAssembly(typeof(SdkBenchmarks).Assembly).Run(args, config).ToList();
 return summaries.Exists(s => s.HasCriticalValidationErrors || s.Reports.Any(r => !r.Success)) ? 1 : 0;

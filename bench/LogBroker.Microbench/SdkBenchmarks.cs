@@ -18,10 +18,6 @@ public class SdkBenchmarks
     private byte[] _value = [];
     private long _brokerBytesBefore;
     private long _records;
-    private string _method = "";
-
-    /// <summary>By the name of a benchmark, as in the baseline: bytes a record cost the broker, batches and connections included.</summary>
-    internal static Dictionary<string, double> BrokerBytesPerRecord { get; } = [];
 
     [Params(100, 1_000)]
     public int ValueBytes { get; set; }
@@ -50,7 +46,6 @@ public class SdkBenchmarks
 
         await _producer!.FlushAsync();
         _records += Records;
-        _method = nameof(Produce);
     }
 
     [Benchmark(OperationsPerInvoke = Records)]
@@ -63,7 +58,6 @@ public class SdkBenchmarks
         }
 
         _records += Records;
-        _method = nameof(Read);
         return bytes;
     }
 
@@ -71,7 +65,6 @@ public class SdkBenchmarks
     public async Task Cleanup()
     {
         double perRecord = (_broker.AllocatedBytes() - _brokerBytesBefore) / (double)_records;
-        BrokerBytesPerRecord[$"{nameof(SdkBenchmarks)}.{_method}({nameof(ValueBytes)}={ValueBytes})"] = Math.Round(perRecord, 1);
         Console.WriteLine($"// The broker allocated {perRecord:F1} bytes per record, batches and connections included");
         await _producer!.DisposeAsync();
         await _client!.DisposeAsync();
