@@ -251,7 +251,7 @@ public sealed class SmallLane : IWorker, IDisposable
         for (int i = 0; i < _group.Count; i++)
         {
             PartitionLog log = _group[i];
-            if (_marks[i] is null && BelongsInBulkLane(log.Flush) && _queue.Bulk.TryAdd(log))
+            if (_marks[i] is null && ShouldPassOn(log.Flush) && _queue.Bulk.TryAdd(log))
             {
                 log.Flush.Exit();
                 continue;
@@ -265,7 +265,7 @@ public sealed class SmallLane : IWorker, IDisposable
         _group.RemoveRange(kept, _group.Count - kept);
     }
 
-    private bool BelongsInBulkLane(LogFlush flush) => flush.NeedsLargeSync || (flush.HasNewFile && _queue.Bulk.LogCount < BulkLogsMax);
+    private bool ShouldPassOn(LogFlush flush) => flush.NeedsLargeSync || (flush.HasNewFile && _queue.Bulk.LogCount < BulkLogsMax);
 
     /// <summary>Logs without a flush mark are synced directly. The checkpoints of most others can wait.</summary>
     private void FindLogsToSync()
