@@ -1,6 +1,8 @@
 # Sourced by scripts that need an S3 server, after they set `root`: installs MinIO, starts it on loopback, and gives the AWS SDK dummy credentials.
 # shellcheck shell=bash
 : "${root:?}"
+# shellcheck source=tests/support/conda.bash
+source "$root/tests/support/conda.bash"
 
 # Exports LOGBROKER_MINIO. Unless that or the PATH has a minio, conda-forge's build goes into artifacts/tools.
 install_minio() {
@@ -8,12 +10,7 @@ install_minio() {
   LOGBROKER_MINIO=${LOGBROKER_MINIO:-$(command -v minio || echo "$prefix/bin/minio")}
   export LOGBROKER_MINIO
   [ ! -x "$LOGBROKER_MINIO" ] || return 0
-  if ! command -v micromamba > /dev/null; then
-    echo "MinIO is missing: install micromamba, or set LOGBROKER_MINIO to a minio program" >&2
-    return 1
-  fi
-  MAMBA_ROOT_PREFIX=$root/artifacts/tools/mamba micromamba create --yes --quiet --prefix "$prefix" \
-    --override-channels --channel conda-forge minio-server >&2
+  fetch_conda minio minio-server || return
   [ -x "$LOGBROKER_MINIO" ]
 }
 
