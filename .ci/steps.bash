@@ -51,6 +51,7 @@ add crash-points full "a crash at every I/O of the log, the journal, compaction 
 add damages full "each kind of file is missing, empty, cut short, changed, older or unreadable, on one node and on all"
 add seeds full "1,000 seeds of the simulator"
 add packages full "builds the packages, and uses them, the containers and the README as a user does"
+add wine full "the Windows programs in Wine: the README's first steps, a roll, retention and a kill"
 add long-tests full "the other heavy tests"
 add console full "the web console in Chromium"
 add aot full "the SDK as a native program"
@@ -80,6 +81,9 @@ step_tools() {
   done
   if is_selected console && ! command -v chromium-headless-shell chromium > /dev/null; then
     missing+=(chromium-headless-shell fonts-dejavu-core fonts-inter)
+  fi
+  if is_selected wine && ! command -v wine > /dev/null; then
+    missing+=(wine wine64)
   fi
   if is_selected three-machines || is_selected steady-load; then
     for need in nft:nftables jq:jq openssl:openssl; do
@@ -166,13 +170,15 @@ build_packages() {
     flock 8
     [ ! -e "$results/packages.built" ] || return 0
     rm -rf "$LOGBROKER_PACKAGES"
-    within 2400 packaging/build.sh --out "$LOGBROKER_PACKAGES" --version "999.0.0-test.$(date +%s)" --quick nuget \
+    within 2400 packaging/build.sh --out "$LOGBROKER_PACKAGES" --version "999.0.0-test.$(date +%s)" --quick nuget win-x64 \
       "deb-$(dpkg --print-architecture)" 8>&- && touch "$results/packages.built"
   } 8> "$results/packages.lock"
 }
 
 # The effort adds the chart's longer scenarios.
 step_packages() { build_packages && LOGBROKER_TEST_EFFORT=3 run_built_tests tests/integration/LogBroker.Packaging.Tests; }
+
+step_wine() { build_packages && run_script tests/integration/wine/run.sh "$LOGBROKER_PACKAGES"; }
 
 step_three_machines() { build_packages && run_script tests/integration/three-machines/run.sh "$LOGBROKER_PACKAGES"; }
 

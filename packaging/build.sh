@@ -13,6 +13,7 @@ WHAT, by default all of these:
   linux-musl-x64   the same for Alpine
   deb-amd64        a Debian package; makes linux-x64 too
   deb-arm64        the same for 64-bit Arm; makes linux-arm64 too
+  win-x64          an archive for development on Windows
 
   --out DIR          where they go; default: artifacts/packages
   --version VERSION  such as 1.2.3 or 1.2.3-rc.1; default: that of Directory.Build.props
@@ -26,7 +27,7 @@ refuse() {
 }
 
 root=$(cd "$(dirname "$0")/.." && pwd)
-all=(nuget linux-x64 linux-arm64 linux-musl-x64 deb-amd64 deb-arm64)
+all=(nuget linux-x64 linux-arm64 linux-musl-x64 deb-amd64 deb-arm64 win-x64)
 out=$root/artifacts/packages
 version=$(sed -n 's|.*<Version>\(.*\)</Version>.*|\1|p' "$root/Directory.Build.props")
 wanted=()
@@ -104,24 +105,42 @@ make_manuals() {
   "${cli[@]}" completion powershell > "$share/powershell/logbroker.ps1"
 }
 
-# make_archive RID; leaves its contents in $stage/RID/logbroker.
-make_archive() {
-  local tree=$stage/$1/logbroker archive=$stage/logbroker-$version-$1.tar.gz project
-  [ -d "$stage/share" ] || make_manuals
-  mkdir -p "$tree/lib"
+# publish_programs RID DIRECTORY [OPTION...]
+publish_programs() {
+  local project
+  mkdir -p "$2"
   # One runtime for both. Of a library that both bring, the server's copy stays.
   for project in broker/LogBroker.Server client/LogBroker.Cli; do
-    run_dotnet publish "$project" -r "$1" --self-contained -o "$stage/published" -p:PublishReadyToRun=true -p:PrecompiledIn="$tree/lib"
-    tar -C "$stage/published" -c . | tar -C "$tree/lib" -x --skip-old-files
+    run_dotnet publish "$project" -r "$1" --self-contained -o "$stage/published" "${@:3}"
+    tar -C "$stage/published" -c . | tar -C "$2" -x --skip-old-files
     rm -r "$stage/published"
   done
+}
+
+# deliver_archive RID
+deliver_archive() {
+  local archive=$stage/logbroker-$version-$1.tar.gz
+  tar -C "$stage/$1" --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" -c logbroker \
+    | gzip -n "-$compression" > "$archive"
+  deliver "$archive"
+}
+
+# make_archive RID; leaves its contents in $stage/RID/logbroker.
+make_archive() {
+  local tree=$stage/$1/logbroker
+  [ -d "$stage/share" ] || make_manuals
+  publish_programs "$1" "$tree/lib" -p:PublishReadyToRun=true -p:PrecompiledIn="$tree/lib"
   ln -s lib/logbrokerd lib/logbroker "$tree"
   cp -r LICENSE packaging/NOTICES.txt packaging/archive/README.txt packaging/{systemd,monitoring} "$stage/share" "$tree"
   find "$tree" -type d -exec chmod 755 {} + -o -type f -exec chmod 644 {} +
   chmod 755 "$tree"/lib/{logbrokerd,logbroker,createdump}
-  tar -C "$stage/$1" --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" -c logbroker \
-    | gzip -n "-$compression" > "$archive"
-  deliver "$archive"
+  deliver_archive "$1"
+}
+
+make_windows_archive() {
+  publish_programs win-x64 "$stage/win-x64/logbroker"
+  cp LICENSE packaging/NOTICES.txt "$stage/win-x64/logbroker"
+  deliver_archive win-x64
 }
 
 # make_deb RID ARCHITECTURE
@@ -138,3 +157,4 @@ if wants deb-amd64; then make_deb linux-x64 amd64; fi
 if wants linux-arm64 || wants deb-arm64; then make_archive linux-arm64; fi
 if wants deb-arm64; then make_deb linux-arm64 arm64; fi
 if wants linux-musl-x64; then make_archive linux-musl-x64; fi
+if wants win-x64; then make_windows_archive; fi
