@@ -8,7 +8,7 @@ public sealed partial class GuideTests
 {
     [HeavyTheory]
     [InlineData("docs/guides/search.md")]
-    [InlineData("docs/guides/decoding.md")]
+    [InlineData("docs/guides/schema-registry.md")]
     public async Task The_commands_print_what_the_guide_shows(string guide)
     {
         Platform.RequireUnix("the guide's commands are for bash");

@@ -70,7 +70,7 @@ public sealed class KafkaConnection : IAsyncDisposable
     }
 
     /// <summary>Sends a request that has no response, such as a Produce with acks 0.</summary>
-    public Task TellAsync(IKafkaMessage request, short version, CancellationToken cancellation = default) =>
+    public Task SendOneWayAsync(IKafkaMessage request, short version, CancellationToken cancellation = default) =>
         SendBytesAsync(FrameOf(HeaderOf(request, version), request), cancellation);
 
     /// <summary>Sends raw bytes: a custom frame or malformed input.</summary>

@@ -136,7 +136,7 @@ internal static class GoldenDirectory
     }
 
     /// <summary>Checks that a new record is appended after the last one, and that the broker shuts down cleanly.</summary>
-    public static async Task CheckGoesOnAsync(ServerProcess server, TestClient client)
+    public static async Task CheckAppendAndStopAsync(ServerProcess server, TestClient client)
     {
         var ack = await client.ProduceAsync("long", 0, "new");
         Assert.Equal(LongCount, ack.Receipt.BaseOffset);

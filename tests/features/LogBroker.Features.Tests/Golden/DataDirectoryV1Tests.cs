@@ -27,7 +27,7 @@ public sealed class DataDirectoryV1Tests
         var config = (await client.CallAsync(TopicMethods.GetTopic, new GetTopicRequest { Name = "plain" })).Config;
         Assert.Equal("memory", config.Single(entry => entry.Key == "durability").Value);
         await GoldenDirectory.CheckProducerAsync(client);
-        await GoldenDirectory.CheckGoesOnAsync(server, client);
+        await GoldenDirectory.CheckAppendAndStopAsync(server, client);
     }
 
     [Fact]
@@ -45,7 +45,7 @@ public sealed class DataDirectoryV1Tests
                 && line.Contains("rebuilt", StringComparison.OrdinalIgnoreCase),
             TestClient.CallTime);
         await GoldenDirectory.CheckProducerAsync(client);
-        await GoldenDirectory.CheckGoesOnAsync(server, client);
+        await GoldenDirectory.CheckAppendAndStopAsync(server, client);
     }
 
     /// <summary>Writes the directory. Run it by name only for a new format version, and never overwrite an existing directory.</summary>

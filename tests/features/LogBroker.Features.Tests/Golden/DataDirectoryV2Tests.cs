@@ -115,7 +115,7 @@ public sealed class DataDirectoryV2Tests
         Assert.Equal(RolledFrom, rolled.LogStartOffset);
         Assert.Equal(GoldenRecords.Expected("long", RolledFrom, GoldenDirectory.LongCount), GoldenRecords.Read(rolled.Batches.Memory));
         await GoldenDirectory.CheckProducerAsync(client);
-        await GoldenDirectory.CheckGoesOnAsync(server, client);
+        await GoldenDirectory.CheckAppendAndStopAsync(server, client);
     }
 
     /// <summary>Returns the voter sets of each epoch marker of a topic, as <c>storage dump</c> shows them.</summary>

@@ -2,9 +2,13 @@ using System.Text.RegularExpressions;
 
 namespace LogBroker.Features.Tests.Mirroring;
 
-/// <summary>Runs the commands of the two guides as they are printed, with the addresses of two brokers.</summary>
+/// <summary>Runs the commands of the guide as they are printed, with the addresses of two brokers.</summary>
 public sealed class MirrorGuideTests : TwoClusters
 {
+    private const string StandbyHeading = "## A standby cluster";
+
+    private static readonly string[] Guide = File.ReadAllLines(Path.Combine(RepositoryRoot.Path, "docs", "guides", "moving-from-kafka.md"));
+
     private readonly List<(Task<CliRun> Running, CancellationTokenSource CtrlC)> _mirrors = [];
 
     [HeavyFact]
@@ -12,7 +16,7 @@ public sealed class MirrorGuideTests : TwoClusters
     {
         await SucceedAsync("consume orders -g billing --from start -n 2 -s east:7070");
         await SucceedAsync("quota set user=shop producer_byte_rate=1MiB -s east:7070");
-        await TypeAsync("moving-from-kafka.md", new() { ["5. Switch"] = () => ProduceAsync("east", "d") });
+        await TypeAsync(Guide.TakeWhile(line => line != StandbyHeading), new() { ["5. Switch"] = () => ProduceAsync("east", "d") });
         await ProduceAsync("west", "e");
         Assert.Equal("2 c\n3 d\n4 e\n", await ConsumeAsync("west", "-g billing -n 3"));
         Assert.Contains("shop", (await SucceedAsync("quota list -s west:7070")).Output);
@@ -22,7 +26,7 @@ public sealed class MirrorGuideTests : TwoClusters
     public async Task A_standby_cluster()
     {
         await SucceedAsync("consume orders -g billing --from start -n 1 -s east:7070");
-        await TypeAsync("standby-cluster.md", new()
+        await TypeAsync(Guide.SkipWhile(line => line != StandbyHeading), new()
         {
             ["The way back"] = async () =>
             {
@@ -47,15 +51,15 @@ public sealed class MirrorGuideTests : TwoClusters
         Assert.Equal("0 a\n1 b\n2 c\n3 d\n1000000004 e\n", await ConsumeAsync("east"));
     }
 
-    private async Task TypeAsync(string guide, Dictionary<string, Func<Task>> beforeSections)
+    private async Task TypeAsync(IEnumerable<string> lines, Dictionary<string, Func<Task>> beforeSections)
     {
         string properties = Path.GetTempFileName();
         try
         {
             await File.WriteAllTextAsync(properties, "security.protocol=PLAINTEXT\n");
-            foreach (string line in File.ReadLines(Path.Combine(RepositoryRoot.Path, "docs", "guides", guide)))
+            foreach (string line in lines)
             {
-                if (line.StartsWith("## ", StringComparison.Ordinal) && beforeSections.Remove(line[3..], out Func<Task>? prepare))
+                if (line.StartsWith('#') && beforeSections.Remove(line.TrimStart('#', ' '), out Func<Task>? prepare))
                 {
                     await prepare();
                 }

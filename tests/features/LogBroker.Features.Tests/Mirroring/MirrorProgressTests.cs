@@ -35,7 +35,7 @@ public sealed class MirrorProgressTests
         Assert.Contains("\nlogbroker_mirror_lag_records{topic=\"orders\"} 70\n", page);
         static IEnumerable<string> Names(string text) =>
             Regex.Matches(text, @"logbroker_mirror_\w+").Select(m => m.Value).Distinct().Order();
-        Assert.Equal(Names(File.ReadAllText(Path.Combine(RepositoryRoot.Path, "docs", "guides", "standby-cluster.md"))), Names(page));
+        Assert.Equal(Names(File.ReadAllText(Path.Combine(RepositoryRoot.Path, "docs", "reference", "mirror-source.md"))), Names(page));
     }
 
     private static RunStatus StatusOf(long end, long sourceEnd) =>

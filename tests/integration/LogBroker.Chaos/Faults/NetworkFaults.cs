@@ -15,7 +15,7 @@ internal static class NetworkFaults
         new("everything is late", 3, Delay),
         new("connections are reset", 3, Reset),
         new("a link is narrow", 2, (scenario, random) => Narrow(scenario, ProcessFaults.Leader(scenario, random))),
-        new("answers are lost", 4, (scenario, random) => LoseAnswers(scenario, ProcessFaults.Leader(scenario, random))),
+        new("answers are lost", 4, (scenario, random) => DropResponses(scenario, ProcessFaults.Leader(scenario, random))),
         new("requests come very late", 3, (scenario, random) => HoldRequests(scenario, ProcessFaults.Leader(scenario, random))),
     ];
 
@@ -60,10 +60,10 @@ internal static class NetworkFaults
     }
 
     /// <summary>Drops a node's responses to clients, then resets the connections, so clients retry committed batches.</summary>
-    public static Fault LoseAnswers(ChaosScenario scenario, int node) => new(
+    public static Fault DropResponses(ChaosScenario scenario, int node) => new(
         26,
         $"answers of {ProcessFaults.Names(node)} to clients are lost",
-        () => scenario.Cluster.Network.LoseAnswersAsync(node),
+        () => scenario.Cluster.Network.DropResponsesAsync(node),
         () => scenario.Cluster.Network.HealAsync(isLate: false))
     {
         HoldMax = TimeSpan.FromSeconds(2),

@@ -73,7 +73,7 @@ internal abstract class NodeNetwork : IAsyncDisposable
     public virtual Task ResetAsync() => throw Impossible("reset connections");
 
     /// <summary>Drops a node's responses to clients. Their requests still arrive.</summary>
-    public virtual Task LoseAnswersAsync(int node) => throw Impossible("lose answers");
+    public virtual Task DropResponsesAsync(int node) => throw Impossible("lose answers");
 
     /// <summary>Holds client requests to a node until the network heals.</summary>
     public virtual Task HoldRequestsAsync(int node) => throw Impossible("hold requests");

@@ -89,7 +89,7 @@ internal sealed class ProxyNetwork : NodeNetwork
         return Task.CompletedTask;
     }
 
-    public override Task LoseAnswersAsync(int node)
+    public override Task DropResponsesAsync(int node)
     {
         _clients[node].Down.Close();
         return Task.CompletedTask;

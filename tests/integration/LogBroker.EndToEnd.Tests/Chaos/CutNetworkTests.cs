@@ -54,7 +54,7 @@ public sealed class CutNetworkTests
         {
             int leader = await scenario.LeaderAsync();
             int epoch = scenario.Leaders.EpochOf(0);
-            await scenario.FireAsync(NetworkFaults.LoseAnswers(scenario, leader), () => Wait.ForAsync(TimeSpan.FromSeconds(1)));
+            await scenario.FireAsync(NetworkFaults.DropResponses(scenario, leader), () => Wait.ForAsync(TimeSpan.FromSeconds(1)));
             await scenario.ProgressAsync(60);
             leader = await scenario.LeaderAsync();
             epoch = scenario.Leaders.EpochOf(0);

@@ -31,7 +31,7 @@ public sealed class LateDuplicateTests
                 int epoch = scenario.Leaders.EpochOf(0);
                 int leader = await scenario.LeaderAsync();
                 scenario.Note("fault 26: the answer to one produce is lost");
-                await scenario.Cluster.Network.LoseAnswersAsync(leader);
+                await scenario.Cluster.Network.DropResponsesAsync(leader);
                 var sending = SendAsync(number);
                 await using var node = new NodeClient(scenario.Cluster.Network.ClientListen(leader));
                 long committed = -1;

@@ -23,7 +23,7 @@ public sealed class DirectoryBeforeGroupsTests
         Assert.Equal("OFFSET_OUT_OF_RANGE", TestClient.Explain(refused.Error).Reason);
         await GoldenDirectory.CheckProducerAsync(client);
         await CheckGroupAsync(server.GrpcAddress, "packed", 2 * GoldenDirectory.PackedCount);
-        await GoldenDirectory.CheckGoesOnAsync(server, client);
+        await GoldenDirectory.CheckAppendAndStopAsync(server, client);
 
         // The directory opens again now that it has groups.
         await using var again = await ServerProcess.StartAsync(directory.File("data"), [GoldenDirectory.NeverForget]);

@@ -71,7 +71,7 @@ public sealed class KafkaOrderTests
             Task.FromResult<IKafkaMessage?>(request.GroupId == "silent" ? null : new HeartbeatResponse { ErrorCode = 25 }));
         await using TestKafkaServer server = await TestKafkaServer.StartAsync(handler);
         await using KafkaConnection client = await server.ConnectAsync();
-        await client.TellAsync(new HeartbeatRequest { GroupId = "silent" }, version: 1);
+        await client.SendOneWayAsync(new HeartbeatRequest { GroupId = "silent" }, version: 1);
         await client.SendAsync(new HeartbeatRequest { GroupId = "loud" }, version: 1);
         Assert.Equal(25, (await client.ReceiveAsync<HeartbeatResponse>()).ErrorCode);
         Assert.Equal(["silent", "loud"], handler.Begun);

@@ -119,9 +119,9 @@ public sealed class ProduceApiTests
     {
         await using KafkaNode node = await KafkaNode.StartAsync();
         await node.CreateAsync("orders");
-        await node.Kafka.TellAsync(Requests.Produce("orders", TestBatches.Of(3), acks: 0), version: 12);
+        await node.Kafka.SendOneWayAsync(Requests.Produce("orders", TestBatches.Of(3), acks: 0), version: 12);
         Assert.Equal(3, await node.ProduceOkAsync("orders", TestBatches.Of(1)));
-        await node.Kafka.TellAsync(Requests.Produce("nowhere", TestBatches.Of(3), acks: 0), version: 12);
+        await node.Kafka.SendOneWayAsync(Requests.Produce("nowhere", TestBatches.Of(3), acks: 0), version: 12);
         Assert.Null(await node.Kafka.ReceiveFrameAsync());
     }
 
