@@ -71,7 +71,11 @@ internal static partial class Publication
             }
         }
 
-        return null;
+        return Circumstances.CellsAtEasyRate(runs, scenario)
+            .Where(cell => cell.Spread?.Median > Circumstances.OverloadedMicroseconds)
+            .Select(cell => $"{cell.Contender.System} was cold or overloaded in {scenario.Name}, with a p50 of {cell.Text}, "
+                + $"above {Figures.EndToEndP50.Text(Circumstances.OverloadedMicroseconds)}; use a faster or quieter machine")
+            .FirstOrDefault();
     }
 
     private static IEnumerable<(string Name, Func<Contender, bool> IsColumn)> ColumnsOf(Scenario scenario)

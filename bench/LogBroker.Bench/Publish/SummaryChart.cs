@@ -19,10 +19,7 @@ internal static class SummaryChart
     {
         double rowHeight = HeadingHeight + (BarStep * rows.Max(row => row.Cells.Count));
         double bottom = Top + ((rows.Count + 1) / 2 * rowHeight);
-        string title = rows.SelectMany(row => row.Cells).All(cell => cell.Contender.HasDefaults)
-            ? "Three nodes at their defaults: LogBroker fsyncs, Kafka does not"
-            : "Three nodes, with and without fsync; the defaults are bold";
-        var canvas = new SvgCanvas(title, subtitle, (int)bottom + 12);
+        var canvas = new SvgCanvas("Three nodes, with and without fsync; the defaults are bold", subtitle, (int)bottom + 12);
         for (int i = 0; i < rows.Count; i++)
         {
             Headline row = rows[i];

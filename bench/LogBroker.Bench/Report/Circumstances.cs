@@ -7,9 +7,9 @@ namespace LogBroker.Bench.Report;
 internal static class Circumstances
 {
     public const string WarmupHeading = "median latency in each window of the warm-up, ms";
+    public const double OverloadedMicroseconds = 50_000;
 
     private const int DisturbedFactor = 5;
-    private const double StrainedMicroseconds = 50_000;
 
     /// <summary>The machine, the commit, the versions and the date.</summary>
     public static string Machine(ResultFile file)
@@ -109,7 +109,7 @@ internal static class Circumstances
                 + $"usual value: {string.Join("; ", disturbed)}.";
         }
 
-        foreach (string line in Strained(new RunSet(file)))
+        foreach (string line in Overloaded(new RunSet(file)))
         {
             yield return line;
         }
@@ -127,11 +127,15 @@ internal static class Circumstances
     }
 
     /// <summary>The fixed rates are meant to be easy for both brokers at their defaults, except beside a backfill.</summary>
-    private static IEnumerable<string> Strained(RunSet runs) =>
+    public static IEnumerable<Cell> CellsAtEasyRate(RunSet runs, Scenario scenario) =>
+        scenario is { IsSameClient: true, Kind: LoadKind.FixedRate, BackfillPartitions: 0 }
+            ? Cell.RowOf(runs, scenario, Figures.EndToEndP50).Where(cell => cell.Contender.HasDefaults)
+            : [];
+
+    private static IEnumerable<string> Overloaded(RunSet runs) =>
         from scenario in runs.File.Scenarios
-        where scenario is { IsSameClient: true, Kind: LoadKind.FixedRate, BackfillPartitions: 0 }
-        from cell in Cell.RowOf(runs, scenario, Figures.EndToEndP50)
-        where cell.Contender.HasDefaults && (cell.RoundsNotHeld > 0 || cell.Spread?.Median > StrainedMicroseconds)
+        from cell in CellsAtEasyRate(runs, scenario)
+        where cell.RoundsNotHeld > 0 || cell.Spread?.Median > OverloadedMicroseconds
         select $"{cell.Contender.SystemTitle} was cold or overloaded, and may do much better on a faster machine: "
             + $"{scenario.Title} ({Setup(scenario)}).";
 

@@ -73,12 +73,12 @@ public sealed class PublicationTests : IDisposable
 
     /// <summary>apache/kafka#17340: without a warm-up, a benchmark does not show Kafka's steady state.</summary>
     [Fact]
-    public void A_Kafka_without_its_warm_up_is_refused_and_a_strained_one_is_named()
+    public void A_cold_or_overloaded_Kafka_is_refused()
     {
         AssertRefused("measured a broker without its warm-up", Changed(r => r.System == "kafka", r => r with { WarmupMedians = null }));
 
-        ResultFile strained = Changed(r => r.System == "kafka", r => r with { Load = Load(100, 272_000, pauseSeconds: 1) });
-        Assert.Contains("- Kafka was cold or overloaded", Publication.Files(strained, _root)[Publication.Page], StringComparison.Ordinal);
+        ResultFile overloaded = Changed(r => r.System == "kafka", r => r with { Load = Load(100, 272_000, pauseSeconds: 1) });
+        AssertRefused("kafka was cold or overloaded", overloaded);
     }
 
     [Fact]
