@@ -55,7 +55,7 @@ internal sealed class Scenario : IAsyncDisposable
     public static async Task<Scenario> OpenAsync(string address, string name, VersionLevel level)
     {
         await using var connection = await KafkaConnection.OpenAsync(address);
-        var versions = await connection.AskAsync<ApiVersionsResponse>(new ApiVersionsRequest(), 0);
+        var versions = await connection.RequestAsync<ApiVersionsResponse>(new ApiVersionsRequest(), 0);
         var offered = versions.ApiKeys.ToDictionary(k => k.ApiKey, k => (k.MinVersion, k.MaxVersion));
         return new Scenario(address, $"-{name}-{level.ToString().ToLowerInvariant()}", level, offered);
     }

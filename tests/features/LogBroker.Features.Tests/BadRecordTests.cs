@@ -10,7 +10,7 @@ public sealed class BadRecordTests
 {
     private const int Records = 3000;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(30);
 
     [Theory]
     [InlineData("time", 1, Compression.None, true)]
@@ -50,7 +50,7 @@ public sealed class BadRecordTests
                 ServerTests.Cancellation);
         }
 
-        await producer.FlushAsync(ServerTests.Cancellation).WaitAsync(Patience, ServerTests.Cancellation);
+        await producer.FlushAsync(ServerTests.Cancellation).WaitAsync(WaitLimit, ServerTests.Cancellation);
         Assert.Equal(Enumerable.Range(0, Records), results.Select(h => h.Number));
         Assert.Equal(bad, results.Where(h => h.Error is not null).Select(h => h.Number));
         Assert.All(results, h => Assert.True(h.Error is null or ErrorCode.InvalidTimestamp or ErrorCode.RecordWithoutKey));
@@ -70,7 +70,7 @@ public sealed class BadRecordTests
         DateTimeOffset late = DateTimeOffset.UtcNow.AddHours(2);
         Task<ProduceReceipt>[] calls = [.. Enumerable.Range(0, 200).Select(i => producer.ProduceAsync(
             "t", i == 77 ? Good(i) with { Timestamp = late } : Good(i), ServerTests.Cancellation).AsTask())];
-        await Task.WhenAll(calls).WaitAsync(Patience, ServerTests.Cancellation).ContinueWith(static _ => { }, TaskScheduler.Default);
+        await Task.WhenAll(calls).WaitAsync(WaitLimit, ServerTests.Cancellation).ContinueWith(static _ => { }, TaskScheduler.Default);
         Assert.Equal(199, calls.Count(c => c.IsCompletedSuccessfully));
         LogBrokerException refused = await Assert.ThrowsAsync<LogBrokerException>(() => calls[77]);
         Assert.Equal((ErrorCode.InvalidTimestamp, "t", 0), (refused.Reason, refused.Topic, refused.Partition));
@@ -118,7 +118,7 @@ public sealed class BadRecordTests
             ProducerRecord record = Good(i) with { Headers = [new RecordHeader("noise", noise)] };
             return producer.ProduceAsync("t", record, ServerTests.Cancellation).AsTask();
         })];
-        await Task.WhenAll(calls).WaitAsync(Patience, ServerTests.Cancellation).ContinueWith(static _ => { }, TaskScheduler.Default);
+        await Task.WhenAll(calls).WaitAsync(WaitLimit, ServerTests.Cancellation).ContinueWith(static _ => { }, TaskScheduler.Default);
         Assert.Equal(ErrorCode.RecordTooLarge, (await Assert.ThrowsAsync<LogBrokerException>(() => calls[99])).Reason);
         Assert.Equal(
             Enumerable.Range(0, 201).Where(i => i != 100).Select(Text), await ReadAsync(client));
@@ -138,7 +138,7 @@ public sealed class BadRecordTests
         Task<ProduceReceipt>[] calls = [.. Enumerable.Range(0, 100).Select(i => producer.ProduceAsync(
             "t", i == 50 ? new ProducerRecord(new byte[3_000_000]) : Good(i), ServerTests.Cancellation).AsTask())];
         Assert.Equal(ErrorCode.RecordTooLarge, (await Assert.ThrowsAsync<LogBrokerException>(() => calls[50])).Reason);
-        await Task.WhenAll(calls.Where((_, i) => i != 50)).WaitAsync(Patience, ServerTests.Cancellation);
+        await Task.WhenAll(calls.Where((_, i) => i != 50)).WaitAsync(WaitLimit, ServerTests.Cancellation);
     }
 
     [Fact]
@@ -179,7 +179,7 @@ public sealed class BadRecordTests
         await UntilRefusedAsync(broker, new ProducerRecord("probe"u8.ToArray()), ErrorCode.RecordWithoutKey);
         Task<ProduceReceipt>[] calls = [.. Enumerable.Range(1, 100).Select(i =>
             producer.ProduceAsync("t", i == 50 ? Good(i) with { Key = null } : Good(i), ServerTests.Cancellation).AsTask())];
-        await Task.WhenAll(calls).WaitAsync(Patience, ServerTests.Cancellation).ContinueWith(static _ => { }, TaskScheduler.Default);
+        await Task.WhenAll(calls).WaitAsync(WaitLimit, ServerTests.Cancellation).ContinueWith(static _ => { }, TaskScheduler.Default);
         Assert.Equal(ErrorCode.RecordWithoutKey, (await Assert.ThrowsAsync<LogBrokerException>(() => calls[49])).Reason);
         Assert.Equal(Enumerable.Range(0, 101).Where(i => i != 50).Select(Text), await ReadAsync(client));
     }

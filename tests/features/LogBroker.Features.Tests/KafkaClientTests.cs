@@ -29,7 +29,7 @@ public sealed class KafkaClientTests
     private static async Task<string> AdvertisedAddressAsync(string server)
     {
         await using KafkaConnection client = await KafkaConnection.OpenAsync(server);
-        MetadataResponse response = await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = [] }, version: 9);
+        MetadataResponse response = await client.RequestAsync<MetadataResponse>(new MetadataRequest { Topics = [] }, version: 9);
         MetadataResponse.MetadataResponseBroker advertised = Assert.Single(response.Brokers);
         return $"{advertised.Host}:{advertised.Port}";
     }

@@ -33,7 +33,7 @@ public sealed class ServerTests
         return isMeasured;
     }
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(30);
 
     [Theory]
     [InlineData(true)]
@@ -136,7 +136,7 @@ public sealed class ServerTests
         Task<ProduceReceipt> during = ProduceAsync(producer, "t", "during");
         await Assert.ThrowsAsync<TimeoutException>(() => during.WaitAsync(TimeSpan.FromMilliseconds(200), Cancellation));
         await broker.Nodes[0].AcceptConnectionsAsync();
-        Assert.Equal(1, (await during.WaitAsync(Patience, Cancellation)).Offset);
+        Assert.Equal(1, (await during.WaitAsync(WaitLimit, Cancellation)).Offset);
     }
 
     [Theory]
@@ -153,7 +153,7 @@ public sealed class ServerTests
         Task<ProduceReceipt> during = ProduceAsync(producer, "t", "during");
         await Assert.ThrowsAsync<TimeoutException>(() => during.WaitAsync(TimeSpan.FromMilliseconds(200), Cancellation));
         broker.Nodes[0].ResumeDisk();
-        Assert.Equal(1, (await during.WaitAsync(Patience, Cancellation)).Offset);
+        Assert.Equal(1, (await during.WaitAsync(WaitLimit, Cancellation)).Offset);
     }
 
     [Theory]
@@ -169,13 +169,13 @@ public sealed class ServerTests
         LogBrokerTestNode node = broker.Nodes[0];
         node.FailNextFsync();
         Task<ProduceReceipt> during = ProduceAsync(producer, "t", "during");
-        await node.Ended.WaitAsync(Patience, Cancellation);
+        await node.Ended.WaitAsync(WaitLimit, Cancellation);
         Assert.Contains("fail this sync", node.Failure, StringComparison.Ordinal);
         Assert.False(node.IsRunning);
         Assert.False(during.IsCompleted);
         await node.StartAsync(Cancellation);
         Assert.Null(node.Failure);
-        Assert.Equal(1, (await during.WaitAsync(Patience, Cancellation)).Offset);
+        Assert.Equal(1, (await during.WaitAsync(WaitLimit, Cancellation)).Offset);
         Assert.Equal(["before", "during"], await ReadAsync(client, "t"));
     }
 
@@ -192,11 +192,11 @@ public sealed class ServerTests
         node.PauseDisk();
         node.FailNextFsync();
         Task stop = Task.Run(node.StopAsync, Cancellation);
-        Assert.True(SpinWait.SpinUntil(() => !node.IsRunning, Patience));
+        Assert.True(SpinWait.SpinUntil(() => !node.IsRunning, WaitLimit));
         Task start = node.StartAsync(Cancellation);
         node.ResumeDisk();
-        Assert.NotNull(await Record.ExceptionAsync(() => stop.WaitAsync(Patience, Cancellation)));
-        await start.WaitAsync(Patience, Cancellation);
+        Assert.NotNull(await Record.ExceptionAsync(() => stop.WaitAsync(WaitLimit, Cancellation)));
+        await start.WaitAsync(WaitLimit, Cancellation);
         Task ended = node.Ended;
         await node.StartAsync(Cancellation); // runs after any pending shutdown of the node
         Assert.False(ended.IsCompleted);
@@ -224,7 +224,7 @@ public sealed class ServerTests
 
         Task<ProduceReceipt> during = ProduceAsync(patient, "t", "during");
         broker.Nodes[0].IsDiskFull = false;
-        Assert.Equal(2, (await during.WaitAsync(Patience, Cancellation)).Offset);
+        Assert.Equal(2, (await during.WaitAsync(WaitLimit, Cancellation)).Offset);
         Assert.Equal(["first", "before", "during"], await ReadAsync(client, "t"));
         Assert.Null(broker.Nodes[0].Failure);
     }
@@ -295,7 +295,7 @@ public sealed class ServerTests
     private static async Task<int> LeaderOfAsync(LogBrokerClient client, string topic)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
-        patience.CancelAfter(Patience);
+        patience.CancelAfter(WaitLimit);
         using var ticks = new PeriodicTimer(TimeSpan.FromMilliseconds(2));
         while (true)
         {

@@ -16,7 +16,7 @@ internal sealed partial class GroupConsumer
         int ms = (int)clients.Random.Between(1, _isCalm ? 20 : 1 + (Swarm.ProduceMsMax / 2));
         Scheduler.After(SimScheduler.Ms(ms), () => Act(Read));
         OwnedPartition[] ready = [.. _held.Values.Where(h => h.Next != Offset.None && !h.IsLeaving)];
-        if (_isAway || ready.Length == 0)
+        if (_isDown || ready.Length == 0)
         {
             return;
         }
@@ -43,7 +43,7 @@ internal sealed partial class GroupConsumer
         PartitionReader.Fetch(clients, _link, from, owned.Partition, at, 0, true, (end, item) => Act(() =>
         {
             owned.IsReading = false;
-            if (births != _births || _isAway)
+            if (births != _births || _isDown)
             {
                 return; // the response has no reader any more
             }
@@ -151,7 +151,7 @@ internal sealed partial class GroupConsumer
 
             Act(() =>
             {
-                if (births == _births && !_isAway)
+                if (births == _births && !_isDown)
                 {
                     _isCommitting = false;
                     done();
@@ -188,7 +188,7 @@ internal sealed partial class GroupConsumer
         }
 
         Trouble();
-        if (_isFrozen || _isAway)
+        if (_isFrozen || _isDown)
         {
             return;
         }
@@ -217,7 +217,7 @@ internal sealed partial class GroupConsumer
 
     private void Away(bool isSilent)
     {
-        _isAway = true;
+        _isDown = true;
         CloseStream(isSilent);
         LoseAll();
         (_isApplying, _isCommitting) = (false, false);

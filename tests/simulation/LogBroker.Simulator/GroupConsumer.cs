@@ -25,7 +25,7 @@ internal sealed partial class GroupConsumer(
     private long _lastResponseTicks;
     private long _openedTicks;
     private bool _isFrozen;
-    private bool _isAway;
+    private bool _isDown;
     private bool _isCalm;
     private IMemberLink? _stream;
     private ClassicMemberState? _seat;
@@ -41,7 +41,7 @@ internal sealed partial class GroupConsumer(
     public string Condition => $"group {group.Name}: {_member} in epoch {_epoch} holds {string.Join(' ', _held.Keys)}";
 
     /// <summary>True when it has joined and has fully applied its last assignment.</summary>
-    public bool IsSettled => !_isAway && !_isFrozen && _epoch > 0 && _target is null && !_isApplying && _stream is { IsOver: false };
+    public bool IsSettled => !_isDown && !_isFrozen && _epoch > 0 && _target is null && !_isApplying && _stream is { IsOver: false };
 
     private SimScheduler Scheduler => clients.Cluster.Scheduler;
 
@@ -79,7 +79,7 @@ internal sealed partial class GroupConsumer(
 
     void IStreamReader.Ended(IMemberLink stream, BrokerError? error) => Act(() =>
     {
-        if (stream != _stream || _isAway)
+        if (stream != _stream || _isDown)
         {
             return;
         }
@@ -100,7 +100,7 @@ internal sealed partial class GroupConsumer(
 
     void IStreamReader.Broken(IMemberLink stream) => Act(() =>
     {
-        if (stream == _stream && !_isAway)
+        if (stream == _stream && !_isDown)
         {
             CloseStream();
             Later(1, 100, () => Seek(null));
@@ -111,7 +111,7 @@ internal sealed partial class GroupConsumer(
     private void Join()
     {
         _member = $"m{number}-{++_births}";
-        (_attempt, _epoch, _isAway) = (0, 0, false);
+        (_attempt, _epoch, _isDown) = (0, 0, false);
         _seat = isClassic ? new ClassicMemberState(isEager: _births % 2 == 0) : null;
         _lastResponseTicks = Scheduler.NowTicks;
         Seek(null);
@@ -135,7 +135,7 @@ internal sealed partial class GroupConsumer(
         int births = _births;
         Scheduler.After(SimScheduler.Ms(clients.Random.Between(msMin, msMax)), () => Act(() =>
         {
-            if (births == _births && !_isAway)
+            if (births == _births && !_isDown)
             {
                 action();
             }
@@ -159,7 +159,7 @@ internal sealed partial class GroupConsumer(
         int births = _births;
         clients.Request(_link, clients.Any(), b => b.Groups.FindCoordinator(group.Name, CancellationToken.None), (end, place) => Act(() =>
         {
-            if (births != _births || _isAway || _stream is not null)
+            if (births != _births || _isDown || _stream is not null)
             {
                 return;
             }
@@ -208,7 +208,7 @@ internal sealed partial class GroupConsumer(
     /// <summary>Sends a heartbeat with the owned partitions, and checks that the coordinator still responds.</summary>
     private void Beat(int births) => Scheduler.After(SimScheduler.Ms(_beatMs), () => Act(() =>
     {
-        if (births != _births || _isAway)
+        if (births != _births || _isDown)
         {
             return;
         }

@@ -10,7 +10,7 @@ namespace LogBroker.Simulator;
 /// </summary>
 internal sealed class RetryingClient(Clients clients)
 {
-    private const int PatienceMs = 60_000;
+    private const int WaitLimitMs = 60_000;
     private const int FetchBytesMax = 256 * 1024;
 
     private static readonly BrokerError NoResponse = new(ErrorCode.OutcomeUnknown, "no response");
@@ -80,7 +80,7 @@ internal sealed class RetryingClient(Clients clients)
                 progressTicks = NowTicks;
                 clients.OnProgress();
             }
-            else if (NowTicks - progressTicks > SimScheduler.Ms(PatienceMs))
+            else if (NowTicks - progressTicks > SimScheduler.Ms(WaitLimitMs))
             {
                 throw item.Error is null
                     ? new SimViolation("EndsByTimeout", $"{partition}: readers wait at {next}, and the log ends at {item.HighWatermark}")
@@ -173,7 +173,7 @@ internal sealed class RetryingClient(Clients clients)
             {
                 sinceTicks = NowTicks;
             }
-            else if (NowTicks - sinceTicks > SimScheduler.Ms(PatienceMs))
+            else if (NowTicks - sinceTicks > SimScheduler.Ms(WaitLimitMs))
             {
                 throw new SimViolation("RequestsSucceed", $"{what} has failed for a minute without faults: {result.Error}");
             }

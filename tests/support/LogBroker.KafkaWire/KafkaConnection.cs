@@ -10,7 +10,7 @@ namespace LogBroker.KafkaWire;
 /// A raw Kafka protocol connection. Sends requests unchanged in the given version, without fixes or retries. One caller at a time.
 /// <code>
 ///   await using KafkaConnection kafka = await KafkaConnection.OpenAsync("127.0.0.1:9092");
-///   MetadataResponse response = await kafka.AskAsync&lt;MetadataResponse&gt;(new MetadataRequest(), version: 12);
+///   MetadataResponse response = await kafka.RequestAsync&lt;MetadataResponse&gt;(new MetadataRequest(), version: 12);
 /// </code>
 /// </summary>
 public sealed class KafkaConnection : IAsyncDisposable
@@ -51,7 +51,7 @@ public sealed class KafkaConnection : IAsyncDisposable
     }
 
     /// <summary>Sends a request and reads its response. The responses to earlier requests must have been read.</summary>
-    public async Task<TResponse> AskAsync<TResponse>(IKafkaMessage request, short version, CancellationToken cancellation = default)
+    public async Task<TResponse> RequestAsync<TResponse>(IKafkaMessage request, short version, CancellationToken cancellation = default)
         where TResponse : IKafkaMessage<TResponse>
     {
         await SendAsync(request, version, cancellation);

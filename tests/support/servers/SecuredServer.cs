@@ -116,12 +116,12 @@ public sealed class SecuredServer : IAsyncLifetime
     /// <summary>Handshake and first message of SASL.</summary>
     public static async Task<SaslAuthenticateResponse> SaslAsync(KafkaConnection kafka, string mechanism, string message)
     {
-        Assert.Equal(0, (await kafka.AskAsync<SaslHandshakeResponse>(new SaslHandshakeRequest { Mechanism = mechanism }, 1)).ErrorCode);
+        Assert.Equal(0, (await kafka.RequestAsync<SaslHandshakeResponse>(new SaslHandshakeRequest { Mechanism = mechanism }, 1)).ErrorCode);
         return await SaslAsync(kafka, message);
     }
 
     public static Task<SaslAuthenticateResponse> SaslAsync(KafkaConnection kafka, string message) =>
-        kafka.AskAsync<SaslAuthenticateResponse>(new SaslAuthenticateRequest { AuthBytes = Encoding.UTF8.GetBytes(message) }, 2);
+        kafka.RequestAsync<SaslAuthenticateResponse>(new SaslAuthenticateRequest { AuthBytes = Encoding.UTF8.GetBytes(message) }, 2);
 
     /// <summary>Waits for a line of the broker's log that has all of these.</summary>
     public Task LoggedAsync(params string[] parts) => Server.WaitForErrorAsync(line => parts.All(line.Contains), TestClient.CallTime);

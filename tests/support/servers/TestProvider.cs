@@ -27,7 +27,7 @@ public sealed class TestProvider : IAsyncDisposable
 
     public string Issuer => _host.Urls.Single();
 
-    public bool IsAway { get; set; }
+    public bool IsDown { get; set; }
 
     /// <summary>Replaces the body of every response.</summary>
     public string? BadResponse { get; set; }
@@ -74,7 +74,7 @@ public sealed class TestProvider : IAsyncDisposable
 
     private Task RespondAsync(HttpContext context)
     {
-        context.Response.StatusCode = IsAway ? 503 : 200;
+        context.Response.StatusCode = IsDown ? 503 : 200;
         return context.Response.WriteAsync(
             BadResponse ?? (context.Request.Path == "/keys" ? KeySet() : $$"""{"issuer":"{{Issuer}}","jwks_uri":"{{Issuer}}/keys"}"""));
     }

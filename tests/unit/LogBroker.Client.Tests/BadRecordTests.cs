@@ -8,7 +8,7 @@ namespace LogBroker.Client.Tests;
 /// </summary>
 public sealed class BadRecordTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(30);
 
     private static readonly DateTimeOffset Late = DateTimeOffset.UtcNow.AddHours(2);
 
@@ -48,7 +48,7 @@ public sealed class BadRecordTests
         broker.Partition("t").MessageBytesMax = 2000;
         Task<ProduceReceipt>[] calls = [.. Enumerable.Range(1, 500).Select(i =>
             producer.ProduceAsync("t", ProducerFaultTests.Record(i, 0)).AsTask())];
-        await Task.WhenAll(calls).WaitAsync(Patience);
+        await Task.WhenAll(calls).WaitAsync(WaitLimit);
         Assert.Equal(Enumerable.Range(0, 501).Select(ProducerFaultTests.Text), broker.Partition("t").Values());
         Assert.Equal(Enumerable.Range(1, 500).Select(i => (long)i), calls.Select(c => c.Result.Offset));
     }
@@ -67,7 +67,7 @@ public sealed class BadRecordTests
             await producer.EnqueueAsync("t", record, (state, in _, error) => reported.Add(((int)state!, error?.Reason)), i);
         }
 
-        await producer.FlushAsync().WaitAsync(Patience);
+        await producer.FlushAsync().WaitAsync(WaitLimit);
         Assert.Equal(Enumerable.Range(0, records).Select(i => (i, bad.Contains(i) ? fault : default(ErrorCode?))), reported);
         Assert.Equal(Enumerable.Range(0, records).Except(bad).Select(ProducerFaultTests.Text), broker.Partition("t").Values());
         Assert.Equal(0, producer.BufferedBytes);

@@ -5,7 +5,7 @@ namespace LogBroker.Client.Tests;
 /// <summary>Clients of a cluster whose nodes and voters change. Their clock is frozen, so a backoff would never end.</summary>
 public sealed class ChangingClusterTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(60);
 
     [Fact]
     public async Task ANewEpochOfTheSameLeaderCausesNoBackoff()
@@ -15,7 +15,7 @@ public sealed class ChangingClusterTests
         await using Producer producer = client.CreateProducer();
         for (int i = 0; i < 3; i++)
         {
-            Assert.Equal(i, (await producer.ProduceAsync("t", ProducerFaultTests.Record(i, 0)).AsTask().WaitAsync(Patience)).Offset);
+            Assert.Equal(i, (await producer.ProduceAsync("t", ProducerFaultTests.Record(i, 0)).AsTask().WaitAsync(WaitLimit)).Offset);
             cluster.Elect(0, 1);
         }
     }
@@ -26,10 +26,10 @@ public sealed class ChangingClusterTests
         await using FakeCluster cluster = await FakeCluster.StartAsync();
         await using LogBrokerClient client = ClientOfFirstNode(cluster, new FakeTimeProvider());
         await using Producer producer = client.CreateProducer();
-        await producer.ProduceAsync("t", ProducerFaultTests.Record(0, 0)).AsTask().WaitAsync(Patience);
+        await producer.ProduceAsync("t", ProducerFaultTests.Record(0, 0)).AsTask().WaitAsync(WaitLimit);
         Assert.Null(client.Calls.Servers.AddressOf(3));
         cluster.Elect(0, 3);
-        Assert.Equal(1, (await producer.ProduceAsync("t", ProducerFaultTests.Record(1, 0)).AsTask().WaitAsync(Patience)).Offset);
+        Assert.Equal(1, (await producer.ProduceAsync("t", ProducerFaultTests.Record(1, 0)).AsTask().WaitAsync(WaitLimit)).Offset);
     }
 
     [Fact]
@@ -39,14 +39,14 @@ public sealed class ChangingClusterTests
         IReadOnlyDictionary<int, string> all = cluster.Node(1).Peers;
         await using LogBrokerClient client = ClientOfFirstNode(cluster, new FakeTimeProvider());
         await using Producer producer = client.CreateProducer();
-        await producer.ProduceAsync("t", ProducerFaultTests.Record(0, 0)).AsTask().WaitAsync(Patience);
+        await producer.ProduceAsync("t", ProducerFaultTests.Record(0, 0)).AsTask().WaitAsync(WaitLimit);
         Assert.Null(client.Calls.Servers.AddressOf(3));
         (cluster.Node(1).Peers, cluster.Node(1).NextLeader) = (all, 3);
-        await producer.ProduceAsync("t", ProducerFaultTests.Record(1, 0)).AsTask().WaitAsync(Patience);
+        await producer.ProduceAsync("t", ProducerFaultTests.Record(1, 0)).AsTask().WaitAsync(WaitLimit);
         await Wait.UntilAsync(() => cluster.Node(3).StreamsOpened == 1);
         Assert.Equal(0, cluster.Node(3).BatchesSeen);
         cluster.Elect(0, 3);
-        Assert.Equal(2, (await producer.ProduceAsync("t", ProducerFaultTests.Record(2, 0)).AsTask().WaitAsync(Patience)).Offset);
+        Assert.Equal(2, (await producer.ProduceAsync("t", ProducerFaultTests.Record(2, 0)).AsTask().WaitAsync(WaitLimit)).Offset);
         Assert.Equal((0, 1), (cluster.Node(2).StreamsOpened, cluster.Node(3).StreamsOpened));
     }
 
@@ -63,7 +63,7 @@ public sealed class ChangingClusterTests
         cluster.Node(1).NextLeader = nodeId;
         for (int i = 0; i < 20; i++)
         {
-            Assert.Equal(i, (await producer.ProduceAsync("t", ProducerFaultTests.Record(i, 0)).AsTask().WaitAsync(Patience)).Offset);
+            Assert.Equal(i, (await producer.ProduceAsync("t", ProducerFaultTests.Record(i, 0)).AsTask().WaitAsync(WaitLimit)).Offset);
         }
 
         Assert.InRange(cluster.Node(1).MetadataRequests, 1, 2);
@@ -77,9 +77,9 @@ public sealed class ChangingClusterTests
         await using LogBrokerClient client = cluster.Client(new LogBrokerClientOptions { TimeProvider = new FakeTimeProvider() });
         Producer producer = client.CreateProducer();
         (cluster.Node(1).NextLeader, cluster.Node(3).OpenGate) = (3, new TaskCompletionSource().Task);
-        await producer.ProduceAsync("t", ProducerFaultTests.Record(0, 0)).AsTask().WaitAsync(Patience);
+        await producer.ProduceAsync("t", ProducerFaultTests.Record(0, 0)).AsTask().WaitAsync(WaitLimit);
         await Wait.UntilAsync(() => cluster.Node(3).StreamsOpened == 1);
-        await producer.DisposeAsync().AsTask().WaitAsync(Patience);
+        await producer.DisposeAsync().AsTask().WaitAsync(WaitLimit);
         Assert.False(client.Calls.Servers.IsInBackoff(cluster.Node(3).Address));
     }
 
@@ -100,7 +100,7 @@ public sealed class ChangingClusterTests
         cluster.Node(2).Peers = all.Where(node => node.Key != 1).ToDictionary();
         cluster.Node(2).Removed = [1];
 
-        Assert.Equal(2, (await client.Cluster.GetMetadataAsync().WaitAsync(Patience)).NodeId);
+        Assert.Equal(2, (await client.Cluster.GetMetadataAsync().WaitAsync(WaitLimit)).NodeId);
         Assert.Null(client.Calls.Servers.AddressOf(1));
     }
 

@@ -5,7 +5,7 @@ namespace LogBroker.Client.Tests;
 /// <summary>A conditional record is written at its expected offset, or not at all.</summary>
 public sealed class ConditionalProducerTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(30);
 
     [Fact]
     public async Task ARecordIsWrittenAtItsExpectedOffsetOrNotAtAll()
@@ -68,7 +68,7 @@ public sealed class ConditionalProducerTests
         await using Producer producer = client.CreateProducer();
         await producer.ProduceAsync("t", ProducerFaultTests.Record(0, 0));
         ProduceReceipt receipt = await producer.ProduceAsync("t", ProducerFaultTests.Record(1, 0) with { ExpectedOffset = 1 })
-            .AsTask().WaitAsync(Patience);
+            .AsTask().WaitAsync(WaitLimit);
         Assert.Equal(1, receipt.Offset);
         Assert.True(receipt.IsDuplicate);
         Assert.Equal(2, broker.Partition("t").End);

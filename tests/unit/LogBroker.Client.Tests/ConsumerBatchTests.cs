@@ -6,7 +6,7 @@ namespace LogBroker.Client.Tests;
 /// <summary>An error while a batch is being collected neither blocks nor loses the records before it.</summary>
 public sealed class ConsumerBatchTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(30);
 
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
 
@@ -174,7 +174,7 @@ public sealed class ConsumerBatchTests
     public async Task TheCommandLinePrintsTheRecordsBeforeADamagedBatch()
     {
         await using FakeBroker broker = await DamagedAsync();
-        CliCall run = await CliCall.RunAsync(broker, ["consume", "t", "-g", "g"]).WaitAsync(Patience);
+        CliCall run = await CliCall.RunAsync(broker, ["consume", "t", "-g", "g"]).WaitAsync(WaitLimit);
         Assert.NotEqual(0, run.ExitCode);
         Assert.Equal("0\n1\n2\n3\n4\n", run.Output);
         Assert.Contains("at or after offset 5", run.Error);
@@ -211,7 +211,7 @@ public sealed class ConsumerBatchTests
 
     private static async Task<List<string>> NextAsync(IAsyncEnumerator<IReadOnlyList<Record<Nothing, string>>> batches)
     {
-        Assert.True(await batches.MoveNextAsync().AsTask().WaitAsync(Patience));
+        Assert.True(await batches.MoveNextAsync().AsTask().WaitAsync(WaitLimit));
         return [.. batches.Current.Select(static r => r.Value)];
     }
 

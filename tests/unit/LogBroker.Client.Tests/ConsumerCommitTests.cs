@@ -6,7 +6,7 @@ namespace LogBroker.Client.Tests;
 /// <summary>No commit, whatever triggers it, includes a record that has not been processed.</summary>
 public sealed class ConsumerCommitTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(30);
 
     private static ConsumerOptions CommitsWhenRevoked => ConsumerRun.Options() with
     {
@@ -49,7 +49,7 @@ public sealed class ConsumerCommitTests
         await using Consumer consumer = client.CreateConsumer(
             CommitsWhenRevoked with { MaxPollInterval = TimeSpan.FromMinutes(1), SessionTimeout = TimeSpan.FromMinutes(30) });
         await using IAsyncEnumerator<ConsumedRecord> records = consumer.ConsumeAsync().GetAsyncEnumerator();
-        Assert.True(await records.MoveNextAsync().AsTask().WaitAsync(Patience));
+        Assert.True(await records.MoveNextAsync().AsTask().WaitAsync(WaitLimit));
         Assert.True(await records.MoveNextAsync());
         clock.Advance(TimeSpan.FromSeconds(61));
         await Wait.UntilAsync(() => broker.Groups.Inspect("g", static g => g.Members.Count) == 0);
@@ -71,7 +71,7 @@ public sealed class ConsumerCommitTests
         await consumer.CommitAsync();
         Assert.Equal(0, broker.Groups.CommittedOf("g", "t"));
         await ConsumerRun.ProduceAsync(client, 2, 3);
-        Assert.True(await moving.WaitAsync(Patience));
+        Assert.True(await moving.WaitAsync(WaitLimit));
         await consumer.CommitProvenAsync();
         Assert.Equal(0, broker.Groups.CommittedOf("g", "t"));
         await consumer.CommitAsync();
@@ -160,15 +160,15 @@ public sealed class ConsumerCommitTests
         Task pendingCommit = run.Consumer.CommitAsync();
         OffsetCommitter committer = run.Consumer.Core.Committer;
         LogBrokerException late = await Assert.ThrowsAsync<LogBrokerException>(() => committer.CommitAsync(
-            () => run.Consumer.Core.Partitions.Uncommitted(), TimeSpan.FromMilliseconds(50), CancellationToken.None).WaitAsync(Patience));
+            () => run.Consumer.Core.Partitions.Uncommitted(), TimeSpan.FromMilliseconds(50), CancellationToken.None).WaitAsync(WaitLimit));
         Assert.Equal(ErrorCode.Timeout, late.Reason);
         Assert.Contains("within 0.05 s", late.Message);
 
         // A revocation logs this error and continues.
-        await committer.AutoCommitAsync(null, TimeSpan.Zero, CancellationToken.None).WaitAsync(Patience);
+        await committer.AutoCommitAsync(null, TimeSpan.Zero, CancellationToken.None).WaitAsync(WaitLimit);
         Assert.False(pendingCommit.IsCompleted);
         responseGate.SetResult();
-        await pendingCommit.WaitAsync(Patience);
+        await pendingCommit.WaitAsync(WaitLimit);
         Assert.Equal(5, broker.Groups.CommittedOf("g", "t"));
     }
 }

@@ -3,7 +3,7 @@ namespace LogBroker.Client.Tests;
 /// <summary>A consumer shuts down however its callbacks behave.</summary>
 public sealed class ConsumerEndTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(30);
 
     /// <summary>Regression: DisposeAsync waited for OnAssigned without cancelling it.</summary>
     [Fact]
@@ -21,7 +21,7 @@ public sealed class ConsumerEndTests
             },
         });
         await run.HoldsAsync(1);
-        await run.DisposeAsync().AsTask().WaitAsync(Patience);
+        await run.DisposeAsync().AsTask().WaitAsync(WaitLimit);
         Assert.True(wasCancelled.Task.IsCompleted);
         Assert.Equal(0, broker.Groups.Inspect("g", static g => g.Members.Count));
     }
@@ -48,7 +48,7 @@ public sealed class ConsumerEndTests
             },
         });
         await run.HoldsAsync(1);
-        await run.DisposeAsync().AsTask().WaitAsync(Patience);
+        await run.DisposeAsync().AsTask().WaitAsync(WaitLimit);
         Assert.Equal(0, broker.Groups.Inspect("g", static g => g.Members.Count));
         never.SetResult();
     }
@@ -63,7 +63,7 @@ public sealed class ConsumerEndTests
         var run = new ConsumerRun(client, ConsumerRun.Options() with { OnRevoking = (_, _, _) => new ValueTask(never.Task) });
         await ConsumerRun.ProduceAsync(client, 0, 3);
         await run.HasSeenAsync(3);
-        await run.DisposeAsync().AsTask().WaitAsync(Patience);
+        await run.DisposeAsync().AsTask().WaitAsync(WaitLimit);
         Assert.Equal(3, broker.Groups.CommittedOf("g", "t"));
         never.SetResult();
     }

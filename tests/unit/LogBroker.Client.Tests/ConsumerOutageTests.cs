@@ -6,7 +6,7 @@ namespace LogBroker.Client.Tests;
 /// <summary>A consumer while no broker is reachable, and a consumer that another process has replaced.</summary>
 public sealed class ConsumerOutageTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(30);
 
     /// <summary>Regression: a service exited with code 0 because its broker started a little later.</summary>
     [Fact]
@@ -76,7 +76,7 @@ public sealed class ConsumerOutageTests
         await broker.KillAsync();
         DateTimeOffset began = clock.GetUtcNow();
         Task disposing = run.DisposeAsync().AsTask();
-        using var patience = new CancellationTokenSource(Patience);
+        using var patience = new CancellationTokenSource(WaitLimit);
         while (!disposing.IsCompleted)
         {
             clock.Advance(TimeSpan.FromMilliseconds(50));

@@ -7,7 +7,7 @@ namespace LogBroker.Client.Tests;
 /// <summary>A single group member: which records count as processed, are committed, or are redelivered.</summary>
 public sealed class ConsumerTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(30);
 
     [Fact]
     public async Task ARecordWhoseHandlerThrowsIsRedeliveredAndLaterRecordsAreNotCommitted()
@@ -197,7 +197,7 @@ public sealed class ConsumerTests
         await Wait.UntilAsync(() => consumer.Assignment.Any(static a => a.Position == 2));
         Assert.False(moving.IsCompleted);
         await ConsumerRun.ProduceAsync(client, 2, 3, partition: 1);
-        Assert.True(await moving.WaitAsync(Patience));
+        Assert.True(await moving.WaitAsync(WaitLimit));
         Assert.Equal(
             ["0", "1", "2", "3", "4"], batches.Current.Select(static r => Encoding.UTF8.GetString(r.Value!.Value.Span)).Order());
     }
@@ -255,7 +255,7 @@ public sealed class ConsumerTests
         await using Consumer consumer = client.CreateConsumer(options);
         await using (IAsyncEnumerator<ConsumedRecord> records = consumer.ConsumeAsync().GetAsyncEnumerator())
         {
-            Assert.True(await records.MoveNextAsync().AsTask().WaitAsync(Patience));
+            Assert.True(await records.MoveNextAsync().AsTask().WaitAsync(WaitLimit));
             Assert.True(await records.MoveNextAsync());
             clock.Advance(TimeSpan.FromSeconds(59));
             Assert.Equal(1, broker.Groups.Inspect("g", static g => g.Members.Count));
@@ -263,7 +263,7 @@ public sealed class ConsumerTests
             await Wait.UntilAsync(() => broker.Groups.Inspect("g", static g => g.Members.Count) == 0);
             await Wait.UntilAsync(() => consumer.Core.IsFaulted);
             PollIntervalExceededException late = await Assert.ThrowsAsync<PollIntervalExceededException>(
-                () => records.MoveNextAsync().AsTask().WaitAsync(Patience));
+                () => records.MoveNextAsync().AsTask().WaitAsync(WaitLimit));
             Assert.Equal("g", late.Group);
             Assert.Contains("00:01:00", late.Message);
         }
@@ -287,10 +287,10 @@ public sealed class ConsumerTests
         await using IAsyncEnumerator<object> polls = (isBatch
             ? consumer.ConsumeBatchesAsync(1, TimeSpan.Zero).Select(static b => (object)b)
             : consumer.ConsumeAsync().Select(static r => (object)r.Offset)).GetAsyncEnumerator();
-        Assert.True(await polls.MoveNextAsync().AsTask().WaitAsync(Patience));
+        Assert.True(await polls.MoveNextAsync().AsTask().WaitAsync(WaitLimit));
         clock.Advance(TimeSpan.FromSeconds(40));
         consumer.Core.Fail(new FormatException("a callback"));
-        await Assert.ThrowsAsync<FormatException>(() => polls.MoveNextAsync().AsTask().WaitAsync(Patience));
+        await Assert.ThrowsAsync<FormatException>(() => polls.MoveNextAsync().AsTask().WaitAsync(WaitLimit));
         clock.Advance(TimeSpan.FromSeconds(40));
         Assert.False(consumer.Core.IsFaulted);
     }
@@ -312,11 +312,11 @@ public sealed class ConsumerTests
             ConsumerRun.Options() with { MaxPollInterval = TimeSpan.FromMinutes(1), SessionTimeout = TimeSpan.FromMinutes(30) });
         await using (IAsyncEnumerator<ConsumedRecord> records = consumer.ConsumeAsync().GetAsyncEnumerator())
         {
-            Assert.True(await records.MoveNextAsync().AsTask().WaitAsync(Patience));
+            Assert.True(await records.MoveNextAsync().AsTask().WaitAsync(WaitLimit));
             Assert.True(await records.MoveNextAsync());
             clock.Advance(TimeSpan.FromSeconds(61));
             await Wait.UntilAsync(() => broker.Groups.CalledMethods.Contains("LeaveGroup"));
-            await Assert.ThrowsAsync<PollIntervalExceededException>(() => records.MoveNextAsync().AsTask().WaitAsync(Patience));
+            await Assert.ThrowsAsync<PollIntervalExceededException>(() => records.MoveNextAsync().AsTask().WaitAsync(WaitLimit));
         }
 
         using var stop = new CancellationTokenSource();
@@ -324,7 +324,7 @@ public sealed class ConsumerTests
         {
             Task<bool> waiting = impatient.MoveNextAsync().AsTask();
             await stop.CancelAsync();
-            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting.WaitAsync(Patience));
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting.WaitAsync(WaitLimit));
         }
 
         Task<List<string>> taking = ConsumerRun.TakeAsync(consumer, 4);

@@ -6,7 +6,7 @@ namespace LogBroker.Client.Tests;
 /// <summary>How requests are routed to bootstrap servers, nodes, the controller and leaders.</summary>
 public sealed class FailoverCallTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(60);
 
     [Fact]
     public async Task ChangesFollowTheControllerHintOfAnyNode()
@@ -32,7 +32,7 @@ public sealed class FailoverCallTests
         Task<TopicDescription> creating = client.Topics.CreateAsync("u");
         await Wait.UntilAsync(() => cluster.Nodes.Sum(n => n.ControllerRefusals) >= 6);
         cluster.Controller = 2;
-        Assert.Equal("u", (await creating.WaitAsync(Patience)).Name);
+        Assert.Equal("u", (await creating.WaitAsync(WaitLimit)).Name);
     }
 
     [Fact]
@@ -59,7 +59,7 @@ public sealed class FailoverCallTests
         await using FakeCluster cluster = await FakeCluster.StartAsync();
         cluster.Node(1).LosesResponse = true;
         await using LogBrokerClient client = cluster.Client();
-        Assert.Equal("u", (await client.Topics.CreateAsync("u").WaitAsync(Patience)).Name);
+        Assert.Equal("u", (await client.Topics.CreateAsync("u").WaitAsync(WaitLimit)).Name);
     }
 
     [Fact]
@@ -68,7 +68,7 @@ public sealed class FailoverCallTests
         await using FakeCluster cluster = await FakeCluster.StartAsync();
         await using LogBrokerClient client = cluster.Client();
         cluster.Node(1).LosesResponse = true;
-        await Assert.ThrowsAsync<OutcomeUnknownException>(() => client.Topics.DeleteAsync("t").WaitAsync(Patience));
+        await Assert.ThrowsAsync<OutcomeUnknownException>(() => client.Topics.DeleteAsync("t").WaitAsync(WaitLimit));
     }
 
     [Fact]
@@ -85,7 +85,7 @@ public sealed class FailoverCallTests
         cluster.Elect(1, 2);
         cluster.Elect(2, 3);
         var before = new Dictionary<int, long> { [0] = 1, [1] = 2, [2] = 3 };
-        IReadOnlyDictionary<int, long> starts = await client.Topics.DeleteRecordsAsync("t", before).WaitAsync(Patience);
+        IReadOnlyDictionary<int, long> starts = await client.Topics.DeleteRecordsAsync("t", before).WaitAsync(WaitLimit);
         Assert.Equal(before, starts.ToDictionary());
     }
 
@@ -97,7 +97,7 @@ public sealed class FailoverCallTests
         await client.ListOffsetsAsync("t", Position.End);
         cluster.Elect(1, 2);
         cluster.Elect(2, 3);
-        Assert.Equal(3, (await client.ListOffsetsAsync("t", Position.End).WaitAsync(Patience)).Count);
+        Assert.Equal(3, (await client.ListOffsetsAsync("t", Position.End).WaitAsync(WaitLimit)).Count);
     }
 
     [Fact]
@@ -117,7 +117,7 @@ public sealed class FailoverCallTests
         await producer.ProduceAsync("t", ProducerFaultTests.Record(0, 0));
         await first.KillAsync();
         leader = (2, second.Address, 2);
-        Assert.Equal(1, (await producer.ProduceAsync("t", ProducerFaultTests.Record(1, 0)).AsTask().WaitAsync(Patience)).Offset);
+        Assert.Equal(1, (await producer.ProduceAsync("t", ProducerFaultTests.Record(1, 0)).AsTask().WaitAsync(WaitLimit)).Offset);
     }
 
     [Fact]
@@ -128,7 +128,7 @@ public sealed class FailoverCallTests
         cluster.Elect(0, 3);
         await using LogBrokerClient client = cluster.Client();
         await using Producer producer = client.CreateProducer();
-        Assert.Equal(0, (await producer.ProduceAsync("late", ProducerFaultTests.Record(0, 0)).AsTask().WaitAsync(Patience)).Offset);
+        Assert.Equal(0, (await producer.ProduceAsync("late", ProducerFaultTests.Record(0, 0)).AsTask().WaitAsync(WaitLimit)).Offset);
     }
 
     [Fact]
@@ -139,7 +139,7 @@ public sealed class FailoverCallTests
         second.AddTopic("late", 1);
         await second.StartAsync();
         await using LogBrokerClient client = Clients.Of($"{first.Address},{second.Address}");
-        Assert.Single(await client.ListOffsetsAsync("late", Position.End).WaitAsync(Patience));
+        Assert.Single(await client.ListOffsetsAsync("late", Position.End).WaitAsync(WaitLimit));
     }
 
     [Fact]

@@ -7,7 +7,7 @@ namespace LogBroker.Client.Tests;
 /// <summary>Producers during leader changes: no duplicates, no reordering, and no needless unknown outcomes.</summary>
 public sealed class FailoverProducerTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(60);
 
     [Fact]
     public async Task ALeaderHintRedirectsTheProducerWithoutAMetadataRequest()
@@ -15,10 +15,10 @@ public sealed class FailoverProducerTests
         await using FakeCluster cluster = await FakeCluster.StartAsync();
         await using LogBrokerClient client = cluster.Client(new LogBrokerClientOptions { TimeProvider = new FakeTimeProvider() });
         await using Producer producer = client.CreateProducer();
-        await producer.ProduceAsync("t", ProducerFaultTests.Record(0, 0)).AsTask().WaitAsync(Patience);
+        await producer.ProduceAsync("t", ProducerFaultTests.Record(0, 0)).AsTask().WaitAsync(WaitLimit);
         int requestsBefore = cluster.Nodes.Sum(n => n.MetadataRequests);
         cluster.Elect(0, 3);
-        Assert.Equal(1, (await producer.ProduceAsync("t", ProducerFaultTests.Record(1, 0)).AsTask().WaitAsync(Patience)).Offset);
+        Assert.Equal(1, (await producer.ProduceAsync("t", ProducerFaultTests.Record(1, 0)).AsTask().WaitAsync(WaitLimit)).Offset);
         Assert.Equal(requestsBefore, cluster.Nodes.Sum(n => n.MetadataRequests));
         Assert.Equal(0, cluster.Node(2).BatchesSeen);
     }
@@ -32,7 +32,7 @@ public sealed class FailoverProducerTests
         await using Producer producer = client.CreateProducer();
         for (int i = 0; i < 6; i++)
         {
-            await producer.ProduceAsync("t", ProducerFaultTests.Record(i, 0)).AsTask().WaitAsync(Patience);
+            await producer.ProduceAsync("t", ProducerFaultTests.Record(i, 0)).AsTask().WaitAsync(WaitLimit);
             cluster.Elect(0, (i % 3) + 1);
         }
 
@@ -54,7 +54,7 @@ public sealed class FailoverProducerTests
         Func<int, bool> leads = cluster.Node(2).Leads;
         int refused = 0;
         cluster.Node(2).Leads = p => leads(p) && Interlocked.Increment(ref refused) > 3;
-        await producer.ProduceAsync("t", ProducerFaultTests.Record(1, 0)).AsTask().WaitAsync(Patience);
+        await producer.ProduceAsync("t", ProducerFaultTests.Record(1, 0)).AsTask().WaitAsync(WaitLimit);
         Assert.Equal(seen, cluster.Node(1).BatchesSeen);
         Assert.Equal([ProducerFaultTests.Text(0), ProducerFaultTests.Text(1)], cluster.Node(1).Partition("t").Values());
     }
@@ -72,7 +72,7 @@ public sealed class FailoverProducerTests
         await using Producer producer = client.CreateProducer(Clients.SmallBatches);
         var reports = new DeliveryReports();
         await reports.EnqueueAsync(producer, 300, 2);
-        await producer.FlushAsync().WaitAsync(Patience);
+        await producer.FlushAsync().WaitAsync(WaitLimit);
         cluster.Node(1).OnBatch = (_, _) => before;
         int seen = cluster.Node(1).BatchesSeen;
         await reports.EnqueueAsync(producer, 600, 2);
@@ -81,7 +81,7 @@ public sealed class FailoverProducerTests
         cluster.Elect(0, 2);
         cluster.Elect(1, 3);
         await reports.EnqueueAsync(producer, 300, 2);
-        await producer.FlushAsync().WaitAsync(Patience);
+        await producer.FlushAsync().WaitAsync(WaitLimit);
         reports.CheckAllWritten(cluster, 2);
         Assert.Equal(1, cluster.ProducersBegun);
         Assert.Equal(0, cluster.Nodes.Sum(n => n.EpochsBumped));
@@ -95,13 +95,13 @@ public sealed class FailoverProducerTests
         await using Producer producer = client.CreateProducer(Clients.SmallBatches);
         var reports = new DeliveryReports();
         await reports.EnqueueAsync(producer, 100, 2);
-        await producer.FlushAsync().WaitAsync(Patience);
+        await producer.FlushAsync().WaitAsync(WaitLimit);
 
         cluster.Node(1).Pause();
         await reports.EnqueueAsync(producer, 400, 2);
         cluster.Elect(0, 2);
         cluster.Elect(1, 3);
-        await producer.FlushAsync().WaitAsync(Patience);
+        await producer.FlushAsync().WaitAsync(WaitLimit);
         reports.CheckAllWritten(cluster, 2);
 
         // The old leader now refuses the earlier batches, too late, and then leads again.
@@ -109,7 +109,7 @@ public sealed class FailoverProducerTests
         cluster.Elect(0, 1);
         cluster.Elect(1, 1);
         await reports.EnqueueAsync(producer, 400, 2);
-        await producer.FlushAsync().WaitAsync(Patience);
+        await producer.FlushAsync().WaitAsync(WaitLimit);
         reports.CheckAllWritten(cluster, 2);
         Assert.Equal(0, cluster.Nodes.Sum(n => n.EpochsBumped));
     }
@@ -138,7 +138,7 @@ public sealed class FailoverProducerTests
         late.SetResult();
         await Wait.UntilAsync(() => cluster.Node(1).AcksSent > acks);
         second.SetResult();
-        Assert.Equal(1, (await sent.WaitAsync(Patience)).Offset);
+        Assert.Equal(1, (await sent.WaitAsync(WaitLimit)).Offset);
         Assert.Equal([ProducerFaultTests.Text(0), ProducerFaultTests.Text(1)], cluster.Node(1).Partition("t").Values());
     }
 
@@ -162,10 +162,10 @@ public sealed class FailoverProducerTests
         Task flushed = producer.FlushAsync();
 
         // Once node 2 has this record, its sender has checked the other partition too.
-        await producer.ProduceAsync("t", ProducerFaultTests.Record(3, 1)).AsTask().WaitAsync(Patience);
+        await producer.ProduceAsync("t", ProducerFaultTests.Record(3, 1)).AsTask().WaitAsync(WaitLimit);
         Assert.Equal(1, cluster.Node(2).BatchesSeen);
         late.SetResult();
-        await Task.WhenAll(first, second, flushed).WaitAsync(Patience);
+        await Task.WhenAll(first, second, flushed).WaitAsync(WaitLimit);
         Assert.Equal(Enumerable.Range(0, 3).Select(ProducerFaultTests.Text), cluster.Node(1).Partition("t").Values());
         Assert.Equal(0, cluster.Nodes.Sum(n => n.EpochsBumped));
     }
@@ -181,10 +181,10 @@ public sealed class FailoverProducerTests
         await using Producer producer = client.CreateProducer(new ProducerOptions { EnableIdempotence = false });
         await producer.ProduceAsync("t", ProducerFaultTests.Record(0, 0));
         cluster.Elect(0, 2);
-        await producer.ProduceAsync("t", ProducerFaultTests.Record(1, 0)).AsTask().WaitAsync(Patience);
+        await producer.ProduceAsync("t", ProducerFaultTests.Record(1, 0)).AsTask().WaitAsync(WaitLimit);
         cluster.Node(2).OnBatch = (_, _) => BatchAction.ReportUnknown;
         await Assert.ThrowsAsync<OutcomeUnknownException>(
-            async () => await producer.ProduceAsync("t", ProducerFaultTests.Record(2, 0)).AsTask().WaitAsync(Patience));
+            async () => await producer.ProduceAsync("t", ProducerFaultTests.Record(2, 0)).AsTask().WaitAsync(WaitLimit));
         cluster.Node(2).OnBatch = (_, _) => BatchAction.WriteWithoutAck;
         Task<ProduceReceipt> unacknowledged = producer.ProduceAsync("t", ProducerFaultTests.Record(3, 0)).AsTask();
         await Wait.UntilAsync(() => cluster.Node(1).Partition("t").Values().Count == 3);
@@ -195,7 +195,7 @@ public sealed class FailoverProducerTests
             return unacknowledged.IsCompleted;
         });
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => unacknowledged);
-        Assert.Equal(3, (await producer.ProduceAsync("t", ProducerFaultTests.Record(4, 0)).AsTask().WaitAsync(Patience)).Offset);
+        Assert.Equal(3, (await producer.ProduceAsync("t", ProducerFaultTests.Record(4, 0)).AsTask().WaitAsync(WaitLimit)).Offset);
         int[] written = [0, 1, 3, 4];
         Assert.Equal(written.Select(ProducerFaultTests.Text), cluster.Node(1).Partition("t").Values());
     }
@@ -212,10 +212,10 @@ public sealed class FailoverProducerTests
         cluster.Node(1).Partition("t", 0).ForgetProducers();
         Task<ProduceReceipt> waits = producer.ProduceAsync("t", ProducerFaultTests.Record(2, 0)).AsTask();
         await Wait.UntilAsync(() => cluster.Nodes.Sum(n => n.ControllerRefusals) >= 3);
-        Assert.Equal(1, (await producer.ProduceAsync("t", ProducerFaultTests.Record(3, 1)).AsTask().WaitAsync(Patience)).Offset);
+        Assert.Equal(1, (await producer.ProduceAsync("t", ProducerFaultTests.Record(3, 1)).AsTask().WaitAsync(WaitLimit)).Offset);
         Assert.False(waits.IsCompleted);
         cluster.Controller = 3;
-        Assert.Equal(1, (await waits.WaitAsync(Patience)).Offset);
+        Assert.Equal(1, (await waits.WaitAsync(WaitLimit)).Offset);
     }
 
     [Theory]
@@ -234,7 +234,7 @@ public sealed class FailoverProducerTests
         await using Producer producer = client.CreateProducer(Clients.SmallBatches);
         var reports = new DeliveryReports();
         await new FailoverScript(cluster, seed).RunAsync(() => reports.EnqueueAsync(producer, 60, 3), steps: 25);
-        await producer.FlushAsync().WaitAsync(Patience);
+        await producer.FlushAsync().WaitAsync(WaitLimit);
         reports.CheckAllWritten(cluster, 3);
     }
 
@@ -251,7 +251,7 @@ public sealed class FailoverProducerTests
         await using Producer producer = client.CreateProducer(options);
         var reports = new DeliveryReports();
         await new FailoverScript(cluster, seed).RunAsync(() => reports.EnqueueAsync(producer, 60, 3), steps: 25);
-        await reports.WhenAllCompletedAsync().WaitAsync(Patience);
+        await reports.WhenAllCompletedAsync().WaitAsync(WaitLimit);
         reports.CheckOutcomes(cluster, 3);
     }
 
@@ -266,7 +266,7 @@ public sealed class FailoverProducerTests
         await using Producer producer = client.CreateProducer(Clients.SmallBatches with { EnableIdempotence = false });
         var reports = new DeliveryReports();
         await new FailoverScript(cluster, seed).RunAsync(() => reports.EnqueueAsync(producer, 60, 3), steps: 25);
-        await reports.WhenAllCompletedAsync().WaitAsync(Patience);
+        await reports.WhenAllCompletedAsync().WaitAsync(WaitLimit);
         reports.CheckOutcomes(cluster, 3);
     }
 

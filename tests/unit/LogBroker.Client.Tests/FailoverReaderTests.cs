@@ -7,7 +7,7 @@ namespace LogBroker.Client.Tests;
 /// <summary>Readers that switch replicas neither miss nor repeat a record.</summary>
 public sealed class FailoverReaderTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(60);
 
     [Theory]
     [InlineData(11, false)]
@@ -31,7 +31,7 @@ public sealed class FailoverReaderTests
         }
 
         await new FailoverScript(cluster, seed).RunAsync(ProduceSome, steps: 25);
-        await producer.FlushAsync().WaitAsync(Patience);
+        await producer.FlushAsync().WaitAsync(WaitLimit);
         for (int p = 0; p < 3; p++)
         {
             await reading.HasReadAsync(p, cluster.Node(1).Partition("t", p).Values().Count);
@@ -166,7 +166,7 @@ public sealed class FailoverReaderTests
         await using Producer producer = client.CreateProducer(Clients.SmallBatches);
         for (int i = 0; i < count; i++)
         {
-            await producer.ProduceAsync("t", ProducerFaultTests.Record(i, 0)).AsTask().WaitAsync(Patience);
+            await producer.ProduceAsync("t", ProducerFaultTests.Record(i, 0)).AsTask().WaitAsync(WaitLimit);
         }
     }
 
@@ -197,7 +197,7 @@ public sealed class FailoverReaderTests
             Assert.Equal(count, _next.GetValueOrDefault(partition));
         }
 
-        public Task<LogBrokerException> FailureAsync() => Assert.ThrowsAsync<LogBrokerException>(() => _task.WaitAsync(Patience));
+        public Task<LogBrokerException> FailureAsync() => Assert.ThrowsAsync<LogBrokerException>(() => _task.WaitAsync(WaitLimit));
 
         public async ValueTask DisposeAsync()
         {

@@ -74,11 +74,11 @@ public sealed class FetcherTests
     private sealed class Seen(Consumer consumer) : IDisposable
     {
         private readonly HashSet<(int, long)> _records = [];
-        private readonly CancellationTokenSource _patience = new(TimeSpan.FromSeconds(30));
+        private readonly CancellationTokenSource _waitLimit = new(TimeSpan.FromSeconds(30));
 
         public async Task ReadUntilAsync(int count)
         {
-            await foreach (ConsumedRecord record in consumer.ConsumeAsync(_patience.Token))
+            await foreach (ConsumedRecord record in consumer.ConsumeAsync(_waitLimit.Token))
             {
                 _records.Add((record.Partition, record.Offset));
                 if (_records.Count == count)
@@ -88,6 +88,6 @@ public sealed class FetcherTests
             }
         }
 
-        public void Dispose() => _patience.Dispose();
+        public void Dispose() => _waitLimit.Dispose();
     }
 }

@@ -6,7 +6,7 @@ namespace LogBroker.Client.Tests;
 /// </summary>
 public sealed class ProducerDeadlineTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(30);
 
     [Fact]
     public async Task RecordsWaitingForMetadataTimeOutAndAreNotWritten()
@@ -24,7 +24,7 @@ public sealed class ProducerDeadlineTests
             ];
             foreach (Task one in waiting)
             {
-                ServerUnreachableException e = await Assert.ThrowsAsync<ServerUnreachableException>(() => one.WaitAsync(Patience));
+                ServerUnreachableException e = await Assert.ThrowsAsync<ServerUnreachableException>(() => one.WaitAsync(WaitLimit));
                 Assert.Equal("not sent to t within 1 s: no server has returned its metadata", e.Message);
                 Assert.Equal(("t", 0), (e.Topic, e.Partition));
             }
@@ -35,7 +35,7 @@ public sealed class ProducerDeadlineTests
         }
 
         await using Producer later = client.CreateProducer();
-        await later.ProduceAsync("t", ProducerFaultTests.Record(2, 0)).AsTask().WaitAsync(Patience);
+        await later.ProduceAsync("t", ProducerFaultTests.Record(2, 0)).AsTask().WaitAsync(WaitLimit);
         Assert.Equal([ProducerFaultTests.Text(2)], broker.Partition("t").Values());
     }
 
@@ -55,7 +55,7 @@ public sealed class ProducerDeadlineTests
         clock.Skip(TimeSpan.FromMinutes(3));
         try
         {
-            await Assert.ThrowsAsync<OutcomeUnknownException>(() => record.WaitAsync(Patience));
+            await Assert.ThrowsAsync<OutcomeUnknownException>(() => record.WaitAsync(WaitLimit));
         }
         finally
         {

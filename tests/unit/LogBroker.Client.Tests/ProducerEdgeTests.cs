@@ -6,7 +6,7 @@ namespace LogBroker.Client.Tests;
 /// <summary>Bad records, small windows and recreated topics: one record's failure must not affect the others.</summary>
 public sealed class ProducerEdgeTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(30);
 
     /// <summary>Regression: the empty batch opened for such a record blocked its partition until the delivery timeout.</summary>
     [Theory]
@@ -18,7 +18,7 @@ public sealed class ProducerEdgeTests
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
         await using Producer producer = client.CreateProducer();
-        await producer.ProduceAsync("t", Record("first")).AsTask().WaitAsync(Patience);
+        await producer.ProduceAsync("t", Record("first")).AsTask().WaitAsync(WaitLimit);
         IReadOnlyList<RecordHeader> headers = kind switch
         {
             "many" => [.. Enumerable.Repeat(new RecordHeader("k", new byte[1]), Limits.HeadersPerRecordMax + 1)],
@@ -29,8 +29,8 @@ public sealed class ProducerEdgeTests
         Exception e = await Assert.ThrowsAnyAsync<ArgumentException>(() => producer.ProduceAsync("t", bad).AsTask());
         Assert.True(kind == "changes" || e.Message.Contains("Headers", StringComparison.Ordinal), e.Message);
         await Assert.ThrowsAnyAsync<ArgumentException>(() => producer.EnqueueAsync("t", bad).AsTask());
-        await producer.FlushAsync().WaitAsync(Patience);
-        await producer.ProduceAsync("t", Record("second")).AsTask().WaitAsync(Patience);
+        await producer.FlushAsync().WaitAsync(WaitLimit);
+        await producer.ProduceAsync("t", Record("second")).AsTask().WaitAsync(WaitLimit);
         Assert.Equal(["first", "second"], broker.Partition("t").Values());
         Assert.Equal(2, broker.BatchesSeen);
         Assert.Equal(0, producer.BufferedBytes);
@@ -48,7 +48,7 @@ public sealed class ProducerEdgeTests
             await producer.EnqueueAsync("t", Record($"{i}") with { Partition = i % 4 });
         }
 
-        await producer.FlushAsync().WaitAsync(Patience);
+        await producer.FlushAsync().WaitAsync(WaitLimit);
         Assert.Equal(40, broker.Partitions("t").Sum(static p => p.Values().Count));
     }
 
@@ -60,13 +60,13 @@ public sealed class ProducerEdgeTests
         await using Producer producer = client.CreateProducer();
         for (int i = 0; i < 4; i++)
         {
-            await producer.ProduceAsync("t", Record("old") with { Partition = i }).AsTask().WaitAsync(Patience);
+            await producer.ProduceAsync("t", Record("old") with { Partition = i }).AsTask().WaitAsync(WaitLimit);
         }
 
         broker.AddTopic("t", 2);
 
         // The broker refuses these records, until the producer has refreshed its metadata and refuses them itself.
-        using var patience = new CancellationTokenSource(Patience);
+        using var patience = new CancellationTokenSource(WaitLimit);
         LogBrokerException refusal;
         do
         {
@@ -80,11 +80,11 @@ public sealed class ProducerEdgeTests
         for (int i = 0; i < 20; i++)
         {
             byte[] key = [(byte)i];
-            ProduceReceipt receipt = await producer.ProduceAsync("t", Record("new") with { Key = key }).AsTask().WaitAsync(Patience);
+            ProduceReceipt receipt = await producer.ProduceAsync("t", Record("new") with { Key = key }).AsTask().WaitAsync(WaitLimit);
             Assert.Equal(KeyPartitioner.Instance.Choose(key, 2), receipt.Partition);
         }
 
-        await producer.FlushAsync().WaitAsync(Patience);
+        await producer.FlushAsync().WaitAsync(WaitLimit);
         Assert.Equal(0, producer.BufferedBytes);
     }
 
@@ -95,7 +95,7 @@ public sealed class ProducerEdgeTests
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 4));
         await using LogBrokerClient client = Clients.Of(broker);
         await using Producer producer = client.CreateProducer(new ProducerOptions { BufferBytes = 64 * 1024 });
-        await producer.ProduceAsync("t", Record("known")).AsTask().WaitAsync(Patience);
+        await producer.ProduceAsync("t", Record("known")).AsTask().WaitAsync(WaitLimit);
         broker.OnBatch = static (_, _) => BatchAction.Refuse;
         broker.Refusal = ErrorCode.NotLeader;
         broker.MissingPartitionError = ErrorCode.NotLeader; // the first record keeps its memory until the producer knows
@@ -104,8 +104,8 @@ public sealed class ProducerEdgeTests
         Task second = producer.ProduceAsync("t", large).AsTask();
         Assert.False(second.IsCompleted);
         broker.AddTopic("t", 2);
-        await Assert.ThrowsAnyAsync<LogBrokerException>(() => first.WaitAsync(Patience));
-        LogBrokerException gone = await Assert.ThrowsAsync<LogBrokerException>(() => second.WaitAsync(Patience));
+        await Assert.ThrowsAnyAsync<LogBrokerException>(() => first.WaitAsync(WaitLimit));
+        LogBrokerException gone = await Assert.ThrowsAsync<LogBrokerException>(() => second.WaitAsync(WaitLimit));
         Assert.Equal(ErrorCode.UnknownTopicOrPartition, gone.Reason);
         await Wait.UntilAsync(() => producer.BufferedBytes == 0);
     }

@@ -9,7 +9,7 @@ namespace LogBroker.Client.Tests;
 /// <summary>Records are written exactly once and in order despite broker and network faults.</summary>
 public sealed class ProducerFaultTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(30);
 
     public static TheoryData<string> Faults => ["none", "cut", "lost ack", "busy", "unknown", "mixed", "not leader"];
 
@@ -40,7 +40,7 @@ public sealed class ProducerFaultTests
             });
         }
 
-        await producer.FlushAsync().WaitAsync(Patience);
+        await producer.FlushAsync().WaitAsync(WaitLimit);
 
         for (int p = 0; p < 3; p++)
         {
@@ -78,7 +78,7 @@ public sealed class ProducerFaultTests
             await broker.StartAsync();
         }
 
-        await producer.FlushAsync().WaitAsync(Patience);
+        await producer.FlushAsync().WaitAsync(WaitLimit);
         for (int p = 0; p < 2; p++)
         {
             int partition = p;
@@ -102,7 +102,7 @@ public sealed class ProducerFaultTests
         await Wait.UntilAsync(() => broker.BatchesSeen == 5);
         gate.SetResult();
         broker.AckGate = null;
-        await producer.FlushAsync().WaitAsync(Patience);
+        await producer.FlushAsync().WaitAsync(WaitLimit);
         Assert.Equal(5, broker.InFlightMost);
         Assert.Equal(2000, broker.Partition("t").Values().Count);
     }
@@ -132,7 +132,7 @@ public sealed class ProducerFaultTests
                 i);
         }
 
-        await producer.FlushAsync().WaitAsync(Patience);
+        await producer.FlushAsync().WaitAsync(WaitLimit);
         Assert.NotEmpty(failed);
         Assert.Equal(Enumerable.Range(0, 1000).Except(failed).Select(Text), broker.Partition("t").Values());
         Assert.Equal(0, broker.EpochsBumped);
@@ -164,7 +164,7 @@ public sealed class ProducerFaultTests
         Task<ProduceReceipt> unacknowledged = producer.ProduceAsync("t", Record(0, 0)).AsTask();
         await Wait.UntilAsync(() => broker.BatchesSeen == 1);
         clock.Advance(options.DeliveryTimeout);
-        var e = await Assert.ThrowsAsync<OutcomeUnknownException>(() => unacknowledged.WaitAsync(Patience));
+        var e = await Assert.ThrowsAsync<OutcomeUnknownException>(() => unacknowledged.WaitAsync(WaitLimit));
         Assert.False(e.IsRetriable);
         Assert.Equal("t", e.Topic);
         Assert.Equal(0, e.Partition);
@@ -242,7 +242,7 @@ public sealed class ProducerFaultTests
             await producer.EnqueueAsync("t", Record(i, 0));
         }
 
-        await producer.FlushAsync().WaitAsync(Patience);
+        await producer.FlushAsync().WaitAsync(WaitLimit);
         Assert.True(second.BatchesSeen > 0);
         Assert.Equal(Enumerable.Range(0, 1000).Select(Text), first.Partition("t").Values());
         Assert.Equal(0, first.EpochsBumped + second.EpochsBumped);
@@ -263,7 +263,7 @@ public sealed class ProducerFaultTests
         Task<ProduceReceipt> late = producer.ProduceAsync("t", Record(0, 0)).AsTask();
         await Wait.UntilAsync(() => broker.BatchesSeen == 1);
         clock.Advance(options.DeliveryTimeout);
-        await Assert.ThrowsAsync<OutcomeUnknownException>(() => late.WaitAsync(Patience));
+        await Assert.ThrowsAsync<OutcomeUnknownException>(() => late.WaitAsync(WaitLimit));
         ValueTask<ProduceReceipt> second = producer.ProduceAsync("t", Record(1, 0));
         await Wait.UntilAsync(() => broker.BatchesSeen == 2);
 
@@ -300,8 +300,8 @@ public sealed class ProducerFaultTests
         }
 
         await Wait.UntilAsync(() => more.Count == 300);
-        await Task.WhenAll(more).WaitAsync(Patience);
-        await producer.FlushAsync().WaitAsync(Patience);
+        await Task.WhenAll(more).WaitAsync(WaitLimit);
+        await producer.FlushAsync().WaitAsync(WaitLimit);
         Assert.Equal(600, reported);
         IEnumerable<string> all = broker.Partitions("t").SelectMany(p => p.Values()).Order(StringComparer.Ordinal);
         Assert.Equal(Enumerable.Range(0, 300).Concat(Enumerable.Range(1000, 300)).Select(Text), all);

@@ -5,7 +5,7 @@ namespace LogBroker.Client.Tests;
 
 public sealed class ReaderTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(30);
 
     [Fact]
     public async Task ABoundedReadGivesEveryRecordOfEveryPartitionInOrder()
@@ -71,7 +71,7 @@ public sealed class ReaderTests
         await FillAsync(client, 200, 2);
         await Wait.UntilAsync(() => Volatile.Read(ref count) == 800);
         await stop.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => reading.WaitAsync(Patience));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => reading.WaitAsync(WaitLimit));
         Assert.All(seen, s => Assert.Equal(Enumerable.Range(0, 400).Select(i => (long)i), s));
     }
 

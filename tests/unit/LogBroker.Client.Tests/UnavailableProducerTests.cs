@@ -11,7 +11,7 @@ namespace LogBroker.Client.Tests;
 /// </summary>
 public sealed class UnavailableProducerTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(30);
 
     /// <summary>A short timeout that suffices for a first record if the client is already connected.</summary>
     private static readonly ProducerOptions ShortTimeout = new() { DeliveryTimeout = TimeSpan.FromSeconds(5), BatchesInFlightMax = 1 };
@@ -66,7 +66,7 @@ public sealed class UnavailableProducerTests
         // An old refusal that was resolved is not reported as the cause of a later failure.
         int refused = 0;
         cluster.Node(1).Leads = _ => Interlocked.Increment(ref refused) > 2;
-        await producer.ProduceAsync("t", ProducerFaultTests.Record(0, 0)).AsTask().WaitAsync(Patience);
+        await producer.ProduceAsync("t", ProducerFaultTests.Record(0, 0)).AsTask().WaitAsync(WaitLimit);
 
         // The retry is refused and no new producer epoch is available, so the second record is never sent.
         cluster.Controller = 0;
@@ -156,7 +156,7 @@ public sealed class UnavailableProducerTests
 
     private static async Task<LogBrokerException> FailsAsync(Producer producer, int number) =>
         await Assert.ThrowsAnyAsync<LogBrokerException>(
-            () => producer.ProduceAsync("t", ProducerFaultTests.Record(number, 0)).AsTask().WaitAsync(Patience));
+            () => producer.ProduceAsync("t", ProducerFaultTests.Record(number, 0)).AsTask().WaitAsync(WaitLimit));
 
     private static async Task<LogBrokerException> FailsForSureAsync(LogBrokerClient client, int number)
     {

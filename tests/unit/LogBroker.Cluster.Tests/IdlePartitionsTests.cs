@@ -6,7 +6,7 @@ namespace LogBroker.Cluster.Tests;
 /// <summary>A consumer that repeats its fetch skips its idle partitions, and still sees every change of them.</summary>
 public sealed class IdlePartitionsTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(30);
 
     private readonly IdlePartitions _idle = new();
 
@@ -85,6 +85,6 @@ public sealed class IdlePartitionsTests
             new(new TopicPartition("b", 0), new Offset(idleFrom), 1 << 20, Epoch.None),
         ];
         var command = new FetchCommand(items, 1, 1 << 20, 60_000) { Idle = _idle };
-        return (await broker.Broker.Fetch(command, CancellationToken.None).AsTask().WaitAsync(Patience)).Value;
+        return (await broker.Broker.Fetch(command, CancellationToken.None).AsTask().WaitAsync(WaitLimit)).Value;
     }
 }

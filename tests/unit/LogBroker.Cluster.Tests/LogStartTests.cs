@@ -7,7 +7,7 @@ namespace LogBroker.Cluster.Tests;
 /// <summary>Deletions that have to wait for a disk, and durability=memory topics whose replicas differ after a power cut.</summary>
 public sealed class LogStartTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(30);
     private static readonly TopicPartition Topic = new("t", 0);
 
     /// <summary>
@@ -48,7 +48,7 @@ public sealed class LogStartTests
         try
         {
             await cancellation.CancelAsync();
-            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => deletion.WaitAsync(Patience));
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => deletion.WaitAsync(WaitLimit));
         }
         finally
         {

@@ -10,20 +10,20 @@ namespace LogBroker.Peers.Tests;
 /// </summary>
 public sealed class LinkCloseTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(60);
 
     [Fact]
     public async Task Closing_a_link_finishes_the_frame_that_is_being_written()
     {
         var output = new SlowWriter();
-        var link = LinkWith(probeTime: Patience * 2);
+        var link = LinkWith(probeTime: WaitLimit * 2);
         var running = link.RunAsync(new IdleReader(), output);
         link.Post(PeerFrame.Of(PeerSamples.Vote));
-        var token = await output.Writing.WaitAsync(Patience, TestContext.Current.CancellationToken);
+        var token = await output.Writing.WaitAsync(WaitLimit, TestContext.Current.CancellationToken);
         link.Close(PeerRefusals.Replaced());
         Assert.False(running.IsCompleted);
         output.Written.SetResult();
-        await running.WaitAsync(Patience, TestContext.Current.CancellationToken);
+        await running.WaitAsync(WaitLimit, TestContext.Current.CancellationToken);
         Assert.False(token.IsCancellationRequested);
     }
 
@@ -34,9 +34,9 @@ public sealed class LinkCloseTests
         var link = LinkWith(probeTime: TimeSpan.FromMilliseconds(20));
         var running = link.RunAsync(new IdleReader(), output);
         link.Post(PeerFrame.Of(PeerSamples.Vote));
-        await output.Writing.WaitAsync(Patience, TestContext.Current.CancellationToken);
+        await output.Writing.WaitAsync(WaitLimit, TestContext.Current.CancellationToken);
         link.Close(PeerRefusals.Replaced());
-        await running.WaitAsync(Patience, TestContext.Current.CancellationToken);
+        await running.WaitAsync(WaitLimit, TestContext.Current.CancellationToken);
     }
 
     private static PeerLink LinkWith(TimeSpan probeTime)

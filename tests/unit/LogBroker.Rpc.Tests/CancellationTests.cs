@@ -8,7 +8,7 @@ namespace LogBroker.Rpc.Tests;
 /// <summary>Cancellation and deadlines, from both ends.</summary>
 public sealed class CancellationTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(20);
 
     [Theory]
     [InlineData("dispose")]
@@ -61,14 +61,14 @@ public sealed class CancellationTests
         }
         if (how == "read")
         {
-            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => read.WaitAsync(Patience));
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => read.WaitAsync(WaitLimit));
         }
         else
         {
-            var exception = await Assert.ThrowsAsync<RpcException>(() => read.WaitAsync(Patience));
+            var exception = await Assert.ThrowsAsync<RpcException>(() => read.WaitAsync(WaitLimit));
             Assert.Equal(how == "deadline" ? StatusCode.DeadlineExceeded : StatusCode.Cancelled, exception.StatusCode);
         }
-        Assert.IsType<OperationCanceledException>(await ended.Task.WaitAsync(Patience), exactMatch: false);
+        Assert.IsType<OperationCanceledException>(await ended.Task.WaitAsync(WaitLimit), exactMatch: false);
     }
 
     [Fact]
@@ -108,9 +108,9 @@ public sealed class CancellationTests
         {
             await raw.SendFrameAsync(
                 RawHttp2.Headers, RawHttp2.EndHeaders, 1, RawHttp2.RequestHeaders(TestServiceMethods.FullDuplexCall.FullName));
-            await begun.Task.WaitAsync(Patience);
+            await begun.Task.WaitAsync(WaitLimit);
         }
-        await lost.Task.WaitAsync(Patience);
+        await lost.Task.WaitAsync(WaitLimit);
     }
 
     [Fact]
@@ -142,7 +142,7 @@ public sealed class CancellationTests
         await raw.SendFrameAsync(
             RawHttp2.Headers, RawHttp2.EndHeaders, 1, RawHttp2.RequestHeaders(TestServiceMethods.StreamingOutputCall.FullName));
         await raw.SendFrameAsync(RawHttp2.Data, RawHttp2.EndStream, 1, RawHttp2.Message(0, 0, []));
-        Assert.IsType<OperationCanceledException>(await ended.Task.WaitAsync(Patience), exactMatch: false);
+        Assert.IsType<OperationCanceledException>(await ended.Task.WaitAsync(WaitLimit), exactMatch: false);
         Assert.NotNull(await raw.ReadUntilAsync(static (type, _, stream) => type == RawHttp2.RstStream && stream == 1));
     }
 
@@ -152,7 +152,7 @@ public sealed class CancellationTests
         await using var server = await TestServer.StartAsync(
             new GrpcServerOptions { StreamIdleTimeout = TimeSpan.FromMilliseconds(100), CancelledCallGrace = TimeSpan.FromHours(1) });
         using var call = server.Channel.Duplex(TestServiceMethods.FullDuplexCall);
-        var exception = await Assert.ThrowsAsync<RpcException>(() => call.ResponseStream.MoveNext().AsTask().WaitAsync(Patience));
+        var exception = await Assert.ThrowsAsync<RpcException>(() => call.ResponseStream.MoveNext().AsTask().WaitAsync(WaitLimit));
         Assert.Equal(StatusCode.Cancelled, exception.StatusCode);
         Assert.Contains("No request message", exception.Status.Detail);
     }
@@ -164,7 +164,7 @@ public sealed class CancellationTests
             TestServiceMethods.StreamingInputCall,
             static (_, _) => throw new RpcException(new Status(StatusCode.PermissionDenied, "not you"))));
         using var call = server.Channel.ClientStreaming(TestServiceMethods.StreamingInputCall);
-        var exception = await Assert.ThrowsAsync<RpcException>(() => call.ResponseAsync.WaitAsync(Patience));
+        var exception = await Assert.ThrowsAsync<RpcException>(() => call.ResponseAsync.WaitAsync(WaitLimit));
         Assert.Equal(StatusCode.PermissionDenied, exception.StatusCode);
         var write = await Assert.ThrowsAsync<RpcException>(
             () => call.RequestStream.WriteAsync(new StreamingInputCallRequest()).AsTask());
@@ -204,7 +204,7 @@ public sealed class CancellationTests
         });
         await Assert.ThrowsAsync<TimeoutException>(() => writes.WaitAsync(TimeSpan.FromMilliseconds(200)));
         read.SetResult();
-        await writes.WaitAsync(Patience);
-        Assert.Equal(10, (await call.ResponseAsync.WaitAsync(Patience)).AggregatedPayloadSize);
+        await writes.WaitAsync(WaitLimit);
+        Assert.Equal(10, (await call.ResponseAsync.WaitAsync(WaitLimit)).AggregatedPayloadSize);
     }
 }

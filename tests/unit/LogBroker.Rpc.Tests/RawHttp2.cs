@@ -18,10 +18,10 @@ internal sealed class RawHttp2 : IDisposable
     public const byte EndStream = 1;
     public const byte EndHeaders = 4;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(20);
 
     private readonly Socket _socket;
-    private readonly CancellationTokenSource _deadline = new(Patience);
+    private readonly CancellationTokenSource _deadline = new(WaitLimit);
 
     private RawHttp2(Socket socket) => _socket = socket;
 

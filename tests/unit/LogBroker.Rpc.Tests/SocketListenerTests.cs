@@ -14,7 +14,7 @@ namespace LogBroker.Rpc.Tests;
 /// </summary>
 public sealed class SocketListenerTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(30);
 
     private readonly FakeTimeProvider _time = new();
     private readonly RecordingLog _log = new();
@@ -43,7 +43,7 @@ public sealed class SocketListenerTests
             await Wait.UntilAsync(() => tries == passed + 1);
         }
 
-        await using var connection = await accepting.WaitAsync(Patience);
+        await using var connection = await accepting.WaitAsync(WaitLimit);
         Assert.NotNull(connection);
         string line = Assert.Single(_log.Lines);
         Assert.Contains("the process may have 4096 file descriptors (RLIMIT_NOFILE)", line, StringComparison.Ordinal);
@@ -61,7 +61,7 @@ public sealed class SocketListenerTests
             return isFirst ? ValueTask.FromException<Socket>(new SocketException((int)failure)) : socket.AcceptAsync(token);
         });
         using var client = await ConnectAsync(listener);
-        await using var connection = await listener.AcceptAsync().AsTask().WaitAsync(Patience);
+        await using var connection = await listener.AcceptAsync().AsTask().WaitAsync(WaitLimit);
         Assert.NotNull(connection);
         Assert.Empty(_log.Lines);
     }
@@ -75,7 +75,7 @@ public sealed class SocketListenerTests
         for (int i = 0; i < 3; i++)
         {
             using var refused = await ConnectAsync(listener);
-            Assert.Equal(0, await refused.ReceiveAsync(new byte[1], SocketFlags.None).WaitAsync(Patience));
+            Assert.Equal(0, await refused.ReceiveAsync(new byte[1], SocketFlags.None).WaitAsync(WaitLimit));
         }
 
         Assert.False(accepting.IsCompleted);
@@ -85,7 +85,7 @@ public sealed class SocketListenerTests
         // The operator has raised the limit meanwhile.
         limit = 1_000_000;
         using var client = await ConnectAsync(listener);
-        await using var connection = await accepting.WaitAsync(Patience);
+        await using var connection = await accepting.WaitAsync(WaitLimit);
         Assert.NotNull(connection);
     }
 
@@ -95,12 +95,12 @@ public sealed class SocketListenerTests
         await using var idle = Listener(DescriptorBudget.ForClients);
         var accepting = idle.AcceptAsync().AsTask();
         await idle.UnbindAsync();
-        Assert.Null(await accepting.WaitAsync(Patience));
+        Assert.Null(await accepting.WaitAsync(WaitLimit));
         await using var starved = Listener(
             DescriptorBudget.ForClients, static (_, _) => throw new SocketException((int)SocketError.TooManyOpenSockets));
         accepting = starved.AcceptAsync().AsTask();
         await starved.UnbindAsync();
-        Assert.Null(await accepting.WaitAsync(Patience));
+        Assert.Null(await accepting.WaitAsync(WaitLimit));
     }
 
     [Theory]

@@ -38,10 +38,10 @@ public sealed class TimestampTests
 
             for (long targetMs = 9_900; targetMs < 10_700; targetMs += 7)
             {
-                int due = times.FindIndex(5, t => t >= targetMs);
+                int expected = times.FindIndex(5, t => t >= targetMs);
                 TimestampHit? hit = world.Log.FindTimestamp(targetMs, new Offset(long.MaxValue)).Value;
-                Assert.Equal(due, hit?.Offset.Value ?? -1);
-                Assert.True(hit is null || hit.Value.TimestampMs == times[due]);
+                Assert.Equal(expected, hit?.Offset.Value ?? -1);
+                Assert.True(hit is null || hit.Value.TimestampMs == times[expected]);
             }
         }
     }

@@ -31,7 +31,8 @@ internal static class BacklogReader
         long end = long.MaxValue;
         while (offset < end && !load.IsCompleted)
         {
-            FetchResponse response = await connection.AskAsync<FetchResponse>(RequestOf(topic, offset), FetchVersion, cancellationToken);
+            FetchResponse response =
+                await connection.RequestAsync<FetchResponse>(RequestOf(topic, offset), FetchVersion, cancellationToken);
             if (response.Responses is not [{ Partitions: [{ ErrorCode: 0 } found] }])
             {
                 throw new BenchException($"the fetch of the backlog at offset {offset} was refused");

@@ -28,7 +28,7 @@ internal static class KafkaRequests
 
     public static async Task<KafkaMetadata> MetadataAsync(string address, CancellationToken cancellationToken)
     {
-        MetadataResponse response = await AskAsync<MetadataResponse>(address, new MetadataRequest(), 1, cancellationToken);
+        MetadataResponse response = await RequestAsync<MetadataResponse>(address, new MetadataRequest(), 1, cancellationToken);
         Dictionary<int, string> addresses = response.Brokers.ToDictionary(b => b.NodeId, b => $"{b.Host}:{b.Port}");
         return new KafkaMetadata(response.Brokers.Length,
         [
@@ -58,7 +58,7 @@ internal static class KafkaRequests
                 }),
             ],
         };
-        ListOffsetsResponse response = await AskAsync<ListOffsetsResponse>(address, request, 1, cancellationToken);
+        ListOffsetsResponse response = await RequestAsync<ListOffsetsResponse>(address, request, 1, cancellationToken);
         return
         [
             .. response.Topics.SelectMany(
@@ -82,7 +82,7 @@ internal static class KafkaRequests
             ReplicationFactor = (short)replicas,
             Configs = [.. configs.Select(c => new CreateTopicsRequest.CreatableTopicConfig { Name = c.Key, Value = c.Value })],
         };
-        CreateTopicsResponse response = await AskAsync<CreateTopicsResponse>(
+        CreateTopicsResponse response = await RequestAsync<CreateTopicsResponse>(
             address, new CreateTopicsRequest { Topics = [topic], TimeoutMs = TimeoutMs }, 2, cancellationToken);
         if (response.Topics is [{ ErrorCode: not 0 } refused])
         {
@@ -92,21 +92,21 @@ internal static class KafkaRequests
 
     /// <summary>Asks for the deletion. The caller sees in the metadata whether it has happened.</summary>
     public static Task DeleteTopicsAsync(string address, IEnumerable<string> names, CancellationToken cancellationToken) =>
-        AskAsync<DeleteTopicsResponse>(
+        RequestAsync<DeleteTopicsResponse>(
             address, new DeleteTopicsRequest { TopicNames = [.. names], TimeoutMs = TimeoutMs }, 3, cancellationToken);
 
     /// <summary>Such as <c>Stable</c>; empty while the group's coordinator is not there yet.</summary>
     public static async Task<string> GroupStateAsync(string address, string group, CancellationToken cancellationToken)
     {
         DescribeGroupsResponse response =
-            await AskAsync<DescribeGroupsResponse>(address, new DescribeGroupsRequest { Groups = [group] }, 0, cancellationToken);
+            await RequestAsync<DescribeGroupsResponse>(address, new DescribeGroupsRequest { Groups = [group] }, 0, cancellationToken);
         return response.Groups is [{ ErrorCode: 0 } found] ? found.GroupState : "";
     }
 
-    private static async Task<T> AskAsync<T>(string address, IKafkaMessage request, short version, CancellationToken cancellationToken)
+    private static async Task<T> RequestAsync<T>(string address, IKafkaMessage request, short version, CancellationToken cancellationToken)
         where T : IKafkaMessage<T>
     {
         await using KafkaConnection connection = await KafkaConnection.OpenAsync(address, cancellationToken);
-        return await connection.AskAsync<T>(request, version, cancellationToken);
+        return await connection.RequestAsync<T>(request, version, cancellationToken);
     }
 }

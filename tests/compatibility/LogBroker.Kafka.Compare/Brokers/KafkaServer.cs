@@ -100,7 +100,7 @@ internal sealed class KafkaServer : IAsyncDisposable
         try
         {
             await using var connection = await KafkaConnection.OpenAsync(Address);
-            return await connection.AskAsync<MetadataResponse>(new MetadataRequest { Topics = [] }, 4) is { Brokers.Length: > 0 };
+            return await connection.RequestAsync<MetadataResponse>(new MetadataRequest { Topics = [] }, 4) is { Brokers.Length: > 0 };
         }
         catch (Exception e) when (e is IOException or SocketException)
         {

@@ -64,7 +64,7 @@ public sealed class ArchiveReaderTests : IAsyncLifetime
         {
             var requested = new ListOffsetsRequest.ListOffsetsPartition { Timestamp = timestamp, CurrentLeaderEpoch = -1 };
             var request = new ListOffsetsRequest { ReplicaId = -1, Topics = [new() { Name = Topic, Partitions = [requested] }] };
-            return (await kafka.AskAsync<ListOffsetsResponse>(request, version: 11)).Topics[0].Partitions[0].Offset;
+            return (await kafka.RequestAsync<ListOffsetsResponse>(request, version: 11)).Topics[0].Partitions[0].Offset;
         }
 
         Assert.Equal((0, 700, Records - 1), (await ListAsync(-2), await ListAsync(1_700), await ListAsync(-3)));

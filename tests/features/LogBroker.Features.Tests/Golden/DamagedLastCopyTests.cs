@@ -8,7 +8,7 @@ namespace LogBroker.Features.Tests;
 /// </summary>
 public sealed class DamagedLastCopyTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(90);
 
     [HeavyTheory]
     [InlineData(false)]
@@ -30,7 +30,7 @@ public sealed class DamagedLastCopyTests
         string[] flags = [GoldenDirectory.NeverForget, "--node-id", "2", "--cluster", $"2@127.0.0.1:{ports.Numbers[0]}"];
         await using (var waiting = await ServerProcess.StartAsync(data, flags))
         {
-            string line = await waiting.WaitForErrorAsync(l => l.Contains("may be the last copy", StringComparison.Ordinal), Patience);
+            string line = await waiting.WaitForErrorAsync(l => l.Contains("may be the last copy", StringComparison.Ordinal), WaitLimit);
             Assert.Contains(partition, line, StringComparison.Ordinal);
             Assert.Equal(0, await waiting.StopAsync());
         }
@@ -46,7 +46,7 @@ public sealed class DamagedLastCopyTests
         }
 
         await using var server = await ServerProcess.StartAsync(data, flags);
-        var options = new LogBrokerClientOptions { Servers = server.GrpcAddress, RequestTimeout = Patience };
+        var options = new LogBrokerClientOptions { Servers = server.GrpcAddress, RequestTimeout = WaitLimit };
         await using var client = new LogBrokerClient(options);
         await using Producer<string, string> producer = client.CreateProducer<string, string>("long");
         long end = isMovedAway ? 0 : long.Parse(Path.GetFileNameWithoutExtension(last), CultureInfo.InvariantCulture);

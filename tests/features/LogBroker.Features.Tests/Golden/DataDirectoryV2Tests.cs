@@ -14,7 +14,7 @@ public sealed class DataDirectoryV2Tests
     internal const string Name = "data-directory-v2";
     private const int RolledFrom = 90;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(90);
     private static readonly (string Topic, int Partition)[] Partitions =
         [("long", 0), ("packed", 0), ("packed", 1), ("trimmed", 0), ("plain", 0)];
 
@@ -71,7 +71,7 @@ public sealed class DataDirectoryV2Tests
 
         await using var second = await ServerProcess.StartAsync(fresh, [GoldenDirectory.NeverForget, "--node-id", "2", "--join", peers[0]]);
         await admin.Cluster.ReplaceNodeAsync(1, 2);
-        await first.WaitForExitAsync(Patience);
+        await first.WaitForExitAsync(WaitLimit);
         await ServesAsync(second);
         await RollAsync(second);
         Assert.Equal(0, await second.StopAsync());
@@ -83,7 +83,7 @@ public sealed class DataDirectoryV2Tests
     private static async Task RollAsync(ServerProcess server)
     {
         await using var client = new TestClient(server);
-        await Wait.UntilAsync(() => HasRecordsAsync(client, "rolled", 0, offset: 0), Patience);
+        await Wait.UntilAsync(() => HasRecordsAsync(client, "rolled", 0, offset: 0), WaitLimit);
         for (int offset = 3; offset < GoldenDirectory.LongCount; offset += 3)
         {
             await GoldenDirectory.SendAsync(client, "rolled", 0, GoldenRecords.Batch("long", offset, 3));
@@ -110,7 +110,7 @@ public sealed class DataDirectoryV2Tests
         await ServesAsync(server);
         await using var client = new TestClient(server);
         await GoldenDirectory.CheckRecordsAsync(client, GoldenDirectory.TrimmedTo);
-        await Wait.UntilAsync(() => HasRecordsAsync(client, "rolled", 0, RolledFrom), Patience);
+        await Wait.UntilAsync(() => HasRecordsAsync(client, "rolled", 0, RolledFrom), WaitLimit);
         var rolled = await client.FetchAsync("rolled", 0, RolledFrom);
         Assert.Equal(RolledFrom, rolled.LogStartOffset);
         Assert.Equal(GoldenRecords.Expected("long", RolledFrom, GoldenDirectory.LongCount), GoldenRecords.Read(rolled.Batches.Memory));
@@ -134,12 +134,12 @@ public sealed class DataDirectoryV2Tests
     internal static async Task ServesAsync(ServerProcess server)
     {
         await using var admin = new LogBrokerClient(server.GrpcAddress);
-        await Wait.UntilAsync(async () => (await admin.Cluster.ListMovesAsync()).IsAtRest, Patience);
+        await Wait.UntilAsync(async () => (await admin.Cluster.ListMovesAsync()).IsAtRest, WaitLimit);
         await using var client = new TestClient(server);
         foreach ((string topic, int partition) in Partitions)
         {
             int offset = topic == "trimmed" ? GoldenDirectory.TrimmedTo : 0;
-            await Wait.UntilAsync(() => HasRecordsAsync(client, topic, partition, offset), Patience, () => $"{topic} is served");
+            await Wait.UntilAsync(() => HasRecordsAsync(client, topic, partition, offset), WaitLimit, () => $"{topic} is served");
         }
     }
 

@@ -60,7 +60,7 @@ public sealed class DataDirectoryV4Tests
             ProducerEpoch = (short)producer.ProducerEpoch,
             Topics = [new() { Name = "payments", Partitions = [new() { CommittedOffset = 1 }] }],
         };
-        Assert.Equal(0, (await kafka.AskAsync<TxnOffsetCommitResponse>(commit, 5)).Topics[0].Partitions[0].ErrorCode);
+        Assert.Equal(0, (await kafka.RequestAsync<TxnOffsetCommitResponse>(commit, 5)).Topics[0].Partitions[0].ErrorCode);
         Assert.Equal(0, await server.StopAsync());
         GoldenDirectory.Keep(directory.File("data"), Name);
     }

@@ -78,7 +78,7 @@ public sealed class MirrorTopicTests(MirrorTarget target) : IClassFixture<Mirror
         {
             FetchRequest.FetchPartition wanted = new() { FetchOffset = next, PartitionMaxBytes = 1 };
             var fetch = new FetchRequest { IsolationLevel = 1, Topics = [new() { Topic = "kafka", Partitions = [wanted] }] };
-            KafkaRecords records = (await kafka.AskAsync<FetchResponse>(fetch, 12)).Responses[0].Partitions[0].Records;
+            KafkaRecords records = (await kafka.RequestAsync<FetchResponse>(fetch, 12)).Responses[0].Partitions[0].Records;
             Assert.Null(RecordReader.TryOpen(records.Bytes.ToArray(), InflationBounds.BytesMax, out RecordReader reader));
             Assert.NotEqual(0, reader.RecordsCount);
             while (!reader.IsControl && reader.MoveNext())
@@ -91,10 +91,10 @@ public sealed class MirrorTopicTests(MirrorTarget target) : IClassFixture<Mirror
 
         Assert.Equal(Offsets, offsets.Where(offset => offset >= Far));
         var reset = new AlterConfigsRequest { Resources = [new() { ResourceType = 2, ResourceName = "kafka" }] };
-        Assert.Equal(0, (await kafka.AskAsync<AlterConfigsResponse>(reset, 2)).Responses[0].ErrorCode);
+        Assert.Equal(0, (await kafka.RequestAsync<AlterConfigsResponse>(reset, 2)).Responses[0].ErrorCode);
         ProduceRequest.PartitionProduceData data = new() { Records = new KafkaRecords(new ReadOnlySequence<byte>(TestBatches.Of(1))) };
         var produce = new ProduceRequest { Acks = -1, TimeoutMs = 30_000, TopicData = [new() { Name = "kafka", PartitionData = [data] }] };
-        var refused = (await kafka.AskAsync<ProduceResponse>(produce, 9)).Responses[0].PartitionResponses[0];
+        var refused = (await kafka.RequestAsync<ProduceResponse>(produce, 9)).Responses[0].PartitionResponses[0];
         Assert.Equal(KafkaError.PolicyViolation, (KafkaError)refused.ErrorCode);
         Assert.Contains("mirror promote", refused.ErrorMessage, StringComparison.Ordinal);
     }

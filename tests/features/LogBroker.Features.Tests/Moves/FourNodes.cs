@@ -37,11 +37,11 @@ public sealed class FourNodes : IAsyncLifetime
     {
         string now = "";
         await Wait.UntilAsync(
-            async () => (await Client.Cluster.ListMovesAsync()).IsAtRest && (now = await PlacesAsync(topic)) == nodes,
+            async () => (await Client.Cluster.ListMovesAsync()).IsAtRest && (now = await ReplicasAsync(topic)) == nodes,
             what: () => $"{topic} on {nodes}, but on {now}");
     }
 
-    internal async Task<string> PlacesAsync(string topic) =>
+    internal async Task<string> ReplicasAsync(string topic) =>
         string.Join(' ', (await Client.Cluster.ListPartitionsAsync(topic)).Select(p => string.Join(',', p.ReplicaNodeIds)));
 
     /// <summary>Runs a subcommand of <c>cluster</c>.</summary>

@@ -147,6 +147,6 @@ public sealed class KafkaReassignmentTests(FourNodes cluster)
         where TResponse : IKafkaMessage<TResponse>
     {
         await using KafkaConnection connection = await KafkaConnection.OpenAsync(cluster.Server.Nodes[node - 1].KafkaServer);
-        return await connection.AskAsync<TResponse>(request, version);
+        return await connection.RequestAsync<TResponse>(request, version);
     }
 }

@@ -7,7 +7,7 @@ namespace LogBroker.Features.Tests;
 /// <summary>Recoveries on three nodes with real directories and connections, as clients see them.</summary>
 public sealed class LastCopyTests : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromMinutes(1);
 
     private LogBrokerTestServer _cluster = null!;
     private LogBrokerClient _client = null!;
@@ -16,7 +16,7 @@ public sealed class LastCopyTests : IAsyncLifetime
     {
         var few = new Dictionary<string, string> { ["Groups:OffsetsPartitions"] = "1", ["Transactions:Partitions"] = "1" };
         _cluster = await ServerTests.StartAsync(new LogBrokerTestServerOptions { Nodes = 3, InMemory = false, Configuration = few });
-        _client = new LogBrokerClient(new LogBrokerClientOptions { Servers = _cluster.Servers, RequestTimeout = Patience });
+        _client = new LogBrokerClient(new LogBrokerClientOptions { Servers = _cluster.Servers, RequestTimeout = WaitLimit });
         await ServerTests.CreateAsync(_client, "t");
         await WriteAsync("kept", 2);
     }
@@ -168,7 +168,7 @@ public sealed class LastCopyTests : IAsyncLifetime
     {
         for (int i = 0; i < count; i++)
         {
-            Assert.True(await values.MoveNextAsync().AsTask().WaitAsync(Patience));
+            Assert.True(await values.MoveNextAsync().AsTask().WaitAsync(WaitLimit));
             Assert.Equal(value, values.Current);
         }
     }

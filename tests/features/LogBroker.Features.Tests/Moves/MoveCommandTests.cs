@@ -16,7 +16,7 @@ public sealed class MoveCommandTests(FourNodes cluster)
         JsonElement fourth = plan.GetProperty("nodes")[3];
         Assert.Equal(2, fourth.GetProperty("replicasAfter").GetInt32() - fourth.GetProperty("replicasBefore").GetInt32());
         Assert.True((await cluster.JsonAsync("moves")).GetProperty("atRest").GetBoolean());
-        Assert.Equal("1,2,3 1,2,3", await cluster.PlacesAsync("planned"));
+        Assert.Equal("1,2,3 1,2,3", await cluster.ReplicasAsync("planned"));
 
         CliRun moved = (await cluster.RunAsync("reassign -t planned --to 2,3,4 --apply --wait")).MustSucceed();
         Assert.EndsWith("moved 2 partitions\n", moved.Error, StringComparison.Ordinal);
@@ -25,7 +25,7 @@ public sealed class MoveCommandTests(FourNodes cluster)
         Assert.Equal(["a", "b", "c"], read.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Order());
 
         (await cluster.RunAsync("reassign -t planned --replicas 1 --apply --wait")).MustSucceed();
-        await Wait.UntilAsync(async () => !(await cluster.PlacesAsync("planned")).Contains(','));
+        await Wait.UntilAsync(async () => !(await cluster.ReplicasAsync("planned")).Contains(','));
     }
 
     [Fact]
@@ -49,7 +49,7 @@ public sealed class MoveCommandTests(FourNodes cluster)
             Assert.False((await cluster.JsonAsync("moves")).GetProperty("atRest").GetBoolean());
 
             Assert.Contains("cancelled 1 move", (await cluster.RunAsync("cancel-moves -t stuck --wait")).MustSucceed().Error);
-            Assert.Equal("1,2,3", await cluster.PlacesAsync("stuck"));
+            Assert.Equal("1,2,3", await cluster.ReplicasAsync("stuck"));
         });
         (await cluster.RunAsync("health --wait-healthy")).MustSucceed();
     }
@@ -67,7 +67,7 @@ public sealed class MoveCommandTests(FourNodes cluster)
     public async Task A_refused_command_reports_the_reason_and_changes_nothing()
     {
         await cluster.NewTopicAsync("kept");
-        (string Line, int Exit, string Says)[] rows =
+        (string Line, int Exit, string Message)[] rows =
         [
             ("remove-node 1 -y", 4, "--move"),
             ("remove-node 1 --move", 2, "add --yes"),
@@ -88,14 +88,15 @@ public sealed class MoveCommandTests(FourNodes cluster)
             ("throttle 0", 2, "off for no limit"),
             ("moves --watch -o json", 2, "use -o jsonl"),
         ];
-        foreach ((string line, int exit, string says) in rows)
+        foreach ((string line, int exit, string message) in rows)
         {
             CliRun run = await cluster.RunAsync(line);
-            Assert.True(run.ExitCode == exit && run.Error.Contains(says, StringComparison.Ordinal), $"{line}: {run.ExitCode} {run.Error}");
+            Assert.True(
+                run.ExitCode == exit && run.Error.Contains(message, StringComparison.Ordinal), $"{line}: {run.ExitCode} {run.Error}");
         }
 
         Assert.True((await cluster.Client.Cluster.ListMovesAsync()).IsAtRest);
-        Assert.Equal("1,2,3", await cluster.PlacesAsync("kept"));
+        Assert.Equal("1,2,3", await cluster.ReplicasAsync("kept"));
     }
 
     private static string Ids(JsonElement move, string name) => string.Join(',', move.GetProperty(name).EnumerateArray());

@@ -61,7 +61,7 @@ public sealed class ReplacedClusterTests
         Assert.Equal([4, 5, 6], left.Nodes.Select(n => n.NodeId));
         (await CliRun.Of("cluster", "health", "--wait-healthy", "-s", cluster.Servers)).MustSucceed();
         await using KafkaConnection kafka = await KafkaConnection.OpenAsync(cluster.Nodes[5].KafkaServer);
-        var metadata = await kafka.AskAsync<MetadataResponse>(new MetadataRequest { Topics = [new() { Name = "orders" }] }, 12);
+        var metadata = await kafka.RequestAsync<MetadataResponse>(new MetadataRequest { Topics = [new() { Name = "orders" }] }, 12);
         Assert.Equal([4, 5, 6], metadata.Brokers.Select(b => b.NodeId));
         Assert.Equal([4, 5, 6], metadata.Topics[0].Partitions[0].ReplicaNodes.Order());
 

@@ -278,7 +278,7 @@ public sealed class EnforcementTests() : EnforcementScenario(nodes: 1)
         var data = new ProduceRequest.PartitionProduceData { Index = 0, Records = new KafkaRecords(new ReadOnlySequence<byte>(batch)) };
         var produce = new ProduceRequest { Acks = -1, TimeoutMs = 30_000, TopicData = [new() { Name = "t", PartitionData = [data] }] };
         await using KafkaConnection kafka = await KafkaConnection.OpenAsync(Site.Server.KafkaServers);
-        var refused = (await kafka.AskAsync<ProduceResponse>(produce, 9)).Responses[0].PartitionResponses[0];
+        var refused = (await kafka.RequestAsync<ProduceResponse>(produce, 9)).Responses[0].PartitionResponses[0];
 
         Assert.Equal(KafkaError.InvalidRecord, (KafkaError)refused.ErrorCode);
         Assert.StartsWith("record 1: the value does not fit version 1 of subject t-value: city:", refused.ErrorMessage);

@@ -34,7 +34,7 @@ public sealed class KeptBytesTests(HandlerBroker broker) : IClassFixture<Handler
 
     private async Task<IReadOnlyCollection<Record<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>>> ReadAsync(string source, string topic)
     {
-        var keeping = new Keeping();
+        var keeping = new KeepingDeserializer();
         if (source == "reader")
         {
             return await broker.Client.ReadAsync(topic, Position.Start, Position.End, keeping, keeping).ToListAsync();
@@ -56,7 +56,7 @@ public sealed class KeptBytesTests(HandlerBroker broker) : IClassFixture<Handler
         return jobs;
     }
 
-    private sealed class Keeping : IRecordDeserializer<ReadOnlyMemory<byte>>
+    private sealed class KeepingDeserializer : IRecordDeserializer<ReadOnlyMemory<byte>>
     {
         public ValueTask<ReadOnlyMemory<byte>> DeserializeAsync(
             ReadOnlyMemory<byte>? bytes, DeserializerContext context, CancellationToken cancellationToken) => new(bytes!.Value);

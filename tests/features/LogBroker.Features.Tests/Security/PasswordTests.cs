@@ -88,25 +88,26 @@ public sealed class PasswordTests(SecuredServer secured)
         byte[] token = Encoding.UTF8.GetBytes($"\0{await secured.UserAsync("bare")}\0{Password}");
         var handshake = new SaslHandshakeRequest { Mechanism = "PLAIN" };
         await using KafkaConnection kafka = await secured.KafkaAsync();
-        await kafka.AskAsync<SaslHandshakeResponse>(handshake, 0);
+        await kafka.RequestAsync<SaslHandshakeResponse>(handshake, 0);
         await kafka.SendBytesAsync((byte[])[0, 0, 0, (byte)token.Length, .. token]);
 
         Assert.Empty((await kafka.ReceiveFrameAsync())!);
-        Assert.Equal("bare", Assert.Single((await kafka.AskAsync<MetadataResponse>(new MetadataRequest(), 12)).Topics).Name);
-        Assert.Equal(34, (await kafka.AskAsync<SaslHandshakeResponse>(handshake, 1)).ErrorCode);
+        Assert.Equal("bare", Assert.Single((await kafka.RequestAsync<MetadataResponse>(new MetadataRequest(), 12)).Topics).Name);
+        Assert.Equal(34, (await kafka.RequestAsync<SaslHandshakeResponse>(handshake, 1)).ErrorCode);
     }
 
     [Fact]
     public async Task An_unknown_mechanism_an_incomplete_exchange_or_a_large_unauthenticated_request_closes_the_connection()
     {
         await using KafkaConnection unknown = await secured.KafkaAsync();
-        SaslHandshakeResponse offer = await unknown.AskAsync<SaslHandshakeResponse>(new SaslHandshakeRequest { Mechanism = "GSSAPI" }, 1);
+        SaslHandshakeResponse offer =
+            await unknown.RequestAsync<SaslHandshakeResponse>(new SaslHandshakeRequest { Mechanism = "GSSAPI" }, 1);
         Assert.Equal((33, "SCRAM-SHA-256 SCRAM-SHA-512 PLAIN OAUTHBEARER"), (offer.ErrorCode, string.Join(' ', offer.Mechanisms)));
         Assert.Null(await unknown.ReceiveFrameAsync());
 
         await using KafkaConnection half = await secured.KafkaAsync();
         Assert.Equal(0, (await SecuredServer.SaslAsync(half, "SCRAM-SHA-256", "n,,n=admin,r=abc")).ErrorCode);
-        await Assert.ThrowsAsync<EndOfStreamException>(() => half.AskAsync<MetadataResponse>(new MetadataRequest(), 12));
+        await Assert.ThrowsAsync<EndOfStreamException>(() => half.RequestAsync<MetadataResponse>(new MetadataRequest(), 12));
 
         await using KafkaConnection large = await secured.KafkaAsync();
 
@@ -139,7 +140,7 @@ public sealed class PasswordTests(SecuredServer secured)
         else
         {
             await secured.Admin.Access.DeleteRulesAsync(new AccessRuleFilter { Principal = "User:" + user });
-            Assert.Empty((await kafka.AskAsync<MetadataResponse>(new MetadataRequest(), 12)).Topics);
+            Assert.Empty((await kafka.RequestAsync<MetadataResponse>(new MetadataRequest(), 12)).Topics);
         }
 
         Assert.Equal(expected, (await Assert.ThrowsAnyAsync<LogBrokerException>(() => waiting.WaitAsync(TestClient.CallTime))).Reason);

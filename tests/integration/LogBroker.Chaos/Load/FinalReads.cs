@@ -92,7 +92,7 @@ internal sealed class FinalReads(LoadContext context)
             try
             {
                 var wanted = new FetchPartition { Topic = context.Topic, Partition = partition, Offset = next, MaxBytes = FetchBytesMax };
-                var response = await NodeClient.AnswerAsync(
+                var response = await NodeClient.RetryAsync(
                     () => client.FetchHereAsync([wanted], CallTime, bytesMax: FetchBytesMax),
                     _unreachable.Contains(node) ? TimeSpan.Zero : ResponseTime);
                 fetched = response.Partitions.Single();

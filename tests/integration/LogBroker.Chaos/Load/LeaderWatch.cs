@@ -9,7 +9,7 @@ internal sealed class LeaderWatch(LoadContext context)
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan CallTime = TimeSpan.FromMilliseconds(1000);
 
-    private readonly ConcurrentDictionary<(int Partition, int Epoch, int Node), bool> _heard = [];
+    private readonly ConcurrentDictionary<(int Partition, int Epoch, int Node), bool> _seen = [];
     private readonly ConcurrentDictionary<int, (int Epoch, int Node)> _latest = [];
 
     /// <summary>The leader of a partition in the highest epoch observed, or 0 if there was none.</summary>
@@ -68,7 +68,7 @@ internal sealed class LeaderWatch(LoadContext context)
 
     private void Take(int partition, int epoch, int leader)
     {
-        if (leader == 0 || !_heard.TryAdd((partition, epoch, leader), true))
+        if (leader == 0 || !_seen.TryAdd((partition, epoch, leader), true))
         {
             return;
         }

@@ -48,7 +48,7 @@ internal sealed class NodeClient : IAsyncDisposable
 
     /// <summary>Retries an idempotent request until any response arrives. On a busy machine even connecting can time out.</summary>
     /// <exception cref="TimeoutException">No response arrived in time.</exception>
-    public static async Task<T> AnswerAsync<T>(Func<Task<T>> request, TimeSpan deadline)
+    public static async Task<T> RetryAsync<T>(Func<Task<T>> request, TimeSpan deadline)
     {
         T? response = default;
         string lastError = "nothing";

@@ -50,7 +50,7 @@ internal sealed record GroupCounts
 
     public int Leaves { get; set; }
 
-    public int Asked { get; set; }
+    public int Queried { get; set; }
 }
 
 /// <summary>The result of checking a group's history.</summary>

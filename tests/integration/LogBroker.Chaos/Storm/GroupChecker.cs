@@ -43,7 +43,8 @@ internal sealed class GroupChecker
     private static string[] Around(GroupEvent first, GroupEvent[] inOrder) =>
     [
         .. inOrder.Where(e => e.Ns >= first.Ns - ScenarioNs && e.Ns <= first.Ns + (ScenarioNs / 10))
-            .Where(e => e.Kind is not (GroupEventKind.Processed or GroupEventKind.Asked or GroupEventKind.Stored or GroupEventKind.Heard))
+            .Where(e => e.Kind is not
+                (GroupEventKind.Processed or GroupEventKind.Queried or GroupEventKind.Stored or GroupEventKind.Heartbeat))
             .Where(e => e.Partition < 0 || e.Partition == first.Partition)
             .TakeLast(ScenarioLinesMax)
             .Select(e => $"{Seconds(e.Ns)} s, member {e.Member}: {e.Kind} {e.Partition}"),
@@ -62,7 +63,7 @@ internal sealed class GroupChecker
             case GroupEventKind.Stored:
                 Store(e);
                 break;
-            case GroupEventKind.Asked:
+            case GroupEventKind.Queried:
                 CheckQuery(e);
                 break;
             case GroupEventKind.Refused:
@@ -89,7 +90,7 @@ internal sealed class GroupChecker
             case GroupEventKind.Stalled:
                 member.BeginOutage(e.Ns, _options.HeartbeatNs);
                 break;
-            case GroupEventKind.Heard:
+            case GroupEventKind.Heartbeat:
                 member.OnHeartbeat(e.InvokedNs);
                 break;
             case GroupEventKind.Resumed:
@@ -247,7 +248,7 @@ internal sealed class GroupChecker
 
     private void CheckQuery(GroupEvent e)
     {
-        _counts.Asked++;
+        _counts.Queried++;
         var partition = Of(e.Partition);
 
         // Requests overlap and responses can be late, so compare with what was known when this request was sent.
@@ -350,20 +351,20 @@ internal sealed class GroupChecker
     /// <summary>The highest reported offset over time; 0 before the first report.</summary>
     private sealed class Greatest
     {
-        private readonly List<(long Ns, long Offset)> _told = [];
+        private readonly List<(long Ns, long Offset)> _reported = [];
 
-        public long Now => _told.Count == 0 ? 0 : _told[^1].Offset;
+        public long Now => _reported.Count == 0 ? 0 : _reported[^1].Offset;
 
         public void Add(long ns, long offset)
         {
             if (offset > Now)
             {
-                _told.Add((ns, offset));
+                _reported.Add((ns, offset));
             }
         }
 
         /// <summary>The highest offset reported before a time.</summary>
-        public long Before(long ns) => _told.FindLast(t => t.Ns < ns).Offset;
+        public long Before(long ns) => _reported.FindLast(t => t.Ns < ns).Offset;
     }
 
     private sealed class Holding(long assignedNs, long floor)

@@ -22,7 +22,7 @@ internal enum GroupEventKind
     Refused,
 
     /// <summary>An external client queried the committed offset.</summary>
-    Asked,
+    Queried,
 
     /// <summary>A member was stopped by SIGSTOP.</summary>
     Paused,
@@ -40,7 +40,7 @@ internal enum GroupEventKind
     Stalled,
 
     /// <summary>The coordinator reported the time of a member's last heartbeat, in <see cref="GroupEvent.InvokedNs"/>.</summary>
-    Heard,
+    Heartbeat,
 }
 
 /// <summary>An event of a group's history.</summary>

@@ -43,7 +43,7 @@ internal sealed class GroupWatch(StormScenario scenario)
         {
             try
             {
-                await AskAsync(client, stop);
+                await RequestAsync(client, stop);
                 long sentNs = GroupHistory.NowNs;
                 var described = await client.Groups.DescribeAsync(StormScenario.Group, stop);
                 Look(described, sentNs);
@@ -66,7 +66,7 @@ internal sealed class GroupWatch(StormScenario scenario)
     }
 
     /// <summary>Returns the committed offsets by partition and records them in the history.</summary>
-    public async Task<IReadOnlyDictionary<int, long>> AskAsync(LogBrokerClient client, CancellationToken cancellation)
+    public async Task<IReadOnlyDictionary<int, long>> RequestAsync(LogBrokerClient client, CancellationToken cancellation)
     {
         long invokedNs = GroupHistory.NowNs;
         var committed = await client.Groups.GetCommittedAsync(StormScenario.Group, cancellation);
@@ -74,7 +74,7 @@ internal sealed class GroupWatch(StormScenario scenario)
         foreach (var offset in committed)
         {
             scenario.History.Add(
-                new GroupEvent(now, 0, GroupEventKind.Asked, offset.Partition, offset.Offset) { InvokedNs = invokedNs });
+                new GroupEvent(now, 0, GroupEventKind.Queried, offset.Partition, offset.Offset) { InvokedNs = invokedNs });
         }
 
         return committed.ToDictionary(offset => offset.Partition, offset => offset.Offset);
@@ -93,7 +93,7 @@ internal sealed class GroupWatch(StormScenario scenario)
         foreach (var member in described.Members)
         {
             _epochs[member.MemberId] = Math.Max(member.Epoch, _epochs.GetValueOrDefault(member.MemberId));
-            scenario.History.Add(new GroupEvent(sentNs, MemberArguments.NumberOf(member.ClientId), GroupEventKind.Heard)
+            scenario.History.Add(new GroupEvent(sentNs, MemberArguments.NumberOf(member.ClientId), GroupEventKind.Heartbeat)
             {
                 InvokedNs = sentNs - (long)member.Silence.TotalNanoseconds,
             });

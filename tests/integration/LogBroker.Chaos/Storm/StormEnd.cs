@@ -65,7 +65,7 @@ internal sealed class StormEnd(StormScenario scenario, HistoryRecorder recorder,
             {
                 try
                 {
-                    var committed = await scenario.Watch.AskAsync(client, CancellationToken.None);
+                    var committed = await scenario.Watch.RequestAsync(client, CancellationToken.None);
                     missing = string.Join(", ", log.Select((records, p) => (Partition: p, End: (long)records.Count))
                         .Where(p => committed.GetValueOrDefault(p.Partition) != p.End)
                         .Select(p => $"{p.Partition}@{committed.GetValueOrDefault(p.Partition)} of {p.End}"));

@@ -29,7 +29,7 @@ internal static class StormReport
         Line($"| commits answered to members that commit by themselves | {counts.Commits:N0} |");
         Line($"| commits of such refused or not answered | {counts.RefusedCommits:N0} |");
         Line($"| commits with an epoch of the past, made on purpose | {outcome.Forged.Values.Sum():N0}, none taken |");
-        Line($"| questions for committed offsets, from outside | {counts.Asked:N0} |");
+        Line($"| questions for committed offsets, from outside | {counts.Queried:N0} |");
         Line($"| nodes that have coordinated | {outcome.CoordinatorsCount} |");
         Line($"| from the end of the storm until everything was committed | {outcome.Settled.TotalSeconds:0.0} s |");
         Line($"| verdict | **{(outcome.IsValid ? "nothing skipped, nothing wrong" : "failed")}** |");

@@ -13,7 +13,7 @@ internal sealed class StormScenario : IAsyncDisposable
     private readonly CancellationTokenSource _stopWriting = new();
     private readonly CancellationTokenSource _stopWatching = new();
     private readonly Dictionary<int, StormProcess> _members = [];
-    private readonly List<string> _said = [];
+    private readonly List<string> _output = [];
     private readonly HistoryRecorder _recorder = new(TimeProvider.System);
     private Task _writing = Task.CompletedTask;
     private Task _watching = Task.CompletedTask;
@@ -50,9 +50,9 @@ internal sealed class StormScenario : IAsyncDisposable
     {
         get
         {
-            lock (_said)
+            lock (_output)
             {
-                return [.. _said];
+                return [.. _output];
             }
         }
     }
@@ -212,9 +212,9 @@ internal sealed class StormScenario : IAsyncDisposable
             return;
         }
 
-        lock (_said)
+        lock (_output)
         {
-            _said.Add($"member {member}: {line}");
+            _output.Add($"member {member}: {line}");
         }
     }
 }

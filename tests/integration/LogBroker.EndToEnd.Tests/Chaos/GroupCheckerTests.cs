@@ -16,7 +16,7 @@ public sealed class GroupCheckerTests
         GroupEvent[] log =
         [
             At(1, 1, GroupEventKind.Assigned), Handled(2, 1, 0), Committed(3, 1, 1), At(4, 1, GroupEventKind.Revoked),
-            At(5, 2, GroupEventKind.Assigned), Handled(6, 2, 1), Committed(7, 2, 2), Asked(8, 2),
+            At(5, 2, GroupEventKind.Assigned), Handled(6, 2, 1), Committed(7, 2, 2), Queried(8, 2),
         ];
         var report = Check(log);
         Assert.Empty(report.Findings);
@@ -29,7 +29,7 @@ public sealed class GroupCheckerTests
         Found("by nobody before", At(1, 1, GroupEventKind.Assigned), Handled(2, 1, 0), Handled(3, 1, 2));
         var values = new[] { Value(0), Value(1) };
         var report = GroupChecker.Check(
-            [At(1, 1, GroupEventKind.Assigned), Handled(2, 1, 0), Committed(3, 1, 1), Asked(4, 1)], Options with { Log = [values] });
+            [At(1, 1, GroupEventKind.Assigned), Handled(2, 1, 0), Committed(3, 1, 1), Queried(4, 1)], Options with { Log = [values] });
         Assert.Equal(2, report.Findings.Count);
         Assert.All(report.Findings, finding => Assert.Contains("has 2 records", finding, StringComparison.Ordinal));
     }
@@ -70,10 +70,10 @@ public sealed class GroupCheckerTests
         Found("while member 1 had it", [.. stalled, At(13, 2, GroupEventKind.Assigned)]);
 
         GroupEvent[] paused = [At(1, 1, GroupEventKind.Assigned), At(10, 1, GroupEventKind.Paused), At(13, 2, GroupEventKind.Assigned)];
-        Clean([.. paused, Heard(11, 1, 7)]);
-        Found("while member 1 had it", [.. paused, Heard(11, 1, 7), Heard(12, 1, 9)]);
-        Found("while member 1 had it", [.. paused, Heard(9, 1, 7)]);
-        Found("which was never silent", At(1, 1, GroupEventKind.Assigned), Heard(9, 1, 2), At(10, 2, GroupEventKind.Assigned));
+        Clean([.. paused, Heartbeat(11, 1, 7)]);
+        Found("while member 1 had it", [.. paused, Heartbeat(11, 1, 7), Heartbeat(12, 1, 9)]);
+        Found("while member 1 had it", [.. paused, Heartbeat(9, 1, 7)]);
+        Found("which was never silent", At(1, 1, GroupEventKind.Assigned), Heartbeat(9, 1, 2), At(10, 2, GroupEventKind.Assigned));
     }
 
     [Fact]
@@ -109,20 +109,20 @@ public sealed class GroupCheckerTests
     public void Committed_offsets_neither_decrease_nor_pass_the_handled_records()
     {
         GroupEvent[] begin = [At(1, 1, GroupEventKind.Assigned), Handled(2, 1, 0), Handled(3, 1, 1), Committed(4, 1, 2)];
-        Clean([.. begin, Asked(5, 2)]);
-        Found("was committed, and the group said 1", [.. begin, Asked(5, 1)]);
-        Found("went back from 2 to 1", [.. begin, Asked(5, 2), Asked(6, 1)]);
-        Clean([.. begin, Asked(5, 1) with { InvokedNs = 3 * Second }]);
-        Clean([.. begin, Asked(5, 2), Asked(6, 1) with { InvokedNs = 3 * Second }]);
+        Clean([.. begin, Queried(5, 2)]);
+        Found("was committed, and the group said 1", [.. begin, Queried(5, 1)]);
+        Found("went back from 2 to 1", [.. begin, Queried(5, 2), Queried(6, 1)]);
+        Clean([.. begin, Queried(5, 1) with { InvokedNs = 3 * Second }]);
+        Clean([.. begin, Queried(5, 2), Queried(6, 1) with { InvokedNs = 3 * Second }]);
         Found("only 2 records were handled", [.. begin, Committed(5, 1, 3)]);
-        Found("only 2 records were handled", [.. begin, Asked(5, 3)]);
+        Found("only 2 records were handled", [.. begin, Queried(5, 3)]);
     }
 
     [Fact]
     public void Wrong_values_and_a_run_with_too_few_events_are_detected()
     {
         var wrong = new[] { Value(7) };
-        GroupEvent[] all = [At(1, 1, GroupEventKind.Assigned), Handled(2, 1, 0), Committed(3, 1, 1), Asked(4, 1)];
+        GroupEvent[] all = [At(1, 1, GroupEventKind.Assigned), Handled(2, 1, 0), Committed(3, 1, 1), Queried(4, 1)];
         var report = GroupChecker.Check(all, Options with { Log = [wrong] });
         Assert.Contains("the log has 1:7", Assert.Single(report.Findings), StringComparison.Ordinal);
         var empty = Options with { KillsMin = 1, PausesMin = 1, AssignmentsMin = 1, CommitsMin = 1, TakeoversMin = 1 };
@@ -156,9 +156,9 @@ public sealed class GroupCheckerTests
     private static GroupEvent Committed(long second, int member, long next) =>
         new(second * Second, member, GroupEventKind.Stored, 0, next) { InvokedNs = (second * Second) - 1 };
 
-    private static GroupEvent Heard(long second, int member, long heardSecond) =>
-        new(second * Second, member, GroupEventKind.Heard) { InvokedNs = heardSecond * Second };
+    private static GroupEvent Heartbeat(long second, int member, long heardSecond) =>
+        new(second * Second, member, GroupEventKind.Heartbeat) { InvokedNs = heardSecond * Second };
 
-    private static GroupEvent Asked(long second, long next) =>
-        new(second * Second, 0, GroupEventKind.Asked, 0, next) { InvokedNs = (second * Second) - 1 };
+    private static GroupEvent Queried(long second, long next) =>
+        new(second * Second, 0, GroupEventKind.Queried, 0, next) { InvokedNs = (second * Second) - 1 };
 }

@@ -48,7 +48,7 @@ public sealed class KilledNodesTests
     private static async Task ResignsAsync(ChaosScenario scenario, int survivor)
     {
         await using var client = new NodeClient(scenario.Cluster.Network.ClientAddress(survivor));
-        await NodeClient.AnswerAsync(() => client.GetMetadataAsync(TimeSpan.FromSeconds(10)), TimeSpan.FromSeconds(60)); // it is connected
+        await NodeClient.RetryAsync(() => client.GetMetadataAsync(TimeSpan.FromSeconds(10)), TimeSpan.FromSeconds(60)); // it is connected
         var value = new RecordValue(102, 0);
         using var builder = new BatchBuilder(Limits.BatchBytesMax);
         Assert.True(builder.TryAppend(0, ValueCoding.Key(value), ValueCoding.Value(value)));

@@ -76,7 +76,7 @@ public sealed class LateDuplicateTests
             var producer = await scenario.Cluster.InitProducerAsync();
             int process = scenario.Recorder.NewProcess();
             await using var oldClient = new NodeClient(scenario.Cluster.Network.ClientAddress(old), isPinged: false);
-            await NodeClient.AnswerAsync(() => oldClient.GetMetadataAsync(CallTime), WaitLimit); // connects before requests are held
+            await NodeClient.RetryAsync(() => oldClient.GetMetadataAsync(CallTime), WaitLimit); // connects before requests are held
             scenario.Note("fault 27: a request to the leader is held, and the leader isolated");
             await scenario.Cluster.Network.HoldRequestsAsync(old);
             var held = oldClient.ProduceAsync(Batch(scenario, producer, 0), HeldTime);
@@ -112,7 +112,7 @@ public sealed class LateDuplicateTests
             Assert.True(again.Error is null, again.ToString());
             Assert.Equal((true, first), (again.Receipt.Duplicate, again.Receipt.BaseOffset));
             await using var returned = new NodeClient(scenario.Cluster.Network.ClientAddress(old));
-            CheckLate(await NodeClient.AnswerAsync(() => returned.ProduceAsync(Batch(scenario, producer, 0), CallTime), WaitLimit), first);
+            CheckLate(await NodeClient.RetryAsync(() => returned.ProduceAsync(Batch(scenario, producer, 0), CallTime), WaitLimit), first);
             await scenario.ProgressAsync(150);
         });
 
@@ -178,7 +178,7 @@ public sealed class LateDuplicateTests
         while (true)
         {
             var wanted = new FetchPartition { Topic = topic, Offset = next };
-            var fetched = (await NodeClient.AnswerAsync(() => node.FetchHereAsync([wanted], CallTime), WaitLimit)).Partitions.Single();
+            var fetched = (await NodeClient.RetryAsync(() => node.FetchHereAsync([wanted], CallTime), WaitLimit)).Partitions.Single();
             if (fetched.Error is not null || fetched.Batches.Length == 0)
             {
                 return records.Where(r => r.Value == new RecordValue(Writer, number)).Select(r => r.Offset).FirstOrDefault(-1);

@@ -79,7 +79,7 @@ public sealed class CoordinatorFailoverTests
     {
         try
         {
-            var committed = await scenario.Watch.AskAsync(client, CancellationToken.None);
+            var committed = await scenario.Watch.RequestAsync(client, CancellationToken.None);
             return [.. Enumerable.Range(0, scenario.Settings.Partitions).Select(p => committed.GetValueOrDefault(p))];
         }
         catch (LogBrokerException)

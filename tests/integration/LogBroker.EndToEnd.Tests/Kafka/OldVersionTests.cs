@@ -21,8 +21,8 @@ public sealed class OldVersionTests
         await node.CreateAsync("orders");
         await Wait.UntilAsync(async () =>
         {
-            await node.Kafka.AskAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = "g" }, 0);
-            return (await node.Kafka.AskAsync<OffsetFetchResponse>(new OffsetFetchRequest { GroupId = "g" }, 2)).ErrorCode == 0;
+            await node.Kafka.RequestAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = "g" }, 0);
+            return (await node.Kafka.RequestAsync<OffsetFetchResponse>(new OffsetFetchRequest { GroupId = "g" }, 2)).ErrorCode == 0;
         });
         await node.Kafka.ExpectAsync(KafkaApi.OffsetCommit, 0, ["g", Orders, 5L, "first"], [Orders, NoError]);
         await node.Kafka.ExpectAsync(KafkaApi.OffsetFetch, 1, ["g", Orders], [Orders, 5L, "first", NoError]);

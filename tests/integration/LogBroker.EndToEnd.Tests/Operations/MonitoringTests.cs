@@ -31,7 +31,7 @@ public sealed class MonitoringTests(SecuredServer secured)
 
         await using (KafkaConnection kafka = await KafkaConnection.OpenAsync(cluster.State.KafkaServers.Split(',')[0]))
         {
-            await kafka.AskAsync<MetadataResponse>(new MetadataRequest { Topics = [new() { Name = "no such name" }] }, 1);
+            await kafka.RequestAsync<MetadataResponse>(new MetadataRequest { Topics = [new() { Name = "no such name" }] }, 1);
         }
 
         await secured.UserAsync("monitored");

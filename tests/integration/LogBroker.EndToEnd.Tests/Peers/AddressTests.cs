@@ -46,11 +46,11 @@ public sealed class AddressTests
 
         await using KafkaConnection connection = await KafkaConnection.OpenAsync(kafka[0]);
         async Task<IEnumerable<string>> BrokersAsync() =>
-            (await connection.AskAsync<MetadataResponse>(new MetadataRequest(), 12)).Brokers.Select(b => $"{b.Host}:{b.Port}");
+            (await connection.RequestAsync<MetadataResponse>(new MetadataRequest(), 12)).Brokers.Select(b => $"{b.Host}:{b.Port}");
         Assert.Equal(kafka, await BrokersAsync());
         FindCoordinatorResponse found = null!;
         await Wait.UntilAsync(async () =>
-            (found = await connection.AskAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = "g" }, 3)).ErrorCode == 0);
+            (found = await connection.RequestAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = "g" }, 3)).ErrorCode == 0);
         Assert.Equal(kafka[found.NodeId - 1], $"{found.Host}:{found.Port}");
 
         // On a busy machine, node 2 may have won none of the first elections.

@@ -73,12 +73,12 @@ internal sealed partial class AnyCaller : IAsyncDisposable
         }
     }
 
-    public async Task<CallOutcome> AskAsync(KafkaApi api, IKafkaMessage request, short version)
+    public async Task<CallOutcome> RequestAsync(KafkaApi api, IKafkaMessage request, short version)
     {
         KafkaConnection kafka = _kafka ??= await _secured.KafkaAsync(_own);
         try
         {
-            var pending = (Task)typeof(KafkaConnection).GetMethod(nameof(KafkaConnection.AskAsync))!
+            var pending = (Task)typeof(KafkaConnection).GetMethod(nameof(KafkaConnection.RequestAsync))!
                 .MakeGenericMethod(SampleRequests.TypeOf(api, "Response")).Invoke(kafka, [request, version, CancellationToken.None])!;
             await pending;
             string text = Show(pending.GetType().GetProperty("Result")!.GetValue(pending));

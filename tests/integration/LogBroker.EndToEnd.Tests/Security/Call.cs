@@ -27,13 +27,13 @@ internal sealed record Call(string Name, Func<AnyCaller, SampleRequests, Task<Ca
         [
             .. Methods.Select(m => new Call($"{m.Service.Name}/{m.Name}", (caller, samples) => caller.CallAsync(m, [.. samples.Of(m)]))),
             .. pages.Select(page => new Call(page, (caller, _) => caller.GetAsync(page))),
-            .. from served in (await kafka.AskAsync<ApiVersionsResponse>(new ApiVersionsRequest(), 0)).ApiKeys
+            .. from served in (await kafka.RequestAsync<ApiVersionsResponse>(new ApiVersionsRequest(), 0)).ApiKeys
                let api = (KafkaApi)served.ApiKey
 
                // Older versions of the first are not served, and those of the second have no place for the error.
                let oldest = api is KafkaApi.Produce or KafkaApi.DescribeLogDirs ? (short)3 : served.MinVersion
                from version in new[] { oldest, served.MaxVersion }.Distinct()
-               select new Call(api.ToString(), (caller, samples) => caller.AskAsync(api, samples.Of(api), version)),
+               select new Call(api.ToString(), (caller, samples) => caller.RequestAsync(api, samples.Of(api), version)),
         ];
     }
 }

@@ -49,7 +49,7 @@ public sealed class CompanyCertificateTests : IDisposable
             CertificateChainPolicy = CertificateChecks.PolicyOf([Root.Certificate]),
             ClientCertificateContext = SslStreamCertificateContext.Create(lost, [], offline: true),
         }));
-        await open.AskAsync<MetadataResponse>(new MetadataRequest(), 12);
+        await open.RequestAsync<MetadataResponse>(new MetadataRequest(), 12);
         File.WriteAllBytes(ListFile, Clients.Revoke(lost));
         await Assert.ThrowsAnyAsync<IOException>(async () => _ = await open.ReceiveFrameAsync() ?? throw new EndOfStreamException());
         await using LogBrokerClient revoked = ClientOf(server, Clients, lost);

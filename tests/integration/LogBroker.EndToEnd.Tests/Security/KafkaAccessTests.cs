@@ -63,9 +63,9 @@ public sealed class KafkaAccessTests(SecuredServer secured)
                 Upsertions =
                     [new() { Name = "rotated", Mechanism = mechanism, Iterations = 8192, Salt = salted[..24], SaltedPassword = salted }],
             };
-            Assert.Equal(0, (await admin.AskAsync<AlterUserScramCredentialsResponse>(change, 0)).Results[0].ErrorCode);
+            Assert.Equal(0, (await admin.RequestAsync<AlterUserScramCredentialsResponse>(change, 0)).Results[0].ErrorCode);
             var query = new DescribeUserScramCredentialsRequest { Users = [new() { Name = "rotated" }] };
-            var described = await admin.AskAsync<DescribeUserScramCredentialsResponse>(query, 0);
+            var described = await admin.RequestAsync<DescribeUserScramCredentialsResponse>(query, 0);
             return described.Results[0].CredentialInfos.Select(info => (int)info.Mechanism);
         }
 
@@ -123,15 +123,15 @@ public sealed class KafkaAccessTests(SecuredServer secured)
         {
             Entries = [Entry(null, "producer_byte_rate", 1), Entry("fast", "producer_byte_rate", 1e9), Entry("slow", "unknown", 1)],
         };
-        Assert.Equal([0, 0, 42], (await admin.AskAsync<AlterClientQuotasResponse>(change, 1)).Entries.Select(e => (int)e.ErrorCode));
+        Assert.Equal([0, 0, 42], (await admin.RequestAsync<AlterClientQuotasResponse>(change, 1)).Entries.Select(e => (int)e.ErrorCode));
         var defaults = new DescribeClientQuotasRequest { Components = [new() { EntityType = "client-id", MatchType = 1 }] };
-        Assert.Equal(1, Assert.Single((await admin.AskAsync<DescribeClientQuotasResponse>(defaults, 1)).Entries!).Values[0].Value);
+        Assert.Equal(1, Assert.Single((await admin.RequestAsync<DescribeClientQuotasResponse>(defaults, 1)).Entries!).Values[0].Value);
 
         await using KafkaConnection kafka = await secured.KafkaAsync(secured.Authority.Issue("ranked"));
         foreach (string clientId in (string[])["fast", "slow"])
         {
             kafka.ClientId = clientId;
-            ProduceResponse response = await kafka.AskAsync<ProduceResponse>(new ProduceRequest { Acks = 1 }, 9);
+            ProduceResponse response = await kafka.RequestAsync<ProduceResponse>(new ProduceRequest { Acks = 1 }, 9);
             Assert.Equal(clientId == "slow", response.ThrottleTimeMs > 0);
         }
     }
@@ -143,10 +143,10 @@ public sealed class KafkaAccessTests(SecuredServer secured)
         await using KafkaConnection owner = await secured.KafkaAsync(secured.Authority.Issue(topic));
         await using KafkaConnection other = await secured.KafkaAsync(secured.Authority.Issue("other"));
         var first = new FetchRequest { SessionEpoch = 0, Topics = [new() { Topic = topic, Partitions = [new()] }] };
-        var next = new FetchRequest { SessionEpoch = 1, SessionId = (await owner.AskAsync<FetchResponse>(first, 12)).SessionId };
+        var next = new FetchRequest { SessionEpoch = 1, SessionId = (await owner.RequestAsync<FetchResponse>(first, 12)).SessionId };
 
-        Assert.Equal((short)KafkaError.FetchSessionIdNotFound, (await other.AskAsync<FetchResponse>(next, 12)).ErrorCode);
-        Assert.Equal(0, (await owner.AskAsync<FetchResponse>(next, 12)).ErrorCode);
+        Assert.Equal((short)KafkaError.FetchSessionIdNotFound, (await other.RequestAsync<FetchResponse>(next, 12)).ErrorCode);
+        Assert.Equal(0, (await owner.RequestAsync<FetchResponse>(next, 12)).ErrorCode);
     }
 
     /// <summary>Returns the error code of one SASL exchange on a new connection.</summary>

@@ -93,14 +93,14 @@ public sealed class LinkedResourceTests : IAsyncLifetime
         [
             ("add a topic", () => Update(new() { Queue = Queue, AddTopics = { OtherTopic } })),
             ("add a topic, dry run", () => Update(new() { Queue = Queue, AddTopics = { OtherTopic }, ValidateOnly = true })),
-            ("subscribe", () => user.AskAsync(KafkaApi.ShareGroupHeartbeat, heartbeat, 1)),
-            ("set offsets", () => user.AskAsync(KafkaApi.AlterShareGroupOffsets, reset, 0)),
+            ("subscribe", () => user.RequestAsync(KafkaApi.ShareGroupHeartbeat, heartbeat, 1)),
+            ("set offsets", () => user.RequestAsync(KafkaApi.AlterShareGroupOffsets, reset, 0)),
             ("create", () => user.CallAsync(Call.MethodOf("CreateQueue"), creation)),
             ("redirect", () => Update(new() { Queue = Queue, Set = { [QueueSetting.DeadLetterTopic] = OtherTopic } })),
             ("copy", () => Update(new() { Queue = Queue, Set = { [Copies] = "false" } })),
             ("redirect by Kafka", () =>
-                user.AskAsync(KafkaApi.IncrementalAlterConfigs, SetOnQueue(QueueSetting.DeadLetterTopic, OtherTopic), 1)),
-            ("copy by Kafka", () => user.AskAsync(KafkaApi.IncrementalAlterConfigs, SetOnQueue(Copies, "false"), 1)),
+                user.RequestAsync(KafkaApi.IncrementalAlterConfigs, SetOnQueue(QueueSetting.DeadLetterTopic, OtherTopic), 1)),
+            ("copy by Kafka", () => user.RequestAsync(KafkaApi.IncrementalAlterConfigs, SetOnQueue(Copies, "false"), 1)),
         ];
         var wrong = new List<string>();
         foreach ((string what, Func<Task<CallOutcome>> make) in requests)
@@ -152,7 +152,7 @@ public sealed class LinkedResourceTests : IAsyncLifetime
         static Call Grpc(string method, Func<string, Google.Protobuf.IMessage> request) =>
             new(method, (caller, samples) => caller.CallAsync(Call.MethodOf(method), request(samples.Group)));
         static Call Kafka(KafkaApi api, short version, Func<string, IKafkaMessage> request) =>
-            new($"{api}", (caller, samples) => caller.AskAsync(api, request(samples.Group), version));
+            new($"{api}", (caller, samples) => caller.RequestAsync(api, request(samples.Group), version));
 
         yield return Grpc("ListQueues", _ => new Wire.ListQueuesRequest { WithDescriptions = true });
         yield return Grpc("FetchCommitted", name => new Wire.FetchCommittedRequest { Group = name });

@@ -93,9 +93,9 @@ internal sealed class LinkedResources(SecuredServer secured)
         foreach ((string topic, string group) in topics.SelectMany(topic => new[] { (topic, Group), (topic, "covert-group") }))
         {
             var samples = new SampleRequests(topic, group, default);
-            await admin.AskAsync(KafkaApi.FindCoordinator, samples.Of(KafkaApi.FindCoordinator), 3);
+            await admin.RequestAsync(KafkaApi.FindCoordinator, samples.Of(KafkaApi.FindCoordinator), 3);
             await Wait.UntilAsync(async () =>
-                (await admin.AskAsync(KafkaApi.OffsetCommit, samples.Of(KafkaApi.OffsetCommit), 8)).Text.Contains(" ErrorCode=0;"));
+                (await admin.RequestAsync(KafkaApi.OffsetCommit, samples.Of(KafkaApi.OffsetCommit), 8)).Text.Contains(" ErrorCode=0;"));
         }
 
         await BeginAsync("covert-producer", topics, order);

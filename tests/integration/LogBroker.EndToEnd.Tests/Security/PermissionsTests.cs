@@ -49,13 +49,13 @@ public sealed class PermissionsTests(SecuredServer secured)
                 if (call.Name == nameof(KafkaApi.OffsetDelete))
                 {
                     // An earlier role may have deleted the last offset, and with it the group.
-                    await admin.AskAsync(KafkaApi.OffsetCommit, samples.Of(KafkaApi.OffsetCommit), 8);
+                    await admin.RequestAsync(KafkaApi.OffsetCommit, samples.Of(KafkaApi.OffsetCommit), 8);
                 }
 
                 if (call.Name == nameof(KafkaApi.ShareAcknowledge))
                 {
                     // Topics are checked only in an open share session.
-                    await caller.AskAsync(KafkaApi.ShareFetch, samples.Of(KafkaApi.ShareFetch), 2);
+                    await caller.RequestAsync(KafkaApi.ShareFetch, samples.Of(KafkaApi.ShareFetch), 2);
                 }
 
                 CallOutcome outcome = await call.Make(caller, samples);
@@ -76,7 +76,7 @@ public sealed class PermissionsTests(SecuredServer secured)
         await secured.Admin.Access.CreateRulesAsync(new Role("role-outside", permissions, []).Rules);
         SampleRequests hidden = await CreateAsync("hidden");
         await using var admin = new AnyCaller(secured, "admin");
-        await admin.AskAsync(KafkaApi.OffsetCommit, (hidden with { Group = "walked-both" }).Of(KafkaApi.OffsetCommit), 8);
+        await admin.RequestAsync(KafkaApi.OffsetCommit, (hidden with { Group = "walked-both" }).Of(KafkaApi.OffsetCommit), 8);
         await using var caller = new AnyCaller(secured, "role-outside");
 
         Call[] calls = await AllAsync(secured);
@@ -97,13 +97,13 @@ public sealed class PermissionsTests(SecuredServer secured)
             c => c.CallAsync(MethodOf("ListClusterPartitions"), new Protocol.V1.ListClusterPartitionsRequest()),
             c => c.CallAsync(MethodOf("DescribeGroup"), new Protocol.V1.DescribeGroupRequest { Group = "walked-both" }),
             c => c.CallAsync(MethodOf("FetchCommitted"), new Protocol.V1.FetchCommittedRequest { Group = "walked-both" }),
-            c => c.AskAsync(KafkaApi.Metadata, new MetadataRequest(), 12),
-            c => c.AskAsync(KafkaApi.Metadata, new MetadataRequest { Topics = [new() { TopicId = hidden.TopicId }] }, 12),
-            c => c.AskAsync(KafkaApi.DescribeTopicPartitions, new DescribeTopicPartitionsRequest(), 0),
-            c => c.AskAsync(KafkaApi.DescribeLogDirs, new DescribeLogDirsRequest(), 4),
-            c => c.AskAsync(KafkaApi.ListConfigResources, new ListConfigResourcesRequest(), 1),
-            c => c.AskAsync(KafkaApi.ListGroups, new ListGroupsRequest(), 4),
-            c => c.AskAsync(KafkaApi.OffsetFetch, new OffsetFetchRequest { GroupId = "walked-both" }, 7),
+            c => c.RequestAsync(KafkaApi.Metadata, new MetadataRequest(), 12),
+            c => c.RequestAsync(KafkaApi.Metadata, new MetadataRequest { Topics = [new() { TopicId = hidden.TopicId }] }, 12),
+            c => c.RequestAsync(KafkaApi.DescribeTopicPartitions, new DescribeTopicPartitionsRequest(), 0),
+            c => c.RequestAsync(KafkaApi.DescribeLogDirs, new DescribeLogDirsRequest(), 4),
+            c => c.RequestAsync(KafkaApi.ListConfigResources, new ListConfigResourcesRequest(), 1),
+            c => c.RequestAsync(KafkaApi.ListGroups, new ListGroupsRequest(), 4),
+            c => c.RequestAsync(KafkaApi.OffsetFetch, new OffsetFetchRequest { GroupId = "walked-both" }, 7),
         ];
         await Assert.AllAsync(lists, async list =>
         {
@@ -118,7 +118,7 @@ public sealed class PermissionsTests(SecuredServer secured)
         await secured.Admin.Access.CreateRulesAsync(new Role("role-sampling", ["All topic", "All group", "Describe cluster"], []).Rules);
         SampleRequests unseen = await CreateAsync("unseen");
         await using var admin = new AnyCaller(secured, "admin");
-        await admin.AskAsync(KafkaApi.OffsetCommit, (unseen with { Group = "walked-sampled" }).Of(KafkaApi.OffsetCommit), 8);
+        await admin.RequestAsync(KafkaApi.OffsetCommit, (unseen with { Group = "walked-sampled" }).Of(KafkaApi.OffsetCommit), 8);
         await using Client.Producer producer = secured.Admin.CreateProducer();
         await producer.ProduceAsync("unseen", new Client.ProducerRecord("x"u8.ToArray()));
         await using var caller = new AnyCaller(secured, "role-sampling");
@@ -166,7 +166,7 @@ public sealed class PermissionsTests(SecuredServer secured)
         await using var admin = new AnyCaller(secured, "admin");
         var samples = new SampleRequests(TopicName.ClusterMetadata, "", default);
         Assert.True((await admin.CallAsync(MethodOf("Fetch"), [.. samples.Of(MethodOf("Fetch"))])).IsRefused);
-        Assert.True((await admin.AskAsync(KafkaApi.Fetch, samples.Of(KafkaApi.Fetch), 12)).IsRefused);
+        Assert.True((await admin.RequestAsync(KafkaApi.Fetch, samples.Of(KafkaApi.Fetch), 12)).IsRefused);
     }
 
     /// <summary>A topic, and a group that has committed for it.</summary>
@@ -174,10 +174,10 @@ public sealed class PermissionsTests(SecuredServer secured)
     {
         await using KafkaConnection kafka = await secured.KafkaAsync(secured.Authority.Issue("admin"));
         var creation = new CreateTopicsRequest { Topics = [new() { Name = name, NumPartitions = 1, ReplicationFactor = 1 }] };
-        var samples = new SampleRequests(name, name, (await kafka.AskAsync<CreateTopicsResponse>(creation, 7)).Topics[0].TopicId);
-        await kafka.AskAsync<FindCoordinatorResponse>(samples.Of(KafkaApi.FindCoordinator), 3);
+        var samples = new SampleRequests(name, name, (await kafka.RequestAsync<CreateTopicsResponse>(creation, 7)).Topics[0].TopicId);
+        await kafka.RequestAsync<FindCoordinatorResponse>(samples.Of(KafkaApi.FindCoordinator), 3);
         await Wait.UntilAsync(async () =>
-            (await kafka.AskAsync<OffsetCommitResponse>(samples.Of(KafkaApi.OffsetCommit), 8)).Topics[0].Partitions[0].ErrorCode == 0);
+            (await kafka.RequestAsync<OffsetCommitResponse>(samples.Of(KafkaApi.OffsetCommit), 8)).Topics[0].Partitions[0].ErrorCode == 0);
         return samples;
     }
 

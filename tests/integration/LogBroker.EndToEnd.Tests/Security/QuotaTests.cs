@@ -24,10 +24,10 @@ public sealed class QuotaTests(SecuredServer secured)
             TimeoutMs = 30_000,
             TopicData = [new() { Name = user, PartitionData = [new() { Records = records }] }],
         };
-        Assert.InRange((await kafka.AskAsync<ProduceResponse>(request, 9)).ThrottleTimeMs, 1_000_000, 1_020_000);
+        Assert.InRange((await kafka.RequestAsync<ProduceResponse>(request, 9)).ThrottleTimeMs, 1_000_000, 1_020_000);
 
         await using KafkaConnection fresh = await secured.KafkaAsync(secured.Authority.Issue(user));
-        var waiting = Task.WhenAll(kafka.AskAsync<ProduceResponse>(request, 9), fresh.AskAsync<ProduceResponse>(request, 9));
+        var waiting = Task.WhenAll(kafka.RequestAsync<ProduceResponse>(request, 9), fresh.RequestAsync<ProduceResponse>(request, 9));
         await using LogBrokerClient client = secured.Client(Credentials.Password(user, SecuredServer.Password));
         await using var producer = client.CreateProducer<string, string>(user);
         var third = producer.ProduceAsync("k", "waits").AsTask();
@@ -52,9 +52,9 @@ public sealed class QuotaTests(SecuredServer secured)
 
         await using KafkaConnection kafka = await secured.KafkaAsync(secured.Authority.Issue(user));
         IKafkaMessage fetch = new SampleRequests(user, "", default).Of(KafkaApi.Fetch);
-        Assert.True(await kafka.AskAsync<FetchResponse>(fetch, 12) is { Responses: [], ThrottleTimeMs: > 0 });
+        Assert.True(await kafka.RequestAsync<FetchResponse>(fetch, 12) is { Responses: [], ThrottleTimeMs: > 0 });
         await secured.Admin.Access.DeleteQuotaAsync(new(user), QuotaKeys.ConsumerByteRate);
-        Assert.NotEqual(0, (await kafka.AskAsync<FetchResponse>(fetch, 12)).Responses[0].Partitions[0].Records.Length);
+        Assert.NotEqual(0, (await kafka.RequestAsync<FetchResponse>(fetch, 12)).Responses[0].Partitions[0].Records.Length);
     }
 
     [Fact]
@@ -81,8 +81,8 @@ public sealed class QuotaTests(SecuredServer secured)
         await secured.Admin.Access.SetQuotaAsync(entity, QuotaKeys.RequestPercentage, 1e-9);
         await using KafkaConnection kafka = await secured.KafkaAsync(secured.Authority.Issue("anybody"));
         kafka.ClientId = "chatty";
-        await AskAsync(kafka);
-        Task second = AskAsync(kafka);
+        await RequestAsync(kafka);
+        Task second = RequestAsync(kafka);
 
         await UntilWaitedAsync(QuotaKeys.RequestPercentage, seconds: 1);
         Assert.False(second.IsCompleted);
@@ -98,14 +98,15 @@ public sealed class QuotaTests(SecuredServer secured)
         await secured.Admin.Access.SetQuotaAsync(new(User: key), key, limit);
         await using KafkaConnection first = await secured.KafkaAsync(secured.Authority.Issue(key));
         await using KafkaConnection second = await secured.KafkaAsync(secured.Authority.Issue(key));
-        await AskAsync(first);
+        await RequestAsync(first);
 
-        await Assert.ThrowsAsync<EndOfStreamException>(() => AskAsync(second));
-        await AskAsync(first);
+        await Assert.ThrowsAsync<EndOfStreamException>(() => RequestAsync(second));
+        await RequestAsync(first);
         await secured.LoggedAsync(key, "is used up");
     }
 
-    private static Task<MetadataResponse> AskAsync(KafkaConnection kafka) => kafka.AskAsync<MetadataResponse>(new MetadataRequest(), 12);
+    private static Task<MetadataResponse> RequestAsync(KafkaConnection kafka) =>
+        kafka.RequestAsync<MetadataResponse>(new MetadataRequest(), 12);
 
     private async Task UntilWaitedAsync(string key, int seconds)
     {

@@ -47,7 +47,7 @@ public sealed class TlsTests(SecuredServer secured)
         Assert.Equal(HttpStatusCode.Unauthorized, response.StatusCode);
         Assert.Contains(fault, await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
         await using KafkaConnection kafka = await secured.KafkaAsync(bad);
-        await Assert.ThrowsAsync<EndOfStreamException>(() => kafka.AskAsync<MetadataResponse>(new MetadataRequest(), 12));
+        await Assert.ThrowsAsync<EndOfStreamException>(() => kafka.RequestAsync<MetadataResponse>(new MetadataRequest(), 12));
         await secured.LoggedAsync("kafka port", fault);
     }
 

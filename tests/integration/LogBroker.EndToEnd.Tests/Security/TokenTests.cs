@@ -54,7 +54,7 @@ public sealed class TokenTests(SecuredServer secured)
         Assert.Equal(HttpStatusCode.OK, await StatusAsync(old));
         try
         {
-            Provider.IsAway = true;
+            Provider.IsDown = true;
             Provider.Rotate();
             Assert.Equal(HttpStatusCode.ServiceUnavailable, await StatusAsync(Provider.Token("admin")));
             Assert.Equal(HttpStatusCode.OK, await StatusAsync(old));
@@ -62,7 +62,7 @@ public sealed class TokenTests(SecuredServer secured)
         }
         finally
         {
-            Provider.IsAway = false;
+            Provider.IsDown = false;
         }
 
         await using LogBrokerClient client = secured.Client(Credentials.Token(Provider.Token("by-token")));
@@ -84,7 +84,7 @@ public sealed class TokenTests(SecuredServer secured)
         await SignInAsync(renewed, Provider.Token("brief"));
 
         Assert.Null(await expiring.ReceiveFrameAsync());
-        Assert.Single((await renewed.AskAsync<MetadataResponse>(new MetadataRequest(), 12)).Brokers);
+        Assert.Single((await renewed.RequestAsync<MetadataResponse>(new MetadataRequest(), 12)).Brokers);
         Assert.Equal(58, (await SignInAsync(renewed, Provider.Token("admin"))).ErrorCode);
     }
 

@@ -26,7 +26,7 @@ public sealed class GroupLagListTests
         {
             OffsetCommitRequest commit = CommitOf(group);
             await Wait.UntilAsync(
-                async () => (await kafka.AskAsync<OffsetCommitResponse>(commit, 2)).Topics[0].Partitions[0].ErrorCode == 0);
+                async () => (await kafka.RequestAsync<OffsetCommitResponse>(commit, 2)).Topics[0].Partitions[0].ErrorCode == 0);
         }
 
         long before = await CallsAsync(server);

@@ -64,8 +64,8 @@ public sealed class UnhealthyNodeListenerTests
             MetadataReadyGuard.Guard(new MetadataHandler(new KafkaCluster(_broker), null), _broker));
         _broker.Health = new BrokerHealth { Outdated = TryAgain };
         await using KafkaConnection client = await server.ConnectAsync();
-        await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = [] }, 4);
-        var response = await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = [new() { Name = "orders" }] }, 4);
+        await client.RequestAsync<MetadataResponse>(new MetadataRequest { Topics = [] }, 4);
+        var response = await client.RequestAsync<MetadataResponse>(new MetadataRequest { Topics = [new() { Name = "orders" }] }, 4);
         Assert.Equal((short)KafkaError.LeaderNotAvailable, response.Topics[0].ErrorCode);
         Assert.Null(await client.ReceiveFrameAsync());
 

@@ -31,14 +31,14 @@ public sealed class DirectConnectionTests(ServerFixture fixture)
     [Fact]
     public async Task A_direct_call_ends_with_its_status_and_a_broken_one_never_with_OK()
     {
-        using var proxy = new DirectProxy(fixture.Server, ProxyManner.Forwards);
+        using var proxy = new DirectProxy(fixture.Server, ProxyMode.Forwards);
         await using var channel = GrpcChannel.ForAddress("http://" + proxy.Address);
         using RawFetchStream ended = new(channel), cut = new(channel);
         await ended.UntilDirectAsync("none");
         await EndAsync(ended);
 
         await cut.UntilDirectAsync("none");
-        proxy.CutDirect();
+        proxy.CloseDirect();
         Assert.Equal(StatusCode.Unavailable, (await Assert.ThrowsAsync<RpcException>(cut.NextAsync)).StatusCode);
     }
 

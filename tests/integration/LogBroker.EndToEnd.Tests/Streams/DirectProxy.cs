@@ -5,7 +5,7 @@ using System.Net.Sockets;
 namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>The ways in which a proxy may treat a connection that is not HTTP/2.</summary>
-public enum ProxyManner
+public enum ProxyMode
 {
     Forwards,
     Refuses,
@@ -18,10 +18,10 @@ internal sealed class DirectProxy : IDisposable
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly ConcurrentQueue<Socket> _direct = new();
 
-    public DirectProxy(ServerProcess server, ProxyManner manner)
+    public DirectProxy(ServerProcess server, ProxyMode mode)
     {
         _listener.Start();
-        _ = AcceptAsync(server.GrpcAddress, manner);
+        _ = AcceptAsync(server.GrpcAddress, mode);
     }
 
     public string Address => _listener.LocalEndpoint.ToString()!;
@@ -29,19 +29,19 @@ internal sealed class DirectProxy : IDisposable
     public int DirectConnections => _direct.Count;
 
     /// <summary>Closes the direct connections, and leaves those of HTTP/2 open.</summary>
-    public void CutDirect() => Array.ForEach([.. _direct], socket => socket.Dispose());
+    public void CloseDirect() => Array.ForEach([.. _direct], socket => socket.Dispose());
 
     public void Dispose() => _listener.Dispose();
 
-    private async Task AcceptAsync(string server, ProxyManner manner)
+    private async Task AcceptAsync(string server, ProxyMode mode)
     {
         while (true)
         {
-            _ = ServeAsync(await _listener.AcceptSocketAsync(), server, manner);
+            _ = ServeAsync(await _listener.AcceptSocketAsync(), server, mode);
         }
     }
 
-    private async Task ServeAsync(Socket socket, string server, ProxyManner manner)
+    private async Task ServeAsync(Socket socket, string server, ProxyMode mode)
     {
         socket.NoDelay = true;
         await using var client = new NetworkStream(socket, ownsSocket: true);
@@ -50,9 +50,9 @@ internal sealed class DirectProxy : IDisposable
         if (first[0] != 'P')
         {
             _direct.Enqueue(socket);
-            if (manner != ProxyManner.Forwards)
+            if (mode != ProxyMode.Forwards)
             {
-                await client.WriteAsync(manner == ProxyManner.Refuses ? "HTTP/1.1 400 Bad Request\r\n\r\n"u8.ToArray() : []);
+                await client.WriteAsync(mode == ProxyMode.Refuses ? "HTTP/1.1 400 Bad Request\r\n\r\n"u8.ToArray() : []);
                 await client.CopyToAsync(Stream.Null);
                 return;
             }

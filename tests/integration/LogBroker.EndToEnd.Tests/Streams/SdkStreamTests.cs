@@ -9,12 +9,12 @@ public sealed class SdkStreamTests(ServerFixture fixture)
     private readonly string _topic = "sdk-" + Guid.NewGuid().ToString("N");
 
     [Theory]
-    [InlineData(ProxyManner.Forwards)]
-    [InlineData(ProxyManner.Refuses)]
-    [InlineData(ProxyManner.Ignores)]
-    public async Task Every_record_arrives_once_whatever_a_proxy_does_with_direct_connections(ProxyManner manner)
+    [InlineData(ProxyMode.Forwards)]
+    [InlineData(ProxyMode.Refuses)]
+    [InlineData(ProxyMode.Ignores)]
+    public async Task Every_record_arrives_once_whatever_a_proxy_does_with_direct_connections(ProxyMode mode)
     {
-        using var proxy = new DirectProxy(fixture.Server, manner);
+        using var proxy = new DirectProxy(fixture.Server, mode);
         await using var client = new LogBrokerClient(proxy.Address);
         await using Table<string, string> table = await CreateAsync(client);
         await using var records = client.ReadAsync<string, string>(_topic, Position.Start).GetAsyncEnumerator();
@@ -22,9 +22,9 @@ public sealed class SdkStreamTests(ServerFixture fixture)
         {
             string value = new((char)('a' + (i % 26)), i % 7 == 0 ? 300_000 : i * 300);
             ValueTask<ProduceReceipt> put = table.PutAsync("k", value);
-            if (manner == ProxyManner.Forwards && i % 30 == 29)
+            if (mode == ProxyMode.Forwards && i % 30 == 29)
             {
-                proxy.CutDirect();
+                proxy.CloseDirect();
             }
 
             Assert.Equal(i, (await put).Offset);

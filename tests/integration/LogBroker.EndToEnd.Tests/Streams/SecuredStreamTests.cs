@@ -48,7 +48,7 @@ public sealed class SecuredStreamTests(SecuredServer secured)
         await ProduceAsync(user);
         await using var kafka = await secured.KafkaAsync(secured.Authority.Issue(user));
         var fetch = new SampleRequests(user, "", default).Of(KafkaApi.Fetch);
-        Assert.True(await kafka.AskAsync<FetchResponse>(fetch, 12) is { Responses: [], ThrottleTimeMs: > 0 });
+        Assert.True(await kafka.RequestAsync<FetchResponse>(fetch, 12) is { Responses: [], ThrottleTimeMs: > 0 });
         Assert.False(next.IsCompleted);
         await secured.Admin.Access.DeleteQuotaAsync(new(user), QuotaKeys.ConsumerByteRate);
         await next;

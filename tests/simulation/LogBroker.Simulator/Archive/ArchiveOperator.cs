@@ -7,7 +7,7 @@ namespace LogBroker.Simulator;
 /// <summary>Watches the archive's status, and sets other histories aside as <c>archive resolve</c> does. Not thread-safe.</summary>
 internal sealed class ArchiveOperator(Clients clients)
 {
-    private const int PatienceMs = 90_000;
+    private const int WaitLimitMs = 90_000;
     private const int PollMs = 200;
 
     /// <summary>The ids of the clusters that hold what was set aside.</summary>
@@ -22,7 +22,7 @@ internal sealed class ArchiveOperator(Clients clients)
     {
         for (int ms = 0; Status.FirstOrDefault(IsBehind) is { } behind; ms += PollMs)
         {
-            if (ms >= PatienceMs)
+            if (ms >= WaitLimitMs)
             {
                 throw new SimViolation("ArchiveConverges", $"long after all was healed, {behind}");
             }
@@ -58,7 +58,7 @@ internal sealed class ArchiveOperator(Clients clients)
         Result<SetAsideHistoryResponse>? response = null;
         for (int ms = 0; response is not { IsOk: true, Value.ObjectsLeft: 0 }; ms += PollMs)
         {
-            if (ms >= PatienceMs)
+            if (ms >= WaitLimitMs)
             {
                 throw new SimViolation("ArchiveConverges", $"{request} does not succeed: {response?.Error}");
             }

@@ -13,7 +13,7 @@ internal sealed class FullDisks(Clients clients, QueueWorkload? queue, ArchiveWo
     private const long HeadroomBytes = 64L << 20;
     private const int Batches = 24;
     private const int ValueBytes = 30_000;
-    private const int PatienceMs = 60_000;
+    private const int WaitLimitMs = 60_000;
     private const int ProbeMs = 200;
 
     private readonly RetryingClient _client = new(clients);
@@ -87,7 +87,7 @@ internal sealed class FullDisks(Clients clients, QueueWorkload? queue, ArchiveWo
     {
         for (int ms = 0; whyNot() is { } why; ms += ProbeMs)
         {
-            if (ms >= PatienceMs)
+            if (ms >= WaitLimitMs)
             {
                 throw new SimViolation(invariant, $"after a minute, {why}");
             }

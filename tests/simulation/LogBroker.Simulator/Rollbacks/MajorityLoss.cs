@@ -13,7 +13,7 @@ namespace LogBroker.Simulator;
 internal sealed class MajorityLoss : IProduceCallback
 {
     private const int PollMs = 100;
-    private const int PatienceMs = 90_000;
+    private const int WaitLimitMs = 90_000;
 
     private static readonly LossMode[] Losses = Enum.GetValues<LossMode>();
 
@@ -79,7 +79,7 @@ internal sealed class MajorityLoss : IProduceCallback
             && cluster.Checks.Metadata.HasMetadata(metadata);
         NodeId[] Candidates() =>
             [.. cluster.Registered.Where(n => IsIntact(cluster.Node(n)) && cluster.Newest!.Cluster.MemberList.IsStaying(n))];
-        if (!cluster.RunUntil(() => Candidates().Length > 0, SimScheduler.Ms(PatienceMs)))
+        if (!cluster.RunUntil(() => Candidates().Length > 0, SimScheduler.Ms(WaitLimitMs)))
         {
             return null;
         }
@@ -261,7 +261,7 @@ internal sealed class MajorityLoss : IProduceCallback
     {
         for (int ms = 0; whyNot() is { } why; ms += PollMs)
         {
-            if (ms >= PatienceMs)
+            if (ms >= WaitLimitMs)
             {
                 throw new SimViolation(invariant, $"with the survivors {string.Join(',', _survivors.Select(node => node.Id))}, {why}");
             }

@@ -12,8 +12,8 @@ public sealed class AccessCommandTests
         cluster.Controller = 3;
         using var home = new UserHome();
         string line = $"user set shop -s {cluster.Node(1).Address}";
-        Assert.Contains("not enforced", (await home.RunAsync(line, askHidden: _ => "password")).MustSucceed().Error);
-        Assert.Contains("differ", (await home.RunAsync(line, askHidden: request => request)).Error);
+        Assert.Contains("not enforced", (await home.RunAsync(line, promptHidden: _ => "password")).MustSucceed().Error);
+        Assert.Contains("differ", (await home.RunAsync(line, promptHidden: request => request)).Error);
         Assert.Equal("password", cluster.Node(3).Access.Passwords["shop"]);
     }
 

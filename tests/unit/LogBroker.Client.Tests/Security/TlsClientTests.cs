@@ -117,7 +117,7 @@ public sealed class TlsClientTests : IDisposable
         string line = $"whoami -s {proxy.Address} --tls-ca ~/tls/ca.crt --user shop";
         Assert.Contains("no terminal", (await _home.RunAsync(line)).Error);
         var responses = new Queue<string>(["pä:ss"]);
-        (await _home.RunAsync(line, askHidden: _ => responses.Dequeue())).MustSucceed();
+        (await _home.RunAsync(line, promptHidden: _ => responses.Dequeue())).MustSucceed();
         Assert.Equal("Basic " + Convert.ToBase64String("shop:pä:ss"u8), broker.Access.LastHeaders.Authorization);
     }
 

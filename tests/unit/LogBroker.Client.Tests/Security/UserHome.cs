@@ -15,7 +15,7 @@ internal sealed class UserHome : IDisposable
     public string? Variable(string name) => name == "HOME" ? _root : Variables.GetValueOrDefault(name);
 
     /// <summary>Runs a command line whose words have single spaces between them; ~ is the home.</summary>
-    public async Task<CliCall> RunAsync(string line, string input = "", Func<string, string?>? askHidden = null)
+    public async Task<CliCall> RunAsync(string line, string input = "", Func<string, string?>? promptHidden = null)
     {
         var stdout = new MemoryStream();
         var stderr = new StringWriter();
@@ -24,7 +24,7 @@ internal sealed class UserHome : IDisposable
             Stdout = stdout,
             Stderr = TextWriter.Synchronized(stderr),
             Stdin = new MemoryStream(Encoding.UTF8.GetBytes(input)),
-            PromptHidden = askHidden,
+            PromptHidden = promptHidden,
             Environment = Variable,
             NodeTimeout = Clients.ConnectTimeMax,
         };

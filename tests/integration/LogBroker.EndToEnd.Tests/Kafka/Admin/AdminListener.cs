@@ -57,7 +57,7 @@ internal sealed class AdminListener : IAsyncDisposable
     }
 
     /// <summary>Sends a request and returns its response.</summary>
-    public async Task<TResponse> AskAsync<TResponse>(KafkaApi api, short version, IKafkaMessage request)
+    public async Task<TResponse> RequestAsync<TResponse>(KafkaApi api, short version, IKafkaMessage request)
         where TResponse : IKafkaMessage<TResponse>
     {
         IKafkaHandler handler = _handlers[api];

@@ -24,7 +24,7 @@ public sealed class ClusterApiTests : IAsyncLifetime
     [InlineData("/data", "nowhere", 0, KafkaError.UnknownTopicOrPartition)]
     public async Task A_replica_can_be_placed_only_in_the_data_directory(string path, string topic, int partition, KafkaError expected)
     {
-        AlterReplicaLogDirsResponse response = await _listener.AskAsync<AlterReplicaLogDirsResponse>(
+        AlterReplicaLogDirsResponse response = await _listener.RequestAsync<AlterReplicaLogDirsResponse>(
             KafkaApi.AlterReplicaLogDirs,
             2,
             new AlterReplicaLogDirsRequest { Dirs = [new() { Path = path, Topics = [new() { Name = topic, Partitions = [partition] }] }] });
@@ -34,14 +34,14 @@ public sealed class ClusterApiTests : IAsyncLifetime
     [Fact]
     public async Task Sizes_are_returned_for_all_partitions_or_the_requested_ones()
     {
-        DescribeLogDirsResponse all = await _listener.AskAsync<DescribeLogDirsResponse>(
+        DescribeLogDirsResponse all = await _listener.RequestAsync<DescribeLogDirsResponse>(
             KafkaApi.DescribeLogDirs, 5, new DescribeLogDirsRequest { Topics = null });
         DescribeLogDirsResponse.DescribeLogDirsResult directory = Assert.Single(all.Results);
         Assert.Equal("/data", directory.LogDir);
         Assert.InRange(directory.UsableBytes, 1, directory.TotalBytes);
         Assert.Equal([("t", 2), ("u", 1)], directory.Topics.Select(t => (t.Name, t.Partitions.Length)));
         Assert.All(directory.Topics.SelectMany(t => t.Partitions), p => Assert.True(p.PartitionSize > 0));
-        DescribeLogDirsResponse some = await _listener.AskAsync<DescribeLogDirsResponse>(
+        DescribeLogDirsResponse some = await _listener.RequestAsync<DescribeLogDirsResponse>(
             KafkaApi.DescribeLogDirs,
             1,
             new DescribeLogDirsRequest
@@ -59,7 +59,7 @@ public sealed class ClusterApiTests : IAsyncLifetime
     [Fact]
     public async Task Only_the_metadata_quorum_is_described()
     {
-        DescribeQuorumResponse response = await _listener.AskAsync<DescribeQuorumResponse>(
+        DescribeQuorumResponse response = await _listener.RequestAsync<DescribeQuorumResponse>(
             KafkaApi.DescribeQuorum, 2, new DescribeQuorumRequest
             {
                 Topics = [QuorumOf("__cluster_metadata"), QuorumOf("t")],
@@ -85,18 +85,18 @@ public sealed class ClusterApiTests : IAsyncLifetime
                 new ElectLeadersRequest.ElectedTopic { Topic = "nowhere", Partitions = [0] },
             ],
         };
-        ElectLeadersResponse response = await _listener.AskAsync<ElectLeadersResponse>(KafkaApi.ElectLeaders, 2, request);
+        ElectLeadersResponse response = await _listener.RequestAsync<ElectLeadersResponse>(KafkaApi.ElectLeaders, 2, request);
         Assert.Equal(
             [("nowhere", 0, 3), ("t", 0, 84), ("t", 9, 3)],
             response.ReplicaElectionResults
                 .SelectMany(t => t.PartitionResult.Select(p => (t.Topic, p.PartitionId, (int)p.ErrorCode))).Order());
         request.ElectionType = 1;
         request.TopicPartitions = [request.TopicPartitions[0]];
-        response = await _listener.AskAsync<ElectLeadersResponse>(KafkaApi.ElectLeaders, 1, request);
+        response = await _listener.RequestAsync<ElectLeadersResponse>(KafkaApi.ElectLeaders, 1, request);
         Assert.Equal([84, 3], response.ReplicaElectionResults[0].PartitionResult.Select(p => (int)p.ErrorCode));
 
         request.TopicPartitions = null; // a request for all omits partitions that need no election
-        Assert.Empty((await _listener.AskAsync<ElectLeadersResponse>(KafkaApi.ElectLeaders, 2, request)).ReplicaElectionResults);
+        Assert.Empty((await _listener.RequestAsync<ElectLeadersResponse>(KafkaApi.ElectLeaders, 2, request)).ReplicaElectionResults);
     }
 
     [Fact]
@@ -113,7 +113,7 @@ public sealed class ClusterApiTests : IAsyncLifetime
         ];
         foreach ((string @case, int code, int partition, int[]? replicas) in rows)
         {
-            AlterPartitionReassignmentsResponse response = await _listener.AskAsync<AlterPartitionReassignmentsResponse>(
+            AlterPartitionReassignmentsResponse response = await _listener.RequestAsync<AlterPartitionReassignmentsResponse>(
                 KafkaApi.AlterPartitionReassignments,
                 1,
                 new AlterPartitionReassignmentsRequest
@@ -138,14 +138,14 @@ public sealed class ClusterApiTests : IAsyncLifetime
             Assert.True(code == result.ErrorCode, $"{@case}: {result.ErrorCode} {result.ErrorMessage}");
         }
 
-        Assert.Empty((await _listener.AskAsync<ListPartitionReassignmentsResponse>(
+        Assert.Empty((await _listener.RequestAsync<ListPartitionReassignmentsResponse>(
             KafkaApi.ListPartitionReassignments, 0, new ListPartitionReassignmentsRequest { Topics = null })).Topics);
     }
 
     [Fact]
     public async Task ACL_requests_report_that_security_is_disabled()
     {
-        DescribeAclsResponse response = await _listener.AskAsync<DescribeAclsResponse>(
+        DescribeAclsResponse response = await _listener.RequestAsync<DescribeAclsResponse>(
             KafkaApi.DescribeAcls,
             3,
             new DescribeAclsRequest { ResourceTypeFilter = 1, PatternTypeFilter = 1, Operation = 1, PermissionType = 1 });

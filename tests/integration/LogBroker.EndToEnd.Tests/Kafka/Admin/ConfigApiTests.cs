@@ -84,7 +84,7 @@ public sealed class ConfigApiTests
     {
         await using AdminListener listener = await AdminListener.OpenAsync();
         await listener.CreateAsync("t", config: [("segment.ms", "5000"), ("retention.ms", "7000")]);
-        AlterConfigsResponse response = await listener.AskAsync<AlterConfigsResponse>(KafkaApi.AlterConfigs, 1, new AlterConfigsRequest
+        AlterConfigsResponse response = await listener.RequestAsync<AlterConfigsResponse>(KafkaApi.AlterConfigs, 1, new AlterConfigsRequest
         {
             Resources =
             [
@@ -152,10 +152,11 @@ public sealed class ConfigApiTests
     {
         await using AdminListener listener = await AdminListener.OpenAsync();
         await listener.CreateAsync("t");
-        ListConfigResourcesResponse response = await listener.AskAsync<ListConfigResourcesResponse>(
+        ListConfigResourcesResponse response = await listener.RequestAsync<ListConfigResourcesResponse>(
             KafkaApi.ListConfigResources, 1, new ListConfigResourcesRequest { ResourceTypes = [Topic, Node] });
         Assert.Equal([("t", 2), ("1", 4)], response.ConfigResources.Select(r => (r.ResourceName, (int)r.ResourceType)));
-        response = await listener.AskAsync<ListConfigResourcesResponse>(KafkaApi.ListConfigResources, 0, new ListConfigResourcesRequest());
+        response =
+            await listener.RequestAsync<ListConfigResourcesResponse>(KafkaApi.ListConfigResources, 0, new ListConfigResourcesRequest());
         Assert.Equal((0, 0), (response.ErrorCode, response.ConfigResources.Length));
     }
 
@@ -176,14 +177,14 @@ public sealed class ConfigApiTests
                 },
             ],
         };
-        DescribeConfigsResponse response = await listener.AskAsync<DescribeConfigsResponse>(KafkaApi.DescribeConfigs, 4, request);
+        DescribeConfigsResponse response = await listener.RequestAsync<DescribeConfigsResponse>(KafkaApi.DescribeConfigs, 4, request);
         return Assert.Single(response.Results);
     }
 
     private static async Task<IncrementalAlterConfigsResponse.AlterConfigsResourceResponse> AlterAsync(
         AdminListener listener, sbyte type, string name, params (string Key, sbyte Operation, string? Value)[] changes)
     {
-        IncrementalAlterConfigsResponse response = await listener.AskAsync<IncrementalAlterConfigsResponse>(
+        IncrementalAlterConfigsResponse response = await listener.RequestAsync<IncrementalAlterConfigsResponse>(
             KafkaApi.IncrementalAlterConfigs,
             1,
             new IncrementalAlterConfigsRequest

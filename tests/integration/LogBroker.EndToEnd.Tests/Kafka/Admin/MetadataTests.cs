@@ -13,7 +13,7 @@ public sealed class MetadataTests
         TopicDescription topic = await listener.CreateAsync("orders", 2);
         for (short version = 0; version <= 13; version++)
         {
-            MetadataResponse response = await AskAsync(listener, version, "orders");
+            MetadataResponse response = await RequestAsync(listener, version, "orders");
             MetadataResponse.MetadataResponseBroker node = Assert.Single(response.Brokers);
             Assert.Equal((1, "broker.example", 9092), (node.NodeId, node.Host, node.Port));
             MetadataResponse.MetadataResponseTopic returned = Assert.Single(response.Topics);
@@ -46,11 +46,11 @@ public sealed class MetadataTests
         await using AdminListener listener = await AdminListener.OpenAsync();
         await listener.CreateAsync("a");
         await listener.CreateAsync("b");
-        Assert.Equal(["a", "b"], NamesOf(await AskAsync(listener, 0)));
-        Assert.Empty((await AskAsync(listener, 1)).Topics);
+        Assert.Equal(["a", "b"], NamesOf(await RequestAsync(listener, 0)));
+        Assert.Empty((await RequestAsync(listener, 1)).Topics);
         var all = new MetadataRequest { Topics = null };
-        Assert.Equal(["a", "b"], NamesOf(await listener.AskAsync<MetadataResponse>(KafkaApi.Metadata, 1, all)));
-        Assert.Equal(["a", "b"], NamesOf(await listener.AskAsync<MetadataResponse>(KafkaApi.Metadata, 13, all)));
+        Assert.Equal(["a", "b"], NamesOf(await listener.RequestAsync<MetadataResponse>(KafkaApi.Metadata, 1, all)));
+        Assert.Equal(["a", "b"], NamesOf(await listener.RequestAsync<MetadataResponse>(KafkaApi.Metadata, 13, all)));
     }
 
     [Fact]
@@ -70,7 +70,7 @@ public sealed class MetadataTests
                 new MetadataRequest.MetadataRequestTopic { TopicId = Guid.Parse("00000000-0000-0000-0000-0000000000ff") },
             ],
         };
-        MetadataResponse response = await listener.AskAsync<MetadataResponse>(KafkaApi.Metadata, 12, request);
+        MetadataResponse response = await listener.RequestAsync<MetadataResponse>(KafkaApi.Metadata, 12, request);
         Assert.Equal(
             [("known", 0), ("nowhere", 3), ("no name", 17), ("known", 0), (null, 100)],
             response.Topics.Select(t => (t.Name, (int)t.ErrorCode)));
@@ -82,13 +82,13 @@ public sealed class MetadataTests
     public async Task A_missing_topic_is_auto_created_and_appears_on_a_retry()
     {
         await using AdminListener listener = await AdminListener.OpenAsync();
-        MetadataResponse first = await AskAsync(listener, 12, "new");
+        MetadataResponse first = await RequestAsync(listener, 12, "new");
         Assert.Equal((short)KafkaError.LeaderNotAvailable, Assert.Single(first.Topics).ErrorCode);
         Assert.Empty(first.Topics[0].Partitions);
         MetadataResponse later = first;
         await Wait.UntilAsync(async () =>
         {
-            later = await AskAsync(listener, 12, "new");
+            later = await RequestAsync(listener, 12, "new");
             return later.Topics[0].ErrorCode != (short)KafkaError.LeaderNotAvailable;
         });
         Assert.Equal((0, 3), (later.Topics[0].ErrorCode, later.Topics[0].Partitions.Length));
@@ -98,7 +98,7 @@ public sealed class MetadataTests
     public async Task No_topic_is_created_if_auto_creation_is_disabled()
     {
         await using AdminListener listener = await AdminListener.OpenAsync(("Kafka:AutoCreateTopics", "false"));
-        Assert.Equal(3, (await AskAsync(listener, 12, "new")).Topics[0].ErrorCode);
+        Assert.Equal(3, (await RequestAsync(listener, 12, "new")).Topics[0].ErrorCode);
         await listener.CreateAsync("new"); // fails if it had been auto-created
     }
 
@@ -107,7 +107,7 @@ public sealed class MetadataTests
     {
         await using AdminListener listener = await AdminListener.OpenAsync();
         await listener.CreateAsync("a");
-        MetadataResponse notRequested = await AskAsync(listener, 8, "a");
+        MetadataResponse notRequested = await RequestAsync(listener, 8, "a");
         Assert.Equal(
             (int.MinValue, int.MinValue), (notRequested.ClusterAuthorizedOperations, notRequested.Topics[0].TopicAuthorizedOperations));
         var request = new MetadataRequest
@@ -116,7 +116,7 @@ public sealed class MetadataTests
             IncludeClusterAuthorizedOperations = true,
             IncludeTopicAuthorizedOperations = true,
         };
-        MetadataResponse returned = await listener.AskAsync<MetadataResponse>(KafkaApi.Metadata, 8, request);
+        MetadataResponse returned = await listener.RequestAsync<MetadataResponse>(KafkaApi.Metadata, 8, request);
         Assert.Equal((8_096, 3_576), (returned.ClusterAuthorizedOperations, returned.Topics[0].TopicAuthorizedOperations));
     }
 
@@ -124,16 +124,16 @@ public sealed class MetadataTests
     public async Task DescribeCluster_lists_brokers_and_refuses_the_controller_endpoint_type()
     {
         await using AdminListener listener = await AdminListener.OpenAsync();
-        DescribeClusterResponse response = await listener.AskAsync<DescribeClusterResponse>(
+        DescribeClusterResponse response = await listener.RequestAsync<DescribeClusterResponse>(
             KafkaApi.DescribeCluster, 2, new DescribeClusterRequest { IncludeClusterAuthorizedOperations = true });
         DescribeClusterResponse.DescribeClusterBroker node = Assert.Single(response.Brokers);
         Assert.Equal((1, "broker.example", 9092), (node.BrokerId, node.Host, node.Port));
         Assert.Equal((0, 1, 8_096), (response.ErrorCode, response.ControllerId, response.ClusterAuthorizedOperations));
         Assert.Equal(listener.Broker.ClusterId.ToString(), response.ClusterId);
-        DescribeClusterResponse refused = await listener.AskAsync<DescribeClusterResponse>(
+        DescribeClusterResponse refused = await listener.RequestAsync<DescribeClusterResponse>(
             KafkaApi.DescribeCluster, 1, new DescribeClusterRequest { EndpointType = 2 });
         Assert.Equal(114, refused.ErrorCode);
-        refused = await listener.AskAsync<DescribeClusterResponse>(
+        refused = await listener.RequestAsync<DescribeClusterResponse>(
             KafkaApi.DescribeCluster, 1, new DescribeClusterRequest { EndpointType = 3 });
         Assert.Equal(115, refused.ErrorCode);
     }
@@ -148,7 +148,7 @@ public sealed class MetadataTests
         var request = new DescribeTopicPartitionsRequest { Topics = [], ResponsePartitionLimit = 2 };
         while (true)
         {
-            DescribeTopicPartitionsResponse page = await listener.AskAsync<DescribeTopicPartitionsResponse>(
+            DescribeTopicPartitionsResponse page = await listener.RequestAsync<DescribeTopicPartitionsResponse>(
                 KafkaApi.DescribeTopicPartitions, 0, request);
             Assert.InRange(page.Topics.Sum(t => t.Partitions.Length), 1, 2);
             seen.AddRange(page.Topics.SelectMany(t => t.Partitions.Select(p => $"{t.Name}{p.PartitionIndex}")));
@@ -166,14 +166,14 @@ public sealed class MetadataTests
 
         Assert.Equal(["a0", "a1", "a2", "b0", "b1"], seen);
         request = new DescribeTopicPartitionsRequest { Topics = [new DescribeTopicPartitionsRequest.TopicRequest { Name = "nowhere" }] };
-        Assert.Equal(3, (await listener.AskAsync<DescribeTopicPartitionsResponse>(
+        Assert.Equal(3, (await listener.RequestAsync<DescribeTopicPartitionsResponse>(
             KafkaApi.DescribeTopicPartitions, 0, request)).Topics[0].ErrorCode);
     }
 
     private static IEnumerable<string?> NamesOf(MetadataResponse response) => response.Topics.Select(t => t.Name);
 
-    private static Task<MetadataResponse> AskAsync(AdminListener listener, short version, params string[] topics) =>
-        listener.AskAsync<MetadataResponse>(KafkaApi.Metadata, version, new MetadataRequest
+    private static Task<MetadataResponse> RequestAsync(AdminListener listener, short version, params string[] topics) =>
+        listener.RequestAsync<MetadataResponse>(KafkaApi.Metadata, version, new MetadataRequest
         {
             Topics = [.. topics.Select(name => new MetadataRequest.MetadataRequestTopic { Name = name })],
         });

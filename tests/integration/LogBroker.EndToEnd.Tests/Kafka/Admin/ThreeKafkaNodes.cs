@@ -61,15 +61,15 @@ internal sealed class ThreeKafkaNodes : IAsyncDisposable
     }
 
     /// <summary>Sends a request to this node only.</summary>
-    public async Task<TResponse> AskAsync<TResponse>(int at, IKafkaMessage request, short version)
+    public async Task<TResponse> RequestAsync<TResponse>(int at, IKafkaMessage request, short version)
         where TResponse : IKafkaMessage<TResponse>
     {
         await using KafkaConnection connection = await KafkaConnection.OpenAsync(Nodes[at]!.Ready.Kafka);
-        return await connection.AskAsync<TResponse>(request, version);
+        return await connection.RequestAsync<TResponse>(request, version);
     }
 
     /// <summary>A node's metadata for the given topics. Without names, it has no topics.</summary>
-    public Task<MetadataResponse> MetadataAsync(int at, params string[] topics) => AskAsync<MetadataResponse>(
+    public Task<MetadataResponse> MetadataAsync(int at, params string[] topics) => RequestAsync<MetadataResponse>(
         at,
         new MetadataRequest
         {

@@ -18,7 +18,7 @@ public sealed class TopicChangeTests : IAsyncLifetime
     {
         await CreateAsync(7, Topic("orders", 1));
         Assert.Equal("Topic 'orders' already exists.", Assert.Single(await CreateAsync(7, Topic("orders", 1))).ErrorMessage);
-        DeleteTopicsResponse deleted = await _listener.AskAsync<DeleteTopicsResponse>(
+        DeleteTopicsResponse deleted = await _listener.RequestAsync<DeleteTopicsResponse>(
             KafkaApi.DeleteTopics, 5, new DeleteTopicsRequest { TopicNames = ["nowhere"] });
         Assert.EndsWith("This server does not host this topic-partition.", deleted.Responses[0].ErrorMessage, StringComparison.Ordinal);
     }
@@ -132,7 +132,7 @@ public sealed class TopicChangeTests : IAsyncLifetime
         ];
         foreach ((string @case, int code, CreatePartitionsRequest.CreatePartitionsTopic topic) in rows)
         {
-            CreatePartitionsResponse response = await _listener.AskAsync<CreatePartitionsResponse>(
+            CreatePartitionsResponse response = await _listener.RequestAsync<CreatePartitionsResponse>(
                 KafkaApi.CreatePartitions, 3, new CreatePartitionsRequest { Topics = [topic] });
             Assert.True(code == response.Results[0].ErrorCode,
                 $"{@case}: {response.Results[0].ErrorCode} {response.Results[0].ErrorMessage}");
@@ -147,7 +147,7 @@ public sealed class TopicChangeTests : IAsyncLifetime
         Guid byId = (await _listener.CreateAsync("by-id")).Id.Value;
         await _listener.CreateAsync("by-name");
         await _listener.CreateAsync("old");
-        DeleteTopicsResponse response = await _listener.AskAsync<DeleteTopicsResponse>(KafkaApi.DeleteTopics, 6, new DeleteTopicsRequest
+        DeleteTopicsResponse response = await _listener.RequestAsync<DeleteTopicsResponse>(KafkaApi.DeleteTopics, 6, new DeleteTopicsRequest
         {
             Topics =
             [
@@ -164,7 +164,7 @@ public sealed class TopicChangeTests : IAsyncLifetime
             [("by-name", 0), ("by-id", 0), ("nowhere", 3), (null, 100), ("old", 42), (null, 42), ("__cluster_metadata", 3)],
             response.Responses.Select(r => (r.Name, (int)r.ErrorCode)));
         Assert.Equal(["old"], TopicNames());
-        response = await _listener.AskAsync<DeleteTopicsResponse>(
+        response = await _listener.RequestAsync<DeleteTopicsResponse>(
             KafkaApi.DeleteTopics, 1, new DeleteTopicsRequest { TopicNames = ["old", "__consumer_offsets"] });
         Assert.Equal([0, 17], response.Responses.Select(r => (int)r.ErrorCode));
         Assert.Empty(TopicNames());
@@ -194,7 +194,7 @@ public sealed class TopicChangeTests : IAsyncLifetime
 
     private async Task<CreateTopicsResponse.CreatableTopicResult[]> CreateAsync(
         short version, bool validateOnly, params CreateTopicsRequest.CreatableTopic[] topics) =>
-        (await _listener.AskAsync<CreateTopicsResponse>(
+        (await _listener.RequestAsync<CreateTopicsResponse>(
             KafkaApi.CreateTopics, version, new CreateTopicsRequest { Topics = topics, ValidateOnly = validateOnly })).Topics;
 
     private IEnumerable<string> TopicNames() => _listener.Broker.Topics.Topics.Where(t => !t.IsInternal).Select(t => t.Name);

@@ -17,7 +17,7 @@ public sealed class ApiVersionsTests
         await using TestKafkaServer server = await TestKafkaServer.StartAsync(TestKafkaServer.Echo());
         await using KafkaConnection client = await server.ConnectAsync();
         var request = new ApiVersionsRequest { ClientSoftwareName = "a-client", ClientSoftwareVersion = "1.0" };
-        ApiVersionsResponse response = await client.AskAsync<ApiVersionsResponse>(request, version);
+        ApiVersionsResponse response = await client.RequestAsync<ApiVersionsResponse>(request, version);
         Assert.Equal(0, response.ErrorCode);
         Assert.Equal([(12, 0, 4), (18, 0, 4)], response.ApiKeys.Select(api => ((int)api.ApiKey, (int)api.MinVersion, (int)api.MaxVersion)));
         Assert.Equal(version < 3 ? -1 : 1, response.FinalizedFeaturesEpoch);
@@ -37,7 +37,7 @@ public sealed class ApiVersionsTests
         Assert.Equal([0, 0, 0, 42, 0, 35, 0, 0, 0, 1, 0, 18, 0, 0, 0, 4], await client.ReceiveFrameAsync());
 
         // The client retries on the same connection.
-        Assert.Equal(0, (await client.AskAsync<ApiVersionsResponse>(new ApiVersionsRequest(), version: 0)).ErrorCode);
+        Assert.Equal(0, (await client.RequestAsync<ApiVersionsResponse>(new ApiVersionsRequest(), version: 0)).ErrorCode);
     }
 
     [Theory]
@@ -52,7 +52,7 @@ public sealed class ApiVersionsTests
         await using TestKafkaServer server = await TestKafkaServer.StartAsync();
         await using KafkaConnection client = await server.ConnectAsync();
         var request = new ApiVersionsRequest { ClientSoftwareName = name, ClientSoftwareVersion = softwareVersion };
-        ApiVersionsResponse response = await client.AskAsync<ApiVersionsResponse>(request, version: 3);
+        ApiVersionsResponse response = await client.RequestAsync<ApiVersionsResponse>(request, version: 3);
         Assert.Equal((short)KafkaError.InvalidRequest, response.ErrorCode);
         Assert.Empty(response.ApiKeys);
     }
@@ -62,7 +62,7 @@ public sealed class ApiVersionsTests
     {
         await using AdminListener listener = await AdminListener.OpenAsync();
         var request = new ApiVersionsRequest();
-        ApiVersionsResponse response = await listener.AskAsync<ApiVersionsResponse>(KafkaApi.ApiVersions, 0, request);
+        ApiVersionsResponse response = await listener.RequestAsync<ApiVersionsResponse>(KafkaApi.ApiVersions, 0, request);
         var served = response.ApiKeys.ToDictionary(api => (KafkaApi)api.ApiKey, api => (Min: api.MinVersion, Max: api.MaxVersion));
 
         // librdkafka before 2.11.1 looks for these exact versions, and disables compression and other features if one is missing.
@@ -78,7 +78,7 @@ public sealed class ApiVersionsTests
     public async Task The_page_for_Kafka_clients_names_every_api_and_version()
     {
         await using AdminListener listener = await AdminListener.OpenAsync();
-        ApiVersionsResponse response = await listener.AskAsync<ApiVersionsResponse>(KafkaApi.ApiVersions, 0, new ApiVersionsRequest());
+        ApiVersionsResponse response = await listener.RequestAsync<ApiVersionsResponse>(KafkaApi.ApiVersions, 0, new ApiVersionsRequest());
         string page = File.ReadAllText(Path.Combine(RepositoryRoot.Path, "docs", "reference", "kafka-protocol.md"));
         string section = page.Split("\n## ").Single(s => s.StartsWith("APIs and versions", StringComparison.Ordinal));
         IEnumerable<string> rows = section.Split('\n').Where(line => line.StartsWith('|'));

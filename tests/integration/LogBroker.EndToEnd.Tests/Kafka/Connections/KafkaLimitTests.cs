@@ -16,7 +16,7 @@ public sealed class KafkaLimitTests
         await using TestKafkaServer server = await TestKafkaServer.StartAsync(options => options with { ConnectionsMax = 1 });
         await using (KafkaConnection first = await server.ConnectAsync())
         {
-            await first.AskAsync<ApiVersionsResponse>(new ApiVersionsRequest(), version: 0);
+            await first.RequestAsync<ApiVersionsResponse>(new ApiVersionsRequest(), version: 0);
             await using KafkaConnection second = await server.ConnectAsync();
             Assert.Null(await second.ReceiveFrameAsync());
             Assert.Contains("Limits:MaxConnections", Assert.Single(server.Lines));
@@ -123,7 +123,7 @@ public sealed class KafkaLimitTests
         await using KafkaConnection small = await server.ConnectAsync();
         for (int i = 0; i < 100; i++)
         {
-            await small.AskAsync<HeartbeatResponse>(new HeartbeatRequest(), version: 0);
+            await small.RequestAsync<HeartbeatResponse>(new HeartbeatRequest(), version: 0);
         }
 
         Assert.Equal(1, held);

@@ -85,7 +85,7 @@ public sealed class KafkaListenerTests
     private static async Task AssertRespondsAsync(KafkaListeners listener)
     {
         await using KafkaConnection client = await KafkaConnection.OpenAsync(listener.BoundEndPoints[0].ToString());
-        ApiVersionsResponse response = await client.AskAsync<ApiVersionsResponse>(new ApiVersionsRequest(), version: 0);
+        ApiVersionsResponse response = await client.RequestAsync<ApiVersionsResponse>(new ApiVersionsRequest(), version: 0);
         Assert.Contains(response.ApiKeys, api => api.ApiKey == (short)KafkaApi.ApiVersions);
     }
 

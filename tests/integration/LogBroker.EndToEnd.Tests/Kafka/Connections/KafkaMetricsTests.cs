@@ -18,8 +18,8 @@ public sealed class KafkaMetricsTests
         await using (KafkaConnection client = await server.ConnectAsync())
         {
             var name = new ApiVersionsRequest { ClientSoftwareName = "metrics-test", ClientSoftwareVersion = "1" };
-            await client.AskAsync<ApiVersionsResponse>(name, version: 3);
-            await client.AskAsync<HeartbeatResponse>(new HeartbeatRequest(), version: 4);
+            await client.RequestAsync<ApiVersionsResponse>(name, version: 3);
+            await client.RequestAsync<HeartbeatResponse>(new HeartbeatRequest(), version: 4);
 
             // The server counts a request shortly after the client has received the response.
             await Wait.UntilAsync(() => Page(collector).Contains("logbroker_kafka_connections{software=\"metrics-test\"} 1\n"));

@@ -61,7 +61,7 @@ public sealed class KafkaRecordsTests
         await using KafkaConnection client = await server.ConnectAsync();
         for (int seed = 0; seed < 5; seed++)
         {
-            FetchResponse response = await client.AskAsync<FetchResponse>(new FetchRequest { MaxWaitMs = seed }, version: 11);
+            FetchResponse response = await client.RequestAsync<FetchResponse>(new FetchRequest { MaxWaitMs = seed }, version: 11);
             FetchResponse.PartitionData[] partitions = response.Responses[0].Partitions;
             Assert.Equal(Sizes, partitions.Select(p => p.Records.Length));
             Assert.All(partitions, p => Assert.True(Bytes(p.Records.Length, seed).AsSpan().SequenceEqual(p.Records.Bytes.ToArray())));
@@ -80,7 +80,7 @@ public sealed class KafkaRecordsTests
         var handler = new TestFetchHandler((_, _) => ResponseOf([new KafkaRecords(slice, slice.Length), new KafkaRecords(slice, 100_000)]));
         await using TestKafkaServer server = await TestKafkaServer.StartAsync(handler);
         await using KafkaConnection client = await server.ConnectAsync();
-        FetchResponse response = await client.AskAsync<FetchResponse>(new FetchRequest(), version: 11);
+        FetchResponse response = await client.RequestAsync<FetchResponse>(new FetchRequest(), version: 11);
         FetchResponse.PartitionData[] partitions = response.Responses[0].Partitions;
         Assert.True(bytes.AsSpan().SequenceEqual(partitions[0].Records.Bytes.ToArray()));
         Assert.True(bytes.AsSpan(0, 100_000).SequenceEqual(partitions[1].Records.Bytes.ToArray()));

@@ -53,7 +53,7 @@ internal sealed class TestKafkaServer : IAsyncDisposable, ILoggerFactory, ILogge
     public async Task AssertRespondsAsync()
     {
         await using KafkaConnection client = await ConnectAsync();
-        ApiVersionsResponse response = await client.AskAsync<ApiVersionsResponse>(new ApiVersionsRequest(), version: 0);
+        ApiVersionsResponse response = await client.RequestAsync<ApiVersionsResponse>(new ApiVersionsRequest(), version: 0);
         Assert.Equal(0, response.ErrorCode);
     }
 

@@ -21,7 +21,7 @@ public sealed class FetchApiTests
             {
                 FetchRequest request = Requests.Fetch("orders", Requests.From(0, 1, bytesMax: limit), Requests.From(0, 0, bytesMax: limit));
                 (request.MinBytes, request.MaxBytes, request.MaxWaitMs) = (limit, limit, 30_000);
-                FetchResponse response = await node.Kafka.AskAsync<FetchResponse>(request, version);
+                FetchResponse response = await node.Kafka.RequestAsync<FetchResponse>(request, version);
                 FetchResponse.PartitionData[] partitions = Assert.Single(response.Responses).Partitions;
                 Assert.Equal([(1, 0L), (0, 5L)], partitions.Select(p => (p.PartitionIndex, p.HighWatermark)));
                 Assert.Equal([0L, 1], Requests.OffsetsIn(partitions[1].Records));
@@ -62,7 +62,7 @@ public sealed class FetchApiTests
         {
             FetchRequest request = Requests.Fetch("orders", Requests.From(offset, epoch: requested));
             request.Topics[0].TopicId = id.Value;
-            FetchResponse response = await node.Kafka.AskAsync<FetchResponse>(request, version: 16);
+            FetchResponse response = await node.Kafka.RequestAsync<FetchResponse>(request, version: 16);
             FetchResponse.PartitionData found = response.Responses[0].Partitions[0];
             Assert.True(code == found.ErrorCode, $"{@case}: {found.ErrorCode}");
             Assert.Equal(code == 0 ? (5, 5, 2) : (-1, -1, -1), (found.HighWatermark, found.LastStableOffset, found.LogStartOffset));
@@ -82,7 +82,7 @@ public sealed class FetchApiTests
         await node.CreateAsync("orders");
         await node.ProduceOkAsync("orders", TestBatches.Of(1));
         FetchRequest request = Requests.Fetch("orders", [.. Enumerable.Range(0, 1_500).Select(p => Requests.From(0, p))]);
-        FetchResponse response = await node.Kafka.AskAsync<FetchResponse>(request, version: 11);
+        FetchResponse response = await node.Kafka.RequestAsync<FetchResponse>(request, version: 11);
         Assert.Equal([0, .. Enumerable.Repeat(3, 1_499)], response.Responses[0].Partitions.Select(p => (int)p.ErrorCode));
         Assert.Equal([0L], Requests.OffsetsIn(response.Responses[0].Partitions[0].Records));
     }
@@ -111,20 +111,20 @@ public sealed class FetchApiTests
         await node.CreateAsync("orders", 3);
         await node.ProduceOkAsync("orders", TestBatches.Of(2));
 
-        FetchResponse full = await AskAsync(node, 0, 0, Requests.From(2, 0), Requests.From(0, 1), Requests.From(0, 2));
+        FetchResponse full = await RequestAsync(node, 0, 0, Requests.From(2, 0), Requests.From(0, 1), Requests.From(0, 2));
         int id = full.SessionId;
         Assert.True(id > 0);
         Assert.Equal([0, 1, 2], full.Responses[0].Partitions.Select(p => p.PartitionIndex));
         Assert.Equal((id, 0), await CountAsync(node, id, 1));
 
         await node.ProduceOkAsync("orders", TestBatches.Of(3));
-        FetchResponse news = await AskAsync(node, id, 2);
+        FetchResponse news = await RequestAsync(node, id, 2);
         Assert.Equal([2L, 3, 4], Requests.OffsetsIn(Assert.Single(Assert.Single(news.Responses).Partitions).Records));
-        FetchResponse moved = await AskAsync(node, id, 3, Requests.From(5, 0));
+        FetchResponse moved = await RequestAsync(node, id, 3, Requests.From(5, 0));
         Assert.Empty(moved.Responses);
 
         await node.Broker.DeleteRecords(new TopicPartition("orders", 0), new Offset(1), validateOnly: false, CancellationToken.None);
-        Assert.Equal(1, (await AskAsync(node, id, 4)).Responses[0].Partitions[0].LogStartOffset);
+        Assert.Equal(1, (await RequestAsync(node, id, 4)).Responses[0].Partitions[0].LogStartOffset);
 
         var forgets = new FetchRequest
         {
@@ -132,14 +132,14 @@ public sealed class FetchApiTests
             SessionEpoch = 5,
             ForgottenTopicsData = [new FetchRequest.ForgottenTopic { Topic = "orders", Partitions = [0] }],
         };
-        Assert.Empty((await node.Kafka.AskAsync<FetchResponse>(forgets, version: 12)).Responses);
+        Assert.Empty((await node.Kafka.RequestAsync<FetchResponse>(forgets, version: 12)).Responses);
         await node.ProduceOkAsync("orders", TestBatches.Of(1));
         Assert.Equal((id, 0), await CountAsync(node, id, 6));
 
-        Assert.Equal(71, (await AskAsync(node, id, 9)).ErrorCode);
-        Assert.Equal(70, (await AskAsync(node, id + 1, 1)).ErrorCode);
+        Assert.Equal(71, (await RequestAsync(node, id, 9)).ErrorCode);
+        Assert.Equal(70, (await RequestAsync(node, id + 1, 1)).ErrorCode);
         Assert.Equal((0, 1), await CountAsync(node, id, -1, Requests.From(0, 0))); // closes the session
-        Assert.Equal(70, (await AskAsync(node, id, 7)).ErrorCode);
+        Assert.Equal(70, (await RequestAsync(node, id, 7)).ErrorCode);
     }
 
     /// <summary>An incremental fetch without partitions still covers those of its session, so it waits like any other.</summary>
@@ -151,7 +151,7 @@ public sealed class FetchApiTests
         await using KafkaConnection reader = await node.ConnectAsync();
         FetchRequest request = Requests.Fetch("orders", Requests.From(0));
         request.SessionEpoch = 0;
-        int id = (await reader.AskAsync<FetchResponse>(request, version: 12)).SessionId;
+        int id = (await reader.RequestAsync<FetchResponse>(request, version: 12)).SessionId;
         await reader.SendAsync(new FetchRequest { SessionId = id, SessionEpoch = 1, MaxWaitMs = 30_000, MinBytes = 1 }, version: 12);
         await node.ProduceOkAsync("orders", TestBatches.Of(1));
         Assert.Equal([0L], Requests.OffsetsIn((await reader.ReceiveAsync<FetchResponse>()).Responses[0].Partitions[0].Records));
@@ -160,15 +160,15 @@ public sealed class FetchApiTests
     private static async Task<(int Session, int Partitions)> CountAsync(
         KafkaNode node, int session, int epoch, params FetchRequest.FetchPartition[] partitions)
     {
-        FetchResponse response = await AskAsync(node, session, epoch, partitions);
+        FetchResponse response = await RequestAsync(node, session, epoch, partitions);
         return (response.SessionId, response.Responses.Sum(t => t.Partitions.Length));
     }
 
-    private static Task<FetchResponse> AskAsync(KafkaNode node, int session, int epoch, params FetchRequest.FetchPartition[] partitions)
+    private static Task<FetchResponse> RequestAsync(KafkaNode node, int session, int epoch, params FetchRequest.FetchPartition[] partitions)
     {
         FetchRequest request = Requests.Fetch("orders", partitions);
         (request.SessionId, request.SessionEpoch) = (session, epoch);
         request.Topics = partitions.Length == 0 ? [] : request.Topics;
-        return node.Kafka.AskAsync<FetchResponse>(request, version: 12);
+        return node.Kafka.RequestAsync<FetchResponse>(request, version: 12);
     }
 }

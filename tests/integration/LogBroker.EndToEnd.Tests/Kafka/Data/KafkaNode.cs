@@ -77,7 +77,8 @@ internal sealed class KafkaNode : IAsyncDisposable
     public async Task<ProduceResponse.PartitionProduceResponse> ProduceAsync(
         string topic, byte[]? batch, short version = 12, short acks = -1, string? transactionalId = null)
     {
-        ProduceResponse response = await Kafka.AskAsync<ProduceResponse>(Requests.Produce(topic, batch, acks, transactionalId), version);
+        ProduceResponse response =
+            await Kafka.RequestAsync<ProduceResponse>(Requests.Produce(topic, batch, acks, transactionalId), version);
         return Assert.Single(Assert.Single(response.Responses).PartitionResponses);
     }
 
@@ -92,7 +93,7 @@ internal sealed class KafkaNode : IAsyncDisposable
     /// <summary>Fetches records from partition 0 of a topic.</summary>
     public async Task<FetchResponse.PartitionData> FetchAsync(FetchRequest request, short version = 12)
     {
-        FetchResponse response = await Kafka.AskAsync<FetchResponse>(request, version);
+        FetchResponse response = await Kafka.RequestAsync<FetchResponse>(request, version);
         Assert.Equal(0, response.ErrorCode);
         return Assert.Single(Assert.Single(response.Responses).Partitions);
     }

@@ -137,7 +137,7 @@ public sealed class OffsetApiTests
             ReplicaId = -1,
             Topics = [new ListOffsetsRequest.ListOffsetsTopic { Name = topic, Partitions = [requested] }],
         };
-        return (await node.Kafka.AskAsync<ListOffsetsResponse>(request, version)).Topics[0].Partitions[0];
+        return (await node.Kafka.RequestAsync<ListOffsetsResponse>(request, version)).Topics[0].Partitions[0];
     }
 
     private static async Task<OffsetForLeaderEpochResponse.EpochEndOffset> EndAsync(
@@ -148,7 +148,7 @@ public sealed class OffsetApiTests
         {
             Topics = [new OffsetForLeaderEpochRequest.OffsetForLeaderTopic { Topic = topic, Partitions = [requested] }],
         };
-        return (await node.Kafka.AskAsync<OffsetForLeaderEpochResponse>(request, version)).Topics[0].Partitions[0];
+        return (await node.Kafka.RequestAsync<OffsetForLeaderEpochResponse>(request, version)).Topics[0].Partitions[0];
     }
 
     private static async Task<DeleteRecordsResponse.DeleteRecordsPartitionResult> DeleteAsync(KafkaNode node, string topic, long before)
@@ -165,6 +165,6 @@ public sealed class OffsetApiTests
                 },
             ],
         };
-        return (await node.Kafka.AskAsync<DeleteRecordsResponse>(request, version: 2)).Topics[0].Partitions[0];
+        return (await node.Kafka.RequestAsync<DeleteRecordsResponse>(request, version: 2)).Topics[0].Partitions[0];
     }
 }

@@ -86,7 +86,7 @@ public sealed class ProduceApiTests
                     },
                 ],
             };
-            ProduceResponse response = await node.Kafka.AskAsync<ProduceResponse>(request, version);
+            ProduceResponse response = await node.Kafka.RequestAsync<ProduceResponse>(request, version);
             int at = version - ProduceRequest.VersionMin;
             int unknown = version >= 13 ? 100 : 3;
             Assert.Equal(
@@ -198,7 +198,7 @@ public sealed class ProduceApiTests
         var ids = new HashSet<long>();
         for (short version = 0; version <= 5; version++)
         {
-            InitProducerIdResponse response = await node.Kafka.AskAsync<InitProducerIdResponse>(
+            InitProducerIdResponse response = await node.Kafka.RequestAsync<InitProducerIdResponse>(
                 new InitProducerIdRequest { TransactionTimeoutMs = 1 }, version);
             Assert.Equal((0, 0), (response.ErrorCode, response.ProducerEpoch));
             Assert.True(response.ProducerId > 0 && ids.Add(response.ProducerId));
@@ -208,7 +208,7 @@ public sealed class ProduceApiTests
         foreach ((string? id, long producer, int code) in rows)
         {
             var request = new InitProducerIdRequest { TransactionalId = id, ProducerId = producer };
-            Assert.Equal(code, (await node.Kafka.AskAsync<InitProducerIdResponse>(request, version: 4)).ErrorCode);
+            Assert.Equal(code, (await node.Kafka.RequestAsync<InitProducerIdResponse>(request, version: 4)).ErrorCode);
         }
     }
 

@@ -15,13 +15,13 @@ public sealed class ThreeNodesDataTests
         await using ThreeKafkaNodes cluster = await ThreeKafkaNodes.StartAsync();
         int epoch = await CreateAsync(cluster, leader: 3);
 
-        ProduceResponse elsewhere = await cluster.AskAsync<ProduceResponse>(0, Requests.Produce(Topic, TestBatches.Of(2)), 12);
+        ProduceResponse elsewhere = await cluster.RequestAsync<ProduceResponse>(0, Requests.Produce(Topic, TestBatches.Of(2)), 12);
         ProduceResponse.PartitionProduceResponse refused = elsewhere.Responses[0].PartitionResponses[0];
         Assert.Equal((6, 3, epoch), (refused.ErrorCode, refused.CurrentLeader!.LeaderId, refused.CurrentLeader.LeaderEpoch));
         ProduceResponse.NodeEndpoint leader = Assert.Single(elsewhere.NodeEndpoints);
         Assert.Equal((3, cluster.Nodes[2]!.Ready.Kafka, "rack-3"), (leader.NodeId, $"{leader.Host}:{leader.Port}", leader.Rack));
         await using KafkaConnection producer = await KafkaConnection.OpenAsync($"{leader.Host}:{leader.Port}");
-        ProduceResponse taken = await producer.AskAsync<ProduceResponse>(Requests.Produce(Topic, TestBatches.Of(2)), 12);
+        ProduceResponse taken = await producer.RequestAsync<ProduceResponse>(Requests.Produce(Topic, TestBatches.Of(2)), 12);
         Assert.Equal(0, taken.Responses[0].PartitionResponses[0].ErrorCode);
 
         FetchRequest request = Requests.Fetch(Topic, Requests.From(0, epoch: epoch));
@@ -41,7 +41,7 @@ public sealed class ThreeNodesDataTests
         await using ThreeKafkaNodes cluster =
             await ThreeKafkaNodes.StartAsync("--archive", store.Path, "--Storage:RetentionCheckInterval", "50ms");
         await CreateAsync(cluster, leader: 3);
-        await cluster.AskAsync<ProduceResponse>(2, Requests.Produce(Topic, TestBatches.Of(2)), 12);
+        await cluster.RequestAsync<ProduceResponse>(2, Requests.Produce(Topic, TestBatches.Of(2)), 12);
         FetchRequest request = Requests.Fetch(Topic, Requests.From(0));
         request.RackId = "rack-1";
 
@@ -54,7 +54,7 @@ public sealed class ThreeNodesDataTests
     {
         await using ThreeKafkaNodes cluster = await ThreeKafkaNodes.StartAsync();
         int epoch = await CreateAsync(cluster, leader: 3);
-        await cluster.AskAsync<ProduceResponse>(2, Requests.Produce(Topic, TestBatches.Of(5)), 12);
+        await cluster.RequestAsync<ProduceResponse>(2, Requests.Produce(Topic, TestBatches.Of(5)), 12);
         await cluster.KillAsync(2);
         MetadataResponse now = await cluster.UntilAsync(0, a => a.Topics[0].Partitions is [{ LeaderId: 1 or 2 }], Topic);
         MetadataResponse.MetadataResponsePartition partition = now.Topics[0].Partitions[0];
@@ -71,7 +71,7 @@ public sealed class ThreeNodesDataTests
         OffsetForLeaderEpochResponse.EpochEndOffset end = default!;
         await Wait.UntilAsync(async () =>
         {
-            OffsetForLeaderEpochResponse response = await cluster.AskAsync<OffsetForLeaderEpochResponse>(
+            OffsetForLeaderEpochResponse response = await cluster.RequestAsync<OffsetForLeaderEpochResponse>(
                 partition.LeaderId - 1, request, 4);
             end = response.Topics[0].Partitions[0];
             return end.ErrorCode != 6; // it has just been elected
@@ -97,7 +97,7 @@ public sealed class ThreeNodesDataTests
                 },
             ],
         };
-        Assert.Equal(0, (await cluster.AskAsync<CreateTopicsResponse>(0, request, 7)).Topics[0].ErrorCode);
+        Assert.Equal(0, (await cluster.RequestAsync<CreateTopicsResponse>(0, request, 7)).Topics[0].ErrorCode);
         int epoch = 0;
         for (int at = 0; at < 3; at++)
         {
@@ -111,5 +111,5 @@ public sealed class ThreeNodesDataTests
 
     private static async Task<FetchResponse.PartitionData> FetchAsync(
         ThreeKafkaNodes cluster, int at, FetchRequest request, short version) =>
-        (await cluster.AskAsync<FetchResponse>(at, request, version)).Responses[0].Partitions[0];
+        (await cluster.RequestAsync<FetchResponse>(at, request, version)).Responses[0].Partitions[0];
 }

@@ -38,7 +38,7 @@ internal sealed class ClassicClient(KafkaConnection kafka, string group) : IAsyn
             ProtocolType = ProtocolType,
             Protocols = [.. Protocols.Select(p => new JoinGroupRequest.JoinGroupRequestProtocol { Name = p, Metadata = JoinMetadata(p) })],
         };
-        JoinGroupResponse joined = await kafka.AskAsync<JoinGroupResponse>(request, version);
+        JoinGroupResponse joined = await kafka.RequestAsync<JoinGroupResponse>(request, version);
         Id = joined.MemberId.Length > 0 ? joined.MemberId : Id;
         Generation = joined.GenerationId;
         return joined;
@@ -67,7 +67,7 @@ internal sealed class ClassicClient(KafkaConnection kafka, string group) : IAsyn
                 Assignment = a.Assignment,
             })],
         };
-        return await kafka.AskAsync<SyncGroupResponse>(request, version: 5);
+        return await kafka.RequestAsync<SyncGroupResponse>(request, version: 5);
     }
 
     /// <summary>The partitions of its topic that the broker assigned to it.</summary>
@@ -81,7 +81,7 @@ internal sealed class ClassicClient(KafkaConnection kafka, string group) : IAsyn
     public async Task<KafkaError> BeatAsync()
     {
         var request = new HeartbeatRequest { GroupId = group, GenerationId = Generation, MemberId = Id, GroupInstanceId = InstanceId };
-        return (KafkaError)(await kafka.AskAsync<HeartbeatResponse>(request, version: 4)).ErrorCode;
+        return (KafkaError)(await kafka.RequestAsync<HeartbeatResponse>(request, version: 4)).ErrorCode;
     }
 
     /// <summary>Heartbeats until the group rebalances.</summary>
@@ -94,7 +94,7 @@ internal sealed class ClassicClient(KafkaConnection kafka, string group) : IAsyn
             GroupId = group,
             Members = [new LeaveGroupRequest.MemberIdentity { MemberId = Id, GroupInstanceId = InstanceId }],
         };
-        LeaveGroupResponse left = await kafka.AskAsync<LeaveGroupResponse>(request, version: 5);
+        LeaveGroupResponse left = await kafka.RequestAsync<LeaveGroupResponse>(request, version: 5);
         return (KafkaError)(left.ErrorCode != 0 ? left.ErrorCode : left.Members.Single().ErrorCode);
     }
 

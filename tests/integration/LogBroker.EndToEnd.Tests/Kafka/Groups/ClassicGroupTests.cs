@@ -18,9 +18,9 @@ public sealed class ClassicGroupTests(GroupListener listener)
         await using KafkaConnection kafka = await listener.ConnectAsync();
         string tooLong = new('g', 1025);
         var request = new FindCoordinatorRequest { Key = group, KeyType = kind, CoordinatorKeys = [group, tooLong, group + "-2"] };
-        FindCoordinatorResponse one = await kafka.AskAsync<FindCoordinatorResponse>(request, version: 3);
+        FindCoordinatorResponse one = await kafka.RequestAsync<FindCoordinatorResponse>(request, version: 3);
         Assert.Equal(expected, (KafkaError)one.ErrorCode);
-        FindCoordinatorResponse many = await kafka.AskAsync<FindCoordinatorResponse>(request, version: 6);
+        FindCoordinatorResponse many = await kafka.RequestAsync<FindCoordinatorResponse>(request, version: 6);
         Assert.Equal([group, tooLong, group + "-2"], many.Coordinators.Select(c => c.Key));
         Assert.Equal(expected, (KafkaError)many.Coordinators[2].ErrorCode);
         if (expected == KafkaError.None)

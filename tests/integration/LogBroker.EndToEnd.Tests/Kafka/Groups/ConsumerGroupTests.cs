@@ -22,7 +22,7 @@ public sealed class ConsumerGroupTests(GroupListener listener)
         {
             Resources = [new() { ResourceType = 32, ResourceName = group, Configs = [config] }],
         };
-        return (await kafka.AskAsync<IncrementalAlterConfigsResponse>(request, 1)).Responses[0].ErrorMessage;
+        return (await kafka.RequestAsync<IncrementalAlterConfigsResponse>(request, 1)).Responses[0].ErrorMessage;
     }
 
     private async Task<NewClient> MemberAsync(string group, string topic, string? instance = null) =>
@@ -33,15 +33,15 @@ public sealed class ConsumerGroupTests(GroupListener listener)
     {
         string topic = await listener.TopicAsync(2);
         await using NewClient member = await MemberAsync(await listener.GroupAsync(), topic);
-        ConsumerGroupHeartbeatResponse joined = await member.AskAsync(member.Join());
+        ConsumerGroupHeartbeatResponse joined = await member.RequestAsync(member.Join());
         Assert.Equal((KafkaError.None, member.Id), ((KafkaError)joined.ErrorCode, joined.MemberId));
         Assert.True(joined.MemberEpoch > 0 && joined.HeartbeatIntervalMs is > 0 and <= 5_000);
         Assert.Equal([0, 1], member.Partitions);
-        Assert.Null((await member.AskAsync(member.Beat())).Assignment);
-        Assert.Null((await member.AskAsync(member.Beat(holds: true))).Assignment);
+        Assert.Null((await member.RequestAsync(member.Beat())).Assignment);
+        Assert.Null((await member.RequestAsync(member.Beat(holds: true))).Assignment);
         ConsumerGroupHeartbeatRequest full = member.Join();
         (full.MemberEpoch, full.TopicPartitions) = (member.Epoch, member.Beat(holds: true).TopicPartitions);
-        Assert.NotNull((await member.AskAsync(full)).Assignment);
+        Assert.NotNull((await member.RequestAsync(full)).Assignment);
     }
 
     [Fact]
@@ -50,7 +50,7 @@ public sealed class ConsumerGroupTests(GroupListener listener)
         string group = await listener.GroupAsync();
         await using NewClient member = await MemberAsync(group, await listener.TopicAsync());
         await member.JoinAsync();
-        async Task<int> IntervalAsync() => (await member.AskAsync(member.Beat(holds: true))).HeartbeatIntervalMs;
+        async Task<int> IntervalAsync() => (await member.RequestAsync(member.Beat(holds: true))).HeartbeatIntervalMs;
         Assert.Equal(5_000, await IntervalAsync());
 
         Assert.Null(await SetAsync(group, Heartbeat, "20000"));
@@ -63,12 +63,12 @@ public sealed class ConsumerGroupTests(GroupListener listener)
 
         await using KafkaConnection kafka = await listener.ConnectAsync();
         var describe = new DescribeConfigsRequest { Resources = [new() { ResourceType = 32, ResourceName = group }] };
-        var described = (await kafka.AskAsync<DescribeConfigsResponse>(describe, 4)).Results[0].Configs;
+        var described = (await kafka.RequestAsync<DescribeConfigsResponse>(describe, 4)).Results[0].Configs;
         Assert.Equal([(Heartbeat, "2000", 5), (Session, "6000", 8)], described[..2].Select(c => (c.Name, c.Value!, (int)c.ConfigSource)));
 
         // The member sends no more heartbeats.
         var members = new ConsumerGroupDescribeRequest { GroupIds = [group] };
-        await Wait.UntilAsync(async () => (await kafka.AskAsync<ConsumerGroupDescribeResponse>(members, 1)).Groups[0].Members is []);
+        await Wait.UntilAsync(async () => (await kafka.RequestAsync<ConsumerGroupDescribeResponse>(members, 1)).Groups[0].Members is []);
     }
 
     [Theory]
@@ -93,7 +93,7 @@ public sealed class ConsumerGroupTests(GroupListener listener)
         CliRun deleted = await CliRun.With(["queue", "delete", group, "--yes", "-s", listener.Grpc], "");
         Assert.All([created, described, deleted], run => Assert.True(run.ExitCode == 0, run.Error));
         Assert.DoesNotContain(Heartbeat, described.Output, StringComparison.Ordinal);
-        Assert.Equal(7_000, (await member.AskAsync(member.Beat(holds: true))).HeartbeatIntervalMs);
+        Assert.Equal(7_000, (await member.RequestAsync(member.Beat(holds: true))).HeartbeatIntervalMs);
     }
 
     [Fact]
@@ -109,7 +109,7 @@ public sealed class ConsumerGroupTests(GroupListener listener)
         int[] shared = [];
         await Wait.UntilAsync(async () =>
         {
-            await member.AskAsync(member.Beat(holds: true));
+            await member.RequestAsync(member.Beat(holds: true));
             if (await classic.BeatAsync() == KafkaError.RebalanceInProgress)
             {
                 await classic.JoinAsync();
@@ -169,7 +169,7 @@ public sealed class ConsumerGroupTests(GroupListener listener)
     {
         ConsumerGroupHeartbeatRequest request = member.Join();
         change(request);
-        ConsumerGroupHeartbeatResponse response = await member.AskAsync(request);
+        ConsumerGroupHeartbeatResponse response = await member.RequestAsync(request);
         Assert.Equal((expected, true), ((KafkaError)response.ErrorCode, response.ErrorMessage?.Length > 0));
     }
 
@@ -180,7 +180,7 @@ public sealed class ConsumerGroupTests(GroupListener listener)
         await using NewClient first = await MemberAsync(group, topic);
         await using NewClient second = await MemberAsync(group, topic);
         await first.JoinAsync();
-        await first.AskAsync(first.Beat(holds: true));
+        await first.RequestAsync(first.Beat(holds: true));
         int epoch = first.Epoch;
         await second.JoinAsync();
         await SettleAsync(first, second);
@@ -238,16 +238,16 @@ public sealed class ConsumerGroupTests(GroupListener listener)
         await member.JoinAsync();
         await using KafkaConnection kafka = await listener.ConnectAsync();
         var describe = new ConsumerGroupDescribeRequest { GroupIds = [group, "nobody"] };
-        ConsumerGroupDescribeResponse described = await kafka.AskAsync<ConsumerGroupDescribeResponse>(describe, version: 1);
+        ConsumerGroupDescribeResponse described = await kafka.RequestAsync<ConsumerGroupDescribeResponse>(describe, version: 1);
         Assert.Equal([KafkaError.None, KafkaError.GroupIdNotFound], described.Groups.Select(g => (KafkaError)g.ErrorCode));
         ConsumerGroupDescribeResponse.Member shown = described.Groups[0].Members.Single();
         Assert.Equal(("Stable", member.Id, 1), (described.Groups[0].GroupState, shown.MemberId, shown.MemberType));
         Assert.Equal([topic], shown.SubscribedTopicNames);
         Assert.Equal([0], shown.Assignment.TopicPartitions.Single().Partitions);
         var old = new DescribeGroupsRequest { Groups = [group] };
-        short error = (await kafka.AskAsync<DescribeGroupsResponse>(old, version: 6)).Groups[0].ErrorCode;
+        short error = (await kafka.RequestAsync<DescribeGroupsResponse>(old, version: 6)).Groups[0].ErrorCode;
         Assert.Equal(KafkaError.GroupIdNotFound, (KafkaError)error);
-        Assert.Equal("Dead", (await kafka.AskAsync<DescribeGroupsResponse>(old, version: 5)).Groups[0].GroupState);
+        Assert.Equal("Dead", (await kafka.RequestAsync<DescribeGroupsResponse>(old, version: 5)).Groups[0].GroupState);
     }
 
     /// <summary>Sends heartbeats for all members until their assignments stop changing.</summary>
@@ -259,7 +259,7 @@ public sealed class ConsumerGroupTests(GroupListener listener)
             isNew = false;
             foreach (NewClient member in members)
             {
-                isNew |= (await member.AskAsync(member.Beat(holds: true))).Assignment is not null;
+                isNew |= (await member.RequestAsync(member.Beat(holds: true))).Assignment is not null;
             }
         }
     }
@@ -274,13 +274,13 @@ public sealed class ConsumerGroupTests(GroupListener listener)
             GenerationIdOrMemberEpoch = epoch,
             Topics = [new() { Name = topic, Partitions = [new() { CommittedOffset = 1 }] }],
         };
-        OffsetCommitResponse response = await kafka.AskAsync<OffsetCommitResponse>(request, version);
+        OffsetCommitResponse response = await kafka.RequestAsync<OffsetCommitResponse>(request, version);
         return (KafkaError)response.Topics.Single().Partitions.Single().ErrorCode;
     }
 
     private static async Task<KafkaError> FetchAsync(KafkaConnection kafka, string group, string member, int epoch)
     {
         var request = new OffsetFetchRequest { Groups = [new() { GroupId = group, MemberId = member, MemberEpoch = epoch }] };
-        return (KafkaError)(await kafka.AskAsync<OffsetFetchResponse>(request, version: 9)).Groups.Single().ErrorCode;
+        return (KafkaError)(await kafka.RequestAsync<OffsetFetchResponse>(request, version: 9)).Groups.Single().ErrorCode;
     }
 }

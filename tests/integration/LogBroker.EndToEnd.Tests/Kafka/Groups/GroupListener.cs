@@ -67,13 +67,13 @@ public sealed class GroupListener : IAsyncLifetime
     private static async Task<KafkaError> FindAsync(KafkaConnection kafka, string group)
     {
         var request = new FindCoordinatorRequest { CoordinatorKeys = [group] };
-        return (KafkaError)(await kafka.AskAsync<FindCoordinatorResponse>(request, version: 6)).Coordinators[0].ErrorCode;
+        return (KafkaError)(await kafka.RequestAsync<FindCoordinatorResponse>(request, version: 6)).Coordinators[0].ErrorCode;
     }
 
     private static async Task<bool> IsServedAsync(KafkaConnection kafka, string group)
     {
         var request = new OffsetFetchRequest { GroupId = group, Topics = null };
-        return (await kafka.AskAsync<OffsetFetchResponse>(request, version: 7)).ErrorCode == 0;
+        return (await kafka.RequestAsync<OffsetFetchResponse>(request, version: 7)).ErrorCode == 0;
     }
 }
 

@@ -91,7 +91,7 @@ public sealed class GroupOffsetTests(GroupListener listener)
             GroupId = group,
             Topics = [CommitOf("", id, 5), CommitOf("", Guid.NewGuid(), 6)],
         };
-        OffsetCommitResponse committed = await kafka.AskAsync<OffsetCommitResponse>(commit, version: 10);
+        OffsetCommitResponse committed = await kafka.RequestAsync<OffsetCommitResponse>(commit, version: 10);
         Assert.Equal(
             [KafkaError.None, KafkaError.UnknownTopicId], committed.Topics.Select(t => (KafkaError)t.Partitions.Single().ErrorCode));
         OffsetFetchRequest.OffsetFetchRequestTopics[] requested =
@@ -104,7 +104,7 @@ public sealed class GroupOffsetTests(GroupListener listener)
             Groups = [new() { GroupId = group, Topics = requested }, new() { GroupId = group }, new() { GroupId = group + "-other" }],
             RequireStable = true,
         };
-        OffsetFetchResponse fetched = await kafka.AskAsync<OffsetFetchResponse>(fetch, version: 10);
+        OffsetFetchResponse fetched = await kafka.RequestAsync<OffsetFetchResponse>(fetch, version: 10);
         Assert.Equal(KafkaError.UnknownTopicId, (KafkaError)fetched.Groups[0].Topics[0].Partitions.Single().ErrorCode);
         Assert.Equal([(1, -1L), (0, 5L)], fetched.Groups[0].Topics[1].Partitions.Select(p => (p.PartitionIndex, p.CommittedOffset)));
         OffsetFetchResponse.OffsetFetchResponseTopics all = Assert.Single(fetched.Groups[1].Topics);
@@ -143,25 +143,25 @@ public sealed class GroupOffsetTests(GroupListener listener)
         await member.JoinAsync();
         await member.SyncAsync((member, [4]));
         var stable = new ListGroupsRequest { StatesFilter = ["stable"] };
-        ListGroupsResponse listed = await kafka.AskAsync<ListGroupsResponse>(stable, version: 5);
+        ListGroupsResponse listed = await kafka.RequestAsync<ListGroupsResponse>(stable, version: 5);
         ListGroupsResponse.ListedGroup one = Assert.Single(listed.Groups, g => g.GroupId == classic);
         Assert.Equal(("consumer", "Stable", "classic"), (one.ProtocolType, one.GroupState, one.GroupType));
         Assert.DoesNotContain(listed.Groups, g => g.GroupId == alone);
-        Assert.Empty((await kafka.AskAsync<ListGroupsResponse>(new ListGroupsRequest { StatesFilter = ["Odd"] }, version: 5)).Groups);
-        Assert.Empty((await kafka.AskAsync<ListGroupsResponse>(new ListGroupsRequest { TypesFilter = ["share"] }, version: 5)).Groups);
+        Assert.Empty((await kafka.RequestAsync<ListGroupsResponse>(new ListGroupsRequest { StatesFilter = ["Odd"] }, version: 5)).Groups);
+        Assert.Empty((await kafka.RequestAsync<ListGroupsResponse>(new ListGroupsRequest { TypesFilter = ["share"] }, version: 5)).Groups);
 
         var describe = new DescribeGroupsRequest { Groups = [classic, alone, "nobody"], IncludeAuthorizedOperations = true };
-        DescribeGroupsResponse old = await kafka.AskAsync<DescribeGroupsResponse>(describe, version: 5);
+        DescribeGroupsResponse old = await kafka.RequestAsync<DescribeGroupsResponse>(describe, version: 5);
         Assert.Equal(["Stable", "Empty", "Dead"], old.Groups.Select(g => g.GroupState));
         Assert.All(old.Groups, g => Assert.Equal((0, 3_400), (g.ErrorCode, g.AuthorizedOperations)));
         Assert.Equal(("range", member.Id), (old.Groups[0].ProtocolData, old.Groups[0].Members.Single().MemberId));
         Assert.Equal<byte>([4], old.Groups[0].Members.Single().MemberAssignment);
         Assert.Equal(ClassicClient.MetadataOf("range"), old.Groups[0].Members.Single().MemberMetadata);
-        DescribeGroupsResponse described = await kafka.AskAsync<DescribeGroupsResponse>(describe, version: 6);
+        DescribeGroupsResponse described = await kafka.RequestAsync<DescribeGroupsResponse>(describe, version: 6);
         Assert.Equal(KafkaError.GroupIdNotFound, (KafkaError)described.Groups[2].ErrorCode);
 
         var delete = new DeleteGroupsRequest { GroupsNames = [classic, alone, "nobody"] };
-        DeleteGroupsResponse deleted = await kafka.AskAsync<DeleteGroupsResponse>(delete, version: 2);
+        DeleteGroupsResponse deleted = await kafka.RequestAsync<DeleteGroupsResponse>(delete, version: 2);
         Assert.Equal(
             [KafkaError.NonEmptyGroup, KafkaError.None, KafkaError.GroupIdNotFound],
             deleted.Results.Select(r => (KafkaError)r.ErrorCode));
@@ -184,14 +184,14 @@ public sealed class GroupOffsetTests(GroupListener listener)
             GenerationIdOrMemberEpoch = generation,
             Topics = [CommitOf(topic, default, offset, metadata)],
         };
-        OffsetCommitResponse response = await kafka.AskAsync<OffsetCommitResponse>(request, version);
+        OffsetCommitResponse response = await kafka.RequestAsync<OffsetCommitResponse>(request, version);
         return (KafkaError)response.Topics.Single().Partitions.Single().ErrorCode;
     }
 
     private static async Task<long> CommittedAsync(KafkaConnection kafka, string group, string topic)
     {
         var request = new OffsetFetchRequest { GroupId = group, Topics = [new() { Name = topic, PartitionIndexes = [0] }] };
-        OffsetFetchResponse response = await kafka.AskAsync<OffsetFetchResponse>(request, version: 5);
+        OffsetFetchResponse response = await kafka.RequestAsync<OffsetFetchResponse>(request, version: 5);
         Assert.Equal(0, response.ErrorCode);
         return response.Topics.Single().Partitions.Single().CommittedOffset;
     }
@@ -199,7 +199,7 @@ public sealed class GroupOffsetTests(GroupListener listener)
     private static async Task<(KafkaError Group, KafkaError Partition)> DeleteAsync(KafkaConnection kafka, string group, string topic)
     {
         var request = new OffsetDeleteRequest { GroupId = group, Topics = [new() { Name = topic, Partitions = [new()] }] };
-        OffsetDeleteResponse response = await kafka.AskAsync<OffsetDeleteResponse>(request, version: 0);
+        OffsetDeleteResponse response = await kafka.RequestAsync<OffsetDeleteResponse>(request, version: 0);
         return ((KafkaError)response.ErrorCode, (KafkaError)(response.Topics.FirstOrDefault()?.Partitions[0].ErrorCode ?? 0));
     }
 }

@@ -40,9 +40,9 @@ internal sealed class NewClient(KafkaConnection kafka, string group, string topi
     };
 
     /// <summary>Sends a heartbeat, and updates the member from the response.</summary>
-    public async Task<ConsumerGroupHeartbeatResponse> AskAsync(ConsumerGroupHeartbeatRequest request, short version = 1)
+    public async Task<ConsumerGroupHeartbeatResponse> RequestAsync(ConsumerGroupHeartbeatRequest request, short version = 1)
     {
-        ConsumerGroupHeartbeatResponse response = await kafka.AskAsync<ConsumerGroupHeartbeatResponse>(request, version);
+        ConsumerGroupHeartbeatResponse response = await kafka.RequestAsync<ConsumerGroupHeartbeatResponse>(request, version);
         if (response.ErrorCode == 0)
         {
             (Id, Epoch, Holds) = (response.MemberId ?? Id, response.MemberEpoch, response.Assignment?.TopicPartitions ?? Holds);
@@ -52,7 +52,7 @@ internal sealed class NewClient(KafkaConnection kafka, string group, string topi
     }
 
     public async Task<KafkaError> CodeOfAsync(ConsumerGroupHeartbeatRequest request, short version = 1) =>
-        (KafkaError)(await AskAsync(request, version)).ErrorCode;
+        (KafkaError)(await RequestAsync(request, version)).ErrorCode;
 
     public async Task JoinAsync() => Assert.Equal(KafkaError.None, await CodeOfAsync(Join()));
 

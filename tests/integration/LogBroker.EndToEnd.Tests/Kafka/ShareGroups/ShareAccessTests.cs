@@ -90,9 +90,9 @@ public sealed class ShareAccessTests(SecuredServer secured)
             Entity = [new() { EntityType = "user", EntityName = name }],
             Ops = [new() { Key = "consumer_byte_rate", Value = 100 }],
         };
-        await admin.Kafka.AskAsync<AlterClientQuotasResponse>(new AlterClientQuotasRequest { Entries = [quota] }, 1);
+        await admin.Kafka.RequestAsync<AlterClientQuotasResponse>(new AlterClientQuotasRequest { Entries = [quota] }, 1);
         await member.JoinAsync(name);
-        await admin.Kafka.AskAsync<ProduceResponse>(Requests.Produce(name, TestBatches.Of(2, valueBytes: 50_000)), 12);
+        await admin.Kafka.RequestAsync<ProduceResponse>(Requests.Produce(name, TestBatches.Of(2, valueBytes: 50_000)), 12);
         ShareFetchResponse first = await member.SendAsync(member.Fetch(1));
         Assert.Equal(("0-0", true), (RangesOf(first), first.ThrottleTimeMs > 0));
 

@@ -80,7 +80,7 @@ public sealed class ShareAdminTests : ShareGroupTestBase
         Assert.Equal(0, await First.ConfigureAsync("share.heartbeat.interval.ms", "7000"));
         Assert.Equal(("earliest", 8), await SettingAsync("share.auto.offset.reset"));
         Assert.Equal(("5", 5), await SettingAsync(Limit));
-        var listed = await Node.Kafka.AskAsync<ListConfigResourcesResponse>(new ListConfigResourcesRequest { ResourceTypes = [32] }, 1);
+        var listed = await Node.Kafka.RequestAsync<ListConfigResourcesResponse>(new ListConfigResourcesRequest { ResourceTypes = [32] }, 1);
         Assert.Equal(Group, Assert.Single(listed.ConfigResources).ResourceName);
         Assert.Empty(await ListAsync());
 
@@ -115,20 +115,20 @@ public sealed class ShareAdminTests : ShareGroupTestBase
     {
         var configs = Array.ConvertAll(settings, s => new AlterConfigsRequest.AlterableConfig { Name = s.Key, Value = s.Value });
         var request = new AlterConfigsRequest { Resources = [new() { ResourceType = 32, ResourceName = Group, Configs = configs }] };
-        return (await Node.Kafka.AskAsync<AlterConfigsResponse>(request, 2)).Responses[0].ErrorCode;
+        return (await Node.Kafka.RequestAsync<AlterConfigsResponse>(request, 2)).Responses[0].ErrorCode;
     }
 
     private async Task<(string Value, int Source)> SettingAsync(string key)
     {
         var request = new DescribeConfigsRequest { Resources = [new() { ResourceType = 32, ResourceName = Group }] };
-        var found = (await Node.Kafka.AskAsync<DescribeConfigsResponse>(request, 4)).Results[0].Configs.Single(c => c.Name == key);
+        var found = (await Node.Kafka.RequestAsync<DescribeConfigsResponse>(request, 4)).Results[0].Configs.Single(c => c.Name == key);
         return (found.Value!, found.ConfigSource);
     }
 
     private async Task<int> DeleteOffsetsAsync()
     {
         var request = new DeleteShareGroupOffsetsRequest { GroupId = Group, Topics = [new() { TopicName = Topic }] };
-        DeleteShareGroupOffsetsResponse response = await Node.Kafka.AskAsync<DeleteShareGroupOffsetsResponse>(request, 0);
+        DeleteShareGroupOffsetsResponse response = await Node.Kafka.RequestAsync<DeleteShareGroupOffsetsResponse>(request, 0);
         return response.ErrorCode != 0 ? response.ErrorCode : response.Responses[0].ErrorCode;
     }
 }

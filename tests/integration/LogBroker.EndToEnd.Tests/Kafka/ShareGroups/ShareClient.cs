@@ -59,7 +59,7 @@ internal sealed class ShareClient(KafkaConnection kafka, string group, Guid topi
         };
         ShareGroupHeartbeatResponse response = null!;
         await Wait.UntilAsync(async () =>
-            (response = await kafka.AskAsync<ShareGroupHeartbeatResponse>(request, 1)).ErrorCode is < 14 or > 16);
+            (response = await kafka.RequestAsync<ShareGroupHeartbeatResponse>(request, 1)).ErrorCode is < 14 or > 16);
         MemberEpoch = response.ErrorCode == 0 ? response.MemberEpoch : MemberEpoch;
         return response;
     }
@@ -83,7 +83,7 @@ internal sealed class ShareClient(KafkaConnection kafka, string group, Guid topi
     public async Task<ShareFetchResponse> SendAsync(ShareFetchRequest request, Action<ShareFetchRequest>? change = null)
     {
         change?.Invoke(request);
-        ShareFetchResponse response = await kafka.AskAsync<ShareFetchResponse>(request, Version);
+        ShareFetchResponse response = await kafka.RequestAsync<ShareFetchResponse>(request, Version);
         SessionEpoch = response.ErrorCode == 0 ? request.ShareSessionEpoch + 1 : SessionEpoch;
         return response;
     }
@@ -112,7 +112,7 @@ internal sealed class ShareClient(KafkaConnection kafka, string group, Guid topi
             IsRenewAck = isRenewAck,
             Topics = [new() { TopicId = topic, Partitions = [new() { AcknowledgementBatches = batches }] }],
         };
-        ShareAcknowledgeResponse response = await kafka.AskAsync<ShareAcknowledgeResponse>(request, Version);
+        ShareAcknowledgeResponse response = await kafka.RequestAsync<ShareAcknowledgeResponse>(request, Version);
         SessionEpoch = response.ErrorCode == 0 ? epoch + 1 : SessionEpoch;
         return response.ErrorCode != 0 ? response.ErrorCode : Assert.Single(Assert.Single(response.Responses).Partitions).ErrorCode;
     }
@@ -127,11 +127,11 @@ internal sealed class ShareClient(KafkaConnection kafka, string group, Guid topi
             Resources = [new() { ResourceType = 32, ResourceName = group, Configs = [config] }],
             ValidateOnly = validateOnly,
         };
-        return (await kafka.AskAsync<IncrementalAlterConfigsResponse>(request, 1)).Responses[0].ErrorCode;
+        return (await kafka.RequestAsync<IncrementalAlterConfigsResponse>(request, 1)).Responses[0].ErrorCode;
     }
 
     public async Task<ShareGroupDescribeResponse.DescribedGroup> DescribeAsync() =>
-        (await kafka.AskAsync<ShareGroupDescribeResponse>(new ShareGroupDescribeRequest { GroupIds = [group] }, 1)).Groups[0];
+        (await kafka.RequestAsync<ShareGroupDescribeResponse>(new ShareGroupDescribeRequest { GroupIds = [group] }, 1)).Groups[0];
 
     /// <summary>The start and lag of partition 0 of a topic, or of all partitions of the group, such as "jobs/0 from 3, lag 2".</summary>
     public async Task<string> OffsetsAsync(string? name = null)
@@ -140,7 +140,7 @@ internal sealed class ShareClient(KafkaConnection kafka, string group, Guid topi
         {
             Groups = [new() { GroupId = group, Topics = name is null ? null : [new() { TopicName = name, Partitions = [0] }] }],
         };
-        var found = (await kafka.AskAsync<DescribeShareGroupOffsetsResponse>(request, 1)).Groups[0];
+        var found = (await kafka.RequestAsync<DescribeShareGroupOffsetsResponse>(request, 1)).Groups[0];
         Assert.Equal(0, found.ErrorCode);
         return string.Join("; ", found.Topics.SelectMany(t => t.Partitions.Select(
             p => p.ErrorMessage ?? $"{t.TopicName}/{p.PartitionIndex} from {p.StartOffset}, lag {p.Lag}")));
@@ -154,12 +154,12 @@ internal sealed class ShareClient(KafkaConnection kafka, string group, Guid topi
             GroupId = group,
             Topics = [new() { TopicName = name, Partitions = [new() { PartitionIndex = partition, StartOffset = offset }] }],
         };
-        AlterShareGroupOffsetsResponse response = await kafka.AskAsync<AlterShareGroupOffsetsResponse>(request, 0);
+        AlterShareGroupOffsetsResponse response = await kafka.RequestAsync<AlterShareGroupOffsetsResponse>(request, 0);
         return response.ErrorCode != 0 ? response.ErrorCode : response.Responses[0].Partitions[0].ErrorCode;
     }
 
     public async Task<int> DeleteGroupAsync() =>
-        (await kafka.AskAsync<DeleteGroupsResponse>(new DeleteGroupsRequest { GroupsNames = [group] }, 2)).Results[0].ErrorCode;
+        (await kafka.RequestAsync<DeleteGroupsResponse>(new DeleteGroupsRequest { GroupsNames = [group] }, 2)).Results[0].ErrorCode;
 
     public ValueTask DisposeAsync() => kafka.DisposeAsync();
 }

@@ -26,7 +26,7 @@ public sealed class ShareFailoverTests : IAsyncLifetime
         {
             Topics = [new() { Name = Topic, NumPartitions = -1, ReplicationFactor = -1, Assignments = [replicas] }],
         };
-        _topicId = (await _cluster.AskAsync<CreateTopicsResponse>(0, create, 7)).Topics[0].TopicId;
+        _topicId = (await _cluster.RequestAsync<CreateTopicsResponse>(0, create, 7)).Topics[0].TopicId;
         await _cluster.UntilAsync(_leader - 1, m => m.Topics[0].Partitions is [{ IsrNodes.Length: 3 } p] && p.LeaderId == _leader, Topic);
     }
 
@@ -39,7 +39,7 @@ public sealed class ShareFailoverTests : IAsyncLifetime
         await using ShareClient member = await TakeSixAsync();
         await using ShareClient misled = await ConnectAsync(Other);
         Assert.Equal(16, (await misled.DescribeAsync()).ErrorCode);
-        Assert.Empty((await misled.Kafka.AskAsync<ListGroupsResponse>(new ListGroupsRequest(), 5)).Groups);
+        Assert.Empty((await misled.Kafka.RequestAsync<ListGroupsResponse>(new ListGroupsRequest(), 5)).Groups);
         ShareFetchResponse redirect = await misled.SendAsync(misled.Fetch());
         Assert.Equal((6, _leader), (PartitionOf(redirect).ErrorCode, PartitionOf(redirect).CurrentLeader.LeaderId));
         Assert.Equal(_leader, Assert.Single(redirect.NodeEndpoints).NodeId);
@@ -76,7 +76,7 @@ public sealed class ShareFailoverTests : IAsyncLifetime
     {
         ShareClient member = await ConnectAsync(_leader);
         await member.JoinAsync(Topic);
-        await member.Kafka.AskAsync<ProduceResponse>(Requests.Produce(Topic, TestBatches.Of(6)), 12);
+        await member.Kafka.RequestAsync<ProduceResponse>(Requests.Produce(Topic, TestBatches.Of(6)), 12);
         Assert.Equal("0-5", await member.TakeAsync());
         return member;
     }
@@ -89,7 +89,7 @@ public sealed class ShareFailoverTests : IAsyncLifetime
         int node = 0;
         var request = new FindCoordinatorRequest { Key = Group };
         await Wait.UntilAsync(async () =>
-            (node = (await _cluster.AskAsync<FindCoordinatorResponse>(Other - 1, request, 3)).NodeId) > 0 && node != not);
+            (node = (await _cluster.RequestAsync<FindCoordinatorResponse>(Other - 1, request, 3)).NodeId) > 0 && node != not);
         return node;
     }
 }

@@ -130,7 +130,7 @@ public sealed class ShareFetchTests : ShareGroupTestBase
     {
         var init = new InitProducerIdRequest { TransactionalId = id, TransactionTimeoutMs = 60_000 };
         InitProducerIdResponse producer = null!;
-        await Wait.UntilAsync(async () => (producer = await Node.Kafka.AskAsync<InitProducerIdResponse>(init, 5)).ErrorCode == 0);
+        await Wait.UntilAsync(async () => (producer = await Node.Kafka.RequestAsync<InitProducerIdResponse>(init, 5)).ErrorCode == 0);
         byte[] batch = TestBatches.Keyed([("a", "1"), ("b", "2")], producer: producer.ProducerId, sequence: 0);
         BatchHeader.StampTransactional(batch, true);
         Assert.Equal(0, (await Node.ProduceAsync(Topic, batch, transactionalId: id)).ErrorCode);
@@ -140,7 +140,7 @@ public sealed class ShareFetchTests : ShareGroupTestBase
     private async Task EndAsync(EndTxnRequest request, bool commits, long endOffset)
     {
         request.Committed = commits;
-        Assert.Equal(0, (await Node.Kafka.AskAsync<EndTxnResponse>(request, 5)).ErrorCode);
+        Assert.Equal(0, (await Node.Kafka.RequestAsync<EndTxnResponse>(request, 5)).ErrorCode);
         await Wait.UntilAsync(async () => (await Node.FetchAsync(Requests.Fetch(Topic, Requests.From(0)))).LastStableOffset == endOffset);
     }
 }

@@ -61,6 +61,6 @@ public abstract class ShareGroupTestBase : IAsyncLifetime
 
     /// <summary>Each group as "id type protocol state".</summary>
     protected async Task<string[]> ListAsync(params string[] types) => Array.ConvertAll(
-        (await Node.Kafka.AskAsync<ListGroupsResponse>(new ListGroupsRequest { TypesFilter = types }, 5)).Groups,
+        (await Node.Kafka.RequestAsync<ListGroupsResponse>(new ListGroupsRequest { TypesFilter = types }, 5)).Groups,
         g => $"{g.GroupId} {g.GroupType} {g.ProtocolType} {g.GroupState}");
 }

@@ -14,7 +14,7 @@ public sealed class ShareMemberTests : ShareGroupTestBase
     public async Task The_feature_is_advertised()
     {
         var request = new ApiVersionsRequest { ClientSoftwareName = "test", ClientSoftwareVersion = "1" };
-        ApiVersionsResponse response = await Node.Kafka.AskAsync<ApiVersionsResponse>(request, 4);
+        ApiVersionsResponse response = await Node.Kafka.RequestAsync<ApiVersionsResponse>(request, 4);
         Assert.Equal(1, response.FinalizedFeatures.Single(f => f.Name == "share.version").MaxVersionLevel);
         Assert.Equal(1, response.SupportedFeatures.Single(f => f.Name == "share.version").MaxVersion);
     }
@@ -119,10 +119,11 @@ public sealed class ShareMemberTests : ShareGroupTestBase
         Assert.Equal(KafkaError.GroupIdNotFound, await consumer.CodeOfAsync(consumer.Join()));
         Assert.Equal(69, await CommitAsync());
         var join = new JoinGroupRequest { GroupId = Group, SessionTimeoutMs = 30_000, ProtocolType = "consumer", Protocols = [new()] };
-        Assert.Equal(23, (await Node.Kafka.AskAsync<JoinGroupResponse>(join, 9)).ErrorCode);
-        Assert.Empty((await Node.Kafka.AskAsync<OffsetFetchResponse>(new OffsetFetchRequest { GroupId = Group }, 7)).Topics);
-        var classic = await Node.Kafka.AskAsync<DescribeGroupsResponse>(new DescribeGroupsRequest { Groups = [Group] }, 6);
-        var modern = await Node.Kafka.AskAsync<ConsumerGroupDescribeResponse>(new ConsumerGroupDescribeRequest { GroupIds = [Group] }, 1);
+        Assert.Equal(23, (await Node.Kafka.RequestAsync<JoinGroupResponse>(join, 9)).ErrorCode);
+        Assert.Empty((await Node.Kafka.RequestAsync<OffsetFetchResponse>(new OffsetFetchRequest { GroupId = Group }, 7)).Topics);
+        var classic = await Node.Kafka.RequestAsync<DescribeGroupsResponse>(new DescribeGroupsRequest { Groups = [Group] }, 6);
+        var modern =
+            await Node.Kafka.RequestAsync<ConsumerGroupDescribeResponse>(new ConsumerGroupDescribeRequest { GroupIds = [Group] }, 1);
         Assert.Equal((69, 69), (classic.Groups[0].ErrorCode, modern.Groups[0].ErrorCode));
     }
 
@@ -161,7 +162,7 @@ public sealed class ShareMemberTests : ShareGroupTestBase
         await Node.Broker.AddPartitions(new AddPartitionsCommand(Topic, 2, ValidateOnly: false), default);
         ProduceRequest toAdded = Requests.Produce(Topic, TestBatches.Of(4));
         toAdded.TopicData[0].PartitionData[0].Index = 1;
-        await Node.Kafka.AskAsync<ProduceResponse>(toAdded, 12);
+        await Node.Kafka.RequestAsync<ProduceResponse>(toAdded, 12);
         await Node.CreateAsync("later");
         await Node.ProduceOkAsync("later", TestBatches.Of(6));
         await First.HeartbeatAsync();
@@ -173,6 +174,6 @@ public sealed class ShareMemberTests : ShareGroupTestBase
     private async Task<int> CommitAsync()
     {
         var request = new OffsetCommitRequest { GroupId = Group, Topics = [new() { Name = Topic, Partitions = [new()] }] };
-        return (await Node.Kafka.AskAsync<OffsetCommitResponse>(request, 9)).Topics[0].Partitions[0].ErrorCode;
+        return (await Node.Kafka.RequestAsync<OffsetCommitResponse>(request, 9)).Topics[0].Partitions[0].ErrorCode;
     }
 }
