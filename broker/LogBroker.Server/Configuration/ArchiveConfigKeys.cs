@@ -50,7 +50,8 @@ internal static class ArchiveConfigKeys
     { Min = MiB };
 
     public static readonly ConfigKey CacheMemory = new("Archive:CacheMemory", ConfigType.Bytes, "256MiB",
-        "Memory for downloaded records, shared by all readers. The default shrinks in a container with less than 2GiB.")
+        "Memory for downloaded records, shared by all readers. Cached listings of the store take about an eighth more. The default "
+        + "shrinks in a container with less than 2GiB.")
     { Min = 16 * MiB };
 
     public static ConfigKey[] All =>

@@ -56,12 +56,14 @@ internal static class ConfigTable
     { AllowsEmpty = true, ShortFlag = "--registry" };
 
     public static readonly ConfigKey ListenPeer = new("Listen:Peer", ConfigType.Endpoint, "",
-        "The address of the listener for the other nodes (HTTP/2). Empty: the address of this node in Cluster:Peers, or the one "
-        + "with which it was added. Without a certificate or Cluster:PeerSecretFile it must be loopback.")
+        "The address of the listener for the other nodes (HTTP/2). Empty: the address of this node in Cluster:Peers, or the one with "
+        + "which it was added. It must be loopback unless the node has Cluster:PeerSecretFile, or a certificate with "
+        + "Cluster:PeerTls=require.")
     { AllowsEmpty = true, ShortFlag = "--peer" };
 
     public static readonly ConfigKey ListenInsecure = new("Listen:Insecure", ConfigType.Flag, "false",
-        "Allows non-loopback addresses without TLS or authentication: any client that connects can read, write and delete everything.")
+        "Allows non-loopback addresses for client listeners without authentication. Unless ACLs apply, any client that connects can "
+        + "read, write and delete everything.")
     { ShortFlag = "--insecure" };
 
     public static readonly ConfigKey ClusterPeers = new("Cluster:Peers", ConfigType.Text, "",
@@ -72,8 +74,9 @@ internal static class ConfigTable
     { AllowsEmpty = true, Max = 2048, ShortFlag = "--cluster", HelpName = "ID@HOST:PEERPORT,…" };
 
     public static readonly ConfigKey ClusterPeerSecretFile = new("Cluster:PeerSecretFile", ConfigType.Path, "",
-        "A file with the shared secret that authenticates peers, the same on every node: at least 16 bytes without surrounding "
-        + "white space, readable only by its owner. It is read for each new peer connection, and checked with mutual TLS too.")
+        "A file with the shared secret that authenticates peers, the same on every node: at least 16 bytes without surrounding white "
+        + "space. The broker warns if other accounts can read it. It is read for each new peer connection, and checked with mutual TLS "
+        + "too.")
     { AllowsEmpty = true, ShortFlag = "--peer-secret-file", HelpName = "FILE" };
 
     public static readonly ConfigKey DataDirectory = new("Storage:DataDirectory", ConfigType.Path, "./data",
@@ -203,11 +206,12 @@ internal static class ConfigTable
     { Min = 1, Max = 100_000, Sets = (s, n) => s with { Groups = s.Groups with { MembersMax = (int)n } } };
 
     public static readonly ConfigKey GroupsMinTimeout = new("Groups:MinTimeout", ConfigType.Duration, "6s",
-        "The shortest session and rebalance timeout that a member may request; a shorter one gets INVALID_SESSION_TIMEOUT.")
+        "The shortest session and rebalance timeout that a member may request; a shorter one gets INVALID_SESSION_TIMEOUT. For Kafka "
+        + "clients it limits only the session timeout.")
     { Min = 100, Max = TimeoutMsMax, Sets = (s, n) => s with { Groups = s.Groups with { TimeoutMsMin = (int)n } } };
 
     public static readonly ConfigKey GroupsMaxTimeout = new("Groups:MaxTimeout", ConfigType.Duration, "30m",
-        "The longest session and rebalance timeout that a member may request.")
+        "The longest session and rebalance timeout that a member may request. For Kafka clients it limits only the session timeout.")
     { Min = 100, Max = TimeoutMsMax, Sets = (s, n) => s with { Groups = s.Groups with { TimeoutMsMax = (int)n } } };
 
     public static readonly ConfigKey GroupsSessionTimeout = new("Groups:SessionTimeout", ConfigType.Duration, "45s",
@@ -226,8 +230,8 @@ internal static class ConfigTable
     { Min = 0, Max = 300_000, Sets = (s, n) => s with { Groups = s.Groups with { InitialRebalanceDelayMs = (int)n } } };
 
     public static readonly ConfigKey MaxConnections = new("Limits:MaxConnections", ConfigType.Integer, "4096",
-        "The maximum number of gRPC connections, and separately of Kafka connections. Further ones are closed immediately, as are those "
-        + "for which the open-file limit is too low.")
+        "The maximum number of gRPC connections, and separately of Kafka and of schema registry connections. Further ones are closed "
+        + "immediately, as are those for which the open-file limit is too low.")
     { Min = 1, Max = 1_000_000 };
 
     public static readonly ConfigKey MaxHttpConnections = new("Limits:MaxHttpConnections", ConfigType.Integer, "256",
@@ -296,7 +300,8 @@ internal static class ConfigTable
     { Choices = ["console", "json"] };
 
     public static readonly ConfigKey OtlpEndpoint = new("Telemetry:OtlpEndpoint", ConfigType.Url, "",
-        "The OTLP endpoint for traces and metrics. Empty: the variable OTEL_EXPORTER_OTLP_ENDPOINT; without either, nothing is exported.")
+        "The OTLP endpoint for traces and metrics. Empty: the variable OTEL_EXPORTER_OTLP_ENDPOINT, or its TRACES or METRICS variant. "
+        + "Without any, nothing is exported, unless OTEL_TRACES_EXPORTER or OTEL_METRICS_EXPORTER is otlp, which exports to localhost.")
     { AllowsEmpty = true };
 
     public static readonly ConfigKey OtlpProtocol = new("Telemetry:OtlpProtocol", ConfigType.Choice, "grpc",

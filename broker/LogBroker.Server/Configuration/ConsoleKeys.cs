@@ -11,8 +11,8 @@ internal static class ConsoleKeys
 
     public static readonly ConfigKey AllowedHosts = new("Console:AllowedHosts", ConfigType.Text, "",
         "More host names by which clients may reach the console, the records over HTTP, and a schema registry without authentication, "
-        + "separated by commas and without ports. IP addresses, localhost and the hosts that this node listens on or advertises always "
-        + "work.")
+        + "separated by commas and without ports. IP addresses, localhost, Node:Host, and the hosts of Listen:Http, Listen:Registry and "
+        + "the configured advertised addresses always work.")
     { AllowsEmpty = true, Max = 4096, HelpName = "HOST,…" };
 
     public static readonly ConfigKey SampleInterval = new("Console:SampleInterval", ConfigType.Duration, "5s",

@@ -24,9 +24,10 @@ internal static class ListenerKeys
     { AllowsEmpty = true, Max = 4096, HelpName = Addresses };
 
     public static readonly ConfigKey Security = new("Listeners:Security", ConfigType.Text, "",
-        "The security of listeners: NAME:PROTOCOL, separated by commas, with PLAINTEXT, SSL, MTLS, SASL_SSL or SASL_PLAINTEXT. The name "
-        + "default stands for Listen:Grpc, Listen:Kafka and Listen:Http. A listener without an entry uses the protocol that it is named "
-        + "after, or else SASL_SSL with a certificate and PLAINTEXT without. Kafka calls this listener.security.protocol.map.")
+        "The security of listeners: NAME:PROTOCOL, separated by commas, with PLAINTEXT, SSL, MTLS, SASL_SSL or SASL_PLAINTEXT. The "
+        + "name default stands for Listen:Grpc, Listen:Kafka, Listen:Http and Listen:Registry. A listener without an entry uses the "
+        + "protocol that it is named after, or else SASL_SSL with a certificate (SSL if Auth:Methods is none), and PLAINTEXT without one "
+        + "or if Tls:Clients is false. Kafka calls this listener.security.protocol.map.")
     { AllowsEmpty = true, Max = 4096, ShortFlag = "--listener-security", HelpName = "NAME:PROTOCOL,…" };
 
     /// <summary>All keys, in the order of the documentation.</summary>

@@ -4,8 +4,9 @@ namespace LogBroker.Server.Configuration;
 internal static class SecurityKeys
 {
     public static readonly ConfigKey TlsDirectory = new("Tls:Directory", ConfigType.Path, "",
-        "A directory with tls.crt, tls.key and ca.crt, as created by `logbroker certs create` or Kubernetes. With a certificate, all ports "
-        + "require TLS, clients must authenticate, and anything that no ACL allows is denied. Changed files are reloaded within a second.")
+        "A directory with tls.crt, tls.key and ca.crt, as created by `logbroker certs create` or Kubernetes. With a certificate, by "
+        + "default all ports require TLS, clients must authenticate, and anything that no ACL allows is denied. Changed files are "
+        + "reloaded within a second.")
     { AllowsEmpty = true, ShortFlag = "--tls-dir" };
 
     public static readonly ConfigKey TlsCertificate = new("Tls:CertificateFile", ConfigType.Path, "",
@@ -30,7 +31,8 @@ internal static class SecurityKeys
     { AllowsEmpty = true, ShortFlag = "--tls-crl", HelpName = "FILE" };
 
     public static readonly ConfigKey TlsClients = new("Tls:Clients", ConfigType.Flag, "true",
-        "False keeps the gRPC, Kafka and HTTP ports in plaintext and without authentication: the certificate is for peers only.");
+        "False keeps the gRPC, Kafka and HTTP ports in plaintext and without authentication: the certificate is for peers only. A "
+        + "listener that has a protocol by its name or in Listeners:Security keeps it.");
 
     public static readonly ConfigKey PeerTls = new("Cluster:PeerTls", ConfigType.Choice, "require",
         "How a node with a certificate connects to its peers. require: mutual TLS only. "
