@@ -288,7 +288,8 @@ internal static class ConfigTable
     { Min = 100, Max = DayMs };
 
     public static readonly ConfigKey HeartbeatInterval = new("Limits:HeartbeatInterval", ConfigType.Duration, "15s",
-        "The broker sends a heartbeat on a produce or read stream after this long without another message.")
+        "The broker sends a heartbeat on a read stream after this long without another message, or after 1m if that is shorter. On a "
+        + "produce stream it sends the first after one to two intervals, then one per interval.")
     { Min = 100, Max = 3_600_000 };
 
     public static readonly ConfigKey LogLevel = new("Logging:Level", ConfigType.Choice, "Information",
