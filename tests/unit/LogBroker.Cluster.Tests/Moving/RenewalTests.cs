@@ -16,7 +16,7 @@ public sealed class RenewalTests
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create(Data.Topic, 1);
-        await cluster.Coordinate(Group, Place, asked: 0);
+        await cluster.Coordinate(Group, Place, viaNode: 0);
         Broker leader = cluster.Brokers[await cluster.WaitForLeader(Data)]!;
         PartitionReplica[] replicas = [ReplicaOf(leader, Data), ReplicaOf(cluster.Brokers[await cluster.WaitForLeader(Place)]!, Place)];
         IGroups groups = cluster.Brokers[await cluster.WaitForLeader(Place)]!.Groups;
