@@ -58,7 +58,8 @@ start_broker() {
   export LOGBROKER_SERVERS=$address
 }
 
-address_of() { sed -n "s/^LogBroker ready:.* $1=\([0-9.:]*\).*/\1/p" broker.log; }
+# The broker writes its log in the console's code page, not in UTF-8.
+address_of() { LC_ALL=C sed -n "s/^LogBroker ready:.* $1=\([0-9.:]*\).*/\1/p" broker.log; }
 segments_of() { find data -path "*/topics/$1~*" -name '*.log' | wc -l; }
 has_segments() { [ "$(segments_of "$1")" -ge "$2" ]; }
 has_fewer_segments() { ! has_segments "$@"; }
