@@ -69,7 +69,7 @@ first_steps() {
   echo hello | logbroker produce orders
   [ "$(logbroker consume orders)" = hello ] || fail "the command line did not read the record"
   [ "$(kcat -C -b "$(address_of kafka)" -t orders -e -q)" = hello ] || fail "kcat did not read the record"
-  curl -fsSL -o page.html "http://$(address_of http)/"
+  curl -fsSL -H 'Accept: text/html' -o page.html "http://$(address_of http)/"
   grep -q '<title>' page.html || fail "the web console has no page"
   pass "the README's first steps"
 }
@@ -80,7 +80,7 @@ console_text() {
   [ "$(logbroker consume text)" = 'Grüße,Привет' ] || fail "a pipe did not get the record's bytes"
   in_console 'consume text' > stdout.log
   grep -q 'Grüße,Привет' stdout.log || fail "the console garbled a record"
-  ! in_console Grüße > stderr.log || fail "an unknown command succeeded"
+  ! in_console 'consume text --timeout Grüße' > stderr.log || fail "an invalid timeout was accepted"
   grep -q Grüße stderr.log || fail "the console garbled an error"
   pass "text outside ASCII, in a pipe and in a console"
 }
