@@ -87,24 +87,31 @@ internal sealed class Leaderships(LocalNode self, PeerRouter peers, ClusterView 
                 ErrorCode.Timeout, $"the disk of node {target} is full or hangs; node {self.Id} still leads partition {partition}");
         }
 
+        // Leadership can return to the preferred leader between two ticks, so checking the current leader is not enough.
+        bool HasAnotherNodeLed() => replica.LastFollowed.Epoch > view.Epoch;
+
         // Pause producers only for a target that is in sync; otherwise they would wait in vain.
         if (!peers.IsReachable(target)
             || !await watches.Until(() => IsInSync(replica, target), TransferWaitMs).WaitAsync(cancellation)
             || !await replica.TransferLeadership(target, TransferWaitMs, force: false).WaitAsync(cancellation))
         {
+            if (HasAnotherNodeLed())
+            {
+                ReplicaView followed = replica.LastFollowed;
+                return PartitionErrors.NotLeader(partition, followed, cluster.ClientAddressOf(followed.Leader));
+            }
+
             return new BrokerError(
                 ErrorCode.Timeout, $"node {target} did not catch up on partition {partition} in time; node {self.Id} still leads it");
         }
 
-        NodeId next = NodeId.None;
-        bool IsLedElsewhere() => (next = replica.View.Leader) != NodeId.None && next != self.Id;
-        if (!await watches.Until(IsLedElsewhere, LeaderWaitMs).WaitAsync(cancellation))
+        if (!await watches.Until(HasAnotherNodeLed, LeaderWaitMs).WaitAsync(cancellation))
         {
             return new BrokerError(
                 ErrorCode.Timeout, $"node {self.Id} resigned partition {partition} to node {target}, but no other node took over in time");
         }
 
-        return next;
+        return replica.LastFollowed.Leader;
     }
 
     /// <summary>Implements <c>IBroker.SetDraining</c>.</summary>

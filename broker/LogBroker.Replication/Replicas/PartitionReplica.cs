@@ -125,6 +125,8 @@ internal sealed class PartitionReplica
 
     public ReplicaView View => _replica.View;
 
+    public ReplicaView LastFollowed => _replica.LastFollowed;
+
     /// <summary>Set while the node is stalled and <see cref="View"/> is out of date. Any thread.</summary>
     public ReplicaView? CorrectedView
     {

@@ -13,6 +13,7 @@ internal sealed class ReplicaContext(
     ReplicaEnvironment env, ReplicaScheduler scheduler, PartitionLog log, RaftCore core, ReplicaIdentity identity)
 {
     private ReplicaView _view = ReplicaView.Starting;
+    private ReplicaView _lastFollowed = ReplicaView.Starting;
     private TopicInfo _topic = null!;
     private string? _stateName;
     private volatile ReplicaLifecycle _life;
@@ -110,6 +111,9 @@ internal sealed class ReplicaContext(
     /// <summary>The leader state published to other threads.</summary>
     public ReplicaView View => Volatile.Read(ref _view);
 
+    /// <summary>The latest published state in which another node was the leader.</summary>
+    public ReplicaView LastFollowed => Volatile.Read(ref _lastFollowed);
+
     /// <summary>See <see cref="PartitionReplica.CorrectedView"/>; written by the tick thread.</summary>
     public ReplicaView? CorrectedView { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
@@ -150,6 +154,11 @@ internal sealed class ReplicaContext(
         }
 
         Volatile.Write(ref _view, view);
+        if (view.Leader != NodeId.None && view.Leader != Self.Id)
+        {
+            Volatile.Write(ref _lastFollowed, view);
+        }
+
         env.Peers.OnLeaderStateChanged(Id);
         Hooks.Each(static hook => hook.OnLeaderChanged());
     }
