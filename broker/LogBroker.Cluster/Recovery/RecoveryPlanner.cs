@@ -88,13 +88,17 @@ internal static class RecoveryPlanner
             };
         }
 
+        // With durability=memory, a replica of another epoch may be reset and lose its vote (R23), which could leave no majority.
+        IEnumerable<int> mayLoseVote =
+            replicas.Where(copy => copy.Replica.CommitsBeforeFsync && copy.Replica.Epoch != best.Epoch).Select(copy => copy.Node);
+        IEnumerable<int> voters = best.Voters.Union(best.NextVoters).Intersect(withVote).Except(mayLoseVote);
         return new RecoveryDecision.Types.Partition
         {
             TopicId = partition.Topic.Value.ToBytes(),
             Index = partition.Index,
             Source = source,
             End = best.End,
-            Voters = { best.Voters.Union(best.NextVoters).Intersect(withVote).Take(VoterLists.NodesMax - 1).Union([source]) },
+            Voters = { voters.Take(VoterLists.NodesMax - 1).Union([source]) },
             LostMajority = lostMajority,
             HasAllCommitted = MeetEveryMajority(withVote, best.Voters)
                 && (best.NextVoters.Count == 0 || MeetEveryMajority(withVote, best.NextVoters)),

@@ -185,6 +185,7 @@ internal sealed class SurvivingLogs
             End = log.Bounds.End.Value,
             DeletedBefore = _replicaLogs.Of(log.Id, log.Directory, log.Config).LoadDeletedBefore().Value,
             HasVote = identity.HasVotingRights,
+            CommitsBeforeFsync = Metadata.Topic(log.Id.Topic)?.Config.Durability == TopicDurability.Memory,
             Voters = { sets.Voters.Select(voter => voter.Value) },
             NextVoters = { sets.Next.Select(voter => voter.Value) },
         };
