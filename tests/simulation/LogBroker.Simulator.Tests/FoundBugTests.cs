@@ -341,6 +341,8 @@ public sealed class FoundBugTests
     [InlineData("every-factor", 191087367UL)] // with lost messages, changes waited for a round trip for each part of a snapshot
     [InlineData("every-factor", 20270828UL)] // a group coordinator ended the process when its node was no longer ready
     [InlineData("every-factor", 82000321UL)] // the checker expected a recovery to know the trim of a replica that had moved away
+    [InlineData("every-factor", 235275950UL)] // the checker did not expect a member to commit a lower offset than before
+    [InlineData("every-factor", 235276439UL)] // a recovery left a memory topic two voters, one of which was then reset
     public void SeedsThatOnceFoundABugNowPass(string mixture, ulong seed)
     {
         Swarm swarm = mixture switch

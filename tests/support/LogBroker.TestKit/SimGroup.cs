@@ -14,7 +14,7 @@ internal readonly record struct SimCommitView(int OtherEpoch, int OwnEpoch, bool
 /// ownership, because commits are fenced by epoch. Not thread-safe.
 /// <para>
 /// OneOwnerPerEpoch: a partition is given to one member in each epoch. OneOwnerAtATime: it is not given to a member while another holds it.
-/// OldEpochsDoNotCommit, CommitsAreKept (what is committed never moves back), NothingIsSkipped.
+/// OldEpochsDoNotCommit, CommitsAreKept (only a later commit moves an offset back), NothingIsSkipped.
 /// </para>
 /// </summary>
 internal sealed class SimGroup(SimCluster cluster, string name)
@@ -147,6 +147,11 @@ internal sealed class SimGroup(SimCluster cluster, string name)
         }
 
         SimGroupOffset known = Of(partition);
+        if (offset < known.Acknowledged)
+        {
+            known.Rewinds[offset] = known.Acknowledged;
+        }
+
         known.Acknowledged = Math.Max(known.Acknowledged, offset);
     }
 
@@ -284,6 +289,9 @@ internal sealed class SimGroupOffset(string group, TopicPartition partition)
     /// <summary>The sent commits with an unknown outcome. They may take effect at any time.</summary>
     public HashSet<long> Unknown { get; } = [];
 
+    /// <summary>Maps a committed offset to the greater one that was acknowledged before it, and that it may have replaced.</summary>
+    public Dictionary<long, long> Rewinds { get; } = [];
+
     /// <summary>The greatest offset whose commit was acknowledged; -1 for none.</summary>
     public long Acknowledged { get; set; } = -1;
 
@@ -294,7 +302,7 @@ internal sealed class SimGroupOffset(string group, TopicPartition partition)
     public void Found(long offset, long acknowledgedBefore, NodeId by)
     {
         bool isKnown = offset < 0 ? acknowledgedBefore < 0 : Begun.Contains(offset);
-        if (!isKnown || (offset < acknowledgedBefore && !Unknown.Contains(offset)))
+        if (!isKnown || (Rewinds.GetValueOrDefault(offset, offset) < acknowledgedBefore && !Unknown.Contains(offset)))
         {
             throw new SimViolation(
                 "CommitsAreKept",
