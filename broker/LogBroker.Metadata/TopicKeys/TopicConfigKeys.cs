@@ -84,8 +84,8 @@ public static class TopicConfigKeys
             0, long.MaxValue, isUnboundedAllowed: false,
             c => c.DeleteRetentionMs, (c, v) => c with { DeleteRetentionMs = v }),
         Choice("durability",
-            "fsync: records are on the disks of a majority before they are acknowledged. memory: its page caches suffice, and a "
-            + "power cut may lose them.",
+            "fsync: with acks=all, records are on the disks of a majority before they are acknowledged. memory: its page caches "
+            + "suffice, and a power cut may lose them.",
             [("fsync", TopicDurability.Fsync), ("memory", TopicDurability.Memory)],
             c => c.Durability, (c, v) => c with { Durability = v }),
         Size("index.interval.bytes",
@@ -115,7 +115,8 @@ public static class TopicConfigKeys
             [("CreateTime", TopicTimestampType.CreateTime), ("LogAppendTime", TopicTimestampType.LogAppendTime)],
             c => c.TimestampType, (c, v) => c with { TimestampType = v }),
         Ratio("min.cleanable.dirty.ratio",
-            "A partition is compacted when more than this part of its closed segments was not compacted yet.",
+            "A partition is compacted when more than this part of its closed segments was not compacted yet. An idle partition may be "
+            + "compacted at any ratio.",
             c => c.DirtyRatioMin, (c, v) => c with { DirtyRatioMin = v }),
         Duration("min.compaction.lag.ms",
             "A segment is not compacted until this long after its last append.",

@@ -11,7 +11,7 @@ internal static class ArchiveConfigKeys
     { AllowsEmpty = true, Max = 768, ShortFlag = "--archive", HelpName = "s3://BUCKET/PREFIX|DIR" };
 
     public static readonly ConfigKey Endpoint = new("Archive:Endpoint", ConfigType.Url, "",
-        "The address of an S3-compatible server, such as MinIO. Empty: AWS.")
+        "The address of an S3-compatible server, such as MinIO. Empty: AWS, unless the AWS SDK's own configuration names an endpoint.")
     { AllowsEmpty = true };
 
     public static readonly ConfigKey Region = new("Archive:Region", ConfigType.Text, "",
@@ -37,12 +37,13 @@ internal static class ArchiveConfigKeys
     { AllowsEmpty = true };
 
     public static readonly ConfigKey UploadInterval = new("Archive:UploadInterval", ConfigType.Duration, "5m",
-        "The age at which records are uploaded, however few they are. A cluster that is restored from the store has lost about this "
-        + "much. A shorter time costs more requests.")
+        "The age at which records are uploaded, however few they are. A restore loses about this much of archived and compacted topics; "
+        + "other topics come back empty. A shorter time costs more requests.")
     { Min = 100, Max = 24 * 3600_000 };
 
     public static readonly ConfigKey ObjectBytes = new("Archive:ObjectBytes", ConfigType.Bytes, "60MiB",
-        "The bytes of records in one object, unless one batch is larger. At most Archive:UploadMemory, to which the default shrinks.")
+        "The maximum bytes of records in one object, unless one batch is larger. At most Archive:UploadMemory, to which the default "
+        + "shrinks.")
     { Min = 1024, Max = 1024 * MiB };
 
     public static readonly ConfigKey UploadMemory = new("Archive:UploadMemory", ConfigType.Bytes, "128MiB",

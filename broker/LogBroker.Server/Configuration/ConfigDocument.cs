@@ -9,7 +9,7 @@ internal static class ConfigDocument
     private const string Introduction = """
         # Configuration of logbrokerd
 
-        Look up any broker or topic setting here. `logbrokerd config docs` generates this page; do not edit it by hand.
+        Look up broker and topic settings here. `logbrokerd config docs` generates this page; do not edit it by hand.
 
         A value comes from the first of these places that has one:
 
@@ -43,7 +43,9 @@ internal static class ConfigDocument
         ## Topic configuration
 
         Set per topic with `logbroker topic create` or `logbroker topic alter`; what a topic does not set comes from the broker's key
-        on the right. [kafka.md](../guides/kafka.md#topic-configuration) has `min.insync.replicas`, `compression.type` and the rest.
+        on the right. [kafka.md](../guides/kafka.md#topic-configuration) has `min.insync.replicas`, `compression.type` and Kafka's
+        other keys. See also [`search.index`](../guides/search.md), [`retention.queues`](../guides/retention.md) and
+        [`mirror.source`](api.md).
 
         | Topic key | Values | What it does | Broker key |
         |---|---|---|---|

@@ -25,12 +25,13 @@ internal static class ConfigTable
     { AllowsEmpty = true, Max = 255, ShortFlag = "--host", HelpName = "HOST" };
 
     public static readonly ConfigKey NodeAdvertisedGrpc = new("Node:AdvertisedGrpc", ConfigType.Endpoint, "",
-        "The gRPC address advertised to clients. Empty: that of Listen:Grpc, which must then not be a wildcard.")
+        "The gRPC address advertised to clients. Empty: Node:Host with the port of Listen:Grpc, or else the address of Listen:Grpc, "
+        + "which must then not be a wildcard.")
     { AllowsEmpty = true, ShortFlag = "--advertise" };
 
     public static readonly ConfigKey NodeAdvertisedKafka = new("Node:AdvertisedKafka", ConfigType.Endpoint, "",
-        "The address advertised to Kafka clients: Kafka's advertised.listeners. Empty: that of Listen:Kafka, which must then "
-        + "not be a wildcard.")
+        "The address advertised to Kafka clients: Kafka's advertised.listeners. Empty: Node:Host with the port of Listen:Kafka, or else "
+        + "the address of Listen:Kafka, which must then not be a wildcard.")
     { AllowsEmpty = true, ShortFlag = "--advertise-kafka" };
 
     public static readonly ConfigKey NodeStopTimeout = new("Node:StopTimeout", ConfigType.Duration, "5s",
@@ -117,7 +118,7 @@ internal static class ConfigTable
     { Min = 1, Max = int.MaxValue, Sets = (s, n) => s with { CleanerIntervalMs = (int)n } };
 
     public static readonly ConfigKey CleanerMemory = new("Storage:CleanerMemory", ConfigType.Bytes, "128MiB",
-        "Memory for the keys of one compaction, 24 bytes per key. A partition with more keys is compacted in several passes. The "
+        "Memory for the keys of one compaction, about 27 bytes per key. A partition with more keys is compacted in several passes. The "
         + "default shrinks in a container with less than 2GiB.")
     { Min = 1024, Max = 1L << 34, Sets = (s, n) => s with { CleanerMapBytes = n } };
 
@@ -198,7 +199,8 @@ internal static class ConfigTable
     { Min = 1, Max = Limits.PartitionsPerTopicMax, Sets = (s, n) => s with { Groups = s.Groups with { OffsetsPartitions = (int)n } } };
 
     public static readonly ConfigKey GroupsOffsetsRetention = new("Groups:OffsetsRetention", ConfigType.Duration, "7d",
-        "How long committed offsets are kept after their group lost its last member, or, without members, after the commit.")
+        "How long committed offsets are kept after their group lost its last member, or after the commit if that is later. In a group "
+        + "with members, only offsets of unsubscribed topics expire.")
     { Min = 60_000, Sets = (s, n) => s with { Groups = s.Groups with { OffsetsRetentionMs = n } } };
 
     public static readonly ConfigKey GroupsMaxMembers = new("Groups:MaxMembers", ConfigType.Integer, "5000",
@@ -226,7 +228,8 @@ internal static class ConfigTable
 
     public static readonly ConfigKey GroupsInitialRebalanceDelay = new("Groups:InitialRebalanceDelay", ConfigType.Duration, "3s",
         "How long the first Kafka client of an empty group waits for others, so that clients which start together cause only one "
-        + "rebalance. Only the classic protocol waits. Kafka calls this group.initial.rebalance.delay.ms.")
+        + "rebalance. The wait repeats while more join. Only the classic protocol waits. Kafka calls this "
+        + "group.initial.rebalance.delay.ms.")
     { Min = 0, Max = 300_000, Sets = (s, n) => s with { Groups = s.Groups with { InitialRebalanceDelayMs = (int)n } } };
 
     public static readonly ConfigKey MaxConnections = new("Limits:MaxConnections", ConfigType.Integer, "4096",
@@ -268,7 +271,7 @@ internal static class ConfigTable
     { Min = 1, Max = int.MaxValue, Sets = (s, n) => s with { FetchWaitersMax = (int)n } };
 
     public static readonly ConfigKey ProducerExpiry = new("Limits:ProducerExpiry", ConfigType.Duration, "1d",
-        "How long the broker keeps the state of an idle idempotent producer.")
+        "How long the broker keeps the state of an idle idempotent producer. A partition keeps at most 10,000 producers.")
     { Min = 1, Sets = (s, n) => s with { ProducerExpiryMs = n } };
 
     public static readonly ConfigKey HandshakeTimeout = new("Limits:HandshakeTimeout", ConfigType.Duration, "5s",

@@ -18,7 +18,8 @@ internal static class SecurityKeys
     { AllowsEmpty = true, ShortFlag = "--tls-key", HelpName = "FILE" };
 
     public static readonly ConfigKey TlsAuthority = new("Tls:AuthorityFile", ConfigType.Path, "",
-        "The root or issuing CAs of client and node certificates, as PEM. Empty: ca.crt in Tls:Directory, if it is there.")
+        "The root or issuing CAs of client and node certificates, as PEM. Empty: ca.crt in Tls:Directory, if it is there. A cluster "
+        + "node needs it unless it has Tls:PeerDirectory.")
     { AllowsEmpty = true, ShortFlag = "--tls-ca", HelpName = "FILE" };
 
     public static readonly ConfigKey TlsPeerDirectory = new("Tls:PeerDirectory", ConfigType.Path, "",
@@ -79,7 +80,8 @@ internal static class SecurityKeys
     { Min = 0, Max = 3_600_000 };
 
     public static readonly ConfigKey AuditLog = new("Auth:AuditFile", ConfigType.Path, "",
-        "The audit log of authentications, denials and changes. Empty: audit.jsonl in the data directory, or none without authentication.")
+        "The audit log of authentications, denials and changes. Every change is logged; other events are rate-limited. Empty: "
+        + "audit.jsonl in the data directory, or none without authentication.")
     { AllowsEmpty = true, HelpName = "FILE" };
 
     /// <summary>The keys of the Tls and Auth sections, in the order of the documentation.</summary>
