@@ -502,7 +502,7 @@ internal sealed class PartitionReplica
 
             if (ready.AbandonLog)
             {
-                _appender.ReopenAfterDataLoss(isWhole: Log.Bounds.HighWatermark == Log.Bounds.LogStart);
+                _appender.ReopenAfterDataLoss(isWhole: Log.Bounds.HighWatermark <= Log.LowestHighWatermark());
             }
 
             if (ready.StoreVotingRights)

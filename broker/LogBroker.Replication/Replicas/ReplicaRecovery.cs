@@ -41,14 +41,12 @@ internal static class ReplicaRecovery
         ReplicaEnvironment env, PartitionLog log, ReplicaIdentity identity, IReadOnlyList<NodeId> voters, TopicInfo topic)
     {
         LogBounds bounds = log.Bounds;
-        var recovered = new RecoveredReplica(
-            StoredState(env, log),
-            MarkersOf(log),
-            bounds.LogStart,
-            bounds.End,
-            HardStateStore.LoadHighWatermark(env.Logs.State, log.Id))
+        Offset batchStart = log.EntryStartOf(bounds.LogStart);
+        Offset stored = HardStateStore.LoadHighWatermark(env.Logs.State, log.Id);
+        Offset highWatermark = batchStart < bounds.LogStart ? Offset.Max(stored, log.LowestHighWatermark()) : stored;
+        var recovered = new RecoveredReplica(StoredState(env, log), MarkersOf(log), bounds.LogStart, bounds.End, highWatermark)
         {
-            BatchStart = log.EntryStartOf(bounds.LogStart),
+            BatchStart = batchStart,
         };
         Epoch recorded = RecordedEpochOf(env.Peers, topic, log.Id.Index);
         var core = new RaftCore(ConfigOf(env, log.Id, identity, voters) with { RecordedEpoch = recorded }, recovered);

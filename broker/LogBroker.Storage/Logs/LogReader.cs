@@ -95,24 +95,24 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
         }
     }
 
-    /// <summary>As <see cref="PartitionLog.EntryStartOf"/>; only for the writer.</summary>
-    public Offset EntryStartOf(Offset offset)
+    /// <summary>The nearest batch boundaries at or before an offset, and at or after it. Only for the writer.</summary>
+    public (Offset Before, Offset After) BoundariesAround(Offset offset)
     {
         int at = log.Map.IndexOf(offset);
         if (at < 0 || offset >= log.Bounds.End || log.Damage is not null)
         {
-            return offset;
+            return (offset, offset);
         }
 
         // Reads up to the log end, because at startup the high watermark is not known yet.
         var position = new LogPosition(Epoch.None, offset);
         if (TrySlice(log.Map.Segments[at], position, log.Bounds.End, bytesMax: 1) is not { IsOk: true } read)
         {
-            return offset;
+            return (offset, offset);
         }
 
         using LogSlice slice = read.Value;
-        return Offset.Min(offset, slice.BaseOffset);
+        return slice.BaseOffset < offset ? (slice.BaseOffset, slice.NextOffset) : (offset, offset);
     }
 
     /// <summary>As <see cref="PartitionLog.BytesFrom"/>. It reads the previous batch, because the next one may not be committed.</summary>
