@@ -20,6 +20,7 @@ internal sealed class ReplicaScheduler(IPartitionScheduler scheduler, Action wor
     private bool _wasPollSkipped;
     private bool _isMaintenanceWaiting;
     private bool _isClosed;
+    private bool _hasFailed;
 
     /// <summary>True if many bytes were waiting when the last ones arrived.</summary>
     public bool IsBulk { get; private set; }
@@ -122,7 +123,7 @@ internal sealed class ReplicaScheduler(IPartitionScheduler scheduler, Action wor
     {
         while (TryBeginPoll())
         {
-            work();
+            RunWork();
             bool wasPollSkipped = EndPoll();
             if (!wasPollSkipped)
             {
@@ -145,6 +146,11 @@ internal sealed class ReplicaScheduler(IPartitionScheduler scheduler, Action wor
             _isMaintenanceWaiting = true;
             while (_isPolling)
             {
+                if (_hasFailed)
+                {
+                    return;
+                }
+
                 Monitor.Wait(_gate);
             }
 
@@ -154,7 +160,7 @@ internal sealed class ReplicaScheduler(IPartitionScheduler scheduler, Action wor
         }
 
         _posted.Enqueue(action);
-        work();
+        RunWork();
         bool wasPollSkipped = EndPoll();
         if (wasPollSkipped)
         {
@@ -184,6 +190,25 @@ internal sealed class ReplicaScheduler(IPartitionScheduler scheduler, Action wor
             _isPolling = true;
             _wasPollSkipped = false;
             return true;
+        }
+    }
+
+    /// <summary>A poll that throws never ends, because the replica's state is unknown. So no thread may wait for it.</summary>
+    private void RunWork()
+    {
+        try
+        {
+            work();
+        }
+        catch
+        {
+            lock (_gate)
+            {
+                _hasFailed = true;
+                Monitor.Pulse(_gate);
+            }
+
+            throw;
         }
     }
 

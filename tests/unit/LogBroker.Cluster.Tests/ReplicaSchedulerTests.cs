@@ -43,6 +43,36 @@ public sealed class ReplicaSchedulerTests : IDisposable
         return SubmitConcurrently(AppendInline, AppendBulk, _replica.Post);
     }
 
+    /// <summary>An embedded broker's process outlives a failed poll, and joins the maintenance thread when the broker stops.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Maintenance_does_not_wait_for_a_poll_that_failed(bool waitsBeforeFailure)
+    {
+        var maintenance = new Thread(() => _replica.PollWith(() => _actionsRun++)) { IsBackground = true };
+        _appends.Enqueue(() =>
+        {
+            if (waitsBeforeFailure)
+            {
+                maintenance.Start();
+                SpinWait.SpinUntil(() => maintenance.ThreadState.HasFlag(ThreadState.WaitSleepJoin));
+            }
+
+            throw new IOException("the disk has failed");
+        });
+
+        Assert.Throws<IOException>(_replica.Poll);
+        if (!waitsBeforeFailure)
+        {
+            maintenance.Start();
+        }
+
+        maintenance.Join();
+        _appends.Enqueue(() => _actionsRun++);
+        _replica.Poll();
+        Assert.Equal(0, _actionsRun);
+    }
+
     [Fact]
     public void A_loop_has_no_thread_until_it_is_needed()
     {
