@@ -88,6 +88,30 @@ public sealed class OldHistoryTests
     }
 
     [Fact]
+    public void A18_AnUnfinishedBackupOfAnotherHistoryIsNoCopyAndStopsNoUpload()
+    {
+        using var tuesday = new ArchiveScript(nodes: 1);
+        tuesday.Script.Create(Table.Topic, 1, Pairs(Compacted));
+        tuesday.UntilUploaded();
+        SimDiskCopy monday = tuesday.Script.Node(1).Copy();
+        string table = $"/{tuesday.Cluster.Newest!.Topics.Find(Table.Topic)!.Id}/";
+        bool IsOfTable(string key, string suffix) =>
+            key.Contains(table, StringComparison.Ordinal) && key.EndsWith(suffix, StringComparison.Ordinal);
+        tuesday.Store.Refuses = (operation, key) => operation == "put" && IsOfTable(key, ".log");
+        tuesday.Write(Table, 40, i => $"tuesday {i}");
+        tuesday.Until(() => tuesday.Store.Objects.Keys.Any(key => IsOfTable(key, ".part")));
+        Assert.Equal(0, tuesday.Status(Table).ArchivedEndOffset);
+        Assert.Empty(KeysAfterRestore(tuesday, "", Table));
+        Assert.DoesNotContain(new StoredRecords(tuesday.Store).All(), record => record.Key == Convert.ToHexString("tuesday 0"u8));
+
+        using ArchiveScript s = StartFrom(monday, tuesday);
+        s.Write(Table, 40, i => $"wednesday {i}");
+        s.Until(() => s.Status(Table) is { Problem: "", ArchivedEndOffset: 40 });
+        Assert.Equal(Keys(s, Table), KeysAfterRestore(s, "", Table));
+        Assert.Contains(new StoredRecords(s.Store).All(), record => record.Key == Convert.ToHexString("wednesday 0"u8));
+    }
+
+    [Fact]
     public void A7_ABackupIsNotContinuedThoughCompactionHasRemovedTheDifferenceBeforeTheFirstListing()
     {
         using ArchiveScript tuesday = WithMonday(out SimDiskCopy monday, Table, Compacted);

@@ -9,8 +9,14 @@ internal sealed class StoredRecords(SimObjectStore? store)
 {
     private IEnumerable<KeyValuePair<string, byte[]>> Objects => store?.Objects ?? [];
 
-    /// <summary>The records of all partitions and histories.</summary>
-    public HashSet<RecordId> All() => [.. Objects.SelectMany(stored => RecordsOf(stored.Key))];
+    /// <summary>The records of all partitions and histories. A backup with only parts is no copy, since nothing loads it (A18).</summary>
+    public HashSet<RecordId> All() =>
+    [
+        .. Objects.Select(stored => stored.Key)
+            .GroupBy(PrefixOf)
+            .Where(keys => keys.Any(key => ObjectName.Parse(key.AsSpan(keys.Key.Length)) is { IsPart: false }))
+            .SelectMany(keys => keys.SelectMany(RecordsOf)),
+    ];
 
     /// <summary>The records of a partition's archive, in no order. Records before its start may be among them.</summary>
     public IEnumerable<RecordId> Archived(PartitionId partition) => Objects
@@ -23,7 +29,7 @@ internal sealed class StoredRecords(SimObjectStore? store)
     {
         ObjectChain? newest = Objects
             .Where(stored => stored.Key.Split('/') is [_, var topic, "backup", var index, _, _] && Names(partition, topic, index))
-            .GroupBy(stored => stored.Key[..(stored.Key.LastIndexOf('/') + 1)], stored => new StoredObject(stored.Key, stored.Value.Length))
+            .GroupBy(stored => PrefixOf(stored.Key), stored => new StoredObject(stored.Key, stored.Value.Length))
             .Select(backup => Backup.Of(partition, 1, backup.Key, [.. backup]))
             .Where(backup => backup.Complete is not null)
             .Select(backup => backup.Chain.UpTo(backup.Chain.FirstMissing(backup.Chain.Start)))
@@ -32,6 +38,8 @@ internal sealed class StoredRecords(SimObjectStore? store)
             .SelectMany(range => RecordsOf(range.Object.Key).Where(record => record.Offset >= range.From))
             .GroupBy(record => record.Key, (_, records) => records.MaxBy(record => record.Offset.Value));
     }
+
+    private static string PrefixOf(string key) => key[..(key.LastIndexOf('/') + 1)];
 
     private static bool Names(PartitionId partition, string topic, string index) =>
         topic == $"{partition.Topic}" && index == $"{partition.Index}";
