@@ -142,6 +142,7 @@ internal sealed class BrokerStart
         {
             Log = deps.Loggers.CreateLogger("LogBroker.Storage"),
             RaiseFormat = directory.RaiseFormat,
+            KeepsIndexes = isPumped,
             DeletedSegments = { SliceAgeMsMax = settings.StalledReadMsMax },
         };
         if (logs.Deletions is not null)

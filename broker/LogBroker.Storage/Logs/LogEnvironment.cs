@@ -74,6 +74,9 @@ public sealed class LogEnvironment
     /// </summary>
     public Action? RaiseFormat { get; init; }
 
+    /// <summary>Keeps loaded indexes in memory. For simulations, whose disk I/O must not depend on the garbage collector.</summary>
+    public bool KeepsIndexes { get; init; }
+
     /// <summary>The node's journal; null if group commits always sync segments directly.</summary>
     public Journal? Journal { get; }
 

@@ -47,7 +47,7 @@ internal sealed class Segment
         Base = baseOffset;
         FileBytes = fileBytes;
         _next = baseOffset.Value;
-        Index = new SegmentIndex(directory, baseOffset);
+        Index = new SegmentIndex(directory, baseOffset, env.KeepsIndexes);
     }
 
     /// <summary>Unique in the process.</summary>

@@ -14,7 +14,7 @@ namespace LogBroker.Storage;
 /// that an entry points to. Epoch markers are never indexed.
 /// Only the log's writer adds entries and closes the index; lookups may run concurrently on any thread.
 /// </summary>
-internal sealed class SegmentIndex(string directory, Offset baseOffset)
+internal sealed class SegmentIndex(string directory, Offset baseOffset, bool keepsEntries = false)
 {
     /// <summary>The capacity of a 10 MiB time index, as in Kafka. The segment is rolled before more entries are needed.</summary>
     public const int EntriesMax = 873_813;
@@ -25,6 +25,7 @@ internal sealed class SegmentIndex(string directory, Offset baseOffset)
 
     private IndexEntries? _open = new();
     private WeakReference<IndexEntries>? _closed;
+    private IndexEntries? _kept;
     private int _bytesSinceEntry;
     private bool _isDetached;
 
@@ -79,20 +80,20 @@ internal sealed class SegmentIndex(string directory, Offset baseOffset)
     /// <summary>Returns the entries, loading them from the files for a closed segment; null when they must be rebuilt.</summary>
     public IndexEntries? TryEntries(IDisk disk, long segmentBytes)
     {
-        if (Volatile.Read(ref _open) is { } open)
+        if ((Volatile.Read(ref _open) ?? _kept) is { } held)
         {
-            return open;
+            return held;
         }
 
-        if (_closed is { } closed && closed.TryGetTarget(out IndexEntries? kept))
+        if (_closed is { } closed && closed.TryGetTarget(out IndexEntries? cached))
         {
-            return kept;
+            return cached;
         }
 
         IndexEntries? loaded = Volatile.Read(ref _isDetached) ? null : Load(disk, segmentBytes);
         if (loaded is not null)
         {
-            _closed = new WeakReference<IndexEntries>(loaded);
+            Cache(loaded);
         }
 
         return loaded;
@@ -104,7 +105,7 @@ internal sealed class SegmentIndex(string directory, Offset baseOffset)
         IndexEntries open = _open!;
         AddTimeEntry(open);
         Save(disk, open);
-        _closed = new WeakReference<IndexEntries>(open);
+        Cache(open);
         Volatile.Write(ref _open, null);
     }
 
@@ -118,7 +119,7 @@ internal sealed class SegmentIndex(string directory, Offset baseOffset)
         AddTimeEntry(open);
         DeleteTemporary(disk);
         Save(disk, open, SegmentName.Cleaned);
-        _closed = new WeakReference<IndexEntries>(open);
+        Cache(open);
         Volatile.Write(ref _open, null);
     }
 
@@ -161,7 +162,7 @@ internal sealed class SegmentIndex(string directory, Offset baseOffset)
 
         MaxTimestampMs = rebuilt.MaxTimestampMs;
         MaxTimestampRelativeOffset = rebuilt.MaxTimestampRelativeOffset;
-        _closed = new WeakReference<IndexEntries>(entries);
+        Cache(entries);
         return entries;
     }
 
@@ -224,6 +225,7 @@ internal sealed class SegmentIndex(string directory, Offset baseOffset)
         disk.DeleteFile(OffsetPath);
         disk.DeleteFile(TimePath);
         _closed = null;
+        _kept = null;
     }
 
     /// <summary>Removes both files, best effort; for files that are no longer read.</summary>
@@ -237,6 +239,13 @@ internal sealed class SegmentIndex(string directory, Offset baseOffset)
         {
             // An index without a log is harmless, and is deleted with its directory.
         }
+    }
+
+    /// <summary>The garbage collector may free the entries, unless <see cref="LogEnvironment.KeepsIndexes"/> is set.</summary>
+    private void Cache(IndexEntries entries)
+    {
+        _closed = new WeakReference<IndexEntries>(entries);
+        _kept = keepsEntries ? entries : null;
     }
 
     private void TrySave(IDisk disk, IndexEntries entries)
