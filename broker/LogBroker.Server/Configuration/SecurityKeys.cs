@@ -18,8 +18,8 @@ internal static class SecurityKeys
     { AllowsEmpty = true, ShortFlag = "--tls-key", HelpName = "FILE" };
 
     public static readonly ConfigKey TlsAuthority = new("Tls:AuthorityFile", ConfigType.Path, "",
-        "The root or issuing CAs of client and node certificates, as PEM. Empty: ca.crt in Tls:Directory, if it is there. A cluster "
-        + "node needs it unless it has Tls:PeerDirectory.")
+        "The root or issuing CAs of client and node certificates, as PEM. Empty: ca.crt in Tls:Directory, if it is there. With TLS, "
+        + "a cluster node needs it unless it has Tls:PeerDirectory.")
     { AllowsEmpty = true, ShortFlag = "--tls-ca", HelpName = "FILE" };
 
     public static readonly ConfigKey TlsPeerDirectory = new("Tls:PeerDirectory", ConfigType.Path, "",
