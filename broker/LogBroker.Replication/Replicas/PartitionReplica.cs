@@ -502,7 +502,7 @@ internal sealed class PartitionReplica
 
             if (ready.AbandonLog)
             {
-                _appender.ReopenAfterDataLoss(isWhole: Log.Bounds.HighWatermark <= Log.LowestHighWatermark());
+                _appender.ReopenAfterDataLoss(isWhole: Log.Bounds.HighWatermark <= Log.BoundariesAround(Log.Bounds.LogStart).After);
             }
 
             if (ready.StoreVotingRights)

@@ -125,7 +125,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
     public void SyncLogStart()
     {
         LogPosition start = replica.Log.Bounds.Start;
-        replica.Core.LogStartAdvanced(start, ReplicaRecovery.MarkersOf(replica.Log)[0], replica.Log.EntryStartOf(start.Offset));
+        replica.Core.LogStartAdvanced(start, ReplicaRecovery.MarkersOf(replica.Log)[0], replica.Log.BoundariesAround(start.Offset).Before);
     }
 
     /// <summary>Fails the pending deletions, because this replica is no longer the leader.</summary>

@@ -41,9 +41,10 @@ internal static class ReplicaRecovery
         ReplicaEnvironment env, PartitionLog log, ReplicaIdentity identity, IReadOnlyList<NodeId> voters, TopicInfo topic)
     {
         LogBounds bounds = log.Bounds;
-        Offset batchStart = log.EntryStartOf(bounds.LogStart);
-        Offset stored = HardStateStore.LoadHighWatermark(env.Logs.State, log.Id);
-        Offset highWatermark = batchStart < bounds.LogStart ? Offset.Max(stored, log.LowestHighWatermark()) : stored;
+
+        // A batch is committed as a whole, also if a trim has deleted only its first records.
+        (Offset batchStart, Offset batchEnd) = log.BoundariesAround(bounds.LogStart);
+        var highWatermark = Offset.Max(HardStateStore.LoadHighWatermark(env.Logs.State, log.Id), batchEnd);
         var recovered = new RecoveredReplica(StoredState(env, log), MarkersOf(log), bounds.LogStart, bounds.End, highWatermark)
         {
             BatchStart = batchStart,

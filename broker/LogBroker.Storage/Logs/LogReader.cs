@@ -95,7 +95,7 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
         }
     }
 
-    /// <summary>The nearest batch boundaries at or before an offset, and at or after it. Only for the writer.</summary>
+    /// <summary>As <see cref="PartitionLog.BoundariesAround"/>; only for the writer.</summary>
     public (Offset Before, Offset After) BoundariesAround(Offset offset)
     {
         int at = log.Map.IndexOf(offset);

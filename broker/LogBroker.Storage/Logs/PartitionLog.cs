@@ -213,16 +213,10 @@ public sealed class PartitionLog : IDisposable
     public Result<LogSlice> ReadEntries(LogPosition position, int bytesMax) => _reader.ReadEntries(position, bytesMax);
 
     /// <summary>
-    /// Returns the base offset of the batch that holds an offset, so that a replica can start copying there. Returns the offset itself at
-    /// the log end, or if the batch cannot be read. Only for the writer.
+    /// Returns the nearest batch boundaries at or before an offset, and at or after it. Both are the offset itself at the log end, or if
+    /// the batch cannot be read. Only for the writer.
     /// </summary>
-    public Offset EntryStartOf(Offset offset) => _reader.BoundariesAround(offset).Before;
-
-    /// <summary>
-    /// The high watermark that the log start implies: a batch is committed as a whole, also if a trim has deleted only its first records.
-    /// Only for the writer.
-    /// </summary>
-    public Offset LowestHighWatermark() => _reader.BoundariesAround(Bounds.LogStart).After;
+    public (Offset Before, Offset After) BoundariesAround(Offset offset) => _reader.BoundariesAround(offset);
 
     /// <summary>The base offset of the segment that holds an offset; the log start if that is later. Only for the writer.</summary>
     public Offset SegmentStartOf(Offset offset)

@@ -243,10 +243,9 @@ public sealed class CompactionTests
         log.Compact();
         DumpedBatch empty = log.Dump().First(d => d.Batch.IsEmpty && d.Batch.LastOffsetDelta > 2);
         Offset inside = empty.Batch.BaseOffset + 2;
-        Assert.Equal(Offset.Zero, log.Log.LowestHighWatermark());
+        Assert.Equal((Offset.Zero, Offset.Zero), log.Log.BoundariesAround(Offset.Zero));
         log.Log.AdvanceLogStart(inside);
-        Assert.Equal(empty.Batch.BaseOffset, log.Log.EntryStartOf(inside));
-        Assert.Equal(empty.Batch.NextOffset, log.Log.LowestHighWatermark());
+        Assert.Equal((empty.Batch.BaseOffset, empty.Batch.NextOffset), log.Log.BoundariesAround(inside));
         log.Check();
         log.World.Restart(LossMode.LoseUnsynced);
         log.Log.RaiseHighWatermark(log.Log.Bounds.End);
