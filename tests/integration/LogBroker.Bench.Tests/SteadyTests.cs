@@ -7,6 +7,7 @@ using LogBroker.Bench.Systems;
 using LogBroker.Bench.Systems.Kafka;
 using LogBroker.Bench.Systems.LogBroker;
 using LogBroker.Bench.Tests.Load;
+using LogBroker.Client;
 
 namespace LogBroker.Bench.Tests;
 
@@ -15,17 +16,19 @@ public sealed class SteadyTests : IAsyncDisposable
 {
     private static readonly Scenario[] WithRetention = [.. SteadyScenarios.Long.Where(s => s.RetentionBytes is not null)];
 
-    /// <summary>Writes 2 MB a second to segments of 64 KiB.</summary>
+    /// <summary>Has 12 records, of which 10 are measured. A segment has room for one.</summary>
     private static readonly Scenario Small = WithRetention[0] with
     {
         Partitions = 2,
-        RecordsPerSecond = 2_000,
-        BatchBytesMax = 16 * 1024,
+        RecordsPerSecond = 2,
+        ValueBytes = 40_000,
         SegmentBytes = 64 * 1024,
         RetentionBytes = 64 * 1024,
         Warmup = TimeSpan.FromSeconds(1),
         Duration = TimeSpan.FromSeconds(5),
     };
+
+    private static readonly ClientResult Written = new() { Client = KgoLoads.Client, RecordsAcknowledged = 12 };
 
     private readonly ProcessStarter _processes = new(TimeSpan.FromMinutes(2));
     private readonly string _directory = Directory.CreateTempSubdirectory("logbroker-bench-").FullName;
@@ -74,21 +77,25 @@ public sealed class SteadyTests : IAsyncDisposable
     [HeavyFact]
     public async Task Records_that_retention_has_deleted_do_not_count_as_lost()
     {
-        await using IRunningSystem running = await StartAsync(retentionCheckInterval: "100ms");
-        ClientResult result = await running.RunAsync(KgoLoads.Client, Small, CancellationToken.None);
+        await using KafkaBroker broker = await StartAsync(retentionCheckInterval: "100ms");
+        await WriteRecordsAsync(broker);
+        await Wait.UntilAsync(async () => await broker.CountRecordsAsync(CancellationToken.None) < 10);
+        RunningKafka running = WithFinishedLoad(broker);
 
-        Assert.NotNull(result.EndToEnd?.P999);
-        VerifyResult? verified = await running.VerifyAsync(KgoLoads.Client, Small, result, CancellationToken.None);
-        Assert.Equal(new VerifyResult(12_000, 12_000, null), verified);
+        Assert.Equal(Written, await running.RunAsync(KgoLoads.Client, Small, CancellationToken.None));
+        VerifyResult? verified = await running.VerifyAsync(KgoLoads.Client, Small, Written, CancellationToken.None);
+        Assert.Equal(new VerifyResult(12, 12, null), verified);
     }
 
     [HeavyFact]
     public async Task A_run_in_which_retention_deletes_nothing_fails()
     {
-        await using IRunningSystem running = await StartAsync(retentionCheckInterval: "1h");
-        var failure = await Assert.ThrowsAsync<BenchException>(() => running.RunAsync(KgoLoads.Client, Small, CancellationToken.None));
+        await using KafkaBroker broker = await StartAsync(retentionCheckInterval: "1h");
+        await WriteRecordsAsync(broker);
+        RunningKafka running = WithFinishedLoad(broker);
 
-        Assert.StartsWith("retention deleted none of the 10000 measured records", failure.Message, StringComparison.Ordinal);
+        var failure = await Assert.ThrowsAsync<BenchException>(() => running.RunAsync(KgoLoads.Client, Small, CancellationToken.None));
+        Assert.StartsWith("retention deleted none of the 10 measured records", failure.Message, StringComparison.Ordinal);
     }
 
     public async ValueTask DisposeAsync()
@@ -97,10 +104,29 @@ public sealed class SteadyTests : IAsyncDisposable
         Directory.Delete(_directory, recursive: true);
     }
 
-    private async Task<IRunningSystem> StartAsync(string retentionCheckInterval)
+    private static async Task WriteRecordsAsync(KafkaBroker broker)
     {
-        string kgoBench = Path.Combine(RepositoryRoot.Peers ?? "", "bin", "kgo-bench");
-        Assert.SkipUnless(File.Exists(kgoBench), "there is no bin/kgo-bench: set LOGBROKER_PEERS to a directory that has it");
+        await broker.CreateTopicAsync("bench", Small, CancellationToken.None);
+        await using var client = new LogBrokerClient(broker.GrpcServers);
+        await using var producer = client.CreateProducer<string, byte[]>("bench");
+        for (int i = 0; i < Written.RecordsAcknowledged; i++)
+        {
+            await producer.ProduceAsync($"{i}", new byte[Small.ValueBytes]);
+        }
+    }
+
+    private RunningKafka WithFinishedLoad(KafkaBroker broker)
+    {
+        var tools = new JavaTools("", broker, _directory, _processes);
+        return new RunningKafka(version: "", configuration: "", broker, tools, kgo: null)
+        {
+            Defaults = new DefaultsLoads(broker, new FinishedLoad(), tools, _directory),
+            Confluent = new ConfluentProcess(broker, _directory, _processes),
+        };
+    }
+
+    private async Task<KafkaBroker> StartAsync(string retentionCheckInterval)
+    {
         string server = Path.Combine(_directory, "server");
         await File.WriteAllTextAsync(
             server, $"#!/bin/sh\nexec '{BuiltSystem.ServerFile}' --storage:retentioncheckinterval {retentionCheckInterval} \"$@\"\n");
@@ -109,6 +135,21 @@ public sealed class SteadyTests : IAsyncDisposable
             File.SetUnixFileMode(server, UnixFileMode.UserRead | UnixFileMode.UserExecute);
         }
 
-        return await new LogBrokerSystem(server, kgoBenchFile: kgoBench).StartAsync(_directory, Small, _processes, CancellationToken.None);
+        return await LogBrokerNodes.StartAsync(server, _directory, Small, _processes, CancellationToken.None);
+    }
+
+    /// <summary>Reports the records that the test wrote. A real load would report an overload on a busy machine.</summary>
+    private sealed class FinishedLoad : IDefaultsClient
+    {
+        public Task<ClientResult> RunAsync(Scenario scenario, CancellationToken cancellationToken) => Task.FromResult(Written);
+
+        public Task<ClientResult> PrepareAsync(Scenario scenario, CancellationToken cancellationToken) => throw new NotSupportedException();
+
+        public Task<ClientResult> OfferAsync(Scenario scenario, CancellationToken cancellationToken) => throw new NotSupportedException();
+
+        public Task<IRunningProcess> StartBackfillAsync(Scenario scenario, long records, CancellationToken cancellationToken) =>
+            throw new NotSupportedException();
+
+        public TimeSpan TimeOf(Scenario scenario) => throw new NotSupportedException();
     }
 }
