@@ -64,6 +64,9 @@ internal sealed class ArchiveScript : IDisposable
 
     public void Dispose() => Cluster.End();
 
+    /// <summary>The part that the keys of all objects of a topic contain.</summary>
+    public string FolderOf(string topic) => $"/{Cluster.Newest!.Topics.Find(topic)!.Id}/";
+
     /// <summary>Creates the topic "t" with records, and waits until they are only in the archive.</summary>
     public ArchiveScript WithArchivedRecords(int records, string config = "")
     {

@@ -22,7 +22,7 @@ public sealed class BackupTests
         }
 
         s.Script.Run(25_000);
-        string table = $"/{s.Cluster.Newest!.Topics.Find(Table.Topic)!.Id}/";
+        string table = s.FolderOf(Table.Topic);
         Assert.InRange(s.Store.Objects.Where(o => o.Key.Contains(table, StringComparison.Ordinal)).Sum(o => o.Value.Length), 5_000, 35_000);
     }
 
@@ -55,7 +55,7 @@ public sealed class BackupTests
         s.Script.Create(Table.Topic, 1, Pairs("cleanup.policy=compact min.compaction.lag.ms=86400000"));
         s.Write(Table, 150, i => $"key {i}");
         s.UntilUploaded();
-        string table = $"/{s.Cluster.Newest!.Topics.Find(Table.Topic)!.Id}/";
+        string table = s.FolderOf(Table.Topic);
         string[] Keys() => [.. s.Store.Objects.Keys.Where(key => key.Contains(table, StringComparison.Ordinal))];
         string[] before = Keys();
 

@@ -94,7 +94,7 @@ public sealed class OldHistoryTests
         tuesday.Script.Create(Table.Topic, 1, Pairs(Compacted));
         tuesday.UntilUploaded();
         SimDiskCopy monday = tuesday.Script.Node(1).Copy();
-        string table = $"/{tuesday.Cluster.Newest!.Topics.Find(Table.Topic)!.Id}/";
+        string table = tuesday.FolderOf(Table.Topic);
         bool IsOfTable(string key, string suffix) =>
             key.Contains(table, StringComparison.Ordinal) && key.EndsWith(suffix, StringComparison.Ordinal);
         tuesday.Store.Refuses = (operation, key) => operation == "put" && IsOfTable(key, ".log");

@@ -115,7 +115,7 @@ public sealed class RestoreTests
     {
         using ArchiveScript lost = Filled(nodes: 3);
         using var s = new ArchiveScript(nodes: 3, lost.Store.Objects, seed: 2);
-        string table = $"/{lost.Cluster.Newest!.Topics.Find(Table.Topic)!.Id}/";
+        string table = lost.FolderOf(Table.Topic);
         s.Store.Refuses = (operation, key) => operation == "get" && key.Contains(table, StringComparison.Ordinal);
         Assert.True(s.Restore(new()).IsOk);
         Assert.Contains("is being restored", s.TryWrite(Table, "k", "v").Error!.Message);
@@ -150,7 +150,7 @@ public sealed class RestoreTests
     {
         using ArchiveScript first = Filled(nodes: 1);
         using var second = new ArchiveScript(nodes: 1, first.Store.Objects, seed: 2);
-        string table = $"/{first.Cluster.Newest!.Topics.Find(Table.Topic)!.Id}/";
+        string table = first.FolderOf(Table.Topic);
         second.Store.Refuses = (operation, key) => operation == "put" && key.Contains(table, StringComparison.Ordinal);
         Assert.True(second.Restore(new() { TakeOver = true }).IsOk);
         second.Until(() => second.Status(ClusterLog) is { IsListed: true } status && status.ArchivedEndOffset == status.HighWatermark);
@@ -174,7 +174,7 @@ public sealed class RestoreTests
             lost.UntilUploaded();
         }
 
-        string table = $"/{lost.Cluster.Newest!.Topics.Find(Table.Topic)!.Id}/";
+        string table = lost.FolderOf(Table.Topic);
         lost.Store.Objects.Remove(lost.Store.Objects.Keys.Where(key => key.Contains(table, StringComparison.Ordinal)).ElementAt(1));
         using var s = new ArchiveScript(nodes: 1, lost.Store.Objects, seed: 2);
         Assert.StartsWith(
