@@ -155,6 +155,7 @@ internal static class ClusterMerge
             },
             Detail = detail switch
             {
+                "" when leaderId == 0 && members.Any(m => m.NodeId == newest.LeaderNodeId) => "no leader is known",
                 "" when leaderId == 0 && newest.LeaderNodeId != 0 => $"node {newest.LeaderNodeId} was the leader and does not respond",
                 "" when indirect is not null => $"node {leaderId} does not respond: replica progress is unknown",
                 "" when leader is { Replicas.Count: 0 } => $"node {leaderId} has not reported: replica progress is unknown",
@@ -163,6 +164,7 @@ internal static class ClusterMerge
             QuarantinedOn = damaged,
             WithoutVoteOn = [.. reports.Where(s => s.Reported.LacksVotingRights).Select(s => s.Sender.NodeId)],
             Claims = claims.Length > 1 ? [.. claims.Select(c => (c.Sender.NodeId, c.Reported.LeaderEpoch))] : [],
+            HasServingLeader = claims.Length == 1 && leader is { State: PartitionState.Online, Replicas.Count: > 0 },
         };
     }
 

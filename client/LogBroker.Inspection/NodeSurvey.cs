@@ -3,13 +3,21 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Inspection;
 
-/// <summary>Queries all nodes in parallel, each with a short timeout: first the bootstrap servers, then the nodes they list.</summary>
+/// <summary>
+/// Queries all nodes in parallel, each with a short timeout: first the bootstrap servers, then the nodes they list. Nodes respond at
+/// different moments, so across a leadership transfer each may name another as the leader. They are then queried again.
+/// </summary>
 internal static class NodeSurvey
 {
     private const int ServersMax = 1_024;
 
+    /// <summary>As long as a broker holds producers' batches for a leadership transfer.</summary>
+    private static readonly TimeSpan LeaderWaitMax = TimeSpan.FromSeconds(2);
+
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(100);
+
     /// <summary>Queries all nodes, and throws with the cause if none responds.</summary>
-    /// <param name="quick">A client with short timeouts, which queries each node once.</param>
+    /// <param name="quick">A client with short timeouts, which queries the nodes.</param>
     /// <param name="retrying">Used if no node responds: it retries, may know other nodes, and tells a denial from a slow node.</param>
     /// <param name="topic">The topic whose partitions are wanted; null for all.</param>
     /// <param name="ct">Cancels the query.</param>
@@ -28,8 +36,31 @@ internal static class NodeSurvey
         }
 
         return responses.Count > 0
-            ? ClusterMerge.Merge(responses, failures)
+            ? await AwaitLeadersAsync(quick, topic, responses, failures, ct)
             : throw new ServerUnreachableException($"cannot reach {failures[0].Server}: {failures[0].Reason}");
+    }
+
+    /// <summary>Queries the responding nodes again while a leader changes. On timeout, returns what they last reported.</summary>
+    private static async Task<SurveyView> AwaitLeadersAsync(
+        LogBrokerClient client, string? topic, List<NodeReport> responses, List<QueryFailure> failures, CancellationToken ct)
+    {
+        TimeProvider time = client.Options.TimeProvider;
+        TimeSpan timeout = client.Options.RequestTimeout < LeaderWaitMax ? client.Options.RequestTimeout : LeaderWaitMax;
+        SurveyView view = ClusterMerge.Merge(responses, failures);
+        long begin = time.GetTimestamp();
+        while (time.GetElapsedTime(begin) < timeout && view.IsLeaderChanging())
+        {
+            await Task.Delay(RetryInterval, time, ct);
+            responses = await QueryNodesAsync(client, responses.Select(r => r.Server), topic, failures, ct);
+            if (responses.Count == 0)
+            {
+                break;
+            }
+
+            view = ClusterMerge.Merge(responses, failures);
+        }
+
+        return view;
     }
 
     private static async Task<(List<NodeReport> Responses, List<QueryFailure> Failures)> QueryAllAsync(
@@ -42,19 +73,7 @@ internal static class NodeSurvey
         while (next.Length > 0)
         {
             requested.UnionWith(next);
-            (string, NodeReport?, string)[] results = await Task.WhenAll(next.Select(s => QueryNodeAsync(client, s, topic, ct)));
-            foreach ((string server, NodeReport? response, string reason) in results)
-            {
-                if (response is not null)
-                {
-                    responses.Add(response);
-                }
-                else
-                {
-                    failures.Add(new QueryFailure(server, reason));
-                }
-            }
-
+            responses.AddRange(await QueryNodesAsync(client, next, topic, failures, ct));
             var known = responses.Select(a => a.NodeId).ToHashSet();
             next =
             [
@@ -65,6 +84,15 @@ internal static class NodeSurvey
         }
 
         return (responses, failures);
+    }
+
+    /// <summary>Returns the responses, and adds the servers that gave none to <paramref name="failures"/>.</summary>
+    private static async Task<List<NodeReport>> QueryNodesAsync(
+        LogBrokerClient client, IEnumerable<string> servers, string? topic, List<QueryFailure> failures, CancellationToken ct)
+    {
+        var results = await Task.WhenAll(servers.Select(server => QueryNodeAsync(client, server, topic, ct)));
+        failures.AddRange(results.Where(r => r.Response is null).Select(r => new QueryFailure(r.Server, r.Reason)));
+        return [.. results.Select(r => r.Response).OfType<NodeReport>()];
     }
 
     private static async Task<(string Server, NodeReport? Response, string Reason)> QueryNodeAsync(

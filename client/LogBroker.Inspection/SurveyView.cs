@@ -90,6 +90,9 @@ internal sealed record PartitionView
     /// <summary>The nodes that claim leadership, with their epochs; empty unless there are several.</summary>
     public IReadOnlyList<(int NodeId, int Epoch)> Claims { get; init; } = [];
 
+    /// <summary>True when exactly one node claims leadership, serves clients, and has reported the replicas' progress.</summary>
+    public bool HasServingLeader { get; init; }
+
     /// <summary>True when a replica is known not to be in sync.</summary>
     public bool IsUnderReplicated => Progress.Any(replica => !replica.IsInSync);
 
@@ -135,4 +138,13 @@ internal sealed record SurveyView
 
     /// <summary>The number of nodes that responded.</summary>
     public int NodesResponding => Nodes.Count(node => node.Status is not null);
+
+    /// <summary>True if a replicated partition has no serving leader, although enough replicas are online to elect one.</summary>
+    public bool IsLeaderChanging()
+    {
+        int[] online = [.. Nodes.Where(n => n.Presence == NodeContact.Online).Select(n => n.NodeId)];
+        return Partitions.Any(p => p is { HasServingLeader: false, ReplicaNodeIds.Count: > 1 }
+            && (p.IsLeaderless || online.Contains(p.LeaderNodeId))
+            && !p.LacksMajorityWithout(p.ReplicaNodeIds.Except(online)));
+    }
 }

@@ -118,7 +118,7 @@ internal sealed class CommandContext
     /// <exception cref="CliException">The server list is invalid.</exception>
     public LogBrokerClient CreateRetryingClient() => CreateClient(Timeout ?? TimeSpan.FromSeconds(10), new OutageNotice(this));
 
-    /// <summary>Creates a client with a short timeout, for querying each node once; the caller disposes of it.</summary>
+    /// <summary>Creates a client with a short timeout, for querying each node; the caller disposes of it.</summary>
     /// <exception cref="CliException">The server list is invalid.</exception>
     public LogBrokerClient CreateQuickClient() =>
         CreateClient(Timeout is { } timeout && timeout < Host.NodeTimeout ? timeout : Host.NodeTimeout);

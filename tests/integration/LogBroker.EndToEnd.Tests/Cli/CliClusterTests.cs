@@ -51,6 +51,21 @@ public sealed class CliClusterTests : IAsyncLifetime
         Assert.Equal(healthy.Output, (await Run("cluster", "health", "--wait-healthy")).MustSucceed().Output);
     }
 
+    /// <summary>Redpanda's issue 5253 reports the same fault.</summary>
+    [Theory]
+    [InlineData("health", "healthy: ")]
+    [InlineData("partitions", "orders\t1\t1\t3\t1,2,3\t1,2,3\t")]
+    public async Task A_leadership_transfer_between_two_responses_is_not_reported_as_an_outage(string command, string expected)
+    {
+        // Node 1 responds to both requests while node 2 leads orders/1. The others respond after node 1 has taken over.
+        StubBroker first = _cluster.Nodes[0].Broker;
+        first.EarlierStates.Enqueue(first.Cluster);
+        first.EarlierStates.Enqueue(first.Cluster);
+        _cluster[1] = 1;
+
+        Assert.Contains(expected, (await Run("cluster", command)).MustSucceed().Output);
+    }
+
     [Fact]
     public async Task Waiting_ends_when_the_cluster_is_healthy()
     {

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using LogBroker.Cluster;
 using LogBroker.Coordinators;
 using LogBroker.Metadata;
@@ -18,6 +19,9 @@ internal sealed class StubBroker(int nodeId) : IBroker
 {
     /// <summary>The cluster state that it reports.</summary>
     public ClusterDescription Cluster { get; set; } = new(new ClusterId(Guid.Empty), new NodeId(nodeId), new NodeId(1), [], []);
+
+    /// <summary>Reported before <see cref="Cluster"/>: one for each request for the status or the partitions.</summary>
+    public ConcurrentQueue<ClusterDescription> EarlierStates { get; } = new();
 
     /// <summary>Handles a leadership transfer.</summary>
     public Func<TopicPartition, NodeId, Result<NodeId>> Transfer { get; set; } = (_, to) => to;
@@ -80,7 +84,8 @@ internal sealed class StubBroker(int nodeId) : IBroker
 
     public ClusterDescription DescribeCluster() => Cluster;
 
-    public Task<ClusterDescription> DescribeProgress(string? topic, CancellationToken cancellation) => Task.FromResult(Cluster);
+    public Task<ClusterDescription> DescribeProgress(string? topic, CancellationToken cancellation) =>
+        Task.FromResult(EarlierStates.TryDequeue(out ClusterDescription? earlier) ? earlier : Cluster);
 
     public Task<IReadOnlySet<NodeId>> AwaitLeaderReports(CancellationToken cancellation) =>
         Task.FromResult<IReadOnlySet<NodeId>>(Nodes.Select(node => node.Node).ToHashSet());
