@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# latest.sh [COMMIT]: a rolling upgrade from the latest release, 0.4.0, or from another one with format 5, and back. Its features are in use
+# latest.sh [COMMIT]: a rolling upgrade from the latest release, 0.5.0, or from another one with format 5, and back. Its features are in use
 # on old, mixed, new and again old nodes. Each version also starts on the journal that a killed node of the other version left.
 set -euo pipefail
-released=${1:-8e16b08f}
+released=${1:-f52c5ee7}
 # shellcheck source=tests/compatibility/upgrade/released.bash
 source "$(dirname "$0")/released.bash"
 # shellcheck source=tests/compatibility/upgrade/clients.bash
