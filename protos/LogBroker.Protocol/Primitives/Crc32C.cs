@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using System.Runtime.Intrinsics.X86;
 
 namespace LogBroker.Protocol;
 
@@ -19,6 +20,7 @@ public static class Crc32C
 {
     private const int LongLaneBytes = 4096;
     private const int ShortLaneBytes = 256;
+    private const int CacheLineBytes = 64;
 
     private static readonly uint[] LongShift = BuildShift(LongLaneBytes);
     private static readonly uint[] ShortShift = BuildShift(ShortLaneBytes);
@@ -91,15 +93,41 @@ public static class Crc32C
         uint first = state;
         uint second = 0;
         uint third = 0;
-        for (int i = 0; i < laneBytes; i += sizeof(ulong))
+        for (int line = 0; line < laneBytes; line += CacheLineBytes)
         {
-            first = BitOperations.Crc32C(first, LoadUInt64(ref at, i));
-            second = BitOperations.Crc32C(second, LoadUInt64(ref at, i + laneBytes));
-            third = BitOperations.Crc32C(third, LoadUInt64(ref at, i + (2 * laneBytes)));
+            ref byte inFirst = ref Unsafe.Add(ref at, line);
+            ref byte inSecond = ref Unsafe.Add(ref inFirst, laneBytes);
+            ref byte inThird = ref Unsafe.Add(ref inSecond, laneBytes);
+            Prefetch(ref inFirst, 3 * laneBytes);
+            Prefetch(ref inSecond, 3 * laneBytes);
+            Prefetch(ref inThird, 3 * laneBytes);
+            for (int i = 0; i < CacheLineBytes; i += 2 * sizeof(ulong))
+            {
+                first = AppendTwoWords(first, ref inFirst, i);
+                second = AppendTwoWords(second, ref inSecond, i);
+                third = AppendTwoWords(third, ref inThird, i);
+            }
         }
 
         return Shift(shift, Shift(shift, first) ^ second) ^ third;
     }
+
+    /// <summary>
+    /// Starts to load the next stripe, because the processor's own prefetcher stops at each page. The address may lie beyond the input: a
+    /// prefetch never faults.
+    /// </summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static unsafe void Prefetch(ref byte at, int offset)
+    {
+        if (Sse.IsSupported)
+        {
+            Sse.Prefetch0((byte*)Unsafe.AsPointer(ref at) + offset);
+        }
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static uint AppendTwoWords(uint state, ref byte at, int offset) =>
+        BitOperations.Crc32C(BitOperations.Crc32C(state, LoadUInt64(ref at, offset)), LoadUInt64(ref at, offset + sizeof(ulong)));
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ulong LoadUInt64(ref byte at, int offset)
