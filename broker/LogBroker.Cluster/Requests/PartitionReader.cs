@@ -327,9 +327,11 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
 
         ReplicaReads reads = partition.Replica!.Reads;
         long changesBefore = reads.Waiters.Changes;
-        FetchedItem item = reads.Fetch(request, (int)Math.Min(request.BytesMax, bytesLeft), command, isConfirmed);
+        var options = new LogReadOptions(VerificationOf(command, isFirst)) { FirstBatchBytesMax = isFirst ? null : (int)bytesLeft };
+        FetchedItem item = reads.Fetch(request, (int)Math.Min(request.BytesMax, bytesLeft), options, command, isConfirmed);
         command.Idle?.OnRead(index, item, reads.Waiters, changesBefore);
         isFinal |= item.Error is not null || (item.Slice.Length > 0 && item.Slice.NextOffset < item.End);
+        isFinal |= !isFirst && item is { Slice.Length: 0, IsArchived: false } && request.Offset < item.End; // its first batch does not fit
         if (!isFirst && item.Slice.Length > bytesLeft)
         {
             item.Slice.Dispose();
@@ -338,6 +340,16 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
         }
 
         return item;
+    }
+
+    private Verification VerificationOf(FetchCommand command, bool isFirst)
+    {
+        if (command.OnlyMeasures || (command.PassesBatchesOn && !self.Settings.VerifiesReads))
+        {
+            return Verification.None;
+        }
+
+        return command.VerifiesWhileSending && !isFirst ? Verification.OnAccess : Verification.OnRead;
     }
 
     /// <summary>Waits for new data. Reads again after registering the waiter, so that data that arrived in between is not missed.</summary>
@@ -390,7 +402,7 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
     /// <summary>Reads once, to find the bytes that a waiter still needs. A download from the archive wakes it too.</summary>
     private long MissingBytes(FetchCommand command, FetchWaiter waiter)
     {
-        FetchAttempt attempt = FetchNow(command);
+        FetchAttempt attempt = FetchNow(command with { OnlyMeasures = true });
         attempt.Response.Dispose();
         for (int i = 0; attempt.IsDownloading && i < command.Items.Count; i++)
         {

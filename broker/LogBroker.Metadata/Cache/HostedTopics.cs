@@ -49,7 +49,7 @@ internal sealed record HostedPartition(int Index, PartitionReplica? Replica, Log
     {
         { Replica: not null } => null,
         { RemoteState: { } remote } => remote.NotLeader(name),
-        { OtherReplicas: { } others } => others.NotLeader(name),
+        { Damage: { } damage, OtherReplicas: { } others } => others.Quarantined(name, damage),
         { Damage: { } damage } => PartitionErrors.Quarantined(name, damage),
         _ => PartitionErrors.NotLeader(name, ReplicaView.Starting with { Detail = Detail }),
     };

@@ -104,6 +104,11 @@ internal sealed class QueueScanner(
         else if (scan.Error is null)
         {
             reader.RecordBytes = scan.RecordBytes;
+            if (reader.Recent.HasChecksums)
+            {
+                reader.Recent.ForgetBefore(State.Start);
+            }
+
             machine.Cursor.Advance(scan.Records, scan.Next, scan.Epoch, machine.NowMs, _filter, scan.Filtered);
             if (scan.Filtered > 0)
             {

@@ -19,8 +19,7 @@ internal sealed class DeliveryReader(PartitionReplica replica)
 {
     private const int ReadBytesMin = 4_096;
 
-    /// <summary>The last batch that was decompressed, because workers usually take the rest of it next.</summary>
-    private readonly WeakReference<byte[]?> _decompressed = new(null);
+    public RecentBatches Recent { get; } = new();
 
     /// <summary>The estimated size of a record. Scans and deliveries update it.</summary>
     public int RecordBytes { get; set; } = 1_024;
@@ -40,6 +39,12 @@ internal sealed class DeliveryReader(PartitionReplica replica)
         while (error is null && copy.Length < bytesMax && acquired.From(next) is [var range, ..])
         {
             next = Math.Max(next, range.First);
+            if (TryCopyRecent(next, acquired, found, copy, bytesMax) is { } reached)
+            {
+                next = reached;
+                continue;
+            }
+
             long offsets = (acquired.Last - acquired.First < 2L * acquired.Records ? acquired.Last : range.Last) - next + 1;
             Result<LogSlice> read = SliceReads.Read(replica, next, BytesOf(offsets, bytesMax));
             SlicePrefix? inPlace = null;
@@ -68,6 +73,9 @@ internal sealed class DeliveryReader(PartitionReplica replica)
     }
 
     private static bool HasAllOffsets(RecordBatch batch) => batch.RecordsCount > batch.LastOffsetDelta;
+
+    private static bool IsSentWhole(RecordBatch batch, AcquiredRanges acquired) =>
+        HasAllOffsets(batch) && 2 * acquired.Overlap(batch.BaseOffset.Value, batch.NextOffset.Value) >= batch.RecordsCount;
 
     /// <summary>The start of the slice if it has all acquired records, and at most as many others; else null.</summary>
     private static SlicePrefix? TryInPlace(LogSlice slice, ReadOnlySpan<byte> batches, AcquiredRanges acquired)
@@ -141,13 +149,12 @@ internal sealed class DeliveryReader(PartitionReplica replica)
             var batch = new RecordBatch(batches);
             batches = batches[batch.TotalBytes..];
             next = batch.NextOffset.Value;
-            int wanted = batch.RecordsCount == 0 ? 0 : acquired.Overlap(batch.BaseOffset.Value, next);
-            if (wanted == 0)
+            if (batch.RecordsCount == 0 || acquired.Overlap(batch.BaseOffset.Value, next) == 0)
             {
                 continue;
             }
 
-            if ((HasAllOffsets(batch) && 2 * wanted >= batch.RecordsCount) || Uncompressed(batch) is not { IsEmpty: false } plain)
+            if (IsSentWhole(batch, acquired) || Recent.Add(batch) is not { IsEmpty: false } plain)
             {
                 copy.Append(batch.Bytes);
                 acquired.Overlap(batch.BaseOffset.Value, next, found);
@@ -162,40 +169,48 @@ internal sealed class DeliveryReader(PartitionReplica replica)
     }
 
     /// <summary>
-    /// The batch without compression. Empty if its records are unreadable or misnumbered, which versions before 0.2.0 did not check in
-    /// compressed batches; such a batch is sent whole.
+    /// Copies acquired records of the batch that holds an offset, without verifying all of it again. Returns the offset up to which it got,
+    /// or null if the batch must be read whole; that read also reports any failure.
     /// </summary>
-    private ReadOnlySpan<byte> Uncompressed(RecordBatch batch)
+    private long? TryCopyRecent(long offset, AcquiredRanges acquired, AcquiredRanges found, CopiedSlice copy, int bytesMax)
     {
-        if (batch.Codec == CompressionCodec.None)
+        BatchChecksums? checksums = Recent.FindChecksums(offset);
+        byte[]? decompressed = checksums is null ? Recent.FindDecompressed(offset) : null;
+        if (checksums is null && decompressed is null)
         {
-            return batch.Bytes;
+            return null;
         }
 
-        if (_decompressed.TryGetTarget(out byte[]? last))
+        RecordBatch known = checksums is null ? new RecordBatch(decompressed) : checksums.Header;
+        if (IsSentWhole(known, acquired))
         {
-            var cached = new RecordBatch(last);
-            if (cached.BaseOffset == batch.BaseOffset && cached.RecordsCount == batch.RecordsCount)
+            return null;
+        }
+
+        // The log is read in any case, because the batch may have been deleted or compacted.
+        var unverified = new LogReadOptions(Verification.None);
+        Result<LogSlice> read = replica.Log.Read(new Offset(offset), StableLog.Unlimited, bytesMax: 1, unverified);
+        using LogSlice? stored = read.IsOk ? read.Value : null;
+        if (stored is not { Length: > 0 })
+        {
+            return null;
+        }
+
+        try
+        {
+            if (checksums is null)
             {
-                return last;
+                Span<byte> header = stackalloc byte[BatchHeader.Bytes];
+                stored.CopyTo(0, header);
+                return RecentBatches.HasSameRecords(known, new(header)) ? CopyRecords(known, acquired, found, copy, bytesMax) : null;
             }
-        }
 
-        using var memory = new RecordMemory();
-        if (!BatchRecompressor.TryConvert(batch, CompressionCodec.None, null, memory, out ReadOnlyMemory<byte> converted))
+            using var parts = new CopiedSlice(stored.BaseOffset, stored.NextOffset);
+            return checksums.TryCopy(stored, acquired, parts) ? CopyRecords(new(parts.Bytes), acquired, found, copy, bytesMax) : null;
+        }
+        catch (IOException)
         {
-            return [];
+            return null;
         }
-
-        var cursor = new RecordCursor(new RecordBatch(converted.Span));
-        int valid = 0;
-        while (cursor.MoveNext() && (!HasAllOffsets(batch) || cursor.Offset == batch.BaseOffset + valid))
-        {
-            valid++;
-        }
-
-        last = valid == batch.RecordsCount ? converted.ToArray() : null;
-        _decompressed.SetTarget(last);
-        return last;
     }
 }

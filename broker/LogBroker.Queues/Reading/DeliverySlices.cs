@@ -35,18 +35,21 @@ internal sealed class CopiedSlice(Offset from, Offset next) : LogSlice
 
     public Span<byte> Bytes => _bytes.AsSpan(0, _length);
 
-    public void Append(ReadOnlySpan<byte> bytes)
+    public void Append(ReadOnlySpan<byte> bytes) => bytes.CopyTo(Extend(bytes.Length));
+
+    /// <summary>Appends this many bytes, and returns them for the caller to fill.</summary>
+    public Span<byte> Extend(int count)
     {
-        if (bytes.Length > _bytes.Length - _length)
+        if (count > _bytes.Length - _length)
         {
-            byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(_length + bytes.Length, 4_096));
+            byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(_length + count, 4_096));
             Bytes.CopyTo(larger);
             ArrayPool<byte>.Shared.Return(_bytes);
             _bytes = larger;
         }
 
-        bytes.CopyTo(_bytes.AsSpan(_length));
-        _length += bytes.Length;
+        _length += count;
+        return _bytes.AsSpan(_length - count, count);
     }
 
     public override void CopyTo(int start, Span<byte> destination) => Bytes.Slice(start, destination.Length).CopyTo(destination);

@@ -21,7 +21,12 @@ internal static class SliceReads
             return archived.Slice is { } slice ? slice : archived.Error ?? PartitionErrors.Downloading(replica.Name);
         }
 
-        return read.IsOk && read.Value.Length == 0 ? PartitionErrors.ShuttingDown(replica.Name) : read;
+        if (!read.IsOk)
+        {
+            return replica.Context.ClientErrorOf(read.Error);
+        }
+
+        return read.Value.Length == 0 ? PartitionErrors.ShuttingDown(replica.Name) : read;
     }
 
     /// <summary>Reads a slice and passes it with its bytes, which are valid only during the call.</summary>

@@ -35,6 +35,8 @@ internal sealed record StableLog(Offset StableLimit, Offset ReadableLimit, Abort
 
     public bool IsAborted(RecordBatch batch) => Aborted.Include(batch);
 
+    public bool HasAborted(LogSlice slice) => slice.Length > 0 && Aborted.Overlapping(slice.BaseOffset, slice.NextOffset) is not null;
+
     /// <summary>Returns the slice itself if no aborted transaction overlaps it. Else disposes it, and returns a filtered copy.</summary>
     /// <exception cref="IOException">The disk could not be read; the slice is disposed.</exception>
     public LogSlice WithoutAborted(LogSlice slice)

@@ -36,6 +36,9 @@ public abstract record NodeSettings
     /// <summary>Bytes of batches that may wait in all queues; the excess gets <see cref="ErrorCode.Busy"/>.</summary>
     public long ProduceBytesMax { get; init; } = 256L * 1024 * 1024;
 
+    /// <summary>False skips the checksums of batches that are only passed on to a consumer.</summary>
+    public bool VerifiesReads { get; init; } = true;
+
     /// <summary>Maximum number of fetches that wait for data; further ones get <see cref="ErrorCode.Busy"/>.</summary>
     public int FetchWaitersMax { get; init; } = 100_000;
 

@@ -1,4 +1,5 @@
 using LogBroker.Protocol;
+using LogBroker.Storage;
 
 namespace LogBroker.Replication;
 
@@ -20,5 +21,12 @@ internal sealed class RemotePartition(PartitionId id, PeerRouter peers, Func<Nod
     {
         ReplicaView view = View;
         return PartitionErrors.NotLeader(name, view, clientAddressOf(view.Leader));
+    }
+
+    /// <summary>The error for requests while this node's own replica is closed because of damage.</summary>
+    public BrokerError Quarantined(TopicPartition name, LogDamage damage)
+    {
+        ReplicaView view = View;
+        return PartitionErrors.QuarantinedWithPeers(name, damage, view, clientAddressOf(view.Leader));
     }
 }

@@ -91,7 +91,12 @@ internal sealed class OffsetLookup(ReplicaContext replica)
             Result<TimestampHit?> Scan() =>
                 timestampMs is { } ms ? replica.Log.FindTimestamp(ms, end) : replica.Log.FindLargestTimestamp(end);
             Result<TimestampHit?> local = replica.Env.Threads.Cold is { } cold ? await cold.Run(Scan) : Scan();
-            if (!local.IsOk || found.Value is not { } archived || local.Value?.TimestampMs > archived.TimestampMs)
+            if (!local.IsOk)
+            {
+                return replica.ClientErrorOf(local.Error);
+            }
+
+            if (found.Value is not { } archived || local.Value?.TimestampMs > archived.TimestampMs)
             {
                 found = local;
             }

@@ -455,7 +455,7 @@ internal sealed class ReplicaAppends(
         }
 
         Offset end = replica.Log.Bounds.End;
-        producers.Table.Commit(ReconcileGroup(end, outcome.Error));
+        producers.Table.Commit(ReconcileGroup(end, outcome.Error is { } error ? replica.ClientErrorOf(error) : null));
         if (outcome.Count == 0)
         {
             return;

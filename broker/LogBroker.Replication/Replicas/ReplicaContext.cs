@@ -218,7 +218,25 @@ internal sealed class ReplicaContext(
 
     public BrokerError NotLeader(ReplicaView view) => PartitionErrors.NotLeader(Name, view, env.ClientAddressOf(view.Leader));
 
-    public BrokerError Quarantined() => PartitionErrors.Quarantined(Name, log.Damage!);
+    /// <summary>The error for requests while the log is damaged. If another replica can take over, clients are sent on to it.</summary>
+    public BrokerError Quarantined()
+    {
+        if (Voters.All(voter => voter == Self.Id))
+        {
+            return PartitionErrors.Quarantined(Name, log.Damage!);
+        }
+
+        ReplicaView view = View;
+        if (view.Leader == Self.Id)
+        {
+            view = view with { Leader = NodeId.None }; // it is about to step down
+        }
+
+        return PartitionErrors.QuarantinedWithPeers(Name, log.Damage!, view, env.ClientAddressOf(view.Leader));
+    }
+
+    /// <summary>The error that a client gets for one that the log has returned.</summary>
+    public BrokerError ClientErrorOf(BrokerError ofLog) => ofLog.Code == ErrorCode.PartitionQuarantined ? Quarantined() : ofLog;
 
     private static IReadOnlyList<NodeId> AllVoters(VoterLists lists) => lists.IsJoint ? [.. lists.Next.Union(lists.Voters)] : lists.Voters;
 }

@@ -24,10 +24,11 @@ internal sealed class ReplicaReads(ReplicaContext replica)
 
     /// <summary>Reads one partition of a fetch: an error, or a slice, which is empty at or after the high watermark.</summary>
     /// <param name="item">The partition and offset to read.</param>
-    /// <param name="bytesMax">The size limit; at least one batch is returned.</param>
+    /// <param name="bytesMax">The size limit, which only the first batch may exceed.</param>
+    /// <param name="options">How the local log is read; they do not apply to archived batches.</param>
     /// <param name="command">The whole fetch.</param>
     /// <param name="isConfirmed">True if leadership was confirmed; only then is an offset beyond the log end out of range.</param>
-    public FetchedItem Fetch(in FetchItem item, int bytesMax, FetchCommand command, bool isConfirmed)
+    public FetchedItem Fetch(in FetchItem item, int bytesMax, LogReadOptions options, FetchCommand command, bool isConfirmed)
     {
         (ReplicaView view, LogBounds bounds) = ConsistentState();
         BrokerError? error = replica.CheckReadable(view, item.LeaderEpoch, command.AllowsFollower);
@@ -58,15 +59,17 @@ internal sealed class ReplicaReads(ReplicaContext replica)
             return fetched with { Slice = LogSlice.Empty(item.Offset) };
         }
 
-        Result<LogSlice> read = command.SkipsEmptied ? replica.Log.ReadRecords(item.Offset, end, bytesMax) : Read(item, end, bytesMax);
-        if (read.IsOk && !command.ReadsUncommitted)
+        Result<LogSlice> read = command.ReadsUncommitted
+            ? Read(item, end, bytesMax, command, options)
+            : ReadWithoutAborted(item, stable, end, bytesMax, command, options);
+        if (read.IsOk)
         {
-            read = WithoutAborted(read.Value, stable);
+            return fetched with { Slice = read.Value, LogStart = replica.Start };
         }
 
-        return read.Error?.Code == ErrorCode.OffsetOutOfRange
+        return read.Error.Code == ErrorCode.OffsetOutOfRange
             ? FetchArchived(item, bytesMax, command, fetched)
-            : fetched with { Error = read.Error, Slice = read.IsOk ? read.Value : LogSlice.Empty(item.Offset), LogStart = replica.Start };
+            : fetched with { Error = replica.ClientErrorOf(read.Error), Slice = LogSlice.Empty(item.Offset), LogStart = replica.Start };
     }
 
     /// <summary>True if an offset is not in the local log, and is not known to be deleted.</summary>
@@ -148,22 +151,36 @@ internal sealed class ReplicaReads(ReplicaContext replica)
     }
 
     /// <summary>Reads up to the item's own limit, if it has one, but at least one batch.</summary>
-    private Result<LogSlice> Read(in FetchItem item, Offset end, int bytesMax)
+    private Result<LogSlice> Read(in FetchItem item, Offset end, int bytesMax, FetchCommand command, LogReadOptions options)
     {
-        if (item.Until is not { } until || until >= end)
+        if (command.SkipsEmptied)
         {
-            return replica.Log.Read(item.Offset, end, bytesMax);
+            return replica.Log.ReadRecords(item.Offset, end, bytesMax, options);
         }
 
-        Result<LogSlice> read = replica.Log.Read(item.Offset, until, bytesMax);
-        return read.IsOk && read.Value.Length == 0 ? replica.Log.Read(item.Offset, end, 1) : read;
+        if (item.Until is not { } until || until >= end)
+        {
+            return replica.Log.Read(item.Offset, end, bytesMax, options);
+        }
+
+        Result<LogSlice> read = replica.Log.Read(item.Offset, until, bytesMax, options);
+        return read.IsOk && read.Value.Length == 0 ? replica.Log.Read(item.Offset, end, 1, options) : read;
     }
 
-    private Result<LogSlice> WithoutAborted(LogSlice slice, StableLog stable)
+    /// <summary>A range with aborted records is always verified, because the broker decides by its headers what to leave out.</summary>
+    private Result<LogSlice> ReadWithoutAborted(
+        in FetchItem item, StableLog stable, Offset end, int bytesMax, FetchCommand command, LogReadOptions options)
     {
+        Result<LogSlice> read = Read(item, end, bytesMax, command, options);
+        if (read.IsOk && options.Verification != Verification.OnRead && stable.HasAborted(read.Value))
+        {
+            read.Value.Dispose();
+            read = Read(item, end, bytesMax, command, options with { Verification = Verification.OnRead });
+        }
+
         try
         {
-            return stable.WithoutAborted(slice);
+            return read.IsOk ? stable.WithoutAborted(read.Value) : read;
         }
         catch (IOException e)
         {

@@ -32,6 +32,18 @@ public sealed record FetchCommand(IReadOnlyList<FetchItem> Items, int BytesMin, 
     /// <summary>True to read up to the high watermark, including open and aborted transactions.</summary>
     public bool ReadsUncommitted { get; init; }
 
+    /// <summary>True if the caller decodes no batch, so that <see cref="NodeSettings.VerifiesReads"/> applies.</summary>
+    public bool PassesBatchesOn { get; init; }
+
+    /// <summary>
+    /// True lets the slices after the first be verified when they are sent (<see cref="Verification.OnAccess"/>), while the client receives
+    /// the earlier ones. That speeds up a client with one fetch in flight. Damage in those slices fails the sending.
+    /// </summary>
+    public bool VerifiesWhileSending { get; init; }
+
+    /// <summary>True if the caller uses only the sizes of the slices, so that no checksum is needed.</summary>
+    internal bool OnlyMeasures { get; init; }
+
     /// <summary>The item that is served first, so that the same ones are not always starved when the response is full.</summary>
     public int FirstItem { get; init; }
 

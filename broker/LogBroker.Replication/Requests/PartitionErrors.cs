@@ -37,6 +37,10 @@ internal static class PartitionErrors
         ("file", damage.File),
         ("byte", damage.Position.ToString(CultureInfo.InvariantCulture)));
 
+    /// <summary>Uses the code NotLeader, so that every released client waits for the next leader, and continues there.</summary>
+    public static BrokerError QuarantinedWithPeers(TopicPartition partition, LogDamage damage, ReplicaView view, string? address) =>
+        NotLeader(partition, view with { Detail = $"its replica is quarantined: {damage}" }, address);
+
     public static BrokerError Unknown(TopicPartition partition, bool isTopicKnown) => Named(
         partition,
         ErrorCode.UnknownTopicOrPartition,

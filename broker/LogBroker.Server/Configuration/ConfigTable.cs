@@ -91,8 +91,15 @@ internal static class ConfigTable
 
     public static readonly ConfigKey Reads = new("Storage:Reads", ConfigType.Choice, "mapped",
         "How segments are read. mapped: from memory mappings; where the kernel or the file system does not allow that safely, the "
-        + "broker copies instead and logs why. copied: by pread and sendfile, for network file systems and old kernels.")
+        + "broker copies instead and logs why. copied: by pread, for network file systems and old kernels. Both send long ranges by "
+        + "sendfile.")
     { Choices = ["mapped", "copied"] };
+
+    public static readonly ConfigKey VerifyReads = new("Storage:VerifyReads", ConfigType.Flag, "true",
+        "Whether each read verifies the checksums of its batches. false passes stored batches on to consumers unchecked, as Kafka does. "
+        + "Use it only if all clients verify them, as the SDK, Java and franz-go do; librdkafka needs check.crcs=true. Replication, and "
+        + "whatever the broker decodes, always verify.")
+    { Sets = (s, n) => s with { VerifiesReads = n == 1 } };
 
     public static readonly ConfigKey MaxMappings = new("Storage:MaxMappings", ConfigType.Integer, "16384",
         "The maximum number of memory-mapped segments. The broker maps fewer if vm.max_map_count is low. While all mappings are in use, "
@@ -325,7 +332,7 @@ internal static class ConfigTable
         .. SecurityKeys.Sections,
         ConsoleKeys.Enabled, ConsoleKeys.AllowedHosts, ConsoleKeys.SampleInterval,
         HttpKeys.Records,
-        DataDirectory, Disk, Reads, MaxMappings, StalledReadTimeout,
+        DataDirectory, Disk, Reads, VerifyReads, MaxMappings, StalledReadTimeout,
         SegmentBytes, SegmentAge, IndexIntervalBytes, JournalSize, DiskHeadroom, DiskLowWatermark, FailureBackoff,
         RetentionCheckInterval, ClockJumpHold, CleanerInterval, CleanerMemory, CleanerRate, MetadataSnapshotBytes, PartitionLoops,
         .. ArchiveConfigKeys.All,

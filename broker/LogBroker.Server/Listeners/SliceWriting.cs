@@ -62,6 +62,12 @@ internal static class SliceWriting
         return count;
     }
 
+    /// <summary>
+    /// How much to copy after <see cref="LogSlice.Send"/> has sent only a part. If it sent nothing, it may be unsupported, as on the
+    /// portable disk; otherwise the socket is full.
+    /// </summary>
+    public static int BytesToCopyAfter(int sent) => sent > 0 ? SocketWaitBytes : ChunkBytesMax;
+
     private static async ValueTask SendAsync(LogSlice slice, SafeHandle socket, PipeWriter output, CancellationToken cancellationToken)
     {
         for (int at = 0; at < slice.Length;)
@@ -71,8 +77,7 @@ internal static class SliceWriting
             at += sent;
             if (at < slice.Length)
             {
-                // If nothing was sent, zero-copy may be unsupported, as with the portable (non-Linux) disk implementation.
-                at += WriteChunk(slice, at, output, sent > 0 ? SocketWaitBytes : ChunkBytesMax);
+                at += WriteChunk(slice, at, output, BytesToCopyAfter(sent));
             }
         }
     }

@@ -61,7 +61,7 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
         {
             Throttle throttle = AuthorizedCall.Of(context).Throttle;
             await throttle.WaitAsync(QuotaKeys.ConsumerByteRate, abort.Token);
-            FetchCommand command = FetchRequests.CommandOf(request, throttle);
+            FetchCommand command = FetchRequests.CommandOf(request, throttle) with { PassesBatchesOn = true };
             var result = await broker.Fetch(command, abort.Token);
             if (!result.IsOk)
             {

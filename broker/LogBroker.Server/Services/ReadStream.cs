@@ -162,6 +162,7 @@ internal sealed class ReadStream(
         {
             AllowsFollower = request.AllowFollower,
             ReadsUncommitted = ReadsUncommitted,
+            PassesBatchesOn = true,
         };
 
     private async ValueTask<BrokerError?> StepAsync(CancellationToken cancellationToken)

@@ -237,7 +237,7 @@ public sealed class DeleteScheduler : IDisposable
         {
             if (pending.File.IsOpen && !_stopping.IsSet && !_hasFailed)
             {
-                bytesLeft = FileShortening.Shorten(_disk, pending.File, _settings.StepBytes, OnFreed);
+                bytesLeft = FileShortening.Shorten(_disk, pending.File, _settings, OnFreed);
             }
 
             pending.File.Dispose();

@@ -8,7 +8,7 @@ internal static class FileShortening
     /// name or another user. Returns the bytes that closing the file will free.
     /// </summary>
     /// <exception cref="DiskFailedException">A sync or a truncation failed.</exception>
-    public static long Shorten(IDisk disk, IDiskFile file, long stepBytes, Action<long> onStep)
+    public static long Shorten(IDisk disk, IDiskFile file, DeletionSettings settings, Action<long> onStep)
     {
         if (!file.IsLastReference)
         {
@@ -16,6 +16,12 @@ internal static class FileShortening
         }
 
         long bytes = Math.Min(file.Length, file.AllocatedBytes); // an active segment ends in a hole
+        if (!settings.ShortensFiles)
+        {
+            return bytes;
+        }
+
+        long stepBytes = settings.StepBytes;
         try
         {
             if (bytes > stepBytes)

@@ -1,5 +1,3 @@
-using System.Runtime.InteropServices;
-
 namespace LogBroker.Storage;
 
 /// <summary>The maximum number of mapped files, and the reason for that limit. With 0, all reads are copied.</summary>
@@ -31,11 +29,4 @@ public interface IDiskMapping : IDisposable
 
     /// <summary>Returns a range in place. Touch it only just after <see cref="TryPopulate"/> has succeeded for it.</summary>
     ReadOnlyMemory<byte> Slice(long at, int bytes);
-
-    /// <summary>
-    /// Sends a range to a socket without waiting for the socket. Returns the number of bytes sent: 0 when the socket is full or has ended,
-    /// or a page cannot be read. The range need not be populated.
-    /// </summary>
-    /// <exception cref="ObjectDisposedException">The socket is closed.</exception>
-    int Send(SafeHandle socket, long at, int bytes);
 }

@@ -320,6 +320,12 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
     /// <summary>Linux grants a write lease only if the file is not open or mapped anywhere else.</summary>
     private bool IsOnlyOpenHere()
     {
+        // On overlayfs a mapping refers to the file of the layer below, so the lease misses it.
+        if (Posix.FStatFs(_handle, out Posix.FileSystemStatus fileSystem) != 0 || fileSystem.Type == Posix.FileSystemOverlay)
+        {
+            return false;
+        }
+
         // An open through /proc during the lease sends a signal. The default, SIGIO, would end the process; SIGURG is ignored.
         if (Posix.FControl(_handle, Posix.SetSignal, Posix.SignalUrgent) != 0
             || Posix.FControl(_handle, Posix.SetLease, Posix.LeaseWrite) != 0)

@@ -43,10 +43,6 @@ internal sealed unsafe class OsMapping : MemoryManager<byte>, IDiskMapping
 
     public ReadOnlyMemory<byte> Slice(long at, int bytes) => CreateMemory((int)at, bytes);
 
-    /// <summary>The kernel copies the bytes during the call, so nothing that is queued in the socket refers to the file.</summary>
-    public int Send(SafeHandle socket, long at, int bytes) =>
-        (int)Math.Max(0, Posix.Send(socket, AddressOf(at, bytes), bytes, Posix.SendNoWait | Posix.SendNoSignal));
-
     public override Span<byte> GetSpan() => new((void*)AddressOf(0, Length), Length);
 
     public override MemoryHandle Pin(int elementIndex = 0) => new((void*)AddressOf(elementIndex, 0));

@@ -55,8 +55,8 @@ internal static unsafe partial class Posix
     public const int AdviseDontNeed = 4;
     public const int AdvisePopulateRead = 22;
 
-    public const int SendNoWait = 0x40;
-    public const int SendNoSignal = 0x4000;
+    /// <summary>The type that <see cref="StatFs"/> reports for overlayfs.</summary>
+    public const uint FileSystemOverlay = 0x794C7630;
 
     public const int LimitOfAddressSpace = 9;
 
@@ -151,6 +151,9 @@ internal static unsafe partial class Posix
     [LibraryImport(LibC, EntryPoint = "statfs", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int StatFs(string path, out FileSystemStatus status);
 
+    [LibraryImport(LibC, EntryPoint = "fstatfs")]
+    public static partial int FStatFs(int file, out FileSystemStatus status);
+
     [LibraryImport(LibC, EntryPoint = "mmap", SetLastError = true)]
     public static partial nint MMap(nint address, nint bytes, int protection, int flags, int file, long at);
 
@@ -159,9 +162,6 @@ internal static unsafe partial class Posix
 
     [LibraryImport(LibC, EntryPoint = "madvise")]
     public static partial int MAdvise(nint address, nint bytes, int advice);
-
-    [LibraryImport(LibC, EntryPoint = "send")]
-    public static partial nint Send(SafeHandle socket, nint address, nint bytes, int flags);
 
     [LibraryImport(LibC, EntryPoint = "statx", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int StatX(int directory, string path, int flags, uint mask, out FileStatus status);

@@ -53,7 +53,7 @@ internal static class LogErrors
 /// <param name="Reason">What is wrong with it.</param>
 public sealed record LogDamage(string File, long Position, string Reason)
 {
-    /// <summary>True when no damage is known: recovery ran out of disk space or file descriptors, and a retry may succeed.</summary>
+    /// <summary>True when no damage is known: disk space or file descriptors ran out, and opening the log again may succeed.</summary>
     public bool IsTransient { get; init; }
 
     /// <summary>True when a read of <see cref="File"/> failed. Its bytes may be intact.</summary>

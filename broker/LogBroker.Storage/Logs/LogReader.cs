@@ -3,12 +3,12 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// Serves slices to readers from published snapshots, without involving the writer. Every batch is verified at least once per process
-/// before it is served; a corrupt one quarantines the partition. Any thread.
+/// Serves slices to readers from published snapshots, without involving the writer. Each read verifies its batches again, because the
+/// kernel does not report that it has reloaded a page. A corrupt batch quarantines the partition. Any thread.
 /// </summary>
 internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
 {
-    public Result<LogSlice> Read(Offset from, Offset limit, int bytesMax)
+    public Result<LogSlice> Read(Offset from, Offset limit, int bytesMax, LogReadOptions options)
     {
         while (true)
         {
@@ -31,7 +31,8 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
 
             SegmentMap map = log.Map;
             int at = map.IndexOf(from);
-            if (at >= 0 && TrySlice(map.Segments[at], new LogPosition(Epoch.None, from), limit, bytesMax) is { } result)
+            var position = new LogPosition(Epoch.None, from);
+            if (at >= 0 && TrySlice(map.Segments[at], bounds.LogStart, position, limit, bytesMax, options) is { } result)
             {
                 return result;
             }
@@ -41,12 +42,12 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
     }
 
     /// <summary>As <see cref="PartitionLog.ReadRecords"/>.</summary>
-    public Result<LogSlice> ReadRecords(Offset from, Offset limit, int bytesMax)
+    public Result<LogSlice> ReadRecords(Offset from, Offset limit, int bytesMax, LogReadOptions options)
     {
-        Result<LogSlice> read = Read(from, limit, bytesMax);
+        Result<LogSlice> read = Read(from, limit, bytesMax, options);
         while (read.IsOk && read.Value is { Length: > 0, HasRecords: false } emptied && emptied.NextOffset < limit)
         {
-            Result<LogSlice> next = Read(emptied.NextOffset, limit, bytesMax);
+            Result<LogSlice> next = Read(emptied.NextOffset, limit, bytesMax, options);
             if (next.IsOk && next.Value.Length == 0)
             {
                 break; // what follows is not committed yet, or the log was closed
@@ -81,12 +82,14 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
 
             SegmentMap map = log.Map;
             int at = map.IndexOf(position.Offset);
-            if (at < 0 && position.Offset < bounds.LogStart)
+
+            // The log start may lie inside a batch, so the segment that holds it is served whole. Earlier ones are being deleted.
+            if (position.Offset < bounds.LogStart && (at < 0 || map.Segments[at].NextOffset <= bounds.LogStart))
             {
-                return LogErrors.OutOfRange(log.Id, position.Offset, bounds); // the batch that the log start lies in is still there
+                return LogErrors.OutOfRange(log.Id, position.Offset, bounds);
             }
 
-            if (at >= 0 && TrySlice(map.Segments[at], position, limit: null, bytesMax) is { } result)
+            if (at >= 0 && TrySlice(map.Segments[at], bounds.LogStart, position, limit: null, bytesMax, default) is { } result)
             {
                 return result;
             }
@@ -106,7 +109,8 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
 
         // Reads up to the log end, because at startup the high watermark is not known yet.
         var position = new LogPosition(Epoch.None, offset);
-        if (TrySlice(log.Map.Segments[at], position, log.Bounds.End, bytesMax: 1) is not { IsOk: true } read)
+        LogBounds bounds = log.Bounds;
+        if (TrySlice(log.Map.Segments[at], bounds.LogStart, position, bounds.End, bytesMax: 1, default) is not { IsOk: true } read)
         {
             return (offset, offset);
         }
@@ -118,7 +122,8 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
     /// <summary>As <see cref="PartitionLog.BytesFrom"/>. It reads the previous batch, because the next one may not be committed.</summary>
     public long BytesFrom(Offset offset)
     {
-        Result<LogSlice> read = Read(offset > log.Bounds.LogStart ? offset - 1 : log.Bounds.LogStart, log.Bounds.End, bytesMax: 1);
+        Offset from = Offset.Max(offset - 1, log.Bounds.LogStart);
+        Result<LogSlice> read = Read(from, log.Bounds.End, bytesMax: 1, new LogReadOptions(Verification.None));
         using LogSlice? slice = read.IsOk ? read.Value : null;
         SegmentMap map = log.Map;
         if (slice is SegmentSlice found)
@@ -167,10 +172,14 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
         }
     }
 
-    /// <summary>Reads batches up to a limit, or without a limit all kinds of entries. Null if the segment was removed: retry.</summary>
-    private Result<LogSlice>? TrySlice(Segment segment, LogPosition from, Offset? limit, int bytesMax)
+    /// <summary>
+    /// Reads batches up to a limit, or without a limit all kinds of entries. Returns null if the caller must retry, because the segment was
+    /// removed or the log start is no longer <paramref name="logStart"/>.
+    /// </summary>
+    private Result<LogSlice>? TrySlice(
+        Segment segment, Offset logStart, LogPosition from, Offset? limit, int bytesMax, LogReadOptions options)
     {
-        var slice = new SegmentSlice(segment, log.Env.Time.GetTimestamp());
+        var slice = new SegmentSlice(log, indexes, segment, log.Env.Time.GetTimestamp());
         if (!segment.TryAddSlice(slice))
         {
             return null;
@@ -181,17 +190,17 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
         {
             var reader = new SegmentReader(indexes, segment);
             isFilled = limit is { } end
-                ? reader.TryFill(slice, from.Offset, end, bytesMax)
+                ? reader.TryFill(slice, from.Offset, end, bytesMax, options)
                 : reader.TryFillEntries(slice, from, bytesMax);
             return isFilled ? (Result<LogSlice>)(LogSlice)slice : LogSlice.Empty(from.Offset);
         }
         catch (LogDamageException e)
         {
-            return QuarantineUnlessGone(segment, from.Offset, e.Damage);
+            return QuarantineUnlessChanged(segment, logStart, e.Damage);
         }
         catch (DiskReadException e)
         {
-            return QuarantineUnlessGone(segment, from.Offset, LogDamage.Unreadable(segment.Path, e));
+            return QuarantineUnlessChanged(segment, logStart, LogDamage.Unreadable(segment.Path, e));
         }
         catch (DiskBusyException e)
         {
@@ -207,12 +216,12 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
     }
 
     /// <summary>
-    /// Quarantines the partition. Returns null instead when the segment was removed meanwhile, or the log start has passed the offset.
+    /// Quarantines the partition. Returns null instead if the segment was removed, or the log start moved, while the read ran.
     /// Bounds, epochs and segments are published one after the other, so an apparent fault may come from a mix of old and new.
     /// </summary>
-    private Result<LogSlice>? QuarantineUnlessGone(Segment segment, Offset from, LogDamage damage)
+    private Result<LogSlice>? QuarantineUnlessChanged(Segment segment, Offset logStart, LogDamage damage)
     {
-        if (from < log.Bounds.LogStart || segment.IsRetired || !segment.IsLinked)
+        if (log.Bounds.LogStart != logStart || segment.IsRemoved)
         {
             return null;
         }

@@ -14,6 +14,8 @@ internal sealed class LogTruncator(
     CompactedPart compacted,
     AppendTimes appendTimes)
 {
+    private readonly Offset _recoveredEnd = log.Bounds.End;
+
     public bool Truncate(Epoch epoch, Offset offset)
     {
         log.RequireUsable();
@@ -47,6 +49,13 @@ internal sealed class LogTruncator(
 
             Invariant.RequireAtMost(bounds.HighWatermark, newEnd.Offset);
             Invariant.Require(newEnd < bounds.Appended && newEnd >= bounds.Start);
+            bool mayCutServed = MayHaveServed(newEnd.Offset);
+            if (mayCutServed && !log.Env.Space.FitsInHeadroom(position))
+            {
+                log.Suspend(new LogDamage(target.Path, position, $"a truncation needs {position} bytes of free disk space"));
+                return false;
+            }
+
             flush.BeginTruncation();
             log.RunOrExit("truncation", () =>
             {
@@ -56,7 +65,7 @@ internal sealed class LogTruncator(
                 checkpoint.StoreBeforeTruncation(batch, newEnd, epochs, target.Base, position);
                 int kept = log.Map.Segments.IndexOf(target);
                 RemoveAfter(kept);
-                Segment shortened = TruncateFile(target, position);
+                Segment shortened = TruncateFile(target, position, mayCutServed);
                 log.Publish(epochs);
                 indexes.Cursors.Clear();
                 log.Publish(log.Map.TakeFirst(kept).Add(shortened));
@@ -126,6 +135,12 @@ internal sealed class LogTruncator(
         }
     }
 
+    /// <summary>
+    /// True if consumers may have got records from an offset on, although it is not below the high watermark. Only durability=memory loses
+    /// committed records, and the log is then reopened without its high watermark. A socket keeps its pages even after the process ends.
+    /// </summary>
+    private bool MayHaveServed(Offset from) => log.Config.Durability == TopicDurability.Memory && from < _recoveredEnd;
+
     /// <summary>Returns the position after the remaining entries, and the byte at which to truncate.</summary>
     private LogPosition FindNewEnd(Epoch epoch, Offset offset, out Segment target, out long position)
     {
@@ -189,10 +204,10 @@ internal sealed class LogTruncator(
     }
 
     /// <summary>
-    /// Truncates the file at a byte. If a slice may still read beyond it, the kept part is copied to a new file that replaces it: a file
-    /// never shrinks under a slice.
+    /// Truncates the file at a byte. If a slice or a socket may still refer to later bytes, the kept part is copied to a new file that
+    /// replaces it.
     /// </summary>
-    private Segment TruncateFile(Segment old, long position)
+    private Segment TruncateFile(Segment old, long position, bool mayCutServed)
     {
         log.ReleaseFromJournal(old);
         string path = old.Path;
@@ -200,7 +215,7 @@ internal sealed class LogTruncator(
         Invariant.Require(isHeld);
         bool hasNoReaders = !old.Retire() && old.HasSingleHolder;
         SegmentFile file;
-        if (hasNoReaders)
+        if (hasNoReaders && !mayCutServed)
         {
             file = log.Env.Files.Open(path, DiskAccess.ReadWrite);
             log.Env.Space.RetryWhileFull(() => file.SetLength(position));
@@ -209,7 +224,7 @@ internal sealed class LogTruncator(
         else
         {
             SegmentFile? copy = null;
-            log.Env.Space.RetryWhileFull(() => copy = CopyUpto(old, position, path));
+            log.Env.Space.RetryWhileFull(() => copy = SegmentPrefix.Replace(old, log.Directory, position));
             file = copy!;
             log.Env.DeletedSegments.Add(old);
         }
@@ -225,36 +240,6 @@ internal sealed class LogTruncator(
 
         log.Env.Space.RetryWhileFull(() => segment.SetFileBytes(Math.Max(position, log.SegmentBytesLimit)));
         return segment;
-    }
-
-    private SegmentFile CopyUpto(Segment old, long position, string path)
-    {
-        string temporary = path + SegmentName.Temporary;
-        log.Env.Disk.DeleteFile(temporary);
-        SegmentFile file = log.Env.Files.Open(temporary, DiskAccess.CreateNew);
-        try
-        {
-            var buffer = new byte[SegmentWindow.BytesMax];
-            for (long at = 0; at < position;)
-            {
-                Span<byte> piece = buffer.AsSpan(0, (int)Math.Min(buffer.Length, position - at));
-                old.Copy(at, piece);
-                file.Write(at, piece);
-                at += piece.Length;
-            }
-
-            file.Sync();
-            log.Env.Disk.Rename(temporary, path);
-            file.OnRenamed(path);
-        }
-        catch (DiskFullException)
-        {
-            file.Dispose();
-            throw;
-        }
-
-        log.Env.Disk.SyncDirectory(log.Directory);
-        return file;
     }
 
     /// <summary>Checks the part to be kept for damage, before anything is changed.</summary>

@@ -193,17 +193,19 @@ public sealed class PartitionLog : IDisposable
     /// <paramref name="limit"/> and the high watermark. Empty when there is nothing to read yet, or the log is closed. Any thread.
     /// </summary>
     /// <remarks>
-    /// Every batch is checked (header, order, epoch and CRC) at least once since the process started, before it is served. A bad one is
-    /// never served, and quarantines the partition.
+    /// Every batch is verified (header, order, epoch and CRC) on every read, unless <paramref name="options"/> skip that. A bad one is not
+    /// returned, and quarantines the partition.
     /// </remarks>
     /// <returns>A slice to dispose; or OffsetOutOfRange, or PartitionQuarantined.</returns>
-    public Result<LogSlice> Read(Offset from, Offset limit, int bytesMax) => _reader.Read(from, limit, bytesMax);
+    public Result<LogSlice> Read(Offset from, Offset limit, int bytesMax, LogReadOptions options = default) =>
+        _reader.Read(from, limit, bytesMax, options);
 
     /// <summary>
     /// Like <see cref="Read"/>, but skips any range that compaction has emptied, so the slice has records unless none follow at all. It may
     /// then begin after <paramref name="from"/>.
     /// </summary>
-    public Result<LogSlice> ReadRecords(Offset from, Offset limit, int bytesMax) => _reader.ReadRecords(from, limit, bytesMax);
+    public Result<LogSlice> ReadRecords(Offset from, Offset limit, int bytesMax, LogReadOptions options = default) =>
+        _reader.ReadRecords(from, limit, bytesMax, options);
 
     /// <summary>
     /// Reads the entries after a position (R15 e): record batches and epoch markers in log order, durable or not. Returns at least one
@@ -272,7 +274,10 @@ public sealed class PartitionLog : IDisposable
     /// Truncates the log where the leader reported that it diverges (R17): keeps the longest prefix with no marker above
     /// <paramref name="epoch"/> and no record at or after <paramref name="offset"/>. Waits for a running flush; durable when it returns.
     /// </summary>
-    /// <returns>False when the part to keep is damaged or the log was abandoned: nothing was truncated, and it is unusable.</returns>
+    /// <returns>
+    /// False when the part to keep is damaged, the disk has no space for a copy of it, or the log was abandoned: nothing was truncated, and
+    /// the log is unusable.
+    /// </returns>
     public bool Truncate(Epoch epoch, Offset offset) => _truncator.Truncate(epoch, offset);
 
     /// <summary>Empties the log and begins it at a leader's log start (R26, <em>reset</em>). Durable when it returns.</summary>

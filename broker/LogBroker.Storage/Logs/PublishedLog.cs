@@ -130,6 +130,9 @@ internal sealed class PublishedLog(LogEnvironment env, PartitionId id, string di
         _ = Interlocked.CompareExchange(ref _damage, reason, null);
     }
 
+    /// <summary>Makes the log unusable, though nothing is damaged. Its owner closes it, and opens it again later.</summary>
+    public void Suspend(LogDamage reason) => _ = Interlocked.CompareExchange(ref _damage, reason with { IsTransient = true }, null);
+
     /// <summary>Ends a segment's need for the journal. Call it before the file is shortened, replaced, deleted or closed.</summary>
     public void ReleaseFromJournal(Segment segment) => Env.Journal?.Release(segment.File);
 

@@ -96,7 +96,7 @@ internal sealed class TimestampSearch(PublishedLog log, LogIndexes indexes)
                     return (Result<TimestampHit?>)(TimestampHit?)hit;
                 }
             }
-            catch (Exception e) when ((e is LogDamageException or DiskReadException) && (segment.IsRetired || !segment.IsLinked))
+            catch (Exception e) when ((e is LogDamageException or DiskReadException) && segment.IsRemoved)
             {
                 if (!IsDeleted(segment))
                 {

@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using LogBroker.Protocol;
 
 namespace LogBroker.Storage;
@@ -81,9 +80,6 @@ internal struct MappedRange(Segment segment)
         Invariant.Require(at >= _start && at <= _end);
         return _mapping!.Pages.Slice(at, (int)(_end - at));
     }
-
-    /// <summary>See <see cref="IDiskMapping.Send"/>.</summary>
-    public readonly int Send(SafeHandle socket, long at, int bytes) => _mapping!.Pages.Send(socket, at, bytes);
 
     /// <summary>Passes the reference on to a new owner.</summary>
     public MappedRange Move()

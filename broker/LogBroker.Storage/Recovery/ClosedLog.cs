@@ -103,7 +103,7 @@ public sealed class ClosedLog(LogEnvironment env, PartitionId id, string directo
         ForgetCheckpoint();
         while (true)
         {
-            LogOpening opening = Open(Options);
+            LogOpening opening = Open(Options with { IsDamageKnown = true });
             if (opening.Damage is not { IsTransient: false } damage || SegmentOf(damage) is not { } damaged || !TrySetAsideFrom(damaged))
             {
                 return opening;
@@ -116,7 +116,13 @@ public sealed class ClosedLog(LogEnvironment env, PartitionId id, string directo
     public void DeleteFromDamage(Epoch? epochMax)
     {
         ForgetCheckpoint();
-        LogOpening opening = Open(Options with { EpochMax = epochMax, RequiresStart = true, OnCorruptEntry = CorruptEntryPolicy.Truncate });
+        LogOpening opening = Open(Options with
+        {
+            EpochMax = epochMax,
+            RequiresStart = true,
+            IsDamageKnown = true,
+            OnCorruptEntry = CorruptEntryPolicy.Truncate,
+        });
         if (opening.Log is { } log)
         {
             log.Close();

@@ -13,6 +13,9 @@ public sealed record LogOpenOptions(long NowMs, Epoch? EpochMax = null)
     /// <summary>True if missing first segments are damage, because another replica may have them. Else they are only reported.</summary>
     public bool RequiresStart { get; init; }
 
+    /// <summary>True if a read or an earlier opening has found damage, so that a corrupt last entry is no torn tail.</summary>
+    public bool IsDamageKnown { get; init; }
+
     /// <summary>What happens at a corrupt entry that no checkpoint covers.</summary>
     public CorruptEntryPolicy OnCorruptEntry { get; init; }
 }

@@ -28,7 +28,7 @@ internal sealed class LogRecovery
     {
         _log = new RecoveringLog(env, id, directory, config);
         _trusted = new TrustedSegments(_log);
-        _truncation = new TailTruncation(_log, savesBytes: options.OnCorruptEntry != CorruptEntryPolicy.Truncate);
+        _truncation = new TailTruncation(_log, options);
         _start = new RecoveredStart(_log, options.RequiresStart);
         _scan = new LogScan(_log, _truncation, options);
         _tail = new RecoveredTail(_log);

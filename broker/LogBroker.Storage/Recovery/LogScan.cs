@@ -86,7 +86,6 @@ internal sealed class LogScan(RecoveringLog log, TailTruncation truncation, LogO
         }
 
         long end = segment.Bytes;
-        segment.Verified.Add(0, end);
         ScannedBytes += end;
         if (fault is null && step == ScanStep.Bad)
         {

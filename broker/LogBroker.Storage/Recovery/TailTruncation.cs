@@ -4,12 +4,14 @@ namespace LogBroker.Storage;
 
 /// <summary>
 /// Truncates a log at the first corrupt entry above the checkpoint. If a valid batch follows, it is damage rather than a torn tail, and the
-/// bytes are first saved in <c>.cut</c> files. R-numbers refer to docs/internals/replication.md.
+/// bytes are first saved in <c>.cut</c> files. A cut at damage replaces the file, because consumers may have got the later records, and
+/// their sockets may still refer to those pages. R-numbers refer to docs/internals/replication.md.
 /// </summary>
-internal sealed class TailTruncation(RecoveringLog log, bool savesBytes)
+internal sealed class TailTruncation(RecoveringLog log, LogOpenOptions options)
 {
     private const int CopyBytes = 256 * 1024;
 
+    private readonly bool _savesBytes = options.OnCorruptEntry != CorruptEntryPolicy.Truncate;
     private readonly List<string> _files = [];
 
     /// <summary>Where the log was truncated and why, or null.</summary>
@@ -23,7 +25,14 @@ internal sealed class TailTruncation(RecoveringLog log, bool savesBytes)
     {
         long position = segment.Bytes;
         long dataEnd = SegmentTail.FindDataEnd(segment.File, position, stopAtFirst: false);
-        bool isDamage = savesBytes && (laterBases.Count > 0 || SegmentTail.HasValidBatchAfter(segment.File, position, dataEnd));
+        bool isDamage = _savesBytes && (laterBases.Count > 0 || SegmentTail.HasValidBatchAfter(segment.File, position, dataEnd));
+        bool replacesFile = isDamage || options.IsDamageKnown;
+        if (replacesFile && _savesBytes && !log.Env.Space.FitsInHeadroom(Math.Max(position, dataEnd)))
+        {
+            // Checked first, because each further attempt would leave another .cut file.
+            throw new DiskFullException("copy", segment.Path, 0);
+        }
+
         if (isDamage)
         {
             log.Env.State.Write(new StateBatch().Put(StateKey.Of(log.Id, StateKind.TailInDoubt), [1]), sync: true);
@@ -45,7 +54,7 @@ internal sealed class TailTruncation(RecoveringLog log, bool savesBytes)
         }
 
         Fault = fault;
-        if (savesBytes)
+        if (_savesBytes)
         {
             Report(segment, fault, dataEnd - position, isDamage);
         }
@@ -53,6 +62,12 @@ internal sealed class TailTruncation(RecoveringLog log, bool savesBytes)
         if (position == 0)
         {
             RemoveEmpty(segment);
+            return;
+        }
+
+        if (replacesFile)
+        {
+            segment.ReplaceFile(SegmentPrefix.Replace(segment, log.Directory, position));
             return;
         }
 
@@ -119,7 +134,7 @@ internal sealed class TailTruncation(RecoveringLog log, bool savesBytes)
             hasBytes = SegmentTail.HasBytes(file, 0);
         }
 
-        if (hasBytes && savesBytes)
+        if (hasBytes && _savesBytes)
         {
             _files.Add(log.RenameToCut(baseOffset));
         }

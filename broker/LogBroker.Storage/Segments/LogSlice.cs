@@ -31,7 +31,8 @@ public abstract class LogSlice : IDisposable
 
     /// <summary>
     /// Sends bytes from <paramref name="start"/> on to a socket without copying them, until the socket is full. Returns the number of bytes
-    /// sent, or 0 if this is not supported. The caller must copy the rest.
+    /// sent, or 0 if this is not supported. The caller must copy the rest. The socket refers to the file's pages until its peer has them,
+    /// so use this only for committed batches: a truncation of others changes the file in place.
     /// </summary>
     /// <exception cref="IOException">The disk could not be read.</exception>
     /// <exception cref="ObjectDisposedException">The socket is closed.</exception>

@@ -15,8 +15,10 @@ internal sealed class Segment
     private static long _lastId;
 
     private readonly Lock _gate = new();
-    private readonly SegmentFile _file;
     private readonly string _directory;
+
+    // Only recovery replaces it, before the segment is shared.
+    private SegmentFile _file;
 
     // Guarded by _gate.
     private int _holders = 1;
@@ -69,8 +71,6 @@ internal sealed class Segment
 
     public SegmentIndex Index { get; }
 
-    public VerifiedRanges Verified { get; } = new();
-
     /// <summary>Appended bytes. The rest of the file is preallocated.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
 
@@ -114,6 +114,14 @@ internal sealed class Segment
         Volatile.Write(ref _next, next.Value);
         Volatile.Write(ref _bytes, bytes);
         EndsWithRecord = endsWithRecord;
+    }
+
+    /// <summary>Continues with a copy of the recovered bytes that has replaced the file. Only for recovery.</summary>
+    public void ReplaceFile(SegmentFile copy)
+    {
+        CloseFile();
+        _file = copy;
+        FileBytes = Bytes;
     }
 
     public void MarkDirectoryUnsynced() => Volatile.Write(ref _nameUnsynced, 1);
@@ -302,6 +310,9 @@ internal sealed class Segment
         }
     }
 
+    /// <summary>True when the log has released it or replaced its file, so that a fault in it is no damage of the log.</summary>
+    public bool IsRemoved => IsRetired || !IsLinked;
+
     /// <summary>True when only the caller's hold is left.</summary>
     public bool HasSingleHolder
     {
@@ -392,11 +403,23 @@ internal sealed class Segment
     }
 
     /// <summary>
-    /// True when a read of this range would probably wait for the disk. If the file system cannot report that, the active segment and
-    /// everything read since startup count as cached. Call while holding the segment.
+    /// Loads a range that will be sent without being read first, if this thread may wait for the disk. Otherwise the sender would wait.
+    /// Call while holding the segment.
     /// </summary>
-    public bool IsProbablyCold(long at, long bytes) =>
-        !_file.IsOpen || !(IsJustWritten(at) || (_file.IsInMemory(at, bytes) ?? (!IsClosed || Verified.Contains(at, at + bytes))));
+    public void LoadIfCold(long at, long end)
+    {
+        if (DiskPacer.PacesReadsOfThisThread && IsProbablyCold(at, end - at))
+        {
+            LoadPaced(at, end);
+            _file.Load(at, end - at);
+        }
+    }
+
+    /// <summary>
+    /// True when a read of this range would probably wait for the disk. If the file system cannot report that, only the active segment
+    /// counts as cached. Call while holding the segment.
+    /// </summary>
+    public bool IsProbablyCold(long at, long bytes) => !_file.IsOpen || !(IsJustWritten(at) || (_file.IsInMemory(at, bytes) ?? !IsClosed));
 
     /// <summary>
     /// Throws when another process has truncated the file before a byte. Loading mapped pages does not detect a truncation inside a page,

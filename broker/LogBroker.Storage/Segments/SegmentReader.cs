@@ -8,12 +8,18 @@ namespace LogBroker.Storage;
 /// </summary>
 internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
 {
+    /// <summary>The headers of a shorter range are read sooner than the index.</summary>
+    private const int SkippedBytesMin = 16 * 1024;
+
+    /// <summary>A shorter range is verified by its read in any case, because a second pass would cost more than it gains.</summary>
+    private const int DeferredBytesMin = 256 * 1024;
+
     /// <summary>
     /// Fills a slice with whole batches, beginning with the one that holds <paramref name="from"/>. False when there is none below
     /// <paramref name="limit"/>. A batch that compaction has emptied may extend beyond the limit: its range was committed, even if this
     /// replica does not know that yet.
     /// </summary>
-    public bool TryFill(SegmentSlice slice, Offset from, Offset limit, int bytesMax)
+    public bool TryFill(SegmentSlice slice, Offset from, Offset limit, int bytesMax, LogReadOptions options)
     {
         LogEpochs epochs = indexes.Epochs;
         limit = Offset.Min(limit, epochs.NextStartAfter(from));
@@ -29,6 +35,23 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
 
             segment.ReadAhead(start, bytesMax);
             RecordBatch first = Header(ref window, start);
+            if (first.TotalBytes > options.FirstBatchBytesMax)
+            {
+                return false;
+            }
+
+            Verification verification = options.Verification;
+            if (verification == Verification.OnAccess && Math.Min(bytesMax, end - start) < DeferredBytesMin)
+            {
+                verification = Verification.OnRead;
+            }
+
+            bool skipsChecksums = verification != Verification.OnRead;
+            if (!skipsChecksums)
+            {
+                window.ExpectedEnd = start + Math.Max(bytesMax, first.TotalBytes) + BatchHeader.Bytes;
+            }
+
             Offset baseOffset = first.BaseOffset;
             Offset next = baseOffset;
             long position = start;
@@ -43,11 +66,16 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
                     break;
                 }
 
-                // The first one is checked before its end is compared with the limit: a damaged length would look like nothing to read.
-                CheckOrder(batch, position, next, epochs);
+                CheckOrder(batch, position, next, epochs.At(batch.BaseOffset));
                 Offset batchEnd = batch.NextOffset;
                 bool isEmpty = batch.IsEmpty;
-                CheckBytes(ref window, batch.Crc, position, totalBytes);
+
+                // A damaged header could make a batch look empty or uncommitted, and the reader would pass it or wait for ever.
+                if (!skipsChecksums || isEmpty || batchEnd > limit)
+                {
+                    CheckBytes(ref window, batch.Crc, position, totalBytes);
+                }
+
                 if (batchEnd > limit && !isEmpty)
                 {
                     break;
@@ -55,11 +83,12 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
 
                 next = batchEnd;
                 position += totalBytes;
-                hasRecords |= !isEmpty;
-                if (hasRecords)
+                if (!hasRecords && !isEmpty && skipsChecksums)
                 {
-                    position = SkipVerified(ref window, start, position, limit, bytesMax, ref next);
+                    position = SkipByIndex(ref window, position, start + bytesMax, limit, ref next);
                 }
+
+                hasRecords |= !isEmpty;
             }
 
             if (position == start)
@@ -67,7 +96,17 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
                 return false;
             }
 
-            slice.Fill(window.DetachRange(start, position), start, (int)(position - start), baseOffset, next, hasRecords);
+            if (skipsChecksums)
+            {
+                segment.LoadIfCold(start, position);
+            }
+
+            if (verification == Verification.OnAccess)
+            {
+                slice.VerifyOnAccess(epochs.At(baseOffset));
+            }
+
+            slice.Fill(window.DetachMapping(position), start, (int)(position - start), baseOffset, next, hasRecords);
             indexes.Cursors.Remember(segment, next, position);
             return true;
         }
@@ -95,6 +134,7 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
             }
 
             segment.ReadAhead(start, bytesMax);
+            window.ExpectedEnd = start + bytesMax + BatchHeader.Bytes;
             Offset next = from.Offset;
             long position = start;
             while (position < end)
@@ -110,7 +150,7 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
                 if (!isMarker)
                 {
                     bool startsInEmpty = position == start && EmptyBatch.CanCutFront(batch, next);
-                    CheckOrder(batch, position, startsInEmpty ? batch.BaseOffset : next, epochs);
+                    CheckOrder(batch, position, startsInEmpty ? batch.BaseOffset : next, epochs.At(batch.BaseOffset));
                 }
 
                 Offset batchEnd = batch.NextOffset;
@@ -123,8 +163,32 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
                 position += totalBytes;
             }
 
-            slice.Fill(window.DetachRange(start, position), start, (int)(position - start), from.Offset, next, hasRecords: true);
+            slice.Fill(window.DetachMapping(position), start, (int)(position - start), from.Offset, next, hasRecords: true);
             return true;
+        }
+        finally
+        {
+            window.Dispose();
+        }
+    }
+
+    /// <summary>Verifies the batches of a slice whose read has left that out. They all belong to one epoch.</summary>
+    public void Verify(SegmentSlice slice, Epoch epoch)
+    {
+        long end = slice.Start + slice.Length;
+        var window = new SegmentWindow(segment) { ExpectedEnd = end };
+        try
+        {
+            Offset next = slice.BaseOffset;
+            for (long position = slice.Start; position < end;)
+            {
+                RecordBatch batch = Header(ref window, position);
+                int totalBytes = batch.TotalBytes;
+                CheckOrder(batch, position, next, epoch);
+                next = batch.NextOffset;
+                CheckBytes(ref window, batch.Crc, position, totalBytes);
+                position += totalBytes;
+            }
         }
         finally
         {
@@ -191,33 +255,24 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
         return batch;
     }
 
-    /// <summary>Checks the CRC of a batch unless it was checked before.</summary>
-    public void CheckBytes(ref SegmentWindow window, uint expected, long position, int totalBytes)
+    private void CheckBytes(ref SegmentWindow window, uint expected, long position, int totalBytes)
     {
-        if (segment.Verified.Contains(position, position + totalBytes))
-        {
-            return;
-        }
-
         uint crc = window.Crc(position + BatchHeader.CrcCoverageAt, totalBytes - BatchHeader.CrcCoverageAt);
         if (crc != expected)
         {
             throw Damaged(position, $"crc expected {expected:x8}, got {crc:x8}");
         }
-
-        segment.Verified.Add(position, position + totalBytes);
     }
 
-    public LogDamageException Damaged(long position, string reason) => new(new LogDamage(segment.Path, position, reason));
+    private LogDamageException Damaged(long position, string reason) => new(new LogDamage(segment.Path, position, reason));
 
-    private void CheckOrder(RecordBatch batch, long position, Offset expectedBase, LogEpochs epochs)
+    private void CheckOrder(RecordBatch batch, long position, Offset expectedBase, Epoch expected)
     {
         if (batch.BaseOffset != expectedBase)
         {
             throw Damaged(position, $"base offset is {batch.BaseOffset}, expected {expectedBase}");
         }
 
-        Epoch expected = epochs.At(batch.BaseOffset);
         if (batch.LeaderEpoch != expected)
         {
             throw Damaged(position, $"leader epoch is {batch.LeaderEpoch}, expected {expected}");
@@ -243,17 +298,16 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
         return position;
     }
 
-    /// <summary>Uses the index to skip verified batches that fit. The limit keeps it from passing an epoch marker.</summary>
-    private long SkipVerified(ref SegmentWindow window, long start, long position, Offset limit, int bytesMax, ref Offset next)
+    /// <summary>Skips to the last indexed batch that begins by <paramref name="endMax"/>. The limit keeps it before any marker.</summary>
+    private long SkipByIndex(ref SegmentWindow window, long position, long endMax, Offset limit, ref Offset next)
     {
-        long verifiedEnd = segment.Verified.EndFrom(position);
-        if (verifiedEnd - position < SegmentWindow.BytesMax)
+        if (Math.Min(endMax, segment.Bytes) - position < SkippedBytesMin)
         {
             return position;
         }
 
         IndexEntries entries = indexes.EntriesOf(segment);
-        OffsetEntry? byBytes = entries.FloorByPosition(Math.Min(verifiedEnd - 1, start + bytesMax));
+        OffsetEntry? byBytes = entries.FloorByPosition(endMax);
         OffsetEntry? byOffset = entries.FloorByOffset(limit - segment.Base - 1);
         if (byBytes is not { } a || byOffset is not { } b)
         {

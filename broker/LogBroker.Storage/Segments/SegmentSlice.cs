@@ -6,9 +6,9 @@ namespace LogBroker.Storage;
 /// <summary>
 /// Whole batches of one segment. <c>_state</c> coordinates the holder with a revoking thread: revocation waits for a running copy, and a
 /// revoked slice refuses further copies. Until it is filled it counts as copying. It holds its mapping, if any, until it is disposed or
-/// revoked.
+/// revoked. If its bytes cannot be read, it quarantines the partition: a read that skips checksums would never find that.
 /// </summary>
-internal sealed class SegmentSlice(Segment segment, long issuedAt) : LogSlice
+internal sealed class SegmentSlice(PublishedLog log, LogIndexes indexes, Segment segment, long issuedAt) : LogSlice
 {
     private const int Idle = 0;
     private const int Copying = 1;
@@ -20,6 +20,7 @@ internal sealed class SegmentSlice(Segment segment, long issuedAt) : LogSlice
     private Offset _base;
     private Offset _next;
     private bool _hasRecords;
+    private Epoch? _unverifiedEpoch; // the epoch of its batches, until the first access has verified them
     private int _state = Copying;
 
     public override int Length => _length;
@@ -42,6 +43,9 @@ internal sealed class SegmentSlice(Segment segment, long issuedAt) : LogSlice
     internal SegmentSlice? NextSlice { get; set; }
 
     internal SegmentSlice? PreviousSlice { get; set; }
+
+    /// <summary>See <see cref="Verification.OnAccess"/>. Call it before <see cref="Fill"/>.</summary>
+    public void VerifyOnAccess(Epoch epoch) => _unverifiedEpoch = epoch;
 
     /// <summary>Sets the range, before the slice is handed out.</summary>
     public void Fill(MappedRange mapped, long start, int length, Offset baseOffset, Offset next, bool hasRecords)
@@ -76,6 +80,11 @@ internal sealed class SegmentSlice(Segment segment, long issuedAt) : LogSlice
             segment.Copy(_start + start, destination);
             segment.Env.Metrics.CopiedReadBytes.Add(destination.Length);
         }
+        catch (DiskReadException e)
+        {
+            Quarantine(LogDamage.Unreadable(segment.Path, e));
+            throw;
+        }
         finally
         {
             EndAccess();
@@ -107,13 +116,19 @@ internal sealed class SegmentSlice(Segment segment, long issuedAt) : LogSlice
         BeginAccess(start, bytes);
         try
         {
+            VerifyIfDue();
             long at = _start + start;
             segment.RequireLength(at + bytes);
-            int sent = _mapped.IsMapped ? _mapped.Send(socket, at, bytes) : segment.File.Send(socket, at, bytes);
+            int sent = segment.File.Send(socket, at, bytes);
             StorageMetrics metrics = segment.Env.Metrics;
             (_mapped.IsMapped ? metrics.MappedReadBytes : metrics.CopiedReadBytes).Add(sent);
             metrics.ZeroCopyBytes.Add(sent);
             return sent;
+        }
+        catch (DiskReadException e)
+        {
+            Quarantine(LogDamage.Unreadable(segment.Path, e));
+            throw;
         }
         finally
         {
@@ -140,6 +155,7 @@ internal sealed class SegmentSlice(Segment segment, long issuedAt) : LogSlice
     private bool TryReadMapped(int start, int length, out ReadOnlyMemory<byte> bytes)
     {
         bytes = default;
+        VerifyIfDue();
         _mapped.Expire();
         if (!_mapped.TryPopulate(_start + start, length))
         {
@@ -150,6 +166,33 @@ internal sealed class SegmentSlice(Segment segment, long issuedAt) : LogSlice
         bytes = _mapped.From(_start + start)[..length];
         segment.Env.Metrics.MappedReadBytes.Add(length);
         return true;
+    }
+
+    private void Quarantine(LogDamage damage)
+    {
+        if (!segment.IsRemoved)
+        {
+            _ = log.Quarantine(damage);
+        }
+    }
+
+    private void VerifyIfDue()
+    {
+        if (_unverifiedEpoch is not { } epoch)
+        {
+            return;
+        }
+
+        try
+        {
+            new SegmentReader(indexes, segment).Verify(this, epoch);
+            _unverifiedEpoch = null;
+        }
+        catch (LogDamageException e)
+        {
+            Quarantine(e.Damage);
+            throw new DiskReadException("read", segment.Path, 0, $"damage at byte {e.Damage.Position}: {e.Damage.Reason}");
+        }
     }
 
     private void BeginAccess(int start, int bytes)

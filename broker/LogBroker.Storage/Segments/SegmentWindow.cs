@@ -14,11 +14,16 @@ internal ref struct SegmentWindow(Segment segment)
 
     private const int BytesMin = 4 * 1024;
 
+    /// <summary>Beyond it a populate call saves nothing, and the next batch may not be wanted.</summary>
+    private const int PopulatedBytesMax = 256 * 1024;
+
     private MappedRange _mapped = new(segment);
     private byte[]? _buffer;
     private ReadOnlySpan<byte> _window;
     private long _start;
-    private long _checksummedEnd;
+
+    /// <summary>Where the caller will stop reading, if it knows. Pages are then populated in few calls, and none after it.</summary>
+    public long? ExpectedEnd { get; set; }
 
     /// <summary>
     /// Exactly <paramref name="bytes"/> bytes at a position, at most <see cref="BytesMax"/>; shorter only where the appended bytes end.
@@ -38,7 +43,6 @@ internal ref struct SegmentWindow(Segment segment)
     /// <summary>The checksum over a range of any length.</summary>
     public uint Crc(long position, int bytes)
     {
-        _checksummedEnd = position + bytes;
         if (bytes > BytesMax && TryUseMapping(position, bytes, aheadBytes: BatchHeader.Bytes))
         {
             return Crc32C.Compute(_window[..bytes]);
@@ -75,20 +79,12 @@ internal ref struct SegmentWindow(Segment segment)
         return _buffer.AsMemory(0, bytes);
     }
 
-    /// <summary>
-    /// Loads a slice's mapped pages now, so that this thread waits for the disk instead of the sender, and hands over the mapping. Call
-    /// last.
-    /// </summary>
-    public MappedRange DetachRange(long start, long end)
+    /// <summary>Hands over the mapping, if there is one, for a slice that ends at a position. Call last.</summary>
+    public MappedRange DetachMapping(long end)
     {
-        if (_checksummedEnd < end)
+        if (!segment.File.IsOpen)
         {
-            segment.RequireLength(end); // an earlier read has verified these bytes, and they may be gone since
-        }
-
-        if (_mapped.IsMapped && !_mapped.TryPopulate(start, (int)(end - start)))
-        {
-            _ = Crc(start, (int)(end - start)); // pread names the error, if there is one
+            segment.RequireLength(end); // the slice needs the descriptor, and a failure to open it now is still an error of the read
         }
 
         return _mapped.Move();
@@ -122,7 +118,10 @@ internal ref struct SegmentWindow(Segment segment)
         bool isSequential = position > _start && position <= _start + _window.Length;
         int wanted = Math.Max(bytes, isSequential ? 2 * Math.Min(_window.Length, BytesMax / 2) : BytesMin);
         int count = (int)Math.Clamp(segment.Bytes - position, 0, wanted);
-        if (TryUseMapping(position, count, aheadBytes: isSequential ? 3 * count : 0))
+        bool isMapped = ExpectedEnd is { } end
+            ? TryUseMapping(position, Math.Min(bytes, count), (int)Math.Clamp(end - position - bytes, 0, PopulatedBytesMax))
+            : TryUseMapping(position, count, aheadBytes: isSequential ? 3 * count : 0);
+        if (isMapped)
         {
             return;
         }

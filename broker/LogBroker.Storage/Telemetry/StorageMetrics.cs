@@ -45,8 +45,8 @@ public sealed class StorageMetrics : IDisposable
             "logbroker_disk_full_refusals_total", null, "Appends refused because the disk is full.");
         Mappings = _meter.CreateUpDownCounter<long>("logbroker_segment_mappings", null, "Memory mappings of segments.");
         MappedBytes = _meter.CreateUpDownCounter<long>("logbroker_segment_mapped_bytes", "By", "Address space that these mappings take.");
-        MappedReadBytes = _meter.CreateCounter<long>("logbroker_read_mapped_bytes_total", "By", "Bytes served from mappings.");
-        CopiedReadBytes = _meter.CreateCounter<long>("logbroker_read_copied_bytes_total", "By", "Bytes served by pread or sendfile.");
+        MappedReadBytes = _meter.CreateCounter<long>("logbroker_read_mapped_bytes_total", "By", "Bytes served by reads with a mapping.");
+        CopiedReadBytes = _meter.CreateCounter<long>("logbroker_read_copied_bytes_total", "By", "Bytes served by reads without a mapping.");
         ZeroCopyBytes = _meter.CreateCounter<long>(
             "logbroker_read_zero_copy_bytes_total", "By", "Bytes of both paths that were sent without a copy in user space.");
     }

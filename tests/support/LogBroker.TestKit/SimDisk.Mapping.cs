@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using LogBroker.Protocol;
 using LogBroker.Storage;
 
@@ -60,8 +59,6 @@ public sealed partial class SimDisk
                 return file.Slice(at, bytes);
             }
         }
-
-        public int Send(SafeHandle socket, long at, int bytes) => 0;
 
         public void Dispose()
         {

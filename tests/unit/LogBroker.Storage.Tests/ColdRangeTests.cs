@@ -52,7 +52,7 @@ public sealed class ColdRangeTests
 
     /// <summary>Regression: a system call filter made every range look cached, so reads of cold ranges blocked all other work.</summary>
     [Fact]
-    public void Without_residency_information_read_ranges_and_the_active_segment_count_as_cached()
+    public void Without_residency_information_only_the_active_segment_counts_as_cached()
     {
         var world = new LogWorld();
         world.Disk.IsInMemory = null;
@@ -66,11 +66,9 @@ public sealed class ColdRangeTests
         world.Log.Close();
         world.Restart(LossMode.KeepAll);
         world.Log.RaiseHighWatermark(world.Log.Bounds.End);
-        using LogSlice two = world.Log.Read(Offset.Zero, new Offset(8), 10_000).Value;
-        using LogSlice one = world.Log.Read(Offset.Zero, new Offset(4), 10_000).Value;
-        Assert.False(world.Log.IsProbablyCold(one.NextOffset, two.Length - one.Length));
-        Assert.True(world.Log.IsProbablyCold(one.NextOffset, two.Length));
-
+        using LogSlice slice = world.Log.Read(Offset.Zero, new Offset(4), 10_000).Value;
+        world.Log.Read(slice.NextOffset, new Offset(8), 10_000).Value.Dispose();
+        Assert.True(world.Log.IsProbablyCold(slice.NextOffset, 1));
         Assert.False(world.Log.IsProbablyCold(world.Log.Bounds.HighWatermark - 1, 1_000));
     }
 

@@ -10,7 +10,9 @@ public sealed class DeleteSchedulerTests
     private const int StepBytes = 4096;
     private const int SegmentBytes = 4 * StepBytes;
 
-    private static readonly DeletionSettings Stepped = new() { StepBytes = StepBytes, Pause = TimeSpan.Zero, HasThread = false };
+    private static readonly DeletionSettings Stepped =
+        new() { StepBytes = StepBytes, PageBytes = 4096, Pause = TimeSpan.Zero, HasThread = false };
+
     private static readonly TopicId Topic = LogWorld.Id.Topic;
 
     [Fact]

@@ -33,6 +33,7 @@ public sealed class FileShorteningTests : IDisposable
     [Fact]
     public void A_deleted_file_is_shortened_in_steps_that_skip_its_sparse_tail()
     {
+        RequireShortening();
         _file.SetLength(1L << 30);
         _disk.DeleteFile(_file.Path);
         Assert.InRange(Shorten(), 3, 4);
@@ -73,6 +74,7 @@ public sealed class FileShorteningTests : IDisposable
     [Fact]
     public void Bytes_that_sendfile_has_queued_in_a_socket_do_not_change()
     {
+        RequireShortening();
         long stepBytes = new DeletionSettings().StepBytes;
         byte[] bytes = [.. Enumerable.Repeat((byte)1, (int)stepBytes + 1_000)];
         _file.Write(0, bytes);
@@ -84,12 +86,24 @@ public sealed class FileShorteningTests : IDisposable
         Assert.Equal(8_192, _file.Send(sender.Client.SafeHandle, 0, 8_192));
 
         _disk.DeleteFile(_file.Path);
-        FileShortening.Shorten(_disk, _file, stepBytes, _ => { });
+        FileShortening.Shorten(_disk, _file, new DeletionSettings(), _ => { });
         Assert.InRange(_file.Length, 1, stepBytes);
         var received = new byte[8_192];
         receiver.GetStream().ReadExactly(received);
         Assert.Equal(bytes[..8_192], received);
     }
+
+    [Fact]
+    public void With_pages_above_4_KiB_a_deleted_file_stays_whole_until_it_is_closed()
+    {
+        _disk.DeleteFile(_file.Path);
+        FileShortening.Shorten(_disk, _file, new DeletionSettings { StepBytes = StepBytes, PageBytes = 64 * 1024 }, _ => { });
+        Assert.Equal(FileBytes, _file.Length);
+    }
+
+    private void RequireShortening() => Assert.SkipWhen(
+        Environment.SystemPageSize != 4096 || new DriveInfo(_root).DriveFormat.StartsWith("overlay", StringComparison.Ordinal),
+        "Files are shortened only with pages of 4 KiB, and not on overlayfs.");
 
     private void RequireUntouched()
     {
@@ -100,7 +114,7 @@ public sealed class FileShorteningTests : IDisposable
     private int Shorten()
     {
         int steps = 0;
-        FileShortening.Shorten(_disk, _file, StepBytes, _ => steps++);
+        FileShortening.Shorten(_disk, _file, new DeletionSettings { StepBytes = StepBytes }, _ => steps++);
         return steps;
     }
 }

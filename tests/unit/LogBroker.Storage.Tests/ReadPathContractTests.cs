@@ -15,8 +15,8 @@ public abstract class ReadPathContractTests : IDisposable, IFlushListener
     private readonly Socket _sender = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { SendBufferSize = 64 * 1024 };
     private readonly NetworkStream _receiver;
     private readonly LogEnvironment _env;
-    private readonly PartitionLog _log;
     private readonly int _mappingsMax;
+    private PartitionLog _log;
 
     protected ReadPathContractTests(int mappingsMax)
     {
@@ -26,8 +26,7 @@ public abstract class ReadPathContractTests : IDisposable, IFlushListener
         _mappingsMax = mappingsMax;
         _env = new(disk, _state, new RecordedFailure(), new DiskSpaceGuard(disk, _root, 0), new StorageMetrics(), TimeProvider.System);
         _env.Mappings.SetLimit(new MappingLimit(mappingsMax, "a test"));
-        _log = PartitionLog.Open(_env, LogWorld.Id, _root, new TopicConfig { SegmentBytesMax = SegmentBytes }, new LogOpenOptions(1)).Log!;
-        _log.FlushListener = this;
+        _log = Open(TopicDurability.Fsync);
         Assert.Null(_log.AppendMarker(new Epoch(1), 1));
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
@@ -124,9 +123,7 @@ public abstract class ReadPathContractTests : IDisposable, IFlushListener
 
         Assert.True(_log.Truncate(new Epoch(1), new Offset(1)));
         Commit(1, 5_000);
-        var received = new byte[committed.Length];
-        _receiver.ReadExactly(received);
-        Assert.Equal(committed, received);
+        AssertReceived(committed);
     }
 
     /// <summary>After a truncation by a few bytes every page can still be populated, and the mapping shows zeros in their place.</summary>
@@ -149,15 +146,120 @@ public abstract class ReadPathContractTests : IDisposable, IFlushListener
         Assert.Equal(ErrorCode.PartitionQuarantined, ReadFirst().Error?.Code);
     }
 
+    /// <summary>Each range was verified only once, so a bit that changed later was served.</summary>
     [Theory]
-    [InlineData(1_000)]
-    [InlineData(300_000)]
-    public void Changed_bytes_are_found_before_they_are_served(int valueBytes)
+    [InlineData(1_000, false)]
+    [InlineData(300_000, false)]
+    [InlineData(300_000, true)]
+    public void Changed_bytes_are_found_although_they_were_read_before(int valueBytes, bool isFollower)
     {
         Commit(2, valueBytes);
-        using IDiskFile file = new OsDisk().Open(FirstFile, DiskAccess.ReadWrite);
-        file.Write(2 * valueBytes, "damage"u8);
-        Assert.Contains("crc expected", ReadFirst().Error?.Message, StringComparison.Ordinal);
+        Result<LogSlice> Read() => isFollower ? _log.ReadEntries(LogPosition.Zero, SegmentBytes) : ReadFirst();
+        Read().Value.Dispose();
+        Damage(2 * valueBytes);
+        Assert.Contains("crc expected", Read().Error?.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_read_without_verification_passes_changed_bytes_on()
+    {
+        byte[] appended = Commit(3, 300_000);
+        Damage(EpochRow.Bytes + 400_000);
+        "damage"u8.CopyTo(appended.AsSpan(400_000));
+        using LogSlice slice = ReadFirst(Verification.None).Value;
+        AssertHas(appended, slice);
+        Assert.Null(_log.Damage);
+    }
+
+    [Fact]
+    public void A_slice_that_is_verified_on_access_has_the_appended_bytes()
+    {
+        byte[] appended = Commit(40, 20_000);
+        using LogSlice slice = ReadFirst(Verification.OnAccess).Value;
+        AssertHas(appended, slice);
+    }
+
+    /// <summary>The positions are in the records, the base offset and the epoch of a batch that the read skips by the index.</summary>
+    [Theory]
+    [InlineData(10_000)]
+    [InlineData(BatchHeader.BaseOffsetAt + 2)]
+    [InlineData(BatchHeader.LeaderEpochAt - 2)]
+    public void A_slice_that_is_verified_on_access_gives_out_no_byte_if_it_is_damaged(int intoBatch)
+    {
+        int batchBytes = Commit(40, 20_000).Length / 40;
+        Damage(EpochRow.Bytes + (20 * batchBytes) + intoBatch);
+        using LogSlice slice = ReadFirst(Verification.OnAccess).Value;
+        Assert.Throws<DiskReadException>(() => slice.Send(_sender.SafeHandle, 0, 1));
+        Assert.Equal(EpochRow.Bytes + (20 * batchBytes), _log.Damage?.Position);
+        Assert.Throws<DiskReadException>(() => slice.CopyTo(0, new byte[1]));
+        Assert.Throws<DiskReadException>(() => slice.Open().Dispose());
+    }
+
+    /// <summary>Otherwise its consumer would fail at the same replica for ever.</summary>
+    [Fact]
+    public void An_unverified_slice_that_cannot_be_sent_quarantines_the_partition()
+    {
+        Commit(1, 300_000);
+        using LogSlice slice = ReadFirst(Verification.None).Value;
+        using (IDiskFile file = new OsDisk().Open(FirstFile, DiskAccess.ReadWrite))
+        {
+            file.SetLength(100_000);
+        }
+
+        Assert.Throws<DiskReadException>(() => slice.Send(_sender.SafeHandle, 0, slice.Length));
+        Assert.True(_log.Damage?.IsUnreadable);
+    }
+
+    /// <summary>The reopened log did not know of the old one's readers, and truncated the file in place.</summary>
+    [Fact]
+    public void Records_that_a_memory_topic_loses_stay_as_they_were_in_a_slice_and_in_a_socket()
+    {
+        byte[] served = Commit(3, 10_000);
+        using LogSlice slice = ReadFirst().Value;
+        Assert.Equal(slice.Length, slice.Send(_sender.SafeHandle, 0, slice.Length));
+        _log.Dispose();
+
+        _log = Open(TopicDurability.Memory);
+        Assert.True(_log.Truncate(new Epoch(1), new Offset(1)));
+        byte[] replacing = Commit(4, 7_000);
+
+        AssertReceived(served);
+        AssertHas(served, slice);
+        using LogSlice later = ReadFirst().Value;
+        AssertHas([.. served[..(served.Length / 3)], .. replacing], later);
+    }
+
+    /// <summary>With three batches the damage is in the last one, which looks like a torn tail.</summary>
+    [Theory]
+    [InlineData(3, true)]
+    [InlineData(3, false)]
+    [InlineData(4, false)]
+    public void A_cut_at_damage_changes_no_bytes_that_are_queued_in_a_socket(int batches, bool hasLeader)
+    {
+        byte[] appended = Commit(batches, 10_000);
+        int batchBytes = appended.Length / batches;
+        using (LogSlice slice = ReadFirst().Value)
+        {
+            Assert.Equal(25_000, slice.Send(_sender.SafeHandle, 0, 25_000));
+        }
+
+        Damage(EpochRow.Bytes + 29_000);
+        _log.Dispose();
+        var closed = new ClosedLog(_env, LogWorld.Id, _root, _log.Config, nowMs: 1);
+        if (hasLeader)
+        {
+            closed.DeleteFromDamage(epochMax: null);
+        }
+        else
+        {
+            closed.KeepIntactPrefix().Log!.Close();
+        }
+
+        _log = Open(TopicDurability.Fsync);
+        byte[] replacing = Commit(1, 7_000);
+        AssertReceived(appended[..25_000]);
+        using LogSlice later = ReadFirst().Value;
+        AssertHas([.. appended[..(2 * batchBytes)], .. replacing], later);
     }
 
     [Fact]
@@ -190,7 +292,29 @@ public abstract class ReadPathContractTests : IDisposable, IFlushListener
         GC.SuppressFinalize(this);
     }
 
-    private Result<LogSlice> ReadFirst() => _log.Read(Offset.Zero, _log.Bounds.End, SegmentBytes);
+    private PartitionLog Open(TopicDurability durability)
+    {
+        var config = new TopicConfig { SegmentBytesMax = SegmentBytes, Durability = durability };
+        PartitionLog log = PartitionLog.Open(_env, LogWorld.Id, _root, config, new LogOpenOptions(1)).Log!;
+        log.FlushListener = this;
+        return log;
+    }
+
+    private Result<LogSlice> ReadFirst(Verification verification = Verification.OnRead) =>
+        _log.Read(Offset.Zero, _log.Bounds.End, SegmentBytes, new LogReadOptions(verification));
+
+    private void Damage(long position)
+    {
+        using IDiskFile file = new OsDisk().Open(FirstFile, DiskAccess.ReadWrite);
+        file.Write(position, "damage"u8);
+    }
+
+    private void AssertReceived(byte[] expected)
+    {
+        var received = new byte[expected.Length];
+        _receiver.ReadExactly(received);
+        Assert.True(received.AsSpan().SequenceEqual(expected));
+    }
 
     /// <summary>Returns the batches as the log has stamped them.</summary>
     private byte[] Append(int count, int valueBytes)

@@ -198,8 +198,9 @@ internal sealed class KafkaFrames : IDisposable
         Memory<byte> chunk = buffer.AsMemory(0, hasTls ? Math.Min(buffer.Length, TlsChunkBytes) : buffer.Length);
         try
         {
-            while (_output.Read(chunk.Span, copiesAll: hasTls) is > 0 and var count)
+            while (!_output.IsAtEnd)
             {
+                int count = _output.Read(chunk.Span, copiesAll: hasTls);
                 await SendAsync(buffer.AsMemory(0, count));
                 if (_transport.PlainSocket is { } socket)
                 {

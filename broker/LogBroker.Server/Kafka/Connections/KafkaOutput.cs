@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using LogBroker.Kafka;
 using LogBroker.Replication;
+using LogBroker.Server.Listeners;
 using LogBroker.Storage;
 
 namespace LogBroker.Server.Kafka;
@@ -11,10 +12,8 @@ namespace LogBroker.Server.Kafka;
 /// </summary>
 internal sealed class KafkaOutput : IKafkaRecordsOutput
 {
-    /// <summary>A log slice at least this long is sent without copying, except for its first bytes.</summary>
-    private const int UncopiedBytesMin = 256 * 1024;
-
-    private const int CopiedBytes = 64 * 1024;
+    /// <summary>A shorter slice is copied, so that those of many partitions go out in one system call.</summary>
+    private const int UncopiedBytesMin = 64 * 1024;
 
     private readonly List<(int At, LogSlice Slice, int Length)> _inserts = [];
     private readonly List<short> _errors = [];
@@ -27,6 +26,9 @@ internal sealed class KafkaOutput : IKafkaRecordsOutput
     private int _readInserts;
     private int _readSlice;
 
+    // How much of the next long slice must be copied, because the socket has not taken all of it from the log.
+    private int _bytesToCopy;
+
     /// <summary>The serialized bytes, without log slices.</summary>
     public Memory<byte> Bytes => _bytes.AsMemory(0, _length);
 
@@ -38,6 +40,9 @@ internal sealed class KafkaOutput : IKafkaRecordsOutput
 
     /// <summary>All bytes, those of the log included.</summary>
     public long Length => _length + _inserted;
+
+    /// <summary>True when <see cref="Read"/> and <see cref="SendLog"/> have consumed all bytes.</summary>
+    public bool IsAtEnd => _readBytes == _length && _readInserts == _inserts.Count;
 
     // The number of log bytes that come next; 0 when serialized bytes come next.
     private int NextInsertBytes => _readInserts < _inserts.Count && _inserts[_readInserts].At == _readBytes
@@ -70,23 +75,23 @@ internal sealed class KafkaOutput : IKafkaRecordsOutput
     public void NoteError(short code) => _errors.Add(code);
 
     /// <summary>
-    /// Copies the next bytes into the send buffer and returns their count; 0 at the end. Of a long log slice only the beginning is copied
-    /// and <see cref="SendLog"/> sends the rest, unless TLS needs all of it copied.
+    /// Copies the next bytes into the send buffer and returns their count. It stops at a long log slice, which <see cref="SendLog"/> sends,
+    /// unless TLS needs all of it copied.
     /// </summary>
     /// <exception cref="IOException">The log cannot be read.</exception>
     public int Read(Span<byte> destination, bool copiesAll = false)
     {
         int filled = 0;
-        while (filled < destination.Length && (_readBytes < _length || _readInserts < _inserts.Count))
+        while (filled < destination.Length && !IsAtEnd)
         {
             Span<byte> rest = destination[filled..];
             int sliceBytes = NextInsertBytes;
-            bool isLong = sliceBytes >= UncopiedBytesMin && !copiesAll;
-            filled += sliceBytes == 0 ? ReadBytes(rest) : ReadInsert(isLong ? rest[..Math.Min(rest.Length, CopiedBytes)] : rest);
-            if (isLong)
+            if (sliceBytes >= UncopiedBytesMin && !copiesAll)
             {
-                break;
+                return _bytesToCopy == 0 ? filled : filled + ReadInsert(rest[..Math.Min(rest.Length, _bytesToCopy)]);
             }
+
+            filled += sliceBytes == 0 ? ReadBytes(rest) : ReadInsert(rest);
         }
 
         return filled;
@@ -97,9 +102,17 @@ internal sealed class KafkaOutput : IKafkaRecordsOutput
     public void SendLog(SafeHandle socket)
     {
         int sliceBytes = NextInsertBytes;
-        if (sliceBytes >= CopiedBytes)
+        _bytesToCopy = 0;
+        if (sliceBytes < UncopiedBytesMin)
         {
-            Skip(_inserts[_readInserts].Slice.Send(socket, _readSlice, sliceBytes));
+            return;
+        }
+
+        int sent = _inserts[_readInserts].Slice.Send(socket, _readSlice, sliceBytes);
+        Skip(sent);
+        if (sent < sliceBytes)
+        {
+            _bytesToCopy = SliceWriting.BytesToCopyAfter(sent);
         }
     }
 
@@ -113,6 +126,7 @@ internal sealed class KafkaOutput : IKafkaRecordsOutput
         _readBytes = 0;
         _readInserts = 0;
         _readSlice = 0;
+        _bytesToCopy = 0;
         if (_bytes is { } bytes)
         {
             _bytes = null;

@@ -98,6 +98,8 @@ internal sealed class FetchHandler(KafkaCluster cluster, FetchSessions sessions)
     {
         AllowsFollower = call.Version >= FirstVersionFromFollowers,
         SkipsEmptied = true,
+        PassesBatchesOn = true,
+        VerifiesWhileSending = true,
         ReadsUncommitted = request.IsolationLevel == 0,
         FirstItem = session.FirstItem,
         Idle = request.SessionEpoch > 0 ? session.Idle : null,

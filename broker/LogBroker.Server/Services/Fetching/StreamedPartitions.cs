@@ -85,6 +85,7 @@ internal sealed class StreamedPartitions(StreamFetchOptions options)
         {
             AllowsFollower = options.AllowFollower,
             ReadsUncommitted = options.Isolation == Isolation.Uncommitted,
+            PassesBatchesOn = true,
             Idle = _idle,
         };
     }

@@ -2,7 +2,9 @@ using Google.Protobuf;
 using LogBroker.KafkaWire;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
+using LogBroker.Storage;
 using LogBroker.TestKit;
+using KafkaError = LogBroker.Kafka.KafkaError;
 using KafkaFetchResponse = LogBroker.Kafka.FetchResponse;
 
 namespace LogBroker.EndToEnd.Tests;
@@ -151,6 +153,50 @@ public sealed class MappedReadTests
         await Assert.ThrowsAnyAsync<IOException>(() => stalled.ReceiveAsync<KafkaFetchResponse>());
         await server.WaitForErrorAsync(line => line.Contains("its segment was deleted", StringComparison.Ordinal), TestClient.CallTime);
         Assert.Equal(0, await server.StopAsync());
+    }
+
+    /// <summary>The lease of overlayfs misses mappings, so a backup program died of SIGBUS when a segment was deleted.</summary>
+    [Fact]
+    public async Task A_deleted_file_on_overlayfs_stays_whole_under_a_mapping()
+    {
+        using var directory = new TestDirectory();
+        await using Mount layers = await Mount.TmpfsAsync(directory, 16 << 20);
+        await using Mount overlay = await Mount.OverlayAsync(layers);
+        var disk = new OsDisk();
+        using IDiskFile file = disk.Open(overlay.File("segment"), DiskAccess.CreateNew);
+        file.Write(0, new byte[4096]);
+        IDiskFile backup = disk.Open(file.Path, DiskAccess.ReadOnly);
+        using IDiskMapping mapping = backup.Map(4096);
+        backup.Dispose();
+        disk.DeleteFile(file.Path);
+        Assert.False(file.IsLastReference);
+    }
+
+    /// <summary>The later partitions of a long response are verified while it is sent, when it is too late for an error code.</summary>
+    [Theory]
+    [InlineData("mapped")]
+    [InlineData("copied")]
+    public async Task Fault13_damage_in_a_later_partition_ends_the_Kafka_response_and_the_next_one_reports_it(string reads)
+    {
+        await using var server = await ServerProcess.StartAsync(arguments: ["--storage:reads", reads]);
+        await using var client = new TestClient(server);
+        await client.CreateTopicAsync("t", 2);
+        await client.ProduceAsync("t", 0, ValueOf(0, 500_000));
+        await client.ProduceAsync("t", 1, ValueOf(0, 500_000));
+        var fetch = Requests.Fetch("t", Requests.From(0, partition: 0), Requests.From(0, partition: 1));
+        await using KafkaConnection first = await KafkaConnection.OpenAsync(server.KafkaAddress);
+        KafkaFetchResponse intact = await first.RequestAsync<KafkaFetchResponse>(fetch, version: 12);
+        Assert.All(intact.Responses[0].Partitions, partition => Assert.Equal([0], Requests.OffsetsIn(partition.Records)));
+
+        using (var file = File.OpenHandle(FirstSegments(server).Order().Last(), FileMode.Open, FileAccess.Write, FileShare.ReadWrite))
+        {
+            RandomAccess.Write(file, "damage"u8, 400_000);
+        }
+
+        await Assert.ThrowsAnyAsync<IOException>(() => first.RequestAsync<KafkaFetchResponse>(fetch, version: 12));
+        await using KafkaConnection second = await KafkaConnection.OpenAsync(server.KafkaAddress);
+        KafkaFetchResponse next = await second.RequestAsync<KafkaFetchResponse>(fetch, version: 12);
+        Assert.Equal([KafkaError.None, KafkaError.KafkaStorageError], next.Responses[0].Partitions.Select(p => (KafkaError)p.ErrorCode));
     }
 
     /// <summary>On a full tmpfs even a read of a mapped hole raises SIGBUS, and the active segment ends in one.</summary>

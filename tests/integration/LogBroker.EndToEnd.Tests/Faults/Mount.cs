@@ -19,6 +19,13 @@ internal sealed class Mount : IAsyncDisposable
     public static Task<Mount> TmpfsAsync(TestDirectory directory, long bytes) =>
         MountAsync(directory.File("tmpfs"), ["-t", "tmpfs", "-o", $"size={bytes}", "tmpfs"]);
 
+    /// <summary>An overlayfs, as a container without a volume has; the test is skipped where it cannot be mounted.</summary>
+    public static Task<Mount> OverlayAsync(Mount layers)
+    {
+        string Layer(string name) => $"{name}dir={Directory.CreateDirectory(layers.File(name)).FullName}";
+        return MountAsync(layers.File("merged"), ["-t", "overlay", "-o", $"{Layer("lower")},{Layer("upper")},{Layer("work")}", "overlay"]);
+    }
+
     public async ValueTask DisposeAsync()
     {
         // Lazily: a killed process may hold a file for a moment longer.

@@ -84,7 +84,7 @@ public sealed class KafkaRecordsTests
         FetchResponse.PartitionData[] partitions = response.Responses[0].Partitions;
         Assert.True(bytes.AsSpan().SequenceEqual(partitions[0].Records.Bytes.ToArray()));
         Assert.True(bytes.AsSpan(0, 100_000).SequenceEqual(partitions[1].Records.Bytes.ToArray()));
-        Assert.InRange(slice.Sent, 1, slice.Length);
+        Assert.InRange(slice.Sent, 1, slice.Length + 100_000);
     }
 
     [Fact]

@@ -1,0 +1,102 @@
+using LogBroker.Protocol;
+using LogBroker.TestKit;
+
+namespace LogBroker.Cluster.Tests;
+
+/// <summary>What a fetch or a lookup gets from a replica with a damaged batch.</summary>
+public sealed class DamagedReadTests
+{
+    private static readonly TopicPartition Orders = new("orders", 0);
+
+    private static readonly FetchCommand FromStart =
+        new([new FetchItem(Orders, Offset.Zero, 1 << 20, Epoch.None)], BytesMin: 1, BytesMax: 1 << 20, WaitMsMax: 0);
+
+    /// <summary>The SDK's consumer ended with PARTITION_QUARANTINED, although the cluster repaired the replica within seconds.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_damaged_leader_with_peers_sends_its_client_on_to_the_next_leader(bool isLookup)
+    {
+        await using ThreeNodes cluster = await ThreeNodes.Start();
+        await cluster.Create(Orders.Topic, 1);
+        await cluster.Produce(Orders, TestBatches.Of(5, valueBytes: 100));
+        int damaged = await cluster.WaitForLeader(Orders);
+        await cluster.Until(() => Enumerable.Range(0, 3).All(at => cluster.ReplicaOf(at, Orders).Log.Bounds.Flushed.Value == 5));
+        Damage(cluster.DiskOf(damaged));
+
+        Broker leader = cluster.Brokers[damaged]!;
+        BrokerError? error = isLookup
+            ? (await leader.FindOffset(Orders, new LogQuery(LogQueryKind.Timestamp, 0), CancellationToken.None)).Error
+            : await ErrorOf(leader, FromStart);
+        Assert.Equal(ErrorCode.NotLeader, error?.Code);
+        Assert.Contains("its replica is quarantined: /data/topics/orders~", error!.Message, StringComparison.Ordinal);
+        Assert.False(error.Metadata.ContainsKey("leaderNodeId"));
+
+        await cluster.Until(async () =>
+        {
+            error = await ErrorOf(cluster.Brokers[await cluster.WaitForLeader(Orders)]!, FromStart);
+            Assert.NotEqual(ErrorCode.PartitionQuarantined, error?.Code);
+            return error is null;
+        });
+    }
+
+    [Fact]
+    public async Task A_closed_replica_that_waits_for_its_repair_names_the_damage()
+    {
+        await using ThreeNodes cluster = await ThreeNodes.Start();
+        await cluster.Create(Orders.Topic, 1);
+        await cluster.Produce(Orders, TestBatches.Of(5, valueBytes: 100));
+        await cluster.Until(() => cluster.ReplicaOf(0, Orders).Log.Bounds.HighWatermark.Value == 5);
+        await cluster.Stop(1);
+        await cluster.Stop(2);
+        Damage(cluster.DiskOf(0));
+
+        Broker broker = cluster.Brokers[0]!;
+        Assert.Null(broker.Hosted.Find(Orders, out HostedPartition hosted));
+        Assert.False(hosted.Replica!.Log.Read(Offset.Zero, new Offset(5), 1 << 20).IsOk);
+        await cluster.Until(() => broker.Hosted.Find(Orders, out _) is not null);
+        BrokerError? error = await ErrorOf(broker, FromStart);
+        Assert.Equal(ErrorCode.NotLeader, error?.Code);
+        Assert.Contains("crc expected", error!.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(true, true, ErrorCode.PartitionQuarantined)]
+    [InlineData(false, false, ErrorCode.PartitionQuarantined)]
+    [InlineData(false, true, null)]
+    public async Task Only_batches_that_are_passed_on_can_go_unverified(bool verifiesReads, bool passesOn, ErrorCode? expected)
+    {
+        await using TestBroker broker = await TestBroker.Open(with: settings => settings with { VerifiesReads = verifiesReads });
+        await broker.Create(Orders.Topic);
+        await broker.ProduceOk(Orders.Topic, 0, TestBatches.Of(5, valueBytes: 100));
+        Damage(broker.Disk);
+        Assert.Equal(expected, (await ErrorOf(broker.Broker, FromStart with { PassesBatchesOn = passesOn }))?.Code);
+    }
+
+    /// <summary>A full response verified one batch of each further partition, and dropped it.</summary>
+    [Fact]
+    public async Task A_batch_for_which_the_response_has_no_space_is_not_read()
+    {
+        await using TestBroker broker = await TestBroker.Open();
+        await broker.Create("first");
+        await broker.Create(Orders.Topic);
+        await broker.ProduceOk("first", 0, TestBatches.Of(5, valueBytes: 100));
+        await broker.ProduceOk(Orders.Topic, 0, TestBatches.Of(5, valueBytes: 100));
+        Damage(broker.Disk);
+        FetchItem[] items = [FromStart.Items[0] with { Partition = new TopicPartition("first", 0) }, FromStart.Items[0]];
+
+        var command = new FetchCommand(items, BytesMin: 1_000, BytesMax: 1_000, WaitMsMax: 60_000);
+        using FetchedSlices response = (await broker.Broker.Fetch(command, CancellationToken.None)).Value;
+        Assert.Equal((5, 0, null), (response.Items[0].Slice.NextOffset.Value, response.Items[1].Slice.Length, response.Items[1].Error));
+    }
+
+    private static void Damage(SimDisk disk) => disk.Corrupt(
+        disk.AllFiles.Single(file => file.Contains("/orders~", StringComparison.Ordinal) && Path.GetExtension(file) == ".log"),
+        bytes => bytes[EpochRow.Bytes + 450] ^= 1);
+
+    private static async Task<BrokerError?> ErrorOf(Broker broker, FetchCommand command)
+    {
+        using FetchedSlices response = (await broker.Fetch(command, CancellationToken.None)).Value;
+        return response.Items[0].Error;
+    }
+}
