@@ -72,6 +72,7 @@ internal static class DefaultsScenarios
     {
         Kind = LoadKind.CatchUp,
         ComparesDurability = false,
+        ComparesVerification = true,
         Consumers = 1,
         PreloadBytes = 1_000_000_000,
         Warmup = TimeSpan.Zero,

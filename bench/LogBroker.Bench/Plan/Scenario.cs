@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace LogBroker.Bench.Plan;
 
 /// <summary>What an acknowledgement means. It is a setting of the topic, so one broker serves all classes.</summary>
@@ -83,6 +85,14 @@ public sealed record Scenario
 
     /// <summary>True also runs Kafka with <c>flush.messages=1</c>, and LogBroker with <c>durability=memory</c>.</summary>
     public bool ComparesDurability { get; init; }
+
+    /// <summary>True also runs LogBroker with <c>Storage:VerifyReads=false</c>, which passes batches on unchecked as Kafka does.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool ComparesVerification { get; init; }
+
+    /// <summary>True in that further run, which has a broker of its own.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool SkipsVerification { get; init; }
 
     /// <summary>True runs the SDK and Confluent.Kafka against LogBroker, and nothing against Kafka.</summary>
     public bool ComparesClients { get; init; }

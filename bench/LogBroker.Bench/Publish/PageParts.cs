@@ -38,10 +38,11 @@ internal static class PageParts
 
     private static MarkdownTable BrokersTable(RunSet runs, Section section)
     {
+        string[] ratios = [.. Comparison.Classes.Select(Promise.WordsOf), Promise.NeitherVerifies];
         string[] headers =
         [
             "workload", "figure", "client", .. Contender.ColumnsOf("").Select(column => column.SystemTitle),
-            .. Comparison.Classes.Select(durability => $"ratio, {Promise.WordsOf(durability)}"),
+            .. ratios.Select(terms => $"ratio, {terms}"),
         ];
         var table = new MarkdownTable(headers) { WordColumns = 3 };
         Scenario? above = null;
@@ -54,7 +55,7 @@ internal static class PageParts
             [
                 scenario == above ? "" : workload, figure.Title, first.ClientTitle,
                 .. Contender.ColumnsOf(first.Client).Select(column => CellText(Cell.Of(runs, scenario, figure, column))),
-                .. Comparison.Classes.Select(durability => RatioText(row.FirstOrDefault(pair => pair.Class == durability))),
+                .. ratios.Select(terms => RatioText(row.FirstOrDefault(pair => pair.Terms == terms))),
             ]);
             above = scenario;
         }

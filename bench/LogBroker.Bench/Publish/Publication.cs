@@ -87,7 +87,10 @@ internal static partial class Publication
         }
         else if (scenario.IsSameClient)
         {
-            foreach (Contender column in Contender.ColumnsOf("").Where(column => column.HasDefaults || scenario.ComparesDurability))
+            bool IsRun(Contender column) =>
+                column.HasDefaults || (column.SkipsVerification ? scenario.ComparesVerification : scenario.ComparesDurability);
+
+            foreach (Contender column in Contender.ColumnsOf("").Where(IsRun))
             {
                 yield return (column.SystemTitle, contender => contender.SystemTitle == column.SystemTitle);
             }

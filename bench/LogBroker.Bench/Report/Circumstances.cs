@@ -54,9 +54,9 @@ internal static class Circumstances
     /// <summary>Each system's settings in the first scenario of each durability class. Those of features add their own.</summary>
     public static IEnumerable<(string System, string Class, string Settings)> Settings(ResultFile file) => file.Runs
         .Where(r => r.Configuration is not null && file.Scenarios.Any(s => s.Name == r.Scenario && s.Feature == Feature.None))
-        .DistinctBy(r => (r.System, r.Class))
+        .DistinctBy(r => (r.System, r.Class, r.SkipsVerification))
         .OrderByDescending(r => r.Class).ThenBy(r => r.System != Contender.Ours)
-        .Select(r => (Contender.TitleOf(r.System), Promise.WordsOf(r.Class), r.Configuration!));
+        .Select(r => (Contender.TitleOf(r.System), Promise.WordsOf(r.Class, r.SkipsVerification), r.Configuration!));
 
     /// <summary>How the latency of each broker changed during its warm-up.</summary>
     public static IEnumerable<(string System, string Setup, string Medians)> Warmups(ResultFile file) => (
@@ -69,7 +69,7 @@ internal static class Circumstances
 
     /// <summary>What tells scenarios with the same title apart.</summary>
     public static string Setup(Scenario scenario) =>
-        $"{new BrokerSetup(scenario).Title}, {Promise.WordsOf(scenario.Class)}";
+        $"{new BrokerSetup(scenario).Title}, {Promise.WordsOf(scenario.Class, scenario.SkipsVerification)}";
 
     public static bool IsColdKafka(ResultFile file, RunResult run) =>
         !file.IsOfGivenClusters && run is { System: Contender.Kafka, IsWarm: false, Failure: null };

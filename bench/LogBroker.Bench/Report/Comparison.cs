@@ -21,6 +21,12 @@ internal sealed record Comparison(Scenario Scenario, Figure Figure, Score? Ours,
     /// <summary>The durability at which the two are compared.</summary>
     public DurabilityClass Class { get; init; } = Scenario.Class;
 
+    /// <summary>True if LogBroker's side does not verify its reads, as Kafka's does not.</summary>
+    public bool SkipsVerification => Ours?.Contender.SkipsVerification == true;
+
+    /// <summary>What the two sides have in common, such as "both fsync".</summary>
+    public string Terms => Promise.WordsOf(Class, SkipsVerification);
+
     /// <summary>The name of the other side; empty if LogBroker ran alone.</summary>
     public string Rival => Scenario switch
     {
@@ -50,7 +56,10 @@ internal sealed record Comparison(Scenario Scenario, Figure Figure, Score? Ours,
 
         if (scenario.IsSameClient)
         {
-            return scenario.ComparesDurability ? Classes.Select(InClass) : [InClass(scenario.Class)];
+            Comparison[] pairs = scenario.ComparesDurability ? [.. Classes.Select(InClass)] : [InClass(scenario.Class)];
+            return scores.FirstOrDefault(score => score.Contender.SkipsVerification) is { } unverified
+                ? [.. pairs, Pair(runs, scenario, figure, unverified, pairs[0].Theirs)]
+                : pairs;
         }
 
         return OfBestClients(runs, scenario, figure, scores);

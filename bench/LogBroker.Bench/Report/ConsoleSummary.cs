@@ -31,7 +31,7 @@ public static class ConsoleSummary
                 {
                     string ratio = row.Ratio is null ? "" : Quantity.Text(row.Ratio.Median, Unit.Ratio);
                     table.AddRow(
-                        Markup.Escape($"{row.Scenario.Title}: {row.Figure.Title} ({Promise.WordsOf(row.Class)})"),
+                        Markup.Escape($"{row.Scenario.Title}: {row.Figure.Title} ({row.Terms})"),
                         Cell(row, row.Ours), Cell(row, row.Theirs),
                         row.IsLoss ? $"[red]{ratio}[/]" : ratio);
                 }

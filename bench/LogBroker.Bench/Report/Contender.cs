@@ -9,9 +9,12 @@ internal sealed record Contender(string System, string Client, bool Fsyncs)
     public const string Ours = "logbroker";
     public const string Kafka = "kafka";
 
+    /// <summary>True for LogBroker with <c>Storage:VerifyReads=false</c>.</summary>
+    public bool SkipsVerification { get; init; }
+
     public bool IsOurs => System == Ours;
 
-    public bool HasDefaults => Fsyncs == IsOurs;
+    public bool HasDefaults => Fsyncs == IsOurs && !SkipsVerification;
 
     public string SystemTitle => HasDefaults ? TitleOf(System) : $"{TitleOf(System)} with {Setting}";
 
@@ -23,19 +26,29 @@ internal sealed record Contender(string System, string Client, bool Fsyncs)
         _ => Client,
     };
 
-    private string Setting => IsOurs ? "durability=memory" : "flush.messages=1";
+    private string Setting => this switch
+    {
+        { SkipsVerification: true } => "VerifyReads=false",
+        { IsOurs: true } => "durability=memory",
+        _ => "flush.messages=1",
+    };
 
-    public static Contender Of(RunResult run) => Of(run.System, run.Client, run.Class);
+    public static Contender Of(RunResult run) => Of(run.System, run.Client, run.Class) with { SkipsVerification = run.SkipsVerification };
+
+    public static Contender Of(string system, string client, Scenario scenario) =>
+        Of(system, client, scenario.Class) with { SkipsVerification = scenario.SkipsVerification };
 
     public static Contender Of(string system, string client, DurabilityClass durability) =>
         new(system, client, Fsyncs: durability == DurabilityClass.Defaults ? system == Ours : durability == DurabilityClass.B);
 
-    /// <summary>The four columns of a row: the two that fsync, then the two that do not.</summary>
+    /// <summary>The columns of a row: the two that fsync, the two that do not, and the one that does not verify its reads.</summary>
     public static Contender[] ColumnsOf(string client) =>
     [
         Of(Ours, client, DurabilityClass.B), Of(Kafka, client, DurabilityClass.B),
-        Of(Ours, client, DurabilityClass.A), Of(Kafka, client, DurabilityClass.A),
+        Of(Ours, client, DurabilityClass.A), Of(Kafka, client, DurabilityClass.A), Unverified(client),
     ];
+
+    public static Contender Unverified(string client) => Of(Ours, client, DurabilityClass.Defaults) with { SkipsVerification = true };
 
     public static string TitleOf(string system) => system switch
     {

@@ -102,7 +102,7 @@ internal sealed class HtmlReport
         Figure figure = comparisons.Key;
         IEnumerable<string> ratios = comparisons.Where(c => c.Ratio is not null).Select(c =>
         {
-            string pair = scenario.IsSameClient ? Promise.WordsOf(c.Class) : c.Ours!.Contender.ClientTitle;
+            string pair = scenario.IsSameClient ? c.Terms : c.Ours!.Contender.ClientTitle;
             string text = (comparisons.Count() > 1 ? $"{pair}: " : "") + $"{c.RatioText()} of {c.Rival}";
             return $"<span class=\"ratio{(c.IsLoss ? " loss" : "")}\">{Escape(text)}</span>";
         });
@@ -152,7 +152,7 @@ internal sealed class HtmlReport
 
         AppendTable(["workload", "figure", "LogBroker", "the other", "ratio"], losses.Select(loss => (string[])
         [
-            $"{_runs.TitleOf(loss.Scenario)} ({Circumstances.Setup(loss.Scenario with { Class = loss.Class })})", loss.Figure.Title,
+            $"{_runs.TitleOf(loss.Scenario)} ({new BrokerSetup(loss.Scenario).Title}, {loss.Terms})", loss.Figure.Title,
             loss.Figure.Text(loss.Ours!.Spread.Median),
             $"{loss.Rival}: {loss.Figure.Text(loss.Theirs!.Spread.Median)}", loss.RatioText(),
         ]));

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using LogBroker.Bench.Plan;
 
 namespace LogBroker.Bench.Results;
@@ -10,6 +11,10 @@ public sealed record RunResult
     public required DurabilityClass Class { get; init; }
     public required string System { get; init; }
     public required string Client { get; init; }
+
+    /// <summary>See <see cref="Plan.Scenario.SkipsVerification"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool SkipsVerification { get; init; }
 
     /// <summary>From 1. Systems of the same round and scenario are a pair: only they are compared.</summary>
     public required int Round { get; init; }

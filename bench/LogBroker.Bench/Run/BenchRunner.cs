@@ -61,8 +61,8 @@ internal sealed class BenchRunner(
         FsyncProbeResult before = _lastFsyncs.GetValueOrDefault(disk) ?? await instruments.ProbeFsyncAsync(disk, cancellationToken);
         DateTimeOffset started = DateTimeOffset.UtcNow;
         RunResult result = await MeasureAsync(run, started, cancellationToken);
-        IReadOnlyList<double>? warmup = warmBrokers.WarmupMediansOf(run.System.Name);
-        await warmBrokers.DeleteTopicsAsync(run.System.Name, cancellationToken);
+        IReadOnlyList<double>? warmup = warmBrokers.WarmupMediansOf(run.BrokerName);
+        await warmBrokers.DeleteTopicsAsync(run.BrokerName, cancellationToken);
         _lastFsyncs[disk] = await instruments.ProbeFsyncAsync(disk, cancellationToken);
         return result with { FsyncBefore = before, FsyncAfter = _lastFsyncs[disk], WarmupMedians = warmup };
     }

@@ -41,7 +41,7 @@ internal sealed class ConsoleProgress(TextWriter writer, IAnsiConsole? terminal)
     }
 
     private static string NameOf(PlannedRun run) =>
-        $"{run.Scenario.Title} ({Circumstances.Setup(run.Scenario)}), {Contender.Of(run.System.Name, run.Client, run.Scenario.Class)}";
+        $"{run.Scenario.Title} ({Circumstances.Setup(run.Scenario)}), {Contender.Of(run.System.Name, run.Client, run.Scenario)}";
 
     private static string Bar(PlanPosition position)
     {

@@ -49,7 +49,7 @@ internal sealed class Forecast(IReadOnlyList<PlannedRun> runs)
     private static double StartSecondsOf(PlannedRun run, IReadOnlyList<PlannedRun> runs)
     {
         BrokerSetup? setup = BrokerSetup.Of(run.Scenario);
-        if (setup is not null && run != runs.First(r => r.System == run.System && BrokerSetup.Of(r.Scenario) == setup))
+        if (setup is not null && run != runs.First(r => r.BrokerName == run.BrokerName && BrokerSetup.Of(r.Scenario) == setup))
         {
             return 0;
         }

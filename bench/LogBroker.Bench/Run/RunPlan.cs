@@ -79,6 +79,13 @@ internal sealed record RunPlan(IReadOnlyList<Scenario> Scenarios, IReadOnlyList<
             forwards = [.. InClass(Contender.Kafka, DurabilityClass.B), .. forwards, .. InClass(Contender.Ours, DurabilityClass.A)];
         }
 
+        if (scenario.ComparesVerification)
+        {
+            // Kafka runs between LogBroker's two columns. The settings of a running cluster cannot be changed.
+            IEnumerable<PlannedRun> ours = forwards.Where(run => run.System is { Name: Contender.Ours } and not GivenCluster);
+            forwards = [.. forwards, .. ours.Select(run => run with { Scenario = scenario with { SkipsVerification = true } })];
+        }
+
         return Enumerable.Range(1, rounds).SelectMany(round => (round % 2 == 1 ? forwards : forwards.Reverse())
             .Select((run, turn) => run with { Round = round, Turn = turn }));
 

@@ -71,6 +71,7 @@ internal sealed class SingleRun(PlannedRun run, IProcessStarter processes, IInst
         Class = run.Scenario.Class,
         System = run.System.Name,
         Client = run.Client,
+        SkipsVerification = run.Scenario.SkipsVerification,
         Round = run.Round,
         Turn = run.Turn,
         Started = started,

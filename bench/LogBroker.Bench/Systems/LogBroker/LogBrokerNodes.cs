@@ -15,7 +15,8 @@ internal static class LogBrokerNodes
         string shown = LoadTarget.TopicConfigText(scenario);
         string nodes = scenario.Nodes == 1 ? "one node" : $"{scenario.Nodes} nodes";
         return $"{nodes}, through the listener for Kafka's clients; topic: {shown}; "
-            + $"retention checked every {new BrokerSetup(scenario).RetentionCheckSeconds} s; all else default";
+            + $"retention checked every {new BrokerSetup(scenario).RetentionCheckSeconds} s; "
+            + (scenario.SkipsVerification ? "Storage:VerifyReads=false; " : "") + "all else default";
     }
 
     public static async Task<KafkaBroker> StartAsync(
@@ -27,6 +28,11 @@ internal static class LogBrokerNodes
         {
             ["LOGBROKER__STORAGE__RETENTIONCHECKINTERVAL"] = $"{new BrokerSetup(scenario).RetentionCheckSeconds}s",
         };
+        if (scenario.SkipsVerification)
+        {
+            environment["LOGBROKER__STORAGE__VERIFYREADS"] = "false";
+        }
+
         IReadOnlyList<IReadOnlyList<string>> arguments = scenario.Nodes == 1
             ? [["--grpc", Loopback(ports[1]), "--http", "127.0.0.1:0"]]
             : ClusterArguments(scenario.Nodes, ports[scenario.Nodes..], SecretFile(dataDirectory));

@@ -11,10 +11,15 @@ namespace LogBroker.Bench.Systems.Warm;
 /// </summary>
 internal sealed class WarmBrokers(RunOptions options) : IAsyncDisposable
 {
-    private readonly Dictionary<string, WarmBroker> _bySystem = [];
+    private const string UnverifiedSuffix = "-unverified";
+
+    private readonly Dictionary<string, WarmBroker> _byName = [];
 
     /// <summary>How long a broker may take to delete the topics of a run.</summary>
     public TimeSpan DeletionLimit { get; init; } = TimeSpan.FromMinutes(2);
+
+    /// <summary>The name of the broker that serves a system's run: that of the system, unless the run needs another setting.</summary>
+    public static string NameOf(string system, Scenario scenario) => scenario.SkipsVerification ? system + UnverifiedSuffix : system;
 
     /// <summary>The system's broker, which the first call starts and warms up. Null if the scenario needs a broker of its own.</summary>
     public async Task<WarmBroker?> GetAsync(string system, Scenario scenario, BrokerStart start, CancellationToken cancellationToken)
@@ -25,7 +30,7 @@ internal sealed class WarmBrokers(RunOptions options) : IAsyncDisposable
         }
 
         var clients = new KafkaClients(options.KafkaHome, options.KgoBench);
-        if (!_bySystem.TryGetValue(system, out WarmBroker? broker))
+        if (!_byName.TryGetValue(NameOf(system, scenario), out WarmBroker? broker))
         {
             broker = new WarmBroker(setup, options) { DeletionLimit = DeletionLimit };
             try
@@ -38,32 +43,33 @@ internal sealed class WarmBrokers(RunOptions options) : IAsyncDisposable
                 throw;
             }
 
-            _bySystem.Add(system, broker);
+            _byName.Add(NameOf(system, scenario), broker);
         }
 
         await broker.WarmUpTlsAsync(system, scenario, clients, cancellationToken);
         return broker;
     }
 
-    /// <summary>Null if the system has no warm broker.</summary>
-    public IReadOnlyList<double>? WarmupMediansOf(string system) => _bySystem.GetValueOrDefault(system)?.WarmupMedians;
+    /// <summary>Null if no warm broker has this name.</summary>
+    public IReadOnlyList<double>? WarmupMediansOf(string name) => _byName.GetValueOrDefault(name)?.WarmupMedians;
 
     /// <summary>Call before a run: stops the brokers that it cannot use.</summary>
     public async Task KeepOnlyForAsync(Scenario scenario)
     {
-        foreach ((string system, WarmBroker broker) in _bySystem.ToArray())
+        foreach ((string name, WarmBroker broker) in _byName.ToArray())
         {
-            if (broker.Setup != BrokerSetup.Of(scenario) || !broker.IsRunning)
+            bool isUnused = name.EndsWith(UnverifiedSuffix, StringComparison.Ordinal) && !scenario.ComparesVerification;
+            if (broker.Setup != BrokerSetup.Of(scenario) || isUnused || !broker.IsRunning)
             {
-                await StopAsync(system);
+                await StopAsync(name);
             }
         }
     }
 
     /// <summary>Call after a run. A broker that cannot delete the run's topics is stopped, and the next run gets a new one.</summary>
-    public async Task DeleteTopicsAsync(string system, CancellationToken cancellationToken)
+    public async Task DeleteTopicsAsync(string name, CancellationToken cancellationToken)
     {
-        if (!_bySystem.TryGetValue(system, out WarmBroker? broker))
+        if (!_byName.TryGetValue(name, out WarmBroker? broker))
         {
             return;
         }
@@ -74,21 +80,21 @@ internal sealed class WarmBrokers(RunOptions options) : IAsyncDisposable
         }
         catch (Exception e) when (e is BenchException or SocketException or IOException)
         {
-            await StopAsync(system);
+            await StopAsync(name);
         }
     }
 
     public async ValueTask DisposeAsync()
     {
-        foreach (string system in _bySystem.Keys.ToArray())
+        foreach (string name in _byName.Keys.ToArray())
         {
-            await StopAsync(system);
+            await StopAsync(name);
         }
     }
 
-    private async Task StopAsync(string system)
+    private async Task StopAsync(string name)
     {
-        await _bySystem[system].DisposeAsync();
-        _bySystem.Remove(system);
+        await _byName[name].DisposeAsync();
+        _byName.Remove(name);
     }
 }

@@ -53,6 +53,26 @@ public sealed class PublicationTests : IDisposable
     }
 
     [Fact]
+    public void Reading_has_a_column_without_verification()
+    {
+        RunResult Read(string system, int round, double rate) =>
+            SampleResults.Made(DefaultsScenarios.Read.Name, system, "franz-go", round) with
+            {
+                Load = new ClientResult { Client = "any", Consumed = SampleResults.Produced(rate).Produced },
+            };
+        RunResult[] defaults = [.. Full().Runs, .. Rounds(round => Read("logbroker", round, 400)), .. Rounds(r => Read("kafka", r, 500))];
+        RunResult[] unverified = Rounds(round => Read("logbroker", round, 600) with { SkipsVerification = true });
+        AssertRefused("LogBroker with VerifyReads=false in 0 rounds", SampleResults.File(defaults) with { Arguments = "--full" });
+
+        ResultFile results = SampleResults.File([.. defaults, .. unverified]) with { Arguments = "--full" };
+        string page = Publication.Files(ResultFileJson.Parse(ResultFileJson.Serialize(results), "x"), _root)[Publication.Page];
+        Assert.Contains("| Kafka | LogBroker with VerifyReads=false | ratio, defaults | ratio, neither verifies |", page);
+        Assert.Contains("| 400 MB/s | 500 MB/s | 600 MB/s | **0.80×** | 1.2× |", page);
+
+        static RunResult[] Rounds(Func<int, RunResult> run) => [.. Enumerable.Range(1, 3).Select(run)];
+    }
+
+    [Fact]
     public void The_template_has_a_place_for_every_part()
     {
         string page = Publication.Files(Full(), RepositoryRoot.Path)[Publication.Page];

@@ -97,6 +97,14 @@ public sealed class RunPlanTests
     }
 
     [Fact]
+    public void Reading_also_runs_on_a_LogBroker_of_its_own_that_does_not_verify()
+    {
+        RunPlan plan = RunPlan.Create(new RunOptions { Scenarios = ["BULK-read"], Rounds = 1 }, Systems);
+        Assert.Equal(["logbroker", "kafka", "logbroker-unverified"], plan.Runs.Select(r => r.BrokerName).Distinct());
+        Assert.False(plan.Runs[0].IsSameAs(SingleRun.Empty(plan.Runs[^1], default)));
+    }
+
+    [Fact]
     public void Duration_options_apply_only_to_scenarios_that_are_bounded_by_time()
     {
         RunPlan plan = RunPlan.Create(new RunOptions { Scenarios = ["W1-A", "W8-warm-1"], Seconds = 3, WarmupSeconds = 0 }, Systems);
