@@ -49,7 +49,7 @@ public sealed class FileWorkThreadTests
         var released = new TaskCompletionSource();
         disk.BeforeSync = (_, path) =>
         {
-            if (IsSegmentOfOrders(path) && Thread.CurrentThread.Name == "scans")
+            if (IsCopyOfIntactPart(path) && Thread.CurrentThread.Name == "scans")
             {
                 held.TrySetResult();
                 released.Task.Wait();
@@ -84,6 +84,8 @@ public sealed class FileWorkThreadTests
             read.Value.Dispose();
         }
     }
+
+    private static bool IsCopyOfIntactPart(string path) => IsSegmentOfOrders(Path.ChangeExtension(path, null));
 
     private static bool IsSegmentOfOrders(string path) =>
         path.Contains("/orders~", StringComparison.Ordinal) && path.EndsWith(".log", StringComparison.Ordinal);
