@@ -16,6 +16,7 @@ internal sealed class Followers
     private readonly Progress[] _old;
     private readonly Progress[] _next; // empty unless the configuration is joint
     private readonly List<Progress> _peers;
+    private long _newestDirectoryCheck; // began when the last voter without voting rights appeared
 
     /// <summary>Starts with no progress for the voters of these sets, which include the leader.</summary>
     public Followers(NodeId self, VoterLists lists)
@@ -143,6 +144,10 @@ internal sealed class Followers
         if (!fetch.HasVotingRights)
         {
             peer.AwaitReadmission(BeginLeadershipCheck(), highWatermark);
+            if (peer.IsVoter)
+            {
+                _newestDirectoryCheck = LeadershipCheck;
+            }
         }
 
         return peer;
@@ -222,16 +227,16 @@ internal sealed class Followers
     ];
 
     /// <summary>
-    /// R24: a wiped voter is readmitted when (a) every other voter, itself readmitted, has echoed a leadership check that began after the
-    /// replica came back (with five voters a majority would not be enough); (b) a majority without it durably has this epoch's marker and
-    /// everything below the high watermark; and (c) it has the marker, and what was committed when it came back. Later commits relied
+    /// R24: a wiped voter is readmitted when (a) every other voter has echoed a leadership check that began after the newest of the wiped
+    /// voters came back (S55; with five voters a majority would not be enough); (b) a majority without it durably has this epoch's marker
+    /// and everything below the high watermark; and (c) it has the marker, and what was committed when it came back. Later commits relied
     /// neither on it nor on its earlier data directory, and under load it might never reach the current high watermark.
     /// </summary>
     private bool MayReadmitVoter(Progress peer, Offset replicated, Offset highWatermark)
     {
         foreach (Progress voter in _peers)
         {
-            bool hasEchoed = voter.HasVotingRights && voter.EchoedCheck >= peer.ReadmissionCheck;
+            bool hasEchoed = voter.EchoedCheck >= _newestDirectoryCheck;
             if (voter.IsVoter && voter != peer && !hasEchoed)
             {
                 return false; // (a)

@@ -90,7 +90,7 @@ public sealed class Progress(NodeId voter)
     /// <summary>True if it has fetched since the leader last looked for lost messages (R55).</summary>
     internal bool HasFetchedRecently { get; set; }
 
-    /// <summary>The leadership check that all others must have echoed before the peer regains voting rights (R24 a).</summary>
+    /// <summary>The leadership check that began when it first fetched without a vote (R37).</summary>
     internal long ReadmissionCheck { get; private set; }
 
     /// <summary>True if the peer was sent its voting rights since its last fetch.</summary>

@@ -24,6 +24,9 @@ public sealed record PartitionMessage(PartitionId Partition, DirectoryId Directo
     /// <summary>When the first of the entries was appended, milliseconds since 1970-01-01; 0 if not sent.</summary>
     public long AppendedMs { get; init; }
 
+    /// <summary>A final time by which all the entries had been appended, from which retention counts (R60); 0 if not sent.</summary>
+    public long AppendedByMs { get; init; }
+
     /// <summary>
     /// The log entries received with a <see cref="FetchResult"/>; the receiver returns the buffer. Null when there are none.
     /// </summary>

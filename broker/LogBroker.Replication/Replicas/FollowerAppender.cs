@@ -30,16 +30,16 @@ internal sealed class FollowerAppender(
     /// Handles a fetch response. Returns false if the core rejected it for appending; the caller must then apply the core's decision
     /// (truncation or reset) before the next message.
     /// </summary>
-    public bool TryApplyResponse(in RaftSender sender, FetchResult result, BatchBuffer? received, long appendedMs)
+    public bool TryApplyResponse(in RaftSender sender, FetchResult result, PartitionMessage message)
     {
-        snapshotTransfer.Receive(result, received);
+        snapshotTransfer.Receive(result, message.Received);
         if (!replica.Core.Receive(sender, result))
         {
             return false;
         }
 
         logStart.OnLeaderLogStart(result.LogStart);
-        if (received is not { Length: > 0 } entries || ProducerSnapshotTransfer.CarriesSnapshot(result))
+        if (message.Received is not { Length: > 0 } entries || ProducerSnapshotTransfer.CarriesSnapshot(result))
         {
             replica.Core.EntriesAppended(result, NoMarkers, replica.Core.End, isRefused: false);
             lag.OnResponse(result.HighWatermark);
@@ -47,7 +47,7 @@ internal sealed class FollowerAppender(
             return true;
         }
 
-        Append(sender.Node, result, entries, appendedMs);
+        Append(sender.Node, result, entries, message);
         return true;
     }
 
@@ -106,7 +106,7 @@ internal sealed class FollowerAppender(
         replica.Log.Abandon(isWhole);
     }
 
-    private void Append(NodeId leader, FetchResult result, BatchBuffer entries, long appendedMs)
+    private void Append(NodeId leader, FetchResult result, BatchBuffer entries, PartitionMessage message)
     {
         ImmutableArray<EpochRow> before = replica.Log.Epochs.Markers;
         Offset from = replica.Log.Bounds.End;
@@ -116,8 +116,10 @@ internal sealed class FollowerAppender(
             return;
         }
 
+        // By this node's own clock, a copy would restart retention.
+        AppendTime appendedBy = message.AppendedByMs > 0 ? message.AppendedByMs : replica.Self.AppendTime;
         ReplicationOutcome outcome = replica.Log.AppendReplicated(
-            entries.Memory, replica.Core.Epoch, replica.Self.AppendTime, appendedMs > 0 ? appendedMs : null, result.HighWatermark);
+            entries.Memory, replica.Core.Epoch, appendedBy, message.AppendedMs > 0 ? message.AppendedMs : null, result.HighWatermark);
         ImmutableArray<EpochRow> markers = replica.Log.Epochs.Markers;
         if (outcome.Error is { } error)
         {

@@ -458,7 +458,7 @@ internal sealed class PartitionReplica
                 {
                     Core.Receive(sender, inbound.Message.Message);
                 }
-                else if (!_appender.TryApplyResponse(sender, result, received, inbound.Message.AppendedMs))
+                else if (!_appender.TryApplyResponse(sender, result, inbound.Message))
                 {
                     ApplyReady(); // apply a truncation or reset before the next message
                 }

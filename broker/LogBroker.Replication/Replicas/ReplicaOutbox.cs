@@ -246,6 +246,7 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, ProducerSnapshotTran
         {
             Entries = entries,
             AppendedMs = entries is null ? 0 : replica.Log.AppendedMsOf(result.RequestedPosition.Offset, timestampMs: 0),
+            AppendedByMs = entries is null ? 0 : replica.Log.FinalAppendedByMs(entries.NextOffset - 1) ?? 0,
         });
     }
 

@@ -268,6 +268,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             result.Readmit)
         {
             AppendedMs = message.AppendedMs,
+            AppendedByMs = message.AppendedByMs,
             TargetLists = BytesOf(result.TargetVoters),
             ConfirmedRepetition = result.ConfirmedRepetition,
         };
@@ -365,9 +366,17 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             return message;
         }
 
-        return isIntact
-            ? message with { Received = owner?.BatchOf(items) ?? BatchBuffer.CopyOf(items), AppendedMs = Math.Max(0, response.AppendedMs) }
-            : null;
+        if (!isIntact)
+        {
+            return null;
+        }
+
+        return message with
+        {
+            Received = owner?.BatchOf(items) ?? BatchBuffer.CopyOf(items),
+            AppendedMs = Math.Max(0, response.AppendedMs),
+            AppendedByMs = Math.Max(0, response.AppendedByMs),
+        };
     }
 
     private static Heartbeat ReadHeartbeat(in ReadOnlySequence<byte> body)

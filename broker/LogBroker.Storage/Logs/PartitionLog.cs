@@ -166,7 +166,7 @@ public sealed class PartitionLog : IDisposable
     /// </summary>
     /// <param name="entries">Complete entries.</param>
     /// <param name="epochMax">The stored epoch of the partition.</param>
-    /// <param name="now">The broker's clock, for age and retention.</param>
+    /// <param name="now">A time by which the first leader had appended them, for age and retention.</param>
     /// <param name="sinceMs">When the leader's log appended the first of them; null if unknown.</param>
     /// <param name="committed">The leader's high watermark. Entries far below it are not kept in the page cache.</param>
     public ReplicationOutcome AppendReplicated(
@@ -265,6 +265,13 @@ public sealed class PartitionLog : IDisposable
 
         long appendedMs = map.Segments[index].Times.LastMs;
         return appendedMs >= 0 ? appendedMs : null;
+    }
+
+    /// <summary>As <see cref="AppendedByMs"/>, but null unless that time is final (R60). Only for the writer.</summary>
+    public long? FinalAppendedByMs(Offset offset)
+    {
+        int index = _log.Map.IndexOf(offset);
+        return index >= 0 && _log.Map.Segments[index].Times is { IsFinal: true } times ? times.LastMs : null;
     }
 
     /// <summary>The bytes from a committed offset to the end; whole segments if it cannot be read. May block. Any thread.</summary>

@@ -29,6 +29,9 @@ public readonly record struct PeerFetchAnswer(
 
     /// <summary>The <see cref="PeerFetch.Repetition"/> that showed the follower to lack nothing, or 0.</summary>
     public long ConfirmedRepetition { get; init; }
+
+    /// <summary>A time by which all entries had been appended, in milliseconds since 1970-01-01; 0 if not reported.</summary>
+    public long AppendedByMs { get; init; }
 }
 
 /// <summary>
@@ -59,6 +62,7 @@ public static class PeerFetchAnswerCodec
     private const int ItemsIntactField = 18;
     private const int TargetListsField = 19;
     private const int ConfirmedRepetitionField = 20;
+    private const int AppendedByMsField = 21;
     private const uint BytesWire = WireFormat.LengthDelimited;
 
     /// <summary>Bytes of a true flag with a tag of two bytes.</summary>
@@ -70,10 +74,11 @@ public static class PeerFetchAnswerCodec
     /// <summary>Bytes that <see cref="WriteTail"/> writes after the entries; 0 without entries.</summary>
     public static int TailBytes(int itemsBytes) => itemsBytes == 0 ? 0 : FlagBytes;
 
-    /// <summary>Bytes that <see cref="WriteLists"/> writes at the end of the frame; 0 without voter sets or confirmation.</summary>
+    /// <summary>Bytes that <see cref="WriteLists"/> writes at the end of the frame; 0 if none of its fields is set.</summary>
     public static int ListsBytes(in PeerFetchAnswer answer) =>
         (answer.TargetLists.IsEmpty ? 0 : WireFormat.MessageSize(answer.TargetLists.Length) + 1)
-        + (answer.ConfirmedRepetition == 0 ? 0 : WireFormat.FieldSize(answer.ConfirmedRepetition) + 1);
+        + (answer.ConfirmedRepetition == 0 ? 0 : WireFormat.FieldSize(answer.ConfirmedRepetition) + 1)
+        + (answer.AppendedByMs == 0 ? 0 : WireFormat.FieldSize(answer.AppendedByMs) + 1);
 
     /// <summary>Bytes that <see cref="WriteHead"/> writes before the entries.</summary>
     public static int HeadBytes(in PeerFetchAnswer answer, int itemsBytes) =>
@@ -137,6 +142,7 @@ public static class PeerFetchAnswerCodec
         }
 
         writer.Field(ConfirmedRepetitionField, answer.ConfirmedRepetition);
+        writer.Field(AppendedByMsField, answer.AppendedByMs);
     }
 
     /// <summary>Parses a frame's body; false when it is malformed. The entries are a slice of the input and share its lifetime.</summary>
@@ -199,6 +205,7 @@ public static class PeerFetchAnswerCodec
         private bool _readmit;
         private long _appendedMs;
         private long _confirmedRepetition;
+        private long _appendedByMs;
         private ReadOnlySequence<byte> _targetLists;
 
         public readonly PeerFetchAnswer ToAnswer() => new(
@@ -217,6 +224,7 @@ public static class PeerFetchAnswerCodec
         {
             AppendedMs = _appendedMs,
             ConfirmedRepetition = _confirmedRepetition,
+            AppendedByMs = _appendedByMs,
             TargetLists = _targetLists.IsEmpty ? default(ReadOnlyMemory<byte>) : _targetLists.ToArray(),
         };
 
@@ -241,6 +249,7 @@ public static class PeerFetchAnswerCodec
             ItemsIntactField << 3 => reader.TryReadBool(out IsIntact),
             (TargetListsField << 3) | BytesWire => reader.TryReadBytes(out _targetLists),
             ConfirmedRepetitionField << 3 => reader.TryReadInt64(out _confirmedRepetition),
+            AppendedByMsField << 3 => reader.TryReadInt64(out _appendedByMs),
             _ => reader.TrySkip(tag),
         };
     }
