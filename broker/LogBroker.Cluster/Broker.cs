@@ -23,6 +23,8 @@ public sealed class Broker : IBroker, IAsyncDisposable
     private readonly ProducerIdAllocator _producerIds;
     private readonly Leaderships _leaderships;
     private readonly PartitionRecoveries _recoveries;
+    private readonly CopyClient _copies;
+    private readonly Scrubber _scrubber;
     private readonly PartitionWriter _writer;
     private readonly PartitionReader _reader;
     private readonly PartitionLookup _lookup;
@@ -64,7 +66,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
 
         // Hosting of partitions.
         var opener = new PartitionOpener(env, threads, directory, Plugins);
-        _scans = new LogScans(threads);
+        _scans = new LogScans(threads, _changes);
         var hosting = new TopicHosting(self, logs, peers, threads, directory, cluster, opener, _scans, Plugins);
         _metadata = new MetadataFollower(self, logs, peers, threads, directory, _changes, cluster, opener, hosting);
         var renewal = new DiskRenewal(self, logs, peers, threads, directory, _changes, cluster, _metadata, _scans);
@@ -149,9 +151,17 @@ public sealed class Broker : IBroker, IAsyncDisposable
         // Repair of damaged replicas, and the recovery of one partition.
         var replicaLogs = new ReplicaLogs(self, logs, directory);
         var states = new ReplicaStates(env, threads, _changes, cluster, replicaLogs, _scans, watches);
-        var repairs = new ReplicaRepairs(env, threads, _changes, cluster, hosting, _metadata, replicaLogs, _scans, states);
+        var copyServer = new CopyServer(env, threads, cluster, replicaLogs, _scans);
+        _copies = new CopyClient(env);
+        var repairParts = new RepairParts(env, cluster, replicaLogs, new QuarantinedFiles(logs, _changes, cluster, _scans), _copies);
+        var repairs = new ReplicaRepairs(repairParts, threads, _changes, hosting, _metadata, states);
         _recoveries = new PartitionRecoveries(self, peers, cluster, controller, Features, states);
         _messages.On<ReplicaStatesMessage>((from, message) => states.Receive(from, message.Frame));
+        _messages.On<CopiesRequestMessage>((from, message) => copyServer.OnRequest(from, message.Frame));
+        _messages.On<CopiesResponseMessage>((_, message) => _copies.OnResponse(message.Frame));
+
+        // Scrubbing.
+        _scrubber = new Scrubber(new ScrubParts(threads, _scans, cluster, _copies, states), env, settings.ScrubPeriodMs, repairs, watches);
 
         // Requests of clients, and those that other nodes forward.
         var imports = new MirrorImports(cluster, env.Budget, barrier);
@@ -175,10 +185,10 @@ public sealed class Broker : IBroker, IAsyncDisposable
         if (!self.IsStandalone)
         {
             _ticks.Add(membership.Tick, recovery.Tick, Features.Tick, renewal.Tick, () => peers.Tick(self.MonotonicMs));
-            _ticks.Add(watches.Tick, _registry.Tick, _calls.Tick, _leaderships.Tick, moves.Tick, balance.Tick, repairs.Tick);
+            _ticks.Add(watches.Tick, _registry.Tick, _calls.Tick, _leaderships.Tick, moves.Tick, balance.Tick, _copies.Tick, repairs.Tick);
         }
 
-        _ticks.Add(replicas.Tick, TickPlugins, replicas.Maintain);
+        _ticks.Add(replicas.Tick, TickPlugins, replicas.Maintain, _scrubber.Tick);
 
         CoordinatorTopic TopicOf(CoordinatorTopicPlan plan) => new(self, plan, peers, cluster, controller, _topics, watches);
     }
@@ -211,6 +221,8 @@ public sealed class Broker : IBroker, IAsyncDisposable
     public ITransactions Transactions { get; }
 
     public IQueues Queues { get; }
+
+    public IScrubber Scrubber => _scrubber;
 
     public IMirrors Mirrors { get; }
 
@@ -456,6 +468,8 @@ public sealed class Broker : IBroker, IAsyncDisposable
             replica.Scheduler.Poll(); // completes requests that arrived during the close; later ones run on their caller
         }
 
+        _scrubber.Close();
+        WriteOrFail("format version of the data directory", () => _directory.ForgetEndedDoubt(_env.Logs.State));
         WriteOrFail("marker of a clean shutdown", _directory.MarkCleanShutdown);
     }
 
@@ -484,6 +498,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
 
         _registry.Stop();
         _calls.Stop();
+        _copies.Stop();
         _env.Logs.Journal?.Dispose();
         _env.Logs.Deletions?.Dispose();
         _ownedState?.Dispose();

@@ -29,6 +29,9 @@ public sealed record BrokerSettings : NodeSettings
     /// <summary>The time for which a stalled reader may hold a deleted segment, counted from its read.</summary>
     public int StalledReadMsMax { get; init; } = DeletedSegments.SliceAgeMsDefault;
 
+    /// <summary>The time in which scrubbing reads all segments once; 0 turns its cycle off.</summary>
+    public long ScrubPeriodMs { get; init; } = 7 * 24 * 3_600_000L;
+
     /// <summary>Groups of threads that run partitions; 0 means one per core.</summary>
     public int PartitionLoops { get; init; }
 

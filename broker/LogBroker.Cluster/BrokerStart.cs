@@ -203,8 +203,8 @@ internal sealed class BrokerStart
             BrokerLog.StateLost(log);
         }
 
-        bool hasLostVotes = directory.RecoverJournal(state, deps.Loggers.CreateLogger("LogBroker.Storage"));
-        isNewDisk = condition != StateCondition.Intact || hasLostVotes;
+        directory.RecoverJournal(state, deps.Loggers.CreateLogger("LogBroker.Storage"));
+        isNewDisk = condition != StateCondition.Intact;
         nodes = null;
 
         ClusterMembers? members = null;

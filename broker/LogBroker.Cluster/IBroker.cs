@@ -106,6 +106,9 @@ public interface IBroker
     /// <summary>Work queues.</summary>
     IQueues Queues { get; }
 
+    /// <summary>The search for damage in this node's segments.</summary>
+    IScrubber Scrubber { get; }
+
     /// <summary>Mirror topics.</summary>
     IMirrors Mirrors { get; }
 

@@ -13,6 +13,7 @@ namespace LogBroker.Raft;
 internal sealed class Ballot(NodeId self, VoterLists lists, bool mayRollBack)
 {
     private readonly List<NodeId> _grants = [];
+    private readonly List<NodeId> _grantsWithoutDoubt = [];
 
     /// <summary>True when the candidate is the current leader, which keeps its leadership during the election (R33).</summary>
     public bool IsRenewal { get; init; }
@@ -30,17 +31,24 @@ internal sealed class Ballot(NodeId self, VoterLists lists, bool mayRollBack)
 
     private bool IsPlanTheOldSet => Plan is { } plan && VoterSets.AreSame(plan.Voters, lists.Voters);
 
-    /// <summary>Records a vote. A vote from a non-voter does not count.</summary>
-    public void Grant(NodeId voter)
+    /// <summary>Records a vote. A vote from a non-voter does not count, and one in doubt only if every voter grants (R68).</summary>
+    public void Grant(NodeId voter, bool isInDoubt)
     {
-        if (!_grants.Contains(voter))
+        if (_grants.Contains(voter))
         {
-            _grants.Add(voter);
+            return;
+        }
+
+        _grants.Add(voter);
+        if (!isInDoubt)
+        {
+            _grantsWithoutDoubt.Add(voter);
         }
     }
 
     /// <summary>The voter sets of the winner's epoch marker, given those of the previous marker (R33, R34).</summary>
     public VoterLists? MarkerVoters(VoterLists? last) => IsWon ? Plan ?? last : lists with { Next = [] };
 
-    private bool HasMajorityOf(IReadOnlyList<NodeId> voters) => _grants.Contains(self) && VoterSets.HasMajority(voters, _grants.Contains);
+    private bool HasMajorityOf(IReadOnlyList<NodeId> voters) =>
+        _grants.Contains(self) && (VoterSets.HasMajority(voters, _grantsWithoutDoubt.Contains) || lists.All.All(_grants.Contains));
 }

@@ -58,7 +58,7 @@ public sealed partial class RaftCore
         }
 
         SendToVoters(new VoteRequest(Epoch.Next, AppendedPosition, IsPreVote: true, HasVotingRights));
-        CountPreVote(_config.Self, Epoch.Next);
+        CountPreVote(_config.Self, Epoch.Next, IsInDoubtAbout(AppendedPosition));
     }
 
     /// <summary>
@@ -81,9 +81,9 @@ public sealed partial class RaftCore
     private bool MayRollBackIn(Epoch epoch) => epoch == Epochs.LastEpoch.Next && MayRollBack && VoterConfig.Voters.Contains(_config.Self);
 
     /// <summary>R2: the candidate's own vote counts once it is durable.</summary>
-    private void CountVote(NodeId voter)
+    private void CountVote(NodeId voter, bool isInDoubt)
     {
-        _ballot.Grant(voter);
+        _ballot.Grant(voter, isInDoubt);
         if (_ballot.IsWon)
         {
             BecomeLeader();
@@ -100,13 +100,13 @@ public sealed partial class RaftCore
 
         if (result.IsGranted && result.IsPreVote)
         {
-            CountPreVote(from.Node, result.RequestedEpoch);
+            CountPreVote(from.Node, result.RequestedEpoch, result.IsInDoubt);
         }
         else if (result.IsGranted)
         {
             if (Role == RaftRole.Candidate && result.RequestedEpoch == Epoch)
             {
-                CountVote(from.Node); // R4: for the present epoch only
+                CountVote(from.Node, result.IsInDoubt); // R4: for the present epoch only
             }
         }
         else if (result.Epoch == Epoch && result.Leader == from.Node)
@@ -124,14 +124,14 @@ public sealed partial class RaftCore
         }
     }
 
-    private void CountPreVote(NodeId voter, Epoch requested)
+    private void CountPreVote(NodeId voter, Epoch requested, bool isInDoubt)
     {
         if (!_isPreVoting || requested != Epoch.Next)
         {
             return;
         }
 
-        _ballot.Grant(voter);
+        _ballot.Grant(voter, isInDoubt);
         if ((_ballot.IsWon || _ballot.IsWonByOldSet) && MayCampaign && KnownLeader == NodeId.None)
         {
             Campaign(Epoch.Next);

@@ -152,6 +152,7 @@ public sealed partial class RaftCore
         _batchStart = start.Offset;
         End = start.Offset;
         Durable = AppendedPosition;
+        EndDoubtIfCaughtUp();
         RaiseHighWatermark(start.Offset); // R13: what the leader has deleted was committed
         Refetch();
     }

@@ -6,6 +6,11 @@ namespace LogBroker.Raft;
 /// <remarks>Rule numbers refer to docs/internals/replication.md.</remarks>
 public sealed partial class RaftCore
 {
+    private Epoch _epochInDoubt;
+
+    /// <summary>R68: true while it may lack entries that it has acknowledged.</summary>
+    public bool IsInDoubt => _epochInDoubt != Epoch.None;
+
     private void ReceiveVoteRequest(in RaftSender from, VoteRequest request)
     {
         if (request.IsPreVote && request.Epoch > Epoch && from.Node == Leader)
@@ -26,7 +31,22 @@ public sealed partial class RaftCore
             _timer.Shorten(1); // a candidate needs this log, or a longer one
         }
 
-        Send(from.Node, new VoteResult(Epoch, request.Epoch, isGranted, request.IsPreVote, KnownLeader, from.Directory));
+        Send(from.Node, new VoteResult(Epoch, request.Epoch, isGranted, request.IsPreVote, KnownLeader, from.Directory)
+        {
+            IsInDoubt = isGranted && IsInDoubtAbout(request.Appended),
+        });
+    }
+
+    /// <summary>R68: a candidate with a later epoch marker has what this replica may have lost.</summary>
+    private bool IsInDoubtAbout(LogPosition candidate) => IsInDoubt && candidate.Epoch <= _epochInDoubt;
+
+    /// <summary>R68: a later epoch marker comes from a leader that had every committed entry, and so does the log before it.</summary>
+    private void EndDoubtIfCaughtUp()
+    {
+        if (Durable.Epoch > _epochInDoubt)
+        {
+            _epochInDoubt = Epoch.None;
+        }
     }
 
     /// <summary>R23: a wiped replica neither votes nor agrees to a pre-vote.</summary>

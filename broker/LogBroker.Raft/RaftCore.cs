@@ -56,6 +56,8 @@ public sealed partial class RaftCore
         _persisted = HardState;
         _published = (Role, Leader, Epoch);
         Invariant.RequireAtMost(Epochs.LastEpoch, HardState.Epoch); // R20 (2): no marker is newer than what was stored
+        _epochInDoubt = recovered.EpochInDoubt;
+        EndDoubtIfCaughtUp();
         RequireBoundsOrdered();
     }
 
@@ -164,7 +166,7 @@ public sealed partial class RaftCore
         _persisted = state;
         if (Role == RaftRole.Candidate && state == HardState)
         {
-            CountVote(_config.Self);
+            CountVote(_config.Self, IsInDoubtAbout(AppendedPosition));
         }
     }
 
@@ -177,6 +179,7 @@ public sealed partial class RaftCore
             Invariant.Require(Epochs.IsPrefix(position, End)); // the driver does not report a flush that a truncation overtook
             bool couldServe = MayServe;
             Durable = position;
+            EndDoubtIfCaughtUp();
             _fetchDue |= Role == RaftRole.Follower; // report it to the leader
             CountSelf();
             if (!couldServe)

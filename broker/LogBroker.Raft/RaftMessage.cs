@@ -27,7 +27,11 @@ public sealed record VoteRequest(Epoch Epoch, LogPosition Appended, bool IsPreVo
 /// <param name="Leader">The leader of <paramref name="Epoch"/> as the voter knows it, or none.</param>
 /// <param name="CandidateDirectory">The candidate's directory id: a grant for another one does not count (R4, S26).</param>
 public sealed record VoteResult(
-    Epoch Epoch, Epoch RequestedEpoch, bool IsGranted, bool IsPreVote, NodeId Leader, DirectoryId CandidateDirectory) : RaftMessage(Epoch);
+    Epoch Epoch, Epoch RequestedEpoch, bool IsGranted, bool IsPreVote, NodeId Leader, DirectoryId CandidateDirectory) : RaftMessage(Epoch)
+{
+    /// <summary>True for a grant that counts only if every voter grants, because the voter may have lost entries (R68).</summary>
+    public bool IsInDoubt { get; init; }
+}
 
 /// <summary>The sender leads this epoch; repeated until the receiver fetches in it. Also makes a quiet follower fetch (R55).</summary>
 public sealed record BeginEpoch(Epoch Epoch) : RaftMessage(Epoch);

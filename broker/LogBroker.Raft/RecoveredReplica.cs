@@ -22,4 +22,7 @@ public sealed record RecoveredReplica(
 {
     /// <summary>Base offset of the batch that the log start lies in; null where that is the log start itself.</summary>
     public Offset? BatchStart { get; init; }
+
+    /// <summary>The epoch in which it may have lost entries that it acknowledged (R68), or none. The stored epoch is later.</summary>
+    public Epoch EpochInDoubt { get; init; }
 }

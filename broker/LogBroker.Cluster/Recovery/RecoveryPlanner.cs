@@ -100,27 +100,21 @@ internal static class RecoveryPlanner
             End = best.End,
             Voters = { voters.Take(VoterLists.NodesMax - 1).Union([source]) },
             LostMajority = lostMajority,
-            HasAllCommitted = MeetEveryMajority(withVote, best.Voters)
-                && (best.NextVoters.Count == 0 || MeetEveryMajority(withVote, best.NextVoters)),
+            HasAllCommitted = RecoveryRules.HaveAllCommitted(withVote, best.Voters, best.NextVoters),
             Diverging = { replicas.Where(copy => lostMajority && copy.Replica.Epoch != best.Epoch).Select(copy => copy.Node) },
         };
     }
 
-    private static bool MeetEveryMajority(int[] nodes, IReadOnlyCollection<int> voters) =>
-        voters.Count > 0 && 2 * voters.Count(nodes.Contains) >= voters.Count;
-
-    /// <summary>
-    /// Gives each partition the greatest start that a survivor has stored (R63). A replica from before the partition's last recovery does
-    /// not count, because new records have its offsets. The metadata log may start only at a snapshot of its own (R51).
-    /// </summary>
+    /// <summary>Keeps each partition's deletions (R63). The metadata log may start only at a snapshot of its own (R51).</summary>
     private static void KeepDeletions(RecoveryDecision decision, IEnumerable<RecoveryReport> reports)
     {
         ILookup<PartitionId, RecoveryReport.Types.Partition> reported = reports.SelectMany(r => r.Partitions).ToLookup(p => p.Partition());
         foreach (RecoveryDecision.Types.Partition partition in decision.Partitions.Skip(1))
         {
             IEnumerable<RecoveryReport.Types.Partition> entries = reported[partition.Partition()];
-            int recovered = entries.Max(entry => entry.RecoveryEpoch);
-            long deleted = entries.Max(entry => entry.Replica?.Epoch >= recovered ? entry.Replica.DeletedBefore : 0);
+            IEnumerable<ReportedDeletion> deletions = entries.Select(entry => entry.Replica).OfType<Replica>()
+                .Select(each => new ReportedDeletion(Math.Max(each.Epoch, each.KnownEpoch), each.DeletedBefore, each.Unapplied));
+            long deleted = RecoveryRules.DeletedBefore(deletions, entries.Max(entry => entry.RecoveryEpoch));
             if (partition.Stored is null)
             {
                 partition.End = Math.Max(partition.End, deleted);

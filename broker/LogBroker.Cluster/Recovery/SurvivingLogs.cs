@@ -1,4 +1,5 @@
 using LogBroker.Protocol;
+using LogBroker.Raft;
 using LogBroker.Storage;
 using RecoveryReport = LogBroker.Protocol.Peer.V1.RecoveryReport;
 using RecoveryRequest = LogBroker.Protocol.Peer.V1.RecoveryRequest;
@@ -184,7 +185,9 @@ internal sealed class SurvivingLogs
             Epoch = ReplicaRecovery.MarkersOf(log)[^1].Epoch.Value,
             End = log.Bounds.End.Value,
             DeletedBefore = _replicaLogs.Of(log.Id, log.Directory, log.Config).LoadDeletedBefore().Value,
-            HasVote = identity.HasVotingRights,
+            KnownEpoch = _replicaLogs.StoredEpochOf(log.Id)?.Value ?? 0,
+            Unapplied = StoredChosenLog.Find(_logs.State, log.Id),
+            HasVote = identity.HasVotingRights && (sets.IsOnly(_self.Id) || !StoredDoubt.Exists(_logs.State, log.Id, log.Epochs.Last)),
             CommitsBeforeFsync = Metadata.Topic(log.Id.Topic)?.Config.Durability == TopicDurability.Memory,
             Voters = { sets.Voters.Select(voter => voter.Value) },
             NextVoters = { sets.Next.Select(voter => voter.Value) },

@@ -2,6 +2,7 @@ using LogBroker.Protocol;
 using LogBroker.Raft;
 using LogBroker.Storage;
 using ChosenLog = LogBroker.Protocol.Peer.V1.ChosenLog;
+using ReplicaState = LogBroker.Protocol.Peer.V1.ReplicaState;
 
 namespace LogBroker.Cluster;
 
@@ -33,13 +34,17 @@ internal sealed class PartitionRecoveries(
             return NotReported(partition, silent);
         }
 
-        bool isComplete = HaveAllCommitted(partition, replicas);
+        int[] withVote = [.. replicas.Where(replica => replica.CanVote).Select(replica => replica.Node.Value)];
+        ReplicaState newest = replicas.Where(replica => replica.CanVote).MaxBy(replica => replica.End)?.State ?? new ReplicaState();
+        bool isComplete = RecoveryRules.HaveAllCommitted(withVote, newest.Voters, newest.NextVoters);
         ReportedReplica best = replicas.Where(replica => replica.CanVote || !isComplete)
             .MaxBy(replica => (replica.State.EndEpoch, replica.State.End, -replica.State.Start, !replica.IsDamaged))!;
         int known = replicas.Select(replica => replica.Epoch)
             .Append(ReplicaRecovery.RecordedEpochOf(peers, partition.Topic, partition.Index).Value)
             .Max();
-        long deletedBefore = DeletedBefore(partition, replicas);
+        long deletedBefore = RecoveryRules.DeletedBefore(
+            replicas.Select(replica => new ReportedDeletion(replica.Epoch, replica.State.DeletedBefore, replica.State.Unapplied)),
+            partition.Topic.LastRecoveryOf(partition.Index)?.Position.Epoch.Value ?? 0);
         var chosen = new ChosenLog
         {
             Epoch = command.ValidateOnly ? 0 : unchecked(known + EpochGap),
@@ -49,7 +54,7 @@ internal sealed class PartitionRecoveries(
             HasAllCommitted = isComplete,
         };
         PartitionRecoveryPlan plan = PlanOf(partition, best.Node, chosen, replicas);
-        if (HaveMajority(replicas) || replicas.Any(replica => replica.State.IsConfirmedLeader))
+        if (OfflineRecovery.AreMajority(withVote, newest.Voters, newest.NextVoters) || replicas.Any(each => each.State.IsConfirmedLeader))
         {
             return plan with { Source = NodeId.None };
         }
@@ -84,25 +89,6 @@ internal sealed class PartitionRecoveries(
 
     private static BrokerError NotReported(PartitionInfo partition, NodeId node) =>
         new(ErrorCode.Busy, $"node {node} has not reported its replica of {partition.Name} yet; nothing was changed: try again");
-
-    /// <summary>A replica from before the partition's last recovery does not count, because new records have its offsets.</summary>
-    private static long DeletedBefore(PartitionInfo partition, ReportedReplica[] replicas)
-    {
-        int recovered = partition.Topic.LastRecoveryOf(partition.Index)?.Position.Epoch.Value ?? 0;
-        return replicas.Where(replica => replica.Epoch >= recovered).Select(replica => replica.State.DeletedBefore).Append(0).Max();
-    }
-
-    /// <summary>True if the replicas that can vote are a majority by the most advanced of their logs, and so elect a leader.</summary>
-    private static bool HaveMajority(ReportedReplica[] replicas)
-    {
-        ReportedReplica[] voters = [.. replicas.Where(replica => replica.CanVote)];
-        return voters.MaxBy(voter => (voter.State.EndEpoch, voter.State.End)) is { State: var newest }
-            && OfflineRecovery.AreMajority([.. voters.Select(voter => voter.Node.Value)], newest.Voters, newest.NextVoters);
-    }
-
-    /// <summary>True if every majority includes a replica that can vote, as one of two does.</summary>
-    private static bool HaveAllCommitted(PartitionInfo partition, ReportedReplica[] replicas) => partition.Target is null
-        && replicas.Count(replica => replica.CanVote) > partition.Nodes.Count - Quorum.Majority(partition.Nodes.Count);
 
     private Result<PartitionInfo> Find(RecoverPartitionCommand command)
     {

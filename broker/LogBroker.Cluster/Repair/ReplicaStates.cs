@@ -31,6 +31,7 @@ internal sealed class ReplicaStates(
     public const int PartitionsMax = 500;
 
     private const int LeadershipCheckMs = 1_000;
+    private const int FlushMs = 500;
     private const int ResponseMs = 2 * LeadershipCheckMs;
 
     private readonly ConcurrentDictionary<Guid, ConcurrentDictionary<NodeId, ReplicaStatesFrame>> _responses = new();
@@ -90,6 +91,9 @@ internal sealed class ReplicaStates(
     private static IEnumerable<ReportedReplica> ReplicasOf(NodeId node, ReplicaStatesFrame response) =>
         response.Replicas.Select(state => new ReportedReplica(node, new DirectoryId(response.DirectoryId.ToIdOrEmpty()), state));
 
+    /// <summary>A replica with a leader needs no recovery, and may never be flushed entirely.</summary>
+    private static bool IsUnflushed(PartitionReplica replica) => replica.Log.IsDirty && !replica.HasLeader;
+
     private static void Describe(ReplicaState state, IntactPrefix log)
     {
         state.Start = log.Start.Value;
@@ -131,6 +135,7 @@ internal sealed class ReplicaStates(
         if (request.HasScanAtMetadataOffset)
         {
             await ScanQuarantined(ids);
+            await watches.Until(Flush(ids), FlushMs);
         }
 
         TransactionsToAbort? toAbort = request.Chosen is { } chosen && ids is [var only] ? await _chosen.Prepare(only, chosen) : null;
@@ -155,6 +160,18 @@ internal sealed class ReplicaStates(
             Send(to, response);
             return Task.CompletedTask;
         });
+    }
+
+    /// <summary>Flushes the open replicas, because a recovery counts only what is durable. The result tells when that is done.</summary>
+    private Func<bool> Flush(PartitionId[] ids)
+    {
+        PartitionReplica[] open = [.. ids.Select(id => cluster.Hosted.Find(id)?.Replica).OfType<PartitionReplica>().Where(IsUnflushed)];
+        foreach (PartitionReplica replica in open)
+        {
+            replica.RequestFlush();
+        }
+
+        return () => !open.Any(IsUnflushed);
     }
 
     private async Task ScanQuarantined(PartitionId[] ids)
@@ -210,8 +227,15 @@ internal sealed class ReplicaStates(
 
         ReplicaState state = EmptyStateOf(id);
         state.Epoch = logs.StoredEpochOf(id)?.Value ?? 0;
+        state.ServesCopies = env.Self.Settings.Cluster!.SupportedFeatures.Contains(ClusterFeature.Repair);
         if (needsPrefix)
         {
+            if (hosted.Replica is { } open && IsUnflushed(open))
+            {
+                return null;
+            }
+
+            state.Unapplied = StoredChosenLog.Find(env.Logs.State, id);
             TopicInfo topic = cluster.HostedOrQuarantined.Catalog.Find(id.Topic)!;
             state.DeletedBefore = logs.Of(new PartitionInfo(topic, id.Index)).LoadDeletedBefore().Value;
         }
@@ -220,7 +244,7 @@ internal sealed class ReplicaStates(
         {
             LogBounds bounds = replica.Log.Bounds;
             Describe(state, new IntactPrefix(bounds.LogStart, bounds.Durable, replica.VoterConfig));
-            state.HasVote = replica.HasVotingRights;
+            state.HasVote = replica.HasFullVote;
             state.IsConfirmedLeader = confirmed.Contains(replica);
             state.HighWatermark = bounds.HighWatermark.Value;
         }

@@ -114,7 +114,7 @@ internal sealed class ClusterView
             {
                 return new BrokerError(
                     ErrorCode.NotLeader,
-                    $"the metadata log is damaged, and waits for a controller to repair it: {damaged.Detail}. If the other nodes have no "
+                    $"the metadata log is damaged, and waits for its repair from the other nodes: {damaged.Detail}. If the other nodes have no "
                     + "majority, use: logbroker storage recover");
             }
 

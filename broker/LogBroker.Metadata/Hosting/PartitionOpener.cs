@@ -54,7 +54,6 @@ internal sealed class PartitionOpener(
             };
         }
 
-        _logs.RecordLostEnd(partition, log);
         ReplicaIdentity identity = _identities.Of(partition);
         if (identity.HasVotingRights)
         {
@@ -201,6 +200,7 @@ internal sealed class PartitionOpener(
 
     private LogOpening OpenLog(PartitionInfo partition, LogDamage? known, bool isDirectoryNew)
     {
+        LogOpening? opening = null;
         try
         {
             if (!isDirectoryNew)
@@ -209,7 +209,13 @@ internal sealed class PartitionOpener(
                 CreateDirectories([partition]);
             }
 
-            return _logs.Open(partition, IsRecoveryDue(partition) ? _recovered.Apply(partition, known) : known, isDirectoryNew);
+            opening = _logs.Open(partition, IsRecoveryDue(partition) ? _recovered.Apply(partition, known) : known, isDirectoryNew);
+            if (opening.Log is { } log)
+            {
+                _logs.RecordLostEnd(partition, log);
+            }
+
+            return opening;
         }
         catch (DiskFailedException e)
         {
@@ -218,6 +224,7 @@ internal sealed class PartitionOpener(
         }
         catch (DiskException e)
         {
+            opening?.Log?.Dispose();
             return new LogOpening(null, new LogDamage(e.Path, 0, e.Message) { IsTransient = true }, new RecoveryReport());
         }
     }

@@ -45,7 +45,7 @@ internal sealed class RecoveredReplicas(LocalNode self, LogEnvironment logs, Dat
             // It has less than it was chosen for. A read error may pass; otherwise the operator must decide again.
             if (isIntact)
             {
-                Fence(partition, recovery, keepsLog: true);
+                Fence(partition, recovery, keepsLog: true, new StateBatch()); // its plan stays, for the trim in it
             }
 
             return opening.Damage ?? known;
@@ -61,7 +61,9 @@ internal sealed class RecoveredReplicas(LocalNode self, LogEnvironment logs, Dat
             return known; // the log is from after the recovery, and only its state was lost
         }
 
-        Fence(partition, recovery, keepsLog: isIntact && IsPrefix(bounds!, recovery));
+        var batch = new StateBatch();
+        StoredChosenLog.Delete(batch, partition.Id);
+        Fence(partition, recovery, keepsLog: isIntact && IsPrefix(bounds!, recovery), batch);
         return null;
     }
 
@@ -104,12 +106,13 @@ internal sealed class RecoveredReplicas(LocalNode self, LogEnvironment logs, Dat
 
         log.Close();
         ReplicaIdentityStore.Put(batch, partition.Id, _identities.NewIdentity(reassignmentId) with { HasVotingRights = true });
+        StoredChosenLog.Delete(batch, partition.Id);
         StoreEpoch(batch, partition.Id, epoch);
         ControlLog.RecoveredHere(self.Log, partition.Name.ToString(), recovery.Position.Offset.Value);
         return null;
     }
 
-    private void Fence(PartitionInfo partition, RecoveredEnd recovery, bool keepsLog)
+    private void Fence(PartitionInfo partition, RecoveredEnd recovery, bool keepsLog, StateBatch batch)
     {
         _identities.RevokeVotes([partition]);
         if (keepsLog)
@@ -128,12 +131,11 @@ internal sealed class RecoveredReplicas(LocalNode self, LogEnvironment logs, Dat
             directory.CreatePartition(partition.Topic.Name, partition.Topic.Id, partition.Index);
         }
 
-        StoreEpoch(new StateBatch(), partition.Id, recovery.Position.Epoch);
+        StoreEpoch(batch, partition.Id, recovery.Position.Epoch);
     }
 
     private void StoreEpoch(StateBatch batch, PartitionId id, Epoch epoch)
     {
-        StoredChosenLog.Delete(batch, id);
         HardStateStore.Put(batch, id, new HardState(epoch, NodeId.None, default));
         logs.StoreState(batch, "epoch of a recovered partition");
     }

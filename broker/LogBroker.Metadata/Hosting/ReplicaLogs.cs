@@ -7,7 +7,7 @@ namespace LogBroker.Metadata;
 /// <summary>
 /// Opens and repairs the logs of closed replicas. A damaged log stays as it is until its caller has evidence that allows a change (R21, R40
 /// and R57 in docs/internals/replication.md). Stateless; never called concurrently for the same partition. Throws the disk's failures.
-/// Invariant: a replica durably gives up its voting rights before its log gets shorter.
+/// Invariant: a voter that may lose committed entries first gives up its voting rights, or is in doubt, unless it is the only one.
 /// </summary>
 internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirectory directory)
 {
@@ -22,6 +22,10 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
     public ClosedLog Of(PartitionId id, string path, TopicConfig config) => new(logs, id, path, config, NowMs);
 
     public Epoch? StoredEpochOf(PartitionId id) => HardStateStore.Load(logs.State, id)?.Epoch;
+
+    /// <summary>True if a closed replica has voting rights, and is not in doubt (R68).</summary>
+    public bool HasFullVote(PartitionInfo partition) =>
+        _identities.Of(partition).HasVotingRights && !StoredDoubt.Exists(logs.State, partition.Id, Of(partition).LoadEpochs().Last);
 
     /// <summary>True if the stored epoch does not show that this replica has applied the partition's last recovery (R59).</summary>
     public bool IsRecoveryDue(PartitionInfo partition) => partition.Topic.LastRecoveryOf(partition.Index) is { Source: not null } recovery
@@ -127,26 +131,39 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
     }
 
     /// <summary>
-    /// Remembers that a sole voter's log may have lost its end, which no leader will bring back (T28 in docs/internals/transactions.md).
-    /// Without its hard state it has also lost the checkpoint that would show that. Call it before the replica starts.
+    /// Remembers that a log may have lost its end. Call it before the replica starts. A voter is then in doubt (R68). A sole voter has no
+    /// leader that would bring the end back (T28 in docs/internals/transactions.md); without its hard state it has also lost the checkpoint
+    /// that would show a loss.
     /// </summary>
     public void RecordLostEnd(PartitionInfo partition, PartitionLog log)
     {
-        byte[] doubtKey = StateKey.Of(partition.Id, StateKind.TailInDoubt);
-        bool isInDoubt = logs.State.Get(doubtKey) is not null;
+        TailLoss loss = StoredTailLoss.Load(logs.State, partition.Id);
+        Epoch stored = StoredEpochOf(partition.Id) ?? Epoch.None;
         Epoch last = log.Epochs.Last;
-        bool isSoleVoter = self.IsStandalone || VoterSetsOf(partition, log.Epochs.LastVoters).IsOnly(self.Id);
+        if (loss == TailLoss.None && stored >= last)
+        {
+            return;
+        }
+
         var batch = new StateBatch();
-        if (isSoleVoter && (isInDoubt || (StoredEpochOf(partition.Id) ?? Epoch.None) < last))
+        VoterLists sets = self.IsStandalone ? VoterLists.Of([self.Id]) : partition.VoterSetsOf(log.Epochs.LastVoters);
+        if (sets.IsOnly(self.Id))
         {
             bool lacksCommitted = HardStateStore.LoadHighWatermark(logs.State, partition.Id) > log.Bounds.End
                 && partition.Topic.Config.Durability != TopicDurability.Memory;
             LostEnd.Put(batch, logs.State, partition.Id, lacksCommitted ? EndLoss.Assumed : EndLoss.Possible, new Epoch(last.Value + 1));
         }
-
-        if (isInDoubt || batch.Count > 0)
+        else if (loss >= TailLoss.Damaged && stored > Epoch.None && sets.Contains(self.Id) && _identities.Of(partition).HasVotingRights)
         {
-            logs.StoreState(batch.Delete(doubtKey), "end of a log that may have lost records");
+            directory.RecordDoubt();
+            StoredDoubt.Put(batch, partition.Id, stored);
+            ControlLog.InDoubt(self.Log, partition.Name.ToString(), log.Bounds.End.Value);
+        }
+
+        if (loss != TailLoss.None || batch.Count > 0)
+        {
+            StoredTailLoss.Delete(batch, partition.Id);
+            logs.StoreState(batch, "end of a log that may have lost records");
         }
     }
 
@@ -185,9 +202,6 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
         return replay.Apply(log, log.Bounds.End) is null && replay.Snapshot is not null;
     }
 
-    private static VoterLists VoterSetsOf(PartitionInfo partition, VoterLists? ofLastMarker) =>
-        ofLastMarker ?? VoterLists.Of(partition.Topic.Placements[partition.Index].Nodes);
-
     /// <summary>Either the log or the metadata may be the older one, so both must say it. Reads the last segment.</summary>
     private bool IsSoleVoter(PartitionInfo partition)
     {
@@ -196,7 +210,7 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
             return false;
         }
 
-        VoterLists sets = VoterSetsOf(partition, tail.VoterSets);
+        VoterLists sets = partition.VoterSetsOf(tail.VoterSets);
         return sets.IsOnly(self.Id) && partition.ReassignmentId <= sets.Change;
     }
 
@@ -214,9 +228,7 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
             return IsUsableWithoutStart(partition) ? Of(partition).Open(options with { RequiresStart = false }) : damaged;
         }
 
-        ReplicaIdentity identity = _identities.Of(partition);
-        bool hasLostJournal = !identity.HasVotingRights && DataDirectory.HasLostJournal(logs.State, identity.Directory);
-        if (!hasLostJournal)
+        if (StoredTailLoss.Load(logs.State, partition.Id) != TailLoss.JournalDamaged)
         {
             return damaged;
         }

@@ -15,12 +15,14 @@ internal static class StoredChosenLog
         logs.StoreState(new StateBatch().Put(KeyOf(partition), chosen.ToByteArray()), "plan of a partition's recovery");
 
     /// <summary>A controller of 0.4.0 sends none. The log then keeps its start, and may have lost its end.</summary>
-    public static ChosenLog Load(IStateStore state, PartitionId partition, Epoch recovery)
-    {
-        ChosenLog stored = ChosenLog.Parser.ParseFrom(state.Get(KeyOf(partition)) ?? []);
-        return stored.Epoch == recovery.Value ? stored : new ChosenLog();
-    }
+    public static ChosenLog Load(IStateStore state, PartitionId partition, Epoch recovery) =>
+        Find(state, partition) is { } stored && stored.Epoch == recovery.Value ? stored : new ChosenLog();
 
+    /// <summary>The plan that the log has not applied, or null.</summary>
+    public static ChosenLog? Find(IStateStore state, PartitionId partition) =>
+        state.Get(KeyOf(partition)) is { } value ? ChosenLog.Parser.ParseFrom(value) : null;
+
+    /// <summary>Adds the deletion of the plan, once this log has applied it, or a later recovery has taken over its trim.</summary>
     public static void Delete(StateBatch batch, PartitionId partition) => batch.Delete(KeyOf(partition));
 
     private static byte[] KeyOf(PartitionId partition) => StateKey.Of(partition, StateKind.ChosenLog);

@@ -159,7 +159,7 @@ internal sealed class ClusterDescriber(LocalNode self, LogEnvironment logs, Peer
             described.State,
             described.Detail)
         {
-            LacksVotingRights = partition.Replica is { HasVotingRights: false },
+            LacksVotingRights = partition.Replica is { HasFullVote: false },
         };
     }
 }

@@ -61,6 +61,11 @@ internal static partial class ControlLog
     [LoggerMessage(3212, LogLevel.Error, "Partition {Partition} continues at offset {Offset}: every replica lacks the segments before it")]
     public static partial void StartLost(ILogger log, string partition, long offset);
 
+    [LoggerMessage(3215, LogLevel.Warning,
+        "Partition {Partition} may have lost acknowledged records from offset {Offset} on. Until it has caught up with a new leader, its "
+        + "vote counts only if every voter agrees")]
+    public static partial void InDoubt(ILogger log, string partition, long offset);
+
     [LoggerMessage(3071, LogLevel.Information,
         "The feature {Feature} is now in use: nodes of older versions that do not support it can no longer join")]
     public static partial void FeatureUsed(ILogger log, string feature);

@@ -38,6 +38,9 @@ internal readonly record struct PartitionInfo(TopicInfo Topic, int Index)
     /// <summary>True if the current or any pending assignment includes the node, which may therefore be a voter.</summary>
     public bool Includes(NodeId node) => Nodes.Contains(node) || Assignments.Pending.Any(w => w.Nodes.Contains(node));
 
+    /// <summary>The voter sets of an epoch marker; the initial ones if it has none (R31 in docs/internals/replication.md).</summary>
+    public VoterLists VoterSetsOf(VoterLists? ofMarker) => ofMarker ?? VoterLists.Of(Topic.Placements[Index].Nodes);
+
     /// <summary>The topic with a new target assignment for this partition.</summary>
     public TopicInfo WithTarget(ReplicaAssignment target, long timeMs) =>
         Topic with

@@ -91,6 +91,9 @@ public enum ClusterFeature
 
     /// <summary>Responses to vote requests may come on both links of a peer. Stores no data, so it is never in use.</summary>
     VotesOnBothLinks,
+
+    /// <summary>The peer messages that copy a damaged batch (R64). Stores no data, so it is never in use.</summary>
+    Repair,
 }
 
 /// <summary>The feature names used in the metadata log and on the wire. They never change.</summary>
@@ -101,6 +104,7 @@ public static class ClusterFeatureName
         "codecs", "classic-groups", "access", "membership", "topic-settings", "recovery", "peer-secret-tls", "transactions", "queues",
         "mirror", "schemas", "archive", "mirror-origins", "gaps", "any-first-sequence", "consumer-group-settings", "snapshots",
         "schema-enforcement", "filters", "caller-tickets", "partition-recovery", "fetches-on-both-links", "votes-on-both-links",
+        "repair",
     ];
 
     /// <summary>The features that this version supports.</summary>

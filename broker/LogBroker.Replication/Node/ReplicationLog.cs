@@ -62,4 +62,7 @@ internal static partial class ReplicationLog
     [LoggerMessage(3031, LogLevel.Warning,
         "The clock jumped forward by {Seconds} s: time-based deletion ignores the jump until it has lasted {HeldSeconds} s")]
     public static partial void ClockJumped(ILogger log, long seconds, long heldSeconds);
+
+    [LoggerMessage(3220, LogLevel.Information, "Partition {Partition} has caught up with a new leader, and its vote counts in full again")]
+    public static partial void DoubtEnded(ILogger log, string partition);
 }

@@ -109,6 +109,12 @@ public sealed record MetadataAppliedMessage(Protocol.Peer.V1.MetadataAppliedFram
 /// <summary>Requests the state of replicas, or responds. Sent only to nodes with <see cref="ClusterFeature.PartitionRecovery"/>.</summary>
 public sealed record ReplicaStatesMessage(Protocol.Peer.V1.ReplicaStatesFrame Frame) : PeerMessage;
 
+/// <summary>Requests a copy of a damaged batch. Sent only to nodes with <see cref="ClusterFeature.Repair"/>.</summary>
+public sealed record CopiesRequestMessage(Protocol.Peer.V1.CopiesRequest Frame) : PeerMessage;
+
+/// <summary>The response to a <see cref="CopiesRequestMessage"/>.</summary>
+public sealed record CopiesResponseMessage(Protocol.Peer.V1.CopiesResponse Frame) : PeerMessage;
+
 /// <summary>A change of the schema registry, or the response. Sent only to nodes with <see cref="ClusterFeature.Schemas"/>.</summary>
 public sealed record RegistryMessage(Protocol.Peer.V1.RegistryFrame Frame) : PeerMessage;
 

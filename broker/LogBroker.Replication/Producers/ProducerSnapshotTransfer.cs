@@ -12,7 +12,7 @@ namespace LogBroker.Replication;
 internal sealed class ProducerSnapshotTransfer(ReplicaContext replica, ReplicaProducers producers)
 {
     /// <summary>Size limit of a sent snapshot; beyond it the longest-idle producers are dropped.</summary>
-    private const int SentBytesMax = 4 * 1024 * 1024;
+    public const int SentBytesMax = 4 * 1024 * 1024;
 
     private byte[]? _received; // from a fetch response; kept until the current poll ends
 

@@ -91,6 +91,7 @@ internal sealed class Leadership(
         {
             { IsLeader: true } => "its leader has not reached the start of its epoch yet",
             _ when core.Leader != NodeId.None => $"node {core.Leader} leads it",
+            { IsInDoubt: true } => "no leader is known, and this replica has lost the end of its log, so an election may need every voter",
             _ => "no leader is known",
         };
         replica.Publish(new ReplicaView(core.Leader, core.Epoch, false, detail));

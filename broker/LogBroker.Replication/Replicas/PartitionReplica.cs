@@ -147,6 +147,9 @@ internal sealed class PartitionReplica
     /// <summary>Any thread; may be slightly stale.</summary>
     public bool HasVotingRights => Core.HasVotingRights;
 
+    /// <summary>True if it has voting rights, and is not in doubt (R68). Any thread; may be slightly stale.</summary>
+    public bool HasFullVote => Core.HasVotingRights && !Core.IsInDoubt;
+
     /// <summary>Schedules this replica's polls. Any thread.</summary>
     public ReplicaScheduler Scheduler => _replica.Scheduler;
 
@@ -262,6 +265,9 @@ internal sealed class PartitionReplica
     /// <summary>Schedules the deletion of segments that are left before the log start. Any thread.</summary>
     public void DeleteRemainingSegments() => _maintenance.RequestDeletion();
 
+    /// <summary>Schedules a flush of everything that is appended. Any thread.</summary>
+    public void RequestFlush() => Scheduler.Post(_replica.RequestFlush);
+
     /// <summary>Stores the high watermark, a hint for the next start. Any thread.</summary>
     public void StoreHighWatermark() => Scheduler.Post(_maintenance.StoreHighWatermark);
 
@@ -349,6 +355,11 @@ internal sealed class PartitionReplica
                 Outbox.Send(Core.TakeReady().Messages);
                 _acks.FailAll(why);
                 Stop(why);
+                if (reason is not null && Log.Damage is { IsTransient: false, IsAbandoned: false, IsTailAbandoned: false })
+                {
+                    Log.CloseForRepair();
+                }
+
                 Log.Dispose();
             }
 
@@ -388,6 +399,7 @@ internal sealed class PartitionReplica
             _pace.Update();
             ApplyReady();
             _maintenance.OnPoll();
+            _vote.DeleteEndedDoubt();
             if (LogStart.TryMove())
             {
                 ApplyReady(); // reports the new log start, and resets followers that are before it

@@ -9,7 +9,7 @@ namespace LogBroker.Replication;
 internal static class ReplicaRecovery
 {
     /// <summary>
-    /// R40: a sole voter that lost its state store or its journal has no leader to restore its voting rights, so it durably restores them
+    /// R40: a sole voter that lost its state store has no leader to restore its voting rights, so it durably restores them
     /// itself. The log alone does not prove that it is still the sole voter, because a partly copied log may end in an old epoch. So the
     /// rights are restored only if the metadata has no newer assignment.
     /// </summary>
@@ -23,8 +23,7 @@ internal static class ReplicaRecovery
         }
 
         IStateStore state = env.Logs.State;
-        bool mayRestore = state.Get(StateKey.Of(log.Id, StateKind.ReplicaIdentity)) is null
-            && (HardStateStore.Load(state, log.Id) is null || DataDirectory.HasLostJournal(state, identity.Directory));
+        bool mayRestore = state.Get(StateKey.Of(log.Id, StateKind.ReplicaIdentity)) is null && HardStateStore.Load(state, log.Id) is null;
         if (!mayRestore || (topic.Id != MetadataPartition.TopicId && topic.AssignmentOf(log.Id.Index).ReassignmentId > lists.Change))
         {
             return identity;
@@ -48,6 +47,7 @@ internal static class ReplicaRecovery
         var recovered = new RecoveredReplica(StoredState(env, log), MarkersOf(log), bounds.LogStart, bounds.End, highWatermark)
         {
             BatchStart = batchStart,
+            EpochInDoubt = StoredDoubt.Load(env.Logs.State, log.Id),
         };
         Epoch recorded = RecordedEpochOf(env.Peers, topic, log.Id.Index);
         var core = new RaftCore(ConfigOf(env, log.Id, identity, voters) with { RecordedEpoch = recorded }, recovered);

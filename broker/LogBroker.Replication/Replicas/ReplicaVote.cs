@@ -1,3 +1,4 @@
+using LogBroker.Protocol;
 using LogBroker.Storage;
 
 namespace LogBroker.Replication;
@@ -11,6 +12,7 @@ internal sealed class ReplicaVote(ReplicaContext replica, ReplicaProducers produ
 {
     private ReplicaIdentity _written = replica.Identity;
     private long _durableReassignmentId = replica.Identity.ReassignmentId; // _written may already hold a newer one
+    private bool _isDoubtStored = StoredDoubt.Load(replica.Env.Logs.State, replica.Id) != Epoch.None;
 
     /// <summary>
     /// Stores the voting rights that the leader granted, together with any producer state that the local log cannot provide.
@@ -28,6 +30,17 @@ internal sealed class ReplicaVote(ReplicaContext replica, ReplicaProducers produ
         replica.WriteState(batch, sync: true);
         replica.Core.VotingRightsStored();
         ReplicationLog.Readmitted(replica.Self.Log, replica.Name.ToString());
+    }
+
+    /// <summary>Deletes a stored doubt that has ended (R68). Unsynced, because the log shows its end again after a crash.</summary>
+    public void DeleteEndedDoubt()
+    {
+        if (_isDoubtStored && !replica.Core.IsInDoubt)
+        {
+            _isDoubtStored = false;
+            replica.WriteState(StoredDoubt.Delete(new StateBatch(), replica.Id), sync: false);
+            ReplicationLog.DoubtEnded(replica.Self.Log, replica.Name.ToString());
+        }
     }
 
     /// <summary>

@@ -125,6 +125,7 @@ internal sealed class GrpcPeerTransport : IPeerTransport
             ArchiveMessage => ClusterFeature.Archive,
             MetadataAppliedMessage => ClusterFeature.Snapshots,
             ReplicaStatesMessage => ClusterFeature.PartitionRecovery,
+            CopiesRequestMessage or CopiesResponseMessage => ClusterFeature.Repair,
             _ => null,
         };
         if (node?.LinkOf(frame.IsResponse ? LinkSide.Accepted : LinkSide.Dialed) is { } link

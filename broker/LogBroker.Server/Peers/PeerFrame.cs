@@ -18,11 +18,11 @@ internal sealed record PeerFrame(PeerFrameKind Kind, PeerMessage? Message, IMess
     public int EntryBytes => (Message as PartitionMessage)?.Entries?.Length ?? 0;
 
     /// <summary>
-    /// True for responses to fetches, forwarded requests (<c>DoorAnswered</c>) and votes. A node sends those on the stream that it
-    /// accepted, and everything else on the stream that it dialed.
+    /// True for responses to fetches, forwarded requests (<c>DoorAnswered</c>), requests for copies and votes. A node sends those on the
+    /// stream that it accepted, and everything else on the stream that it dialed.
     /// </summary>
-    public bool IsResponse =>
-        Kind is PeerFrameKind.FetchAnswer or PeerFrameKind.DoorAnswered || Message is PartitionMessage { Message: VoteResult };
+    public bool IsResponse => Kind is PeerFrameKind.FetchAnswer or PeerFrameKind.DoorAnswered or PeerFrameKind.CopiesResponse
+        || Message is PartitionMessage { Message: VoteResult };
 
     /// <summary>True for a fetch response, outgoing or received, with more than a few log entries.</summary>
     public bool IsLarge => Message

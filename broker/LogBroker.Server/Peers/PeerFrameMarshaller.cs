@@ -128,6 +128,8 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             PeerFrameKind.Queue => Translate(kind, Parse(Wire.QueueFrame.Parser, member)),
             PeerFrameKind.MetadataApplied => Translate(kind, Parse(Wire.MetadataAppliedFrame.Parser, member)),
             PeerFrameKind.ReplicaStates => Translate(kind, Parse(Wire.ReplicaStatesFrame.Parser, member)),
+            PeerFrameKind.CopiesRequest => Translate(kind, Parse(Wire.CopiesRequest.Parser, member)),
+            PeerFrameKind.CopiesResponse => Translate(kind, Parse(Wire.CopiesResponse.Parser, member)),
             PeerFrameKind.MetadataEnd => Translate(kind, Parse(Wire.MetadataEndFrame.Parser, member)),
             PeerFrameKind.Registry => Translate(kind, Parse(Wire.RegistryFrame.Parser, member)),
             PeerFrameKind.Archive => Translate(kind, Parse(Wire.PartitionsArchived.Parser, member)),
@@ -218,8 +220,9 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
 
     private static void WriteResponseEnd(PeerFrame frame, IBufferWriter<byte> output)
     {
-        var result = (FetchResult)((PartitionMessage)frame.Message!).Message;
-        if (result.TargetVoters is not null || result.ConfirmedRepetition != 0)
+        var message = (PartitionMessage)frame.Message!;
+        var result = (FetchResult)message.Message;
+        if (result.TargetVoters is not null || result.ConfirmedRepetition != 0 || message.AppendedByMs != 0)
         {
             var response = ResponseOf(frame);
             int bytes = PeerFetchAnswerCodec.ListsBytes(response);

@@ -147,7 +147,7 @@ internal sealed class PeerOutbox(int messagesMax) : IWakeable
 
     private Queue<PeerFrame> QueueOf(PeerFrame frame) => frame switch
     {
-        { Kind: PeerFrameKind.Queue or PeerFrameKind.Registry } => _large,
+        { Kind: PeerFrameKind.Queue or PeerFrameKind.Registry or PeerFrameKind.CopiesResponse } => _large,
         { IsLarge: true } => _large,
         { EntryBytes: > 0 } => _small,
         _ => _control,

@@ -61,6 +61,8 @@ internal static class PeerTranslation
         QueueMessage queue => new PeerFrame(PeerFrameKind.Queue, message, queue.Frame),
         MetadataAppliedMessage applied => new PeerFrame(PeerFrameKind.MetadataApplied, message, applied.Frame),
         ReplicaStatesMessage states => new PeerFrame(PeerFrameKind.ReplicaStates, message, states.Frame),
+        CopiesRequestMessage request => new PeerFrame(PeerFrameKind.CopiesRequest, message, request.Frame),
+        CopiesResponseMessage response => new PeerFrame(PeerFrameKind.CopiesResponse, message, response.Frame),
         MetadataEndMessage end => new PeerFrame(PeerFrameKind.MetadataEnd, message, end.Frame),
         RegistryMessage registry => new PeerFrame(PeerFrameKind.Registry, message, registry.Frame),
         ArchiveMessage archive => new PeerFrame(PeerFrameKind.Archive, message, archive.Frame),
@@ -106,6 +108,8 @@ internal static class PeerTranslation
         Wire.QueueFrame queue => new QueueMessage(queue),
         Wire.MetadataAppliedFrame applied => new MetadataAppliedMessage(applied),
         Wire.ReplicaStatesFrame states => new ReplicaStatesMessage(states),
+        Wire.CopiesRequest request => new CopiesRequestMessage(request),
+        Wire.CopiesResponse response => new CopiesResponseMessage(response),
         Wire.MetadataEndFrame end => new MetadataEndMessage(end),
         Wire.RegistryFrame registry => new RegistryMessage(registry),
         Wire.PartitionsArchived archived => new ArchiveMessage(archived),
@@ -161,7 +165,8 @@ internal static class PeerTranslation
                 {
                     Epoch = result.Epoch.Value,
                     AskedEpoch = result.RequestedEpoch.Value,
-                    Granted = result.IsGranted,
+                    Granted = result.IsGranted && !result.IsInDoubt,
+                    GrantedInDoubt = result.IsInDoubt,
                     PreVote = result.IsPreVote,
                     Leader = result.Leader.Value,
                     CandidateDirectoryId = ToWire(result.CandidateDirectory.Value),
@@ -195,10 +200,13 @@ internal static class PeerTranslation
         Wire.Replica.MessageOneofCase.VoteAnswer => new VoteResult(
             PeerChecks.Epoch(replica.VoteAnswer.Epoch),
             PeerChecks.Epoch(replica.VoteAnswer.AskedEpoch),
-            replica.VoteAnswer.Granted,
+            replica.VoteAnswer.Granted || replica.VoteAnswer.GrantedInDoubt,
             replica.VoteAnswer.PreVote,
             PeerChecks.Node(replica.VoteAnswer.Leader),
-            new DirectoryId(Id(replica.VoteAnswer.CandidateDirectoryId, "candidate_directory_id"))),
+            new DirectoryId(Id(replica.VoteAnswer.CandidateDirectoryId, "candidate_directory_id")))
+        {
+            IsInDoubt = replica.VoteAnswer.GrantedInDoubt,
+        },
         Wire.Replica.MessageOneofCase.BeginEpoch => new BeginEpoch(PeerChecks.Epoch(replica.BeginEpoch.Epoch)),
         Wire.Replica.MessageOneofCase.EndEpoch => new EndEpoch(
             PeerChecks.Epoch(replica.EndEpoch.Epoch),

@@ -12,11 +12,12 @@ namespace LogBroker.Storage;
 /// </code>
 /// A cluster member has <c>"loneVoter": false</c> and, once the cluster is formed, <c>"formedWith": [{ "nodeId", "directoryId" }, …]</c>;
 /// until then its cluster id is all zeros. The last field is <c>"checksum": "8 hex"</c>, the CRC-32C of the other fields as this program
-/// formats them, so reformatting the file does not invalidate it. Older directories have none. While there is a journal, the file has
-/// <c>"formatVersion": 5</c> and <c>"journal": { "id": "32 hex", "formatVersionWithout": 1 }</c>. R-numbers refer to
+/// formats them, so reformatting the file does not invalidate it. Older directories have none. While there is a journal or a replica in
+/// doubt, the file has <c>"formatVersion": 6</c>, <c>"formatVersionWithout": 1</c>, and <c>"journal": { "id": "32 hex" }</c> or
+/// <c>"inDoubt": true</c>. Version 5 had only the journal, with that second version inside. R-numbers refer to
 /// docs/internals/replication.md.
 /// </summary>
-/// <param name="FormatVersion">Version of the formats in the directory, apart from the journal. It never decreases.</param>
+/// <param name="FormatVersion">Version of the formats in the directory, apart from the journal and doubt. It never decreases.</param>
 /// <param name="ClusterId">The cluster.</param>
 /// <param name="NodeId">The node.</param>
 /// <param name="DirectoryId">The id of this directory; a wiped node gets a new one.</param>
@@ -26,8 +27,11 @@ public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId Nod
     /// <summary>The voters and their directory ids at cluster bootstrap (R27), ordered by id; empty for a standalone node.</summary>
     public IReadOnlyList<FormedVoter> FormedWith { get; init; } = [];
 
-    /// <summary>The id of the journal that the next start must replay, or null.</summary>
-    public Guid? Journal { get; init; }
+    /// <summary>The journal that the next start must replay, or null.</summary>
+    public StoredJournal? Journal { get; init; }
+
+    /// <summary>True if a replica may be in doubt (R68). An older version would count its vote as any other.</summary>
+    public bool HasDoubt { get; init; }
 
     /// <summary>False when the file was read without a checksum and must be rewritten.</summary>
     public bool HasChecksum { get; init; } = true;
@@ -47,11 +51,14 @@ public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId Nod
     /// <summary>The format version of a directory that may hold transactions (T25 in docs/internals/transactions.md).</summary>
     public const int TransactionsFormatVersion = 4;
 
-    /// <summary>The format version in the file for as long as the directory has a journal (J7 in docs/internals/storage.md).</summary>
+    /// <summary>The format version in the file while it names a journal of 0.4.0 or 0.5.0.</summary>
     public const int JournalFormatVersion = 5;
 
+    /// <summary>The format version in the file with a journal (J7 in docs/internals/storage.md) or <see cref="HasDoubt"/>.</summary>
+    public const int DoubtFormatVersion = 6;
+
     /// <summary>The newest format version that this program reads and writes.</summary>
-    public const int CurrentFormatVersion = JournalFormatVersion;
+    public const int CurrentFormatVersion = DoubtFormatVersion;
 
     /// <summary>Name of the file.</summary>
     public const string FileName = "meta.json";
@@ -60,6 +67,13 @@ public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId Nod
 
     private static readonly string[] Fields =
         ["formatVersion", "clusterId", "nodeId", "directoryId", "loneVoter", "formedWith", "checksum"];
+
+    private int VersionInFile => this switch
+    {
+        { Journal.HasSectorChecksums: false } => JournalFormatVersion,
+        { Journal: not null } or { HasDoubt: true } => DoubtFormatVersion,
+        _ => FormatVersion,
+    };
 
     /// <summary>The file as text.</summary>
     public byte[] Encode() => Encode(Checksum());
@@ -72,7 +86,7 @@ public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId Nod
         using (var json = new Utf8JsonWriter(stream, new JsonWriterOptions { Indented = true }))
         {
             json.WriteStartObject();
-            json.WriteNumber("formatVersion", Journal is null ? FormatVersion : JournalFormatVersion);
+            json.WriteNumber("formatVersion", VersionInFile);
             json.WriteString("clusterId", ClusterId.ToString());
             json.WriteNumber("nodeId", NodeId.Value);
             json.WriteString("directoryId", DirectoryId.ToString());
@@ -82,14 +96,7 @@ public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId Nod
                 WriteVoters(json);
             }
 
-            if (Journal is { } journal)
-            {
-                json.WriteStartObject("journal");
-                json.WriteString("id", journal.ToString("N"));
-                json.WriteNumber("formatVersionWithout", FormatVersion);
-                json.WriteEndObject();
-            }
-
+            WriteJournalAndDoubt(json);
             if (checksum is not null)
             {
                 json.WriteString("checksum", checksum);
@@ -128,14 +135,9 @@ public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId Nod
                 FormedWith = root.TryGetProperty("formedWith", out JsonElement voters) ? ReadVoters(voters) : [],
                 HasChecksum = root.TryGetProperty("checksum", out JsonElement checksum),
             };
-            if (version == JournalFormatVersion)
+            if (version >= JournalFormatVersion)
             {
-                JsonElement journal = root.GetProperty("journal");
-                meta = meta with
-                {
-                    FormatVersion = journal.GetProperty("formatVersionWithout").GetInt32(),
-                    Journal = Guid.ParseExact(journal.GetProperty("id").GetString()!, "N"),
-                };
+                meta = WithJournalAndDoubt(meta, root, isVersion5: version == JournalFormatVersion);
             }
 
             if (!meta.HasChecksum && root.EnumerateObject().Select(p => p.Name).FirstOrDefault(n => !Fields.Contains(n)) is { } unknown)
@@ -174,12 +176,47 @@ public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId Nod
     /// <summary>Makes this the file in a directory; durable when it returns.</summary>
     public void Write(IDisk disk, string directory) => SmallFile.Replace(disk, directory, FileName, Encode());
 
+    private static MetaFile WithJournalAndDoubt(MetaFile meta, JsonElement root, bool isVersion5) => meta with
+    {
+        FormatVersion = (isVersion5 ? root.GetProperty("journal") : root).GetProperty("formatVersionWithout").GetInt32(),
+        Journal = root.TryGetProperty("journal", out JsonElement journal)
+            ? new StoredJournal(Guid.ParseExact(journal.GetProperty("id").GetString()!, "N"), HasSectorChecksums: !isVersion5)
+            : null,
+        HasDoubt = !isVersion5 && root.TryGetProperty("inDoubt", out JsonElement doubt) && doubt.GetBoolean(),
+    };
+
     private static FormedVoter[] ReadVoters(JsonElement voters) =>
     [
         .. voters.EnumerateArray().Select(v => new FormedVoter(
             new NodeId(v.GetProperty("nodeId").GetInt32()),
             new DirectoryId(Guid.ParseExact(v.GetProperty("directoryId").GetString()!, "N")))),
     ];
+
+    private void WriteJournalAndDoubt(Utf8JsonWriter json)
+    {
+        if (VersionInFile == DoubtFormatVersion)
+        {
+            json.WriteNumber("formatVersionWithout", FormatVersion);
+        }
+
+        if (Journal is { } journal)
+        {
+            json.WriteStartObject("journal");
+            json.WriteString("id", journal.Id.ToString("N"));
+            if (VersionInFile == JournalFormatVersion)
+            {
+                json.WriteNumber("formatVersionWithout", FormatVersion);
+            }
+
+            json.WriteEndObject();
+        }
+
+        if (HasDoubt)
+        {
+            Invariant.Require(VersionInFile == DoubtFormatVersion);
+            json.WriteBoolean("inDoubt", true);
+        }
+    }
 
     private void WriteVoters(Utf8JsonWriter json)
     {
@@ -200,3 +237,8 @@ public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId Nod
 
     internal static BrokerError Refusal(string message) => new(ErrorCode.InvalidConfig, message);
 }
+
+/// <summary>A journal as <see cref="MetaFile"/> names it.</summary>
+/// <param name="Id">Its random id.</param>
+/// <param name="HasSectorChecksums">False for one of format version 5.</param>
+public readonly record struct StoredJournal(Guid Id, bool HasSectorChecksums = true);

@@ -110,6 +110,9 @@ public interface IDisk
 /// </summary>
 public interface IDiskFile : IDisposable
 {
+    /// <summary>See <see cref="TryBypassCache"/>.</summary>
+    public const int DirectAlignment = 4096;
+
     /// <summary>The path it was opened with.</summary>
     string Path { get; }
 
@@ -131,6 +134,12 @@ public interface IDiskFile : IDisposable
     /// <summary>Reads until <paramref name="destination"/> is full or the file ends; returns the number of bytes.</summary>
     /// <exception cref="DiskReadException">The disk could not be read.</exception>
     int Read(long at, Span<byte> destination);
+
+    /// <summary>
+    /// Makes later reads go to the disk, and leave the page cache as it is (direct I/O). Their positions, lengths and buffers must then be
+    /// aligned to <see cref="DirectAlignment"/>. False if the file system refuses that.
+    /// </summary>
+    bool TryBypassCache() => false;
 
     /// <summary>
     /// Sends a range to a socket, straight from the page cache, for as long as the socket takes it. Returns the number of bytes sent, or 0

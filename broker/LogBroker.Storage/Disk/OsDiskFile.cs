@@ -23,6 +23,7 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
     private const int AdviceBytesMax = 128 * 1024;
 
     private int _handle = handle;
+    private bool _isDirect;
 
     public string Path { get; } = path;
 
@@ -72,10 +73,35 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
                 }
 
                 done += (int)count;
+                if (_isDirect && count % IDiskFile.DirectAlignment != 0)
+                {
+                    break; // the file ends here, and a read at this position might be refused
+                }
             }
         }
 
         return done;
+    }
+
+    /// <summary>Some file systems accept the flag and refuse the reads, or need a greater alignment. So it tries one.</summary>
+    public bool TryBypassCache()
+    {
+        const int Bytes = IDiskFile.DirectAlignment;
+        if (Posix.FControl(_handle, Posix.SetStatusFlags, Posix.OpenDirect | Posix.OpenNoAccessTime) != 0
+            && Posix.FControl(_handle, Posix.SetStatusFlags, Posix.OpenDirect) != 0)
+        {
+            return false;
+        }
+
+        void* block = NativeMemory.AlignedAlloc(Bytes, Bytes);
+        _isDirect = Posix.PRead(_handle, (byte*)block, Bytes, 0) >= 0 || Marshal.GetLastPInvokeError() == LinuxErrno.Eio;
+        NativeMemory.AlignedFree(block);
+        if (!_isDirect)
+        {
+            _ = Posix.FControl(_handle, Posix.SetStatusFlags, 0);
+        }
+
+        return _isDirect;
     }
 
     public IDiskMapping Map(int bytes) => new OsMapping(_handle, Path, bytes);

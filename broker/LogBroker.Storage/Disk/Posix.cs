@@ -18,6 +18,10 @@ internal static unsafe partial class Posix
     public const int OpenCloseOnExec = 0x80000;
     public const int SetStatusFlags = 4;
 
+    /// <summary>O_DIRECT, whose value depends on the processor.</summary>
+    public static readonly int OpenDirect = RuntimeInformation.ProcessArchitecture == Architecture.Arm64 ? 0x10000 : 0x4000;
+
+
     public const int SeekEnd = 2;
     public const int SeekData = 3;
 

@@ -16,6 +16,9 @@ internal static class SegmentName
     /// <summary>The output of a compaction, before it is renamed to the first segment it replaces; removed at startup.</summary>
     public const string Cleaned = ".cleaned" + Temporary;
 
+    /// <summary>The output of a repair, before it is renamed. Its name is one that 0.5.0 also removes at startup.</summary>
+    public const string Repaired = Log + Cleaned;
+
     /// <summary>A file that is still being written; removed at start.</summary>
     public const string Temporary = ".tmp";
 
@@ -25,6 +28,10 @@ internal static class SegmentName
         baseOffset.Value.ToString("D20", CultureInfo.InvariantCulture) + suffix;
 
     public static string PathOf(string directory, Offset baseOffset, string suffix) => directory + "/" + Of(baseOffset, suffix);
+
+    /// <summary>The base offsets of the segments in a directory, in ascending order.</summary>
+    public static Offset[] ListBases(IDisk disk, string directory) =>
+        [.. disk.List(directory).Select(entry => TryParse(entry.Name, Log)).OfType<Offset>().Order()];
 
     /// <summary>The base offset in a name that has this suffix, or null.</summary>
     public static Offset? TryParse(string name, string suffix) =>

@@ -29,8 +29,9 @@ internal readonly record struct JournalEntry(string Segment, int Position, int L
 /// <code>
 ///   u32 CRC-32C of the rest | i32 length | 16 bytes journal id | i64 sequence, first needed, last obsoleting | i32 files, file bytes
 ///   each entry: u16 length of the name, name | i32 position | i32 length | u32 CRC-32C of the preceding bytes | bytes
-///   zeros up to a multiple of 4 KiB
+///   zeros up to the end of a block
 /// </code>
+/// These bytes are stored in <see cref="JournalSectors"/>; format version 5 stored them as they are.
 /// </summary>
 internal sealed class JournalCommit
 {
@@ -42,6 +43,8 @@ internal sealed class JournalCommit
     /// copy of the directory keeps and another file of the same name lacks.
     /// </summary>
     public const int PrecedingBytes = 64;
+
+    public static readonly int BlockPayloadBytes = JournalSectors.PayloadOf(BlockBytes);
 
     private const int HeaderBytes = 4 + 4 + 16 + (3 * 8) + (2 * 4);
     private const int EntryFieldsBytes = 3 * 4;
@@ -69,7 +72,8 @@ internal sealed class JournalCommit
         return path.AsSpan(start + 1);
     }
 
-    public static int PaddedLength(int length) => (length + BlockBytes - 1) / BlockBytes * BlockBytes;
+    /// <summary>The length on disk of a commit of this length.</summary>
+    public static int PaddedLength(int length) => (length + BlockPayloadBytes - 1) / BlockPayloadBytes * BlockBytes;
 
     public static Guid IdOf(ReadOnlySpan<byte> commit) => new(commit.Slice(8, 16), bigEndian: true);
 
@@ -132,7 +136,7 @@ internal sealed class JournalCommit
     {
         ReadOnlySpan<char> name = NameOf(segment.Path);
         int bytesAt = _length + 2 + Encoding.UTF8.GetByteCount(name) + EntryFieldsBytes;
-        if (bytesAt + length > commitBytesMax)
+        if (PaddedLength(bytesAt + length) > commitBytesMax)
         {
             return false;
         }
@@ -163,7 +167,7 @@ internal sealed class JournalCommit
     /// <summary>Adds the entry that makes all earlier ones of a segment obsolete.</summary>
     public void AddObsolete(SegmentFile segment) => AddFields(NameOf(segment.Path), position: -1, length: 0, precedingCrc: 0);
 
-    /// <summary>Completes the commit and returns the bytes to write.</summary>
+    /// <summary>Completes the commit and returns the bytes to write. <see cref="Clear"/> must come next.</summary>
     public ReadOnlySpan<byte> Finish(JournalHeader header)
     {
         Span<byte> bytes = _bytes.AsSpan(0, PaddedBytes);
@@ -176,6 +180,7 @@ internal sealed class JournalCommit
         BinaryPrimitives.WriteInt32BigEndian(bytes[48..], header.Files);
         BinaryPrimitives.WriteInt32BigEndian(bytes[52..], header.FileBytes);
         BinaryPrimitives.WriteUInt32BigEndian(bytes, Crc32C.Compute(bytes[4.._length]));
+        JournalSectors.Encode(bytes);
         return bytes;
     }
 
@@ -192,7 +197,7 @@ internal sealed class JournalCommit
 
     private void Reserve(int length)
     {
-        if (length > _bytes.Length)
+        if (PaddedLength(length) > _bytes.Length)
         {
             Array.Resize(ref _bytes, PaddedLength(Math.Max(length, 2 * _bytes.Length)));
         }

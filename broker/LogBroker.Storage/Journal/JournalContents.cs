@@ -16,17 +16,19 @@ internal sealed class JournalContents : IDisposable
 
     private readonly IDisk _disk;
     private readonly JournalDirectory _directory;
+    private readonly bool _hasSectorChecksums;
     private readonly Dictionary<int, IDiskFile> _files = [];
     private readonly SortedDictionary<string, List<StoredEntry>> _entries = new(StringComparer.Ordinal);
 
     /// <summary>Reads a journal, and changes nothing.</summary>
-    public JournalContents(IDisk disk, JournalDirectory directory, Guid id)
+    public JournalContents(IDisk disk, JournalDirectory directory, StoredJournal journal)
     {
+        _hasSectorChecksums = journal.HasSectorChecksums;
         _disk = disk;
         _directory = directory;
         try
         {
-            Collect(FindCommits(id));
+            Collect(FindCommits(journal.Id));
         }
         catch (DiskReadException e)
         {
@@ -130,17 +132,25 @@ internal sealed class JournalContents : IDisposable
         {
             IDiskFile file = _files[number] = _disk.Open(_directory.PathOf(number), DiskAccess.ReadOnly);
             Array.Resize(ref buffer, (int)Math.Min(file.Length, FileBytesMax));
-            int count = file.Read(0, buffer);
-            for (int at = 0; at < count;)
+            Span<byte> bytes = buffer.AsSpan(0, file.Read(0, buffer));
+            if (_hasSectorChecksums)
             {
-                if (JournalCommit.TryRead(buffer.AsSpan(at..count), id, out JournalHeader header, out int length))
+                int damagedAt = JournalSectors.FindDamage(bytes);
+                if (damagedAt >= 0)
+                {
+                    Damage ??= $"the sector at byte {damagedAt} of {file.Path} is damaged";
+                }
+
+                bytes = JournalSectors.Decode(bytes);
+            }
+
+            int blockBytes = _hasSectorChecksums ? JournalCommit.BlockPayloadBytes : JournalCommit.BlockBytes;
+            for (int at = 0; at < bytes.Length; at += blockBytes)
+            {
+                if (JournalCommit.TryRead(bytes[at..], id, out JournalHeader header, out int length))
                 {
                     commits.Add(new StoredCommit(header, file, at, length));
-                    at += JournalCommit.PaddedLength(length);
-                }
-                else
-                {
-                    at += JournalCommit.BlockBytes;
+                    at += (length - 1) / blockBytes * blockBytes;
                 }
             }
         }
@@ -172,7 +182,7 @@ internal sealed class JournalContents : IDisposable
         {
             if (commit.Header.Sequence > expected)
             {
-                Damage ??= $"commit {expected} is damaged; commit {commit.Header.Sequence} is at byte {commit.At} of {commit.File.Path}";
+                Damage ??= $"commit {expected} is damaged; commit {commit.Header.Sequence} is in {commit.File.Path}";
                 if (commit.Header.LastObsoleting >= expected)
                 {
                     _entries.Clear(); // the lost commits made some of them obsolete
@@ -187,7 +197,7 @@ internal sealed class JournalContents : IDisposable
     private void AddEntries(StoredCommit commit)
     {
         var bytes = new byte[commit.Length];
-        _ = commit.File.Read(commit.At, bytes);
+        Read(commit.File, commit.At, bytes);
         foreach (JournalEntry entry in JournalCommit.ReadEntries(bytes))
         {
             if (entry.MakesObsolete)
@@ -234,7 +244,7 @@ internal sealed class JournalContents : IDisposable
         {
             foreach (StoredEntry entry in entries)
             {
-                _ = entry.File.Read(entry.At, piece.AsSpan(entry.Position - entries[0].Position, entry.Length));
+                Read(entry.File, entry.At, piece.AsSpan(entry.Position - entries[0].Position, entry.Length));
             }
 
             return piece;
@@ -243,6 +253,19 @@ internal sealed class JournalContents : IDisposable
         {
             OnReadError(e);
             return null;
+        }
+    }
+
+    /// <summary>Positions in a journal file do not count the checksums of its sectors.</summary>
+    private void Read(IDiskFile file, int at, Span<byte> destination)
+    {
+        if (_hasSectorChecksums)
+        {
+            JournalSectors.Read(file, at, destination);
+        }
+        else
+        {
+            _ = file.Read(at, destination);
         }
     }
 

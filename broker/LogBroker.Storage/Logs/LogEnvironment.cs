@@ -9,6 +9,8 @@ public sealed class LogEnvironment
     /// <summary>The default limit on open segment files.</summary>
     public const int OpenFilesMaxDefault = 1024;
 
+    private int _hasReportedCachedScrubbing;
+
     /// <summary>Creates the environment.</summary>
     public LogEnvironment(
         IDisk disk,
@@ -91,6 +93,9 @@ public sealed class LogEnvironment
 
     /// <summary>Where recovery and damage are reported.</summary>
     public ILogger Log { get; init; } = NullLogger.Instance;
+
+    /// <summary>True only for the first caller, which logs that direct I/O was refused.</summary>
+    internal bool TryReportCachedScrubbing() => Interlocked.Exchange(ref _hasReportedCachedScrubbing, 1) == 0;
 
     /// <summary>Writes to the state store. A failure ends the process with <paramref name="what"/> as the cause.</summary>
     public void StoreState(StateBatch batch, string what, bool sync = true)

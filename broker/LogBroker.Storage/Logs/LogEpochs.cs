@@ -115,6 +115,10 @@ public sealed class LogEpochs
     internal LogEpochs StartingWith(EpochRow repeated) =>
         new([repeated, .. _markers.Where(r => r.Epoch > repeated.Epoch)]);
 
+    /// <summary>The markers in the file that begins at an offset, the repeated one first, and then those of later files.</summary>
+    internal ImmutableArray<EpochRow> MarkersFrom(Offset baseOffset) =>
+        _markers is [var first, ..] && first.Start < baseOffset ? StartingWith(RepeatedMarkerAt(baseOffset)).Markers : _markers;
+
     private EpochRow MarkerAt(Offset offset)
     {
         for (int i = _markers.Length - 1; i >= 0; i--)

@@ -214,6 +214,16 @@ public sealed class PartitionLog : IDisposable
     /// <returns>A slice to dispose; or OffsetOutOfRange, or PartitionQuarantined.</returns>
     public Result<LogSlice> ReadEntries(LogPosition position, int bytesMax) => _reader.ReadEntries(position, bytesMax);
 
+    /// <summary>Reads the batch with an epoch and an offset, and some after it, for another replica. May block. Any thread.</summary>
+    /// <exception cref="DiskException">The directory could not be listed, or the process is at a limit.</exception>
+    public BatchCopies ReadCopies(LogPosition wanted) => new CopySource(Env, Id, Directory, Epochs, Bounds.End, _log.Map).Read(wanted);
+
+    /// <summary>
+    /// Begins to verify the segment that holds an offset, or the log start. Null if nothing from there up to <paramref name="until"/> is
+    /// flushed. Any thread.
+    /// </summary>
+    public SegmentScrub? Scrub(Offset from, Offset until) => SegmentScrub.Begin(_log, from, until);
+
     /// <summary>
     /// Returns the nearest batch boundaries at or before an offset, and at or after it. Both are the offset itself at the log end, or if
     /// the batch cannot be read. Only for the writer.
@@ -383,6 +393,22 @@ public sealed class PartitionLog : IDisposable
         Dispose();
     }
 
+    /// <summary>
+    /// Syncs a damaged log and stores its checkpoint, so that the damage lies before that, and then closes it. The segments do not change.
+    /// </summary>
+    public void CloseForRepair()
+    {
+        lock (_log.FlushGate)
+        {
+            if (!_log.IsClosedOrFailed)
+            {
+                _log.RunOrExit("close for a repair", StoreCheckpointForRepair);
+            }
+
+            _log.Close();
+        }
+    }
+
     /// <summary>Closes all files without trimming them or storing a checkpoint. Slices stay valid.</summary>
     public void Dispose()
     {
@@ -399,6 +425,24 @@ public sealed class PartitionLog : IDisposable
         {
             _ = _log.Quarantine(damage);
         }
+    }
+
+    private void StoreCheckpointForRepair()
+    {
+        if (Flush.TrySyncFiles() is not { } mark)
+        {
+            return;
+        }
+
+        if (_log.Map.Tail is { IsClosed: false } tail)
+        {
+            tail.Index.TrySave(Env.Disk); // it finds the batches after a damaged header
+        }
+
+        Checkpoint.OnSegmentsChanged();
+        var batch = new StateBatch();
+        _ = Checkpoint.Add(batch, mark);
+        Env.State.Write(batch, sync: true);
     }
 
     private void CloseCleanly(bool syncState)

@@ -28,6 +28,57 @@ public sealed class ClosedLog(LogEnvironment env, PartitionId id, string directo
     public IntactPrefix FindIntactPrefix() =>
         new LogRecovery(env, id, directory, config, Options with { OnCorruptEntry = CorruptEntryPolicy.Report }).FindIntactPrefix();
 
+    /// <summary>
+    /// Begins to write the segment with this damage again. Null if the checkpoint does not describe that part of the log, as after a lost
+    /// state store.
+    /// </summary>
+    /// <param name="damage">The damage that has closed the log.</param>
+    /// <param name="epochMax">See <see cref="LogOpenOptions.EpochMax"/>.</param>
+    /// <param name="truncateAt">The offset of an uncommitted batch in that segment, before which the log is to end; or null.</param>
+    public SegmentRepair? BeginRepair(LogDamage damage, Epoch? epochMax, Offset? truncateAt = null)
+    {
+        RepairedSegment.Complete(_files);
+        return SegmentRepair.Begin(_files, damage, epochMax, truncateAt);
+    }
+
+    /// <summary>The epoch markers before the checkpoint; none without a checkpoint. Only reads.</summary>
+    public LogEpochs LoadEpochs() => RecoveryCheckpoint.Load(env.State, id)?.Epochs ?? LogEpochs.None;
+
+    /// <summary>As <see cref="PartitionLog.ReadCopies"/>, for the part before the checkpoint. Only reads, on any thread.</summary>
+    public BatchCopies ReadCopies(LogPosition wanted)
+    {
+        RecoveryCheckpoint? checkpoint = RecoveryCheckpoint.Load(env.State, id);
+        Offset end = checkpoint?.Position.Offset ?? Offset.Zero;
+        return new CopySource(env, id, directory, checkpoint?.Epochs ?? LogEpochs.None, end, segments: null).Read(wanted);
+    }
+
+    /// <summary>
+    /// Adopts another replica's log start, as far as this log is known to have the same records, if that passes a damaged offset (R26).
+    /// </summary>
+    /// <param name="theirs">That start.</param>
+    /// <param name="highWatermark">The stored high watermark of this replica.</param>
+    /// <param name="damaged">The offset.</param>
+    /// <param name="batch">Further changes of the state store, which are made in the same step.</param>
+    public bool TryAdoptStart(LogPosition theirs, Offset highWatermark, Offset damaged, StateBatch batch)
+    {
+        if (RecoveryCheckpoint.Load(env.State, id) is not { } checkpoint)
+        {
+            return false;
+        }
+
+        Offset end = checkpoint.Position.Offset;
+        Offset committed = Offset.Max(checkpoint.Epochs.EndOf(theirs.Epoch, end) ?? Offset.Zero, Offset.Min(highWatermark, end));
+        Offset start = Offset.Min(theirs.Offset, committed);
+        if (start <= damaged)
+        {
+            return false;
+        }
+
+        StoredLogStart.Put(batch, id, checkpoint.Epochs.RepeatedMarkerAt(start));
+        env.StoreState(batch, "log start of a damaged partition");
+        return true;
+    }
+
     /// <summary>Reads the last segment; null if that fails.</summary>
     public LogTail? TryReadTail()
     {
@@ -216,6 +267,5 @@ public sealed class ClosedLog(LogEnvironment env, PartitionId id, string directo
         return baseOffsets.Length > 0;
     }
 
-    private IEnumerable<Offset> ListBases() =>
-        env.Disk.List(directory).Select(entry => SegmentName.TryParse(entry.Name, SegmentName.Log)).OfType<Offset>();
+    private Offset[] ListBases() => SegmentName.ListBases(env.Disk, directory);
 }

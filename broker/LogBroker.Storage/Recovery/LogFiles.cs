@@ -14,8 +14,7 @@ public sealed class LogFiles(LogEnvironment env, PartitionId id, string director
     /// <exception cref="DiskException">A file could not be read.</exception>
     public IEnumerable<ReadOnlyMemory<byte>> Batches(Offset from, Offset until)
     {
-        Offset[] bases =
-            [.. env.Disk.List(directory).Select(entry => SegmentName.TryParse(entry.Name, SegmentName.Log)).OfType<Offset>().Order()];
+        Offset[] bases = SegmentName.ListBases(env.Disk, directory);
         Offset next = from;
         int first = Math.Max(0, Array.FindLastIndex(bases, baseOffset => baseOffset <= from));
         for (int i = first; i < bases.Length && Offset.Max(next, bases[i]) < until; i++)

@@ -23,7 +23,7 @@ public sealed record LogOpenOptions(long NowMs, Epoch? EpochMax = null)
 /// <summary>What recovery does at a corrupt entry above the checkpoint.</summary>
 public enum CorruptEntryPolicy
 {
-    /// <summary>Truncates the log. If valid batches follow, it first saves them in <c>.cut</c> files.</summary>
+    /// <summary>Truncates the log. Unless that is a torn tail, it first saves the bytes in <c>.cut</c> files.</summary>
     SaveAndTruncate,
 
     /// <summary>The same in the last segment. In an earlier one it reports damage, and changes nothing.</summary>
@@ -54,7 +54,7 @@ public sealed record RecoveryReport
     /// <summary>Where the log was truncated and why, or null.</summary>
     public LogDamage? Truncation { get; init; }
 
-    /// <summary>Files that preserve the truncated bytes, written when valid batches followed the corrupt one.</summary>
+    /// <summary>Files that preserve the truncated bytes, unless those were a torn tail.</summary>
     public IReadOnlyList<string> CutFiles { get; init; } = [];
 
     /// <summary>True when the log has segments but no entry in the state store.</summary>

@@ -8,7 +8,7 @@ namespace LogBroker.Storage;
 /// policy:
 /// <list type="bullet">
 /// <item>An inconsistency below the checkpoint is damage: nothing on the disk is changed, and the partition is quarantined.</item>
-/// <item>Above the checkpoint the log is truncated at the first corrupt entry. If a valid batch follows it, the bytes are first saved in
+/// <item>Above the checkpoint the log is truncated at the first corrupt entry. Unless that is a torn tail, the bytes are first saved in
 /// <c>.cut</c> files.</item>
 /// <item>A failed write or sync ends the process.</item>
 /// </list>
@@ -208,6 +208,7 @@ internal sealed class LogRecovery
 
     private List<Offset> ListBases()
     {
+        RepairedSegment.Complete(_log);
         var baseOffsets = new List<Offset>();
         foreach (DiskEntry entry in _log.Env.Disk.List(_log.Directory))
         {

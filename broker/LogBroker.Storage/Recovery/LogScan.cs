@@ -266,9 +266,7 @@ internal sealed class LogScan(RecoveringLog log, TailTruncation truncation, LogO
         }
     }
 
-    private bool IsBelowCheckpoint(Offset fileBase, long position) =>
-        log.Checkpoint is not null
-        && (fileBase < log.Checkpoint.FileBase || (fileBase == log.Checkpoint.FileBase && position < log.Checkpoint.FileBytes));
+    private bool IsBelowCheckpoint(Offset fileBase, long position) => log.Checkpoint?.Covers(fileBase, position) == true;
 
     private void RestoreAppendTimes(Segment segment)
     {

@@ -119,6 +119,9 @@ internal sealed record RecoveryCheckpoint(LogPosition Position, Offset FileBase,
     public static void StoreSupersededUpto(StateBatch batch, PartitionId partition, Offset offset) =>
         StoreOffset(batch, partition, StateKind.SupersededUpto, offset);
 
+    /// <summary>True if a byte of the file with this base offset lies before the checkpoint.</summary>
+    public bool Covers(Offset fileBase, long position) => fileBase < FileBase || (fileBase == FileBase && position < FileBytes);
+
     /// <summary>The stored metadata of a segment, or null.</summary>
     public SegmentInfo? InfoOf(Offset baseOffset)
     {

@@ -3,9 +3,9 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// Truncates a log at the first corrupt entry above the checkpoint. If a valid batch follows, it is damage rather than a torn tail, and the
-/// bytes are first saved in <c>.cut</c> files. A cut at damage replaces the file, because consumers may have got the later records, and
-/// their sockets may still refer to those pages. R-numbers refer to docs/internals/replication.md.
+/// Truncates a log at the first corrupt entry above the checkpoint. If no torn write explains it, or a valid batch follows, the bytes are
+/// first saved in <c>.cut</c> files. A cut at damage replaces the file, because consumers may have got the later records, and their sockets
+/// may still refer to those pages. R-numbers refer to docs/internals/replication.md.
 /// </summary>
 internal sealed class TailTruncation(RecoveringLog log, LogOpenOptions options)
 {
@@ -25,7 +25,9 @@ internal sealed class TailTruncation(RecoveringLog log, LogOpenOptions options)
     {
         long position = segment.Bytes;
         long dataEnd = SegmentTail.FindDataEnd(segment.File, position, stopAtFirst: false);
-        bool isDamage = _savesBytes && (laterBases.Count > 0 || SegmentTail.HasValidBatchAfter(segment.File, position, dataEnd));
+        TailLoss loss = _savesBytes ? LossAt(segment, dataEnd, hasLaterFiles: laterBases.Count > 0) : TailLoss.None;
+        bool isDamage = loss != TailLoss.None;
+        Invariant.Require(log.Checkpoint?.Covers(segment.Base, position) != true);
         bool replacesFile = isDamage || options.IsDamageKnown;
         if (replacesFile && _savesBytes && !log.Env.Space.FitsInHeadroom(Math.Max(position, dataEnd)))
         {
@@ -35,7 +37,9 @@ internal sealed class TailTruncation(RecoveringLog log, LogOpenOptions options)
 
         if (isDamage)
         {
-            log.Env.State.Write(new StateBatch().Put(StateKey.Of(log.Id, StateKind.TailInDoubt), [1]), sync: true);
+            var batch = new StateBatch();
+            StoredTailLoss.Raise(batch, log.Env.State, log.Id, loss);
+            log.Env.State.Write(batch, sync: true);
         }
 
         if (isDamage && dataEnd > position)
@@ -74,6 +78,16 @@ internal sealed class TailTruncation(RecoveringLog log, LogOpenOptions options)
         segment.File.SetLength(position);
         segment.File.Sync();
         segment.SetFileBytes(position);
+    }
+
+    private TailLoss LossAt(Segment segment, long dataEnd, bool hasLaterFiles)
+    {
+        if (dataEnd > segment.Bytes && !TornWrite.Explains(segment.File, segment.Bytes, log.End))
+        {
+            return TailLoss.Damaged;
+        }
+
+        return hasLaterFiles || SegmentTail.HasValidBatchAfter(segment.File, segment.Bytes, dataEnd) ? TailLoss.Possible : TailLoss.None;
     }
 
     private void Report(Segment segment, LogDamage fault, long bytes, bool isDamage)

@@ -114,6 +114,10 @@ internal sealed class BatchScanner(IDiskFile file, long from) : IDisposable
         return ScanStep.Batch;
     }
 
+    /// <summary>True if these bytes begin with a whole batch or epoch marker whose header and checksum are valid.</summary>
+    public static bool TryParseIntact(ReadOnlySpan<byte> bytes, out RecordBatch batch) =>
+        RecordBatch.TryParse(bytes, BatchBytesMax, out batch) == BatchFault.None && batch.Check() == BatchFault.None;
+
     /// <summary>Describes a batch fault.</summary>
     public static string Describe(BatchFault fault) => fault switch
     {

@@ -79,22 +79,16 @@ internal sealed class IndexEntries
     public OffsetEntry? FloorByOffset(long relativeOffset)
     {
         ReadOnlySpan<OffsetEntry> entries = Offsets;
-        int low = 0;
-        int high = entries.Length;
-        while (low < high)
-        {
-            int middle = (low + high) >>> 1;
-            if (entries[middle].RelativeOffset <= relativeOffset)
-            {
-                low = middle + 1;
-            }
-            else
-            {
-                high = middle;
-            }
-        }
+        int count = CountUpTo(entries, relativeOffset);
+        return count == 0 ? null : entries[count - 1];
+    }
 
-        return low == 0 ? null : entries[low - 1];
+    /// <summary>The first entry whose offset is after the target; null if there is none.</summary>
+    public OffsetEntry? FirstAfterOffset(long relativeOffset)
+    {
+        ReadOnlySpan<OffsetEntry> entries = Offsets;
+        int count = CountUpTo(entries, relativeOffset);
+        return count == entries.Length ? null : entries[count];
     }
 
     /// <summary>The last entry whose file position is at most the given one.</summary>
@@ -139,6 +133,26 @@ internal sealed class IndexEntries
         }
 
         return low == 0 ? null : entries[low - 1];
+    }
+
+    private static int CountUpTo(ReadOnlySpan<OffsetEntry> entries, long relativeOffset)
+    {
+        int low = 0;
+        int high = entries.Length;
+        while (low < high)
+        {
+            int middle = (low + high) >>> 1;
+            if (entries[middle].RelativeOffset <= relativeOffset)
+            {
+                low = middle + 1;
+            }
+            else
+            {
+                high = middle;
+            }
+        }
+
+        return low;
     }
 
     private static T[] Grown<T>(T[] entries)

@@ -99,6 +99,10 @@ internal sealed class SegmentIndex(string directory, Offset baseOffset, bool kee
         return loaded;
     }
 
+    /// <summary>The stored offset entries of a segment that is not open, whose length may be wrong. Null if they are unusable.</summary>
+    public IndexEntries? TryLoadOffsets(IDisk disk) =>
+        ReadFile(disk, OffsetPath) is { } bytes && TryDecodeOffsets(bytes, long.MaxValue) is { } offsets ? new(offsets, []) : null;
+
     /// <summary>Writes both files and frees the memory. On a full disk it leaves no files; they are rebuilt later.</summary>
     public void Close(IDisk disk)
     {
@@ -144,6 +148,9 @@ internal sealed class SegmentIndex(string directory, Offset baseOffset, bool kee
         disk.DeleteFile(OffsetPath + SegmentName.Cleaned);
         disk.DeleteFile(TimePath + SegmentName.Cleaned);
     }
+
+    /// <summary>Writes the entries of the active segment so far, if the disk allows that.</summary>
+    public void TrySave(IDisk disk) => TrySave(disk, _open!);
 
     /// <summary>Stops reading the index files, because another segment takes over their names.</summary>
     public void Detach() => Volatile.Write(ref _isDetached, true);
@@ -324,23 +331,9 @@ internal sealed class SegmentIndex(string directory, Offset baseOffset, bool kee
     internal static IndexEntries? TryDecode(
         ReadOnlySpan<byte> offsetBytes, ReadOnlySpan<byte> timeBytes, long segmentBytes, long maxTimestampMs)
     {
-        if (offsetBytes.Length % OffsetEntryBytes != 0 || timeBytes.Length % TimeEntryBytes != 0)
+        if (timeBytes.Length % TimeEntryBytes != 0 || TryDecodeOffsets(offsetBytes, segmentBytes) is not { } offsets)
         {
             return null;
-        }
-
-        var offsets = new OffsetEntry[offsetBytes.Length / OffsetEntryBytes];
-        OffsetEntry before = new(-1, -1);
-        for (int i = 0; i < offsets.Length; i++)
-        {
-            ReadOnlySpan<byte> at = offsetBytes[(i * OffsetEntryBytes)..];
-            OffsetEntry entry = new(BinaryPrimitives.ReadInt32BigEndian(at), BinaryPrimitives.ReadInt32BigEndian(at[4..]));
-            if (entry.RelativeOffset <= before.RelativeOffset || entry.Position <= before.Position || entry.Position >= segmentBytes)
-            {
-                return null;
-            }
-
-            offsets[i] = before = entry;
         }
 
         var times = new TimeEntry[timeBytes.Length / TimeEntryBytes];
@@ -358,6 +351,30 @@ internal sealed class SegmentIndex(string directory, Offset baseOffset, bool kee
         }
 
         return earlier.TimestampMs == maxTimestampMs ? new IndexEntries(offsets, times) : null;
+    }
+
+    private static OffsetEntry[]? TryDecodeOffsets(ReadOnlySpan<byte> bytes, long segmentBytes)
+    {
+        if (bytes.Length % OffsetEntryBytes != 0)
+        {
+            return null;
+        }
+
+        var offsets = new OffsetEntry[bytes.Length / OffsetEntryBytes];
+        OffsetEntry before = new(-1, -1);
+        for (int i = 0; i < offsets.Length; i++)
+        {
+            ReadOnlySpan<byte> at = bytes[(i * OffsetEntryBytes)..];
+            OffsetEntry entry = new(BinaryPrimitives.ReadInt32BigEndian(at), BinaryPrimitives.ReadInt32BigEndian(at[4..]));
+            if (entry.RelativeOffset <= before.RelativeOffset || entry.Position <= before.Position || entry.Position >= segmentBytes)
+            {
+                return null;
+            }
+
+            offsets[i] = before = entry;
+        }
+
+        return offsets;
     }
 
     private static IDiskFile? TryOpen(IDisk disk, string path, DiskAccess access)

@@ -100,7 +100,13 @@ public enum StateKind : byte
     DeletedBefore = (byte)'D',
 
     /// <summary>The log may have lost flushed entries. Synced before it is cut, and deleted when its replica is opened.</summary>
-    TailInDoubt = (byte)'C',
+    TailLoss = (byte)'C',
+
+    /// <summary>The epoch in which the replica may have lost entries that it acknowledged. Synced before the replica starts.</summary>
+    EpochInDoubt = (byte)'E',
+
+    /// <summary>Present while a repaired file replaces its segment. Written by the repair, in one batch with the checkpoint.</summary>
+    RepairedSegment = (byte)'R',
 
     /// <summary>The epochs before which the log may have lost its end for good. Synced before the replica leads.</summary>
     LostEnd = (byte)'L',

@@ -15,7 +15,7 @@ internal static partial class StorageLog
     [LoggerMessage(
         2002,
         LogLevel.Error,
-        "Partition {Partition}: valid batches after a corrupt one above the last flush: {File} truncated at byte {Position}: {Reason}; "
+        "Partition {Partition}: damage after the last known flush: {File} truncated at byte {Position}: {Reason}; "
         + "the bytes are kept in {CutFile}")]
     public static partial void DamageCut(ILogger logger, PartitionId partition, string file, long position, string reason, string cutFile);
 
@@ -41,7 +41,8 @@ internal static partial class StorageLog
         2008,
         LogLevel.Error,
         "The journal is damaged, so records that this node acknowledged in the last seconds before it stopped may be missing: {Reason}. "
-        + "In a cluster its replicas do not vote until they have caught up. The journal is kept in {Directory}")]
+        + "In a cluster its votes count only in unanimous elections until it has caught up. "
+        + "The journal is kept in {Directory}")]
     public static partial void JournalDamaged(ILogger logger, string reason, string directory);
 
     [LoggerMessage(
@@ -53,6 +54,13 @@ internal static partial class StorageLog
 
     [LoggerMessage(2010, LogLevel.Warning, "Partition {Partition}: a segment is no longer part of the log, and is kept as {CutFile}")]
     public static partial void SegmentKept(ILogger logger, PartitionId partition, string cutFile);
+
+    [LoggerMessage(
+        2011,
+        LogLevel.Warning,
+        "The file system of {File} refuses direct I/O. Scrubbing reads through the page cache, so it may evict other records, and does "
+        + "not check the disk's copy of cached ones. This is logged once")]
+    public static partial void ScrubbingIsCached(ILogger logger, string file);
 
     [LoggerMessage(2015, LogLevel.Warning, "The deleted directory {Path} cannot be removed now, and is retried every second: {Reason}")]
     public static partial void DeletionPostponed(ILogger logger, string path, string reason);

@@ -29,9 +29,6 @@ public sealed record LogTail(LogPosition End, VoterLists? VoterSets, long LastTi
     }
 
     /// <summary>The paths of a partition's segment files, in order of offsets.</summary>
-    public static IEnumerable<string> SegmentsOf(IDisk disk, string partition) => disk.List(partition)
-        .Select(entry => SegmentName.TryParse(entry.Name, SegmentName.Log))
-        .OfType<Offset>()
-        .Order()
-        .Select(baseOffset => SegmentName.PathOf(partition, baseOffset, SegmentName.Log));
+    public static IEnumerable<string> SegmentsOf(IDisk disk, string partition) =>
+        SegmentName.ListBases(disk, partition).Select(baseOffset => SegmentName.PathOf(partition, baseOffset, SegmentName.Log));
 }

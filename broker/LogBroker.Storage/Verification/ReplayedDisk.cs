@@ -15,10 +15,10 @@ public sealed class ReplayedDisk : IDisk, IDisposable
     public ReplayedDisk(IDisk disk, string? dataDirectory)
     {
         _disk = disk;
-        if (dataDirectory is not null && MetaFile.TryRead(disk, dataDirectory) is { IsOk: true, Value.Journal: { } id }
+        if (dataDirectory is not null && MetaFile.TryRead(disk, dataDirectory) is { IsOk: true, Value.Journal: { } journal }
             && !DataDirectory.IsInUse(disk, dataDirectory))
         {
-            _journal = new JournalContents(disk, new JournalDirectory(disk, dataDirectory), id);
+            _journal = new JournalContents(disk, new JournalDirectory(disk, dataDirectory), journal);
         }
     }
 

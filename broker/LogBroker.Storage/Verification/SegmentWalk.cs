@@ -93,11 +93,11 @@ internal sealed class SegmentWalk
         }
     }
 
-    /// <summary>A bad end of the last segment without a good batch after it is a torn tail; everything else is damage.</summary>
+    /// <summary>A torn tail ends the last segment, looks like an interrupted write, and has no valid batch after it.</summary>
     private void Report(IDiskFile file, string fault, bool isLast)
     {
         long dataEnd = SegmentTail.FindDataEnd(file, Bytes, stopAtFirst: false);
-        if (isLast && !SegmentTail.HasValidBatchAfter(file, Bytes, dataEnd))
+        if (isLast && TornWrite.Explains(file, Bytes, NextOffset) && !SegmentTail.HasValidBatchAfter(file, Bytes, dataEnd))
         {
             Findings.Add(new VerifyFinding(
                 VerifySeverity.Note, _path, Bytes, $"torn tail of {dataEnd - Bytes} bytes, truncated at the next start: {fault}"));

@@ -131,7 +131,7 @@ public static class PeerFetchAnswerCodec
         destination[2] = isIntact ? (byte)1 : (byte)0;
     }
 
-    /// <summary>Writes the end of a frame, its voter sets and its confirmation, into exactly <see cref="ListsBytes"/> bytes.</summary>
+    /// <summary>Writes the fields that follow the entries and their flag into exactly <see cref="ListsBytes"/> bytes.</summary>
     public static void WriteLists(in PeerFetchAnswer answer, Span<byte> destination)
     {
         var writer = new WireWriter(destination);

@@ -113,6 +113,12 @@ public enum PeerFrameKind
 
     /// <summary>Requests the state of replicas, or responds to that.</summary>
     ReplicaStates = 35,
+
+    /// <summary>Requests a copy of a damaged batch.</summary>
+    CopiesRequest = 36,
+
+    /// <summary>The response to <see cref="CopiesRequest"/>.</summary>
+    CopiesResponse = 37,
 }
 
 /// <summary>
@@ -155,7 +161,7 @@ public static class PeerFrameCodec
         }
 
         uint field = tag >> 3;
-        if (field is 0 or > (uint)PeerFrameKind.ReplicaStates)
+        if (field is 0 or > (uint)PeerFrameKind.CopiesResponse)
         {
             return false;
         }

@@ -43,6 +43,7 @@ internal sealed class TestBroker : IAsyncDisposable
     {
         DataDirectory = "/data",
         DiskHeadroomBytes = 0,
+        ScrubPeriodMs = 0, // its steps would continue on other threads
         MetadataSegmentBytes = Limits.SegmentBytesMin,
         TopicDefaults = new TopicConfig { SegmentBytesMax = Limits.SegmentBytesMin },
     };

@@ -55,6 +55,8 @@ internal sealed class StubBroker(int nodeId) : IBroker
 
     public Views.ISearchIndexes SearchIndexes => throw new NotSupportedException();
 
+    public IScrubber Scrubber => throw new NotSupportedException();
+
     public IMirrors Mirrors => throw new NotSupportedException();
 
     public Archive.IArchive Archive { get; } = new StubArchive();

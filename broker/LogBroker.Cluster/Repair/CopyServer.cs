@@ -1,0 +1,72 @@
+using Google.Protobuf;
+using LogBroker.Protocol;
+using LogBroker.Protocol.Peer.V1;
+using LogBroker.Storage;
+
+namespace LogBroker.Cluster;
+
+/// <summary>
+/// Sends copies of batches to replicas that are damaged, from this node's open or quarantined replica (R64 in
+/// docs/internals/replication.md). It reads on the thread of the scans, and changes nothing. Thread-safe.
+/// </summary>
+internal sealed class CopyServer(ReplicaEnvironment env, IBrokerThreads threads, ClusterView cluster, ReplicaLogs logs, LogScans scans)
+{
+    public void OnRequest(NodeId from, CopiesRequest request) => threads.Start(async () =>
+    {
+        CopiesResponse response = await scans.Read(() => TryRead(request)) ?? new CopiesResponse();
+        response.RequestId = request.RequestId;
+        env.Peers.Send(from, new CopiesResponseMessage(response));
+    });
+
+    private CopiesResponse? TryRead(CopiesRequest request)
+    {
+        var id = new PartitionId(new TopicId(request.TopicId.ToIdOrEmpty()), request.Index);
+        HostedTopics topics = cluster.HostedOrQuarantined;
+        if (!env.Peers.MayParticipate || topics.Find(id) is not { IsMissing: false, RemoteState: null } hosted)
+        {
+            return null;
+        }
+
+        // Compaction does not wait for a replica that has moved away, so that one may have records which are deleted for good (T22).
+        var partition = new PartitionInfo(topics.Catalog.Find(id.Topic)!, id.Index);
+        if (!(partition.IsMetadata || partition.Includes(env.Self.Id)) || logs.IsRecoveryDue(partition))
+        {
+            return null;
+        }
+
+        try
+        {
+            return Read(partition, hosted.Replica, new LogPosition(new Epoch(request.Epoch), new Offset(request.Offset)));
+        }
+        catch (DiskException)
+        {
+            return null; // the replica may just have been deleted
+        }
+    }
+
+    private CopiesResponse Read(PartitionInfo partition, PartitionReplica? open, LogPosition wanted)
+    {
+        // The vote first: a replica that gets it meanwhile also gets the entries that it lacked.
+        bool hasVote = open?.HasFullVote ?? logs.HasFullVote(partition);
+        BatchCopies copies = open?.Log.ReadCopies(wanted) ?? logs.Of(partition).ReadCopies(wanted);
+        ReplicaView? view = open?.View;
+        var response = new CopiesResponse
+        {
+            HasReplica = true,
+            Batches = UnsafeByteOperations.UnsafeWrap(copies.Batches),
+            LacksBatch = copies.LacksBatch,
+            HasVote = hasVote,
+            Epoch = (view is { Serves: true } ? view.Epoch : logs.StoredEpochOf(partition.Id) ?? Epoch.None).Value,
+            IsLeader = view is { Serves: true },
+            StartEpoch = copies.Start.Epoch.Value,
+            Start = copies.Start.Offset.Value,
+            SupersededUpto = copies.SupersededUpto.Value,
+        };
+        if (copies.Start.Offset > wanted.Offset && env.Logs.State.Get(StateKey.Of(partition.Id, StateKind.ProducerSnapshot)) is { } stored)
+        {
+            response.ProducerSnapshot = ByteString.CopyFrom(ProducerSnapshot.Shorten(stored, ProducerSnapshotTransfer.SentBytesMax));
+        }
+
+        return response;
+    }
+}

@@ -1,0 +1,72 @@
+using System.Buffers;
+using LogBroker.Protocol;
+
+namespace LogBroker.Storage;
+
+/// <summary>What a log has of a batch that another replica needs.</summary>
+/// <param name="Batches">That batch and some after it, as far as they are intact and of its epoch; may be empty.</param>
+/// <param name="LacksBatch">True if the batch is certainly not part of the log. One that is damaged or deleted is part of it.</param>
+/// <param name="Start">The log start.</param>
+/// <param name="SupersededUpto">See <see cref="PartitionLog.SupersededUpto"/>.</param>
+public sealed record BatchCopies(ReadOnlyMemory<byte> Batches, bool LacksBatch, LogPosition Start, Offset SupersededUpto);
+
+/// <summary>
+/// Reads copies of batches from a log that is open or closed, intact or damaged (R64 in docs/internals/replication.md). Damage does not
+/// quarantine the log, and its files may change meanwhile. Changes nothing.
+/// </summary>
+/// <param name="env">The disk and the state store.</param>
+/// <param name="id">The partition.</param>
+/// <param name="directory">Its directory.</param>
+/// <param name="epochs">The log's epoch markers.</param>
+/// <param name="end">The end of the log, or of its part before the checkpoint.</param>
+/// <param name="segments">The segments of an open log; null for a closed one, which may go on after <paramref name="end"/>.</param>
+internal sealed class CopySource(LogEnvironment env, PartitionId id, string directory, LogEpochs epochs, Offset end, SegmentMap? segments)
+{
+    private const int BytesMax = 1024 * 1024;
+
+    /// <summary>Reads the batch with an epoch and an offset.</summary>
+    /// <exception cref="DiskException">The directory could not be listed, or the process is at a limit.</exception>
+    public BatchCopies Read(LogPosition wanted)
+    {
+        bool isKnown = wanted.Offset < end && epochs.Markers is [var first, ..] && first.Start <= wanted.Offset;
+        bool hasBatch = isKnown && epochs.At(wanted.Offset) == wanted.Epoch;
+        bool lacksBatch = isKnown ? !hasBatch : wanted.Offset >= end && segments is not null;
+        ReadOnlyMemory<byte> batches = hasBatch ? ReadBatches(wanted.Offset) : default;
+
+        // Loaded last, because they are stored before the files change. Batches before the start may have been emptied.
+        LogPosition start = StoredLogStart.Load(env.State, id)?.Position ?? LogPosition.Zero;
+        Offset cleaned = RecoveryCheckpoint.LoadCleanedUpto(env.State, id);
+        Offset superseded = Offset.Max(cleaned, RecoveryCheckpoint.LoadSupersededUpto(env.State, id));
+        return wanted.Offset < start.Offset ? new(default, false, start, superseded) : new(batches, lacksBatch, start, superseded);
+    }
+
+    private ReadOnlyMemory<byte> ReadBatches(Offset from)
+    {
+        Offset baseOffset = SegmentName.ListBases(env.Disk, directory).LastOrDefault(candidate => candidate <= from, Offset.None);
+        if (baseOffset == Offset.None)
+        {
+            return default;
+        }
+
+        using var file = new FileWindow(env, SegmentName.PathOf(directory, baseOffset, SegmentName.Log));
+        var intact = new IntactBatches(file, baseOffset, epochs, () => IndexOf(baseOffset));
+        var copies = new ArrayBufferWriter<byte>();
+        Offset until = Offset.Min(end, epochs.NextStartAfter(from));
+        while (from < until && intact.TryFind(from))
+        {
+            if (copies.WrittenCount > 0 && copies.WrittenCount + intact.Current.Length > BytesMax)
+            {
+                break;
+            }
+
+            copies.Write(intact.Current.Span);
+            from = new RecordBatch(intact.Current.Span).NextOffset;
+        }
+
+        return copies.WrittenMemory;
+    }
+
+    private IndexEntries? IndexOf(Offset baseOffset) => segments?.Segments.FirstOrDefault(open => open.Base == baseOffset) is { } segment
+        ? segment.Index.TryEntries(env.Disk, segment.Bytes)
+        : new SegmentIndex(directory, baseOffset).TryLoadOffsets(env.Disk);
+}

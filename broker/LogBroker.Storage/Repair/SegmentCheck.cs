@@ -1,0 +1,132 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Storage;
+
+/// <summary>
+/// Goes through a range of one segment in steps, and takes each batch from the segment's file if it is intact there. Otherwise it waits for
+/// another replica's copy (R64 in docs/internals/replication.md). One thread at a time; a step may wait for the disk.
+/// </summary>
+public abstract class SegmentCheck
+{
+    /// <summary>A step ends after this many bytes, so that other work gets its thread.</summary>
+    public const int StepBytesMax = 8 * 1024 * 1024;
+
+    private readonly FileWindow _file;
+    private readonly IntactBatches _own;
+    private ReadOnlyMemory<byte> _copies;
+    private Offset _batchStartMin;
+
+    /// <summary>The first batch may begin before <paramref name="from"/>, as one does that holds the log start.</summary>
+    private protected SegmentCheck(FileWindow file, Offset baseOffset, LogEpochs epochs, Func<IndexEntries?> index, Offset from, Offset end)
+    {
+        _file = file;
+        _own = new IntactBatches(file, baseOffset, epochs, index);
+        Epochs = epochs;
+        Base = baseOffset;
+        Next = Offset.Min(from, end);
+        End = end;
+        _batchStartMin = baseOffset;
+    }
+
+    /// <summary>The segment's first offset.</summary>
+    public Offset Base { get; }
+
+    /// <summary>The offset after the batches so far.</summary>
+    public Offset Next { get; private set; }
+
+    /// <summary>The offset after the range.</summary>
+    public Offset End { get; }
+
+    public bool IsComplete => Next == End;
+
+    /// <summary>The epoch and an offset of the batch that it needs a copy of, or null.</summary>
+    public LogPosition? Wanted { get; private set; }
+
+    private protected LogEpochs Epochs { get; }
+
+    private protected LogDamage? FirstDamage => _own.Damage;
+
+    private Offset BatchEndMax => Offset.Min(End, Epochs.NextStartAfter(Next));
+
+    /// <summary>Continues until the end, a batch that needs a copy, or this many bytes. Returns the bytes that it passed.</summary>
+    /// <exception cref="DiskException">The process is at a limit, or a repair could not write.</exception>
+    public virtual long Advance(int bytesMax = StepBytesMax)
+    {
+        using (_file)
+        {
+            long bytes = 0;
+            while (!IsComplete && Wanted is null && bytes < bytesMax)
+            {
+                if (_own.TryFind(Next) && Fits(new RecordBatch(_own.Current.Span)))
+                {
+                    bytes += Pass(new RecordBatch(_own.Current.Span), isCopy: false);
+                }
+                else if (TryFindCopy(out RecordBatch copy))
+                {
+                    _own.OnCopied(copy);
+                    bytes += Pass(copy, isCopy: true);
+                }
+                else
+                {
+                    Wanted = new LogPosition(Epochs.At(Next), Next);
+                }
+            }
+
+            return bytes;
+        }
+    }
+
+    /// <summary>Takes consecutive batches from another replica. False unless they include an intact copy of the wanted one.</summary>
+    public bool TryTakeCopies(ReadOnlyMemory<byte> batches)
+    {
+        _copies = batches;
+        if (!TryFindCopy(out _))
+        {
+            return false;
+        }
+
+        Wanted = null;
+        return true;
+    }
+
+    /// <summary>True for a batch that only stands for offsets without records, so that it may be shortened at either end (C3).</summary>
+    private protected static bool IsEmptyRange(RecordBatch batch) => batch.IsEmpty && !batch.ProducerId.IsSome;
+
+    /// <summary>Called for each batch, with <see cref="Next"/> after it. Only an empty range may extend past that.</summary>
+    private protected virtual void OnBatch(RecordBatch batch, bool isCopy)
+    {
+    }
+
+    private int Pass(RecordBatch batch, bool isCopy)
+    {
+        Next = Offset.Min(batch.NextOffset, BatchEndMax);
+        _batchStartMin = Next;
+        OnBatch(batch, isCopy);
+        return batch.TotalBytes;
+    }
+
+    private bool TryFindCopy(out RecordBatch copy)
+    {
+        while (BatchScanner.TryParseIntact(_copies.Span, out copy))
+        {
+            if (copy.NextOffset > Next)
+            {
+                return Fits(copy);
+            }
+
+            _copies = _copies[copy.TotalBytes..];
+        }
+
+        return false;
+    }
+
+    private bool Fits(RecordBatch batch)
+    {
+        if (batch.IsEpochRow || batch.BaseOffset > Next || batch.LeaderEpoch != Epochs.At(Next))
+        {
+            return false;
+        }
+
+        return IsEmptyRange(batch) || (batch.BaseOffset >= _batchStartMin && batch.NextOffset <= BatchEndMax);
+    }
+}

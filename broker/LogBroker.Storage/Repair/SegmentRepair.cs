@@ -1,0 +1,302 @@
+using System.Buffers;
+using System.Collections.Immutable;
+using LogBroker.Protocol;
+
+namespace LogBroker.Storage;
+
+/// <summary>
+/// Writes a damaged segment of a closed log again, to a temporary file (R64 in docs/internals/replication.md). The epoch markers come from
+/// the checkpoint, and the offsets before the log start become empty batches. The log is unchanged until <see cref="Install"/>. It keeps no
+/// file open between its steps. Throws the disk's failures.
+/// </summary>
+public sealed class SegmentRepair : SegmentCheck
+{
+    /// <summary>Positions must fit an index. Copies from a replica that has compacted less can be longer than what they replace.</summary>
+    private const long BytesMax = int.MaxValue - (2 * BatchScanner.BatchBytesMax);
+
+    private const int CopyBytes = 256 * 1024;
+
+    private readonly RecoveringLog _log;
+    private readonly RecoveryCheckpoint _checkpoint;
+    private readonly bool _truncates;
+    private readonly ImmutableArray<EpochRow> _markers;
+    private readonly ArrayBufferWriter<byte> _pending = new();
+    private long _writtenBytes;
+    private int _markersWritten;
+    private Offset _next;
+    private long _maxTimestampMs = -1;
+    private Offset _compactedCopiesEnd = Offset.Zero;
+
+    private SegmentRepair(RecoveringLog log, RecoveryCheckpoint checkpoint, Offset baseOffset, Offset start, Offset end, bool truncates)
+        : base(WindowOf(log, baseOffset), baseOffset, checkpoint.Epochs, () => IndexOf(log, baseOffset), Offset.Max(baseOffset, start), end)
+    {
+        _log = log;
+        _checkpoint = checkpoint;
+        _truncates = truncates;
+        _markers = Epochs.MarkersFrom(baseOffset);
+        _next = baseOffset;
+    }
+
+    /// <summary>The number of batches that came from other replicas.</summary>
+    public int CopiedBatches { get; private set; }
+
+    /// <summary>True if a copy may be a batch that this replica's compaction had removed, such as an aborted one.</summary>
+    public bool UndoesCompaction => CopiedBatches > 0 && (_log.Config.IsCompacted || CleanedUpto > Offset.Zero);
+
+    private LogEnvironment Env => _log.Env;
+
+    private string TemporaryPath => SegmentName.PathOf(_log.Directory, Base, SegmentName.Repaired);
+
+    private Offset CleanedUpto => RecoveryCheckpoint.LoadCleanedUpto(Env.State, _log.Id);
+
+    private bool HoldsCheckpoint => _truncates || Base == _checkpoint.FileBase;
+
+    public override long Advance(int bytesMax = StepBytesMax)
+    {
+        long bytes = base.Advance(bytesMax);
+        using IDiskFile file = OpenTemporary();
+        WritePending(file);
+        return bytes;
+    }
+
+    /// <summary>Deletes the temporary file of a repair that cannot be completed now.</summary>
+    public void Discard() => Env.Disk.DeleteFile(TemporaryPath);
+
+    /// <summary>Replaces the segment, once <see cref="SegmentCheck.IsComplete"/>. Durable when it returns.</summary>
+    /// <param name="batch">Further changes of the state store, which are made in the same step.</param>
+    /// <param name="supersededUpto">The greatest <see cref="BatchCopies.SupersededUpto"/> of the copies.</param>
+    public void Install(StateBatch batch, Offset supersededUpto)
+    {
+        Invariant.Require(IsComplete);
+        AddEmptyUpTo(End);
+        if (HoldsCheckpoint)
+        {
+            AddMarkers();
+        }
+
+        var position = new LogPosition(_markers[_markersWritten - 1].Epoch, End);
+        Invariant.Require(!HoldsCheckpoint || _truncates || position == _checkpoint.Position); // the replica keeps its vote
+        bool hasLostTail;
+        using (IDiskFile file = OpenTemporary())
+        {
+            WritePending(file);
+            hasLostTail = HoldsCheckpoint && !_truncates && !TryCopyTail(file);
+            file.Sync();
+        }
+
+        if (hasLostTail)
+        {
+            StoredTailLoss.Raise(batch, Env.State, _log.Id, TailLoss.Damaged);
+        }
+
+        AddCheckpoint(batch, position);
+        AddCompaction(batch, supersededUpto);
+        RepairedSegment.Commit(_log, Base, keepsOldFile: hasLostTail, batch);
+    }
+
+    /// <summary>As <see cref="ClosedLog.BeginRepair"/>.</summary>
+    internal static SegmentRepair? Begin(RecoveringLog log, LogDamage damage, Epoch? epochMax, Offset? truncateAt)
+    {
+        if (RecoveryCheckpoint.Load(log.Env.State, log.Id) is not { Epochs.Markers: [var firstMarker, ..] } checkpoint
+            || checkpoint.Epochs.Last != checkpoint.Position.Epoch
+            || !(checkpoint.Position.Epoch <= epochMax))
+        {
+            return null;
+        }
+
+        Offset start = StoredLogStart.Load(log.Env.State, log.Id)?.Start ?? Offset.Zero;
+        Offset? damaged = damage.MissingBefore is null
+            ? SegmentName.TryParse(Path.GetFileName(damage.File), SegmentName.Log)
+            : checkpoint.Segments.Select(info => info.Base).Where(known => known <= start).Append(firstMarker.Start).Max();
+        if (damaged is not { } baseOffset || baseOffset < firstMarker.Start || start > checkpoint.Position.Offset
+            || (damage.MissingBefore is { } first && (baseOffset > start || baseOffset >= first))
+            || !checkpoint.Covers(baseOffset, damage.Position))
+        {
+            return null;
+        }
+
+        long bytes = baseOffset == checkpoint.FileBase ? checkpoint.FileBytes : checkpoint.InfoOf(baseOffset)?.Bytes ?? 0;
+        string temporary = SegmentName.PathOf(log.Directory, baseOffset, SegmentName.Repaired);
+        log.Env.Disk.DeleteFile(temporary);
+        if (!log.Env.Space.FitsInHeadroom(bytes))
+        {
+            throw new DiskFullException($"repair of {bytes} bytes into", temporary, 0);
+        }
+
+        Offset end = EndOf(log, checkpoint, baseOffset);
+        Invariant.Require(truncateAt is not { } at || (at >= baseOffset && at >= start && at < end));
+        log.Env.Disk.Open(temporary, DiskAccess.CreateNew).Dispose();
+        return new SegmentRepair(log, checkpoint, baseOffset, start, truncateAt ?? end, truncates: truncateAt is not null);
+    }
+
+    private protected override void OnBatch(RecordBatch batch, bool isCopy)
+    {
+        if (IsEmptyRange(batch))
+        {
+            AddEmptyUpTo(Next);
+        }
+        else
+        {
+            AddEmptyUpTo(batch.BaseOffset);
+            AddMarkers();
+            _pending.Write(batch.Bytes);
+            _next = batch.NextOffset;
+            _maxTimestampMs = Math.Max(_maxTimestampMs, batch.MaxTimestampMs);
+        }
+
+        if (isCopy)
+        {
+            CopiedBatches++;
+            if (batch.IsCompacted)
+            {
+                _compactedCopiesEnd = Next;
+            }
+        }
+    }
+
+    private static FileWindow WindowOf(RecoveringLog log, Offset baseOffset) => new(log.Env, log.PathOf(baseOffset));
+
+    private static IndexEntries? IndexOf(RecoveringLog log, Offset baseOffset) =>
+        new SegmentIndex(log.Directory, baseOffset).TryLoadOffsets(log.Env.Disk);
+
+    /// <summary>The offset at which the next file begins, or a missing one did, or else the checkpoint.</summary>
+    private static Offset EndOf(RecoveringLog log, RecoveryCheckpoint checkpoint, Offset baseOffset)
+    {
+        if (baseOffset == checkpoint.FileBase)
+        {
+            return checkpoint.Position.Offset;
+        }
+
+        Offset end = SegmentName.ListBases(log.Env.Disk, log.Directory).Append(checkpoint.FileBase).Where(next => next > baseOffset).Min();
+        Offset stored = checkpoint.Segments.Select(info => info.Base).FirstOrDefault(next => next > baseOffset, end);
+        if (stored >= end)
+        {
+            return end;
+        }
+
+        // A state store that is older than the files may still name a segment that compaction has merged into this one.
+        using FileWindow file = WindowOf(log, baseOffset);
+        return new IntactBatches(file, baseOffset, checkpoint.Epochs, () => IndexOf(log, baseOffset)).TryFind(stored) ? end : stored;
+    }
+
+    private void AddMarkers()
+    {
+        while (_markersWritten < _markers.Length && _markers[_markersWritten].Start == _next)
+        {
+            EpochRow marker = _markers[_markersWritten++];
+            marker.WriteTo(_pending.GetSpan(marker.Length));
+            _pending.Advance(marker.Length);
+        }
+    }
+
+    private void AddEmptyUpTo(Offset end)
+    {
+        while (_next < end)
+        {
+            AddMarkers();
+            Offset next = Offset.Min(Offset.Min(end, _next + EmptyBatch.SpanMax), Epochs.NextStartAfter(_next));
+            EmptyBatch.Write(_pending.GetSpan(EmptyBatch.Bytes), Epochs.At(_next), _next, next);
+            _pending.Advance(EmptyBatch.Bytes);
+            _next = next;
+        }
+    }
+
+    /// <summary>A scan of the log for a recovery deletes temporary files. The repair then starts again.</summary>
+    private IDiskFile OpenTemporary() => Env.Disk.FileExists(TemporaryPath)
+        ? Env.Disk.Open(TemporaryPath, DiskAccess.ReadWrite)
+        : throw new DiskBusyException("open", TemporaryPath, 0, "the file was removed");
+
+    private void WritePending(IDiskFile file)
+    {
+        long end = _writtenBytes + _pending.WrittenCount;
+        if (end > BytesMax || !Env.Space.FitsInHeadroom(_pending.WrittenCount))
+        {
+            throw new DiskFullException($"repair of {end} bytes into", TemporaryPath, 0);
+        }
+
+        file.Write(_writtenBytes, _pending.WrittenSpan);
+        Env.Pacer.WriteBack(file, _writtenBytes, end);
+        _writtenBytes = end;
+        _pending.ResetWrittenCount();
+    }
+
+    /// <summary>Copies the bytes after the checkpoint unchanged, for recovery to judge. False if the old file does not have them.</summary>
+    private bool TryCopyTail(IDiskFile file)
+    {
+        long from = _checkpoint.FileBytes;
+        try
+        {
+            if (!Env.Disk.FileExists(_log.PathOf(Base)))
+            {
+                return false;
+            }
+
+            using IDiskFile old = Env.Disk.Open(_log.PathOf(Base), DiskAccess.ReadOnly);
+            long dataEnd = SegmentTail.FindDataEnd(old, from, stopAtFirst: false);
+            long end = dataEnd > from ? Math.Min(old.Length, dataEnd + BatchScanner.BatchBytesMax) : from; // a batch may end in zeros
+            var buffer = new byte[CopyBytes];
+            for (long at = from; at < end; at += buffer.Length)
+            {
+                int count = old.Read(at, buffer.AsSpan(0, (int)Math.Min(buffer.Length, end - at)));
+                file.Write(_writtenBytes + at - from, buffer.AsSpan(0, count));
+            }
+
+            // A file that is blank just before the checkpoint may be an older version of itself.
+            return old.Length >= from && SegmentTail.HasBytes(old, Math.Max(0, from - TornWrite.SectorBytes));
+        }
+        catch (DiskReadException)
+        {
+            file.SetLength(_writtenBytes);
+            return false;
+        }
+    }
+
+    /// <summary>Adds the new file's length. Without a stored length, recovery scans a segment, and gives it the present time.</summary>
+    private void AddCheckpoint(StateBatch batch, LogPosition position)
+    {
+        List<SegmentInfo> segments = [.. _checkpoint.Segments.Where(info => !_truncates || info.Base <= Base)];
+        int at = segments.FindIndex(info => info.Base == Base);
+        if (at >= 0)
+        {
+            bool hasTimesOfAll = HoldsCheckpoint
+                ? !_truncates && segments[at].Bytes == _checkpoint.FileBytes
+                : segments.ElementAtOrDefault(at + 1).Base == End;
+            if (hasTimesOfAll)
+            {
+                segments[at] = segments[at] with { Bytes = _writtenBytes, MaxTimestampMs = _maxTimestampMs };
+            }
+            else
+            {
+                segments.RemoveAt(at);
+            }
+        }
+
+        RecoveryCheckpoint.StoreSegments(batch, _log.Id, segments);
+        if (HoldsCheckpoint)
+        {
+            RecoveryCheckpoint.StoreMark(batch, _log.Id, new RecoveryCheckpoint(position, Base, _writtenBytes));
+            StoredEpochs.Put(batch, _log.Id, Epochs.TruncateTo(position));
+        }
+    }
+
+    /// <summary>The copies may be compacted less than this log, or further (R65).</summary>
+    private void AddCompaction(StateBatch batch, Offset supersededUpto)
+    {
+        if (CopiedBatches == 0)
+        {
+            return;
+        }
+
+        Offset cleaned = CleanedUpto;
+        Offset superseded = Offset.Max(cleaned, RecoveryCheckpoint.LoadSupersededUpto(Env.State, _log.Id));
+        RecoveryCheckpoint.StoreCleanedUpto(batch, _log.Id, Offset.Min(cleaned, Base));
+        if (_compactedCopiesEnd > Offset.Zero)
+        {
+            superseded = Offset.Max(superseded, supersededUpto);
+            Offset dropped = RecoveryCheckpoint.LoadTombstonesDropped(Env.State, _log.Id);
+            RecoveryCheckpoint.StoreTombstonesDropped(batch, _log.Id, Offset.Max(dropped, _compactedCopiesEnd));
+        }
+
+        RecoveryCheckpoint.StoreSupersededUpto(batch, _log.Id, superseded);
+    }
+}

@@ -1,0 +1,60 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Storage;
+
+/// <summary>
+/// Verifies the flushed batches of one segment of an open log on the disk itself. It does not hold the segment, so the log may replace or
+/// delete that meanwhile.
+/// </summary>
+public sealed class SegmentScrub : SegmentCheck
+{
+    private readonly PublishedLog _log;
+    private readonly Segment _segment;
+
+    private SegmentScrub(PublishedLog log, Segment segment, LogEpochs epochs, Offset from, Offset end)
+        : base(WindowOf(segment), segment.Base, epochs, () => segment.Index.TryEntries(log.Env.Disk, segment.Bytes), from, end)
+    {
+        _log = log;
+        _segment = segment;
+    }
+
+    /// <summary>False once the segment is no longer part of the log. What was read then proves nothing.</summary>
+    public bool IsCurrent => !_segment.IsRemoved;
+
+    /// <summary>The first damage so far, or null.</summary>
+    public LogDamage? Damage => IsCurrent ? FirstDamage : null;
+
+    /// <summary>True if the disk has space for the repaired segment.</summary>
+    public bool HasSpaceForRepair => _log.Env.Space.FitsInHeadroom(_segment.Bytes);
+
+    /// <summary>Quarantines the log for <see cref="Damage"/>, if there is any.</summary>
+    public void Quarantine()
+    {
+        if (Damage is { } damage)
+        {
+            _ = _log.Quarantine(damage);
+        }
+    }
+
+    /// <summary>As <see cref="PartitionLog.Scrub"/>.</summary>
+    internal static SegmentScrub? Begin(PublishedLog log, Offset from, Offset until)
+    {
+        while (true)
+        {
+            LogEpochs epochs = log.Epochs;
+            LogBounds bounds = log.Bounds;
+            SegmentMap map = log.Map;
+            if (epochs != log.Epochs)
+            {
+                continue; // they are published one after the other
+            }
+
+            from = Offset.Max(from, bounds.LogStart);
+            int at = map.IndexOf(from);
+            Offset end = at < 0 ? from : Offset.Min(map.Segments[at].NextOffset, bounds.Flushed);
+            return from < Offset.Min(end, until) && !log.IsClosed ? new SegmentScrub(log, map.Segments[at], epochs, from, end) : null;
+        }
+    }
+
+    private static FileWindow WindowOf(Segment segment) => new(segment.Env, segment.Path, segment.Bytes, bypassesCache: true);
+}
