@@ -1,9 +1,14 @@
 namespace LogBroker.Inspection;
 
 /// <summary>Finds the partitions that only an operator can bring back, and names the command for that. Pure.</summary>
+/// <remarks>
+/// A replica in doubt is reported like one without voting rights, although its vote counts when every voter votes. So the sentences do
+/// not claim that a recovery is needed while an election or a returning node may still end the outage.
+/// </remarks>
 internal static class OfflinePartitions
 {
     private const string Command = "logbroker cluster recover-partition";
+    private const string Cause = "too many replicas are damaged or lack full voting rights";
 
     /// <summary>The partitions that have no majority without these nodes. The metadata's own is recovered offline.</summary>
     public static PartitionView[] Without(SurveyView view, IReadOnlyCollection<int> lost) =>
@@ -16,32 +21,69 @@ internal static class OfflinePartitions
             yield break; // a node that runs alone is repaired while it is stopped
         }
 
-        if (view.Partitions.Any(p => p.Topic == SurveyView.MetadataTopic && p.LacksMajorityWithout([])))
+        int[] silent = [.. view.Nodes.Where(node => node.Presence == NodeContact.Silent).Select(node => node.NodeId)];
+        if (MetadataFinding(view, silent) is { } metadata)
         {
-            yield return new ClusterFinding(
-                Severity.Critical, "too many replicas of the metadata are damaged or cannot vote", "logbroker storage recover --help");
+            yield return metadata;
             yield break;
         }
 
-        PartitionView[] offline = Without(view, []);
+        string nodes = string.Join(',', silent);
+        PartitionView[] all = Without(view, silent);
+        PartitionView[] awaitingVoter = [.. all.Where(p => AwaitsVoter(p, silent))];
+        PartitionView[] offline = [.. Without(view, []).Except(awaitingVoter)];
         if (offline.Length > 0)
+        {
+            string until = offline.Any(p => p.WithoutVoteOn.Count > 0) ? "an election or a recovery" : "recovered";
+            yield return new ClusterFinding(
+                Severity.Critical, $"offline until {until}, because {Cause}: {NamesOf(offline)}", CommandFor(offline));
+        }
+
+        if (awaitingVoter.Length > 0)
         {
             yield return new ClusterFinding(
                 Severity.Critical,
-                $"offline until recovered, because too many replicas are damaged or cannot vote: {NamesOf(offline)}",
-                CommandFor(offline));
+                $"offline while node {nodes} is away, because another replica lacks full voting rights: {NamesOf(awaitingVoter)}; "
+                    + "start that node, or give it up",
+                $"{CommandFor(awaitingVoter)} --lost {nodes}");
         }
 
-        int[] silent = [.. view.Nodes.Where(node => node.Presence == NodeContact.Silent).Select(node => node.NodeId)];
-        PartitionView[] waiting = [.. Without(view, silent).Except(offline)];
+        PartitionView[] waiting = [.. all.Except(offline).Except(awaitingVoter)];
         if (waiting.Length > 0 && view.ControllerNodeId != 0)
         {
-            string nodes = string.Join(',', silent);
             yield return new ClusterFinding(
                 Severity.Note,
                 $"offline until node {nodes} returns, or is given up: {NamesOf(waiting)}",
                 $"{CommandFor(waiting)} --lost {nodes}");
         }
+    }
+
+    /// <summary>True if a voter is away, and the others would be a majority if all had full voting rights.</summary>
+    private static bool AwaitsVoter(PartitionView partition, int[] silent) =>
+        partition.ReplicaNodeIds.Intersect(silent).Any()
+        && partition.LacksMajorityWithout(silent)
+        && !(partition with { WithoutVoteOn = [] }).LacksMajorityWithout(silent);
+
+    private static ClusterFinding? MetadataFinding(SurveyView view, int[] silent)
+    {
+        const string OfflineCommand = "logbroker storage recover --help";
+        if (view.Partitions.FirstOrDefault(p => p.Topic == SurveyView.MetadataTopic) is not { } metadata)
+        {
+            return null;
+        }
+
+        if (AwaitsVoter(metadata, silent))
+        {
+            return new ClusterFinding(
+                Severity.Critical,
+                $"the metadata has no majority while node {string.Join(',', silent)} is away, "
+                    + "because another replica lacks full voting rights; start that node, or give it up",
+                OfflineCommand);
+        }
+
+        return metadata.LacksMajorityWithout([])
+            ? new ClusterFinding(Severity.Critical, $"the metadata has no majority, because {Cause}", OfflineCommand)
+            : null;
     }
 
     private static string NamesOf(PartitionView[] partitions) => ClusterHealth.Names([.. partitions.Select(p => p.Name)]);

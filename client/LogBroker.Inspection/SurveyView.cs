@@ -84,7 +84,7 @@ internal sealed record PartitionView
     /// <summary>Nodes whose replica is damaged.</summary>
     public IReadOnlyList<int> QuarantinedOn { get; init; } = [];
 
-    /// <summary>Nodes whose replica waits for its voting rights.</summary>
+    /// <summary>Nodes whose replica lacks full voting rights: it waits for them, or is in doubt.</summary>
     public IReadOnlyList<int> WithoutVoteOn { get; init; } = [];
 
     /// <summary>The nodes that claim leadership, with their epochs; empty unless there are several.</summary>
@@ -98,7 +98,7 @@ internal sealed record PartitionView
 
     public bool IsLeaderless => LeaderNodeId == 0;
 
-    /// <summary>True if the intact replicas with voting rights are no majority, when those on these nodes are left out too.</summary>
+    /// <summary>True if the intact replicas with full voting rights are no majority without those on these nodes.</summary>
     public bool LacksMajorityWithout(IEnumerable<int> nodes) => ReplicaNodeIds.Count > 0
         && 2 * ReplicaNodeIds.Except(QuarantinedOn).Except(WithoutVoteOn).Except(nodes).Count() <= ReplicaNodeIds.Count;
 

@@ -78,7 +78,7 @@ internal sealed class RecoverPartitionCommand
             string state = replica switch
             {
                 { CanVote: true } => "intact",
-                { Damage: "" } => "without voting rights",
+                { Damage: "" } => "without full voting rights",
                 _ => $"then damage: {OutputText.EscapeControlChars(replica.Damage)}",
             };
             context.Info($"{name} on node {replica.NodeId}: {has}, {state}");

@@ -71,7 +71,10 @@ public sealed record ClusterPartition(
     PartitionState State,
     string Detail)
 {
-    /// <summary>True if the responding node has a replica that waits for its voting rights, as after a lost disk.</summary>
+    /// <summary>
+    /// True if the responding node's replica lacks full voting rights. It waits for them, as after a lost disk, or it is in doubt: it has
+    /// truncated a damaged end of its log, and its vote counts only if every voter votes.
+    /// </summary>
     public bool LacksVotingRights { get; init; }
 }
 

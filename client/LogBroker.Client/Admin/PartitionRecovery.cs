@@ -36,7 +36,7 @@ public sealed record PartitionRecoveryTransaction(long ProducerId, int ProducerE
 /// <param name="NodeId">Its node.</param>
 /// <param name="StartOffset">Its first offset.</param>
 /// <param name="EndOffset">The offset after its last intact record.</param>
-/// <param name="CanVote">True if it is intact and has voting rights.</param>
+/// <param name="CanVote">True if it is intact, has voting rights, and is not in doubt.</param>
 /// <param name="Damage">Why it is quarantined, or "".</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PartitionRecoveryReplica(int NodeId, long StartOffset, long EndOffset, bool CanVote, string Damage)

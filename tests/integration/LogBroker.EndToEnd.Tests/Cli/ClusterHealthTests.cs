@@ -45,6 +45,37 @@ public sealed class ClusterHealthTests
         Assert.Equal(isOffline, summary.EndsWith("see: logbroker cluster recover-partition orders/0", StringComparison.Ordinal));
     }
 
+    /// <summary>With two replicas in doubt, health demanded a recovery, although the third node's return would elect a leader.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_replica_in_doubt_waits_for_a_voter_that_is_away(bool areBothInDoubt)
+    {
+        ClusterPartition orders = Reports.Followed("orders", 0, leader: 0);
+        NodeReport[] responses =
+        [
+            Reports.From(1, ThirdIsUnreachable, [Reports.Metadata(1), orders with { LacksVotingRights = areBothInDoubt }]),
+            Reports.From(2, ThirdIsUnreachable, [Reports.Metadata(2), orders with { LacksVotingRights = true }]),
+        ];
+        ClusterHealth health = Reports.HealthOf(responses, Reports.Unreachable(3));
+        Assert.StartsWith("offline while node 3 is away, because another replica lacks full voting rights: orders/0;", health.Summary);
+        Assert.EndsWith("see: logbroker cluster recover-partition orders/0 --lost 3", health.Summary);
+        Assert.Single(health.Findings, finding => finding.Command.Contains("recover-partition", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_metadata_replica_in_doubt_names_the_offline_recovery()
+    {
+        NodeReport[] responses =
+        [
+            Reports.From(1, ThirdIsUnreachable, [Reports.Metadata(1, leader: 0)]),
+            Reports.From(2, ThirdIsUnreachable, [Reports.Metadata(2, leader: 0) with { LacksVotingRights = true }]),
+        ];
+        string summary = Reports.HealthOf(responses, Reports.Unreachable(3)).Summary;
+        Assert.StartsWith("the metadata has no majority while node 3 is away", summary);
+        Assert.EndsWith("see: logbroker storage recover --help", summary);
+    }
+
     [Theory]
     [InlineData(2, "2 replicas is unavailable when either node fails: orders/0")]
     [InlineData(4, "4 replicas survives the failure of only 1 node: orders/0")]
