@@ -101,6 +101,11 @@ internal static class ConfigTable
         + "whatever the broker decodes, always verify.")
     { Sets = (s, n) => s with { VerifiesReads = n == 1 } };
 
+    public static readonly ConfigKey ScrubPeriod = new("Storage:ScrubPeriod", ConfigType.Duration, "7d",
+        "The time in which the broker reads all its segments once, at an even rate, to find damage early. At least 1s, or 0: no cycle, "
+        + "and only logbroker cluster scrub reads them.")
+    { Min = 0, Max = 365 * TimeSpan.MillisecondsPerDay, Sets = (s, n) => s with { ScrubPeriodMs = n } };
+
     public static readonly ConfigKey MaxMappings = new("Storage:MaxMappings", ConfigType.Integer, "16384",
         "The maximum number of memory-mapped segments. The broker maps fewer if vm.max_map_count is low. While all mappings are in use, "
         + "reads of other segments are copied.")
@@ -332,7 +337,7 @@ internal static class ConfigTable
         .. SecurityKeys.Sections,
         ConsoleKeys.Enabled, ConsoleKeys.AllowedHosts, ConsoleKeys.SampleInterval,
         HttpKeys.Records,
-        DataDirectory, Disk, Reads, VerifyReads, MaxMappings, StalledReadTimeout,
+        DataDirectory, Disk, Reads, VerifyReads, ScrubPeriod, MaxMappings, StalledReadTimeout,
         SegmentBytes, SegmentAge, IndexIntervalBytes, JournalSize, DiskHeadroom, DiskLowWatermark, FailureBackoff,
         RetentionCheckInterval, ClockJumpHold, CleanerInterval, CleanerMemory, CleanerRate, MetadataSnapshotBytes, PartitionLoops,
         .. ArchiveConfigKeys.All,

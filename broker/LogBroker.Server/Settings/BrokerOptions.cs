@@ -125,6 +125,11 @@ internal sealed record BrokerOptions
                 "give at least 64KiB more than that"));
         }
 
+        if (config.Number(ConfigTable.ScrubPeriod) is > 0 and < TimeSpan.MillisecondsPerSecond)
+        {
+            found.Add(config.Error(ConfigTable.ScrubPeriod, "is shorter than 1s", "give a period such as 7d, or 0 to turn the cycle off"));
+        }
+
         found.AddRange(ValidateGroupTimeouts(config));
         found.AddRange(ConsoleKeys.Validate(config));
         var ports = ListenerPort.From(config, others.Concat(kafka).Concat(registry), found);

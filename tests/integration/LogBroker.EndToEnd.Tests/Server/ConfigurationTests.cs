@@ -54,6 +54,8 @@ public sealed class ConfigurationTests
     [InlineData("Storage:SegmentBytes", "1", false)]
     [InlineData("Storage:SegmentBytes", "5q", false)]
     [InlineData("Storage:SegmentAge", "36h", true)]
+    [InlineData("Storage:ScrubPeriod", "0", true)]
+    [InlineData("Storage:ScrubPeriod", "366d", false)]
     [InlineData("TopicDefaults:RetentionTime", "-1", true)]
     [InlineData("TopicDefaults:RetentionTime", "-5", false)]
     [InlineData("TopicDefaults:retention.ms", "604800000", true)]
@@ -116,6 +118,7 @@ public sealed class ConfigurationTests
     }
 
     [Theory]
+    [InlineData("Storage:ScrubPeriod", "7ms", "is shorter than 1s")]
     [InlineData("Listen:Grpc", "0.0.0.0:7070", "--insecure")]
     [InlineData("Listen:Http", "0.0.0.0:7080", "--insecure")]
     [InlineData("Listen:Kafka", "0.0.0.0:9092", "--insecure")]
