@@ -70,6 +70,8 @@ internal static class ClusterMethods
     public static Method<ListClusterPartitionsRequest, ListClusterPartitionsResponse> ListClusterPartitions => Of(ref field, Service);
     public static Method<TransferLeaderRequest, TransferLeaderResponse> TransferLeader => Of(ref field, Service);
     public static Method<SetNodeDrainingRequest, SetNodeDrainingResponse> SetNodeDraining => Of(ref field, Service);
+    public static Method<StartScrubRequest, StartScrubResponse> StartScrub => Of(ref field, Service);
+    public static Method<GetScrubRequest, GetScrubResponse> GetScrub => Of(ref field, Service);
     public static Method<AddNodeRequest, AddNodeResponse> AddNode => Of(ref field, Service);
     public static Method<RemoveNodeRequest, MovePlanInfo> RemoveNode => Of(ref field, Service);
     public static Method<ReplaceNodeRequest, MovePlanInfo> ReplaceNode => Of(ref field, Service);

@@ -54,6 +54,8 @@ internal static class CallPermissions
         ListUsersRequest or ListAclsRequest => caller.CheckCluster(Describe),
         ListConfigRequest or ListQuotasRequest => caller.CheckCluster(DescribeConfigs),
         TransferLeaderRequest r => caller.CheckCluster(Alter) ?? caller.CheckTopic(Describe, r.Topic),
+        StartScrubRequest r => caller.CheckCluster(Alter) ?? CheckUserTopics(caller, r.Topic.Length > 0 ? [r.Topic] : []),
+        GetScrubRequest => caller.CheckCluster(Describe),
         SetNodeDrainingRequest or SetUserRequest or DeleteUserRequest => caller.CheckCluster(Alter),
         CreateAclsRequest or DeleteAclsRequest => caller.CheckCluster(Alter),
         AlterQuotaRequest or ThrottleMovesRequest => caller.CheckCluster(AlterConfigs),

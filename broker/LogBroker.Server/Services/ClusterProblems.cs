@@ -9,6 +9,7 @@ namespace LogBroker.Server.Services;
 internal static class ClusterProblems
 {
     private const string NodesCommand = "logbroker cluster nodes";
+    private const string DamageManual = "docs/operations/damaged-data.md";
 
     /// <summary>The problems, those that matter most first.</summary>
     public static List<Problem> Of(BrokerStatus status, ClusterDescription cluster, long diskLowPercent, string? certProblem = null)
@@ -59,6 +60,35 @@ internal static class ClusterProblems
             Add(problems, Problem.Types.Scope.Node, false, NodesCommand, $"the node has not caught up with the cluster's metadata yet");
         }
 
+        return problems;
+    }
+
+    /// <summary>Damage in replicas that still serve. Quarantined ones are a problem of their own.</summary>
+    /// <param name="damage">This node's damaged replicas.</param>
+    /// <param name="mayName">True for a topic that the caller may see.</param>
+    public static List<Problem> OfDamage(IReadOnlyList<DamagedReplica> damage, Func<string, bool> mayName)
+    {
+        var problems = new List<Problem>();
+        DamagedReplica[] serving = [.. damage.Where(replica => !replica.IsQuarantined)];
+        if (serving.Length == 0)
+        {
+            return problems;
+        }
+
+        string what = serving.Length == 1 ? "is damaged, and still serves" : "are damaged, and still serve";
+        string example = "";
+        string command = "logbroker cluster scrub --wait";
+        if (serving.FirstOrDefault(replica => mayName(replica.Partition.Topic)) is { } first)
+        {
+            example = $": {(serving.Length == 1 ? "" : "the first is ")}{first.Partition} ({first.Detail})";
+            if (serving.All(replica => replica.Partition.Topic == first.Partition.Topic))
+            {
+                command += $" --topic {first.Partition.Topic}";
+            }
+        }
+
+        string wayOut = example.Contains(DamageManual, StringComparison.Ordinal) ? "" : $"; follow {DamageManual}";
+        Add(problems, Problem.Types.Scope.Node, false, command, $"{Partitions(serving.Length)} {what}{example}{wayOut}");
         return problems;
     }
 

@@ -34,6 +34,7 @@ internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
         table.Unary(ClusterMethods.ListClusterPartitions, ListClusterPartitions);
         table.Unary(ClusterMethods.TransferLeader, TransferLeader);
         table.Unary(ClusterMethods.SetNodeDraining, SetNodeDraining);
+        new ScrubMethods(broker).AddTo(table);
         new ReassignmentMethods(broker, _recent).AddTo(table);
         table.Unary(ClusterMethods.RecoverPartition, new RecoverPartitionMethod(broker).Handle);
     }
@@ -121,6 +122,8 @@ internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
         var problems = ClusterProblems.Of(
             status, cluster, facts.DiskLowPercent, context.Caller.Connection.Authenticator.CertificateProblem);
         problems.InsertRange(0, ClusterProblems.OfNode(broker)); // these may explain the others
+        ScrubStatus scrub = broker.Scrubber.Status;
+        problems.AddRange(ClusterProblems.OfDamage(scrub.Damage, context.Caller.MayList));
         problems.AddRange(ClusterProblems.OfArchive(
             broker.Archive.Status(), facts.Config.Number(ArchiveConfigKeys.UploadInterval), broker.Supports(ClusterFeature.Archive)));
         var response = new GetStatusResponse
@@ -141,6 +144,7 @@ internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
             ClusterFormed = cluster.Cluster is not null,
             ControllerNodeId = cluster.Controller.Value,
             PartitionsUnderReplicated = cluster.Partitions.Count(ClusterMessages.IsUnderReplicated),
+            Scrub = ScrubMethods.ToInfo(scrub, context.Caller),
         };
         response.NodeIdsUnheard.Add(cluster.Nodes.Where(node => !node.IsReachable).Select(node => node.Node.Value));
         response.Nodes.Add(KnownNodes(cluster, context.Addresses));

@@ -153,6 +153,7 @@ public sealed partial class ClusterAdmin
         Nodes = [.. status.Nodes.Select(ClusterDiscovery.Describe)],
         OpenPorts = [.. status.OpenPorts],
         DifferingSettings = [.. status.DifferingSettings],
+        Scrub = status.Scrub is null ? null : Describe(status.Scrub),
         Problems =
         [
             .. status.Problems.Select(p => new ClusterProblem(p.Sentence, p.Command)

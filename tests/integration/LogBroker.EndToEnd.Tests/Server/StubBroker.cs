@@ -55,11 +55,13 @@ internal sealed class StubBroker(int nodeId) : IBroker
 
     public Views.ISearchIndexes SearchIndexes => throw new NotSupportedException();
 
-    public IScrubber Scrubber => throw new NotSupportedException();
-
     public IMirrors Mirrors => throw new NotSupportedException();
 
     public Archive.IArchive Archive { get; } = new StubArchive();
+
+    public StubScrubber Scrubber { get; } = new();
+
+    IScrubber IBroker.Scrubber => Scrubber;
 
     public ISchemas Schemas => throw new NotSupportedException();
 
