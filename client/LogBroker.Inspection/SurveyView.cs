@@ -139,6 +139,10 @@ internal sealed record SurveyView
     /// <summary>The number of nodes that responded.</summary>
     public int NodesResponding => Nodes.Count(node => node.Status is not null);
 
+    /// <summary>The greatest age of a last complete scrub cycle; null if no responding node runs a cycle.</summary>
+    public TimeSpan? ScrubCycleAge =>
+        Nodes.Select(node => node.Status?.Scrub).Where(scrub => scrub?.Period > TimeSpan.Zero).Max(scrub => scrub?.CycleAge);
+
     /// <summary>True if a replicated partition has no serving leader, although enough replicas are online to elect one.</summary>
     public bool IsLeaderChanging()
     {

@@ -25,8 +25,11 @@ internal static class ClusterRecords
             { "partitionsUnderReplicated", view.Partitions.Count(p => p.IsUnderReplicated) },
             { "partitionsQuarantined", view.Partitions.Count(p => p.QuarantinedOn.Count > 0) },
             { "logBytes", logBytes, HumanSize.Bytes(logBytes) },
+            { "damagedReplicas", DamagedReplicas(view) },
+            { "scrubCycleAgeMs", (long?)view.ScrubCycleAge?.TotalMilliseconds, ScrubCycleAgeText(view) },
             { "nodes", view.Nodes.Select(NodeOfStatus).ToArray() },
             { "problems", health.Findings.Select(Finding).ToArray() },
+            { "damage", DamageRecords(view) },
             { "openPorts", OpenPortRecords(view) },
         };
     }
@@ -37,8 +40,19 @@ internal static class ClusterRecords
         { "healthy", health.IsHealthy, health.IsHealthy ? "yes" : "NO" },
         { "severity", SeverityName(health.Worst) },
         { "summary", health.Summary },
+        { "damagedReplicas", DamagedReplicas(view) },
+        { "scrubCycleAgeMs", (long?)view.ScrubCycleAge?.TotalMilliseconds, ScrubCycleAgeText(view) },
         { "problems", health.Findings.Select(Finding).ToArray() },
         { "openPorts", OpenPortRecords(view) },
+    };
+
+    public static OutputRecord Damage(int nodeId, ScrubDamage damage) => new()
+    {
+        { "nodeId", nodeId },
+        { "topic", damage.Topic },
+        { "partition", damage.Partition },
+        { "quarantined", damage.IsQuarantined, damage.IsQuarantined ? "yes" : "no" },
+        { "detail", damage.Detail },
     };
 
     /// <summary>Describes the ports that other machines can reach without encryption or authentication. Health ignores them.</summary>
@@ -66,6 +80,9 @@ internal static class ClusterRecords
         { "diskFreeBytes", node.Status?.DiskFreeBytes, null, false },
         { "diskTotalBytes", node.Status?.DiskTotalBytes, null, false },
         { "logBytes", node.Status?.LogBytes, null, false },
+        { "damagedReplicas", node.Status?.Scrub?.DamagedReplicas, null, false },
+        { "scrubCycleAgeMs", (long?)node.Status?.Scrub?.CycleAge.TotalMilliseconds, null, false },
+        { "scrubPeriodMs", (long?)node.Status?.Scrub?.Period.TotalMilliseconds, null, false },
         { "detail", DetailOf(node) },
     };
 
@@ -91,6 +108,13 @@ internal static class ClusterRecords
             { "replicas", partition.Progress.Select(Replica).ToArray() },
         };
     }
+
+    private static int DamagedReplicas(SurveyView view) => view.Nodes.Sum(node => node.Status?.Scrub?.DamagedReplicas ?? 0);
+
+    private static string ScrubCycleAgeText(SurveyView view) => view.ScrubCycleAge is { } age ? HumanSize.Duration(age) : "no cycle";
+
+    private static OutputRecord[] DamageRecords(SurveyView view) =>
+        [.. view.Nodes.SelectMany(node => (node.Status?.Scrub?.Damage ?? []).Select(damage => Damage(node.NodeId, damage)))];
 
     private static OutputRecord[] OpenPortRecords(SurveyView view) =>
         [.. OpenPorts(view).Select(port => new OutputRecord { { "nodeId", port.NodeId }, { "sentence", port.Sentence } })];

@@ -69,8 +69,8 @@ internal static class ClusterCommands
                 ("cluster health --watch", "a line whenever it changes"),
             ],
             Details = "Exit codes: 0 healthy; 10 everything works, but would not after the next failure (a node is down, a partition is\n"
-                + "under-replicated, a disk is nearly full); 11 something does not work (no leader, no controller, damage, a full disk);\n"
-                + "6 no node responds; 7 --wait-healthy timed out.\n"
+                + "under-replicated, a disk is nearly full, a damaged replica still serves); 11 something does not work (no leader,\n"
+                + "no controller, a quarantined partition, a full disk); 6 no node responds; 7 --wait-healthy timed out.\n"
                 + "A setting that differs between nodes gives 10. --wait-healthy only reports it, so that a rolling restart can change it.",
             Run = (context, ct) => watch.RunAsync(
                 context,
@@ -97,7 +97,10 @@ internal static class ClusterCommands
             Severity.Warning => "WARNING: ",
             _ => "",
         };
-        string line = $"{(at is null ? "" : at + " ")}{word}{OutputText.EscapeControlChars(health.Summary)}\n"
+
+        // The summary of a problem ends with a command to copy, so nothing follows it.
+        string scrub = health.IsHealthy && view.ScrubCycleAge is { } age ? $"; scrub cycle age {HumanSize.Duration(age)}" : "";
+        string line = $"{(at is null ? "" : at + " ")}{word}{OutputText.EscapeControlChars(health.Summary)}{scrub}\n"
             + string.Concat(
                 ClusterRecords.OpenPorts(view).Select(p => $"open on node {p.NodeId}: {OutputText.EscapeControlChars(p.Sentence)}\n"));
         context.Host.Stdout.Write(System.Text.Encoding.UTF8.GetBytes(line));

@@ -8,6 +8,17 @@ import { count, duration, size } from '../shared/format.js';
 import { heading, notice, refreshed, section, stats } from '../shared/widgets.js';
 import { nodeState } from './nodes.js';
 
+/** @param {import('./nodes.js').Status | null} status */
+function scrubbing(status) {
+    if (!status?.scrub) return null;
+    const { period, cycleAge, damagedReplicas, damage } = status.scrub;
+    return h('div.stack',
+        stats(['Scrub cycle age', duration(cycleAge)], ['Scrub period', period ? duration(period) : 'off'],
+            ['Damaged replicas', count(damagedReplicas)], ['Quarantined', count(status.partitionsQuarantined)]),
+        damage.map(({ topic, partition, detail, isQuarantined }) => notice(isQuarantined ? 'bad' : 'warn',
+            h('strong', `${topic}/${partition} is damaged, and ${isQuarantined ? 'quarantined' : 'still serves'}`), h('small', detail))));
+}
+
 /** @param {import('./nodes.js').Node} node */
 function summary(node) {
     const { address, rack, version } = node.described;
@@ -17,6 +28,7 @@ function summary(node) {
         h('div', node.failure && notice('bad', `Node ${node.nodeId} does not respond: ${node.failure}`)),
         stats(['State', nodeState(node)], ['Leads', `${count(node.leads)} of ${count(node.replicas)} replicas`],
             ['Logs on disk', size(node.status && node.status.logBytes)], ['Up for', duration(node.status && node.status.uptime)]),
+        h('div', scrubbing(node.status)),
     ];
 }
 

@@ -16,7 +16,25 @@ import { badge, meter, stateBadge } from '../shared/widgets.js';
  * @property {number} replicas
  * @property {string | null} failure Why it does not respond.
  * @property {{ address: string, rack: string, version: string, isDraining: boolean, isBeingRemoved: boolean }} described
- * @property {{ logBytes: number, diskFreeBytes: number, diskTotalBytes: number, uptime: number } | null} status
+ * @property {Status | null} status
+ */
+
+/**
+ * @typedef {object} Status
+ * @property {number} logBytes
+ * @property {number} diskFreeBytes
+ * @property {number} diskTotalBytes
+ * @property {number} uptime
+ * @property {number} partitionsQuarantined
+ * @property {Scrub | null} [scrub] Missing on a node whose version does not scrub.
+ */
+
+/**
+ * @typedef {object} Scrub
+ * @property {number} period In seconds; 0 if the cycle is turned off.
+ * @property {number} cycleAge
+ * @property {number} damagedReplicas
+ * @property {{ topic: string, partition: number, detail: string, isQuarantined: boolean }[]} damage The first few.
  */
 
 /** @param {number} id */

@@ -47,7 +47,7 @@ public sealed class CliClusterTests : IAsyncLifetime
         Assert.Contains("still is not healthy: 1 partition has no leader", vain.Error);
         _cluster[1] = 1;
         CliRun healthy = (await Run("cluster", "health")).MustSucceed();
-        Assert.Equal("healthy: 3 nodes, 1 topic, 2 partitions, all with a leader and in sync\n", healthy.Output);
+        Assert.Equal("healthy: 3 nodes, 1 topic, 2 partitions, all with a leader and in sync; scrub cycle age 1d 0h\n", healthy.Output);
         Assert.Equal(healthy.Output, (await Run("cluster", "health", "--wait-healthy")).MustSucceed().Output);
     }
 
