@@ -91,6 +91,7 @@ internal static class ClusterMerge
                         : others.Select(a => ReportOn(a, id)!.Silence).Where(s => s is not null).Min(),
                 },
                 Status = self?.Status,
+                Server = self?.Server,
                 Failure = self is not null ? null
                     : failures.FirstOrDefault(s => s.Server.Equals(described.Address, StringComparison.OrdinalIgnoreCase))?.Reason,
                 UnreachableFrom = unreachableFrom,

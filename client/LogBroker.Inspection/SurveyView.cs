@@ -37,6 +37,10 @@ internal sealed record NodeView
     /// <summary>The status that the node reported; null if it did not respond.</summary>
     public ClusterStatus? Status { get; init; }
 
+    /// <summary>The address at which it responded, which need not be the one that it advertises; null if it did not respond.</summary>
+    [JsonIgnore]
+    public string? Server { get; init; }
+
     /// <summary>Why it did not respond; null when it did, or when its address is not known.</summary>
     public string? Failure { get; init; }
 

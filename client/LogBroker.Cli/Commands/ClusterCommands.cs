@@ -22,6 +22,7 @@ internal static class ClusterCommands
         ClusterMoveCommands.Moves(),
         ClusterMoveCommands.Cancel(),
         ClusterMoveCommands.Throttle(),
+        ScrubCommand.Create(),
         RecoverPartitionCommand.Create(),
         RestoreCommand.Create(),
     };
