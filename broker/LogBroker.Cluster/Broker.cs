@@ -172,7 +172,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         _tables = new TableReader(self, tables, _changes, cluster);
         _describer = new ClusterDescriber(self, logs, peers, directory, cluster);
         _reports = new LeaderReports(self, peers, watches);
-        _gauges = new NodeGauges(self, logs, peers, metrics, env.Budget, threads, cluster, _describer, _reader, groupLags);
+        _gauges = new NodeGauges(self, logs, peers, metrics, env.Budget, threads, cluster, _describer, _reader, groupLags, _scrubber);
         _calls = new NodeCalls(self, peers, _changes);
         _messages.On<ForwardedRequest>(_calls.Handle);
         _messages.On<ForwardedResponse>((_, response) => _calls.Handle(response));

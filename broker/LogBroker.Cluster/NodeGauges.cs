@@ -7,7 +7,7 @@ namespace LogBroker.Cluster;
 /// <summary>This node's gauges; counters are in <see cref="ClusterMetrics"/>. Stateless; runs on the scraping thread.</summary>
 internal sealed class NodeGauges(
     LocalNode self, LogEnvironment logs, PeerRouter peers, ClusterMetrics metrics, ProduceBudget budget, IBrokerThreads threads,
-    ClusterView cluster, ClusterDescriber describer, PartitionReader reader, GroupLags groupLags)
+    ClusterView cluster, ClusterDescriber describer, PartitionReader reader, GroupLags groupLags, IScrubber scrubber)
 {
     /// <summary>
     /// Adds all gauges to the broker's meter. The meter keeps them, and the objects that they read, alive until it is disposed.
@@ -17,6 +17,13 @@ internal sealed class NodeGauges(
         groupLags.Observe();
         Gauge("logbroker_leaderless_partitions", null, "Partitions without a leader.", () => describer.Status.PartitionsLeaderless);
         Gauge("logbroker_quarantined_partitions", null, "Damaged partitions.", () => describer.Status.PartitionsQuarantined);
+        Gauge(
+            "logbroker_damaged_replicas", null, "Replicas with unrepaired damage that still serve. Quarantined ones do not count.",
+            () => scrubber.Status.Damage.Count(replica => !replica.IsQuarantined));
+        Gauge(
+            "logbroker_scrub_cycle_age_seconds", "s", "Time since the last complete scrub cycle, or since scrubbing began.",
+            () => scrubber.Status.CycleAgeMs / 1000);
+        Gauge("logbroker_scrub_period_seconds", "s", "Storage:ScrubPeriod; 0 if the cycle is off.", () => scrubber.Status.PeriodMs / 1000);
         Gauge(
             "logbroker_under_replicated_partitions", null, "Partitions led here with replicas that are not in sync.",
             () => describer.Status.PartitionsUnderReplicated);

@@ -104,6 +104,27 @@ groups:
           description: >-
             A node of a cluster copies them again automatically. Check the disk (dmesg, SMART), and replace it if this comes again.
 
+      - alert: LogBrokerDamageRemains
+        expr: logbroker_damaged_replicas > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value }} damaged replicas that are not repaired."
+          description: >-
+            "logbroker cluster status" names file and byte, and why they are not repaired. Start any node that is down, and remove none.
+            Then follow docs/operations/damaged-data.md.
+
+      - alert: LogBrokerScrubOverdue
+        expr: logbroker_scrub_cycle_age_seconds > 2 * (logbroker_scrub_period_seconds > 0)
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has completed no scrub cycle in twice its period."
+          description: >-
+            Damage may go unnoticed. Run "logbroker cluster scrub --wait". If the disk cannot keep up, raise Storage:ScrubPeriod.
+
       - alert: LogBrokerDiskFull
         expr: logbroker_disk_full > 0
         for: 1m

@@ -163,6 +163,44 @@ tests:
               description: >-
                 A node of a cluster copies them again automatically. Check the disk (dmesg, SMART), and replace it if this comes again.
 
+  - name: DamageRemains
+    interval: 1m
+    input_series:
+      - { series: 'logbroker_damaged_replicas{job="logbroker",instance="host1:7080"}', values: '0x9 2x60' }
+      - { series: 'logbroker_damaged_replicas{job="logbroker",instance="host2:7080"}', values: '0x19 1x9 0x40' }
+    alert_rule_test:
+      - { alertname: LogBrokerDamageRemains, eval_time: 20m }
+      - alertname: LogBrokerDamageRemains
+        eval_time: 28m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: "logbroker", instance: "host1:7080" }
+            exp_annotations:
+              summary: "host1:7080 has 2 damaged replicas that are not repaired."
+              description: >-
+                "logbroker cluster status" names file and byte, and why they are not repaired. Start any node that is down, and remove none.
+                Then follow docs/operations/damaged-data.md.
+
+  # host2 has turned its cycle off, and host3 has a longer period.
+  - name: ScrubOverdue
+    interval: 1m
+    input_series:
+      - { series: 'logbroker_scrub_cycle_age_seconds{job="logbroker",instance="host1:7080"}', values: '0+60x200' }
+      - { series: 'logbroker_scrub_period_seconds{job="logbroker",instance="host1:7080"}', values: '3600x200' }
+      - { series: 'logbroker_scrub_cycle_age_seconds{job="logbroker",instance="host2:7080"}', values: '0+60x200' }
+      - { series: 'logbroker_scrub_period_seconds{job="logbroker",instance="host2:7080"}', values: '0x200' }
+      - { series: 'logbroker_scrub_cycle_age_seconds{job="logbroker",instance="host3:7080"}', values: '0+60x200' }
+      - { series: 'logbroker_scrub_period_seconds{job="logbroker",instance="host3:7080"}', values: '604800x200' }
+    alert_rule_test:
+      - { alertname: LogBrokerScrubOverdue, eval_time: 170m }
+      - alertname: LogBrokerScrubOverdue
+        eval_time: 190m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: "logbroker", instance: "host1:7080" }
+            exp_annotations:
+              summary: "host1:7080 has completed no scrub cycle in twice its period."
+              description: >-
+                Damage may go unnoticed. Run "logbroker cluster scrub --wait". If the disk cannot keep up, raise Storage:ScrubPeriod.
+
   - name: DiskFull
     interval: 1m
     input_series:

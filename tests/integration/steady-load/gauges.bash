@@ -113,6 +113,14 @@ check_resources() {
   check_archive_reads
 }
 
+# A pass over all topics counts as a complete cycle.
+check_scrubbing() {
+  local begun=$EPOCHSECONDS
+  expect logbroker_scrub_period_seconds $((7 * 86400))
+  logbroker --quiet cluster scrub --wait > scrub.out || wrong "the scrub exited with $?: $(cat scrub.out)"
+  expect_age logbroker_scrub_cycle_age_seconds "$begun" "$EPOCHSECONDS"
+}
+
 certificate_expiry() { date +%s -d "$(on "$1" 'openssl x509 -noout -enddate -in /etc/logbroker/tls/tls.crt' | cut -d = -f 2)"; }
 
 free_bytes() { on "$1" 'df -B 1 --output=avail /var/lib/logbroker' | tail -n 1; }

@@ -46,8 +46,8 @@ check_healthy_cluster() {
 # check_healthy_gauges WINDOW: every scrape in the window counts.
 check_healthy_gauges() {
   local gauge
-  for gauge in leaderless_partitions under_replicated_partitions quarantined_partitions disk_full archive_failing_partitions \
-    transactions_open transaction_oldest_seconds; do
+  for gauge in leaderless_partitions under_replicated_partitions quarantined_partitions damaged_replicas disk_full \
+    archive_failing_partitions transactions_open transaction_oldest_seconds; do
     expect "max_over_time(logbroker_$gauge$1)" 0
   done
   expect "max_over_time(logbroker_queue_blocked_partitions{reason!=\"key\"}$1)" 0

@@ -74,6 +74,7 @@ check "the firewall drops what the page does not open, and HTTP and the console 
 check "while all is well, no alert is pending, health is green, and no leader changes" check_healthy_cluster
 check "the gauges show what waits" check_waiting_work
 check "the gauges show what the nodes have" check_resources
+check "a scrub under load finds no damage, and the gauges show its age" check_scrubbing
 check "a rolling restart keeps a current majority, also beside a node that is far behind" check_rolling_restart
 check "the clients have worked throughout" stop_load
 check "the gauges show a full disk and a lost majority" check_outages
