@@ -150,10 +150,11 @@ public sealed class Broker : IBroker, IAsyncDisposable
 
         // Repair of damaged replicas, and the recovery of one partition.
         var replicaLogs = new ReplicaLogs(self, logs, directory);
-        var states = new ReplicaStates(env, threads, _changes, cluster, replicaLogs, _scans, watches);
+        var waits = new RepairWaits(env.Self.Log);
+        var states = new ReplicaStates(env, threads, _changes, cluster, replicaLogs, _scans, watches, waits);
         var copyServer = new CopyServer(env, threads, cluster, replicaLogs, _scans);
         _copies = new CopyClient(env);
-        var repairParts = new RepairParts(env, cluster, replicaLogs, new QuarantinedFiles(logs, _changes, cluster, _scans), _copies);
+        var repairParts = new RepairParts(env, cluster, replicaLogs, new QuarantinedFiles(logs, _changes, cluster, _scans), _copies, waits);
         var repairs = new ReplicaRepairs(repairParts, threads, _changes, hosting, _metadata, states);
         _recoveries = new PartitionRecoveries(self, peers, cluster, controller, Features, states);
         _messages.On<ReplicaStatesMessage>((from, message) => states.Receive(from, message.Frame));
@@ -161,7 +162,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         _messages.On<CopiesResponseMessage>((_, message) => _copies.OnResponse(message.Frame));
 
         // Scrubbing.
-        _scrubber = new Scrubber(new ScrubParts(threads, _scans, cluster, _copies, states), env, settings.ScrubPeriodMs, repairs, watches);
+        _scrubber = new Scrubber(new ScrubParts(threads, _scans, cluster, _copies, states), env, settings.ScrubPeriodMs, waits, watches);
 
         // Requests of clients, and those that other nodes forward.
         var imports = new MirrorImports(cluster, env.Budget, barrier);

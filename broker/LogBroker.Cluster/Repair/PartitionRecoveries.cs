@@ -31,7 +31,8 @@ internal sealed class PartitionRecoveries(
         ReportedReplica[] replicas = [.. (await states.Query(asked, [partition.Id], cluster.AppliedOffset))[partition.Id]];
         if (asked.Except(replicas.Select(replica => replica.Node)).ToArray() is [var silent, ..])
         {
-            return NotReported(partition, silent);
+            return new BrokerError(
+                ErrorCode.Busy, $"node {silent} has not reported its replica of {partition.Name} yet; nothing was changed: try again");
         }
 
         int[] withVote = [.. replicas.Where(replica => replica.CanVote).Select(replica => replica.Node.Value)];
@@ -67,6 +68,14 @@ internal sealed class PartitionRecoveries(
                 + $"records up with --lost {list}");
         }
 
+        if (Array.Find(replicas, replica => replica.State.IsRepairing) is { } repairing)
+        {
+            return new BrokerError(
+                ErrorCode.Busy,
+                $"node {repairing.Node} is repairing its replica of {partition.Name}, which may make a recovery needless; nothing was "
+                + "changed: try again");
+        }
+
         if (known > int.MaxValue / 2)
         {
             return new BrokerError(
@@ -86,9 +95,6 @@ internal sealed class PartitionRecoveries(
             : await controller.RunReconciled<PartitionRecoveryPlan>(
                 cancellation, async () => (Find(command).Error ?? await Commit(partition, best, chosen)) is { } error ? error : plan);
     }
-
-    private static BrokerError NotReported(PartitionInfo partition, NodeId node) =>
-        new(ErrorCode.Busy, $"node {node} has not reported its replica of {partition.Name} yet; nothing was changed: try again");
 
     private Result<PartitionInfo> Find(RecoverPartitionCommand command)
     {
@@ -149,7 +155,8 @@ internal sealed class PartitionRecoveries(
         ReportedReplica? prepared = (await states.Query([best.Node], [partition.Id], chosen: chosen))[partition.Id].SingleOrDefault();
         if (prepared?.State.ToAbort is not { } toAbort)
         {
-            return NotReported(partition, best.Node);
+            return new BrokerError(
+                ErrorCode.Busy, $"node {best.Node} has not finished reading its replica of {partition.Name}; nothing was changed: try again");
         }
 
         return toAbort.Transactions

@@ -12,8 +12,8 @@ internal sealed record QuarantinedReplica(PartitionId Id, HostedPartition Hosted
     /// <summary>The batch that no replica could send. Attempts ask for it before they write the segment again.</summary>
     public LogPosition? Missing { get; set; }
 
-    /// <summary>Why the last attempt could not repair it, or null.</summary>
-    public string? WhyWaiting { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+    /// <summary>When an attempt last read the damaged segment, in monotonic time.</summary>
+    public long ReadMs { get; set; }
 }
 
 /// <summary>Runs work on the files of quarantined replicas. Thread-safe.</summary>

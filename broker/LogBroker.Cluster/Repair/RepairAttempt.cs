@@ -18,6 +18,9 @@ internal sealed class RepairAttempt(RepairParts parts, QuarantinedReplica replic
     /// <summary>A read error counts as passing for this long, even if another replica could replace the file.</summary>
     private const int ReadErrorMs = 10_000;
 
+    /// <summary>While no copy is found, the segment is read again this often, because the fault may have been a passing one.</summary>
+    private const int RereadMs = 30_000;
+
     private readonly LogDamage _damage = replica.Hosted.Damage!;
     private readonly ClosedLog _log = parts.Logs.Of(partition);
     private readonly NodeId[] _sources = parts.Copies.SourcesAmong(partition, others);
@@ -51,7 +54,12 @@ internal sealed class RepairAttempt(RepairParts parts, QuarantinedReplica replic
         }
 
         CopySearch? search = replica.Missing is { } missing ? await Probe(missing) : null;
-        if (search is not { Found: null })
+        if (search?.Found is not null)
+        {
+            parts.Waits.End(replica.Hosted);
+        }
+
+        if (search is not { Found: null } || Env.Self.MonotonicMs - replica.ReadMs >= RereadMs)
         {
             if (await Begin(truncateAt: null) is not { } repair)
             {
@@ -59,6 +67,7 @@ internal sealed class RepairAttempt(RepairParts parts, QuarantinedReplica replic
             }
 
             search = await Rewrite(repair);
+            replica.ReadMs = Env.Self.MonotonicMs;
             if (search is null)
             {
                 RepairLog.Repaired(Env.Self.Log, Name, _damage.File, repair.CopiedBatches);
@@ -221,7 +230,7 @@ internal sealed class RepairAttempt(RepairParts parts, QuarantinedReplica replic
             return await TryRefetch(why);
         }
 
-        parts.Wait(replica, partition, why);
+        parts.Waits.Begin(replica.Hosted, partition.Name, why);
         return false;
     }
 
@@ -230,7 +239,7 @@ internal sealed class RepairAttempt(RepairParts parts, QuarantinedReplica replic
     {
         if (LeadersHighWatermark() is not { } highWatermark)
         {
-            parts.Wait(replica, partition, whyWaiting);
+            parts.Waits.Begin(replica.Hosted, partition.Name, whyWaiting);
             return false;
         }
 
@@ -270,15 +279,5 @@ internal sealed class RepairAttempt(RepairParts parts, QuarantinedReplica replic
 }
 
 /// <summary>The components of a node that its repairs use.</summary>
-internal sealed record RepairParts(ReplicaEnvironment Env, ClusterView Cluster, ReplicaLogs Logs, QuarantinedFiles Files, CopyClient Copies)
-{
-    /// <summary>Records why a replica cannot be repaired now, and logs each new reason.</summary>
-    public void Wait(QuarantinedReplica replica, PartitionInfo partition, string why)
-    {
-        if (replica.WhyWaiting != why)
-        {
-            replica.WhyWaiting = why;
-            RepairLog.Waiting(Env.Self.Log, partition.Name.ToString(), why);
-        }
-    }
-}
+internal sealed record RepairParts(
+    ReplicaEnvironment Env, ClusterView Cluster, ReplicaLogs Logs, QuarantinedFiles Files, CopyClient Copies, RepairWaits Waits);

@@ -15,7 +15,7 @@ internal sealed class ReplicaRepairs(
     private const int PauseMsMax = 3_000;
 
     private HostedTopics? _seen;
-    private volatile QuarantinedReplica[] _quarantined = [];
+    private QuarantinedReplica[] _quarantined = [];
     private long _nextAttemptMs;
 
     private LocalNode Self => parts.Env.Self;
@@ -30,10 +30,6 @@ internal sealed class ReplicaRepairs(
             await metadata.Reopen(PartitionOf(damaged.Id), "the replica is damaged", damaged.Log.Damage);
         }
     });
-
-    /// <summary>Why a quarantined replica cannot be repaired now; null while its repair runs or is due. Any thread.</summary>
-    public string? WhyWaiting(HostedPartition hosted) =>
-        Array.Find(_quarantined, replica => ReferenceEquals(replica.Hosted, hosted))?.WhyWaiting;
 
     public void Tick()
     {
@@ -121,7 +117,7 @@ internal sealed class ReplicaRepairs(
         }
         catch (DiskException e) when (e is not DiskFailedException)
         {
-            parts.Wait(replica, partition, e.Message);
+            parts.Waits.Begin(replica.Hosted, partition.Name, e.Message);
             return false;
         }
     }

@@ -25,7 +25,7 @@ internal sealed record ReportedReplica(NodeId Node, DirectoryId Directory, Repli
 /// </summary>
 internal sealed class ReplicaStates(
     ReplicaEnvironment env, IBrokerThreads threads, ChangeLock changes, ClusterView cluster, ReplicaLogs logs, LogScans scans,
-    TickWatches watches)
+    TickWatches watches, RepairWaits waits)
 {
     /// <summary>The number of partitions in one request.</summary>
     public const int PartitionsMax = 500;
@@ -251,6 +251,7 @@ internal sealed class ReplicaStates(
         else if (hosted.Damage is { } damage)
         {
             state.Damage = damage.ToString();
+            state.IsRepairing = waits.ReasonOf(hosted) is null;
             state.Start = damage.MissingBefore?.Value ?? 0;
             state.HighWatermark = HardStateStore.LoadHighWatermark(env.Logs.State, id).Value;
             if (needsPrefix && !TryDescribeIntactPrefix(state, damage))

@@ -27,6 +27,9 @@ internal sealed class ReplicaScrub(ScrubParts parts, PartitionReplica replica, O
     /// <summary>True at the end, and once the replica is closed or quarantined.</summary>
     public bool IsDone { get; private set; }
 
+    /// <summary>True if it has ended early, because the replica was closed or quarantined.</summary>
+    public bool IsInterrupted => IsDone && (replica.Log.Damage is not null || replica.Log.IsClosed);
+
     /// <summary>True if it has ended by quarantining the replica.</summary>
     public bool HasQuarantined { get; private set; }
 
@@ -139,4 +142,8 @@ internal sealed record ScrubParts(IBrokerThreads Threads, LogScans Scans, Cluste
         select new PartitionId(topic.Info.Id, partition.Index);
 
     public PartitionReplica? OpenReplica(PartitionId id) => Cluster.Hosted.Find(id)?.Replica;
+
+    /// <summary>Null also for a replica that is about to be closed.</summary>
+    public PartitionReplica? UsableReplica(PartitionId id) =>
+        OpenReplica(id) is { Log: { Damage: null, IsClosed: false } } replica ? replica : null;
 }

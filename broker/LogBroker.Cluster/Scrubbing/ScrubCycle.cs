@@ -26,8 +26,10 @@ internal sealed class ScrubCycle
     private StoredScrub _stored; // the thread of the scans
 
     // These belong to the run while there is one, and otherwise to the tick.
+    private readonly List<Postponed> _postponed = [];
     private Queue<PartitionId>? _left;
     private ReplicaScrub? _current;
+    private bool _isCurrentPostponed;
     private double _bytesPerMs;
     private double _dueBytes; // negative after a step that has read ahead
     private long _tickedMs;
@@ -158,7 +160,13 @@ internal sealed class ScrubCycle
 
     private async Task Step()
     {
-        _current ??= NextReplica();
+        if (_current is null)
+        {
+            _current = TakePostponed();
+            _isCurrentPostponed = _current is not null;
+            _current ??= NextReplica();
+        }
+
         if (_current is null)
         {
             OnAllRead();
@@ -169,26 +177,64 @@ internal sealed class ScrubCycle
         }
 
         _dueBytes -= await _current.Step(StepBytes);
-        _next = new ScrubPosition(_current.Id, _current.Verified);
+        if (!_isCurrentPostponed)
+        {
+            _next = new ScrubPosition(_current.Id, _current.Verified);
+        }
+
+        if (_current.IsInterrupted)
+        {
+            Postpone(new Postponed(_current.Id, _current.Next, _current.HasQuarantined));
+        }
+
         if (_current.IsDone)
         {
             _current = null;
         }
     }
 
-    /// <summary>Null at the end of the cycle. A closed replica is left out; a repair reads only its damaged segment.</summary>
+    /// <summary>A repair reads only its damaged segment, so the rest of a closed replica is read once that is open again.</summary>
+    private void Postpone(Postponed replica)
+    {
+        _postponed.RemoveAll(other => other.Id == replica.Id || _parts.Cluster.Hosted.Find(other.Id) is not { RemoteState: null });
+        _postponed.Add(replica);
+    }
+
+    private ReplicaScrub? TakePostponed()
+    {
+        foreach (Postponed each in _postponed)
+        {
+            if (_parts.UsableReplica(each.Id) is { } replica)
+            {
+                _postponed.Remove(each);
+                return new ReplicaScrub(_parts, replica, each.From, replica.Log.Bounds.Flushed)
+                {
+                    RepairedAt = each.IsRepairedThere ? each.From : null,
+                };
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Null at the end of the cycle.</summary>
     private ReplicaScrub? NextReplica()
     {
         (Guid, int) first = (_next.Partition.Topic.Value, _next.Partition.Index);
         _left ??= new Queue<PartitionId>(_parts.ReplicasOf(topicName: null).Where(id => (id.Topic.Value, id.Index).CompareTo(first) >= 0));
         while (_left.TryDequeue(out PartitionId id))
         {
+            Offset from = id == _next.Partition ? _next.Offset : Offset.Zero;
             if (_parts.OpenReplica(id) is { } replica)
             {
-                return new ReplicaScrub(_parts, replica, id == _next.Partition ? _next.Offset : Offset.Zero, replica.Log.Bounds.Flushed);
+                return new ReplicaScrub(_parts, replica, from, replica.Log.Bounds.Flushed);
             }
+
+            Postpone(new Postponed(id, from, IsRepairedThere: false));
         }
 
         return null;
     }
+
+    private sealed record Postponed(PartitionId Id, Offset From, bool IsRepairedThere);
 }

@@ -4,7 +4,7 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>Runs the <see cref="ScrubCycle"/>, and the requested passes one after the other. Thread-safe.</summary>
-internal sealed class Scrubber(ScrubParts parts, ReplicaEnvironment env, long periodMs, ReplicaRepairs repairs, TickWatches watches)
+internal sealed class Scrubber(ScrubParts parts, ReplicaEnvironment env, long periodMs, RepairWaits waits, TickWatches watches)
     : IScrubber
 {
     private const int FinishedPassesMax = 32;
@@ -72,7 +72,7 @@ internal sealed class Scrubber(ScrubParts parts, ReplicaEnvironment env, long pe
                 var name = new TopicPartition(topic.Info.Name, partition.Index);
                 if ((partition.Damage ?? partition.Replica?.Log.Damage) is { IsAbandoned: false, IsTailAbandoned: false } damage)
                 {
-                    string detail = repairs.WhyWaiting(partition) is { } why ? $"{damage}; {why}" : damage.ToString();
+                    string detail = waits.ReasonOf(partition) is { } why ? $"{damage}; {why}" : damage.ToString();
                     damaged.Add(new DamagedReplica(name, detail, IsQuarantined: true));
                 }
                 else if (found.TryGetValue(new PartitionId(topic.Info.Id, partition.Index), out string? detail))
@@ -132,7 +132,7 @@ internal sealed class Scrubber(ScrubParts parts, ReplicaEnvironment env, long pe
                 _ = Update(pass);
             }
 
-            if (replica.Log.Damage is null && !replica.Log.IsClosed)
+            if (!scrub.IsInterrupted)
             {
                 bool isRepaired = wasDamaged && !parts.Damage.Positions.Any(position => position.Partition == id);
                 int repaired = pass.RepairedReplicas + (isRepaired ? 1 : 0);
@@ -165,16 +165,15 @@ internal sealed class Scrubber(ScrubParts parts, ReplicaEnvironment env, long pe
     /// <summary>Null if the replica is gone, or stays closed.</summary>
     private async Task<PartitionReplica?> UntilOpen(PartitionId id)
     {
-        PartitionReplica? Usable() => parts.OpenReplica(id) is { Log: { Damage: null, IsClosed: false } } replica ? replica : null;
         bool IsBlocked() => parts.Cluster.HostedOrQuarantined.Find(id) is not { RemoteState: null, IsMissing: false } hosted
             || env.Self.IsStandalone
-            || repairs.WhyWaiting(hosted) is not null;
+            || waits.ReasonOf(hosted) is not null;
 
-        while (!await watches.Until(() => Usable() is not null || IsBlocked(), PauseMs))
+        while (!await watches.Until(() => parts.UsableReplica(id) is not null || IsBlocked(), PauseMs))
         {
             await parts.Scans.Read(() => true); // ends the pass when the node stops
         }
 
-        return Usable();
+        return parts.UsableReplica(id);
     }
 }

@@ -114,8 +114,8 @@ internal sealed class ClusterView
             {
                 return new BrokerError(
                     ErrorCode.NotLeader,
-                    $"the metadata log is damaged, and waits for its repair from the other nodes: {damaged.Detail}. If the other nodes have no "
-                    + "majority, use: logbroker storage recover");
+                    $"the metadata log is damaged, and waits for its repair from the other nodes: {damaged.Detail}. If the other nodes "
+                    + "have no majority, use: logbroker storage recover");
             }
 
             if (_notServingReason is { } why)

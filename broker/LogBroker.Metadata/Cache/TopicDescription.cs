@@ -12,7 +12,7 @@ public enum PartitionState
     /// <summary>Has no leader.</summary>
     Leaderless = 2,
 
-    /// <summary>Damaged; serves nothing until an operator decides.</summary>
+    /// <summary>Damaged; serves nothing until it is repaired.</summary>
     Quarantined = 3,
 }
 

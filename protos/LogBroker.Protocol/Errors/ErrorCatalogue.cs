@@ -158,7 +158,7 @@ public static class ErrorCatalogue
             "The offset is before the log start (deleted) or after the log end.",
             "Restart from the start or end offset in the metadata of the error."),
         new(ErrorCode.PartitionQuarantined, "PARTITION_QUARANTINED", CanonicalStatus.DataLoss, false, ExitCode.Corruption,
-            "Damage was found in the partition; it serves nothing until an operator decides.",
+            "Damage was found in the partition; it serves nothing until that is repaired.",
             "Run `logbroker storage verify` on the data directory and follow docs/operations/damaged-data.md."),
         new(ErrorCode.NotLeader, "NOT_LEADER", CanonicalStatus.FailedPrecondition, true, ExitCode.Unavailable,
             "This node does not lead the partition; nothing was written.",

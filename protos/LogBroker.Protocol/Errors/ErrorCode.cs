@@ -69,7 +69,7 @@ public enum ErrorCode
     /// <summary>The offset is before the log start (deleted) or after the log end.</summary>
     OffsetOutOfRange = 23,
 
-    /// <summary>Damage was found in the partition; it serves nothing until an operator decides.</summary>
+    /// <summary>Damage was found in the partition; it serves nothing until that is repaired.</summary>
     PartitionQuarantined = 24,
 
     /// <summary>This node does not lead the partition; nothing was written.</summary>

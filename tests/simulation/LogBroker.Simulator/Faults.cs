@@ -5,8 +5,8 @@ using LogBroker.TestKit;
 namespace LogBroker.Simulator;
 
 /// <summary>
-/// The fault injector. On every tick it may start each kind of fault in the <see cref="Swarm"/>, and schedules its end. Faults that lose
-/// data at rest (wipes and bit flips) hit only one node, the victim. Not thread-safe.
+/// The fault injector. On every tick it may start each kind of fault in the <see cref="Swarm"/>, and schedules its end. Faults that may
+/// destroy the last copy of a record hit only one node, the victim. <see cref="DiskDamage"/> hits all nodes. Not thread-safe.
 /// </summary>
 internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
 {
@@ -24,6 +24,8 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
 
     /// <summary>Faults that happened, by kind.</summary>
     public SortedDictionary<string, int> Counts { get; } = new(StringComparer.Ordinal);
+
+    public DiskDamage Damage => field ??= new DiskDamage(cluster, swarm, Victim, Count);
 
     private Accidents Accidents => field ??= new Accidents(cluster, swarm, Count);
 
@@ -77,6 +79,7 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
                     DamageAtRest(node);
                 }
 
+                Damage.BeforeStart(node);
                 Accidents.BeforeStart(node, isVictim: node == Victim);
             }
 
@@ -136,6 +139,7 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
         Try(swarm.FullDisksPerSecond, () => Count("full disk", Any(), FillDisk));
         Try(_asleep is null ? swarm.Membership?.SleepsPerSecond ?? 0 : 0, () => Count("sleep", Any(), Sleep));
         Suspensions.OnBeat(BeatSeconds);
+        Damage.OnBeat(BeatSeconds);
     }
 
     private void AimAtMessage(PeerIdentity from, NodeId to, PeerMessage message)
@@ -389,7 +393,7 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
             Restore(node);
         }
 
-        // After a power loss the recovery checkpoint may lag the durable data, and damage in between looks like a torn write (R21).
+        // After a power loss the recovery checkpoint may lag the durable data, and a blank sector in between counts as torn (R67).
         if (random.Chance(swarm.Flips) && node.LastLoss == LossMode.KeepAll)
         {
             Count("flip", node, Flip);

@@ -53,7 +53,7 @@ internal sealed record MembershipMix
     public static Swarm AddTo(Swarm swarm, int nodes, SimRandom random)
     {
         double Rate(double max, double chance) => random.Chance(chance) ? max * random.NextDouble() : 0;
-        bool mayLose = nodes >= 3 && (swarm.DamagesAtRest || random.Chance(0.3)) && !swarm.IsInMemory;
+        bool mayLose = nodes >= 3 && (swarm.DamagesAtRest || random.Chance(0.3) || swarm.DamagesPerSecond > 0) && !swarm.IsInMemory;
         swarm = mayLose ? swarm : swarm with { Wipes = 0, Restores = 0, Flips = 0 };
         return (random.Chance(0.5) ? Calmer(swarm) : swarm) with
         {

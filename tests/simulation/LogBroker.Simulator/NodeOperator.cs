@@ -157,7 +157,8 @@ internal sealed class NodeOperator(Clients clients, MembershipMix mix, Faults fa
     private void ChooseLeaving(SimNode? successor)
     {
         bool dies = random.Chance(mix.Deaths);
-        SimNode node = dies && clients.Swarm.DamagesAtRest ? faults.Victim : _cluster.Node(random.Pick(_cluster.Members));
+        bool hasVictim = clients.Swarm.DamagesAtRest || clients.Swarm.DamagesPerSecond > 0;
+        SimNode node = dies && hasVictim ? faults.Victim : _cluster.Node(random.Pick(_cluster.Members));
         if (!IsMember(node) || !node.IsInService)
         {
             return;

@@ -83,6 +83,7 @@ internal sealed partial class Simulation
             (Factor.Cuts, HadFault("partition", "one-way partition", "partial partition", "swizzle")),
             (Factor.Suspensions, HadFault("suspension")),
             (Factor.Wipes, HadFault("wipe")),
+            (Factor.Damage, HadFault("flip in a segment", "flip after the checkpoint", "flip in the journal", "unreadable segment")),
             (Factor.OldCopy, HadFault("old copy", "old snapshot")),
             (Factor.Moves, _membership?.Counts.Finished > 0),
             (Factor.Trims, _changes.HasTrimmed),

@@ -72,6 +72,7 @@ internal sealed partial class Simulation
         _cluster.Settings = _cluster.Settings with { CleanerMapBytes = swarm.CleanerMapBytes, OpenFilesMax = swarm.OpenFilesMax };
         _cluster.Settings = _cluster.Settings with { MappingsMax = swarm.MappingsMax, Queues = swarm.Queues?.Settings ?? new() };
         _cluster.Settings = _cluster.Settings with { Journal = swarm.Journal };
+        _cluster.Settings = _cluster.Settings with { ScrubPeriodMs = swarm.ScrubPeriodMs ?? _cluster.Settings.ScrubPeriodMs };
         if (swarm.SnapshotPartBytes is { } partBytes)
         {
             _cluster.Settings = _cluster.Settings with
@@ -201,6 +202,7 @@ internal sealed partial class Simulation
 
     private void Heal()
     {
+        _faults.Damage.RequireIntactCopies();
         _archive?.Heal();
         _faults.Heal();
         _upgrade?.End();
@@ -214,6 +216,11 @@ internal sealed partial class Simulation
         _transactions?.RequireNothingHangs(() => _copiers.TrueForAll(c => c.HasStopped));
         _queue?.Drain();
         Converge();
+        if (_swarm.DamagesPerSecond > 0)
+        {
+            _faults.Damage.RequireRepaired();
+            Converge();
+        }
     }
 
     private void RunFinalChecks()

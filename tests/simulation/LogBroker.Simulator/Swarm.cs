@@ -83,6 +83,12 @@ internal sealed record Swarm
     /// <summary>The fraction of the victim's starts with a flipped bit in a segment.</summary>
     public double Flips { get; init; }
 
+    /// <summary>How often <see cref="DiskDamage"/> hits some node. With it, half of all starts find damage too.</summary>
+    public double DamagesPerSecond { get; init; }
+
+    /// <summary>The period of the nodes' scrubbing cycle, or null for the default.</summary>
+    public long? ScrubPeriodMs { get; init; }
+
     /// <summary>The chance that the victim has lost a file of a partition when it restarts.</summary>
     public double LostFiles { get; init; }
 

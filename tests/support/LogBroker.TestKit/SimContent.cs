@@ -5,6 +5,7 @@ namespace LogBroker.TestKit;
 /// </summary>
 internal sealed class SimContent
 {
+    private readonly List<(int At, byte Bit)> _flips = [];
     private byte[] _bytes = [];
     private int _written;
 
@@ -14,6 +15,9 @@ internal sealed class SimContent
     public int Written => _written;
 
     public ReadOnlySpan<byte> WrittenBytes => _bytes.AsSpan(0, _written);
+
+    /// <summary>The positions of the flipped bits that have not been overwritten.</summary>
+    public IEnumerable<int> Flips => _flips.Select(flip => flip.At);
 
     /// <summary>Copies bytes out, stopping at the end of the file.</summary>
     public int Read(long at, Span<byte> destination)
@@ -27,6 +31,36 @@ internal sealed class SimContent
 
         destination[known..count].Clear();
         return count;
+    }
+
+    /// <summary>Copies bytes out as they were written, without flipped bits.</summary>
+    public int ReadOriginal(long at, Span<byte> destination)
+    {
+        int count = Read(at, destination);
+        foreach ((int position, byte bit) in _flips)
+        {
+            if (position >= at && position < at + count)
+            {
+                destination[(int)(position - at)] ^= bit;
+            }
+        }
+
+        return count;
+    }
+
+    /// <summary>Flips a bit of a written byte, or flips it back.</summary>
+    public void Flip(int at, byte bit)
+    {
+        if (at >= _written)
+        {
+            return;
+        }
+
+        _bytes[at] ^= bit;
+        if (!_flips.Remove((at, bit)))
+        {
+            _flips.Add((at, bit));
+        }
     }
 
     /// <summary>Returns a range as a mapping shows it: zeros follow the written bytes.</summary>
@@ -56,6 +90,7 @@ internal sealed class SimContent
         }
 
         bytes.CopyTo(_bytes.AsSpan((int)at));
+        ForgetFlips(at, end);
         _written = Math.Max(_written, end);
         Length = Math.Max(Length, end);
     }
@@ -64,6 +99,7 @@ internal sealed class SimContent
     {
         Length = length;
         _written = (int)Math.Min(_written, length);
+        ForgetFlips(length, long.MaxValue);
     }
 
     public void CopyFrom(SimContent other)
@@ -76,6 +112,8 @@ internal sealed class SimContent
         other.WrittenBytes.CopyTo(_bytes);
         _written = other._written;
         Length = other.Length;
+        _flips.Clear();
+        _flips.AddRange(other._flips);
     }
 
     public byte[] ToArray()
@@ -83,5 +121,16 @@ internal sealed class SimContent
         var all = new byte[Length];
         Read(0, all);
         return all;
+    }
+
+    private void ForgetFlips(long from, long to)
+    {
+        for (int i = _flips.Count - 1; i >= 0; i--)
+        {
+            if (_flips[i].At >= from && _flips[i].At < to)
+            {
+                _flips.RemoveAt(i);
+            }
+        }
     }
 }

@@ -5,6 +5,15 @@ namespace LogBroker.TestKit;
 
 public sealed partial class SimDisk
 {
+    private void ThrowReadFault(SimFile file, string path)
+    {
+        ThrowFault("pread", path);
+        if (file.IsUnreadable)
+        {
+            throw new DiskReadException("pread", path, 5, "input/output error");
+        }
+    }
+
     private sealed class Handle(SimDisk disk, SimFile file, string path) : IDiskFile
     {
         private bool _closed;
@@ -51,7 +60,7 @@ public sealed partial class SimDisk
             {
                 disk.Machine.RequireUp();
                 Invariant.Require(!_closed);
-                disk.ThrowFault("pread", path);
+                disk.ThrowReadFault(file, path);
                 int bytes = file.Read(at, destination);
                 disk.WasRead?.Invoke(path, bytes);
                 return bytes;

@@ -27,7 +27,7 @@ public sealed partial class SimDisk
             {
                 disk.Machine.RequireUp();
                 Invariant.Require(!_isUnmapped && at + bytes <= length);
-                disk.ThrowFault("pread", path);
+                disk.ThrowReadFault(file, path);
                 if (disk.Fault?.Invoke("madvise", path) is not null || !IsInFile((at + bytes - 1) / SimFile.PageBytes))
                 {
                     return false;

@@ -286,6 +286,15 @@ public sealed partial class SimDisk : IDisk, ISimulatedDevice
         }
     }
 
+    /// <summary>A file itself, to damage or inspect it while no other thread uses the disk. Null if there is none.</summary>
+    internal SimFile? PeekFile(string path)
+    {
+        lock (_gate)
+        {
+            return Find(path) as SimFile;
+        }
+    }
+
     /// <summary>Silently truncates or extends a file.</summary>
     public void CorruptLength(string path, long length)
     {

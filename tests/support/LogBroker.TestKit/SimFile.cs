@@ -4,7 +4,7 @@ namespace LogBroker.TestKit;
 internal sealed class SimFile
 {
     public const int PageBytes = 4096;
-    private const int SectorBytes = 512;
+    public const int SectorBytes = 512;
 
     private readonly List<Change> _unsynced = [];
     private readonly SimContent _seen = new();
@@ -19,7 +19,23 @@ internal sealed class SimFile
 
     public int Handles { get; set; }
 
+    /// <summary>True if every read fails, as with a bad sector. A file that takes its name is readable.</summary>
+    public bool IsUnreadable { get; set; }
+
+    /// <inheritdoc cref="SimContent.Written"/>
+    public int Written => _seen.Written;
+
+    /// <inheritdoc cref="SimContent.Flips"/>
+    public IEnumerable<int> Flips => _seen.Flips;
+
     public int Read(long at, Span<byte> destination) => _seen.Read(at, destination);
+
+    /// <inheritdoc cref="SimContent.ReadOriginal"/>
+    public int ReadOriginal(long at, Span<byte> destination) => _seen.ReadOriginal(at, destination);
+
+    /// <summary>True if a byte is on the disk, and no pending write will replace it.</summary>
+    public bool IsSynced(int at) => at < _durable.Written
+        && !_unsynced.Exists(change => change.Bytes is null ? change.Length <= at : at >= change.At && at < change.At + change.Bytes.Length);
 
     public ReadOnlyMemory<byte> Slice(long at, int bytes) => _seen.Slice(at, bytes);
 
@@ -76,20 +92,17 @@ internal sealed class SimFile
 
     public void FlipBit(Random random)
     {
-        if (_seen.Written == 0)
+        if (_seen.Written > 0)
         {
-            return;
+            Flip(random.Next(_seen.Written), (byte)(1 << random.Next(8)));
         }
+    }
 
-        int at = random.Next(_seen.Written);
-        int bit = 1 << random.Next(8);
-        foreach (SimContent content in new[] { _seen, _durable })
-        {
-            if (at < content.Written)
-            {
-                content.Write(at, [(byte)(content.WrittenBytes[at] ^ bit)]);
-            }
-        }
+    /// <inheritdoc cref="SimContent.Flip"/>
+    public void Flip(int at, byte bit)
+    {
+        _seen.Flip(at, bit);
+        _durable.Flip(at, bit);
     }
 
     public void Crash(LossMode mode, Random random)
@@ -106,9 +119,10 @@ internal sealed class SimFile
         }
         else if (mode == LossMode.Reordered)
         {
+            HashSet<long> staleSectors = [];
             foreach (Change change in _unsynced)
             {
-                change.ApplySomeTo(_durable, random, SectorBytes);
+                change.ApplySomeTo(_durable, random, staleSectors);
             }
         }
 
@@ -135,7 +149,9 @@ internal sealed class SimFile
 
         if (whole < _unsynced.Count && _unsynced[whole].Bytes is { } torn)
         {
-            new Change(_unsynced[whole].At, torn[..random.Next(torn.Length)], 0).ApplyTo(_durable);
+            long at = _unsynced[whole].At;
+            long end = Math.Max(at, (at + random.Next(torn.Length)) / SectorBytes * SectorBytes);
+            new Change(at, torn[..(int)(end - at)], 0).ApplyTo(_durable);
         }
         else if (whole < _unsynced.Count && random.Next(2) == 0)
         {
@@ -168,7 +184,8 @@ internal sealed class SimFile
             }
         }
 
-        public void ApplySomeTo(SimContent to, Random random, int sectorBytes)
+        /// <summary>A sector is written whole, so one that has missed a write misses the later ones too.</summary>
+        public void ApplySomeTo(SimContent to, Random random, HashSet<long> staleSectors)
         {
             if (Bytes is null)
             {
@@ -186,11 +203,15 @@ internal sealed class SimFile
 
             for (int from = 0; from < Bytes.Length;)
             {
-                long sectorEnd = (((At + from) / sectorBytes) + 1) * sectorBytes;
-                int count = (int)Math.Min(Bytes.Length - from, sectorEnd - At - from);
-                if (random.Next(2) == 0)
+                long sector = (At + from) / SectorBytes;
+                int count = (int)Math.Min(Bytes.Length - from, ((sector + 1) * SectorBytes) - At - from);
+                if (random.Next(2) == 0 && !staleSectors.Contains(sector))
                 {
                     to.Write(At + from, Bytes.AsSpan(from, count));
+                }
+                else
+                {
+                    staleSectors.Add(sector);
                 }
 
                 from += count;

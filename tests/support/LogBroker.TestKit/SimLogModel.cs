@@ -33,7 +33,7 @@ internal readonly record struct SimLogEntry(
 
 /// <summary>
 /// The model of one replica's log. Entries are read directly from its files as they are appended, dropped on truncation, and reread at each
-/// start. Not thread-safe.
+/// start. It reads them without their flipped bits, so a damaged replica has to keep every promise. Not thread-safe.
 /// </summary>
 internal sealed class SimLogModel(SimDisk disk, string directory, SimPartition partition)
 {
@@ -55,6 +55,9 @@ internal sealed class SimLogModel(SimDisk disk, string directory, SimPartition p
     public LogPosition Start => _start;
 
     public ulong Chain => _entries.Count == 0 ? _startChain : _entries[^1].Chain;
+
+    /// <summary>The log start when it was opened. A repair leaves empty batches in place of earlier records.</summary>
+    public Offset DeletedUpto { get; init; }
 
     /// <summary>Rereads the whole log after a start or a reset.</summary>
     public void Rebuild(LogPosition start, LogPosition upto)
@@ -196,7 +199,13 @@ internal sealed class SimLogModel(SimDisk disk, string directory, SimPartition p
             "BatchEpochMatchesMarker");
         if (partition.Compaction is not null && batch.IsCompacted)
         {
-            TakeCompacted(batch);
+            TakeInPlaceOf(batch, partition.Compacted(batch, directory));
+            return;
+        }
+
+        if (!isEpochMarker && batch.IsEmpty && batch.NextOffset <= DeletedUpto)
+        {
+            TakeInPlaceOf(batch, partition.BatchesBetween(batch.BaseOffset, batch.NextOffset));
             return;
         }
 
@@ -244,11 +253,11 @@ internal sealed class SimLogModel(SimDisk disk, string directory, SimPartition p
         return true;
     }
 
-    /// <summary>Adds the original batches in place of a compacted one, so that all replicas stay comparable.</summary>
-    private void TakeCompacted(RecordBatch batch)
+    /// <summary>Adds the original batches in place of a compacted or empty one, so that all replicas stay comparable.</summary>
+    private void TakeInPlaceOf(RecordBatch batch, IEnumerable<SimLogEntry> originals)
     {
         _fileEnd += batch.TotalBytes;
-        foreach (SimLogEntry item in partition.Compacted(batch, directory))
+        foreach (SimLogEntry item in originals)
         {
             _entries.Add(item with { FileBase = _fileBase, FileEnd = _fileEnd });
         }
@@ -275,7 +284,8 @@ internal sealed class SimLogModel(SimDisk disk, string directory, SimPartition p
     private RecordBatch Read()
     {
         string path = PathOf(_fileBase);
-        int header = disk.Peek(path, _fileEnd, _buffer.AsSpan(0, BatchHeader.Bytes));
+        SimFile? file = disk.PeekFile(path);
+        int header = file?.ReadOriginal(_fileEnd, _buffer.AsSpan(0, BatchHeader.Bytes)) ?? 0;
         int bytes = header < BatchHeader.Bytes ? 0 : (int)Math.Min(int.MaxValue, BatchHeader.ReadTotalBytes(_buffer));
         Require(bytes is >= BatchHeader.Bytes and <= Limits.BatchBytesMax, $"no item at byte {_fileEnd} of {path}, behind {Position}");
         if (bytes > _buffer.Length)
@@ -283,7 +293,7 @@ internal sealed class SimLogModel(SimDisk disk, string directory, SimPartition p
             _buffer = new byte[2 * bytes];
         }
 
-        disk.Peek(path, _fileEnd, _buffer.AsSpan(0, bytes));
+        file!.ReadOriginal(_fileEnd, _buffer.AsSpan(0, bytes));
         BatchFault fault = RecordBatch.TryParse(_buffer.AsSpan(0, bytes), Limits.BatchBytesMax, out RecordBatch batch);
         fault = fault == BatchFault.None ? batch.Check() : fault;
         Require(fault == BatchFault.None, $"{fault} at byte {_fileEnd} of {path}");

@@ -102,6 +102,9 @@ internal sealed class SimNode
     /// <summary>True if bits on its disk flipped. It may have lost acknowledged data and detect that only later.</summary>
     public bool IsDamaged { get; set; }
 
+    /// <summary>True once it has had damage that exempts it from no check, because intact copies remained.</summary>
+    public bool WasDamaged { get; set; }
+
     /// <summary>How often it lost its disk or its state store.</summary>
     public int Wipes { get; private set; }
 

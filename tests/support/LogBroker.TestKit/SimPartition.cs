@@ -59,6 +59,10 @@ internal sealed partial class SimPartition(
     /// <summary>The committed batches.</summary>
     public IReadOnlyList<SimLogEntry> Batches => _line.Records;
 
+    /// <summary>The committed batches that have an offset in a range.</summary>
+    public IEnumerable<SimLogEntry> BatchesBetween(Offset from, Offset end) =>
+        Batches.Where(batch => batch.Position.Offset > from && batch.BaseOffset < end);
+
     /// <summary>A batch as it was first appended.</summary>
     public byte[] BytesOf(SimLogEntry batch) => _bytesByChain[batch.Chain];
 

@@ -49,7 +49,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
     public bool WaitsForVote => Live is { } live && !live.Core.HasVotingRights;
 
     /// <summary>True while it is open, may vote, and its log is known.</summary>
-    public bool CanVote => Live is { Core.HasVotingRights: true } && !IsExempt && !_isUnreadable;
+    public bool CanVote => Live is { HasFullVote: true } && !IsExempt && !_isUnreadable;
 
     public bool IsDamaged => Live?.Log.Damage is not null;
 
@@ -64,10 +64,11 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
         _bounds = replica.Log.Bounds;
         _epochs = replica.Log.Epochs;
         _compactions = 0;
-        _log = new SimLogModel(node.Disk, replica.Log.Directory, partition);
+        _log = new SimLogModel(node.Disk, replica.Log.Directory, partition) { DeletedUpto = _bounds.LogStart };
         partition.Compaction?.DeletedUpto = Offset.Max(partition.Compaction.DeletedUpto, _bounds.LogStart);
         _isUnreadable = partition.IsDeleted || (!TryRebuild(_bounds) && !TryAdvance(before, _bounds));
         RecordLoss(before);
+        OnOpenedAfterDamage(replica);
         if (before is not null && !IsExempt && !partition.IsDeleted)
         {
             int durable = before.CountUpto(_durable);
@@ -97,6 +98,12 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
             return false;
         }
 
+        if (_wasDamaged && node.Disk.PeekHasDirectory(Directory))
+        {
+            IsExempt = true; // it has given up its vote, and is rebuilt as a new replica
+            return false;
+        }
+
         cluster.Trace.Note("deleted", node.Id.Value, text: partition.Name.Topic, details: partition.Name.ToString());
         _log = null;
         _lostWithPower.Clear();
@@ -123,6 +130,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
         }
 
         _seat.TakeBallot(Live!.Core.HardState);
+        _isInDoubt = Live.Core.IsInDoubt;
         OnLogAbandoned(Live.Log.Damage);
         if (Live.Log.Damage is null || !node.IsDamaged)
         {
@@ -227,11 +235,11 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
         }
     }
 
-    /// <summary>True when a prefix survives a power cut here, or this replica is exempt.</summary>
-    public bool HoldsDurably((LogPosition Position, ulong Chain) prefix) =>
-        IsExempt || Holds(prefix);
+    /// <summary>True when a prefix survives a power cut here, or this replica cannot help to elect a leader that lacks it.</summary>
+    public bool HoldsDurably((LogPosition Position, ulong Chain) prefix) => IsExempt || _isInDoubt || Holds(prefix);
 
-    private bool Holds((LogPosition Position, ulong Chain) prefix) =>
+    /// <summary>True when a prefix survives a power cut here, if flipped bits are disregarded.</summary>
+    public bool Holds((LogPosition Position, ulong Chain) prefix) =>
         (_log is not null && !_isUnreadable && _durable >= prefix.Position && _log.Has(prefix.Position, prefix.Chain));
 
     /// <summary>Reads the whole log. False when it is damaged, which is allowed only after a bit flip.</summary>
@@ -285,7 +293,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
         }
 
         SimLogModel before = _log!;
-        _log = new SimLogModel(node.Disk, log.Directory, partition);
+        _log = new SimLogModel(node.Disk, log.Directory, partition) { DeletedUpto = bounds.LogStart };
         if (!TryRebuild(bounds))
         {
             _log = before;

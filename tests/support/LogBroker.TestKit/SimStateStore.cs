@@ -43,6 +43,15 @@ public sealed class SimStateStore : IStateStore, ISimulatedDevice
         }
     }
 
+    /// <summary>As <see cref="Peek"/>, without the writes that a power cut may lose.</summary>
+    public byte[]? PeekDurable(byte[] key)
+    {
+        lock (_gate)
+        {
+            return _durable.GetValueOrDefault(key);
+        }
+    }
+
     public void Write(StateBatch batch, bool sync)
     {
         lock (_gate)

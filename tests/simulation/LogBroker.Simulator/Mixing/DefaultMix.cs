@@ -9,7 +9,7 @@ internal sealed class DefaultMix
     private static readonly Factor[] NeedPeers =
     [
         Factor.Cuts, Factor.Wipes, Factor.OldCopy, Factor.Moves, Factor.Recovery, Factor.Upgrades, Factor.OfflinePartition, Factor.SickNode,
-        Factor.DamagedPartition,
+        Factor.DamagedPartition, Factor.Damage,
     ];
 
     private readonly ulong _seed;
@@ -19,6 +19,7 @@ internal sealed class DefaultMix
     private readonly SimRandom _quietRandom; // likewise
     private readonly SimRandom _accidentRandom; // likewise
     private readonly SimRandom _suspensionRandom; // likewise
+    private readonly SimRandom _damageRandom; // likewise
     private readonly HashSet<Factor> _factors;
 
     private DefaultMix(ulong seed, Narrowing narrowing)
@@ -30,6 +31,7 @@ internal sealed class DefaultMix
         _quietRandom = new SimRandom(seed ^ 0x901E_0000_901E_0000);
         _accidentRandom = new SimRandom(seed ^ 0xACC1_0000_ACC1_0000);
         _suspensionRandom = new SimRandom(seed ^ 0x5050_0000_5050_0000);
+        _damageRandom = new SimRandom(seed ^ 0xB17F_0000_B17F_0000);
         _factors = [.. Factors.All.Where(factor => RandomOf(factor).Chance(ChanceOf(factor)))];
         _factors.UnionWith(narrowing.With);
         _factors.ExceptWith(narrowing.Without);
@@ -87,7 +89,7 @@ internal sealed class DefaultMix
             SyncsBeforeStart = random.Pick([0, 0, 20]),
             CheckpointInterval = TimeSpan.FromMilliseconds(random.Pick([50, 5_000])),
 
-            // This journal may be freed before a delayed checkpoint is stored, and damage above that looks like a torn write (R21).
+            // This journal may be freed before a delayed checkpoint is stored, and damage above that may look like a torn write (R67).
             RecoveryCheckpointDelay = TimeSpan.FromMilliseconds(hasFlips ? 0 : random.Pick([20, 1_000])),
         };
     }
@@ -99,6 +101,7 @@ internal sealed class DefaultMix
         Factor.Quiet => _quietRandom,
         Factor.Suspensions => _suspensionRandom,
         Factor.DamagedPartition => _accidentRandom,
+        Factor.Damage => _damageRandom,
         _ => _random,
     };
 
@@ -139,6 +142,11 @@ internal sealed class DefaultMix
             Flips = Has(Factor.Wipes) && !Has(Factor.Memory) ? swarm.Flips : 0,
             Restores = Has(Factor.OldCopy) ? 0.9 : 0,
         };
+        if (Has(Factor.Damage))
+        {
+            swarm = swarm with { DamagesPerSecond = 0.5 + _damageRandom.UpTo(4), ScrubPeriodMs = _damageRandom.Pick([0, 3_000, 30_000]) };
+        }
+
         if (!swarm.DamagesAtRest)
         {
             return swarm;
@@ -216,7 +224,7 @@ internal sealed class DefaultMix
             return swarm;
         }
 
-        bool needsMajority = swarm.DamagesAtRest || Has(Factor.Recovery) || Has(Factor.SickNode);
+        bool needsMajority = swarm.DamagesAtRest || Has(Factor.Damage) || Has(Factor.Recovery) || Has(Factor.SickNode);
         int nodes = needsMajority ? _random.Pick([3, 3, 4]) : _random.Pick([1, 2, 3, 3, 4]);
         return MembershipMix.AddTo(swarm, keepsNodes ? Nodes : nodes, _random);
     }
@@ -233,7 +241,7 @@ internal sealed class DefaultMix
             (Factor.Snapshots, TopicChange.CreateAndDelete), (Factor.Snapshots, TopicChange.CreateAndDelete),
         ];
         TopicChange[] changes = [.. kinds.Where(kind => Has(kind.Factor)).Select(kind => kind.Change)];
-        bool needsHealing = Has(Factor.OfflinePartition) || Has(Factor.SickNode);
+        bool needsHealing = Has(Factor.OfflinePartition) || Has(Factor.SickNode) || Has(Factor.Damage);
         bool mayLackAllFeatures = swarm is { Queues: null, Membership: null } && (!swarm.ArchivesTopics || swarm.Archive!.IsSwitchedOnLate);
         swarm = swarm with
         {
@@ -266,7 +274,7 @@ internal sealed class DefaultMix
         swarm = swarm with { HasDamagedPartition = Has(Factor.DamagedPartition), ReadErrors = _accidentRandom.Chance(0.25) ? 0.5 : 0 };
         if (swarm is { DamagesAtRest: true, IsInMemory: false } && _accidentRandom.Chance(0.5))
         {
-            // As with a flipped bit, only a checkpoint tells a lost last segment from a torn write (R21).
+            // As with a flipped bit, only a checkpoint tells a lost last segment from a torn write (R67).
             JournalSettings? journal = swarm.Journal is { } drawn ? drawn with { RecoveryCheckpointDelay = TimeSpan.Zero } : null;
             swarm = swarm with { LostFiles = 0.7, Journal = journal };
         }

@@ -36,6 +36,7 @@ internal enum Factor
     OfflinePartition,
     SickNode,
     DamagedPartition,
+    Damage,
 }
 
 /// <summary>The names of factors on the command line, and the pairs that the product refuses.</summary>

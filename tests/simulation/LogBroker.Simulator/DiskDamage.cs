@@ -1,0 +1,216 @@
+using LogBroker.Protocol;
+using LogBroker.TestKit;
+
+namespace LogBroker.Simulator;
+
+/// <summary>
+/// Flips bits in the segments and journals of all nodes, and makes segments unreadable. It leaves an intact copy of each committed batch,
+/// and avoids the exceptions in docs/operations/damaged-data.md. So no node is exempt from a check, and no operator helps. Not thread-safe.
+/// </summary>
+internal sealed class DiskDamage(SimCluster cluster, Swarm swarm, SimNode victim, Action<string, SimNode, Action<SimNode>> count)
+{
+    private const int AttemptsMax = 5;
+    private const int RepairSecondsMax = 120;
+
+    private readonly SimRandom _random = new(cluster.Seed ^ 0xDA3A_0000_DA3A_0000);
+    private SimPartition? _last;
+
+    private IEnumerable<SimPartition> Partitions => cluster.Checks.Partitions.Where(
+        partition => !partition.IsDeleted && cluster.Newest?.Topics.Find(partition.Id.Topic) is not null);
+
+    /// <summary>True if the victim may lose its disk or its vote. A node of an older version gives up its vote after damage.</summary>
+    private bool IsVictimAtRisk => swarm.DamagesAtRest || swarm.Membership?.Deaths > 0 || swarm.OldVersions > 0;
+
+    public void OnBeat(double beatSeconds)
+    {
+        if (_random.Chance(swarm.DamagesPerSecond * beatSeconds))
+        {
+            Damage(_random.Pick(cluster.InService));
+        }
+    }
+
+    public void BeforeStart(SimNode node)
+    {
+        if (swarm.DamagesPerSecond > 0 && _random.Chance(0.5))
+        {
+            Damage(node);
+        }
+    }
+
+    /// <summary>After the healing, one scrubbing pass on each node must find all damage, and it must be repaired.</summary>
+    public void RequireRepaired()
+    {
+        RequireIntactCopies();
+        foreach (SimNode node in cluster.InService)
+        {
+            node.Call(broker => Task.FromResult(broker.Scrubber.StartPass(topic: null).Value));
+        }
+
+        for (int seconds = 0; FindDamage() is { } damage; seconds++)
+        {
+            if (seconds == RepairSecondsMax)
+            {
+                throw new SimViolation("DamageIsRepaired", $"two minutes after a scrubbing pass began, {damage}");
+            }
+
+            cluster.RunUntil(cluster.Scheduler.NowTicks + SimScheduler.Ms(1_000));
+        }
+    }
+
+    public void RequireIntactCopies()
+    {
+        foreach (SimPartition partition in swarm.DamagesPerSecond > 0 ? Partitions : [])
+        {
+            new SimIntactCopies(cluster, partition).RequireOneOfEach();
+        }
+    }
+
+    /// <summary>True if some sector's part of an entry is all zeros. After the checkpoint, that counts as a torn write (R67).</summary>
+    private static bool HasBlankSector(SimFile file, SimSegmentEntry entry)
+    {
+        var bytes = new byte[entry.Bytes];
+        file.Read(entry.At, bytes);
+        return Enumerable.Range(0, bytes.Length)
+            .GroupBy(i => (entry.At + i) / SimFile.SectorBytes)
+            .Any(sector => sector.All(i => bytes[i] == 0));
+    }
+
+    private string? FindDamage() =>
+        Partitions.Select(partition => new SimIntactCopies(cluster, partition).FindDamage()).FirstOrDefault(damage => damage is not null);
+
+    private void Damage(SimNode node)
+    {
+        SimReplica[] replicas =
+            [.. Partitions.Select(each => cluster.Checks.Find(node.Id, each.Id)).OfType<SimReplica>().Where(each => each.Log is not null)];
+        if (replicas.Length == 0 || (swarm.OldVersions > 0 && node != victim))
+        {
+            return;
+        }
+
+        RequireIntactCopies();
+        if (node.State == SimNodeState.Down && _random.Chance(0.3) && TryFlipInJournal(node, replicas))
+        {
+            return;
+        }
+
+        for (int attempt = 0; attempt < AttemptsMax; attempt++)
+        {
+            // Most damage hits the partition that was damaged last, so that several of its replicas are damaged at once.
+            SimReplica replica = (_random.Chance(0.7) ? Array.Find(replicas, each => each.Partition == _last) : null) ?? _random.Pick(replicas);
+            if (TryDamageSegment(node, replica))
+            {
+                _last = replica.Partition;
+                return;
+            }
+        }
+    }
+
+    private bool TryDamageSegment(SimNode node, SimReplica replica)
+    {
+        if (SimSegment.AllOf(node, replica.Directory) is not [_, ..] segments)
+        {
+            return false;
+        }
+
+        bool isAtEnd = _random.Chance(0.4);
+        SimSegment segment = isAtEnd ? segments[^1] : _random.Pick(segments);
+        var checkpoint = SimCheckpoint.Of(node, replica.Partition.Id);
+        if (segment.Base < checkpoint.FileBase && _random.Chance(0.15))
+        {
+            return TryMakeUnreadable(node, replica, segment);
+        }
+
+        SimSegmentEntry[] entries = [.. segment.ReadEntries().Where(entry => segment.File.IsSynced(entry.At + entry.Bytes - 1))];
+        return entries.Length > 0 && TryFlip(node, replica, segment, _random.Pick(isAtEnd ? [.. entries.TakeLast(3)] : entries), checkpoint);
+    }
+
+    private bool TryMakeUnreadable(SimNode node, SimReplica replica, SimSegment segment)
+    {
+        if (!MayLose(replica, new OffsetRange(segment.Base, segment.End)))
+        {
+            return false;
+        }
+
+        replica.OnDamaged(tail: null);
+        count("unreadable segment", node, _ => segment.File.IsUnreadable = true);
+        return true;
+    }
+
+    private bool TryFlip(SimNode node, SimReplica replica, SimSegment segment, SimSegmentEntry entry, SimCheckpoint checkpoint)
+    {
+        int at = entry.At + _random.Next(_random.Chance(0.3) ? BatchHeader.Bytes : entry.Bytes);
+        byte bit = (byte)(1 << _random.Next(8));
+        if (segment.File.Flips.Any(entry.Contains) || !segment.File.IsSynced(at) || !MayLose(replica, segment.LostWith(entry, at, checkpoint)))
+        {
+            return false;
+        }
+
+        bool isInTail = !checkpoint.Covers(segment.Base, entry.At);
+        segment.File.Flip(at, bit);
+        if (isInTail && HasBlankSector(segment.File, entry))
+        {
+            segment.File.Flip(at, bit);
+            return false;
+        }
+
+        replica.OnDamaged(isInTail ? entry.Offsets.First : null);
+        string details = $"{replica.Partition.Name} file {segment.Base} byte {at - entry.At} of the entry at {entry.At}, {entry.Offsets}";
+        count(isInTail ? "flip after the checkpoint" : "flip in a segment", node, _ => cluster.Trace.Note("flip", node.Id.Value, details: details));
+        return true;
+    }
+
+    /// <summary>A damaged journal may cost each log of its node its end.</summary>
+    private bool TryFlipInJournal(SimNode node, SimReplica[] replicas)
+    {
+        const string Directory = "/data/journal";
+        SimFile[] files = [.. node.Disk.PeekNames(Directory).Select(name => node.Disk.PeekFile($"{Directory}/{name}")!)];
+        if (files.Length == 0 || _random.Pick(files) is not { Written: > 0 } file)
+        {
+            return false;
+        }
+
+        int at = _random.Next(file.Written);
+        if (!file.IsSynced(at) || !replicas.All(replica => MayLose(replica, new OffsetRange(replica.LogStart, OffsetRange.NoEnd))))
+        {
+            return false;
+        }
+
+        foreach (SimReplica replica in replicas)
+        {
+            replica.OnDamaged(replica.LogStart);
+        }
+
+        count("flip in the journal", node, _ => file.Flip(at, (byte)(1 << _random.Next(8))));
+        return true;
+    }
+
+    /// <summary>True if the promise still holds when a replica loses these offsets.</summary>
+    private bool MayLose(SimReplica replica, OffsetRange range)
+    {
+        SimPartition partition = replica.Partition;
+        IReadOnlyList<NodeId> voters = cluster.VotersOf(partition.Id);
+        if (voters.Count < 3 || (!partition.IsDurable && range.End > partition.Settled.Position.Offset))
+        {
+            return false;
+        }
+
+        // A batch that is committed later has two copies, so only one node may lose it.
+        var copies = new SimIntactCopies(cluster, partition);
+        OffsetRange[] elsewhere = [.. copies.LostOutside(replica.Node)];
+        if (range.End > partition.CommittedEnd
+            && ((IsVictimAtRisk && replica.Node != victim.Id) || Array.Exists(elsewhere, lost => lost.End > partition.CommittedEnd)))
+        {
+            return false;
+        }
+
+        // An operator may move any replica away, also the last intact one.
+        if (swarm.Membership is not null && Array.Exists(elsewhere, range.Overlaps))
+        {
+            return false;
+        }
+
+        bool IsSource(NodeId node) => node != replica.Node && voters.Contains(node) && !(IsVictimAtRisk && node == victim.Id)
+            && cluster.Checks.Find(node, partition.Id) is { IsExempt: false };
+        return copies.FindBatchWithoutCopy(range, IsSource) is null;
+    }
+}

@@ -1,0 +1,17 @@
+using System.Buffers.Binary;
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.TestKit;
+
+/// <summary>The segment and the byte of the recovery checkpoint that a replica has after a power cut, at worst.</summary>
+internal readonly record struct SimCheckpoint(Offset FileBase, long FileBytes)
+{
+    /// <summary>Without a stored checkpoint, returns one that covers nothing.</summary>
+    public static SimCheckpoint Of(SimNode node, PartitionId partition) =>
+        node.Store.PeekDurable(StateKey.Of(partition, StateKind.Checkpoint)) is { } mark
+            ? new(new Offset(BinaryPrimitives.ReadInt64BigEndian(mark.AsSpan(13))), BinaryPrimitives.ReadInt64BigEndian(mark.AsSpan(21)))
+            : default;
+
+    public bool Covers(Offset fileBase, int at) => fileBase < FileBase || (fileBase == FileBase && at < FileBytes);
+}

@@ -1,0 +1,69 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.TestKit;
+
+/// <summary>Knows which replicas of a partition have an intact copy of each committed batch, at one moment. Not thread-safe.</summary>
+internal sealed class SimIntactCopies
+{
+    private readonly SimPartition _partition;
+    private readonly (SimReplica Replica, OffsetRange[] Lost)[] _replicas;
+
+    public SimIntactCopies(SimCluster cluster, SimPartition partition)
+    {
+        _partition = partition;
+        _replicas =
+        [
+            .. from node in cluster.InService
+               let replica = cluster.Checks.Find(node.Id, partition.Id)
+               where replica?.Log is not null
+               select (replica, LostOn(node, replica)),
+        ];
+    }
+
+    /// <summary>The damaged offsets of all replicas but one.</summary>
+    public IEnumerable<OffsetRange> LostOutside(NodeId node) =>
+        _replicas.Where(each => each.Replica.Node != node).SelectMany(each => each.Lost);
+
+    /// <summary>The first committed batch in a range that none of these nodes has intact, and that none of them has deleted.</summary>
+    public Offset? FindBatchWithoutCopy(OffsetRange range, Func<NodeId, bool> isSource)
+    {
+        foreach (SimLogEntry batch in _partition.BatchesBetween(range.First, range.End))
+        {
+            var offsets = new OffsetRange(batch.BaseOffset, batch.Position.Offset);
+            bool HasCopy((SimReplica Replica, OffsetRange[] Lost) each) => isSource(each.Replica.Node)
+                && (each.Replica.LogStart >= offsets.End
+                    || (each.Replica.Holds((batch.Position, batch.Chain)) && !Array.Exists(each.Lost, offsets.Overlaps)));
+
+            if (!Array.Exists(_replicas, HasCopy))
+            {
+                return batch.BaseOffset;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>No replica may delete the last intact copy of a committed batch.</summary>
+    public void RequireOneOfEach()
+    {
+        Offset end = _partition.IsDurable ? OffsetRange.NoEnd : _partition.Settled.Position.Offset;
+        if (FindBatchWithoutCopy(new OffsetRange(Offset.Zero, end), _ => true) is { } lost)
+        {
+            throw new SimViolation("IntactCopyIsKept", $"{_partition.Name}: no replica has the committed batch at {lost} intact any more");
+        }
+    }
+
+    /// <summary>Describes damage to a record that a replica has not deleted; null if there is none.</summary>
+    public string? FindDamage() => _replicas
+        .SelectMany(each => each.Lost.Where(lost => lost.First >= each.Replica.LogStart && lost.First < each.Replica.DurableEnd)
+            .Select(lost => $"{_partition.Name} is damaged on node {each.Replica.Node} at offset {lost.First}"))
+        .FirstOrDefault();
+
+    private static OffsetRange[] LostOn(SimNode node, SimReplica replica)
+    {
+        SimSegment[] damaged = [.. SimSegment.AllOf(node, replica.Directory).Where(segment => segment.IsDamaged)];
+        var checkpoint = SimCheckpoint.Of(node, replica.Partition.Id);
+        OffsetRange[] tail = replica.DamagedTail is { } from ? [new OffsetRange(from, OffsetRange.NoEnd)] : [];
+        return [.. damaged.SelectMany(segment => segment.Lost(checkpoint)), .. tail];
+    }
+}

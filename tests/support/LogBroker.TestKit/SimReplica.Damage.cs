@@ -1,0 +1,46 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.TestKit;
+
+/// <content>Tracks damage that exempts the replica from no check: flipped bits and unreadable segments.</content>
+internal sealed partial class SimReplica
+{
+    private bool _isInDoubt;
+    private bool _wasDamaged;
+
+    /// <summary>Where its segments are.</summary>
+    public string Directory { get; private set; } = "";
+
+    /// <summary>The offset from which the next opening may truncate because of damage, or null.</summary>
+    public Offset? DamagedTail { get; private set; }
+
+    /// <summary>Records that its segments, or its node's journal, were damaged.</summary>
+    public void OnDamaged(Offset? tail)
+    {
+        _wasDamaged = true;
+        node.WasDamaged = true;
+        if (tail is { } from)
+        {
+            DamagedTail = Offset.Min(from, DamagedTail ?? from);
+        }
+    }
+
+    /// <summary>It may have truncated, or given up its vote. CommittedIsDurable and IntactCopyIsKept check that this lost nothing.</summary>
+    private void OnOpenedAfterDamage(PartitionReplica replica)
+    {
+        Directory = replica.Log.Directory;
+        _isInDoubt = replica.Core.IsInDoubt;
+        if (_isInDoubt && node is { WasDamaged: false, IsDamaged: false, Wipes: 0 })
+        {
+            throw new SimViolation("OnlyDamageCausesDoubt", $"{partition.Name}: node {node.Id} is in doubt, and its disk was never damaged");
+        }
+
+        if (_wasDamaged)
+        {
+            _mayBeCut = true;
+            IsExempt |= !replica.Core.HasVotingRights;
+            DamagedTail = null;
+            _wasDamaged = SimSegment.AllOf(node, Directory).Any(segment => segment.IsDamaged);
+        }
+    }
+}
