@@ -91,9 +91,6 @@ internal sealed class ReplicaStates(
     private static IEnumerable<ReportedReplica> ReplicasOf(NodeId node, ReplicaStatesFrame response) =>
         response.Replicas.Select(state => new ReportedReplica(node, new DirectoryId(response.DirectoryId.ToIdOrEmpty()), state));
 
-    /// <summary>A replica with a leader needs no recovery, and may never be flushed entirely.</summary>
-    private static bool IsUnflushed(PartitionReplica replica) => replica.Log.IsDirty && !replica.HasLeader;
-
     private static void Describe(ReplicaState state, IntactPrefix log)
     {
         state.Start = log.Start.Value;
@@ -135,7 +132,7 @@ internal sealed class ReplicaStates(
         if (request.HasScanAtMetadataOffset)
         {
             await ScanQuarantined(ids);
-            await watches.Until(Flush(ids), FlushMs);
+            ids = [.. ids.Except(await Flush(ids, except: confirmed))];
         }
 
         TransactionsToAbort? toAbort = request.Chosen is { } chosen && ids is [var only] ? await _chosen.Prepare(only, chosen) : null;
@@ -162,16 +159,22 @@ internal sealed class ReplicaStates(
         });
     }
 
-    /// <summary>Flushes the open replicas, because a recovery counts only what is durable. The result tells when that is done.</summary>
-    private Func<bool> Flush(PartitionId[] ids)
+    /// <summary>Flushes what the open replicas have now, because a recovery counts only what is durable.</summary>
+    /// <returns>The partitions for which that has not finished.</returns>
+    private async Task<PartitionId[]> Flush(PartitionId[] ids, HashSet<PartitionReplica> except)
     {
-        PartitionReplica[] open = [.. ids.Select(id => cluster.Hosted.Find(id)?.Replica).OfType<PartitionReplica>().Where(IsUnflushed)];
-        foreach (PartitionReplica replica in open)
+        Dictionary<PartitionReplica, LogPosition> due = ids.Select(id => cluster.Hosted.Find(id)?.Replica)
+            .OfType<PartitionReplica>()
+            .Where(replica => replica.Log.IsDirty && !except.Contains(replica))
+            .ToDictionary(replica => replica, replica => replica.Log.Bounds.Appended);
+        foreach (PartitionReplica replica in due.Keys)
         {
             replica.RequestFlush();
         }
 
-        return () => !open.Any(IsUnflushed);
+        bool IsUnflushed(PartitionReplica replica) => replica.Log.IsDirty && replica.Log.Bounds.Durable < due[replica];
+        await watches.Until(() => !due.Keys.Any(IsUnflushed), FlushMs);
+        return [.. due.Keys.Where(IsUnflushed).Select(replica => replica.Id)];
     }
 
     private async Task ScanQuarantined(PartitionId[] ids)
@@ -230,11 +233,6 @@ internal sealed class ReplicaStates(
         state.ServesCopies = env.Self.Settings.Cluster!.SupportedFeatures.Contains(ClusterFeature.Repair);
         if (needsPrefix)
         {
-            if (hosted.Replica is { } open && IsUnflushed(open))
-            {
-                return null;
-            }
-
             state.Unapplied = StoredChosenLog.Find(env.Logs.State, id);
             TopicInfo topic = cluster.HostedOrQuarantined.Catalog.Find(id.Topic)!;
             state.DeletedBefore = logs.Of(new PartitionInfo(topic, id.Index)).LoadDeletedBefore().Value;

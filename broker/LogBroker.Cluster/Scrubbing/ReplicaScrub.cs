@@ -44,7 +44,8 @@ internal sealed class ReplicaScrub(ScrubParts parts, PartitionReplica replica, O
     {
         if (_segment is not { IsCurrent: true })
         {
-            _segment = replica.Log.Scrub(Next, until);
+            // A single node repairs nothing, so damage in its deleted records would only be a false alarm.
+            _segment = replica.Log.Scrub(replica.Self.IsStandalone ? Offset.Max(Next, replica.Log.Bounds.LogStart) : Next, until);
         }
 
         if (_segment is not { } segment || replica.Log.Damage is not null)

@@ -30,6 +30,7 @@ internal sealed class ScrubCycle
     private Queue<PartitionId>? _left;
     private ReplicaScrub? _current;
     private bool _isCurrentPostponed;
+    private bool _hasReadOthers; // the cycle is complete once the postponed replicas are read too
     private double _bytesPerMs;
     private double _dueBytes; // negative after a step that has read ahead
     private long _tickedMs;
@@ -169,7 +170,8 @@ internal sealed class ScrubCycle
 
         if (_current is null)
         {
-            OnAllRead();
+            _hasReadOthers = true;
+            CompleteIfAllRead();
             _next = Beginning;
             _left = null;
             _dueBytes = Math.Min(_dueBytes, 0) - (_bytesPerMs * UpdateMs); // the next cycle does not begin at once
@@ -190,13 +192,24 @@ internal sealed class ScrubCycle
         if (_current.IsDone)
         {
             _current = null;
+            CompleteIfAllRead();
+        }
+    }
+
+    private void CompleteIfAllRead()
+    {
+        _postponed.RemoveAll(each => _parts.Cluster.HostedOrQuarantined.Find(each.Id) is not { RemoteState: null });
+        if (_hasReadOthers && _postponed.Count == 0)
+        {
+            _hasReadOthers = false;
+            OnAllRead();
         }
     }
 
     /// <summary>A repair reads only its damaged segment, so the rest of a closed replica is read once that is open again.</summary>
     private void Postpone(Postponed replica)
     {
-        _postponed.RemoveAll(other => other.Id == replica.Id || _parts.Cluster.Hosted.Find(other.Id) is not { RemoteState: null });
+        _postponed.RemoveAll(other => other.Id == replica.Id);
         _postponed.Add(replica);
     }
 

@@ -94,12 +94,13 @@ internal sealed class Scrubber(ScrubParts parts, ReplicaEnvironment env, long pe
                 pass = await Check(pass, id);
             }
 
-            if (pass.Topic is null)
+            DamagedReplica[] damage = DamageOf(pass.Topic);
+            if (pass.Topic is null && !damage.Any(replica => replica.IsQuarantined))
             {
                 _cycle.OnAllRead();
             }
 
-            pass = Update(pass with { IsDone = true, Damage = DamageOf(pass.Topic) });
+            pass = Update(pass with { IsDone = true, Damage = damage });
         }
     }
 

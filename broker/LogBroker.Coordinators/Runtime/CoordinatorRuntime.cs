@@ -98,7 +98,8 @@ internal sealed class CoordinatorRuntime : IReplicaHook
         IsServing && _replica.View is { Serves: true } view && view.ServesSince == Epoch ? null : WhyNotServed(id);
 
     /// <summary>Returns the error for pending requests of an entity that is no longer served.</summary>
-    public BrokerError WhyNotServed(string id) => _loadError ?? Redirect(id);
+    public BrokerError WhyNotServed(string id) =>
+        _loadError is { } error && _replica.Context.ClientErrorOf(error).Code != ErrorCode.NotLeader ? error : Redirect(id);
 
     /// <summary>Returns the error that redirects the client or makes it wait. Thread-safe.</summary>
     public BrokerError Redirect(string id)

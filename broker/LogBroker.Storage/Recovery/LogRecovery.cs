@@ -41,6 +41,7 @@ internal sealed class LogRecovery
         {
             RecoveredLog recovered = Recover();
             var opened = new PartitionLog(_log.Env, _log.Id, _log.Directory, _log.Config, recovered);
+            CheckpointNewMarkers(opened);
             return new LogOpening(opened, null, Report());
         }
         catch (LogDamageException e)
@@ -112,6 +113,18 @@ internal sealed class LogRecovery
         LowerCleanedUpto();
         RaiseSupersededUpto();
         return Assemble();
+    }
+
+    /// <summary>The replica will acknowledge the recovered epoch markers, so they must lie before a synced checkpoint (R68).</summary>
+    private void CheckpointNewMarkers(PartitionLog log)
+    {
+        LogBounds bounds = log.Bounds;
+        if (bounds.Durable.Epoch > (_log.Checkpoint?.Position ?? bounds.Start).Epoch)
+        {
+            var batch = new StateBatch();
+            _ = log.Checkpoint.Add(batch, new FlushMark(bounds.Durable, Truncations: 0, bounds.TailBase, bounds.TailBytes));
+            _log.Env.State.Write(batch, sync: true);
+        }
     }
 
     /// <summary>Completes a reset (emptying the log to restart at the leader's log start) that a crash interrupted.</summary>

@@ -44,6 +44,9 @@ public abstract class SegmentCheck
 
     private protected LogEpochs Epochs { get; }
 
+    /// <summary>Damage before this offset needs no copy, because those records are deleted.</summary>
+    private protected Offset LogStart { get; init; }
+
     private protected LogDamage? FirstDamage => _own.Damage;
 
     private Offset BatchEndMax => Offset.Min(End, Epochs.NextStartAfter(Next));
@@ -60,6 +63,10 @@ public abstract class SegmentCheck
                 if (_own.TryFind(Next) && Fits(new RecordBatch(_own.Current.Span)))
                 {
                     bytes += Pass(new RecordBatch(_own.Current.Span), isCopy: false);
+                }
+                else if (Next < LogStart)
+                {
+                    Next = Offset.Min(LogStart, End);
                 }
                 else if (TryFindCopy(out RecordBatch copy))
                 {

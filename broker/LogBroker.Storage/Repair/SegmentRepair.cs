@@ -23,6 +23,7 @@ public sealed class SegmentRepair : SegmentCheck
     private readonly ArrayBufferWriter<byte> _pending = new();
     private long _writtenBytes;
     private int _markersWritten;
+    private int _lastEntryBytes;
     private Offset _next;
     private long _maxTimestampMs = -1;
     private Offset _compactedCopiesEnd = Offset.Zero;
@@ -144,6 +145,7 @@ public sealed class SegmentRepair : SegmentCheck
             _maxTimestampMs = Math.Max(_maxTimestampMs, batch.MaxTimestampMs);
         }
 
+        _lastEntryBytes = batch.TotalBytes;
         if (isCopy)
         {
             CopiedBatches++;
@@ -186,6 +188,7 @@ public sealed class SegmentRepair : SegmentCheck
             EpochRow marker = _markers[_markersWritten++];
             marker.WriteTo(_pending.GetSpan(marker.Length));
             _pending.Advance(marker.Length);
+            _lastEntryBytes = marker.Length;
         }
     }
 
@@ -198,6 +201,7 @@ public sealed class SegmentRepair : SegmentCheck
             EmptyBatch.Write(_pending.GetSpan(EmptyBatch.Bytes), Epochs.At(_next), _next, next);
             _pending.Advance(EmptyBatch.Bytes);
             _next = next;
+            _lastEntryBytes = Math.Max(_lastEntryBytes, TornWrite.SectorBytes); // what it replaces is unknown
         }
     }
 
@@ -241,8 +245,8 @@ public sealed class SegmentRepair : SegmentCheck
                 file.Write(_writtenBytes + at - from, buffer.AsSpan(0, count));
             }
 
-            // A file that is blank just before the checkpoint may be an older version of itself.
-            return old.Length >= from && SegmentTail.HasBytes(old, Math.Max(0, from - TornWrite.SectorBytes));
+            // A file without a byte of the last entry before the checkpoint may be an older version of itself.
+            return old.Length >= from && SegmentTail.HasBytes(old, Math.Max(0, from - _lastEntryBytes));
         }
         catch (DiskReadException)
         {

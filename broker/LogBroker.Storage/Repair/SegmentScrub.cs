@@ -4,7 +4,7 @@ namespace LogBroker.Storage;
 
 /// <summary>
 /// Verifies the flushed batches of one segment of an open log on the disk itself. It does not hold the segment, so the log may replace or
-/// delete that meanwhile.
+/// delete that meanwhile. Deleted records count while their segment remains, because a recovery that scans it would stop there.
 /// </summary>
 public sealed class SegmentScrub : SegmentCheck
 {
@@ -16,6 +16,7 @@ public sealed class SegmentScrub : SegmentCheck
     {
         _log = log;
         _segment = segment;
+        LogStart = log.Bounds.LogStart;
     }
 
     /// <summary>False once the segment is no longer part of the log. What was read then proves nothing.</summary>
@@ -49,10 +50,16 @@ public sealed class SegmentScrub : SegmentCheck
                 continue; // they are published one after the other
             }
 
-            from = Offset.Max(from, bounds.LogStart);
-            int at = map.IndexOf(from);
-            Offset end = at < 0 ? from : Offset.Min(map.Segments[at].NextOffset, bounds.Flushed);
-            return from < Offset.Min(end, until) && !log.IsClosed ? new SegmentScrub(log, map.Segments[at], epochs, from, end) : null;
+            int at = map.IndexOf(Offset.Max(from, bounds.LogStart));
+            if (at < 0 || log.IsClosed)
+            {
+                return null;
+            }
+
+            Segment segment = map.Segments[at];
+            from = Offset.Max(from, segment.Base);
+            Offset end = Offset.Min(segment.NextOffset, bounds.Flushed);
+            return from < Offset.Min(end, until) ? new SegmentScrub(log, segment, epochs, from, end) : null;
         }
     }
 

@@ -61,6 +61,8 @@ public sealed class InjectedBugTests
         { 46, "S46_OldAssignmentDeletes", "CommittedMarkerIsDurable" },
         { 47, "S47_RollBackLater", "A role=Leader" },
         { 147, "S47_RollBackAfterAGap", "LogMatching" },
+        { 55, "S55_CheckBeforeNewestDirectory", "OneLeaderPerEpoch" },
+        { 56, "S56_TruncatedDamageVotesInFull", "LeaderCompleteness" },
     };
 
     public static TheoryData<string> AllScripts =>

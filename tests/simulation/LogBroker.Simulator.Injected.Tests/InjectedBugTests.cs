@@ -6,8 +6,8 @@ namespace LogBroker.Simulator.Injected.Tests;
 /// The simulator must find each injected bug within a given number of seeds of one fault mix. A bug has the number of its script in
 /// docs/internals/replication.md; <see cref="InjectedBugs"/> lists those from 101 on.
 /// Bugs that random seeds reach too rarely are left out: S7 takes hundreds of seeds, the Raft core's tests run the scripts of S24 to S26,
-/// S36, S41 and 147, and S46 has a scenario. Also left out are the bugs in files and recovery (S11, S19 to S21), and those of a single
-/// voter that loses its state store (S28, S44).
+/// S36, S41, S55, S56 and 147, and S46 has a scenario. Also left out are the bugs in files and recovery (S11, S19 to S21), and those of a
+/// single voter that loses its state store (S28, S44).
 /// </summary>
 public sealed class InjectedBugTests
 {
@@ -105,6 +105,8 @@ public sealed class InjectedBugTests
     [InlineData(801, 2, "SnapshotIsReplay")]
     [InlineData(901, 43, "LastCopyIsKept")]
     [InlineData(902, 4, "LastCopyIsKept")]
+    [InlineData(905, 3, "IntactCopyIsKept")]
+    [InlineData(906, 3, "CommittedIsDurable")]
     public void ASeedOfTheDefaultMixFindsTheBug(int script, int first, string invariant)
     {
         IEnumerable<int> seeds = Enumerable.Range(1, 1_000).Where(seed => MayFind(script, DefaultMix.Of((ulong)seed)));
@@ -121,6 +123,7 @@ public sealed class InjectedBugTests
         701 => swarm is { Nodes: > 1, Network.Loss: > 0, SweepTicks: < SimCluster.SweepTicksUsual },
         801 => swarm is { SnapshotPartBytes: not null, Nodes: > 1 },
         901 or 902 => swarm.HasDamagedPartition,
+        905 or 906 => swarm is { DamagesPerSecond: > 0, DamagesAtRest: false },
         _ => swarm is { Queues: not null, FillsDisksWithBacklog: true },
     };
 

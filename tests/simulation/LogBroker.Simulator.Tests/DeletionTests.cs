@@ -81,8 +81,9 @@ public sealed class DeletionTests
         damaged.IsExempt = true;
 
         script.Node(3).Start();
-        script.RunUntil(() => leader.IsDamaged || damaged is { WaitsForVote: true });
-        script.RunUntil(() => leader.IsDamaged || damaged is { WaitsForVote: false });
+        bool IsRepaired() => script.Node(3).Warnings.Contains(3216);
+        script.RunUntil(() => leader.IsDamaged || (losesStateStore ? damaged.WaitsForVote : IsRepaired()));
+        script.RunUntil(() => leader.IsDamaged || damaged is { Live: not null, WaitsForVote: false });
         Assert.False(leader.IsDamaged);
         script.Converge();
         Assert.Equal(new Offset(50), damaged.LogStart);

@@ -63,6 +63,8 @@ internal sealed class SimContent
         }
     }
 
+    public void UndoFlips() => _flips.ToList().ForEach(flip => Flip(flip.At, flip.Bit));
+
     /// <summary>Returns a range as a mapping shows it: zeros follow the written bytes.</summary>
     public ReadOnlyMemory<byte> Slice(long at, int bytes)
     {

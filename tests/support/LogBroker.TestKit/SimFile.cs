@@ -105,6 +105,12 @@ internal sealed class SimFile
         _durable.Flip(at, bit);
     }
 
+    public void UndoFlips()
+    {
+        _seen.UndoFlips();
+        _durable.UndoFlips();
+    }
+
     public void Crash(LossMode mode, Random random)
     {
         Handles = 0;

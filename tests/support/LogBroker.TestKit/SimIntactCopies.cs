@@ -16,7 +16,7 @@ internal sealed class SimIntactCopies
             .. from node in cluster.InService
                let replica = cluster.Checks.Find(node.Id, partition.Id)
                where replica?.Log is not null
-               select (replica, LostOn(node, replica)),
+               select (replica, LostOn(replica)),
         ];
     }
 
@@ -53,17 +53,7 @@ internal sealed class SimIntactCopies
         }
     }
 
-    /// <summary>Describes damage to a record that a replica has not deleted; null if there is none.</summary>
-    public string? FindDamage() => _replicas
-        .SelectMany(each => each.Lost.Where(lost => lost.First >= each.Replica.LogStart && lost.First < each.Replica.DurableEnd)
-            .Select(lost => $"{_partition.Name} is damaged on node {each.Replica.Node} at offset {lost.First}"))
-        .FirstOrDefault();
-
-    private static OffsetRange[] LostOn(SimNode node, SimReplica replica)
-    {
-        SimSegment[] damaged = [.. SimSegment.AllOf(node, replica.Directory).Where(segment => segment.IsDamaged)];
-        var checkpoint = SimCheckpoint.Of(node, replica.Partition.Id);
-        OffsetRange[] tail = replica.DamagedTail is { } from ? [new OffsetRange(from, OffsetRange.NoEnd)] : [];
-        return [.. damaged.SelectMany(segment => segment.Lost(checkpoint)), .. tail];
-    }
+    private static OffsetRange[] LostOn(SimReplica replica) => replica.DamagedTail is { } from
+        ? [.. replica.LostInSegments(), new OffsetRange(from, OffsetRange.NoEnd)]
+        : [.. replica.LostInSegments()];
 }

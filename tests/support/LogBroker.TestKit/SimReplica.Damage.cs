@@ -1,4 +1,5 @@
 using LogBroker.Protocol;
+using LogBroker.Storage;
 
 namespace LogBroker.TestKit;
 
@@ -14,6 +15,11 @@ internal sealed partial class SimReplica
     /// <summary>The offset from which the next opening may truncate because of damage, or null.</summary>
     public Offset? DamagedTail { get; private set; }
 
+    /// <summary>The offsets that its damaged segments cannot supply to a repair.</summary>
+    public IEnumerable<OffsetRange> LostInSegments() => SimSegment.AllOf(node, Directory)
+        .Where(segment => segment.IsDamaged)
+        .SelectMany(segment => segment.Lost(SimCheckpoint.Of(node, partition.Id)));
+
     /// <summary>Records that its segments, or its node's journal, were damaged.</summary>
     public void OnDamaged(Offset? tail)
     {
@@ -22,6 +28,17 @@ internal sealed partial class SimReplica
         if (tail is { } from)
         {
             DamagedTail = Offset.Min(from, DamagedTail ?? from);
+        }
+    }
+
+    /// <summary>Doubt rests on this: truncating damage after the checkpoint removes no epoch marker that was acknowledged (R68).</summary>
+    private void RequireMarkerBeforeCheckpoint(LogBounds bounds)
+    {
+        Epoch durable = bounds.Durable.Epoch;
+        if (durable > bounds.Start.Epoch && SimCheckpoint.Of(node, partition.Id).Epoch < durable)
+        {
+            throw new SimViolation(
+                "MarkerIsBeforeCheckpoint", $"{partition.Name}: node {node.Id} reports epoch {durable} durable, after its synced checkpoint");
         }
     }
 

@@ -81,6 +81,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
         }
 
         _durable = _bounds.Durable;
+        RequireMarkerBeforeCheckpoint(_bounds);
         _highWatermark = _bounds.HighWatermark;
         _role = RaftRole.Follower;
         _epoch = replica.Core.Epoch;
@@ -342,6 +343,11 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
             }
 
             shadow.ReadUpto(bounds.Appended);
+        }
+
+        if (bounds.Durable.Epoch > _durable.Epoch)
+        {
+            RequireMarkerBeforeCheckpoint(bounds);
         }
 
         _bounds = bounds;

@@ -49,7 +49,7 @@ public sealed class FileWorkThreadTests
         var released = new TaskCompletionSource();
         disk.BeforeSync = (_, path) =>
         {
-            if (IsCopyOfIntactPart(path) && Thread.CurrentThread.Name == "scans")
+            if (IsRepairedSegment(path) && Thread.CurrentThread.Name == "scans")
             {
                 held.TrySetResult();
                 released.Task.Wait();
@@ -85,7 +85,8 @@ public sealed class FileWorkThreadTests
         }
     }
 
-    private static bool IsCopyOfIntactPart(string path) => IsSegmentOfOrders(Path.ChangeExtension(path, null));
+    private static bool IsRepairedSegment(string path) => IsSegmentOfOrders(path.Replace(".cleaned.tmp", "", StringComparison.Ordinal))
+        && !IsSegmentOfOrders(path);
 
     private static bool IsSegmentOfOrders(string path) =>
         path.Contains("/orders~", StringComparison.Ordinal) && path.EndsWith(".log", StringComparison.Ordinal);

@@ -158,4 +158,10 @@ public sealed class RegressionScriptTests
 
     [Fact]
     public void S47_RollBackAfterAGap() => Script.Passes(nameof(S47_RollBackAfterAGap));
+
+    [Fact]
+    public void S55_CheckBeforeNewestDirectory() => Script.Passes(nameof(S55_CheckBeforeNewestDirectory));
+
+    [Fact]
+    public void S56_TruncatedDamageVotesInFull() => Script.Passes(nameof(S56_TruncatedDamageVotesInFull));
 }

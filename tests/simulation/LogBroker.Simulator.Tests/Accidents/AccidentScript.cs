@@ -98,6 +98,12 @@ internal sealed class AccidentScript(Script script) : IDisposable
         return handled;
     }
 
+    public void Stop(int node)
+    {
+        Node(node).Stop();
+        script.RunUntil(() => Node(node).State == SimNodeState.Down);
+    }
+
     /// <summary>Kills the nodes, changes each, and starts them again.</summary>
     public void Restart(int[] nodes, Action<SimNode> change)
     {
@@ -114,6 +120,28 @@ internal sealed class AccidentScript(Script script) : IDisposable
     }
 
     public void LoseSegment(int[] nodes, Index which) => Restart(nodes, node => node.LoseFile(Segments(node.Id.Value)[which]));
+
+    /// <summary>Flips a bit in one of the records that <see cref="Write(int)"/> has numbered. The node does not notice yet.</summary>
+    public void Damage(int node, int record)
+    {
+        byte[] value = Encoding.UTF8.GetBytes($"record-{record} ");
+        SimFile[] files = [.. Segments(node).Select(path => Node(node).Disk.PeekFile(path)!)];
+        SimFile file = Assert.Single(files, file => file.ToArray().AsSpan().IndexOf(value) >= 0);
+        file.Flip(file.ToArray().AsSpan().IndexOf(value), 1);
+    }
+
+    /// <summary>Reads each copy to its end, as consumers would sooner or later.</summary>
+    public void FindDamage(TopicPartition partition, params int[] nodes)
+    {
+        foreach (Storage.PartitionLog log in nodes.Select(node => Replica(node, partition)?.Log).OfType<Storage.PartitionLog>())
+        {
+            Offset from = log.Bounds.LogStart;
+            _ = LogReplayer.Run(log, ref from, log.Bounds.HighWatermark, static (_, _, _) => null);
+        }
+    }
+
+    /// <summary>From its next start on, the node serves no copies for repairs, as 0.5.0 does not.</summary>
+    public void WithholdCopies(int node) => Node(node).Reads = [.. ClusterFeatureName.All.Except([ClusterFeature.Repair])];
 
     public PartitionRecoveryPlan Recover(TopicPartition partition, bool validateOnly = false, params int[] lost) =>
         script.Request<PartitionRecoveryPlan>(

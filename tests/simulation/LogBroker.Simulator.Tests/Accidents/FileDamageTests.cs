@@ -149,7 +149,7 @@ public sealed class FileDamageTests
             return null;
         }
 
-        FindDamage(script, partition, victims);
+        script.FindDamage(partition, victims);
         if (!script.Cluster.IsStandalone)
         {
             script.Recover(partition);
@@ -157,15 +157,5 @@ public sealed class FileDamageTests
         }
 
         return script.Hosted(1, partition)!.State == PartitionState.Online ? script.ReadAll(partition) : null;
-    }
-
-    /// <summary>Reads each copy to its end, as consumers would sooner or later.</summary>
-    private static void FindDamage(AccidentScript script, TopicPartition partition, int[] nodes)
-    {
-        foreach (Storage.PartitionLog log in nodes.Select(node => script.Replica(node, partition)?.Log).OfType<Storage.PartitionLog>())
-        {
-            Offset from = log.Bounds.LogStart;
-            _ = LogReplayer.Run(log, ref from, log.Bounds.HighWatermark, static (_, _, _) => null);
-        }
     }
 }

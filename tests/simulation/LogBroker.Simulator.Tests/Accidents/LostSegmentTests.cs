@@ -26,9 +26,12 @@ public sealed class LostSegmentTests
     }
 
     [Fact]
-    public void ADamagedLogStaysUntilALeaderIsConfirmed()
+    public void ADamagedLogWithoutACopyStaysUntilALeaderIsConfirmed()
     {
         using var script = Start(3, [1, 2, 3]);
+        script.WithholdCopies(1);
+        script.WithholdCopies(2);
+        script.Restart([1], _ => { });
         script.Node(2).Kill(LossMode.KeepAll);
         string[] rest = script.Segments(3)[1..];
         script.LoseSegment([3], 0);

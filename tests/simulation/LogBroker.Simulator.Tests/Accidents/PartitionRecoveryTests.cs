@@ -117,13 +117,13 @@ public sealed class PartitionRecoveryTests
     public void AChosenNodeThatLaterLosesItsStateDoesNotApplyTheRecoveryAgain(bool losesDisk)
     {
         using var script = Start(3, [1, 2, 3]);
-        script.LoseSegment([2, 3], 1);
-        Assert.Equal(1, script.Recover(T).Source.Value);
+        script.LoseSegment([1, 2, 3], ^1);
+        int chosen = script.Recover(T).Source.Value;
         script.UntilInSync(1, 2, 3);
         script.Write(2);
-        script.Restart([1], node => node.Wipe(losesDisk, store: true));
+        script.Restart([chosen], node => node.Wipe(losesDisk, store: true));
         script.UntilInSync(1, 2, 3);
-        script.AssertServes(0, 14);
+        script.AssertServes(0, 10);
     }
 
     [Theory]
@@ -136,19 +136,63 @@ public sealed class PartitionRecoveryTests
         for (int operation = 1; hasCrashed; operation += TestEffort.Stride(5))
         {
             using var script = Start(3, [2, 3]);
-            script.LoseSegment([2], ^1);
-            script.LoseSegment([3], 1);
-            script.Recover(T, validateOnly: true);
+            script.Damage(3, record: 8);
+            script.Damage(3, record: 9);
+            script.Damage(2, record: 9);
+            script.FindDamage(T, 2, 3);
+            Assert.Equal(2, script.Recover(T, validateOnly: true).Source.Value);
             SimNode node = script.Node(crashing);
             int lives = node.Lives;
             node.Ended = () => script.Cluster.Scheduler.After(1, node.Start);
             node.KillInOperation(operation, LossMode.LoseUnsynced);
             script.Recover(T);
             script.UntilInSync(2, 3);
-            script.AssertServes(0, 8);
+            script.AssertServes(0, 9);
             Assert.Single(SimFiles.ValuesOn([script.Node(3)], T.Topic, ["record-11 "u8.ToArray()]));
             hasCrashed = node.Lives > lives;
         }
+    }
+
+    [Fact]
+    public void ARecoveryWaitsForARepairThatMakesItNeedless()
+    {
+        using var script = Start(3, [1, 2]);
+        script.Damage(1, record: 2);
+        script.Damage(2, record: 6);
+        script.FindDamage(T, 1, 2);
+        Assert.Equal(NodeId.None, script.Recover(T).Source);
+        script.AssertServes(0, 12);
+    }
+
+    [Fact]
+    public void TheChosenReplicaFindsItsDamageBeforeTheOthersSetTheirLogsAside()
+    {
+        using var script = Start(3, [1, 2, 3]);
+        script.WithholdCopies(3);
+        script.Restart([3], _ => { });
+        script.UntilInSync(1, 2, 3);
+        script.Damage(3, record: 2);
+        script.LoseSegment([1, 2], ^1);
+        Assert.Equal(3, script.Recover(T, validateOnly: true).Source.Value);
+        script.Recover(T);
+        script.UntilInSync(1, 2, 3);
+        script.AssertServes(0, 12);
+    }
+
+    [Fact]
+    public void RecordsThatOnlyThePageCacheHasCount()
+    {
+        using var script = Start(
+            5, [3, 4, 5], "durability=memory", cluster => cluster.Settings = cluster.Settings with { RetentionCheckMs = 3_600_000 });
+        script.Node(4).Kill(LossMode.KeepAll);
+        script.Write(T, "not synced"u8.ToArray());
+        script.Node(5).Kill(LossMode.KeepAll);
+        script.Node(4).Wipe(disk: false, store: true);
+        script.Node(4).Start();
+        Assert.True(script.Replica(3, T)!.Log.IsDirty);
+        PartitionRecoveryPlan plan = script.Recover(T, lost: 5);
+        Assert.Equal((3, 13), (plan.Source.Value, plan.End.Value));
+        script.AssertServes(0, 13);
     }
 
     [Fact]

@@ -73,6 +73,23 @@ public sealed class RecoveredAbortTests
     }
 
     [Fact]
+    public void AMoveThatWaitsForTheLostReplicaMakesNoRecoveryAbort()
+    {
+        using AccidentScript script = Start(3, [2, 3]);
+        var transaction = new ForgottenAbort(script.Script.Clients, T, _withdrawn);
+        script.Await(transaction.Write());
+        script.Node(3).Kill(LossMode.KeepAll);
+        Assert.Null(script.Await(transaction.Producer.End(commits: true)));
+        script.Script.Request<MovePlan>(
+            async b => await b.Moves.Reassign([new WantedNodes(T, [new NodeId(2), new NodeId(1)])], false, default));
+        script.Script.RunUntil(() => script.Replica(1, T) is not null);
+        PartitionRecoveryPlan plan = script.Recover(T, lost: 3);
+        Assert.True(plan.IsComplete);
+        Assert.Empty(plan.AbortedTransactions);
+        script.AssertServes(0, 13);
+    }
+
+    [Fact]
     [Trait("Category", TestTraits.CrashPoints)]
     public void APowerCutAtAnyStepOfTheRecoveryKeepsTheAbortAndTheTrim()
     {
@@ -86,6 +103,7 @@ public sealed class RecoveredAbortTests
             script.Write(8);
             script.UntilInSync(1, 2, 3);
             script.Node(3).Kill(LossMode.KeepAll);
+            script.WithholdCopies(3);
             script.Await(aborted.Abort());
             script.Trim(6);
             withdrawn.OnTrimmed(T, new Offset(6));

@@ -23,6 +23,30 @@ public sealed class RecoveredTrimTests
         script.AssertServes(6, 6);
     }
 
+    /// <summary>The others have set their logs aside, with their starts, when the chosen replica turns out to be damaged.</summary>
+    [Fact]
+    public void ASecondRecoveryKeepsTheTrimOfAPlanThatNoLogHasApplied()
+    {
+        using AccidentScript script = StartWithTrimThatNode3Missed();
+        script.LoseSegment([1, 2], ^1);
+        script.Node(3).Start();
+        script.Script.RunUntil(() => script.Replica(3, T) is not null);
+        byte[] plan = StateKey.Of(script.Replica(3, T)!.Id, StateKind.ChosenLog);
+        script.Node(3).Disk.WasRead = (path, _) =>
+        {
+            if (path == script.Segments(3)[^1] && script.Node(3).Store.Peek(plan) is not null)
+            {
+                script.Node(3).Disk.WasRead = null;
+                script.Cluster.Scheduler.After(0, () => script.Damage(3, record: 10));
+            }
+        };
+        Assert.Equal(12, script.Recover(T).End.Value);
+        script.Script.Run(5_000);
+        PartitionRecoveryPlan second = script.Recover(T);
+        Assert.Equal((3, 6, 10), (second.Source.Value, second.Start.Value, second.End.Value));
+        script.AssertServes(6, 4);
+    }
+
     [Fact]
     public void SurvivorsOfALostMajorityKeepTheTrimThatTheLongerLogMissed()
     {
@@ -70,6 +94,8 @@ public sealed class RecoveredTrimTests
     public void MissingSegmentsOfOtherReplicasDeleteNothing()
     {
         using AccidentScript script = Start(3, [1, 2, 3]);
+        script.WithholdCopies(3);
+        script.Restart([3], _ => { });
         script.LoseSegment([1, 2], 0);
         PartitionRecoveryPlan plan = script.Recover(T);
         Assert.Equal([4, 4, 0], plan.Replicas.Select(replica => replica.Start.Value));
@@ -113,6 +139,7 @@ public sealed class RecoveredTrimTests
     {
         AccidentScript script = Start(3, [1, 2, 3]);
         script.Node(3).Kill(LossMode.KeepAll);
+        script.WithholdCopies(3);
         script.Trim(6);
         script.Script.Run(2_000);
         return script;

@@ -5,9 +5,9 @@ using LogBroker.TestKit;
 namespace LogBroker.Simulator;
 
 /// <summary>
-/// Creates a topic with one to three replicas, and deletes segments from some of them. No other record may be deleted. If the partition has
-/// lost its majority, an operator recovers it while a node crashes. It must then serve the records that the plan promised, and none that
-/// were aborted or trimmed. Not thread-safe.
+/// Creates a topic with one to three replicas, and deletes segments from some of them. No other record may be deleted, and a segment that
+/// some replica still has must be repaired. Otherwise an operator recovers the partition while a node crashes. It must then serve the
+/// records that the plan promised, and none that were aborted or trimmed. Not thread-safe.
 /// </summary>
 internal sealed class DamagedPartition(Clients clients, bool hasTransaction)
 {
@@ -44,8 +44,8 @@ internal sealed class DamagedPartition(Clients clients, bool hasTransaction)
         await UntilInSync(nodes);
         await clients.Sleep(SettleMs); // for the checkpoints
 
-        SimNode[] damaged = [.. nodes.Take(1 + Random.Next(nodes.Length))];
-        if (nodes.Length == 3 && damaged.Length < 3 && Random.Chance(0.7))
+        SimNode[] damaged = Random.Chance(0.6) ? nodes : [.. nodes.Take(1 + Random.Next(nodes.Length))];
+        if (nodes.Length == 3 && Random.Chance(0.7))
         {
             var start = new Offset(1 + Random.Next(TrimmedMax));
             written.RemoveAll(record => record.Offset < start);
@@ -53,7 +53,8 @@ internal sealed class DamagedPartition(Clients clients, bool hasTransaction)
             await TrimWithout(nodes[^1], start);
         }
 
-        LoseSegments(damaged);
+        string[] lostNames = LoseSegments(damaged);
+        bool hasCopies = damaged.Length < nodes.Length || lostNames.Distinct().Count() > 1;
         HashSet<byte[]> intact = SimFiles.ValuesOn(nodes, Partition.Topic, _values);
         await clients.Sleep(SettleMs);
 
@@ -67,7 +68,7 @@ internal sealed class DamagedPartition(Clients clients, bool hasTransaction)
             throw new SimViolation("LastCopyIsKept", $"{Partition}: intact records are on no disk any more, after {plan}");
         }
 
-        IEnumerable<RecordId> due = written.Where(r => damaged.Length < nodes.Length || (r.Offset >= plan.Start && r.Offset < plan.End));
+        IEnumerable<RecordId> due = written.Where(r => hasCopies || (r.Offset >= plan.Start && r.Offset < plan.End));
         List<RecordId> read = await _client.ReadAll(Partition);
         _withdrawn.RequireNotServed(Partition, read);
         if (due.Concat(later).Except(read).ToArray() is [var lost, ..])
@@ -111,17 +112,22 @@ internal sealed class DamagedPartition(Clients clients, bool hasTransaction)
         return builder.Finish().ToArray();
     }
 
-    /// <summary>The nodes restart by themselves.</summary>
-    private void LoseSegments(SimNode[] nodes)
+    /// <summary>Returns the names of the deleted files, which are mostly the same. The nodes restart by themselves.</summary>
+    private string[] LoseSegments(SimNode[] nodes)
     {
-        bool losesFirst = Random.Chance(0.4);
+        double? fromStart = Random.Chance(0.7) ? Random.NextDouble() : null;
+        var names = new List<string>();
         foreach (SimNode node in nodes)
         {
             node.Kill(LossMode.KeepAll);
             string[] segments = SimFiles.SegmentsOf(node, Partition.Topic);
-            node.Disk.DeleteFile(losesFirst ? segments[0] : Random.Pick(segments));
-            node.Disk.SyncDirectory(SimFiles.DirectoryOf(segments[0]));
+            string lost = fromStart is { } share ? segments[(int)(share * segments.Length)] : Random.Pick(segments);
+            node.Disk.DeleteFile(lost);
+            node.Disk.SyncDirectory(SimFiles.DirectoryOf(lost));
+            names.Add(Path.GetFileName(lost));
         }
+
+        return [.. names];
     }
 
     private async Task<PartitionRecoveryPlan> Recover(SimNode[] nodes)

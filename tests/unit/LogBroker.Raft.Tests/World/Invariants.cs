@@ -189,7 +189,7 @@ internal sealed class Invariants(World world)
 
     /// <summary>
     /// A committed entry is durable, or below the log start, on a majority of each voter set of the last committed epoch marker. A wiped
-    /// replica is exempt until it is readmitted.
+    /// replica is exempt until it is readmitted, and one in doubt until that ends.
     /// </summary>
     private void CheckDurable()
     {
@@ -211,7 +211,7 @@ internal sealed class Invariants(World world)
             int having = 0;
             foreach ((Replica voter, HashSet<LogEntry> durable) in voters)
             {
-                having |= voter.IsWiped || isTrimmed(voter) || durable.Contains(entry) ? 1 << voter.Id.Value : 0;
+                having |= voter.IsWiped || voter.IsInDoubt || isTrimmed(voter) || durable.Contains(entry) ? 1 << voter.Id.Value : 0;
             }
 
             return VoterSetInvariants.IsMajority(having, lists);

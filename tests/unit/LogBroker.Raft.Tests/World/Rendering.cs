@@ -30,7 +30,7 @@ internal static class Rendering
     {
         VoteRequest v => $"{(v.IsPreVote ? "would you elect me for" : "vote")} {v.Epoch} {At(v.Appended)}",
         VoteResult r => (r.IsGranted ? r.IsPreVote ? "would, " : "granted " : r.IsPreVote ? "would not, " : "refused ")
-            + $"{r.RequestedEpoch}{(r.IsGranted ? "" : $", in {r.Epoch}")}{Led(r.Leader)}",
+            + $"{r.RequestedEpoch}{(r.IsGranted ? "" : $", in {r.Epoch}")}{Led(r.Leader)}{(r.IsInDoubt ? ", in doubt" : "")}",
         BeginEpoch b => $"begin {b.Epoch}",
         EndEpoch e => $"end {e.Epoch}, next {string.Join(' ', e.Successors.Select(Replica.NameOf))}",
         FetchRequest f => $"fetch {f.Epoch} {At(f.Appended)}/{At(f.Durable)} hw {f.HighWatermark}{From(f.LogStart)}"

@@ -10,6 +10,7 @@ internal sealed class Replica(World world, NodeId id)
     private static readonly string[] Names = ["-", "A", "B", "C", "D", "E", "O", "P"];
     private RaftCore? _core;
     private int _disks;
+    private Epoch _epochInDoubt;
     private VoterLists? _resetVoterSets;
 
     public NodeId Id => id;
@@ -26,6 +27,9 @@ internal sealed class Replica(World world, NodeId id)
 
     /// <summary>True from the loss of its disk or state store until it has a vote again.</summary>
     public bool IsWiped { get; private set; }
+
+    /// <summary>True from a truncation of damage until it has a later epoch marker on its disk.</summary>
+    public bool IsInDoubt => _epochInDoubt > Epoch.None && Log.DurablePosition.Epoch <= _epochInDoubt;
 
     /// <summary>False for a node that has no replica of the partition.</summary>
     public bool Exists { get; private set; } = true;
@@ -93,7 +97,10 @@ internal sealed class Replica(World world, NodeId id)
 #endif
         _core = new RaftCore(
             world.Config(id, Directory, IsReadmitted) with { ReassignmentId = MadeFor },
-            new RecoveredReplica(Stored, markers, Log.Start.Offset, Log.Position.Offset, HighWatermarkCheckpoint));
+            new RecoveredReplica(Stored, markers, Log.Start.Offset, Log.Position.Offset, HighWatermarkCheckpoint)
+            {
+                EpochInDoubt = _epochInDoubt,
+            });
         _core.CommitBeforeFsync(world.IsMemoryTopic);
         CarryOut();
     }
@@ -117,6 +124,15 @@ internal sealed class Replica(World world, NodeId id)
 
     /// <summary>Ends only the process, so the page cache keeps unflushed entries.</summary>
     public void Kill() => Stop();
+
+    /// <summary>R68: ends the process. The next one finds the last records damaged, and truncates them.</summary>
+    public void DamageLast(int records)
+    {
+        Stop();
+        Log.TruncateTo(Log.Entries.Count - records);
+        _epochInDoubt = Stored!.Value.Epoch;
+        Stored = new HardState(_epochInDoubt.Next, NodeId.None, default);
+    }
 
     public void Wipe()
     {

@@ -120,6 +120,9 @@ internal sealed partial class Verbs(World? world = null)
             case "wipe":
                 replica.Wipe();
                 break;
+            case "damage":
+                replica.DamageLast(Number(rest[0]));
+                break;
             case "start":
                 replica.Start();
                 break;
@@ -242,6 +245,7 @@ internal sealed partial class Verbs(World? world = null)
                 "durable" => Rendering.At(core.Durable),
                 "hw" => core.HighWatermark.ToString(),
                 "readmitted" => core.HasVotingRights.ToString(),
+                "in-doubt" => core.IsInDoubt.ToString(),
                 "serves" => core.MayServe.ToString(),
                 "caught-up" => Replica.NameOf(core.CaughtUpPeer),
                 "confirmed" => core.ConfirmedCheck.ToString(CultureInfo.InvariantCulture),

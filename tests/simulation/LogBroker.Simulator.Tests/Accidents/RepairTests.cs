@@ -1,0 +1,162 @@
+using System.Text.Json.Nodes;
+using LogBroker.Protocol;
+using LogBroker.Storage;
+using LogBroker.TestKit;
+using static LogBroker.Simulator.Tests.AccidentScript;
+
+namespace LogBroker.Simulator.Tests;
+
+/// <summary>While a record has one intact copy, damage loses nothing and needs no operator (R64 to R68).</summary>
+public sealed class RepairTests
+{
+    private const int GaveUpVote = 3023;
+    private const int InDoubt = 3215;
+    private const int Waits = 3217;
+    private const int Truncated = 3218;
+
+    [Theory]
+    [InlineData(1, 5, 9)]
+    [InlineData(4, 5, 6)]
+    [InlineData(9, 9, 10)]
+    public void ThreeDamagedReplicasRepairEachOtherWithoutALeader(int onFirst, int onSecond, int onThird)
+    {
+        using var script = Start(3, [1, 2, 3]);
+        script.Damage(1, onFirst);
+        script.Damage(2, onSecond);
+        script.Damage(3, onThird);
+        script.FindDamage(T, 1, 2, 3);
+        AssertIsRepaired(script);
+    }
+
+    [Fact]
+    public void AReplicaWaitsForTheNodeWithTheOnlyIntactCopyAndDeletesNothing()
+    {
+        using var script = Start(3, [1, 2, 3]);
+        script.Node(3).Kill(LossMode.KeepAll);
+        script.Damage(1, record: 5);
+        script.Damage(2, record: 5);
+        byte[][] before = [.. script.Segments(1).SkipLast(1).Select(script.Node(1).Disk.ReadAll)];
+        script.FindDamage(T, 1, 2);
+        script.Script.Run(40_000);
+        Assert.Contains(Waits, script.Node(1).Warnings);
+        Assert.Equal(before, script.Segments(1).SkipLast(1).Select(script.Node(1).Disk.ReadAll));
+
+        script.Node(3).Start();
+        AssertIsRepaired(script);
+    }
+
+    [Fact]
+    public void ANewDiskGetsEveryRecordFromTwoDamagedReplicas()
+    {
+        using var script = Start(3, [1, 2, 3]);
+        script.Damage(1, record: 2);
+        script.Damage(2, record: 6);
+        script.Restart([3], node => node.Wipe(disk: true, store: true));
+        script.UntilInSync(1, 2, 3);
+        script.AssertServes(0, 12);
+    }
+
+    [Fact]
+    public void AnUnreadableSegmentIsReplaced()
+    {
+        using var script = Start(3, [1, 2, 3]);
+        script.Node(2).Disk.PeekFile(script.Segments(2)[1])!.IsUnreadable = true;
+        script.FindDamage(T, 2);
+        AssertIsRepaired(script);
+    }
+
+    [Fact]
+    public void ADamagedBatchThatWasNeverCommittedIsTruncatedAndTheVoteIsKept()
+    {
+        using var script = Start(3, [1, 2, 3]);
+        script.Script.Request(b => b.TransferLeader(T, new NodeId(1), default));
+        script.UntilInSync(1, 2, 3);
+        script.Node(2).Kill(LossMode.KeepAll);
+        script.Node(3).Kill(LossMode.KeepAll);
+        script.Script.SendOnce(1, new ProduceCommand(T, 1, RequiredAcks.Leader, 1_000, Epoch.None), Batch("record-99 "u8.ToArray()));
+        script.Stop(1);
+        script.Damage(1, record: 99);
+        script.Restart([1, 2], _ => { });
+        script.Script.Run(10_000);
+        script.Node(3).Start();
+        AssertIsRepaired(script);
+        Assert.Contains(Truncated, script.Node(1).Warnings);
+    }
+
+    /// <summary>Only nodes 1 and 2 have the record. Node 2 finds it damaged after its checkpoint, while node 1 is away.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void AReplicaInDoubtElectsNobodyUntilTheIntactCopyReturns(bool restartsInDoubt)
+    {
+        using var script = Start(3, [1, 2, 3]);
+        script.Node(3).Kill(LossMode.KeepAll);
+        script.Script.Run(5_000);
+        script.Write(T, "record-99 "u8.ToArray());
+        script.Node(1).Kill(LossMode.LoseUnsynced);
+        script.Node(2).Kill(LossMode.LoseUnsynced);
+        script.Damage(2, record: 99);
+        script.Restart([2, 3], _ => { });
+        script.Script.Run(10_000);
+        Assert.Contains(InDoubt, script.Node(2).Warnings);
+        if (restartsInDoubt)
+        {
+            script.Stop(2);
+            Assert.True(NeedsFormat6(script.Node(2)));
+            script.Node(2).Start();
+            script.Script.Run(10_000);
+        }
+
+        Assert.False(script.Replica(3, T)!.HasLeader);
+        script.Node(1).Start();
+        script.AssertServes(0, 13);
+        script.Script.RunUntil(() => script.Replica(2, T) is { HasFullVote: true });
+        script.Stop(2);
+        Assert.False(NeedsFormat6(script.Node(2)));
+    }
+
+    [Theory]
+    [Trait("Category", TestTraits.CrashPoints)]
+    [InlineData(5, LossMode.LoseUnsynced)]
+    [InlineData(10, LossMode.LoseUnsynced)]
+    [InlineData(10, LossMode.Reordered)]
+    [InlineData(10, LossMode.KeepAll)]
+    public void ACrashAtAnyStepOfARepairKeepsTheOnlyIntactCopyOfAnotherRecord(int record, LossMode mode)
+    {
+        bool hasCrashed = true;
+        for (int operation = 1; hasCrashed; operation += TestEffort.Stride(3))
+        {
+            using var script = Start(3, [1, 2]);
+            script.Script.Run(15_000); // for a synced checkpoint
+            script.Damage(1, record);
+            script.Damage(2, record + 1);
+            SimNode node = script.Node(1);
+            node.Ended = () => script.Cluster.Scheduler.After(1, node.Start);
+            node.KillInOperation(operation, mode);
+            script.FindDamage(T, 1);
+            script.Script.RunUntil(() => node.Lives > 1 || script.IsInSync(T, 1, 2));
+            hasCrashed = node.Lives > 1;
+            node.Machine.CrashAt = null;
+            script.UntilInSync(1, 2);
+            AssertIsRepaired(script, [1, 2]);
+        }
+    }
+
+    /// <summary>Reads the field by which 0.5.0 refuses a data directory.</summary>
+    private static bool NeedsFormat6(SimNode node) =>
+        JsonNode.Parse(node.Disk.ReadAll("/data/" + MetaFile.FileName))!["formatVersion"]!.GetValue<int>() == 6;
+
+    private static void AssertIsRepaired(AccidentScript script, int[]? nodes = null)
+    {
+        nodes ??= [1, 2, 3];
+        script.UntilInSync(nodes);
+        script.FindDamage(T, nodes);
+        script.UntilInSync(nodes);
+        script.AssertServes(0, 12);
+        Assert.All(nodes.Select(script.Node), node =>
+        {
+            Assert.DoesNotContain(GaveUpVote, node.Warnings);
+            Assert.DoesNotContain(SimSegment.AllOf(node, script.Replica(node.Id.Value, T)!.Log.Directory), segment => segment.IsDamaged);
+        });
+    }
+}
