@@ -113,6 +113,7 @@ internal sealed class RepairAttempt(RepairParts parts, QuarantinedReplica replic
                 }
             }
 
+            Invariant.Require(!repair.Truncates || repair.End >= _highWatermark);
             isInstalling = true;
             await parts.Files.Run(replica, () => repair.Install(ChangesOfState(repair), superseded));
             return null;

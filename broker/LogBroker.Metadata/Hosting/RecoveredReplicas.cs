@@ -121,6 +121,7 @@ internal sealed class RecoveredReplicas(LocalNode self, LogEnvironment logs, Dat
         }
         else
         {
+            Invariant.Require(_replicaLogs.IsRecoveryDue(partition)); // R59: only a log from before the recovery is set aside
             foreach (IReplicaPlugin plugin in plugins)
             {
                 plugin.OnDeleted(partition.Id);

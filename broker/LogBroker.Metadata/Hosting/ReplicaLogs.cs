@@ -120,6 +120,7 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
         _identities.RevokeVotes([partition]);
         bool knowsLaterCommits = HardStateStore.LoadHighWatermark(logs.State, partition.Id) > leadersHighWatermark
             && partition.Topic.Config.Durability != TopicDurability.Memory;
+        Invariant.Require(!_identities.Of(partition).HasVotingRights); // R21: it may be about to delete committed records
         if (knowsLaterCommits || IsRecoveryDue(partition))
         {
             Of(partition).SetAside();

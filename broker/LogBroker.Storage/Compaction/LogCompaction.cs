@@ -116,6 +116,7 @@ internal sealed class LogCompaction(
             {
                 if (valid.Length > 0)
                 {
+                    Invariant.RequireAtMost(valid[^1].Old[^1].NextOffset, log.Bounds.HighWatermark);
                     CheckpointBeforeSwap(valid, result);
                     Swap(valid);
                     checkpoint.OnSegmentsChanged();

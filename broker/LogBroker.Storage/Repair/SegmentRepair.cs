@@ -18,7 +18,6 @@ public sealed class SegmentRepair : SegmentCheck
 
     private readonly RecoveringLog _log;
     private readonly RecoveryCheckpoint _checkpoint;
-    private readonly bool _truncates;
     private readonly ImmutableArray<EpochRow> _markers;
     private readonly ArrayBufferWriter<byte> _pending = new();
     private long _writtenBytes;
@@ -33,10 +32,13 @@ public sealed class SegmentRepair : SegmentCheck
     {
         _log = log;
         _checkpoint = checkpoint;
-        _truncates = truncates;
+        Truncates = truncates;
         _markers = Epochs.MarkersFrom(baseOffset);
         _next = baseOffset;
     }
+
+    /// <summary>True if the log will end at <see cref="SegmentCheck.End"/>, before a batch that was never committed (R66).</summary>
+    public bool Truncates { get; }
 
     /// <summary>The number of batches that came from other replicas.</summary>
     public int CopiedBatches { get; private set; }
@@ -50,7 +52,7 @@ public sealed class SegmentRepair : SegmentCheck
 
     private Offset CleanedUpto => RecoveryCheckpoint.LoadCleanedUpto(Env.State, _log.Id);
 
-    private bool HoldsCheckpoint => _truncates || Base == _checkpoint.FileBase;
+    private bool HoldsCheckpoint => Truncates || Base == _checkpoint.FileBase;
 
     public override long Advance(int bytesMax = StepBytesMax)
     {
@@ -76,12 +78,12 @@ public sealed class SegmentRepair : SegmentCheck
         }
 
         var position = new LogPosition(_markers[_markersWritten - 1].Epoch, End);
-        Invariant.Require(!HoldsCheckpoint || _truncates || position == _checkpoint.Position); // the replica keeps its vote
+        Invariant.Require(!HoldsCheckpoint || Truncates || position == _checkpoint.Position); // the replica keeps its vote
         bool hasLostTail;
         using (IDiskFile file = OpenTemporary())
         {
             WritePending(file);
-            hasLostTail = HoldsCheckpoint && !_truncates && !TryCopyTail(file);
+            hasLostTail = HoldsCheckpoint && !Truncates && !TryCopyTail(file);
             file.Sync();
         }
 
@@ -258,12 +260,12 @@ public sealed class SegmentRepair : SegmentCheck
     /// <summary>Adds the new file's length. Without a stored length, recovery scans a segment, and gives it the present time.</summary>
     private void AddCheckpoint(StateBatch batch, LogPosition position)
     {
-        List<SegmentInfo> segments = [.. _checkpoint.Segments.Where(info => !_truncates || info.Base <= Base)];
+        List<SegmentInfo> segments = [.. _checkpoint.Segments.Where(info => !Truncates || info.Base <= Base)];
         int at = segments.FindIndex(info => info.Base == Base);
         if (at >= 0)
         {
             bool hasTimesOfAll = HoldsCheckpoint
-                ? !_truncates && segments[at].Bytes == _checkpoint.FileBytes
+                ? !Truncates && segments[at].Bytes == _checkpoint.FileBytes
                 : segments.ElementAtOrDefault(at + 1).Base == End;
             if (hasTimesOfAll)
             {

@@ -139,6 +139,7 @@ public sealed class LastCopyTests : IAsyncLifetime
         await transaction.EnqueueAsync("t", "key", "open");
         await transaction.FlushAsync();
         await StopWhenInSyncAsync(1);
+        await WriteAsync("lost", 1); // without it, the others would repair their logs from node 1
         await RunAsync("topic", "trim", "t", "--before", "1", "--yes");
         await Task.WhenAll(Node(2).StopAsync(), Node(3).StopAsync());
         foreach (string topic in TopicDirectories(2).Concat(TopicDirectories(3)))

@@ -14,6 +14,7 @@ public sealed class RepairTests
     private const int Waits = 3217;
     private const int Truncated = 3218;
 
+    /// <summary>nats-server#7549: single flipped bits lost acknowledged records.</summary>
     [Theory]
     [InlineData(1, 5, 9)]
     [InlineData(4, 5, 6)]
@@ -54,6 +55,23 @@ public sealed class RepairTests
         script.Restart([3], node => node.Wipe(disk: true, store: true));
         script.UntilInSync(1, 2, 3);
         script.AssertServes(0, 12);
+    }
+
+    /// <summary>nats-server#7556: damaged metadata on two of five nodes deleted a stream. camunda#6907: it needed an operator.</summary>
+    [Theory]
+    [InlineData(5, new[] { 3, 5 })]
+    [InlineData(3, new[] { 1, 2, 3 })]
+    public void DamagedMetadataLogsAreRepairedAndDeleteNoTopic(int nodes, int[] damaged)
+    {
+        using var script = Start(nodes, [1, 2, 3]);
+        string directory = script.Node(1).Broker!.Cluster.Metadata.Replica.Log.Directory;
+        script.Restart(damaged, node =>
+        {
+            SimSegment segment = SimSegment.AllOf(node, directory)[0];
+            segment.File.Flip(segment.ReadEntries()[^node.Id.Value].At + BatchHeader.Bytes, 1);
+        });
+        script.Script.RunUntil(() => damaged.All(node => !SimSegment.AllOf(script.Node(node), directory)[0].IsDamaged));
+        AssertIsRepaired(script);
     }
 
     [Fact]
