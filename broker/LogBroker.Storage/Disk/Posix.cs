@@ -21,7 +21,6 @@ internal static unsafe partial class Posix
     /// <summary>O_DIRECT, whose value depends on the processor.</summary>
     public static readonly int OpenDirect = RuntimeInformation.ProcessArchitecture == Architecture.Arm64 ? 0x10000 : 0x4000;
 
-
     public const int SeekEnd = 2;
     public const int SeekData = 3;
 

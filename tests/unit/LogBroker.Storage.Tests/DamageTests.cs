@@ -46,7 +46,10 @@ public sealed class DamageTests
             long due = 4 + last.Take(batches).Sum(b => new RecordBatch(b).RecordsCount);
             Assert.Null(world.Opening.Damage);
             Assert.Equal(due, world.Log.Bounds.End.Value);
-            Assert.Empty(world.Opening.Report.CutFiles);
+
+            // All three batches lie in one sector. No power cut writes only a part of that, so such a part is saved as damage.
+            byte[] written = [.. last.Skip(batches).SelectMany(b => b).Take(left - last.Take(batches).Sum(b => b.Length))];
+            Assert.Equal(byZeros && written.Any(value => value != 0) ? 1 : 0, world.Opening.Report.CutFiles.Count);
             world.Log.RaiseHighWatermark(world.Log.Bounds.End);
             Assert.Equal(due, world.ReadAll().Count);
         }

@@ -62,7 +62,7 @@ public sealed class DataDirectoryTests
         _disk.Corrupt("/data/meta.json", b => b[Encoding.UTF8.GetString(b).IndexOf('1', StringComparison.Ordinal)] = (byte)'9');
         string message = Open(Node1).Error!.Message;
         Assert.Contains("version 9", message, StringComparison.Ordinal);
-        Assert.Contains("up to 5", message, StringComparison.Ordinal);
+        Assert.Contains("up to 6", message, StringComparison.Ordinal);
     }
 
     [Fact]

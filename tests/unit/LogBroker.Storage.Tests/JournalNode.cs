@@ -53,14 +53,13 @@ internal sealed class JournalNode : IFlushListener
 
     public FlushQueue Flushes { get; private set; } = null!;
 
-    /// <summary>True if the replicas lost their votes at the last start.</summary>
-    public bool LostVotes { get; private set; }
-
     public string PathOf(int log) => Directory.PathOf("t", Topic, log);
 
     public string TailOf(int log) => PathOf(log) + "/" + Disk.PeekNames(PathOf(log)).Last(name => Path.GetExtension(name) == ".log");
 
     public int Durable(int log) => _models[log].Durable;
+
+    public TailLoss TailLossOf(int log) => StoredTailLoss.Load(State, new PartitionId(Topic, log));
 
     /// <summary>Starts as a broker does. A damaged log is null.</summary>
     public void Open()
@@ -70,7 +69,7 @@ internal sealed class JournalNode : IFlushListener
         Assert.True(opened.IsOk, opened.Error?.Message);
         Directory = opened.Value;
         _ = Directory.Attach(State);
-        LostVotes = Directory.RecoverJournal(State, NullLogger.Instance);
+        Directory.RecoverJournal(State, NullLogger.Instance);
         var space = new DiskSpaceGuard(Disk, "/data", 0);
         var metrics = new StorageMetrics();
         Failure = new RecordedFailure();
@@ -116,6 +115,17 @@ internal sealed class JournalNode : IFlushListener
     }
 
     public void BeginEpoch(int log) => Assert.Null(Logs[log].AppendMarker(new Epoch(++_models[log].Epoch), 1_000));
+
+    /// <summary>Gives each log the key under which a replica stores its epoch and vote. Storage does not read the value.</summary>
+    public JournalNode StoreVotes()
+    {
+        foreach (PartitionLog log in Logs)
+        {
+            State.Write(new StateBatch().Put(StateKey.Of(log.Id, StateKind.HardState), [1]), sync: true);
+        }
+
+        return this;
+    }
 
     /// <summary>Appends one record. Three keys take turns, so a compaction has much to remove.</summary>
     public void Append(int log, int valueBytes = 90)

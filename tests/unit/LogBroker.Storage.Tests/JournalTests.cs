@@ -114,10 +114,10 @@ public sealed class JournalTests
     public void J7_older_versions_refuse_the_directory_until_a_clean_stop_and_a_raised_version_is_kept()
     {
         JournalNode node = Start();
-        Assert.Contains("\"formatVersion\": 5", MetaText(node), StringComparison.Ordinal);
+        Assert.Contains("\"formatVersion\": 6", MetaText(node), StringComparison.Ordinal);
         Assert.Equal(1, node.Directory.Meta.FormatVersion);
         node.Directory.RaiseFormatTo(MetaFile.TransactionsFormatVersion);
-        Assert.Contains("\"formatVersion\": 5", MetaText(node), StringComparison.Ordinal);
+        Assert.Contains("\"formatVersion\": 6", MetaText(node), StringComparison.Ordinal);
         node.AppendToAll(times: 2);
 
         node.Stop();
@@ -229,7 +229,7 @@ public sealed class JournalTests
         node.AppendToAll(times: 2);
         SmallFile.Replace(node.Disk, JournalNode.JournalPath, "0002.journal", new byte[bytes]);
         RestartAndCheck(node);
-        Assert.False(node.LostVotes);
+        RequireDoubt(node, false);
     }
 
     /// <summary>rabbitmq/ra#283: a torn last write into a preallocated file was taken for damage.</summary>
@@ -246,20 +246,102 @@ public sealed class JournalTests
         node.Disk.Corrupt(FirstFile, bytes => bytes.AsSpan(lastCommit + Block, 512).Clear());
 
         node.Open();
-        Assert.False(node.LostVotes);
+        RequireDoubt(node, false);
         Assert.Equal(durable, node.Logs[0].Bounds.End.Value);
+    }
+
+    [Theory]
+    [InlineData(0)] // the commit's checksum
+    [InlineData(510)] // the sector's checksum
+    [InlineData(Block - 100)] // padding
+    public void J6_a_flipped_bit_in_any_part_of_the_last_commit_is_damage(int at)
+    {
+        JournalNode node = Start(isInCluster: true);
+        node.AppendToAll(times: 2);
+        node.Crash(LossMode.LoseUnsynced);
+        int lastCommit = EndOfCommits(node) - Block;
+        node.Disk.Corrupt(FirstFile, bytes => bytes[lastCommit + at] ^= 4);
+
+        node.Open();
+        RequireDoubt(node, true);
+    }
+
+    [Fact]
+    public void J6_a_sector_of_an_older_commit_in_the_last_one_is_a_torn_end()
+    {
+        JournalNode node = new JournalNode { Config = OneSegment, IsInCluster = true }.Start().StoreVotes();
+        node.AppendToAll(times: 40); // every block has been used
+        int durable = node.Durable(0);
+        string[] files = [.. node.Disk.AllFiles.Where(file => file.EndsWith(".journal", StringComparison.Ordinal))];
+        Dictionary<string, byte[]> before = files.ToDictionary(file => file, node.Disk.ReadAll);
+        node.Append(0, valueBytes: 1_000);
+        node.Flush();
+        node.Crash(LossMode.LoseUnsynced);
+
+        string reused = files.Single(file => !node.Disk.ReadAll(file).SequenceEqual(before[file]));
+        int second = (node.Disk.ReadAll(reused).AsSpan().CommonPrefixLength(before[reused]) / Block * Block) + 512;
+        Assert.Contains(before[reused][second..(second + 512)], value => value != 0);
+        node.Disk.Corrupt(reused, bytes => before[reused].AsSpan(second, 512).CopyTo(bytes.AsSpan(second)));
+
+        node.Open();
+        RequireDoubt(node, false);
+        Assert.Equal(durable, node.Logs[0].Bounds.End.Value);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void J7_a_clean_stop_returns_to_the_older_format_only_once_no_replica_is_in_doubt(bool hasStoredDoubt)
+    {
+        JournalNode node = Start(logs: 1, isInCluster: true);
+        node.Crash(LossMode.LoseUnsynced);
+        node.Disk.CorruptLength(FirstFile, 0);
+        node.Open();
+        var batch = new StateBatch();
+        byte[] doubt = StateKey.Of(node.Logs[0].Id, StateKind.EpochInDoubt);
+        if (hasStoredDoubt)
+        {
+            StoredTailLoss.Delete(batch, node.Logs[0].Id);
+            node.State.Write(batch.Put(doubt, [1]), sync: true);
+        }
+
+        node.Directory.ForgetEndedDoubt(node.State);
+        node.Stop();
+        Assert.Contains("\"formatVersion\": 6", MetaText(node), StringComparison.Ordinal);
+
+        node.Open();
+        Assert.True(node.Directory.Meta.HasDoubt);
+        StoredTailLoss.Delete(batch, node.Logs[0].Id);
+        node.State.Write(batch.Delete(doubt), sync: true);
+        node.Directory.ForgetEndedDoubt(node.State);
+        node.Stop();
+        Assert.Contains("\"formatVersion\": 1", MetaText(node), StringComparison.Ordinal);
+        Assert.DoesNotContain("Doubt", MetaText(node), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void J7_a_recorded_doubt_outlasts_a_power_cut_and_the_journal()
+    {
+        JournalNode node = Start(isInCluster: true);
+        node.Directory.RecordDoubt();
+        RestartAndCheck(node);
+        Assert.Null(node.Directory.Meta.Journal);
+        Assert.True(node.Directory.Meta.HasDoubt);
+        Assert.Contains("\"formatVersion\": 6", MetaText(node), StringComparison.Ordinal);
     }
 
     /// <summary>rabbitmq-server#4251, bookkeeper#3949: a node with a damaged journal did not start until its disk was wiped.</summary>
     [Theory]
     [InlineData("a commit before the last", true)]
     [InlineData("a commit before the last", false)]
+    [InlineData("the last commit", true)]
+    [InlineData("the last commit", false)]
     [InlineData("a missing file", true)]
     [InlineData("a short file", true)]
     [InlineData("no journal", true)]
     [InlineData("no journal", false)]
     [InlineData("another segment", true)]
-    public void J6_after_damage_a_cluster_node_loses_its_votes_and_a_single_node_continues(string damage, bool isInCluster)
+    public void J6_after_damage_the_replicas_of_a_cluster_node_are_in_doubt_and_a_single_node_continues(string damage, bool isInCluster)
     {
         JournalNode node = Start(isInCluster: isInCluster);
         DirectoryId before = node.Directory.Meta.DirectoryId;
@@ -270,6 +352,10 @@ public sealed class JournalTests
             case "a commit before the last":
                 int at = EndOfCommits(node) - (2 * Block) + 100;
                 node.Disk.Corrupt(FirstFile, bytes => bytes[at] ^= 1);
+                break;
+            case "the last commit":
+                int inLast = EndOfCommits(node) - Block + 100;
+                node.Disk.Corrupt(FirstFile, bytes => bytes[inLast] ^= 1);
                 break;
             case "a missing file":
                 node.Disk.DeleteFile(JournalNode.JournalPath + "/0001.journal");
@@ -292,8 +378,9 @@ public sealed class JournalTests
         }
 
         node.Open();
-        Assert.Equal(isInCluster, node.LostVotes);
-        Assert.Equal(isInCluster, node.Directory.Meta.DirectoryId != before);
+        RequireDoubt(node, isInCluster);
+        Assert.Equal(isInCluster ? TailLoss.JournalDamaged : TailLoss.Possible, node.TailLossOf(2));
+        Assert.Equal(before, node.Directory.Meta.DirectoryId);
         Assert.Equal(damage != "no journal", node.Disk.DirectoryExists(JournalNode.JournalPath + ".damaged-1"));
         Assert.Null(node.Directory.Meta.Journal);
     }
@@ -330,12 +417,11 @@ public sealed class JournalTests
     }
 
     [Fact]
-    public void J6_a_crash_while_damage_is_handled_does_not_restore_the_votes()
+    public void J6_a_crash_while_damage_is_handled_does_not_prevent_the_doubt()
     {
         for (int operation = 1; ; operation++)
         {
             JournalNode node = Start(isInCluster: true);
-            DirectoryId before = node.Directory.Meta.DirectoryId;
             node.Crash(LossMode.LoseUnsynced);
             node.Disk.CorruptLength(FirstFile, 0);
             node.Machine.CrashAt = node.Machine.Operations + operation;
@@ -347,7 +433,7 @@ public sealed class JournalTests
             Assert.IsType<SimulatedCrashException>(crash);
             node.Crash(LossMode.Reordered, operation);
             node.Open();
-            Assert.NotEqual(before, node.Directory.Meta.DirectoryId);
+            RequireDoubt(node, true);
         }
     }
 
@@ -360,7 +446,7 @@ public sealed class JournalTests
         (node.Directory.Meta with { Journal = null }).Write(node.Disk, "/data");
 
         node.Open();
-        Assert.True(node.LostVotes);
+        RequireDoubt(node, true);
         Assert.True(node.Disk.DirectoryExists(JournalNode.JournalPath + ".damaged-1"));
     }
 
@@ -434,7 +520,13 @@ public sealed class JournalTests
     }
 
     private static JournalNode Start(int logs = 3, bool isInCluster = false) =>
-        new JournalNode(logs) { Settings = LargeJournal, Config = OneSegment, IsInCluster = isInCluster }.Start();
+        new JournalNode(logs) { Settings = LargeJournal, Config = OneSegment, IsInCluster = isInCluster }.Start().StoreVotes();
+
+    private static void RequireDoubt(JournalNode node, bool isInDoubt)
+    {
+        Assert.Equal(isInDoubt, node.Directory.Meta.HasDoubt);
+        Assert.All(Enumerable.Range(0, node.Logs.Length), log => Assert.Equal(isInDoubt, node.TailLossOf(log) >= TailLoss.Damaged));
+    }
 
     private static void RestartAndCheck(JournalNode node)
     {

@@ -57,11 +57,13 @@ public sealed class LogVerifierTests
         DumpedBatch[] batches = [.. LogVerifier.Dump(world.Disk, file)];
         Assert.Equal(3, batches.Length);
 
-        world.Disk.Corrupt(file, bytes => bytes[batches[2].Position + 70] ^= 1);
+        byte[] intact = world.Disk.ReadAll(file);
+        world.Disk.CorruptLength(file, batches[2].Position + 70);
         VerifyFinding torn = Assert.Single(LogVerifier.Verify(world.Disk, LogWorld.Directory).Single().Findings);
         Assert.Equal((VerifySeverity.Note, batches[2].Position), (torn.Severity, torn.Position));
 
-        world.Disk.Corrupt(file, bytes => bytes[batches[2].Position + 70] ^= 1);
+        world.Disk.CorruptLength(file, intact.Length);
+        world.Disk.Corrupt(file, bytes => intact.CopyTo(bytes, 0));
         world.Disk.Corrupt(file, bytes => bytes[batches[1].Position + 70] ^= 1);
         VerifyFinding damage = Assert.Single(LogVerifier.Verify(world.Disk, LogWorld.Directory).Single().Findings);
         Assert.Equal((VerifySeverity.Damage, batches[1].Position), (damage.Severity, damage.Position));
