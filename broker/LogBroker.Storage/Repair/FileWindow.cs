@@ -21,6 +21,11 @@ internal sealed class FileWindow(LogEnvironment env, string path, long bytesMax 
     private long _start;
     private int _count;
 
+    // A disk can take seconds to fail a read, so a range that has failed is not read again for each of its batches.
+    private long _readsAheadFrom;
+    private (long Start, long End)? _unreadable;
+    private bool _cannotOpen;
+
     public string Path => path;
 
     /// <summary>The last failure to open or read the file, or null.</summary>
@@ -32,11 +37,12 @@ internal sealed class FileWindow(LogEnvironment env, string path, long bytesMax 
     {
         if (position < _start || position + count > _start + _count)
         {
-            long end = position + count;
-            if (!TryFill(position, Math.Max(end, Math.Min(position + AheadBytes, bytesMax))))
+            if (IsKnownToFail(position, position + count))
             {
-                _ = TryFill(position, end); // the unreadable sector may belong to a later batch
+                return default;
             }
+
+            Fill(position, position + count);
         }
 
         int from = (int)Math.Min(position - _start, _count);
@@ -50,6 +56,8 @@ internal sealed class FileWindow(LogEnvironment env, string path, long bytesMax 
         _file = null;
     }
 
+    private static long AlignDown(long bytes) => bytes / Alignment * Alignment;
+
     private static long AlignUp(long bytes) => (bytes + Alignment - 1) / Alignment * Alignment;
 
     private static Memory<byte> AllocateAligned(int bytes)
@@ -59,9 +67,32 @@ internal sealed class FileWindow(LogEnvironment env, string path, long bytesMax 
         return array.AsMemory((int)(AlignUp(address) - address), bytes);
     }
 
+    private bool IsKnownToFail(long from, long end) =>
+        _cannotOpen || (_unreadable is { } failed && AlignDown(from) <= failed.Start && AlignUp(end) >= failed.End);
+
+    private void Fill(long from, long end)
+    {
+        if (from >= _readsAheadFrom)
+        {
+            long aheadEnd = Math.Max(end, Math.Min(from + AheadBytes, bytesMax));
+            if (TryFill(from, aheadEnd))
+            {
+                return;
+            }
+
+            _readsAheadFrom = aheadEnd; // the unreadable sector may belong to a later batch
+        }
+
+        if (!TryFill(from, end))
+        {
+            _unreadable = (AlignDown(from), AlignUp(end));
+            _cannotOpen = _file is null;
+        }
+    }
+
     private bool TryFill(long from, long end)
     {
-        _start = from / Alignment * Alignment;
+        _start = AlignDown(from);
         _count = 0;
         try
         {

@@ -146,7 +146,12 @@ internal sealed class KeyedLog
         while (!bytes.IsEmpty)
         {
             Assert.Null(RecordReader.TryOpen(bytes, InflationBounds.BytesMax, out RecordReader reader));
-            if (!reader.IsControl)
+            if (TransactionMarker.Is(new RecordBatch(bytes.Span)))
+            {
+                Assert.Equal(next, reader.BaseOffset);
+                next = reader.NextOffset;
+            }
+            else if (!reader.IsControl)
             {
                 Assert.Equal(next, reader.BaseOffset);
                 next = reader.NextOffset;

@@ -46,6 +46,9 @@ internal sealed class LogWorld : IFlushListener
     /// <summary>Takes effect at the next start.</summary>
     public DeletionSettings? Deletions { get; set; }
 
+    /// <summary>Takes effect at the next start.</summary>
+    public bool RequiresStart { get; set; }
+
     public LogEnvironment Env { get; private set; } = null!;
 
     public FlushQueue Flushes { get; private set; } = null!;
@@ -67,7 +70,7 @@ internal sealed class LogWorld : IFlushListener
             RaiseFormat = RaiseFormat,
         };
         Flushes = new FlushQueue(Env, withThread: false);
-        Opening = PartitionLog.Open(Env, Id, Directory, Config, new LogOpenOptions(NowMs));
+        Opening = PartitionLog.Open(Env, Id, Directory, Config, new LogOpenOptions(NowMs) { RequiresStart = RequiresStart });
         if (Opening.Log is { } log)
         {
             log.FlushListener = this;

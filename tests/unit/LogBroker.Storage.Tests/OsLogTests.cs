@@ -57,6 +57,72 @@ public sealed class OsLogTests : IDisposable, IFlushListener
         Assert.Null(_failure.Cause);
     }
 
+    [Theory]
+    [InlineData(10)]
+    [InlineData(299)]
+    public void A_scrub_finds_a_flipped_bit_and_the_repair_leaves_a_hard_link_as_it_was(int batch)
+    {
+        Platform.RequireLinux("OsDisk makes Linux system calls");
+        var config = new TopicConfig { SegmentBytesMax = 2 << 20 }; // longer than one read, and no multiple of a block once closed
+        PartitionLog log = Open(config);
+        Assert.Null(log.AppendMarker(new Epoch(1), 1));
+        for (int i = 0; i < 300; i++)
+        {
+            Assert.Null(log.Append([TestBatches.Of(1, 10_001, fill: i)], new Epoch(1), 1).Error);
+        }
+
+        log.Close();
+        log = Open(config);
+        Assert.Null(TestRepair.Scrub(log));
+        ReadOnlyMemory<byte> copies = log.ReadCopies(new LogPosition(new Epoch(1), new Offset(batch))).Batches;
+        string path = SegmentName.PathOf(_root, log.SegmentStartOf(new Offset(batch)), SegmentName.Log);
+        byte[] bytes = File.ReadAllBytes(path);
+        int at = bytes.AsSpan().IndexOf(copies.Span[..100]) + 5_000;
+        using (var file = new FileStream(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite) { Position = at })
+        {
+            file.WriteByte(bytes[at] ^= 1);
+        }
+
+        using (Process link = Process.Start("ln", [path, _root + "/backup"]))
+        {
+            link.WaitForExit();
+        }
+
+        TestRepair.Scrub(log)!.Quarantine();
+        log.CloseForRepair();
+        SegmentRepair repair = new ClosedLog(_env, Id, _root, config, nowMs: 1).BeginRepair(log.Damage!, new Epoch(1))!;
+        repair.Advance();
+        Assert.True(repair.TryTakeCopies(copies));
+        repair.Advance();
+        repair.Install(new StateBatch(), Offset.Zero);
+
+        using PartitionLog repaired = Open(config);
+        Assert.Null(TestRepair.Scrub(repaired));
+        Assert.Equal(300, repaired.Bounds.End.Value);
+        Assert.True(bytes.AsSpan().SequenceEqual(File.ReadAllBytes(_root + "/backup")));
+    }
+
+    [Fact]
+    public void A_scrub_with_direct_IO_loads_nothing_into_the_page_cache()
+    {
+        Platform.RequireLinux("OsDisk makes Linux system calls");
+        using PartitionLog log = Open(new TopicConfig { SegmentBytesMax = 1 << 20 });
+        Assert.Null(log.AppendMarker(new Epoch(1), 1));
+        Assert.Null(log.Append([TestBatches.Of(50, 10_000)], new Epoch(1), 1).Error);
+        log.Close();
+        using PartitionLog reopened = Open(new TopicConfig { SegmentBytesMax = 1 << 20 });
+        using IDiskFile file = _env.Disk.Open(_root + "/00000000000000000000.log", DiskAccess.ReadOnly);
+        using (IDiskFile probe = _env.Disk.Open(file.Path, DiskAccess.ReadOnly))
+        {
+            Assert.SkipUnless(probe.TryBypassCache(), "the file system refuses direct I/O");
+        }
+
+        file.Evict(file.Length);
+        Assert.SkipUnless(file.IsInMemory(200_000, 4096) is false, "the file system keeps the file in memory");
+        Assert.Null(TestRepair.Scrub(reopened));
+        Assert.False(file.IsInMemory(200_000, 4096));
+    }
+
     [Fact]
     public void A_closed_segment_takes_only_its_bytes_and_the_active_one_is_sparse()
     {
