@@ -36,6 +36,23 @@ public sealed class CompactedRepairTests
     }
 
     [Fact]
+    [Trait(TestTraits.Category, TestTraits.Sampled)]
+    public void Replicas_that_compact_and_are_damaged_at_random_keep_the_table()
+    {
+        for (int seed = 0; seed < TestEffort.Sample(40); seed++)
+        {
+            try
+            {
+                CompactAndDamage(new Random(seed));
+            }
+            catch (Exception e)
+            {
+                Assert.Fail($"seed {seed}: {e}");
+            }
+        }
+    }
+
+    [Fact]
     public void Records_that_a_copy_brings_back_are_compacted_again()
     {
         Assert.NotNull(_log.Compact());
@@ -115,6 +132,74 @@ public sealed class CompactedRepairTests
 
         CompactWithAborts();
         Assert.Equal(committed, _log.ReadAll());
+    }
+
+    private static void CompactAndDamage(Random random)
+    {
+        KeyedLog[] replicas = [.. Enumerable.Range(0, 3).Select(_ => Replica(random.Next(1_000, 5_000), TopicCleanup.CompactAndDelete))];
+        for (int step = 0; step < 60; step++)
+        {
+            KeyedLog chosen = replicas[random.Next(replicas.Length)];
+            switch (random.Next(10))
+            {
+                case 0:
+                    Array.ForEach(replicas, replica => replica.World.BeginEpoch(replica.Log.Epochs.Last.Value + 1));
+                    break;
+                case 1 or 2:
+                    chosen.Compact(tombstonesStayFrom: replicas.Min(replica => replica.Log.CleanedUpto));
+                    break;
+                case 3:
+                    Offset start = chosen.Log.Bounds.LogStart + random.Next(8);
+                    Array.ForEach(replicas, replica => replica.Log.AdvanceLogStart(start));
+                    break;
+                case 4 or 5:
+                    DamageAtRandom(chosen.World, random);
+                    RepairAll(chosen.World, [.. replicas.Where(other => other != chosen).Select(other => other.World)]);
+                    break;
+                default:
+                    AppendAtRandom(replicas, random);
+                    break;
+            }
+
+            foreach (KeyedLog replica in replicas)
+            {
+                replica.World.NowMs += KeyedLog.DayMs / 4;
+                replica.World.Commit();
+                replica.RequireSameTable();
+            }
+        }
+    }
+
+    private static void AppendAtRandom(KeyedLog[] replicas, Random random)
+    {
+        for (int batches = random.Next(1, 8); batches > 0; batches--)
+        {
+            (string, string?)[] records =
+            [
+                .. Enumerable.Range(0, random.Next(1, 4))
+                    .Select(_ => ($"k{random.Next(25)}", random.Next(4) == 0 ? null : $"{random.Next()}".PadRight(random.Next(200)))),
+            ];
+            Array.ForEach(replicas, replica => replica.Append(records));
+        }
+    }
+
+    private static void DamageAtRandom(LogWorld world, Random random)
+    {
+        string[] files = SegmentsOf(world);
+        for (int places = random.Next(1, 4); places > 0; places--)
+        {
+            world.Disk.Corrupt(files[random.Next(files.Length)], bytes =>
+            {
+                int end = bytes.AsSpan().TrimEnd((byte)0).Length;
+                int at = random.Next(end);
+                random.NextBytes(bytes.AsSpan(at, Math.Min(end - at, random.Next(2) == 0 ? 1 : 300)));
+            });
+        }
+
+        if (random.Next(2) == 0 || Quarantine(world) is null)
+        {
+            world.Restart(LossMode.KeepAll); // only recovery reads the markers after the last batch, and the bytes before the log start
+        }
     }
 
     private void CompactWithAborts()

@@ -135,6 +135,7 @@ public sealed class CompactionCrashTests
     {
         log.RequireSameTable();
         log.RequireNoDamage();
+        Assert.Null(TestRepair.Scrub(log.Log)?.Damage);
         Assert.Null(log.World.Failure.Cause);
         Assert.DoesNotContain(log.World.Disk.AllFiles, f => f.EndsWith(".tmp", StringComparison.Ordinal));
     }

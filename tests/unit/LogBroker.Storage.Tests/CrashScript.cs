@@ -163,6 +163,7 @@ internal sealed class CrashScript : IFlushListener
         Assert.Null(Failure.Cause);
         Model.Check(Log!, ReadAll(), when);
         TestLists.Check(Log!);
+        Assert.True(TestRepair.Scrub(Log!) is null, $"{when}: a scrub reports damage");
         Assert.True(Log!.Epochs.LastVoters is null || _directory!.Meta.FormatVersion == 2, $"{when}: lists in a directory of version 1");
         bool exists = _directory!.ListPartitions().Any(p => p.TopicDirectory.StartsWith("other~", StringComparison.Ordinal));
         if (Model.Topics.TryGetValue("other", out bool? due) && due is not null)

@@ -105,6 +105,23 @@ public sealed class SegmentRepairTests
         RequireWhole(TailLoss.Damaged);
     }
 
+    [Theory]
+    [InlineData("short")]
+    [InlineData("missing")]
+    public void A_first_segment_that_is_lost_while_the_log_is_open_is_copied_from_the_log_start(string damage)
+    {
+        _log.Log.AdvanceLogStart(new Offset(29));
+        _source.Log.AdvanceLogStart(new Offset(29));
+        Lose(SegmentsOf(World)[0], damage);
+        RepairAll(World, _source.World);
+        Assert.Equal(_log.Appended.Skip(29), _log.ReadAll());
+
+        Lose(SegmentsOf(World)[0], damage);
+        World.Restart(LossMode.KeepAll);
+        RepairAll(World, _source.World);
+        Assert.Equal(_log.Appended.Skip(29), _log.ReadAll());
+    }
+
     [Fact]
     public void An_unreadable_segment_is_copied_without_a_failed_read_for_each_batch()
     {
