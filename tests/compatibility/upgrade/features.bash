@@ -49,7 +49,7 @@ check_features() {
   pass "transactions, the queue, schemas and the archive work on $nodes"
 }
 
-has_journal() { grep -q '"formatVersion": *5' "$cluster/node-$1/meta.json"; }
+has_journal() { grep -q '"formatVersion": *[56]' "$cluster/node-$1/meta.json"; }
 
 # Writes to the topic "wide" until every node has a journal, and adds the records to the file wide.written.
 write_until_journaled() {
@@ -61,6 +61,20 @@ write_until_journaled() {
     fi
     [ "$SECONDS" -lt "$deadline" ] || fail "not all nodes have a journal"
   done
+}
+
+# check_new_journal_is_refused NODE FORMAT: the released version, which reads up to that format, refuses an upgraded node that crashed with a
+# journal. It takes the node after a start and a clean stop of the new version.
+check_new_journal_is_refused() {
+  local node=$1 format=$2 status=0
+  write_until_journaled
+  "$logbroker" dev kill "$node" --dir "$cluster" > dev.out 2>&1 || fail "node $node was not killed: $(cat dev.out)"
+  timeout 60 "$RELEASED_SERVER" --data-dir "$cluster/node-$node" --grpc 127.0.0.1:0 --http 127.0.0.1:0 > refusal.out 2>&1 || status=$?
+  if [ "$status" -ne 78 ] || ! grep -q "format version 6, this program reads up to $format" refusal.out; then
+    fail "the released version ended with $status on a directory with a journal: $(cat refusal.out)"
+  fi
+  replace_nodes "$logbrokerd" "$node"
+  pass "the released version refuses a directory whose journal must be replayed"
 }
 
 check_journaled_records() {

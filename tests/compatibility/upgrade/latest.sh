@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # latest.sh [COMMIT]: a rolling upgrade from the latest release, 0.5.0, or from another one with format 5, and back. Its features are in use
-# on old, mixed, new and again old nodes. Each version also starts on the journal that a killed node of the other version left.
+# on old, mixed, new and again old nodes. This version also starts on the journal that a killed node of the release left, and a node of
+# each version gets a flipped bit while the cluster is mixed.
 set -euo pipefail
 released=${1:-f52c5ee7}
 # shellcheck source=tests/compatibility/upgrade/released.bash
@@ -31,11 +32,41 @@ replace_killed_node() {
   replace_nodes "$1" "$2"
 }
 
+# check_flipped_bit SERVER NODE RECORD: damages a record in a sealed segment of a node that runs this program, and lets a consumer read it
+# there. The restart makes a released node forget which batches it has verified.
+check_flipped_bit() {
+  local server=$1 node=$2 record=$3 directory segment at deadline
+  directory=$(echo "$cluster/node-$node"/topics/sealed~*/0)
+  segment=$(grep -la "$record" "$directory"/*.log)
+  at=$(grep -abo "$record" "$segment" | cut -d : -f 1)
+  printf s | dd of="$segment" bs=1 seek="$at" conv=notrunc status=none # "r" and "s" differ in one bit
+  replace_nodes "$server" "$node"
+  "$logbroker" cluster transfer-leader sealed/0 --to "$node" > change.out 2>&1 || fail "node $node does not lead: $(cat change.out)"
+
+  # A released node may fail the read. No node may serve the changed record.
+  "$logbroker" consume sealed -q > sealed.read 2> read.out || [ "$server" = "$RELEASED_SERVER" ] || fail "the read failed: $(cat read.out)"
+  ! grep -q ^secord sealed.read || fail "node $node served the damaged record"
+  deadline=$((SECONDS + 120))
+  until grep -qsa "$record" "$directory"/*.log; do
+    [ "$SECONDS" -lt "$deadline" ] || fail "node $node did not get $record again: $(tail -n 5 "$cluster/node-$node.log")"
+    sleep 0.2
+  done
+  "$logbroker" cluster health --wait-healthy --timeout 60s > dev.out 2>&1 || fail "not healthy after the damage: $(cat dev.out)"
+  "$logbroker" cluster transfer-leader sealed/0 --to "$node" > change.out 2>&1 || fail "node $node does not lead: $(cat change.out)"
+  check_sealed_records "node $node"
+  pass "no record is lost to a flipped bit on node $node while the cluster has both versions"
+}
+
+check_sealed_records() {
+  "$RELEASED_CLI" consume sealed -q | cmp - sealed.written || fail "the topic \"sealed\" differs on $1"
+}
+
 check() {
   check_clients "$1"
   check_features "$1"
   check_enforcement_and_filter "$1"
   check_journaled_records "$1"
+  check_sealed_records "$1"
 }
 
 cd "$work"
@@ -46,17 +77,22 @@ number=0
 "$RELEASED_CLI" topic create wide --partitions 24
 "$RELEASED_CLI" topic create checked --partitions 1 -c schema.content.validation=true
 "$RELEASED_CLI" schema register checked-value - --type json <<< '{"type":"object","properties":{"n":{"type":"integer"}}}'
+"$RELEASED_CLI" topic create sealed --partitions 1 -c segment.bytes=65536
+seq -f "record-%05.0f-$(printf '%080d' 0)" 4000 > sealed.written
+split -l 200 --filter "$(printf %q "$RELEASED_CLI") produce sealed -q" sealed.written
 write_until_journaled
 
 start_clients
 check "released nodes"
 replace_killed_node "$logbrokerd" 1
+check_flipped_bit "$logbrokerd" 1 record-00100
 replace_nodes "$logbrokerd" 2
+check_flipped_bit "$RELEASED_SERVER" 3 record-01500
 check "nodes of both versions"
 replace_nodes "$logbrokerd" 3
 check "upgraded nodes"
-replace_killed_node "$RELEASED_SERVER" 3
-replace_nodes "$RELEASED_SERVER" 2 1
+check_new_journal_is_refused 3 5
+replace_nodes "$RELEASED_SERVER" 3 2 1
 check "downgraded nodes"
 stop_clients
 stop_and_verify_nodes
