@@ -21,18 +21,22 @@ internal static class RepairedSegment
         BinaryPrimitives.WriteInt64BigEndian(value.AsSpan(1), baseOffset.Value);
         value[^1] = keepsOldFile ? (byte)1 : (byte)0;
         log.Env.Disk.SyncDirectory(log.Directory);
-        log.Env.StoreState(batch.Put(KeyOf(log), value), "repair of a segment");
-        Complete(log);
+        StoreAndRename(log, value, batch);
     }
 
     /// <summary>Does nothing unless a repair is decided and not complete. Call it before temporary files are deleted.</summary>
     public static void Complete(RecoveringLog log)
     {
-        if (log.Env.State.Get(KeyOf(log)) is not ([Version, ..] and { Length: ValueBytes } value))
+        if (log.Env.State.Get(KeyOf(log)) is [Version, ..] and { Length: ValueBytes } value)
         {
-            return;
+            // Written again, because the process may have been killed before its sync. A power cut could then undo only the state.
+            StoreAndRename(log, value, new StateBatch());
         }
+    }
 
+    private static void StoreAndRename(RecoveringLog log, byte[] value, StateBatch batch)
+    {
+        log.Env.StoreState(batch.Put(KeyOf(log), value), "repair of a segment");
         IDisk disk = log.Env.Disk;
         var baseOffset = new Offset(BinaryPrimitives.ReadInt64BigEndian(value.AsSpan(1)));
         string temporary = SegmentName.PathOf(log.Directory, baseOffset, SegmentName.Repaired);

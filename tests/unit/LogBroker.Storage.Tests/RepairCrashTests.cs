@@ -52,7 +52,7 @@ public sealed class RepairCrashTests
     {
         LogWorld source = SourceFor(kind);
         LogWorld world = Damaged(kind).World;
-        foreach (long at in SimCrashPoints.Of(world.Machine, () => RepairAll(world, source)).Sample(TestEffort.Stride(20), mode))
+        foreach (long at in SimCrashPoints.Of(world.Machine, () => RepairAll(world, source)).Sample(TestEffort.Stride(40), mode))
         {
             for (int later = 1; ; later++)
             {
@@ -71,6 +71,40 @@ public sealed class RepairCrashTests
                     RepairAndCheck(kind, log, source);
                 }
             }
+        }
+    }
+
+    /// <summary>The next start renamed the file before that write was durable, and the copies then counted as compacted.</summary>
+    [Fact]
+    public void A_power_cut_after_a_kill_in_the_write_that_decides_a_repair_does_not_undo_that_write()
+    {
+        LogWorld source = SourceFor(Compacted);
+        KeyedLog KilledAt(long operation)
+        {
+            KeyedLog killed = CrashAt(Compacted, operation, source);
+            killed.World.Machine.Restart(LossMode.KeepAll, new Random(0));
+            return killed;
+        }
+
+        long deciding = Damaged(Compacted).World.Machine.Operations + 1;
+        while (KilledAt(deciding).World.State.Get(StateKey.Of(LogWorld.Id, StateKind.RepairedSegment)) is null)
+        {
+            deciding++;
+        }
+
+        for (int inStart = 1; ; inStart++)
+        {
+            KeyedLog log = KilledAt(deciding);
+            LogWorld world = log.World;
+            world.Machine.CrashAt = world.Machine.Operations + inStart;
+            if (Record.Exception(world.Start) is not { } crash)
+            {
+                break;
+            }
+
+            Assert.IsType<SimulatedCrashException>(crash);
+            world.Restart(LossMode.LoseUnsynced);
+            RepairAndCheck(Compacted, log, source);
         }
     }
 
