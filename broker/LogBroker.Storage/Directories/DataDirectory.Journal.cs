@@ -1,4 +1,3 @@
-using LogBroker.Protocol;
 using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Storage;

@@ -111,7 +111,7 @@ public interface IDisk
 public interface IDiskFile : IDisposable
 {
     /// <summary>See <see cref="TryBypassCache"/>.</summary>
-    public const int DirectAlignment = 4096;
+    const int DirectAlignment = 4096;
 
     /// <summary>The path it was opened with.</summary>
     string Path { get; }

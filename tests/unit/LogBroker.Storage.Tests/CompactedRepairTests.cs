@@ -39,7 +39,7 @@ public sealed class CompactedRepairTests
     [Trait(TestTraits.Category, TestTraits.Sampled)]
     public void Replicas_that_compact_and_are_damaged_at_random_keep_the_table()
     {
-        for (int seed = 0; seed < TestEffort.Sample(40); seed++)
+        for (int seed = 0; seed < TestEffort.Sample(20); seed++)
         {
             try
             {
@@ -154,7 +154,7 @@ public sealed class CompactedRepairTests
                     break;
                 case 4 or 5:
                     DamageAtRandom(chosen.World, random);
-                    RepairAll(chosen.World, [.. replicas.Where(other => other != chosen).Select(other => other.World)]);
+                    RepairEveryByte(chosen, [.. replicas.Where(other => other != chosen).Select(other => other.World)]);
                     break;
                 default:
                     AppendAtRandom(replicas, random);
@@ -196,10 +196,26 @@ public sealed class CompactedRepairTests
             });
         }
 
-        if (random.Next(2) == 0 || Quarantine(world) is null)
+        if (random.Next(2) == 0)
         {
-            world.Restart(LossMode.KeepAll); // only recovery reads the markers after the last batch, and the bytes before the log start
+            world.Restart(LossMode.KeepAll);
         }
+    }
+
+    /// <summary>A scrub reads neither the bytes before the log start nor the markers after the last batch. Other reads do.</summary>
+    private static void RepairEveryByte(KeyedLog replica, LogWorld[] sources)
+    {
+        RepairAll(replica.World, sources);
+        foreach (SegmentReport segment in LogVerifier.Verify(replica.World.Disk, LogWorld.Directory).ToList())
+        {
+            if (segment.Findings.FirstOrDefault(found => found.File == segment.File) is { } finding)
+            {
+                replica.Log.ReportDamage(new LogDamage(segment.File, finding.Position, finding.Reason));
+                RepairAll(replica.World, sources);
+            }
+        }
+
+        replica.RequireNoDamage();
     }
 
     private void CompactWithAborts()

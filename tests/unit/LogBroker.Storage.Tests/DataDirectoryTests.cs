@@ -66,6 +66,27 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
+    public void A_meta_file_of_version_6_with_a_replica_in_doubt_stays_readable()
+    {
+        const string Text = """
+            {
+              "formatVersion": 6,
+              "clusterId": "de1c631f690b4732bc6daae24104291f",
+              "nodeId": 1,
+              "directoryId": "de0d1187654a4d5d8b7858eea924ca1d",
+              "loneVoter": true,
+              "formatVersionWithout": 4,
+              "inDoubt": true,
+              "checksum": "f3a7b6d0"
+            }
+            """;
+        Open(Node1).Value.Dispose();
+        SmallFile.Replace(_disk, "/data", MetaFile.FileName, Encoding.UTF8.GetBytes(Text));
+        MetaFile meta = MetaFile.TryRead(_disk, "/data")!.Value.Value;
+        Assert.True(meta is { FormatVersion: 4, HasDoubt: true, Journal: null });
+    }
+
+    [Fact]
     public void Fault14_a_missing_or_unreadable_meta_file_is_refused_and_nothing_is_touched()
     {
         DataDirectory first = Open(Node1).Value;

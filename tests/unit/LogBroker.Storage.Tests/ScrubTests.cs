@@ -1,5 +1,4 @@
 using LogBroker.Protocol;
-using LogBroker.TestKit;
 using static LogBroker.Storage.Tests.TestRepair;
 
 namespace LogBroker.Storage.Tests;
