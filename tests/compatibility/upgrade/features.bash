@@ -1,7 +1,7 @@
 # Sourced by the upgrade scripts from 0.2.0 on, after clients.bash: the command lines of both versions write a transaction, work on a queue,
 # register a schema, and trim an archived topic.
 # shellcheck shell=bash
-: "${logbroker:?}" "${work:?}" "${cluster:?}" "${RELEASED_SERVER:?}" "${RELEASED_CLI:?}" "${cli[old]:?}"
+: "${logbroker:?}" "${logbrokerd:?}" "${work:?}" "${cluster:?}" "${RELEASED_SERVER:?}" "${RELEASED_CLI:?}" "${cli[old]:?}"
 
 rounds=0
 
