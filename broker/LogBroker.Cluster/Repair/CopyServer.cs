@@ -50,6 +50,8 @@ internal sealed class CopyServer(ReplicaEnvironment env, IBrokerThreads threads,
         bool hasVote = open?.HasFullVote ?? logs.HasFullVote(partition);
         BatchCopies copies = open?.Log.ReadCopies(wanted) ?? logs.Of(partition).ReadCopies(wanted);
         ReplicaView? view = open?.View;
+        var voters = new byte[copies.Start.Lists?.Length ?? 0];
+        copies.Start.Lists?.WriteTo(voters);
         var response = new CopiesResponse
         {
             HasReplica = true,
@@ -59,10 +61,11 @@ internal sealed class CopyServer(ReplicaEnvironment env, IBrokerThreads threads,
             Epoch = (view is { Serves: true } ? view.Epoch : logs.StoredEpochOf(partition.Id) ?? Epoch.None).Value,
             IsLeader = view is { Serves: true },
             StartEpoch = copies.Start.Epoch.Value,
-            Start = copies.Start.Offset.Value,
+            Start = copies.Start.Start.Value,
+            StartVoters = UnsafeByteOperations.UnsafeWrap(voters),
             SupersededUpto = copies.SupersededUpto.Value,
         };
-        if (copies.Start.Offset > wanted.Offset && env.Logs.State.Get(StateKey.Of(partition.Id, StateKind.ProducerSnapshot)) is { } stored)
+        if (copies.Start.Start > wanted.Offset && env.Logs.State.Get(StateKey.Of(partition.Id, StateKind.ProducerSnapshot)) is { } stored)
         {
             response.ProducerSnapshot = ByteString.CopyFrom(ProducerSnapshot.Shorten(stored, ProducerSnapshotTransfer.SentBytesMax));
         }

@@ -156,7 +156,8 @@ internal sealed class PartitionRecoveries(
         if (prepared?.State.ToAbort is not { } toAbort)
         {
             return new BrokerError(
-                ErrorCode.Busy, $"node {best.Node} has not finished reading its replica of {partition.Name}; nothing was changed: try again");
+                ErrorCode.Busy,
+                $"node {best.Node} has not finished reading its replica of {partition.Name}; nothing was changed: try again");
         }
 
         return toAbort.Transactions

@@ -161,25 +161,42 @@ internal sealed class RepairAttempt(RepairParts parts, QuarantinedReplica replic
         return true;
     }
 
-    /// <summary>R66: a voter has deleted the batch. Its producer snapshot takes the place of the deleted records, as in a reset.</summary>
+    /// <summary>R66: a voter has deleted the batch, so the replica deletes it too, and keeps its vote.</summary>
     private async Task<bool> TryAdoptStart(CopySearch search)
     {
         CopiesResponse? voter = search.Refusals.Values
             .Where(response => response.HasVote && response.Start > search.Wanted.Offset.Value && IsOfSameRecovery(response.Epoch))
             .MaxBy(response => response.Start);
-        return voter is not null && await parts.Files.Run(replica, () =>
-        {
-            var batch = new StateBatch();
-            byte[] key = StateKey.Of(replica.Id, StateKind.ProducerSnapshot);
-            bool hasOwn = Env.Logs.State.Get(key) is { } own && ProducerSnapshot.UpToOf(own).Value >= voter.Start;
-            if (!hasOwn && !voter.ProducerSnapshot.IsEmpty)
-            {
-                batch.Put(key, voter.ProducerSnapshot.ToByteArray());
-            }
+        return voter is not null && await parts.Files.Run(replica, () => TryAdoptStart(voter, search.Wanted.Offset) || TryReset(voter));
+    }
 
-            var start = new LogPosition(new Epoch(voter.StartEpoch), new Offset(voter.Start));
-            return _log.TryAdoptStart(start, _highWatermark, search.Wanted.Offset, batch);
-        });
+    private bool TryAdoptStart(CopiesResponse voter, Offset damaged) => _log.TryAdoptStart(
+        new LogPosition(new Epoch(voter.StartEpoch), new Offset(voter.Start)), _highWatermark, damaged, WithProducersOf(voter));
+
+    private bool TryReset(CopiesResponse voter)
+    {
+        if (!VoterLists.TryReadOptional(voter.StartVoters.Span, out VoterLists? voters))
+        {
+            return false;
+        }
+
+        var start = new EpochRow(new Epoch(voter.StartEpoch), new Offset(voter.Start)) { Lists = voters };
+        StateBatch batch = WithProducersOf(voter);
+        if (_storedEpoch < start.Epoch)
+        {
+            HardStateStore.Put(batch, replica.Id, new HardState(start.Epoch, NodeId.None, default));
+        }
+
+        return _log.TryResetTo(start, _highWatermark, batch);
+    }
+
+    /// <summary>The voter's producer snapshot takes the place of the deleted records, unless this replica's own covers them.</summary>
+    private StateBatch WithProducersOf(CopiesResponse voter)
+    {
+        var batch = new StateBatch();
+        byte[] key = StateKey.Of(replica.Id, StateKind.ProducerSnapshot);
+        bool hasOwn = Env.Logs.State.Get(key) is { } own && ProducerSnapshot.UpToOf(own).Value >= voter.Start;
+        return hasOwn || voter.ProducerSnapshot.IsEmpty ? batch : batch.Put(key, voter.ProducerSnapshot.ToByteArray());
     }
 
     /// <summary>R66: the batch was never committed, so the replica keeps its vote.</summary>

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Cluster;
 
-/// <summary>Remembers why quarantined replicas cannot be repaired now. An entry ends when its replica is opened again. Thread-safe.</summary>
+/// <summary>Remembers why quarantined replicas cannot be repaired now. Opening a replica ends its entry. Thread-safe.</summary>
 internal sealed class RepairWaits(ILogger log)
 {
     private readonly ConditionalWeakTable<HostedPartition, string> _reasons = [];

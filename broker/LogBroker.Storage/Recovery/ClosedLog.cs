@@ -79,6 +79,32 @@ public sealed class ClosedLog(LogEnvironment env, PartitionId id, string directo
         return true;
     }
 
+    /// <summary>
+    /// Empties the log at its next opening, and restarts it at another replica's log start, if that is in a later epoch than every marker
+    /// that this replica has acknowledged (R26). Each of its records is then deleted there, or was never committed.
+    /// </summary>
+    /// <param name="theirs">The epoch marker that is repeated at that start.</param>
+    /// <param name="highWatermark">The stored high watermark of this replica.</param>
+    /// <param name="batch">Further changes of the state store, which are made in the same step.</param>
+    public bool TryResetTo(EpochRow theirs, Offset highWatermark, StateBatch batch)
+    {
+        bool isLater = RecoveryCheckpoint.Load(env.State, id)?.Position.Epoch < theirs.Epoch;
+        if (!isLater || theirs.Start < highWatermark || config.Durability == TopicDurability.Memory)
+        {
+            return false;
+        }
+
+        if (theirs.Lists is not null)
+        {
+            env.RaiseFormat?.Invoke();
+        }
+
+        RecoveryCheckpoint.Clear(batch, id);
+        StoredLogStart.BeginReset(batch, id, theirs);
+        env.StoreState(batch, "reset of a damaged partition");
+        return true;
+    }
+
     /// <summary>Reads the last segment; null if that fails.</summary>
     public LogTail? TryReadTail()
     {

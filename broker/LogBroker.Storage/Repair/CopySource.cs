@@ -6,9 +6,9 @@ namespace LogBroker.Storage;
 /// <summary>What a log has of a batch that another replica needs.</summary>
 /// <param name="Batches">That batch and some after it, as far as they are intact and of its epoch; may be empty.</param>
 /// <param name="LacksBatch">True if the batch is certainly not part of the log. One that is damaged or deleted is part of it.</param>
-/// <param name="Start">The log start.</param>
+/// <param name="Start">The epoch marker that is repeated at the log start.</param>
 /// <param name="SupersededUpto">See <see cref="PartitionLog.SupersededUpto"/>.</param>
-public sealed record BatchCopies(ReadOnlyMemory<byte> Batches, bool LacksBatch, LogPosition Start, Offset SupersededUpto);
+public sealed record BatchCopies(ReadOnlyMemory<byte> Batches, bool LacksBatch, EpochRow Start, Offset SupersededUpto);
 
 /// <summary>
 /// Reads copies of batches from a log that is open or closed, intact or damaged (R64 in docs/internals/replication.md). Damage does not
@@ -34,10 +34,10 @@ internal sealed class CopySource(LogEnvironment env, PartitionId id, string dire
         ReadOnlyMemory<byte> batches = hasBatch ? ReadBatches(wanted.Offset) : default;
 
         // Loaded last, because they are stored before the files change. Batches before the start may have been emptied.
-        LogPosition start = StoredLogStart.Load(env.State, id)?.Position ?? LogPosition.Zero;
+        EpochRow start = StoredLogStart.Load(env.State, id) ?? new EpochRow(Epoch.None, Offset.Zero);
         Offset cleaned = RecoveryCheckpoint.LoadCleanedUpto(env.State, id);
         Offset superseded = Offset.Max(cleaned, RecoveryCheckpoint.LoadSupersededUpto(env.State, id));
-        return wanted.Offset < start.Offset ? new(default, false, start, superseded) : new(batches, lacksBatch, start, superseded);
+        return wanted.Offset < start.Start ? new(default, false, start, superseded) : new(batches, lacksBatch, start, superseded);
     }
 
     private ReadOnlyMemory<byte> ReadBatches(Offset from)

@@ -108,10 +108,9 @@ public sealed class ScrubTests
     {
         string topic = Directory.GetDirectories(Path.Combine(dataDirectory, "topics"), "orders~*").Single();
         string segment = Path.Combine(topic, "0", FirstSegment);
-        using var file = File.OpenHandle(segment, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
+        using var file = new FileStream(segment, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
         var bytes = new byte[4096];
-        RandomAccess.Read(file, bytes, 0);
-        RandomAccess.Write(file, "pay 900"u8, bytes.AsSpan().IndexOf("pay 100"u8));
-        RandomAccess.FlushToDisk(file);
+        file.Position = bytes.AsSpan(0, file.Read(bytes)).IndexOf("pay 100"u8);
+        file.Write("pay 900"u8);
     }
 }

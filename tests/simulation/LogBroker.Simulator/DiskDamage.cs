@@ -111,7 +111,8 @@ internal sealed class DiskDamage(SimCluster cluster, Swarm swarm, SimNode victim
         for (int attempt = 0; attempt < AttemptsMax; attempt++)
         {
             // Most damage hits the partition that was damaged last, so that several of its replicas are damaged at once.
-            SimReplica replica = (_random.Chance(0.7) ? Array.Find(replicas, each => each.Partition == _last) : null) ?? _random.Pick(replicas);
+            SimReplica? ofLast = Array.Find(replicas, each => each.Partition == _last);
+            SimReplica replica = _random.Chance(0.7) && ofLast is not null ? ofLast : _random.Pick(replicas);
             if (TryDamageSegment(node, replica))
             {
                 _last = replica.Partition;
@@ -136,7 +137,8 @@ internal sealed class DiskDamage(SimCluster cluster, Swarm swarm, SimNode victim
         }
 
         SimSegmentEntry[] entries = [.. segment.ReadEntries().Where(entry => segment.File.IsSynced(entry.At + entry.Bytes - 1))];
-        return entries.Length > 0 && TryFlip(node, replica, segment, _random.Pick(isAtEnd ? [.. entries.TakeLast(3)] : entries), checkpoint);
+        SimSegmentEntry[] candidates = isAtEnd ? [.. entries.TakeLast(3)] : entries;
+        return candidates.Length > 0 && TryFlip(node, replica, segment, _random.Pick(candidates), checkpoint);
     }
 
     private bool TryMakeUnreadable(SimNode node, SimReplica replica, SimSegment segment)
@@ -155,7 +157,8 @@ internal sealed class DiskDamage(SimCluster cluster, Swarm swarm, SimNode victim
     {
         int at = entry.At + _random.Next(_random.Chance(0.3) ? BatchHeader.Bytes : entry.Bytes);
         byte bit = (byte)(1 << _random.Next(8));
-        if (segment.File.Flips.Any(entry.Contains) || !segment.File.IsSynced(at) || !MayLose(replica, segment.LostWith(entry, at, checkpoint)))
+        OffsetRange lost = segment.LostWith(entry, at, checkpoint);
+        if (segment.File.Flips.Any(entry.Contains) || !segment.File.IsSynced(at) || !MayLose(replica, lost))
         {
             return false;
         }
@@ -170,7 +173,8 @@ internal sealed class DiskDamage(SimCluster cluster, Swarm swarm, SimNode victim
 
         replica.OnDamaged(isInTail ? entry.Offsets.First : null);
         string details = $"{replica.Partition.Name} file {segment.Base} byte {at - entry.At} of the entry at {entry.At}, {entry.Offsets}";
-        count(isInTail ? "flip after the checkpoint" : "flip in a segment", node, _ => cluster.Trace.Note("flip", node.Id.Value, details: details));
+        string kind = isInTail ? "flip after the checkpoint" : "flip in a segment";
+        count(kind, node, _ => cluster.Trace.Note("flip", node.Id.Value, details: details));
         return true;
     }
 

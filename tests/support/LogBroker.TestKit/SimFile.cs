@@ -34,8 +34,7 @@ internal sealed class SimFile
     public int ReadOriginal(long at, Span<byte> destination) => _seen.ReadOriginal(at, destination);
 
     /// <summary>True if a byte is on the disk, and no pending write will replace it.</summary>
-    public bool IsSynced(int at) => at < _durable.Written
-        && !_unsynced.Exists(change => change.Bytes is null ? change.Length <= at : at >= change.At && at < change.At + change.Bytes.Length);
+    public bool IsSynced(int at) => at < _durable.Written && !_unsynced.Exists(change => change.Replaces(at));
 
     public ReadOnlyMemory<byte> Slice(long at, int bytes) => _seen.Slice(at, bytes);
 
@@ -168,6 +167,8 @@ internal sealed class SimFile
     /// <summary>A write, or with null bytes a change of length.</summary>
     private sealed record Change(long At, byte[]? Bytes, long Length)
     {
+        public bool Replaces(int at) => Bytes is null ? Length <= at : at >= At && at < At + Bytes.Length;
+
         public void ApplyTo(SimContent to)
         {
             if (Bytes is null)

@@ -38,18 +38,18 @@ internal sealed partial class SimReplica
         if (durable > bounds.Start.Epoch && SimCheckpoint.Of(node, partition.Id).Epoch < durable)
         {
             throw new SimViolation(
-                "MarkerIsBeforeCheckpoint", $"{partition.Name}: node {node.Id} reports epoch {durable} durable, after its synced checkpoint");
+                "MarkerIsBeforeCheckpoint", $"{partition.Name}: node {node.Id} reports {durable} as durable, after its checkpoint");
         }
     }
 
-    /// <summary>It may have truncated, or given up its vote. CommittedIsDurable and IntactCopyIsKept check that this lost nothing.</summary>
+    /// <summary>It may have truncated, or given up its vote. CommittedIsDurable and IntactCopyIsKept check the result.</summary>
     private void OnOpenedAfterDamage(PartitionReplica replica)
     {
         Directory = replica.Log.Directory;
         _isInDoubt = replica.Core.IsInDoubt;
         if (_isInDoubt && node is { WasDamaged: false, IsDamaged: false, Wipes: 0 })
         {
-            throw new SimViolation("OnlyDamageCausesDoubt", $"{partition.Name}: node {node.Id} is in doubt, and its disk was never damaged");
+            throw new SimViolation("OnlyDamageCausesDoubt", $"{partition.Name}: node {node.Id} is in doubt without any damage");
         }
 
         if (_wasDamaged)

@@ -46,8 +46,8 @@ internal sealed partial class SimReplica
     private void ForgetLostThatIsBack() => _lostWithPower.RemoveAll(l => Has(_log, (l.Position, l.Chain)));
 
     /// <summary>
-    /// A log may be abandoned only if others lost its records, or if it counts for nothing since its state store was lost: it then cannot
-    /// know what its compaction relied on. A replica that keeps nothing cannot vote until readmitted.
+    /// A log may be abandoned only if others lost its records, or if it cannot know what its compaction relied on: after a lost state
+    /// store, or a repair with compacted copies (R65). A replica that keeps nothing cannot vote until readmitted.
     /// </summary>
     private void OnLogAbandoned(LogDamage? damage)
     {
@@ -57,7 +57,8 @@ internal sealed partial class SimReplica
         }
 
         bool countsForNothing = IsExempt && !Live!.Core.HasVotingRights && !partition.IsDurable;
-        if (!partition.MayHaveLost && !partition.HasLostInMemory && !countsForNothing)
+        bool mayHaveCompactedCopies = node.WasDamaged && partition is { IsDurable: false, Compaction: not null };
+        if (!partition.MayHaveLost && !partition.HasLostInMemory && !countsForNothing && !mayHaveCompactedCopies)
         {
             throw new SimViolation(
                 "CommittedIsKept", $"{partition.Name}: node {node.Id} gives up {Position}, and no power cut took anything");

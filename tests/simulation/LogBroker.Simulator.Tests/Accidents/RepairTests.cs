@@ -74,6 +74,27 @@ public sealed class RepairTests
         AssertIsRepaired(script);
     }
 
+    /// <summary>The only other voter has deleted the batch, and cannot tell whether the damaged copy was the committed one.</summary>
+    [Fact]
+    public void AReplicaWhoseRecordsAreAllDeletedElsewhereStartsThereWithoutALeader()
+    {
+        using var script = Start(5, [1, 2, 3]);
+        script.Script.Request(b => b.TransferLeader(T, new NodeId(1), default));
+        script.UntilInSync(1, 2, 3);
+        PartitionId id = script.Replica(3, T)!.Id;
+        script.Stop(3);
+        script.Node(3).Store.Write(new StateBatch().Delete(StateKey.Of(id, StateKind.HighWatermark)), sync: true);
+        script.Script.Request(b => b.TransferLeader(T, new NodeId(2), default));
+        script.Write(4);
+        script.Trim(14);
+        script.Node(1).Kill(LossMode.KeepAll);
+        script.Node(3).LoseFile(script.Segments(3)[1]);
+        script.Node(3).Start();
+        script.Write(1);
+        script.AssertServes(14, 3);
+        Assert.DoesNotContain(GaveUpVote, script.Node(3).Warnings);
+    }
+
     [Fact]
     public void AnUnreadableSegmentIsReplaced()
     {
