@@ -1,5 +1,4 @@
 using LogBroker.Cluster;
-using LogBroker.Protocol;
 using LogBroker.TestKit;
 using static LogBroker.Simulator.Tests.AccidentScript;
 
