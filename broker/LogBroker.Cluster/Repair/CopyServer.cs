@@ -48,6 +48,7 @@ internal sealed class CopyServer(ReplicaEnvironment env, IBrokerThreads threads,
     {
         // The vote first: a replica that gets it meanwhile also gets the entries that it lacked.
         bool hasVote = open?.HasFullVote ?? logs.HasFullVote(partition);
+        Offset highWatermark = open?.Log.Bounds.HighWatermark ?? Offset.Zero;
         BatchCopies copies = open?.Log.ReadCopies(wanted) ?? logs.Of(partition).ReadCopies(wanted);
         ReplicaView? view = open?.View;
         var voters = new byte[copies.Start.Lists?.Length ?? 0];
@@ -58,6 +59,7 @@ internal sealed class CopyServer(ReplicaEnvironment env, IBrokerThreads threads,
             Batches = UnsafeByteOperations.UnsafeWrap(copies.Batches),
             LacksBatch = copies.LacksBatch,
             HasVote = hasVote,
+            HighWatermark = highWatermark.Value,
             Epoch = (view is { Serves: true } ? view.Epoch : logs.StoredEpochOf(partition.Id) ?? Epoch.None).Value,
             IsLeader = view is { Serves: true },
             StartEpoch = copies.Start.Epoch.Value,

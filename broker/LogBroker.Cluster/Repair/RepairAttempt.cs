@@ -210,6 +210,7 @@ internal sealed class RepairAttempt(RepairParts parts, QuarantinedReplica replic
 
         // A leader may commit without its own disk, so a voter could get the batch between its response and the leader's power cut.
         bool isUncommitted = LeadersRefusal(search) is { LacksBatch: true }
+            || search.Refusals.Values.Any(other => other.LacksBatch && other.HighWatermark > offset.Value && IsOfSameRecovery(other.Epoch))
             || (AllOtherVotersLack(search) && AllOtherVotersLack(await Probe(search.Wanted)));
         if (!isUncommitted || await Begin(truncateAt: offset) is not { } repair || await Rewrite(repair) is not null)
         {

@@ -6,7 +6,7 @@ namespace LogBroker.Simulator.Injected.Tests;
 /// The simulator must find each injected bug within a given number of seeds of one fault mix. A bug has the number of its script in
 /// docs/internals/replication.md; <see cref="InjectedBugs"/> lists those from 101 on.
 /// Bugs that random seeds reach too rarely are left out: S7 takes hundreds of seeds, the Raft core's tests run the scripts of S24 to S26,
-/// S36, S41, S55, S56 and 147, and S46 has a scenario. Also left out are the bugs in files and recovery (S11, S19 to S21), and those of a
+/// S36, S41, S55 and 147, and S46 has a scenario. Also left out are the bugs in files and recovery (S11, S19 to S21), and those of a
 /// single voter that loses its state store (S28, S44).
 /// </summary>
 public sealed class InjectedBugTests
@@ -20,32 +20,32 @@ public sealed class InjectedBugTests
         { 2, "any", 1, 10 },
         { 3, "any", 1, 10 },
         { 4, "any", 3, 20 },
-        { 5, "elections", 1, 30 },
+        { 5, "elections", 2, 30 },
         { 6, "any", 18, 93 },
         { 8, "any", 6, 20 },
         { 9, "any", 38, 66 },
         { 10, "wipes", 4, 336 },
         { 12, "any", 6, 30 },
-        { 13, "elections", 14, 135 },
+        { 13, "elections", 15, 135 },
         { 14, "any", 3, 20 },
         { 15, "any", 4, 20 },
         { 16, "elections", 8, 30 },
         { 17, "wipes", 8, 40 },
         { 18, "wipes", 8, 40 },
-        { 22, "any", 2, 492 },
-        { 23, "wipes", 7, 60 },
+        { 22, "damage", 1, 100 },
+        { 23, "wipes", 2, 60 },
         { 101, "groups", 3, 10 },
         { 102, "groups", 1, 20 },
         { 103, "groups", 1, 10 },
-        { 104, "tables", 137, 174 },
-        { 105, "tables", 9, 80 },
+        { 104, "tables", 40, 174 },
+        { 105, "tables", 40, 80 },
         { 106, "tables", 3, 20 },
         { 107, "tables", 3, 10 },
-        { 108, "tables", 46, 117 },
+        { 108, "tables", 8, 117 },
         { 109, "groups", 1, 20 },
         { 110, "any", 2, 20 },
         { 111, "memory", 33, 135 },
-        { 112, "copies", 7, 48 },
+        { 112, "copies", 4, 48 },
         { 29, "membership", 1, 40 },
         { 30, "membership", 1, 40 },
         { 31, "membership", 1, 40 },
@@ -82,7 +82,7 @@ public sealed class InjectedBugTests
         { 304, "queues", 4, 200 },
         { 310, "queues", 3, 200 },
         { 316, "queues", 15, 200 },
-        { 317, "queues", 3, 200 },
+        { 317, "queues", 17, 200 },
         { 402, "archive", 10, 100 },
         { 405, "archive", 4, 100 },
         { 409, "archive", 4, 100 },
@@ -102,16 +102,22 @@ public sealed class InjectedBugTests
     [InlineData(504, 21, "EndsByTimeout")]
     [InlineData(505, 1, "FullDiskGetsRoom")]
     [InlineData(701, 19, "Converges")]
-    [InlineData(801, 2, "SnapshotIsReplay")]
-    [InlineData(901, 43, "LastCopyIsKept")]
-    [InlineData(902, 4, "LastCopyIsKept")]
-    [InlineData(905, 3, "IntactCopyIsKept")]
-    [InlineData(906, 3, "CommittedIsDurable")]
+    [InlineData(801, 27, "SnapshotIsReplay")]
+    [InlineData(901, 4, "LastCopyIsKept")]
+    [InlineData(902, 25, "LastCopyIsKept")]
     public void ASeedOfTheDefaultMixFindsTheBug(int script, int first, string invariant)
     {
         IEnumerable<int> seeds = Enumerable.Range(1, 1_000).Where(seed => MayFind(script, DefaultMix.Of((ulong)seed)));
         AssertIsFound(script, DefaultMix.Of, first, seeds, name => name == invariant);
     }
+
+    /// <summary>The two ways in which 0.5.0 lost a record that had an intact copy. With 56, the doubt is stored but ignored.</summary>
+    [Theory]
+    [InlineData(905, 1, "IntactCopyIsKept")]
+    [InlineData(906, 1, "CommittedIsDurable")]
+    [InlineData(56, 1, "LeaderCompleteness")]
+    public void DamageOnSeveralNodesFindsTheBug(int script, int first, string invariant) =>
+        AssertIsFound(script, seed => SwarmOf("damage", seed), first, Enumerable.Range(1, 500), name => name == invariant);
 
     /// <summary>False for a seed that lacks the factors that a bug needs. Skipping those saves time.</summary>
     private static bool MayFind(int script, Swarm swarm) => script switch
@@ -123,7 +129,6 @@ public sealed class InjectedBugTests
         701 => swarm is { Nodes: > 1, Network.Loss: > 0, SweepTicks: < SimCluster.SweepTicksUsual },
         801 => swarm is { SnapshotPartBytes: not null, Nodes: > 1 },
         901 or 902 => swarm.HasDamagedPartition,
-        905 or 906 => swarm is { DamagesPerSecond: > 0, DamagesAtRest: false },
         _ => swarm is { Queues: not null, FillsDisksWithBacklog: true },
     };
 
@@ -153,6 +158,7 @@ public sealed class InjectedBugTests
     private static Swarm SwarmOf(string mixture, ulong seed) => mixture switch
     {
         "wipes" => Swarm.OfWipes(seed),
+        "damage" => Swarm.OfElections(seed) with { Wipes = 0, Flips = 0, DamagesPerSecond = 6, ValueBytesMax = 100 },
         "copies" => Swarm.OfCopies(seed),
         "elections" => Swarm.OfElections(seed),
         "groups" => Swarm.OfGroups(seed),

@@ -12,8 +12,11 @@ internal sealed class DiskDamage(SimCluster cluster, Swarm swarm, SimNode victim
     private const int AttemptsMax = 5;
     private const int RepairSecondsMax = 120;
 
+    /// <summary>The last 64 bytes before an entry, which may be an epoch marker and the end of a batch.</summary>
+    private const int BytesCheckedByJournal = 64;
+
     private readonly SimRandom _random = new(cluster.Seed ^ 0xDA3A_0000_DA3A_0000);
-    private SimPartition? _last;
+    private (SimPartition Partition, Offset Offset)? _last;
 
     private IEnumerable<SimPartition> Partitions => cluster.Checks.Partitions.Where(
         partition => !partition.IsDeleted && cluster.Newest?.Topics.Find(partition.Id.Topic) is not null);
@@ -103,7 +106,7 @@ internal sealed class DiskDamage(SimCluster cluster, Swarm swarm, SimNode victim
         }
 
         RequireIntactCopies();
-        if (node.State == SimNodeState.Down && _random.Chance(0.3) && TryFlipInJournal(node, replicas))
+        if (node.State == SimNodeState.Down && _random.Chance(0.3) && TryFlipInJournal(node))
         {
             return;
         }
@@ -111,11 +114,10 @@ internal sealed class DiskDamage(SimCluster cluster, Swarm swarm, SimNode victim
         for (int attempt = 0; attempt < AttemptsMax; attempt++)
         {
             // Most damage hits the partition that was damaged last, so that several of its replicas are damaged at once.
-            SimReplica? ofLast = Array.Find(replicas, each => each.Partition == _last);
+            SimReplica? ofLast = Array.Find(replicas, each => each.Partition == _last?.Partition);
             SimReplica replica = _random.Chance(0.7) && ofLast is not null ? ofLast : _random.Pick(replicas);
             if (TryDamageSegment(node, replica))
             {
-                _last = replica.Partition;
                 return;
             }
         }
@@ -128,8 +130,10 @@ internal sealed class DiskDamage(SimCluster cluster, Swarm swarm, SimNode victim
             return false;
         }
 
-        bool isAtEnd = _random.Chance(0.4);
-        SimSegment segment = isAtEnd ? segments[^1] : _random.Pick(segments);
+        // It often hits the batch that was damaged last, so that a single intact copy remains.
+        Offset? again = _last is var (partition, offset) && partition == replica.Partition && _random.Chance(0.4) ? offset : null;
+        bool isAtEnd = again is null && _random.Chance(0.5);
+        SimSegment segment = isAtEnd ? segments[^1] : Array.FindLast(segments, each => each.Base <= again) ?? _random.Pick(segments);
         var checkpoint = SimCheckpoint.Of(node, replica.Partition.Id);
         if (segment.Base < checkpoint.FileBase && _random.Chance(0.15))
         {
@@ -137,7 +141,9 @@ internal sealed class DiskDamage(SimCluster cluster, Swarm swarm, SimNode victim
         }
 
         SimSegmentEntry[] entries = [.. segment.ReadEntries().Where(entry => segment.File.IsSynced(entry.At + entry.Bytes - 1))];
-        SimSegmentEntry[] candidates = isAtEnd ? [.. entries.TakeLast(3)] : entries;
+        SimSegmentEntry[] candidates = isAtEnd ? [.. entries.TakeLast(3)]
+            : again is null ? entries
+            : [.. entries.Where(entry => entry.Offsets.End > again).Take(1)];
         return candidates.Length > 0 && TryFlip(node, replica, segment, _random.Pick(candidates), checkpoint);
     }
 
@@ -157,13 +163,21 @@ internal sealed class DiskDamage(SimCluster cluster, Swarm swarm, SimNode victim
     {
         int at = entry.At + _random.Next(_random.Chance(0.3) ? BatchHeader.Bytes : entry.Bytes);
         byte bit = (byte)(1 << _random.Next(8));
-        OffsetRange lost = segment.LostWith(entry, at, checkpoint);
-        if (segment.File.Flips.Any(entry.Contains) || !segment.File.IsSynced(at) || !MayLose(replica, lost))
+        bool isInTail = !checkpoint.Covers(segment.Base, entry.At);
+        bool isTruncated = isInTail && node is { State: SimNodeState.Down, LastLoss: not LossMode.KeepAll };
+        if (segment.File.Flips.Any(entry.Contains) || !segment.File.IsSynced(at)
+            || !MayLose(replica, segment.LostWith(entry, at, checkpoint), isTruncated))
         {
             return false;
         }
 
-        bool isInTail = !checkpoint.Covers(segment.Base, entry.At);
+        // The journal checks the bytes before its entries. If they have changed, it counts as damaged (J6).
+        bool mayHitJournal = swarm.Journal is not null && entry.At + entry.Bytes - at <= BytesCheckedByJournal;
+        if (mayHitJournal && !(node.State == SimNodeState.Down && TryGiveUpJournal(node)))
+        {
+            return false;
+        }
+
         segment.File.Flip(at, bit);
         if (isInTail && HasBlankSector(segment.File, entry))
         {
@@ -171,6 +185,7 @@ internal sealed class DiskDamage(SimCluster cluster, Swarm swarm, SimNode victim
             return false;
         }
 
+        _last = (replica.Partition, entry.Offsets.First);
         replica.OnDamaged(isInTail ? entry.Offsets.First : null);
         string details = $"{replica.Partition.Name} file {segment.Base} byte {at - entry.At} of the entry at {entry.At}, {entry.Offsets}";
         string kind = isInTail ? "flip after the checkpoint" : "flip in a segment";
@@ -178,8 +193,7 @@ internal sealed class DiskDamage(SimCluster cluster, Swarm swarm, SimNode victim
         return true;
     }
 
-    /// <summary>A damaged journal may cost each log of its node its end.</summary>
-    private bool TryFlipInJournal(SimNode node, SimReplica[] replicas)
+    private bool TryFlipInJournal(SimNode node)
     {
         const string Directory = "/data/journal";
         SimFile[] files = [.. node.Disk.PeekNames(Directory).Select(name => node.Disk.PeekFile($"{Directory}/{name}")!)];
@@ -189,7 +203,20 @@ internal sealed class DiskDamage(SimCluster cluster, Swarm swarm, SimNode victim
         }
 
         int at = _random.Next(file.Written);
-        if (!file.IsSynced(at) || !replicas.All(replica => MayLose(replica, new OffsetRange(replica.LogStart, OffsetRange.NoEnd))))
+        if (!file.IsSynced(at) || !TryGiveUpJournal(node))
+        {
+            return false;
+        }
+
+        count("flip in the journal", node, _ => file.Flip(at, (byte)(1 << _random.Next(8))));
+        return true;
+    }
+
+    /// <summary>A damaged journal may cost each log of its node its end. False if that would break the promise.</summary>
+    private bool TryGiveUpJournal(SimNode node)
+    {
+        SimReplica[] replicas = ReplicasOn(node);
+        if (!replicas.All(replica => MayLose(replica, new OffsetRange(replica.LogStart, OffsetRange.NoEnd))))
         {
             return false;
         }
@@ -199,12 +226,14 @@ internal sealed class DiskDamage(SimCluster cluster, Swarm swarm, SimNode victim
             replica.OnDamaged(replica.LogStart);
         }
 
-        count("flip in the journal", node, _ => file.Flip(at, (byte)(1 << _random.Next(8))));
         return true;
     }
 
     /// <summary>True if the promise still holds when a replica loses these offsets.</summary>
-    private bool MayLose(SimReplica replica, OffsetRange range)
+    /// <param name="replica">The replica.</param>
+    /// <param name="range">The offsets.</param>
+    /// <param name="isTruncated">True if its next start truncates them, so that it waits for no copy.</param>
+    private bool MayLose(SimReplica replica, OffsetRange range, bool isTruncated = false)
     {
         SimPartition partition = replica.Partition;
         IReadOnlyList<NodeId> voters = cluster.VotersOf(partition.Id);
@@ -213,11 +242,15 @@ internal sealed class DiskDamage(SimCluster cluster, Swarm swarm, SimNode victim
             return false;
         }
 
-        // A batch that is committed later has two copies, so only one node may lose it.
+        // A batch that is committed later has two copies, so only one node may lose it. A replica in doubt may have lost it already.
         var copies = new SimIntactCopies(cluster, partition);
         OffsetRange[] elsewhere = [.. copies.LostOutside(replica.Node)];
-        if (range.End > partition.CommittedEnd
-            && ((IsVictimAtRisk && replica.Node != victim.Id) || Array.Exists(elsewhere, lost => lost.End > partition.CommittedEnd)))
+        bool mayBeUncommitted = range.End > partition.CommittedEnd
+            || !partition.BatchesBetween(range.First, range.End).All(batch => replica.Holds((batch.Position, batch.Chain)));
+        bool mayBeLostElsewhere = (IsVictimAtRisk && replica.Node != victim.Id)
+            || Array.Exists(elsewhere, lost => lost.End > partition.CommittedEnd)
+            || (!isTruncated && voters.Any(node => cluster.Checks.Find(node, partition.Id) is { IsInDoubt: true }));
+        if (mayBeUncommitted && mayBeLostElsewhere)
         {
             return false;
         }

@@ -6,8 +6,10 @@ namespace LogBroker.TestKit;
 /// <content>Tracks damage that exempts the replica from no check: flipped bits and unreadable segments.</content>
 internal sealed partial class SimReplica
 {
-    private bool _isInDoubt;
     private bool _wasDamaged;
+
+    /// <summary>True while it is in doubt (R68), or was when it was closed.</summary>
+    public bool IsInDoubt { get; private set; }
 
     /// <summary>Where its segments are.</summary>
     public string Directory { get; private set; } = "";
@@ -46,8 +48,8 @@ internal sealed partial class SimReplica
     private void OnOpenedAfterDamage(PartitionReplica replica)
     {
         Directory = replica.Log.Directory;
-        _isInDoubt = replica.Core.IsInDoubt;
-        if (_isInDoubt && node is { WasDamaged: false, IsDamaged: false, Wipes: 0 })
+        IsInDoubt = replica.Core.IsInDoubt;
+        if (IsInDoubt && node is { WasDamaged: false, IsDamaged: false, Wipes: 0 })
         {
             throw new SimViolation("OnlyDamageCausesDoubt", $"{partition.Name}: node {node.Id} is in doubt without any damage");
         }

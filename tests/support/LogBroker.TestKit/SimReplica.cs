@@ -131,7 +131,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
         }
 
         _seat.TakeBallot(Live!.Core.HardState);
-        _isInDoubt = Live.Core.IsInDoubt;
+        IsInDoubt = Live.Core.IsInDoubt;
         OnLogAbandoned(Live.Log.Damage);
         if (Live.Log.Damage is null || !node.IsDamaged)
         {
@@ -237,7 +237,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
     }
 
     /// <summary>True when a prefix survives a power cut here, or this replica cannot help to elect a leader that lacks it.</summary>
-    public bool HoldsDurably((LogPosition Position, ulong Chain) prefix) => IsExempt || _isInDoubt || Holds(prefix);
+    public bool HoldsDurably((LogPosition Position, ulong Chain) prefix) => IsExempt || IsInDoubt || Holds(prefix);
 
     /// <summary>True when a prefix survives a power cut here, if flipped bits are disregarded.</summary>
     public bool Holds((LogPosition Position, ulong Chain) prefix) =>

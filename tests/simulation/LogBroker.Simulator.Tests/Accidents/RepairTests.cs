@@ -95,6 +95,33 @@ public sealed class RepairTests
         Assert.DoesNotContain(GaveUpVote, script.Node(3).Warnings);
     }
 
+    /// <summary>Node 2 has compacted the aborted record away, and has forgotten its abort. Its copy comes from node 1 (R65).</summary>
+    [Fact]
+    public void ACopyOfAnAbortedRecordStaysHiddenInACompactedLog()
+    {
+        using var script = Start(3, [2, 1], "cleanup.policy=compact");
+        byte[][] value = ["aborted by"u8.ToArray()];
+        bool HasRecord(int node) => SimFiles.ValuesOn([script.Node(node)], T.Topic, value).Count > 0;
+        script.Cluster.Settings = script.Cluster.Settings with { CleanerIntervalMs = 3_600_000 };
+        script.Restart([1], _ => { });
+        var withdrawn = new WithdrawnRecords();
+        var aborted = new ForgottenAbort(script.Script.Clients, T, withdrawn);
+        script.Await(aborted.Write());
+        script.Await(aborted.Abort());
+        script.Write(12);
+        script.Script.RunUntil(() => !HasRecord(2));
+        script.Script.Run(15_000);
+
+        script.Stop(2);
+        Array.ForEach(script.Segments(2)[..^1], script.Node(2).LoseFile);
+        script.Node(2).Start();
+        script.UntilInSync(1, 2);
+        script.Script.Request(b => b.TransferLeader(T, new NodeId(2), default));
+        Assert.True(HasRecord(2));
+        Assert.DoesNotContain(GaveUpVote, script.Node(2).Warnings);
+        withdrawn.RequireNotServed(T, script.ReadAll(T));
+    }
+
     [Fact]
     public void AnUnreadableSegmentIsReplaced()
     {
