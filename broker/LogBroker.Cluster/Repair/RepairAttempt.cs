@@ -38,7 +38,7 @@ internal sealed class RepairAttempt(RepairParts parts, QuarantinedReplica replic
     public async Task<bool> Run()
     {
         await parts.Files.Run(replica, LoadState);
-        if (_damage.IsUnreadable && await parts.Files.Run(replica, () => _log.CanRead(_damage.File)))
+        if (await parts.Files.Run(replica, () => _damage.IsUnreadable ? _log.CanRead(_damage.File) : _log.HasDeleted(_damage)))
         {
             return true;
         }

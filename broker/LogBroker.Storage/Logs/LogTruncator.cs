@@ -28,7 +28,7 @@ internal sealed class LogTruncator(
             try
             {
                 newEnd = FindNewEnd(epoch, offset, out target, out position);
-                RequireIntact(target, position);
+                RequireIntact(target, 0, position);
             }
             catch (LogDamageException e)
             {
@@ -141,7 +141,10 @@ internal sealed class LogTruncator(
     /// </summary>
     private bool MayHaveServed(Offset from) => log.Config.Durability == TopicDurability.Memory && from < _recoveredEnd;
 
-    /// <summary>Returns the position after the remaining entries, and the byte at which to truncate.</summary>
+    /// <summary>
+    /// Returns the position after the remaining entries, and the byte at which to truncate. Damage in a header must not move that, and no
+    /// checksum covers its offset or epoch.
+    /// </summary>
     private LogPosition FindNewEnd(Epoch epoch, Offset offset, out Segment target, out long position)
     {
         Offset end = Offset.Min(offset, log.Bounds.End);
@@ -167,9 +170,20 @@ internal sealed class LogTruncator(
             while (position < target.Bytes)
             {
                 RecordBatch batch = reader.Header(ref window, position);
+                if (batch.BaseOffset != next)
+                {
+                    string reason = $"base offset is {batch.BaseOffset}, expected {next}";
+                    throw new LogDamageException(new LogDamage(target.Path, position, reason));
+                }
+
                 bool isRepeatedMarker = position == 0 && target.Base > Offset.Zero;
                 if (!isRepeatedMarker && (batch.IsEpochRow ? batch.LeaderEpoch > epoch : batch.NextOffset > end))
                 {
+                    if (next < end)
+                    {
+                        RequireIntact(target, position, position + batch.TotalBytes); // it may only seem to span the end
+                    }
+
                     break;
                 }
 
@@ -183,7 +197,10 @@ internal sealed class LogTruncator(
             window.Dispose();
         }
 
-        return new LogPosition(last, next);
+        Epoch expected = log.Epochs.Markers.LastOrDefault(marker => marker.Epoch <= epoch && marker.Start <= next).Epoch;
+        return last == expected
+            ? new LogPosition(last, next)
+            : throw new LogDamageException(new LogDamage(target.Path, position, $"the epoch here is {last}, expected {expected}"));
     }
 
     /// <summary>Durably deletes all segments after the one at this index, newest first.</summary>
@@ -242,11 +259,11 @@ internal sealed class LogTruncator(
         return segment;
     }
 
-    /// <summary>Checks the part to be kept for damage, before anything is changed.</summary>
-    private static void RequireIntact(Segment segment, long bytes)
+    /// <summary>Checks a part of a segment for damage, before anything is changed.</summary>
+    private static void RequireIntact(Segment segment, long from, long to)
     {
-        using var scanner = new BatchScanner(segment.File, 0);
-        while (scanner.NextPosition < bytes)
+        using var scanner = new BatchScanner(segment.File, from);
+        while (scanner.NextPosition < to)
         {
             if (scanner.MoveNext() != ScanStep.Batch)
             {

@@ -41,6 +41,10 @@ public sealed class ClosedLog(LogEnvironment env, PartitionId id, string directo
         return SegmentRepair.Begin(_files, damage, epochMax, truncateAt);
     }
 
+    /// <summary>True if the damaged segment has been deleted since, as retention may do while a reader finds the damage.</summary>
+    public bool HasDeleted(LogDamage damage) =>
+        ListBases() is [var first, ..] && SegmentOf(damage) < first && first <= StoredLogStart.Load(env.State, id)?.Start;
+
     /// <summary>The epoch markers before the checkpoint; none without a checkpoint. Only reads.</summary>
     public LogEpochs LoadEpochs() => RecoveryCheckpoint.Load(env.State, id)?.Epochs ?? LogEpochs.None;
 

@@ -6,8 +6,8 @@ namespace LogBroker.Simulator.Injected.Tests;
 /// The simulator must find each injected bug within a given number of seeds of one fault mix. A bug has the number of its script in
 /// docs/internals/replication.md; <see cref="InjectedBugs"/> lists those from 101 on.
 /// Bugs that random seeds reach too rarely are left out: S7 takes hundreds of seeds, the Raft core's tests run the scripts of S24 to S26,
-/// S36, S41, S55 and 147, and S46 has a scenario. Also left out are the bugs in files and recovery (S11, S19 to S21), and those of a
-/// single voter that loses its state store (S28, S44).
+/// S36, S41, S55 and 147, and S22 and S46 have scenarios. Also left out are the bugs in files and recovery (S11, S19 to S21), and
+/// those of a single voter that loses its state store (S28, S44).
 /// </summary>
 public sealed class InjectedBugTests
 {
@@ -32,7 +32,6 @@ public sealed class InjectedBugTests
         { 16, "elections", 8, 30 },
         { 17, "wipes", 8, 40 },
         { 18, "wipes", 8, 40 },
-        { 22, "damage", 1, 100 },
         { 23, "wipes", 2, 60 },
         { 101, "groups", 3, 10 },
         { 102, "groups", 1, 20 },
@@ -113,11 +112,11 @@ public sealed class InjectedBugTests
 
     /// <summary>The two ways in which 0.5.0 lost a record that had an intact copy. With 56, the doubt is stored but ignored.</summary>
     [Theory]
-    [InlineData(905, 1, "IntactCopyIsKept")]
-    [InlineData(906, 1, "CommittedIsDurable")]
-    [InlineData(56, 1, "LeaderCompleteness")]
+    [InlineData(905, 16, "IntactCopyIsKept")]
+    [InlineData(906, 6, "CommittedIsDurable")]
+    [InlineData(56, 6, "LeaderCompleteness")]
     public void DamageOnSeveralNodesFindsTheBug(int script, int first, string invariant) =>
-        AssertIsFound(script, seed => SwarmOf("damage", seed), first, Enumerable.Range(1, 500), name => name == invariant);
+        AssertIsFound(script, Swarm.OfDamage, first, Enumerable.Range(1, 500), name => name == invariant);
 
     /// <summary>False for a seed that lacks the factors that a bug needs. Skipping those saves time.</summary>
     private static bool MayFind(int script, Swarm swarm) => script switch
@@ -158,7 +157,6 @@ public sealed class InjectedBugTests
     private static Swarm SwarmOf(string mixture, ulong seed) => mixture switch
     {
         "wipes" => Swarm.OfWipes(seed),
-        "damage" => Swarm.OfElections(seed) with { Wipes = 0, Flips = 0, DamagesPerSecond = 6, ValueBytesMax = 100 },
         "copies" => Swarm.OfCopies(seed),
         "elections" => Swarm.OfElections(seed),
         "groups" => Swarm.OfGroups(seed),

@@ -1,3 +1,4 @@
+using LogBroker.Protocol;
 using LogBroker.Simulator.Tests;
 using LogBroker.Storage;
 using LogBroker.TestKit;
@@ -7,6 +8,23 @@ namespace LogBroker.Simulator.Injected.Tests;
 /// <summary>Injected bugs that random seeds reach too rarely. Each has a scenario on whole brokers that passes without the bug.</summary>
 public sealed class InjectedScenarioTests
 {
+    /// <summary>S22: a power cut keeps a stored high watermark, and loses the records before it.</summary>
+    [Fact]
+    public void AStoredHighWatermarkCountsOnlyUpToTheEndOfTheLog() => AssertIsFound(22, "NothingEscapes", () =>
+    {
+        var topic = new TopicPartition("t", 0);
+        var script = Script.Start(3);
+        script.Create(topic.Topic, config: new Dictionary<string, string> { ["durability"] = "memory" });
+        script.Send(topic, script.Batch(5));
+        script.Converge();
+        script.Cluster.Checks.Find(new NodeId(3), script.Cluster.Checks.Find(topic)!.Id)!.StoreHighWatermark();
+        script.Run(20);
+        script.Node(3).Store.Write(new StateBatch(), sync: true);
+        script.Node(3).Kill(LossMode.LoseUnsynced);
+        script.Node(3).Start();
+        script.Converge();
+    });
+
     /// <summary>S46: a node restarts with a current assignment that is older than the target assignment that gave it its replica.</summary>
     [Fact]
     public void AnOutdatedAssignmentDeletesNoReplica() => AssertIsFound(46, "VotersAreKept", () =>

@@ -12,6 +12,7 @@ internal static class SimulatorCommand
     private static readonly Dictionary<string, Func<ulong, int?, Swarm>> Mixtures = new(StringComparer.Ordinal)
     {
         ["--wipes"] = (seed, _) => Swarm.OfWipes(seed),
+        ["--damage"] = (seed, _) => Swarm.OfDamage(seed),
         ["--copies"] = (seed, _) => Swarm.OfCopies(seed),
         ["--elections"] = (seed, _) => Swarm.OfElections(seed),
         ["--groups"] = (seed, _) => Swarm.OfAllGroups(seed),

@@ -499,6 +499,9 @@ internal sealed record Swarm
         };
     }
 
+    /// <summary>The fault mix with constant leader changes and damage on all nodes. Its values are too short for a blank sector.</summary>
+    public static Swarm OfDamage(ulong seed) => OfElections(seed) with { DamagesPerSecond = 6, ValueBytesMax = 100 };
+
     private static SimNetworkFaults NetworkOf(SimRandom random) => new()
     {
         Loss = random.Chance(0.4) ? random.UpTo(0.3) : 0,

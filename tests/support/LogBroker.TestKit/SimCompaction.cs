@@ -19,6 +19,9 @@ internal sealed class SimCompaction(TopicPartition name)
     /// <summary>The highest log start of any replica. Transactions before it may be emptied, whatever their outcome (T21).</summary>
     public Offset DeletedUpto { get; set; }
 
+    /// <summary>The greatest log start of a replica that was repaired. A repair leaves out the records before it.</summary>
+    public Offset RepairedFrom { get; set; }
+
     /// <summary>True when a newer record of the key was committed and is lost.</summary>
     public bool WasSuperseded(ReadOnlySpan<byte> key, Offset offset)
     {
@@ -77,7 +80,7 @@ internal sealed class SimCompaction(TopicPartition name)
 
                 bool isSuperseded = due.Key is { } key
                     && (line.Fold.Newest(key.Span)!.Value.Offset > due.Offset || WasSuperseded(key.Span, due.Offset));
-                bool isDeleted = item.Producer.IsTransactional && item.Position.Offset <= DeletedUpto;
+                bool isDeleted = item.Position.Offset <= (item.Producer.IsTransactional ? DeletedUpto : RepairedFrom);
                 Require(isSuperseded || isDeleted || due.IsTombstone, $"the newest record of its key is gone from {due.Offset}", where);
             }
         }

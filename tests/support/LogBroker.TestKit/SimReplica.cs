@@ -66,6 +66,11 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
         _compactions = 0;
         _log = new SimLogModel(node.Disk, replica.Log.Directory, partition) { DeletedUpto = _bounds.LogStart };
         partition.Compaction?.DeletedUpto = Offset.Max(partition.Compaction.DeletedUpto, _bounds.LogStart);
+        if (_wasDamaged || node.IsDamaged)
+        {
+            partition.Compaction?.RepairedFrom = Offset.Max(partition.Compaction.RepairedFrom, _bounds.LogStart);
+        }
+
         _isUnreadable = partition.IsDeleted || (!TryRebuild(_bounds) && !TryAdvance(before, _bounds));
         RecordLoss(before);
         OnOpenedAfterDamage(replica);

@@ -50,6 +50,27 @@ public sealed class TruncationTests
         Assert.Equal(before, world.Disk.ReadAll(file));
     }
 
+    /// <summary>Regression: a flipped bit in a header truncated earlier records (found by the simulator, damage seed 195).</summary>
+    [Fact]
+    public void No_flipped_bit_in_a_header_moves_a_truncation()
+    {
+        int batchBytes = TestBatches.Of(3).Length;
+        int[] headers = [0, EpochRow.Bytes, EpochRow.Bytes + batchBytes, (2 * EpochRow.Bytes) + batchBytes];
+        foreach (int at in headers.SelectMany(header => Enumerable.Range(header, BatchHeader.Bytes)))
+        {
+            var world = new LogWorld();
+            world.BeginEpoch(1);
+            world.Append(TestBatches.Of(3));
+            world.BeginEpoch(2);
+            world.Append(TestBatches.Of(3), TestBatches.Of(3));
+            world.Flush();
+            world.Disk.Corrupt(world.Disk.AllFiles.Single(f => f.EndsWith(".log", StringComparison.Ordinal)), bytes => bytes[at] ^= 4);
+            bool isTruncated = world.Log.Truncate(new Epoch(2), new Offset(6));
+            Assert.Equal(new LogPosition(new Epoch(2), new Offset(isTruncated ? 6 : 9)), world.Log.Bounds.Appended);
+            Assert.Equal(isTruncated, world.Log.Damage is null);
+        }
+    }
+
     /// <summary>Regression: a follower could not read the segment that it had to truncate, and the error ended its process.</summary>
     [Fact]
     public void A_read_error_before_a_truncation_quarantines_the_partition_and_changes_nothing()

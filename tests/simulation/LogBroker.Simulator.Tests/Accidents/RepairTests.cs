@@ -90,8 +90,8 @@ public sealed class RepairTests
         script.Node(1).Kill(LossMode.KeepAll);
         script.Node(3).LoseFile(script.Segments(3)[1]);
         script.Node(3).Start();
-        script.Write(1);
-        script.AssertServes(14, 3);
+        script.AssertServes(14, 2);
+        script.Script.RunUntil(() => script.Replica(3, T) is { HasFullVote: true, Log.Bounds.End.Value: 16 });
         Assert.DoesNotContain(GaveUpVote, script.Node(3).Warnings);
     }
 
