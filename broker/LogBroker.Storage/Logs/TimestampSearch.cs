@@ -139,25 +139,29 @@ internal sealed class TimestampSearch(PublishedLog log, LogIndexes indexes)
                 from = Offset.Max(from, segment.Base + earlier.RelativeOffset + 1);
             }
 
-            for (long position = reader.Find(ref window, from); position < segment.Bytes;)
+            long position = reader.Find(ref window, from);
+            if (position >= segment.Bytes && from < Offset.Min(limit, segment.NextOffset))
             {
-                RecordBatch batch = reader.Header(ref window, position);
-                int totalBytes = batch.TotalBytes;
-                if (!batch.IsEpochRow)
-                {
-                    if (batch.BaseOffset >= limit)
-                    {
-                        return null;
-                    }
+                throw new LogDamageException(new LogDamage(segment.Path, 0, $"no batch has the offset {from}"));
+            }
 
-                    if (batch.MaxTimestampMs >= timestampMs
-                        && FindInBatch(segment, position, window.ReadWhole(position, totalBytes), timestampMs, start, limit) is { } hit)
-                    {
-                        return hit;
-                    }
+            for (Offset? next = null; position < segment.Bytes;)
+            {
+                ReadOnlyMemory<byte> bytes = window.ReadWhole(position, reader.Header(ref window, position).TotalBytes);
+                var batch = new RecordBatch(bytes.Span);
+                RequireIntact(segment, position, batch, next);
+                if (batch.BaseOffset >= limit)
+                {
+                    return null;
                 }
 
-                position += totalBytes;
+                if (!batch.IsEpochRow && batch.MaxTimestampMs >= timestampMs && FindInBatch(bytes, timestampMs, start, limit) is { } hit)
+                {
+                    return hit;
+                }
+
+                next = batch.NextOffset;
+                position += batch.TotalBytes;
             }
         }
         finally
@@ -190,15 +194,23 @@ internal sealed class TimestampSearch(PublishedLog log, LogIndexes indexes)
         return indexes.Rebuild(segment).FloorByTime(timestampMs - 1);
     }
 
-    private static TimestampHit? FindInBatch(
-        Segment segment, long position, ReadOnlyMemory<byte> bytes, long timestampMs, Offset start, Offset limit)
+    /// <summary>Also for a batch that is only passed, because a damaged header could hide the match.</summary>
+    private static void RequireIntact(Segment segment, long position, RecordBatch batch, Offset? expected)
     {
-        var batch = new RecordBatch(bytes.Span);
         if (batch.Check() is not BatchFault.None and BatchFault fault)
         {
             throw new LogDamageException(new LogDamage(segment.Path, position, BatchScanner.Describe(fault)));
         }
 
+        if (expected is not null && batch.BaseOffset != expected)
+        {
+            throw new LogDamageException(new LogDamage(segment.Path, position, $"base offset is {batch.BaseOffset}, expected {expected}"));
+        }
+    }
+
+    private static TimestampHit? FindInBatch(ReadOnlyMemory<byte> bytes, long timestampMs, Offset start, Offset limit)
+    {
+        var batch = new RecordBatch(bytes.Span);
         if (batch.Codec != CompressionCodec.None)
         {
             return FindInCompressed(bytes, timestampMs, start, limit);

@@ -158,6 +158,18 @@ public sealed class SegmentRepair : SegmentCheck
         }
     }
 
+    private static bool HeadersLeadTo(IDiskFile file, long end)
+    {
+        var header = new byte[BatchHeader.Bytes];
+        long at = 0;
+        while (at < end && file.Read(at, header) == header.Length && BatchHeader.ReadTotalBytes(header) >= BatchHeader.Bytes)
+        {
+            at += BatchHeader.ReadTotalBytes(header);
+        }
+
+        return at == end;
+    }
+
     private static FileWindow WindowOf(RecoveringLog log, Offset baseOffset) => new(log.Env, log.PathOf(baseOffset));
 
     private static IndexEntries? IndexOf(RecoveringLog log, Offset baseOffset) =>
@@ -247,8 +259,9 @@ public sealed class SegmentRepair : SegmentCheck
                 file.Write(_writtenBytes + at - from, buffer.AsSpan(0, count));
             }
 
-            // A file without a byte of the last entry before the checkpoint may be an older version of itself.
-            return old.Length >= from && SegmentTail.HasBytes(old, Math.Max(0, from - _lastEntryBytes));
+            // A file without a byte of the last entry before the checkpoint may be an older version of itself. A compacted copy does not
+            // tell how long that entry was.
+            return old.Length >= from && (SegmentTail.HasBytes(old, Math.Max(0, from - _lastEntryBytes)) || HeadersLeadTo(old, from));
         }
         catch (DiskReadException)
         {

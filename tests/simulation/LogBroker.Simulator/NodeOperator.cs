@@ -205,7 +205,7 @@ internal sealed class NodeOperator(Clients clients, MembershipMix mix, Faults fa
 
     /// <summary>After a read error the node only needs a restart. Wiping it could cost a partition its majority.</summary>
     private static bool RefusesItsDirectory(SimNode node) => node is { Joinings: > 0, Refusal: { Code: ErrorCode.InvalidConfig } refusal }
-        && !refusal.Message.Contains("Start again once it can be read", StringComparison.Ordinal);
+        && !refusal.Message.Contains("input/output error", StringComparison.Ordinal);
 
     private void Take(Result<MovePlan> plan)
     {

@@ -55,6 +55,31 @@ public sealed class DamageTests
         }
     }
 
+    /// <summary>Regression: a search by time passed a batch by its damaged header, and found a later record.</summary>
+    [Fact]
+    public void No_flipped_bit_in_a_header_changes_the_result_of_a_search_by_time()
+    {
+        for (int bit = 0; bit < 8 * BatchHeader.Bytes; bit++)
+        {
+            var world = new LogWorld();
+            world.BeginEpoch(1);
+            world.Append(Batch(1_000), Batch(2_000), Batch(3_000));
+            world.Commit();
+            int at = EpochRow.Bytes + Batch(1_000).Length + (bit / 8);
+            string file = world.Disk.AllFiles.Single(f => f.EndsWith(".log", StringComparison.Ordinal));
+            world.Disk.Corrupt(file, bytes => bytes[at] ^= (byte)(1 << (bit % 8)));
+            Result<TimestampHit?> found = world.Log.FindTimestamp(2_000, new Offset(3));
+            Assert.True(found.IsOk ? found.Value == new TimestampHit(new Offset(1), 2_000) : world.Log.Damage is not null, $"bit {bit}");
+        }
+
+        static byte[] Batch(long timestampMs)
+        {
+            using var builder = new BatchBuilder(Limits.BatchBytesMax);
+            Assert.True(builder.TryAppend(timestampMs, OptionalBytes.Null, "value"u8));
+            return builder.Finish().ToArray();
+        }
+    }
+
     [Fact]
     public void Fault13_a_bit_flipped_anywhere_below_the_checkpoint_quarantines_the_partition()
     {
