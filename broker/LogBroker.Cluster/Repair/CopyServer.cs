@@ -51,8 +51,8 @@ internal sealed class CopyServer(ReplicaEnvironment env, IBrokerThreads threads,
         Offset highWatermark = open?.Log.Bounds.HighWatermark ?? Offset.Zero;
         BatchCopies copies = open?.Log.ReadCopies(wanted) ?? logs.Of(partition).ReadCopies(wanted);
         ReplicaView? view = open?.View;
-        var voters = new byte[copies.Start.Lists?.Length ?? 0];
-        copies.Start.Lists?.WriteTo(voters);
+        var marker = new byte[copies.FirstBatchMarker?.Length ?? 0];
+        copies.FirstBatchMarker?.WriteTo(marker);
         var response = new CopiesResponse
         {
             HasReplica = true,
@@ -63,11 +63,11 @@ internal sealed class CopyServer(ReplicaEnvironment env, IBrokerThreads threads,
             Epoch = (view is { Serves: true } ? view.Epoch : logs.StoredEpochOf(partition.Id) ?? Epoch.None).Value,
             IsLeader = view is { Serves: true },
             StartEpoch = copies.Start.Epoch.Value,
-            Start = copies.Start.Start.Value,
-            StartVoters = UnsafeByteOperations.UnsafeWrap(voters),
+            Start = copies.Start.Offset.Value,
+            FirstBatchMarker = UnsafeByteOperations.UnsafeWrap(marker),
             SupersededUpto = copies.SupersededUpto.Value,
         };
-        if (copies.Start.Start > wanted.Offset && env.Logs.State.Get(StateKey.Of(partition.Id, StateKind.ProducerSnapshot)) is { } stored)
+        if (copies.Start.Offset > wanted.Offset && env.Logs.State.Get(StateKey.Of(partition.Id, StateKind.ProducerSnapshot)) is { } stored)
         {
             response.ProducerSnapshot = ByteString.CopyFrom(ProducerSnapshot.Shorten(stored, ProducerSnapshotTransfer.SentBytesMax));
         }

@@ -167,21 +167,24 @@ internal sealed class RepairAttempt(RepairParts parts, QuarantinedReplica replic
         CopiesResponse? voter = search.Refusals.Values
             .Where(response => response.HasVote && response.Start > search.Wanted.Offset.Value && IsOfSameRecovery(response.Epoch))
             .MaxBy(response => response.Start);
-        return voter is not null && await parts.Files.Run(replica, () => TryAdoptStart(voter, search.Wanted.Offset) || TryReset(voter));
+        return voter is not null && await parts.Files.Run(replica, () => TryAdoptStart(voter, search.Wanted.Offset));
     }
 
-    private bool TryAdoptStart(CopiesResponse voter, Offset damaged) => _log.TryAdoptStart(
-        new LogPosition(new Epoch(voter.StartEpoch), new Offset(voter.Start)), _highWatermark, damaged, WithProducersOf(voter));
-
-    private bool TryReset(CopiesResponse voter)
+    /// <summary>The record before the voter's first batch may have an epoch that this log has, although its start does not.</summary>
+    private bool TryAdoptStart(CopiesResponse voter, Offset damaged)
     {
-        if (!VoterLists.TryReadOptional(voter.StartVoters.Span, out VoterLists? voters))
+        StateBatch batch = WithProducersOf(voter);
+        if (_log.TryAdoptStart(new LogPosition(new Epoch(voter.StartEpoch), new Offset(voter.Start)), _highWatermark, damaged, batch))
         {
-            return false;
+            return true;
         }
 
-        var start = new EpochRow(new Epoch(voter.StartEpoch), new Offset(voter.Start)) { Lists = voters };
-        StateBatch batch = WithProducersOf(voter);
+        return EpochRow.TryRead(voter.FirstBatchMarker.Span, out EpochRow first) == BatchFault.None
+            && (_log.TryAdoptStart(first.Position, _highWatermark, damaged, batch) || TryReset(first, batch));
+    }
+
+    private bool TryReset(EpochRow start, StateBatch batch)
+    {
         if (_storedEpoch < start.Epoch)
         {
             HardStateStore.Put(batch, replica.Id, new HardState(start.Epoch, NodeId.None, default));

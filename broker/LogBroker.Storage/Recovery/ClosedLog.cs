@@ -87,7 +87,7 @@ public sealed class ClosedLog(LogEnvironment env, PartitionId id, string directo
     /// Empties the log at its next opening, and restarts it at another replica's log start, if that is in a later epoch than every marker
     /// that this replica has acknowledged (R26). Each of its records is then deleted there, or was never committed.
     /// </summary>
-    /// <param name="theirs">The epoch marker that is repeated at that start.</param>
+    /// <param name="theirs">The epoch marker that is repeated before its first batch.</param>
     /// <param name="highWatermark">The stored high watermark of this replica.</param>
     /// <param name="batch">Further changes of the state store, which are made in the same step.</param>
     public bool TryResetTo(EpochRow theirs, Offset highWatermark, StateBatch batch)

@@ -6,9 +6,13 @@ namespace LogBroker.Storage;
 /// <summary>What a log has of a batch that another replica needs.</summary>
 /// <param name="Batches">That batch and some after it, as far as they are intact and of its epoch; may be empty.</param>
 /// <param name="LacksBatch">True if the batch is certainly not part of the log. One that is damaged or deleted is part of it.</param>
-/// <param name="Start">The epoch marker that is repeated at the log start.</param>
+/// <param name="Start">The log start.</param>
 /// <param name="SupersededUpto">See <see cref="PartitionLog.SupersededUpto"/>.</param>
-public sealed record BatchCopies(ReadOnlyMemory<byte> Batches, bool LacksBatch, EpochRow Start, Offset SupersededUpto);
+public sealed record BatchCopies(ReadOnlyMemory<byte> Batches, bool LacksBatch, LogPosition Start, Offset SupersededUpto)
+{
+    /// <summary>If the batch is deleted: the epoch marker that is repeated before the first remaining batch, if that is known.</summary>
+    public EpochRow? FirstBatchMarker { get; init; }
+}
 
 /// <summary>
 /// Reads copies of batches from a log that is open or closed, intact or damaged (R64 in docs/internals/replication.md). Damage does not
@@ -37,7 +41,26 @@ internal sealed class CopySource(LogEnvironment env, PartitionId id, string dire
         EpochRow start = StoredLogStart.Load(env.State, id) ?? new EpochRow(Epoch.None, Offset.Zero);
         Offset cleaned = RecoveryCheckpoint.LoadCleanedUpto(env.State, id);
         Offset superseded = Offset.Max(cleaned, RecoveryCheckpoint.LoadSupersededUpto(env.State, id));
-        return wanted.Offset < start.Start ? new(default, false, start, superseded) : new(batches, lacksBatch, start, superseded);
+        return wanted.Offset < start.Start
+            ? new BatchCopies(default, LacksBatch: false, start.Position, superseded) { FirstBatchMarker = FindFirstBatchMarker(start) }
+            : new BatchCopies(batches, lacksBatch, start.Position, superseded);
+    }
+
+    /// <summary>A trim may put the start inside a batch, where no empty log can begin.</summary>
+    private EpochRow? FindFirstBatchMarker(EpochRow start)
+    {
+        if (start.Start == end && segments is not null)
+        {
+            return start;
+        }
+
+        if (ReadBatches(start.Start) is not { IsEmpty: false } batches)
+        {
+            return null;
+        }
+
+        Offset first = new RecordBatch(batches.Span).BaseOffset;
+        return first == Offset.Zero ? null : epochs.MarkersFrom(first)[0];
     }
 
     private ReadOnlyMemory<byte> ReadBatches(Offset from)

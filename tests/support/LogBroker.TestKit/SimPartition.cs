@@ -287,7 +287,8 @@ internal sealed partial class SimPartition(
                 "CommittedNeverChanges", $"{name}: node {leader} commits {item.BaseOffset} where {CommittedEnd} is due");
         }
 
-        if (item.Commits is null && !_bodies.TryAdd(item.Body, item.BaseOffset))
+        // A group coordinator may store the same state twice in one millisecond, as for two aborts. No client has sent those batches.
+        if (item.Commits is null && !_bodies.TryAdd(item.Body, item.BaseOffset) && name.Topic != OffsetsTopic.Name)
         {
             throw new SimViolation(
                 "WrittenOnce",

@@ -77,6 +77,7 @@ internal static class PeerSamples
         new MetadataAppliedMessage(new() { Applied = 812 }),
         new ReplicaStatesMessage(
             new() { IsResponse = true, Replicas = { new Protocol.Peer.V1.ReplicaState { End = 7, Damage = "a gap" } } }),
+        new CopiesRequestMessage(new() { Index = 2, Epoch = 7, Offset = 812 }),
         new LoadsQuery(3, OnlyMoving: true),
         new LoadsReport(3, [new PartitionLoad(Partition, 9, true, null), new PartitionLoad(Partition, 0, false, Copying)], IsLast: true),
     ];
@@ -84,6 +85,8 @@ internal static class PeerSamples
     public static IEnumerable<PeerMessage> Responses { get; } =
     [
         VoteResult,
+        Of((VoteResult)VoteResult.Message with { IsInDoubt = true }),
+        new CopiesResponseMessage(new() { HasReplica = true, LacksBatch = true, HighWatermark = 812 }),
         new ForwardedResponse(Guid.NewGuid(), new byte[] { 1, 2, 3 }),
         new ForwardedResponse(Guid.NewGuid(), ReadOnlyMemory<byte>.Empty),
         FetchResponse(null),

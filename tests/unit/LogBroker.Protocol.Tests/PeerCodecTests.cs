@@ -65,6 +65,7 @@ public sealed class PeerCodecTests
         from appended in Samples.Longs
         from lists in Samples.Bytes
         from confirmed in Samples.Longs
+        from appendedBy in Samples.Longs
         select new PeerFetchAnswer(
             partition, new DirectoryId(directory), new Epoch(epoch), (Wire.FetchAnswer.Types.Outcome)outcome, echoed,
             new DirectoryId(requester), target, round, new Offset(watermark), new Offset(start), new NodeId(leader), readmit)
@@ -72,6 +73,7 @@ public sealed class PeerCodecTests
             AppendedMs = appended,
             TargetLists = lists,
             ConfirmedRepetition = confirmed,
+            AppendedByMs = appendedBy,
         };
 
     private static readonly Gen<PeerHeartbeat> Heartbeats =
@@ -295,6 +297,7 @@ public sealed class PeerCodecTests
             Items = ByteString.CopyFrom(items),
             TargetLists = ByteString.CopyFrom(a.TargetLists.Span),
             ConfirmedRepetition = a.ConfirmedRepetition,
+            AppendedByMs = a.AppendedByMs,
         };
         if (items.Length > 0)
         {

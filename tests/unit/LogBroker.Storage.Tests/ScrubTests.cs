@@ -39,14 +39,21 @@ public sealed class ScrubTests
     }
 
     [Fact]
-    public void Batches_that_are_deleted_or_not_flushed_are_not_checked()
+    public void Batches_that_are_not_flushed_are_not_checked()
     {
-        _log.Log.AdvanceLogStart(new Offset(4));
         _log.Append(("k", new string('v', InBody)));
-        Flip(_log.World, InBody, 2, 80);
+        Flip(_log.World, InBody, 80);
         Assert.Null(Scrub(_log.Log));
         _log.World.Flush();
         Assert.Equal(80, Scrub(_log.Log)!.Next.Value);
+    }
+
+    [Fact]
+    public void Damage_in_a_deleted_batch_is_found_and_needs_no_copy()
+    {
+        _log.Log.AdvanceLogStart(new Offset(4));
+        Flip(_log.World, InBody, 2);
+        Assert.True(Scrub(_log.Log) is { IsComplete: true, Damage: not null });
     }
 
     [Theory]

@@ -85,8 +85,9 @@ public sealed class RepairTests
         script.Stop(3);
         script.Node(3).Store.Write(new StateBatch().Delete(StateKey.Of(id, StateKind.HighWatermark)), sync: true);
         script.Script.Request(b => b.TransferLeader(T, new NodeId(2), default));
-        script.Write(4);
-        script.Trim(14);
+        script.Write(1);
+        script.Script.Send(T, script.Script.Batch(3));
+        script.Trim(14); // inside that batch
         script.Node(1).Kill(LossMode.KeepAll);
         script.Node(3).LoseFile(script.Segments(3)[1]);
         script.Node(3).Start();
