@@ -101,10 +101,13 @@ public sealed class CliOutputTests
     {
         SurveyView view = ClusterMerge.Merge(Reports.Healthy, []);
         MessageDescriptor status = V1.GetStatusResponse.Descriptor;
-        AssertKnown(ClusterRecords.Status(view, ClusterHealth.Of(view)), [status], "severity", "nodesAnswering");
+        MessageDescriptor scrub = V1.ScrubStatusInfo.Descriptor;
+        AssertKnown(ClusterRecords.Status(view, ClusterHealth.Of(view)), [status, scrub], "severity", "nodesAnswering", "scrubCycleAgeMs");
         AssertKnown(
             ClusterRecords.Node(view.Nodes[0]),
-            [V1.NodeInfo.Descriptor, status],
+            [V1.NodeInfo.Descriptor, status, scrub],
+            "scrubCycleAgeMs",
+            "scrubPeriodMs",
             "role",
             "leads",
             "replicas",

@@ -74,7 +74,7 @@ public sealed class StartRefusalTests
         File.WriteAllText(meta, json.ToJsonString());
         string newer = OneLine(await RunAsync(data), 78);
         Assert.Contains("99", newer, StringComparison.Ordinal);
-        Assert.Contains("reads up to 5", newer, StringComparison.Ordinal);
+        Assert.Contains("reads up to 6", newer, StringComparison.Ordinal);
     }
 
     [Fact]
