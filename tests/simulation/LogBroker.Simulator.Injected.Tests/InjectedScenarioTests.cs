@@ -8,19 +8,19 @@ namespace LogBroker.Simulator.Injected.Tests;
 /// <summary>Injected bugs that random seeds reach too rarely. Each has a scenario on whole brokers that passes without the bug.</summary>
 public sealed class InjectedScenarioTests
 {
-    /// <summary>S22: a power cut keeps a stored high watermark, and loses the records before it.</summary>
+    /// <summary>S22: a node restarts with a stored high watermark after the end of its log.</summary>
     [Fact]
     public void AStoredHighWatermarkCountsOnlyUpToTheEndOfTheLog() => AssertIsFound(22, "NothingEscapes", () =>
     {
         var topic = new TopicPartition("t", 0);
         var script = Script.Start(3);
-        script.Create(topic.Topic, config: new Dictionary<string, string> { ["durability"] = "memory" });
+        script.Create(topic.Topic);
         script.Send(topic, script.Batch(5));
         script.Converge();
-        script.Cluster.Checks.Find(new NodeId(3), script.Cluster.Checks.Find(topic)!.Id)!.StoreHighWatermark();
-        script.Run(20);
-        script.Node(3).Store.Write(new StateBatch(), sync: true);
         script.Node(3).Kill(LossMode.LoseUnsynced);
+        var batch = new StateBatch();
+        HardStateStore.PutHighWatermark(batch, script.Cluster.Checks.Find(topic)!.Id, new Offset(6));
+        script.Node(3).Store.Write(batch, sync: true);
         script.Node(3).Start();
         script.Converge();
     });
