@@ -32,7 +32,11 @@ public sealed class LinkTests
         static bool IsFetch(PeerMessage message) => PeerFrame.Of(message).Kind == PeerFrameKind.Fetch;
         Assert.All(
             requests.OrderBy(IsFetch).Zip(two.Receiver.Messages.OrderBy(IsFetch)), pair => PeerSamples.Same(pair.First, pair.Second));
-        Assert.All(responses.Zip(one.Receiver.Messages), pair => PeerSamples.Same(pair.First, pair.Second));
+
+        // A response with copies waits among the large messages, which the others overtake.
+        static bool HasCopies(PeerMessage message) => message is CopiesResponseMessage;
+        Assert.All(
+            responses.OrderBy(HasCopies).Zip(one.Receiver.Messages.OrderBy(HasCopies)), pair => PeerSamples.Same(pair.First, pair.Second));
         Assert.All(two.Receiver.All.OfType<MessageEvent>(), peerEvent => Assert.Equal(one.Self, peerEvent.From));
         Assert.All(one.Receiver.All.OfType<LinkUpEvent>(), peerEvent => Assert.Equal(two.Self, peerEvent.Peer));
     }
