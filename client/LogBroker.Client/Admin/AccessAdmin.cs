@@ -11,10 +11,9 @@ namespace LogBroker.Client;
 public sealed class AccessAdmin
 {
     // Reads go to the controller too, because other nodes may not have its latest changes yet.
-    private static readonly CallRules Query =
-        new(null, IsRepeatable: true, NeedsController: true, AttemptTimeout: CallRules.WorkTimeout);
+    private static readonly CallRules Query = CallRules.SlowQuery(null) with { NeedsController = true };
 
-    private static readonly CallRules Change = Query with { IsChange = true };
+    private static readonly CallRules Change = Query with { IsChange = true, IsRead = false };
 
     // A retry would report that there was nothing to delete.
     private static readonly CallRules Deletion = Change with { IsRepeatable = false };

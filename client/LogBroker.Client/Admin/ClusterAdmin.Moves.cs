@@ -144,7 +144,7 @@ public sealed partial class ClusterAdmin
     /// <summary>Lists running and recently finished moves. The controller responds, or another node if it is unavailable.</summary>
     public async Task<MovesReport> ListMovesAsync(CancellationToken cancellationToken = default)
     {
-        var rules = new CallRules(null, IsRepeatable: true, AttemptTimeout: CallRules.WorkTimeout);
+        CallRules rules = CallRules.SlowQuery(null);
         (ListMovesResponse response, string server) =
             await _calls.CallAsync(ClusterMethods.ListMoves, new ListMovesRequest(), rules, cancellationToken).ConfigureAwait(false);
         if (response.ControllerNodeId == 0)
@@ -211,7 +211,7 @@ public sealed partial class ClusterAdmin
     }
 
     private static CallRules ControllerRules(bool isChange) =>
-        new(null, IsRepeatable: true, NeedsController: true, AttemptTimeout: CallRules.WorkTimeout, IsChange: isChange);
+        new(null, IsRepeatable: true, NeedsController: true, AttemptTimeout: CallRules.WorkTimeout, IsChange: isChange, IsRead: !isChange);
 
     private static NodeLoad Describe(MovePlanInfo.Types.Load? load) =>
         load is null ? default : new NodeLoad(load.Replicas, load.Leaders, load.SizeBytes);

@@ -145,7 +145,8 @@ public sealed partial class GroupsAdmin
             Partition = c.Partition,
             Offset = c.After,
         }));
-        AlterOffsetsResponse reply = await CallAsync(group, GroupMethods.AlterOffsets, request, cancellation).ConfigureAwait(false);
+        AlterOffsetsResponse reply =
+            await CallAsync(group, GroupMethods.AlterOffsets, request, isRead: validateOnly, cancellation).ConfigureAwait(false);
         return reply.Changes.Select(static c => new OffsetChange(c.Topic, c.Partition, c.Before, c.After));
     }
 

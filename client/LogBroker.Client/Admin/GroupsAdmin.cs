@@ -77,7 +77,7 @@ public sealed partial class GroupsAdmin
     {
         Check.Group(group);
         var request = new DeleteGroupRequest { Group = group, ValidateOnly = validateOnly };
-        return CallAsync(group, GroupMethods.DeleteGroup, request, cancellationToken);
+        return CallAsync(group, GroupMethods.DeleteGroup, request, isRead: validateOnly, cancellationToken);
     }
 
     /// <summary>
@@ -91,7 +91,7 @@ public sealed partial class GroupsAdmin
         Check.Group(group);
         Check.Filter(filter);
         var request = new SetGroupFilterRequest { Group = group, Filter = filter ?? "" };
-        return CallAsync(group, GroupMethods.SetGroupFilter, request, cancellationToken);
+        return CallAsync(group, GroupMethods.SetGroupFilter, request, isRead: false, cancellationToken);
     }
 
     private async Task<IReadOnlyList<GroupOffset>> FetchCommittedAsync(string group, CancellationToken cancellation)
@@ -99,7 +99,8 @@ public sealed partial class GroupsAdmin
         try
         {
             FetchCommittedResponse reply = await CallAsync(
-                group, GroupMethods.FetchCommitted, new FetchCommittedRequest { Group = group }, cancellation).ConfigureAwait(false);
+                group, GroupMethods.FetchCommitted, new FetchCommittedRequest { Group = group }, isRead: true, cancellation)
+                .ConfigureAwait(false);
             var lookup = new OffsetFinder(_calls, _metadata);
             CommittedOffset[] offsets = await CommittedPositions.ResolveAsync(reply.Offsets, lookup, cancellation).ConfigureAwait(false);
             return
@@ -117,11 +118,16 @@ public sealed partial class GroupsAdmin
     }
 
     private Task<DescribeGroupResponse> GetDescriptionAsync(string group, CancellationToken cancellation) =>
-        CallAsync(group, GroupMethods.DescribeGroup, new DescribeGroupRequest { Group = group }, cancellation);
+        CallAsync(group, GroupMethods.DescribeGroup, new DescribeGroupRequest { Group = group }, isRead: true, cancellation);
 
     private Task<TResponse> CallAsync<TRequest, TResponse>(
-        string group, Method<TRequest, TResponse> method, TRequest request, CancellationToken cancellation) =>
-        new CoordinatorCalls(_calls, group).CallAsync(method, () => request, _calls.Options.RequestTimeout, cancellation);
+        string group, Method<TRequest, TResponse> method, TRequest request, bool isRead, CancellationToken cancellation)
+    {
+        var coordinator = new CoordinatorCalls(_calls, group);
+        return isRead
+            ? coordinator.ReadAsync(method, () => request, _calls.Options.RequestTimeout, cancellation)
+            : coordinator.CallAsync(method, () => request, _calls.Options.RequestTimeout, cancellation);
+    }
 
     private static GroupPartition[] PartitionsOf(DescribeGroupResponse reply) =>
     [

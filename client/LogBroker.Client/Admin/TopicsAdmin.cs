@@ -206,7 +206,9 @@ public sealed class TopicsAdmin
         bool isChange = false)
     {
         // Reads go to the controller too, because other nodes may not have its latest changes yet.
-        var rules = new CallRules(topic, isRepeatable, NeedsController: true, AttemptTimeout: CallRules.WorkTimeout, IsChange: isChange);
+        var rules = new CallRules(
+            topic, isRepeatable, NeedsController: true, AttemptTimeout: CallRules.WorkTimeout, IsChange: isChange,
+            IsRead: isRepeatable && !isChange);
         (TResponse response, _) = await _calls.CallAsync(method, request, rules, cancellation).ConfigureAwait(false);
         return response;
     }

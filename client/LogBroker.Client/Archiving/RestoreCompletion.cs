@@ -127,7 +127,7 @@ internal sealed class RestoreCompletion(BrokerCalls calls, MetadataCache metadat
     {
         try
         {
-            FetchCommittedResponse committed = await coordinator.CallAsync(
+            FetchCommittedResponse committed = await coordinator.ReadAsync(
                 GroupMethods.FetchCommitted, () => new FetchCommittedRequest { Group = group }, calls.Options.RequestTimeout, cancellation)
                 .ConfigureAwait(false);
             return [.. committed.Offsets.Select(static o => (o.Topic, o.Partition))];

@@ -48,63 +48,24 @@ internal sealed class BrokerCalls : IDisposable
         Method<TRequest, TResponse> method, TRequest request, CallRules rules, CancellationToken cancellation)
     {
         long begin = _options.TimeProvider.GetTimestamp();
-        LogBrokerException? lastError = null;
-        bool mayBeApplied = false;
-        for (int attempt = 1; ; attempt++)
+        using var attempts = new CallAttempts<TResponse>(this, rules, begin, _options.RequestTimeout, cancellation);
+        (TResponse Response, string Server) result;
+        try
         {
-            long roundBegin = _options.TimeProvider.GetTimestamp();
-            string? first = rules.NeedsController && _controller is { } known && !Servers.IsInBackoff(known) ? known : null;
-            var round = new Round(Servers.InOrder(rules.UseOtherServer || attempt > 1), first);
-            while (round.TryNext(Servers, out string? server))
-            {
-                var callInfo = new CallInfo(server, rules.Topic, null, attempt, _options.TimeProvider.GetElapsedTime(begin));
-                try
-                {
-                    TimeSpan timeout = TimeoutOf(rules, attempt, callInfo.Elapsed);
-                    TResponse response = await OnceAsync(server, method, request, timeout, cancellation).ConfigureAwait(false);
-                    Servers.OnResponse(server);
-                    if (rules.NeedsController)
-                    {
-                        _controller = server;
-                    }
-
-                    return (response, server);
-                }
-                catch (RpcException e)
-                {
-                    cancellation.ThrowIfCancellationRequested();
-                    callInfo = callInfo with { Elapsed = _options.TimeProvider.GetElapsedTime(begin) };
-                    LogBrokerException failure = CallErrors.ToException(e, callInfo);
-                    mayBeApplied |= OnFailure(e, failure, rules);
-                    round.Add(failure, rules.NeedsController ? AddressOfController(failure) : null);
-                }
-            }
-
-            // If the last round timed out only because little time was left, report the more informative earlier error instead: a server's
-            // response, or that no server was reachable.
-            bool wasRoundShort = _options.TimeProvider.GetElapsedTime(roundBegin) < _options.NodeConnectTimeout;
-            LogBrokerException why = round.Failure!;
-            if (why.Reason == ErrorCode.Timeout && lastError is not null && (lastError is not ServerUnreachableException || wasRoundShort))
-            {
-                why = lastError;
-            }
-
-            if (why is not ServerUnreachableException || lastError is null or ServerUnreachableException)
-            {
-                lastError = why;
-            }
-
-            rules.OnRetry?.Invoke(lastError);
-            try
-            {
-                await WaitOrThrow(why, begin, attempt, round.Tried, cancellation).ConfigureAwait(false);
-            }
-            catch (LogBrokerException e) when (
-                mayBeApplied && rules.IsChange && (e is ServerUnreachableException || e.Reason == ErrorCode.Timeout))
-            {
-                throw UnknownOutcome(e);
-            }
+            result = await RetryAsync(attempts, method, request, rules, begin).ConfigureAwait(false);
         }
+        catch (Exception e) when (attempts.HasTimedOutRead)
+        {
+            result = await attempts.LateResponseAsync(e).ConfigureAwait(false);
+        }
+
+        Servers.OnResponse(result.Server);
+        if (rules.NeedsController)
+        {
+            _controller = result.Server;
+        }
+
+        return result;
     }
 
     /// <summary>Sends one request to one server, with a timeout of at least 1 ms. Any failure is an <see cref="RpcException"/>.</summary>
@@ -152,10 +113,57 @@ internal sealed class BrokerCalls : IDisposable
 
     public void Dispose() => Channels.Dispose();
 
-    private TimeSpan TimeoutOf(CallRules rules, int attempt, TimeSpan elapsed)
+    private async Task<(TResponse Response, string Server)> RetryAsync<TRequest, TResponse>(
+        CallAttempts<TResponse> attempts, Method<TRequest, TResponse> method, TRequest request, CallRules rules, long begin)
     {
-        TimeSpan left = _options.RequestTimeout - elapsed;
-        return rules is { IsRepeatable: true, AttemptTimeout: { } first } ? Min(left, CallRules.TimeoutOfAttempt(first, attempt)) : left;
+        LogBrokerException? lastError = null;
+        bool mayBeApplied = false;
+        for (int attempt = 1; ; attempt++)
+        {
+            long roundBegin = _options.TimeProvider.GetTimestamp();
+            string? first = rules.NeedsController && _controller is { } known && !Servers.IsInBackoff(known) ? known : null;
+            var round = new Round(Servers.InOrder(rules.UseOtherServer || attempt > 1), first);
+            while (round.TryNext(Servers, out string? server))
+            {
+                var callInfo = new CallInfo(server, rules.Topic, null, attempt, _options.TimeProvider.GetElapsedTime(begin));
+                try
+                {
+                    return (await attempts.SendAsync(callInfo, method, request).ConfigureAwait(false), server);
+                }
+                catch (RpcException e)
+                {
+                    callInfo = callInfo with { Elapsed = _options.TimeProvider.GetElapsedTime(begin) };
+                    LogBrokerException failure = CallErrors.ToException(e, callInfo);
+                    mayBeApplied |= OnFailure(e, failure, rules);
+                    round.Add(failure, rules.NeedsController ? AddressOfController(failure) : null);
+                }
+            }
+
+            // If the last round timed out only because little time was left, report the more informative earlier error instead: a server's
+            // response, or that no server was reachable.
+            bool wasRoundShort = _options.TimeProvider.GetElapsedTime(roundBegin) < _options.NodeConnectTimeout;
+            LogBrokerException why = round.Failure!;
+            if (why.Reason == ErrorCode.Timeout && lastError is not null && (lastError is not ServerUnreachableException || wasRoundShort))
+            {
+                why = lastError;
+            }
+
+            if (why is not ServerUnreachableException || lastError is null or ServerUnreachableException)
+            {
+                lastError = why;
+            }
+
+            rules.OnRetry?.Invoke(lastError);
+            try
+            {
+                await WaitOrThrow(why, begin, attempt, round.Tried, attempts.Cancellation).ConfigureAwait(false);
+            }
+            catch (LogBrokerException e) when (
+                mayBeApplied && rules.IsChange && (e is ServerUnreachableException || e.Reason == ErrorCode.Timeout))
+            {
+                throw UnknownOutcome(e);
+            }
+        }
     }
 
     /// <summary>Records a server's failure; throws if a retry is not allowed. True if the server may have applied the request.</summary>

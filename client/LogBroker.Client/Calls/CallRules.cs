@@ -6,13 +6,14 @@ namespace LogBroker.Client;
 /// <param name="NeedsController">True when only the controller can handle it; other nodes redirect the call.</param>
 /// <param name="UseOtherServer">True to start with a different server than last time.</param>
 /// <param name="AttemptTimeout">
-/// For repeatable calls: the timeout per server in the first round, which grows with each round. Null gives each attempt all the remaining
-/// time.
+/// For repeatable calls: the timeout per server in the first round, which doubles with each round. Null gives each attempt all the
+/// remaining time.
 /// </param>
 /// <param name="IsChange">True for a write: a timeout after a lost response is then reported as an unknown outcome.</param>
+/// <param name="IsRead">True when the call changes nothing, so that its attempts may overlap.</param>
 internal readonly record struct CallRules(
     string? Topic, bool IsRepeatable, bool NeedsController = false, bool UseOtherServer = false, TimeSpan? AttemptTimeout = null,
-    bool IsChange = false)
+    bool IsChange = false, bool IsRead = false)
 {
     /// <summary>Called with the reason of each retry, for callers whose own deadline may expire first; or null.</summary>
     public Action<LogBrokerException>? OnRetry { get; init; }
@@ -24,8 +25,8 @@ internal readonly record struct CallRules(
     public static readonly TimeSpan WorkTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>The rules of a read that any server answers from memory.</summary>
-    public static CallRules Query(string? topic) => new(topic, IsRepeatable: true, AttemptTimeout: QueryTimeout);
+    public static CallRules Query(string? topic) => new(topic, IsRepeatable: true, AttemptTimeout: QueryTimeout, IsRead: true);
 
-    /// <summary>The timeout of an attempt (from 1). It doubles, so that a slow server eventually gets enough time.</summary>
-    public static TimeSpan TimeoutOfAttempt(TimeSpan first, int attempt) => first * (1 << Math.Min(attempt - 1, 10));
+    /// <summary>The rules of a read that may wait for a disk or for other nodes.</summary>
+    public static CallRules SlowQuery(string? topic) => Query(topic) with { AttemptTimeout = WorkTimeout };
 }

@@ -23,6 +23,8 @@ internal sealed class CoordinatorCalls(
     {
     }
 
+    protected override TimeSpan? AttemptTimeout => CallRules.WorkTimeout;
+
     /// <summary>Calls the coordinator of a transactional id.</summary>
     /// <param name="calls">The client's calls.</param>
     /// <param name="id">The transactional id.</param>
@@ -38,8 +40,8 @@ internal sealed class CoordinatorCalls(
             return known;
         }
 
-        var rules = new CallRules(null, IsRepeatable: true, AttemptTimeout: CallRules.WorkTimeout);
-        (FindCoordinatorResponse found, _) = await find(rules, cancellation).ConfigureAwait(false);
+        // The first lookup in a cluster may create an internal topic, but many clients do that concurrently anyway.
+        (FindCoordinatorResponse found, _) = await find(CallRules.SlowQuery(null), cancellation).ConfigureAwait(false);
         if (Calls.Servers.AddressOf(found.NodeId) is null)
         {
             // The advertised address may be unreachable from here. Metadata reveals which node is at the address that we already use.
@@ -97,11 +99,8 @@ internal sealed class CoordinatorCalls(
     protected override ValueTask<bool> RedirectAsync(LogBrokerException failure, CancellationToken cancellation) =>
         new(ApplyCoordinatorHint(failure));
 
-    protected override TimeSpan TimeoutOfAttempt(int attempt, TimeSpan left)
-    {
-        TimeSpan timeout = CallRules.TimeoutOfAttempt(CallRules.WorkTimeout, attempt);
-        return timeout < left ? timeout : left;
-    }
+    // The timeout has cleared the cached coordinator. On a slow broker, the next call would spend most of its time on finding it again.
+    protected override void OnLateResponse(string server) => _server ??= server;
 
     protected override TimeSpan LimitAfter(LogBrokerException failure, TimeSpan limit) =>
         failure is ServerUnreachableException && Calls.Options.ConnectTimeout < limit ? Calls.Options.ConnectTimeout : limit;

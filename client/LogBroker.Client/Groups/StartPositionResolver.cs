@@ -158,7 +158,7 @@ internal sealed class StartPositionResolver(ConsumerCore core)
                 Topic = t.Key,
                 Partitions = { t.Select(static h => h.Id.Partition) },
             }));
-            FetchCommittedResponse response = await core.Coordinator.CallAsync(
+            FetchCommittedResponse response = await core.Coordinator.ReadAsync(
                 GroupMethods.FetchCommitted, () => request, core.Calls.Options.RequestTimeout, cancellation).ConfigureAwait(false);
             foreach (CommittedOffset offset in response.Offsets.Where(CommittedPositions.IsUsable))
             {

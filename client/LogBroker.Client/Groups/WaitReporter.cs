@@ -47,7 +47,7 @@ internal sealed class WaitReporter(ConsumerCore core, GroupSession membership)
         var request = new DescribeGroupRequest { Group = core.Options.GroupId };
         try
         {
-            DescribeGroupResponse group = await _coordinator.CallAsync(
+            DescribeGroupResponse group = await _coordinator.ReadAsync(
                 GroupMethods.DescribeGroup, () => request, core.Calls.Options.RequestTimeout, stop).ConfigureAwait(false);
             string reason = group.Members.FirstOrDefault(m => m.MemberId == membership.MemberId) is { } self
                 ? new WaitReasons(group).Of(self)

@@ -76,7 +76,7 @@ public sealed class QueuesAdmin
     {
         var request = new DescribeQueueRequest { Queue = Check.Queue(queue) };
         return QueueResponses.DescriptionOf(
-            await CallAsync(QueueMethods.DescribeQueue, request, isRepeatable: true, cancellationToken).ConfigureAwait(false));
+            await CallAsync(QueueMethods.DescribeQueue, request, isRead: true, cancellationToken).ConfigureAwait(false));
     }
 
     /// <summary>Restarts a queue at a position, forgetting locks and attempts. Workers may keep running.</summary>
@@ -131,7 +131,7 @@ public sealed class QueuesAdmin
             FromOffset = fromOffset,
             MaxEntries = entriesMax,
         };
-        var response = await CallAsync(QueueMethods.ListEntries, request, isRepeatable: true, cancellationToken).ConfigureAwait(false);
+        var response = await CallAsync(QueueMethods.ListEntries, request, isRead: true, cancellationToken).ConfigureAwait(false);
         return [.. response.Entries.Select(QueueResponses.EntryOf)];
     }
 
@@ -154,13 +154,13 @@ public sealed class QueuesAdmin
         string queue, string topic, int partition, IReadOnlyList<long> offsets, CancellationToken cancellationToken = default)
     {
         var request = new RedriveRequest { Queue = Check.Queue(queue), Topic = topic, Partition = partition, Offsets = { offsets } };
-        var response = await CallAsync(QueueMethods.Redrive, request, isRepeatable: false, cancellationToken).ConfigureAwait(false);
+        var response = await CallAsync(QueueMethods.Redrive, request, isRead: false, cancellationToken).ConfigureAwait(false);
         return [.. response.Outcomes.Select(static outcome => (RedriveStatus)outcome)];
     }
 
     internal async Task<QueueDefinition> GetAsync(string queue, bool useOtherServer, CancellationToken cancellation)
     {
-        var rules = new CallRules(null, IsRepeatable: true, UseOtherServer: useOtherServer, AttemptTimeout: CallRules.QueryTimeout);
+        CallRules rules = CallRules.Query(null) with { UseOtherServer = useOtherServer };
         var request = new GetQueueRequest { Queue = Check.Queue(queue) };
         (QueueMetadata found, _) = await _client.Calls.CallAsync(QueueMethods.GetQueue, request, rules, cancellation).ConfigureAwait(false);
         return QueueResponses.DefinitionOf(found);
@@ -180,7 +180,7 @@ public sealed class QueuesAdmin
         do
         {
             ListQueuesResponse page =
-                await CallAsync(QueueMethods.ListQueues, request, isRepeatable: true, cancellation).ConfigureAwait(false);
+                await CallAsync(QueueMethods.ListQueues, request, isRead: true, cancellation).ConfigureAwait(false);
             request.PageToken = page.NextPageToken;
             foreach (DescribedQueue queue in page.Queues)
             {
@@ -191,10 +191,10 @@ public sealed class QueuesAdmin
     }
 
     private async Task<TResponse> CallAsync<TRequest, TResponse>(
-        Method<TRequest, TResponse> method, TRequest request, bool isRepeatable, CancellationToken cancellation)
+        Method<TRequest, TResponse> method, TRequest request, bool isRead, CancellationToken cancellation)
     {
         // The node may itself wait for another node that does not respond.
-        var rules = new CallRules(null, isRepeatable, AttemptTimeout: 2 * CallRules.WorkTimeout);
+        var rules = new CallRules(null, IsRepeatable: isRead, AttemptTimeout: 2 * CallRules.WorkTimeout, IsRead: isRead);
         return (await _client.Calls.CallAsync(method, request, rules, cancellation).ConfigureAwait(false)).Response;
     }
 }

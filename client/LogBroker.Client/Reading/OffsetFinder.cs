@@ -59,21 +59,36 @@ internal sealed class OffsetFinder(BrokerCalls calls, MetadataCache metadata)
         IReadOnlyList<(TopicPartition Partition, Position Position)> requests, ListedOffset?[] responses, CancellationToken cancellation)
     {
         long begin = calls.Options.TimeProvider.GetTimestamp();
-        for (int attempt = 1; ; attempt++)
+        TimeSpan limit = calls.Options.RequestTimeout;
+        using var attempts = new CallAttempts<ListOffsetsResponse>(calls, CallRules.Query(null), begin, limit, cancellation)
         {
-            LogBrokerException? failure = await ListMissingAsync(requests, responses, attempt, begin, cancellation).ConfigureAwait(false);
-            if (failure is null)
+            // A metadata refresh, or the wait for an unreachable leader, may have used up the call's time.
+            TimeoutMin = limit < CallRules.QueryTimeout ? limit : CallRules.QueryTimeout,
+        };
+        try
+        {
+            for (int attempt = 1; ; attempt++)
             {
-                return;
-            }
+                LogBrokerException? failure = await ListMissingAsync(attempts, requests, responses, attempt, begin).ConfigureAwait(false);
+                if (failure is null || IsComplete(responses))
+                {
+                    return;
+                }
 
-            await WaitOrThrowAsync(calls, failure, begin, attempt, cancellation).ConfigureAwait(false);
-            foreach (string topic in requests.Where((_, i) => responses[i] is null).Select(q => q.Partition.Topic).Distinct())
-            {
-                await metadata.RefreshAsync(topic, cancellation, useOtherServer: true).ConfigureAwait(false);
+                await WaitOrThrowAsync(calls, failure, begin, attempt, attempts.Cancellation).ConfigureAwait(false);
+                foreach (string topic in requests.Where((_, i) => responses[i] is null).Select(q => q.Partition.Topic).Distinct())
+                {
+                    await metadata.RefreshAsync(topic, attempts.Cancellation, useOtherServer: true).ConfigureAwait(false);
+                }
             }
         }
+        catch (Exception e) when (attempts.HasTimedOutRead)
+        {
+            await attempts.LateResponseAsync(e).ConfigureAwait(false);
+        }
     }
+
+    private static bool IsComplete(ListedOffset?[] responses) => Array.TrueForAll(responses, static r => r is not null);
 
     /// <summary>Backs off before the next attempt, or throws if the failure is permanent or the timeout has expired.</summary>
     /// <exception cref="LogBrokerException">The failure.</exception>
@@ -109,14 +124,15 @@ internal sealed class OffsetFinder(BrokerCalls calls, MetadataCache metadata)
         }
     }
 
+    /// <summary>Calls all leaders at once, so that a slow one does not use up the time of the others.</summary>
     private async Task<LogBrokerException?> ListMissingAsync(
+        CallAttempts<ListOffsetsResponse> attempts,
         IReadOnlyList<(TopicPartition Partition, Position Position)> requests,
         ListedOffset?[] responses,
         int attempt,
-        long begin,
-        CancellationToken cancellation)
+        long begin)
     {
-        LogBrokerException? failure = null;
+        var sent = new List<Task<LogBrokerException?>>();
         IEnumerable<IGrouping<string?, int>> byLeader = Enumerable.Range(0, requests.Count)
             .Where(i => responses[i] is null)
             .GroupBy(i => metadata.LeaderOf(requests[i].Partition.Topic, requests[i].Partition.Partition)?.Server);
@@ -125,22 +141,22 @@ internal sealed class OffsetFinder(BrokerCalls calls, MetadataCache metadata)
             foreach (int[] some in group.Chunk(Limits.PartitionsPerFetchMax))
             {
                 var callInfo = new CallInfo(group.Key, null, null, attempt, calls.Options.TimeProvider.GetElapsedTime(begin));
-                failure = group.Key is null
-                    ? metadata.NoLeader(requests[some[0]].Partition)
-                    : await ListOneAsync(group.Key, requests, responses, some, callInfo, cancellation).ConfigureAwait(false) ?? failure;
+                sent.Add(group.Key is null
+                    ? Task.FromResult<LogBrokerException?>(metadata.NoLeader(requests[some[0]].Partition))
+                    : ListOneAsync(attempts, requests, responses, some, callInfo));
             }
         }
 
-        return failure;
+        LogBrokerException?[] failures = await Task.WhenAll(sent).ConfigureAwait(false);
+        return failures.LastOrDefault(static failure => failure is not null);
     }
 
     private async Task<LogBrokerException?> ListOneAsync(
-        string server,
+        CallAttempts<ListOffsetsResponse> attempts,
         IReadOnlyList<(TopicPartition Partition, Position Position)> requests,
         ListedOffset?[] responses,
         int[] some,
-        CallInfo callInfo,
-        CancellationToken cancellation)
+        CallInfo callInfo)
     {
         var request = new ListOffsetsRequest { Isolation = (Isolation)Isolation };
         request.Partitions.Add(some.Select(i => new ListOffsetsPartition
@@ -150,33 +166,31 @@ internal sealed class OffsetFinder(BrokerCalls calls, MetadataCache metadata)
             Position = PositionCoding.ToWire(requests[i].Position),
             WithAge = WithAge,
         }));
-        TimeSpan timeout = CallRules.TimeoutOfAttempt(CallRules.QueryTimeout, callInfo.Attempts);
-        if (timeout > calls.Options.RequestTimeout)
-        {
-            timeout = calls.Options.RequestTimeout;
-        }
-
         try
         {
-            ListOffsetsResponse response = await calls.OnceAsync(
-                server, ConsumerMethods.ListOffsets, request, timeout, cancellation).ConfigureAwait(false);
+            ListOffsetsResponse response =
+                await attempts.SendAsync(callInfo, ConsumerMethods.ListOffsets, request, ApplyLateResponse).ConfigureAwait(false);
             return ApplyResponse(response.Partitions, responses, some, callInfo);
         }
         catch (RpcException e)
         {
-            cancellation.ThrowIfCancellationRequested();
             LogBrokerException failure = CallErrors.ToException(e, callInfo);
             if (failure is ServerUnreachableException)
             {
-                calls.Servers.MarkUnreachable(server);
+                calls.Servers.MarkUnreachable(callInfo.Endpoint!);
             }
             else if (failure.Reason == ErrorCode.Timeout)
             {
-                calls.Servers.Suspect(server);
+                calls.Servers.Suspect(callInfo.Endpoint!);
             }
 
             return failure;
         }
+
+        bool ApplyLateResponse(ListOffsetsResponse response) =>
+            ApplyResponse(response.Partitions, responses, some, callInfo) is { IsRetriable: false } permanent
+                ? throw permanent
+                : IsComplete(responses);
     }
 
     private LogBrokerException? ApplyResponse(
@@ -196,12 +210,15 @@ internal sealed class OffsetFinder(BrokerCalls calls, MetadataCache metadata)
             }
 
             DateTimeOffset? timestamp = response.TimestampMs >= 0 ? DateTimeOffset.FromUnixTimeMilliseconds(response.TimestampMs) : null;
-            responses[some[i]] = new ListedOffset(response.Topic, response.Partition, response.Offset, timestamp, response.LeaderEpoch)
+            var offset = new ListedOffset(response.Topic, response.Partition, response.Offset, timestamp, response.LeaderEpoch)
             {
                 Age = response.HasAgeMs ? TimeSpan.FromMilliseconds(response.AgeMs) : null,
                 OnlyMarkersFollow = response.OnlyMarkersFollow,
                 Gaps = GapsOf(response.Gaps),
             };
+
+            // Attempts overlap, and the first response for a partition counts.
+            Interlocked.CompareExchange(ref responses[some[i]], offset, null);
         }
 
         return listed.Count == some.Length

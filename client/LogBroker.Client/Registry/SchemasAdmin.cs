@@ -18,9 +18,9 @@ public sealed record SchemaVersionDescription(SchemaVersion Version, ResolvedSch
 /// </summary>
 public sealed class SchemasAdmin
 {
-    private static readonly CallRules Query = new(null, IsRepeatable: true, AttemptTimeout: CallRules.WorkTimeout);
+    private static readonly CallRules Query = CallRules.SlowQuery(null);
 
-    private static readonly CallRules Change = Query with { IsChange = true };
+    private static readonly CallRules Change = Query with { IsChange = true, IsRead = false };
 
     // A retry would report that there was nothing to delete, or delete a second "latest" version.
     private static readonly CallRules Deletion = Change with { IsRepeatable = false };

@@ -17,23 +17,20 @@ internal sealed class LookupRoutes(BrokerCalls calls)
     private readonly ConcurrentDictionary<TopicPartition, string> _readyAt = new();
 
     /// <exception cref="Rpc.RpcException">Any failure.</exception>
-    public async ValueTask<TableGetResponse> GetAsync(
-        string server, TableGetRequest request, TimeSpan timeout, CancellationToken cancellation)
+    public async ValueTask<TableGetResponse> GetAsync(CallAttempts<TableGetResponse> attempts, CallInfo attempt, TableGetRequest request)
     {
         var partition = new TopicPartition(request.Topic, request.Partition);
-        long begin = calls.Options.TimeProvider.GetTimestamp();
+        string server = attempt.Endpoint!;
         try
         {
             if (!request.Linearizable
                 && _readyAt.GetValueOrDefault(partition) == server
-                && await StreamOf(server).TryGetAsync(request, timeout, cancellation).ConfigureAwait(false) is { } streamed)
+                && await StreamOf(server).TryGetAsync(attempts, attempt, request).ConfigureAwait(false) is { } streamed)
             {
                 return streamed;
             }
 
-            TimeSpan left = timeout - calls.Options.TimeProvider.GetElapsedTime(begin);
-            TableGetResponse response =
-                await calls.OnceAsync(server, TableMethods.Get, request, left, cancellation).ConfigureAwait(false);
+            TableGetResponse response = await attempts.SendAsync(attempt, TableMethods.Get, request).ConfigureAwait(false);
             _readyAt[partition] = server;
             return response;
         }

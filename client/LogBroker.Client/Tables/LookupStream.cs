@@ -16,25 +16,31 @@ internal sealed class LookupStream
 
     private readonly Channel<Pending> _unsent = Channel.CreateUnbounded<Pending>();
     private readonly Channel<Pending> _sent = Channel.CreateUnbounded<Pending>();
-    private readonly CancellationTokenSource _end = new();
+    private readonly CancellationTokenSource _end;
     private readonly AsyncSignal _queued = new();
     private readonly TimeProvider _clock;
+    private readonly TimeSpan _requestTimeout;
     private readonly long _openedAt;
+    private volatile bool _hasTimedOut;
 
     public LookupStream(BrokerCalls calls, string server)
     {
         _clock = calls.Options.TimeProvider;
+        _requestTimeout = calls.Options.RequestTimeout;
+        _end = new CancellationTokenSource(Timeout.InfiniteTimeSpan, _clock);
         _openedAt = _clock.GetTimestamp();
         _ = RunAsync(calls.Channels, server);
     }
 
-    /// <summary>True when it has ended, and another one may be opened.</summary>
-    public bool IsReplaceable => _end.IsCancellationRequested && _clock.GetElapsedTime(_openedAt) >= ReopenInterval;
+    /// <summary>True when it takes no more requests, and another one may be opened.</summary>
+    public bool IsReplaceable => (_hasTimedOut || _end.IsCancellationRequested) && _clock.GetElapsedTime(_openedAt) >= ReopenInterval;
 
     /// <summary>Sends a request, and returns its response. Returns null when the stream has ended without one.</summary>
     /// <exception cref="RpcException">The server has rejected the request, or has not responded in time.</exception>
-    public async ValueTask<TableGetResponse?> TryGetAsync(TableGetRequest request, TimeSpan timeout, CancellationToken cancellation)
+    public async ValueTask<TableGetResponse?> TryGetAsync(
+        CallAttempts<TableGetResponse> attempts, CallInfo attempt, TableGetRequest request)
     {
+        TimeSpan timeout = attempts.TimeoutOf(attempt);
         var pending = new Pending(request);
         if (timeout <= TimeSpan.Zero || !_unsent.Writer.TryWrite(pending))
         {
@@ -43,7 +49,7 @@ internal sealed class LookupStream
 
         // On a busy stream, the hop to the thread pool lets the requests of other partitions share the write.
         _queued.Set(inline: !_sent.Reader.TryPeek(out _));
-        Task<TableStreamGetResponse?> responded = pending.Task.WaitAsync(timeout, _clock, cancellation);
+        Task<TableStreamGetResponse?> responded = pending.Task.WaitAsync(timeout, _clock, attempts.Cancellation);
         if (!responded.IsCompleted)
         {
             await ((Task)responded).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -52,12 +58,28 @@ internal sealed class LookupStream
 
         if (responded.IsFaulted)
         {
-            await _end.CancelAsync().ConfigureAwait(false);
-            throw new RpcException(new Rpc.Status(StatusCode.DeadlineExceeded, "The deadline of the call passed."));
+            StopTakingRequests();
+            throw attempts.KeepInFlight(attempt, LateResponseAsync(pending));
         }
 
-        TableStreamGetResponse? response = await responded.ConfigureAwait(false);
-        return response?.Error is { } error ? throw new RpcException(error) : response?.Found;
+        return FoundIn(await responded.ConfigureAwait(false));
+    }
+
+    private static TableGetResponse? FoundIn(TableStreamGetResponse? response) =>
+        response?.Error is { } error ? throw new RpcException(error) : response?.Found;
+
+    private static async Task<TableGetResponse> LateResponseAsync(Pending pending) =>
+        FoundIn(await pending.Task.ConfigureAwait(false))
+            ?? throw new RpcException(new Rpc.Status(StatusCode.Unavailable, "The stream ended without a response."));
+
+    /// <summary>The server may only be slow, so the stream stays open until the deadlines of its open requests have passed.</summary>
+    private void StopTakingRequests()
+    {
+        _hasTimedOut = true;
+        if (_unsent.Writer.TryComplete())
+        {
+            _end.CancelAfter(_requestTimeout);
+        }
     }
 
     private async Task RunAsync(ChannelPool channels, string server)
@@ -119,7 +141,7 @@ internal sealed class LookupStream
 
     private static void Close(Channel<Pending> queue)
     {
-        queue.Writer.Complete();
+        queue.Writer.TryComplete();
         while (queue.Reader.TryRead(out Pending? pending))
         {
             pending.SetResult(null);

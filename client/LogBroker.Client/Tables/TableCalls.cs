@@ -82,10 +82,10 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
     private async IAsyncEnumerable<TableLookup> ScanOneAsync(
         TableScanRequest request, TableReadOptions options, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var retry = new RetryState(this, new TopicPartition(request.Topic, request.Partition), options, Clock.GetTimestamp(), cancellation);
+        var retry = new RetryState(this, new TopicPartition(request.Topic, request.Partition), options, Clock.GetTimestamp());
         for (bool isOver = false; !isOver;)
         {
-            string server = await retry.ServerAsync().ConfigureAwait(false);
+            string server = await retry.ServerAsync(cancellation).ConfigureAwait(false);
             using AsyncServerStreamingCall<TableScanResponse> call = calls.Channels.For(server, ChannelUse.Fetch).ServerStreaming(
                 TableMethods.Scan, request.Clone(), new CallOptions(cancellationToken: cancellation));
             while (true)
@@ -99,7 +99,7 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
                 catch (RpcException e)
                 {
                     cancellation.ThrowIfCancellationRequested();
-                    await retry.FailedAsync(e, server).ConfigureAwait(false);
+                    await retry.FailedAsync(e, server, cancellation).ConfigureAwait(false);
                     break;
                 }
 
@@ -148,37 +148,55 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
             AllowFollower = options.AllowFollowers,
         };
         request.Keys.Add(keys.Select(static k => UnsafeByteOperations.UnsafeWrap(k)));
-        var retry = new RetryState(this, partition, options, begin, cancellation);
-        while (true)
+        var retry = new RetryState(this, partition, options, begin);
+        using var attempts = new CallAttempts<TableGetResponse>(
+            calls, CallRules.SlowQuery(partition.Topic), begin, calls.Options.RequestTimeout, cancellation);
+        try
         {
-            string server = await retry.ServerAsync().ConfigureAwait(false);
-            try
+            while (true)
             {
-                TableGetResponse response = await _routes.GetAsync(
-                    server, request, retry.AttemptTimeout, cancellation).ConfigureAwait(false);
-                if (response.Entries.Count != keys.Length)
+                string server = await retry.ServerAsync(attempts.Cancellation).ConfigureAwait(false);
+                try
                 {
-                    throw new LogBrokerException(
-                        ErrorCode.Internal, $"{server} returned {response.Entries.Count} of {keys.Length} keys")
-                    {
-                        Endpoint = server,
-                    };
+                    TableGetResponse response = await _routes.GetAsync(attempts, retry.AttemptAt(server), request).ConfigureAwait(false);
+                    return ResultsOf(request, response, server);
                 }
-
-                WireFreshness freshness = response.Freshness ?? new WireFreshness();
-                return [.. response.Entries.Select(e => new TableLookup(partition.Partition, e, freshness))];
+                catch (RpcException e)
+                {
+                    cancellation.ThrowIfCancellationRequested();
+                    await retry.FailedAsync(e, server, attempts.Cancellation).ConfigureAwait(false);
+                }
             }
-            catch (RpcException e)
-            {
-                cancellation.ThrowIfCancellationRequested();
-                await retry.FailedAsync(e, server).ConfigureAwait(false);
-            }
+        }
+        catch (Exception e) when (attempts.HasTimedOutRead)
+        {
+            (TableGetResponse response, string server) = await attempts.LateResponseAsync(e).ConfigureAwait(false);
+            return ResultsOf(request, response, server);
         }
     }
 
+    private static TableLookup[] ResultsOf(TableGetRequest request, TableGetResponse response, string server)
+    {
+        if (response.Entries.Count != request.Keys.Count)
+        {
+            throw new LogBrokerException(ErrorCode.Internal, $"{server} returned {response.Entries.Count} of {request.Keys.Count} keys")
+            {
+                Endpoint = server,
+            };
+        }
+
+        WireFreshness freshness = response.Freshness ?? new WireFreshness();
+        var lookups = new TableLookup[response.Entries.Count];
+        for (int i = 0; i < lookups.Length; i++)
+        {
+            lookups[i] = new TableLookup(request.Partition, response.Entries[i], freshness);
+        }
+
+        return lookups;
+    }
+
     /// <summary>The retry state of one request, which tries one server after another until its deadline.</summary>
-    private sealed class RetryState(
-        TableCalls owner, TopicPartition partition, TableReadOptions options, long begin, CancellationToken cancellation)
+    private sealed class RetryState(TableCalls owner, TopicPartition partition, TableReadOptions options, long begin)
     {
         private readonly BrokerCalls _calls = owner.Calls;
         private long _begin = begin;
@@ -186,17 +204,10 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
         private int _redirects;
         private bool _isLeaderOnly;
 
-        public TimeSpan AttemptTimeout
-        {
-            get
-            {
-                TimeSpan left = _calls.Options.RequestTimeout - _calls.Options.TimeProvider.GetElapsedTime(_begin);
-                TimeSpan one = CallRules.TimeoutOfAttempt(CallRules.WorkTimeout, _attempt);
-                return one < left ? one : left;
-            }
-        }
+        public CallInfo AttemptAt(string server) =>
+            new(server, partition.Topic, partition.Partition, _attempt, _calls.Options.TimeProvider.GetElapsedTime(_begin));
 
-        public async ValueTask<string> ServerAsync()
+        public async ValueTask<string> ServerAsync(CancellationToken cancellation)
         {
             while (true)
             {
@@ -205,7 +216,7 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
                     return server;
                 }
 
-                await FailedAsync(owner.Metadata.NoLeader(partition)).ConfigureAwait(false);
+                await FailedAsync(owner.Metadata.NoLeader(partition), cancellation).ConfigureAwait(false);
             }
         }
 
@@ -217,12 +228,10 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
             _redirects = 0;
         }
 
-        public Task FailedAsync(RpcException e, string server) => FailedAsync(CallErrors.ToException(
-            e,
-            new CallInfo(
-                server, partition.Topic, partition.Partition, _attempt, _calls.Options.TimeProvider.GetElapsedTime(_begin))));
+        public Task FailedAsync(RpcException e, string server, CancellationToken cancellation) =>
+            FailedAsync(CallErrors.ToException(e, AttemptAt(server)), cancellation);
 
-        private async Task FailedAsync(LogBrokerException failure)
+        private async Task FailedAsync(LogBrokerException failure, CancellationToken cancellation)
         {
             if (failure is ServerUnreachableException && failure.Endpoint is { } lost)
             {

@@ -75,7 +75,7 @@ public sealed class TransactionsAdmin
     /// <summary>Describes a transactional id.</summary>
     /// <exception cref="LogBrokerException">With <see cref="ErrorCode.UnknownTransactionalId"/> if it does not exist.</exception>
     public async Task<TransactionDescription> DescribeAsync(string transactionalId, CancellationToken cancellationToken = default) => Of(
-        await CoordinatorOf(transactionalId).CallAsync(
+        await CoordinatorOf(transactionalId).ReadAsync(
             TransactionMethods.Describe, () => new() { TransactionalId = transactionalId }, TimeSpan.MaxValue, cancellationToken)
                 .ConfigureAwait(false));
 

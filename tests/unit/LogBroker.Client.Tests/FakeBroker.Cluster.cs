@@ -89,6 +89,12 @@ internal sealed partial class FakeBroker
     /// <summary>Opening a produce stream waits for this task.</summary>
     public Task OpenGate { get; set; } = Task.CompletedTask;
 
+    /// <summary>Requests wait for the task that this returns, and fail if it does.</summary>
+    public Func<ServerCallContext, Task> RequestGate { get; set; } = _ => Task.CompletedTask;
+
+    /// <summary>True to serve StreamGet; false imitates an older broker.</summary>
+    public bool HasLookupStreams { get; set; }
+
     /// <summary>The node that receipts announce as the next leader.</summary>
     public int NextLeader { get; set; }
 
@@ -157,6 +163,7 @@ internal sealed partial class FakeBroker
     internal async ValueTask AwakeAsync(ServerCallContext context)
     {
         RequireAllowed(Path.GetFileName(context.Method));
+        await RequestGate(context);
         while (_sleep is { } sleep)
         {
             await sleep.Task.WaitAsync(context.CancellationToken);

@@ -79,6 +79,7 @@ internal sealed class FakeGroups
         services.Unary(method, async (request, context) =>
         {
             broker.Groups.CalledMethods.Enqueue(method.Name);
+            await broker.RequestGate(context);
             await broker.Groups.ResponseGate(method.Name).WaitAsync(context.CancellationToken);
             return response(request);
         });

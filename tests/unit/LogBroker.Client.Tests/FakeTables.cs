@@ -11,19 +11,23 @@ internal static class FakeTables
 
     public static void Add(GrpcServices services, FakeBroker broker)
     {
-        services.Unary(TableMethods.Get, (request, _) =>
+        services.Unary(TableMethods.Get, async (request, context) =>
         {
-            FakePartition partition = Find(broker, request.Topic, request.Partition, request.AllowFollower);
-            if (request.Keys.Count > broker.TableKeysMax)
+            await broker.RequestGate(context);
+            return Get(broker, request);
+        });
+        services.Duplex(TableMethods.StreamGet, async (requests, responses, context) =>
+        {
+            if (!broker.HasLookupStreams)
             {
-                throw FakeBroker.Error(ErrorCode.LimitExceeded, "keys: the values have no room in one answer");
+                throw new Rpc.RpcException(new Rpc.Status(Rpc.StatusCode.Unimplemented, "no streams"));
             }
 
-            SortedDictionary<byte[], Protocol.V1.TableEntry> table = partition.Fold();
-            var response = new TableGetResponse { Freshness = Freshness(partition) };
-            response.Entries.Add(request.Keys.Select(k => table.GetValueOrDefault(k.ToByteArray())
-                ?? new Protocol.V1.TableEntry { Key = k, Offset = -1 }));
-            return Task.FromResult(response);
+            while (await requests.MoveNext(context.CancellationToken))
+            {
+                await broker.RequestGate(context);
+                await responses.WriteAsync(new TableStreamGetResponse { Found = Get(broker, requests.Current) });
+            }
         });
         services.ServerStreaming(TableMethods.Scan, async (request, responses, _) =>
         {
@@ -48,6 +52,21 @@ internal static class FakeTables
                 await responses.WriteAsync(response);
             }
         });
+    }
+
+    private static TableGetResponse Get(FakeBroker broker, TableGetRequest request)
+    {
+        FakePartition partition = Find(broker, request.Topic, request.Partition, request.AllowFollower);
+        if (request.Keys.Count > broker.TableKeysMax)
+        {
+            throw FakeBroker.Error(ErrorCode.LimitExceeded, "keys: the values have no room in one answer");
+        }
+
+        SortedDictionary<byte[], Protocol.V1.TableEntry> table = partition.Fold();
+        var response = new TableGetResponse { Freshness = Freshness(partition) };
+        response.Entries.Add(request.Keys.Select(k => table.GetValueOrDefault(k.ToByteArray())
+            ?? new Protocol.V1.TableEntry { Key = k, Offset = -1 }));
+        return response;
     }
 
     private static FakePartition Find(FakeBroker broker, string topic, int partition, bool allowsFollower)
