@@ -2,7 +2,8 @@ namespace LogBroker.Client;
 
 /// <summary>
 /// Orders a handler's prefetched records: of the partitions that the <see cref="PendingBudget"/> admits, the one with the fewest pending
-/// records is read next. Used only by the <see cref="RecordPump"/>.
+/// records is read next. While <see cref="DecompressedBatches"/> is full, a partition that needs a further one is read only if a call could
+/// run and no other partition is admitted. Used only by the <see cref="RecordPump"/>.
 /// </summary>
 internal sealed class InterleavedParts
 {
@@ -17,6 +18,7 @@ internal sealed class InterleavedParts
     private readonly Fetcher _fetcher;
     private readonly PendingBudget _budget;
     private readonly HandlerSlots _slots;
+    private readonly DecompressedBatches _decompressed;
     private readonly TimeProvider _clock;
     private readonly Dictionary<PartitionCursor, PartitionBacklog> _byCursor = [];
 
@@ -29,8 +31,8 @@ internal sealed class InterleavedParts
     private long _lastArrival;
     private bool _isWoken;
 
-    /// <summary>The decompressed batches of suspended parts, which the prefetch limit does not count.</summary>
-    private long _suspendedBytes;
+    /// <summary>True while an admitted partition waits for space to decompress, or for a free slot. Read by the timer.</summary>
+    private volatile bool _waitsToDecompress;
 
     public InterleavedParts(ConsumerCore core, PendingBudget budget, HandlerSlots slots)
     {
@@ -38,28 +40,38 @@ internal sealed class InterleavedParts
         _fetcher = core.Fetcher;
         _budget = budget;
         _slots = slots;
+        _decompressed = new DecompressedBatches(_fetcher);
         _clock = core.Calls.Options.TimeProvider;
     }
+
+    private bool IsShortOfSpace => _fetcher.Items.IsFull || _waitsToDecompress;
 
     /// <summary>Called before each further record of a part. True if it has kept the part, because its partition's turn is over.</summary>
     public bool TrySuspend(CompletedFetch part)
     {
+        // Between two compressed batches, the part gives its space to other partitions without losing any work.
+        bool endsCompressedBatch = part is { DecompressedBytes: > 0, IsAtEndOfBatch: true };
         if (_budget.Admits(_current!.Work))
         {
-            if (--_recordsLeft > 0 && _clock.GetElapsedTime(_turnBegin) < TurnTime)
+            if (!endsCompressedBatch && --_recordsLeft > 0 && _clock.GetElapsedTime(_turnBegin) < TurnTime)
             {
                 return false;
             }
 
             TakeArrived();
-            if (_backlogs.Count == 1 || _suspendedBytes + part.DecompressedBytes > _fetcher.Options.PrefetchBytes)
+            if (_backlogs.Count == 1)
             {
                 return false;
             }
         }
 
-        _suspendedBytes += part.DecompressedBytes;
+        if (endsCompressedBatch)
+        {
+            part.ReleaseDecompressed();
+        }
+
         _current.Suspended = part;
+        _decompressed.Add(_current);
         return true;
     }
 
@@ -118,11 +130,11 @@ internal sealed class InterleavedParts
     {
         while (_backlogs.Count > 0)
         {
-            PartitionBacklog? next = WithFewestPending();
+            PartitionBacklog? next = ChooseAdmitted();
             if (next is null)
             {
                 _budget.WakeOnRelease();
-                next = WithFewestPending();
+                next = ChooseAdmitted();
             }
 
             if (next is null)
@@ -143,7 +155,22 @@ internal sealed class InterleavedParts
         return null;
     }
 
-    private PartitionBacklog? WithFewestPending()
+    private PartitionBacklog? ChooseAdmitted()
+    {
+        bool hasSpace = !_decompressed.IsFull;
+        PartitionBacklog? next = WithFewestPending(mayDecompress: hasSpace);
+        _waitsToDecompress = false;
+        if (next is not null || hasSpace)
+        {
+            return next;
+        }
+
+        next = WithFewestPending(mayDecompress: true);
+        _waitsToDecompress = next is not null && !_slots.HasFree;
+        return _waitsToDecompress ? null : next;
+    }
+
+    private PartitionBacklog? WithFewestPending(bool mayDecompress)
     {
         PartitionBacklog? best = null;
         int fewest = int.MaxValue;
@@ -151,7 +178,7 @@ internal sealed class InterleavedParts
         {
             PartitionWork? work = backlog.Work;
             int pending = work?.PendingCount ?? 0;
-            if (pending < fewest && _budget.Admits(work))
+            if (pending < fewest && _budget.Admits(work) && (mayDecompress || !backlog.MustDecompress))
             {
                 best = backlog;
                 fewest = pending;
@@ -169,21 +196,25 @@ internal sealed class InterleavedParts
     /// <summary>Frees the prefetch buffer if paused partitions keep another one from being fetched, and a call could run.</summary>
     private void OnAllPaused()
     {
-        if (!_fetcher.Items.IsFull)
+        if (!IsShortOfSpace)
         {
             return;
         }
 
-        _fullCheck ??= _clock.CreateTimer(_ => WakeIfFull(), null, FullTimeMax, FullTimeMax);
-        if (_clock.GetElapsedTime(_lastArrival) >= FullTimeMax && _slots.HasFree && _core.Partitions.All.Exists(WaitsForFetch))
+        // A slot that becomes free does not wake the reader, for example when its record waits for a retry.
+        _fullCheck ??= _clock.CreateTimer(_ => WakeIfShortOfSpace(), null, FullTimeMax, FullTimeMax);
+        if (_fetcher.Items.IsFull
+            && _clock.GetElapsedTime(_lastArrival) >= FullTimeMax
+            && _slots.HasFree
+            && _core.Partitions.All.Exists(WaitsForFetch))
         {
             FreePrefetchBuffer();
         }
     }
 
-    private void WakeIfFull()
+    private void WakeIfShortOfSpace()
     {
-        if (_fetcher.Items.IsFull)
+        if (IsShortOfSpace)
         {
             _fetcher.WakeReader();
         }
@@ -225,9 +256,9 @@ internal sealed class InterleavedParts
 
     private CompletedFetch? TakeSuspended(PartitionBacklog backlog)
     {
+        _decompressed.Remove(backlog);
         CompletedFetch? suspended = backlog.Suspended;
         backlog.Suspended = null;
-        _suspendedBytes -= suspended?.DecompressedBytes ?? 0;
         return suspended;
     }
 

@@ -14,6 +14,10 @@ internal sealed class PartitionBacklog(PartitionCursor cursor)
 
     public int Count => Items.Count + (Suspended is null ? 0 : 1);
 
+    /// <summary>True if a batch must be decompressed for its next record.</summary>
+    public bool MustDecompress =>
+        Suspended?.MustDecompress ?? (Items.First?.Value.Part is { } part && CompletedFetch.BeginsCompressed(part.Batches.Span));
+
     /// <summary>True once its fetching was stopped to free the prefetch buffer. It starts again when the backlog is used up.</summary>
     public bool IsFetchStopped { get; set; }
 

@@ -13,6 +13,7 @@ internal sealed class CompletedFetch(int inflatedBytesMax)
     private RecordMemory _decompressed = new();
     private PartitionCursor? _cursor;
     private ReadOnlyMemory<byte> _rest;
+    private ReadOnlyMemory<byte> _currentAndRest;
     private RecordReader _records;
     private bool _isInBatch;
     private BufferVersion? _version; // null while the current batch's memory is never reused
@@ -26,6 +27,12 @@ internal sealed class CompletedFetch(int inflatedBytesMax)
     public long Delivered { get; set; }
 
     public int DecompressedBytes => _decompressed.Capacity;
+
+    /// <summary>True if the current record has the last offset of its batch.</summary>
+    public bool IsAtEndOfBatch => Offset + 1 == NextOffset;
+
+    /// <summary>True if a batch must be decompressed for the next record.</summary>
+    public bool MustDecompress => !_isInBatch && BeginsCompressed(_rest.Span);
 
     public long Offset => _records.CurrentOffset.Value;
 
@@ -44,6 +51,22 @@ internal sealed class CompletedFetch(int inflatedBytesMax)
 
     /// <summary>False if the records of later batches must stay valid.</summary>
     public bool ReusesBuffers { get; set; } = true;
+
+    public static bool BeginsCompressed(ReadOnlySpan<byte> batches) =>
+        RecordBatch.TryParse(batches, int.MaxValue, out RecordBatch batch) == BatchFault.None && batch.Codec != CompressionCodec.None;
+
+    /// <summary>Frees the decompressed batch, and with it the current record. The batch is read again if it has further records.</summary>
+    public void ReleaseDecompressed()
+    {
+        if (_isInBatch && !IsAtEndOfBatch)
+        {
+            _rest = _currentAndRest;
+        }
+
+        _isInBatch = false;
+        _version?.Advance();
+        _decompressed.Dispose();
+    }
 
     /// <summary>Leaves the current buffers to the garbage collector, so that an enumeration's last record stays valid.</summary>
     public void KeepBuffers()
@@ -108,6 +131,7 @@ internal sealed class CompletedFetch(int inflatedBytesMax)
                 throw Damaged(error, OffsetAfter(_rest.Span));
             }
 
+            _currentAndRest = _rest;
             _rest = _rest[_records.TotalBytes..];
             if (!_records.IsControl)
             {

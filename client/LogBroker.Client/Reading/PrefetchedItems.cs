@@ -10,7 +10,7 @@ internal sealed class PrefetchedItems(long prefetchBytes)
     private readonly Channel<PrefetchedItem> _items =
         Channel.CreateUnbounded<PrefetchedItem>(new UnboundedChannelOptions { SingleReader = true, AllowSynchronousContinuations = true });
 
-    /// <summary>The bytes of the parts that were added and not released.</summary>
+    /// <summary>The bytes of the parts and decompressed batches that were added and not released.</summary>
     public long Bytes => _budget.Held;
 
     /// <summary>True while nothing more is fetched.</summary>
@@ -79,6 +79,11 @@ internal sealed class PrefetchedItems(long prefetchBytes)
         _budget.Remove(part.Length);
         part.Dispose();
     }
+
+    /// <summary>Counts a decompressed batch that is kept while other parts are read.</summary>
+    public void ReserveDecompressed(int bytes) => _budget.Add(bytes);
+
+    public void ReleaseDecompressed(int bytes) => _budget.Remove(bytes);
 
     /// <summary>Ends the reader's wait, and releases the buffers of unread items.</summary>
     public void Close()

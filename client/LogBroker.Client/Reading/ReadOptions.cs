@@ -5,7 +5,10 @@ namespace LogBroker.Client;
 /// <summary>The prefetch and timeout settings of a reader.</summary>
 public sealed record ReadOptions
 {
-    /// <summary>The prefetch limit over all partitions; at least one batch is always fetched. Default 16 MiB; 64 KiB to 1 GiB.</summary>
+    /// <summary>
+    /// The prefetch limit over all partitions, including the decompressed batches that a handler keeps. At least one batch is always
+    /// fetched. Default 16 MiB; 64 KiB to 1 GiB.
+    /// </summary>
     public int PrefetchBytes { get; init; } = 16 * 1024 * 1024;
 
     /// <summary>The most bytes that one broker may have in flight to this reader. Default 4 MiB; 1 KiB to 32 MiB.</summary>
