@@ -21,7 +21,10 @@ public sealed partial class LogBrokerClient
     /// when all earlier records are handled or stored in the dead-letter topic, so delivery is at least once. With
     /// <see cref="HandlerOptions.ExactlyOnce"/>, <c>read_committed</c> consumers see each record that the handler writes exactly once.
     /// </summary>
-    /// <remarks>Slow handlers and long retries do not count against <see cref="ConsumerOptions.MaxPollInterval"/>.</remarks>
+    /// <remarks>
+    /// A record is handled when its call has returned, and the records that the call has enqueued on any producer are written. Slow
+    /// handlers and long retries do not count against <see cref="ConsumerOptions.MaxPollInterval"/>.
+    /// </remarks>
     /// <param name="consumer">The group and its topics.</param>
     /// <param name="handler">
     /// Handles a record, and throws when it cannot. Its token is cancelled after <see cref="HandlerOptions.AttemptTimeout"/> or

@@ -8,8 +8,9 @@ public sealed partial class LogBrokerClient
 
     /// <summary>
     /// Calls a handler for the records that a queue delivers from one topic, until it is cancelled. Any number of workers share the
-    /// records. Returning accepts a record. Throwing releases it, so that the broker retries it after a backoff and dead-letters it after
-    /// the last attempt. Locks are renewed while the handler runs. Delivery is at least once.
+    /// records. Returning accepts a record, once the records that the call has enqueued are written. Throwing releases it, so that the
+    /// broker retries it after a backoff and dead-letters it after the last attempt. Locks are renewed until then. Delivery is at least
+    /// once.
     /// </summary>
     /// <param name="topic">The topic. The worker waits for it if it is missing, and adds it to a queue that does not read it yet.</param>
     /// <param name="queue">

@@ -16,14 +16,14 @@ internal sealed record AttemptFailure(Exception Error, bool IsUnreadable)
 /// <summary>Calls a handler for a record, hiding the handler's key and value types.</summary>
 internal interface IHandlerCall
 {
-    /// <summary>Makes one attempt. Returns its failure, or null when the record was handled. Never throws.</summary>
-    Task<AttemptFailure?> TryAsync(PendingRecord pending, int attempt, CancellationToken abort);
+    /// <summary>Begins an attempt, which the caller ends through the result. Never throws.</summary>
+    Task<EndedCall> TryAsync(PendingRecord pending, int attempt, CancellationToken abort);
 
     /// <summary>
     /// Like the other overload, for a caller that keeps the time limit itself. It cancels <paramref name="token"/>, which the handler gets,
     /// alone for a timeout, and after <paramref name="abort"/> for any other reason.
     /// </summary>
-    ValueTask<AttemptFailure?> TryAsync(
+    ValueTask<EndedCall> TryAsync(
         ConsumedRecord record, DeadLetter? origin, int attempt, CancellationToken token, CancellationToken abort);
 }
 
@@ -40,30 +40,29 @@ internal sealed class HandlerCall<TKey, TValue>(
 {
     private readonly HandlerInvoker<Record<TKey, TValue>> _invoker = new(calls, group, options, handler);
 
-    public async Task<AttemptFailure?> TryAsync(PendingRecord pending, int attempt, CancellationToken abort)
+    public async Task<EndedCall> TryAsync(PendingRecord pending, int attempt, CancellationToken abort)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(abort);
         using ITimer timer = _invoker.StartTimeout(pending, either);
         return await TryAsync(pending.Record, pending.Origin, attempt, either.Token, abort).ConfigureAwait(false);
     }
 
-    public async ValueTask<AttemptFailure?> TryAsync(
+    public async ValueTask<EndedCall> TryAsync(
         ConsumedRecord record, DeadLetter? origin, int attempt, CancellationToken token, CancellationToken abort)
     {
         var span = ProcessSpan.Start(calls, group, record, attempt);
-        AttemptFailure? failure;
+        EndedCall ended;
         try
         {
             var typed = await deserializers.DeserializeAsync(record, origin?.Topic ?? record.Topic, token).ConfigureAwait(false);
-            failure = await _invoker.CallAsync(WithOrigin(typed, origin) with { Attempt = attempt }, token, abort).ConfigureAwait(false);
+            ended = await _invoker.CallAsync(WithOrigin(typed, origin) with { Attempt = attempt }, token, abort).ConfigureAwait(false);
         }
         catch (Exception e)
         {
-            failure = new AttemptFailure(e, IsUnreadable: true); // the invoker never throws
+            ended = new EndedCall(new AttemptFailure(e, IsUnreadable: true)); // the invoker never throws
         }
 
-        span?.End(failure?.Error);
-        return failure;
+        return ended with { Span = span };
     }
 
     private static Record<TKey, TValue> WithOrigin(Record<TKey, TValue> record, DeadLetter? origin) => origin is null

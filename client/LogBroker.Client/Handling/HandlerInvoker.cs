@@ -13,23 +13,23 @@ internal sealed class HandlerInvoker<TInput>(
     public ITimer StartTimeout(PendingRecord first, CancellationTokenSource call) =>
         calls.Options.TimeProvider.CreateTimer(_ => TimeOut(first, call), null, options.AttemptTimeout, Timeout.InfiniteTimeSpan);
 
-    public async ValueTask<AttemptFailure?> CallAsync(TInput input, CancellationToken token, CancellationToken abort)
+    public async ValueTask<EndedCall> CallAsync(TInput input, CancellationToken token, CancellationToken abort)
     {
         HandlerScope scope = HandlerScope.Begin();
         try
         {
             bool needsThread = HandlerThreads.NeedsOwnThreads && Volatile.Read(ref _blockingCalls) > 0;
             await (needsThread ? StartOnOwnThread(input, token) : Start(input, token)).ConfigureAwait(false);
-            return null;
+            return new EndedCall(scope);
         }
         catch (OperationCanceledException e) when (token.IsCancellationRequested && !abort.IsCancellationRequested)
         {
             var late = new TimeoutException($"the handler took longer than {nameof(options.AttemptTimeout)} = {options.AttemptTimeout}", e);
-            return new AttemptFailure(late, IsUnreadable: false);
+            return new EndedCall(new AttemptFailure(late, IsUnreadable: false));
         }
         catch (Exception e)
         {
-            return new AttemptFailure(e, IsUnreadable: false);
+            return new EndedCall(new AttemptFailure(e, IsUnreadable: false));
         }
         finally
         {

@@ -95,7 +95,7 @@ internal sealed class HandlerRun
                 try
                 {
                     await records.MoveNextAsync().ConfigureAwait(false);
-                    Dispatch(Core.Pump.CurrentPartition, records.Current);
+                    Dispatch(Core.Pump.CurrentPartition, records.Current, stop);
                 }
                 catch (PollIntervalExceededException)
                 {
@@ -106,7 +106,7 @@ internal sealed class HandlerRun
     }
 
     /// <summary>Makes a record pending. That must happen before the next poll, which would let its offset be committed.</summary>
-    private void Dispatch(HeldPartition held, in ConsumedRecord record)
+    private void Dispatch(HeldPartition held, in ConsumedRecord record, CancellationToken stop)
     {
         if (held.Work is not { } work)
         {
@@ -117,7 +117,8 @@ internal sealed class HandlerRun
             }
         }
 
-        if (Replay?.EndsBefore(record) == true)
+        // A stop may have closed the partitions before this one was among them.
+        if (stop.IsCancellationRequested || Replay?.EndsBefore(record) == true)
         {
             work.Drop(record.Offset);
             return;

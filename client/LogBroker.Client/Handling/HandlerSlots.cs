@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 
 namespace LogBroker.Client;
 
-/// <summary>Lets up to <see cref="HandlerOptions.Concurrency"/> attempts run, and none start during a pause. Thread-safe.</summary>
+/// <summary>Lets up to <see cref="HandlerOptions.Concurrency"/> calls run, and none start during a pause. Thread-safe.</summary>
 internal sealed class HandlerSlots(HandlerOptions options)
 {
     private readonly SemaphoreSlim _slots = new(options.Concurrency);

@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Client;
 
 /// <summary>
-/// Processes a record to completion: attempts with backoff, and finally the dead letter. A record in backoff uses none of the
-/// <see cref="HandlerOptions.Concurrency"/> slots, so other keys continue. Thread-safe.
+/// Processes a record to completion: attempts with backoff, and finally the dead letter. A record in backoff, or whose call's records are
+/// not yet written, uses none of the <see cref="HandlerOptions.Concurrency"/> slots, so other keys continue. Thread-safe.
 /// </summary>
 internal sealed class RecordAttempts(
     LogBrokerClient client, string group, HandlerOptions options, HandlerSlots slots, IHandlerCall call, DeadLetterWriter deadLetters)
@@ -13,7 +13,7 @@ internal sealed class RecordAttempts(
     private long _handled;
     private long _deadLettered;
 
-    /// <summary>The number of records for which the handler has returned.</summary>
+    /// <summary>The number of records whose attempt has succeeded.</summary>
     public long Handled => Interlocked.Read(ref _handled);
 
     /// <summary>The number of dead letters that were written.</summary>
@@ -27,25 +27,21 @@ internal sealed class RecordAttempts(
         int serializerFailures = 0;
         while (true)
         {
-            AttemptFailure? failure;
             await slots.EnterAsync(work).ConfigureAwait(false);
-            try
-            {
-                if (!work.TryBeginAttempt(pending))
-                {
-                    return null;
-                }
-
-                HandlerResults? results = CollectResults();
-                failure = await call.TryAsync(pending, attempt, work.Aborted).ConfigureAwait(false);
-                Interlocked.Add(ref _handled, failure is null ? 1 : 0);
-                work.EndAttempt([pending], isDone: failure is null, results?.Close());
-            }
-            finally
+            if (!work.TryBeginAttempt(pending))
             {
                 slots.Exit();
+                return null;
             }
 
+            HandlerResults? collector = CollectResults();
+            EndedCall ended = await call.TryAsync(pending, attempt, work.Aborted).ConfigureAwait(false);
+            HandlerResult[]? results = collector?.Close();
+            slots.Exit();
+
+            AttemptFailure? failure = await ended.EndAttemptAsync(work.Aborted).ConfigureAwait(false);
+            Interlocked.Add(ref _handled, failure is null ? 1 : 0);
+            work.EndAttempt([pending], isDone: failure is null, results);
             if (failure is null)
             {
                 return pending;

@@ -1,11 +1,13 @@
 namespace LogBroker.Client;
 
 /// <summary>A record's listener.</summary>
-/// <param name="Target">
-/// A <see cref="ReceiptSource"/>, a <see cref="DeliveryCallback"/>, a <see cref="FlushScope"/>, a <see cref="HandlerScope"/>, or null.
-/// </param>
-/// <param name="State">A callback's state, or the <see cref="HandlerScope"/> in which a scope's record was enqueued, or null.</param>
-internal readonly record struct Delivery(object? Target, object? State);
+/// <param name="Target">A <see cref="ReceiptSource"/>, a <see cref="DeliveryCallback"/>, a <see cref="FlushScope"/>, or null.</param>
+/// <param name="State">A callback's state.</param>
+/// <param name="Call">The call of a handler that has enqueued the record, and whose attempt waits for it; or null.</param>
+internal readonly record struct Delivery(object? Target, object? State, HandlerScope? Call = null)
+{
+    public bool HasListener => Target is not null || Call is not null;
+}
 
 /// <summary>A listener and the record of the batch that it listens to.</summary>
 /// <param name="Delivery">The listener.</param>

@@ -16,16 +16,25 @@ internal readonly struct OrderedSerialization<TKey, TValue>(
     public bool IsNeeded => _mayWait || _queue.IsBusy;
 
     public ValueTask<ProduceReceipt> ProduceAsync(in Input input, CancellationToken cancellation) =>
-        WriteAsync(input, awaitsReceipt: true, cancellation);
+        WriteAsync(input, delivery: null, cancellation);
 
-    public ValueTask EnqueueAsync(in Input input, CancellationToken cancellation)
+    public ValueTask EnqueueAsync(in Input input, CancellationToken cancellation) =>
+        EnqueueAsync(input, producer.BeginEnqueue(), cancellation);
+
+    private async ValueTask EnqueueAsync(Input input, Delivery delivery, CancellationToken cancellation)
     {
-        producer.OnEnqueueing();
-        ValueTask<ProduceReceipt> written = WriteAsync(input, awaitsReceipt: false, cancellation);
-        return written.IsCompletedSuccessfully ? default : new ValueTask(written.AsTask());
+        try
+        {
+            await WriteAsync(input, delivery, cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            delivery.Call?.RemovePending();
+        }
     }
 
-    private async ValueTask<ProduceReceipt> WriteAsync(Input input, bool awaitsReceipt, CancellationToken cancellation)
+    /// <summary>Enqueues the record with a listener or, if that is null, waits for its receipt.</summary>
+    private async ValueTask<ProduceReceipt> WriteAsync(Input input, Delivery? delivery, CancellationToken cancellation)
     {
         // Not reused after a failure, because an abandoned serializer may still write to it.
         SerializedRecord bytes = SerializedRecord.Rent();
@@ -42,9 +51,9 @@ internal readonly struct OrderedSerialization<TKey, TValue>(
                 await turn.WaitAsync(cancellation).ConfigureAwait(false);
             }
 
-            accepted = awaitsReceipt
-                ? producer.ProduceAsync(topic, record, cancellation)
-                : WithoutReceiptAsync(producer.EnqueueAsync(topic, record, cancellation));
+            accepted = delivery is { } listener
+                ? WithoutReceiptAsync(producer.EnqueueAsync(topic, record, listener, cancellation))
+                : producer.ProduceAsync(topic, record, cancellation);
         }
         finally
         {

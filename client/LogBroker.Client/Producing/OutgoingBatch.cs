@@ -123,8 +123,11 @@ internal sealed partial class OutgoingBatch
         ExpectedKeyVersion = record.ExpectedKeyVersion;
     }
 
-    public void AddDelivery(in Delivery delivery, long timestampMs) =>
+    public void AddDelivery(in Delivery delivery, long timestampMs)
+    {
+        delivery.Call?.AddPending();
         _deliveries.Add(new IndexedDelivery(delivery, Builder.RecordsCount - 1, timestampMs));
+    }
 
     /// <summary>Remembers the caller's span.</summary>
     public void AddLink(Activity caller)
@@ -185,6 +188,7 @@ internal sealed partial class OutgoingBatch
         foreach (ref readonly IndexedDelivery indexed in CollectionsMarshal.AsSpan(_deliveries))
         {
             NotifyListeners(core, indexed);
+            indexed.Delivery.Call?.RemovePending();
         }
 
         _deliveries.Clear();
@@ -204,8 +208,8 @@ internal sealed partial class OutgoingBatch
         LogBrokerException? failure = indexed.Index < 0 ? _failures[~indexed.Index] : Failure;
         switch (indexed.Delivery.Target)
         {
-            case FlushScope or HandlerScope when failure is not null:
-                core.FlushFailures.AddOwned(failure, indexed.Delivery.Target as FlushScope, (HandlerScope?)indexed.Delivery.State);
+            case FlushScope or null when failure is not null:
+                core.FlushFailures.AddOwned(failure, indexed.Delivery.Target as FlushScope, indexed.Delivery.Call);
                 break;
             case ReceiptSource source when failure is null:
                 source.Succeed(ReceiptOf(indexed));

@@ -66,7 +66,8 @@ public sealed class Producer : IProducer, IAsyncDisposable, IDisposable
     /// <summary>
     /// Returns a view whose flush throws if and only if a record that was enqueued through it has failed since its last flush, from
     /// whichever method or task. Create one for each request or job that shares this producer. It shares the buffer and the connections,
-    /// and need not be disposed of. A failure that it has not reported also reaches this producer's own flush and disposal.
+    /// and need not be disposed of. A failure that it has not reported also fails the attempt of the handler that enqueued the record, or
+    /// else this producer's disposal and its flush outside of handlers.
     /// </summary>
     public Producer CreateFlushScope() => new(this);
 
@@ -98,14 +99,13 @@ public sealed class Producer : IProducer, IAsyncDisposable, IDisposable
 
     /// <summary>
     /// Buffers a record, waiting only for buffer space and, on the first record of a topic, for its metadata. If the record fails later,
-    /// the next <see cref="FlushAsync"/> throws. This is the fast path: it allocates nothing per record.
+    /// the next <see cref="FlushAsync"/> throws. This is the fast path: it allocates nothing per record. In a handler, the attempt waits
+    /// for the record, and fails with it unless the call has flushed it.
     /// </summary>
     /// <exception cref="LogBrokerException">The record is too large, or its topic or partition does not exist.</exception>
     /// <exception cref="ObjectDisposedException">The producer was disposed of.</exception>
     public ValueTask EnqueueAsync(string topic, ProducerRecord record, CancellationToken cancellationToken = default) =>
-        IsTraced
-            ? Enqueue(topic, TraceHeaders.AddTo(record), null, null, cancellationToken)
-            : Enqueue(topic, record, null, null, cancellationToken);
+        Enqueue(topic, record, null, null, cancellationToken);
 
     /// <summary>Buffers a record and reports its result to a callback. <see cref="FlushAsync"/> does not throw for this record.</summary>
     public ValueTask EnqueueAsync(
@@ -116,17 +116,15 @@ public sealed class Producer : IProducer, IAsyncDisposable, IDisposable
         CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(onDelivered);
-        return IsTraced
-            ? Enqueue(topic, TraceHeaders.AddTo(record), onDelivered, state, cancellationToken)
-            : Enqueue(topic, record, onDelivered, state, cancellationToken);
+        return Enqueue(topic, record, onDelivered, state, cancellationToken);
     }
 
     /// <summary>Sends everything now and waits until every buffered record is acknowledged or has failed.</summary>
     /// <remarks>
     /// The flush of a scope throws for the records that were enqueued through it. In a handler, a producer's flush throws for that call's
-    /// records, and for unreported failures that belong to no running call. Elsewhere it throws for the failures that no flush had
-    /// reported when it began, and for those since its own method's first unflushed record. So callers that share a producer through
-    /// helpers or tasks need <see cref="CreateFlushScope"/> or <see cref="ProduceAsync"/>.
+    /// records, and for unreported failures that belong to no scope or call. Elsewhere it throws for the failures that no flush had
+    /// reported when it began, and for those since its own method's first unflushed record, but never for the records of a handler. So
+    /// callers that share a producer through helpers or tasks need <see cref="CreateFlushScope"/> or <see cref="ProduceAsync"/>.
     /// </remarks>
     /// <exception cref="LogBrokerException">Records that were enqueued without a callback have failed.</exception>
     public Task FlushAsync(CancellationToken cancellationToken = default) => _core.FlushAsync(_scope, cancellationToken);
@@ -152,14 +150,29 @@ public sealed class Producer : IProducer, IAsyncDisposable, IDisposable
         return _core.FlushAndCloseAsync(cancellationToken);
     }
 
-    /// <summary>Ties a record that an async method will enqueue to the caller's flush; see <see cref="FlushFailures"/>.</summary>
-    internal void OnEnqueueing()
+    /// <summary>
+    /// Returns the listener of a record that is being enqueued. No async method may lie between the application and this call. If the
+    /// listener has a <see cref="Delivery.Call"/>, the caller removes the record from its pending ones after it has passed the record on.
+    /// </summary>
+    internal Delivery BeginEnqueue(DeliveryCallback? callback = null, object? state = null)
     {
-        if (Results is null)
+        if (_core.TransactionalId is not null || Results is not null)
         {
-            _ = ListenerOfFlush();
+            return new Delivery(callback, state);
         }
+
+        var delivery = new Delivery((object?)callback ?? _scope, state, HandlerScope.AddPendingToCurrent());
+        if (!delivery.HasListener)
+        {
+            _core.FlushFailures.OnEnqueueWithoutOwner();
+        }
+
+        return delivery;
     }
+
+    /// <summary>Enqueues a record with its listener from <see cref="BeginEnqueue"/>.</summary>
+    internal ValueTask EnqueueAsync(string topic, in ProducerRecord record, in Delivery delivery, CancellationToken cancellation) =>
+        IsTraced ? Append(topic, TraceHeaders.AddTo(record), delivery, cancellation) : Append(topic, record, delivery, cancellation);
 
     private async Task CloseAfterAsync(Task first)
     {
@@ -167,14 +180,24 @@ public sealed class Producer : IProducer, IAsyncDisposable, IDisposable
         await CloseAsync(CancellationToken.None).ConfigureAwait(false);
     }
 
-    private Delivery ListenerOfFlush() => _core.TransactionalId is null ? _core.FlushFailures.OnEnqueue(_scope) : default;
-
     private ValueTask<ProduceReceipt> Produce(string topic, in ProducerRecord record, CancellationToken cancel) =>
         Results is { } results ? results.AddAsync(_core, topic, record, cancel) : _core.ProduceAsync(topic, record, cancel);
 
-    private ValueTask Enqueue(
-        string topic, in ProducerRecord record, DeliveryCallback? callback, object? state, CancellationToken cancel) =>
+    private ValueTask Enqueue(string topic, in ProducerRecord record, DeliveryCallback? callback, object? state, CancellationToken cancel)
+    {
+        Delivery delivery = BeginEnqueue(callback, state);
+        try
+        {
+            return EnqueueAsync(topic, record, delivery, cancel);
+        }
+        finally
+        {
+            delivery.Call?.RemovePending();
+        }
+    }
+
+    private ValueTask Append(string topic, in ProducerRecord record, in Delivery delivery, CancellationToken cancel) =>
         Results is { } results
-            ? results.EnqueueAsync(_core, topic, record, callback, state, cancel)
-            : _core.EnqueueAsync(topic, record, callback is null ? ListenerOfFlush() : new Delivery(callback, state), cancel);
+            ? results.EnqueueAsync(_core, topic, record, delivery.Target as DeliveryCallback, delivery.State, cancel)
+            : _core.EnqueueAsync(topic, record, delivery, cancel);
 }

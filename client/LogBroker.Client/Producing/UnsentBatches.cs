@@ -73,7 +73,7 @@ internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, Partiti
         }
 
         _open!.UpdateSubmittedAt(submittedAt);
-        if (delivery.Target is not null)
+        if (delivery.HasListener)
         {
             _open!.AddDelivery(delivery, timestampMs);
         }

@@ -29,6 +29,34 @@ internal sealed class WaitingAppends(ProducerCore core)
     /// <summary>Joins the topic's append queue before the first wait, so that records keep the order of the calls.</summary>
     public async Task AppendAsync(TopicQueue topic, ProducerRecord record, Delivery delivery, CancellationToken cancellation)
     {
+        delivery.Call?.AddPending();
+        try
+        {
+            await AppendInTurnAsync(topic, record, delivery, cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            delivery.Call?.RemovePending();
+        }
+    }
+
+    /// <summary>Chooses a record's partition and checks its size, without appending it.</summary>
+    public async ValueTask<int> ChoosePartitionAsync(TopicQueue topic, ProducerRecord record, CancellationToken cancellation)
+    {
+        PartitionQueue partition = await ChooseAsync(topic, record, core.Now(), cancellation).ConfigureAwait(false);
+        while (!OversizedRecords.CanSend(core.Options, record, topic.MessageBytesMax))
+        {
+            if (!await HasNewLimitAsync(topic, cancellation).ConfigureAwait(false))
+            {
+                throw RecordChecks.TooLarge(partition, record.Bytes + BatchHeader.Bytes, topic.MessageBytesMax);
+            }
+        }
+
+        return partition.Partition;
+    }
+
+    private async Task AppendInTurnAsync(TopicQueue topic, ProducerRecord record, Delivery delivery, CancellationToken cancellation)
+    {
         long submittedAt = core.Now();
         await topic.AppendQueue.EnterAsync(cancellation).ConfigureAwait(false);
         try
@@ -74,21 +102,6 @@ internal sealed class WaitingAppends(ProducerCore core)
         {
             topic.AppendQueue.Leave();
         }
-    }
-
-    /// <summary>Chooses a record's partition and checks its size, without appending it.</summary>
-    public async ValueTask<int> ChoosePartitionAsync(TopicQueue topic, ProducerRecord record, CancellationToken cancellation)
-    {
-        PartitionQueue partition = await ChooseAsync(topic, record, core.Now(), cancellation).ConfigureAwait(false);
-        while (!OversizedRecords.CanSend(core.Options, record, topic.MessageBytesMax))
-        {
-            if (!await HasNewLimitAsync(topic, cancellation).ConfigureAwait(false))
-            {
-                throw RecordChecks.TooLarge(partition, record.Bytes + BatchHeader.Bytes, topic.MessageBytesMax);
-            }
-        }
-
-        return partition.Partition;
     }
 
     /// <summary>Chooses a record's partition, fetching metadata if needed within the record's delivery timeout.</summary>

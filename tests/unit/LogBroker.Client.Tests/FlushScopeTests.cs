@@ -89,28 +89,33 @@ public sealed class FlushScopeTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task ACallOfAHandlerSeesAnotherCallsFailureOnlyAfterThatCallHasEnded(bool usesScope)
+    public async Task TheFailureOfACallReachesItsAttemptAndNoOtherFlushOfTheProducer(bool usesScope)
     {
-        var hasFailed = new TaskCompletionSource();
-        var mayEnd = new TaskCompletionSource();
-        Task other = InCallAsync(async () =>
+        HandlerScope call = await InCallAsync(async () =>
         {
             await (usesScope ? _producer.CreateFlushScope() : _producer).EnqueueAsync(Refusing, Order);
-            await _producer.CreateFlushScope().FlushAsync();
-            hasFailed.SetResult();
-            await mayEnd.Task;
+            return HandlerScope.Current!;
         });
-        await hasFailed.Task;
+        await call.Completed;
         await InCallAsync(() => _producer.FlushAsync());
-
-        mayEnd.SetResult();
-        await other;
-        await Assert.ThrowsAsync<LogBrokerException>(() => InCallAsync(() => _producer.FlushAsync()));
-        await InCallAsync(() => _producer.FlushAsync());
+        await _producer.FlushAsync();
+        Assert.Equal(1, call.Unreported().Records);
     }
 
     [Fact]
-    public async Task ACallOfAHandlerLearnsOfItsFailureThoughAFlushElsewhereHasReportedIt()
+    public async Task AFlushInAHandlerThrowsForARecordWithoutAnOwnerButNotForThatOfAScope()
+    {
+        Producer request = _producer.CreateFlushScope();
+        await request.EnqueueAsync(Refusing, Order);
+        await InCallAsync(() => _producer.FlushAsync());
+        await Assert.ThrowsAsync<LogBrokerException>(() => request.FlushAsync());
+
+        await Task.Run(async () => await _producer.EnqueueAsync(Refusing, Order));
+        await Assert.ThrowsAsync<LogBrokerException>(() => InCallAsync(() => _producer.FlushAsync()));
+    }
+
+    [Fact]
+    public async Task ACallOfAHandlerLearnsOfItsFailureAfterAFlushElsewhere()
     {
         var hasEnqueued = new TaskCompletionSource();
         var otherHasFlushed = new TaskCompletionSource();
@@ -122,9 +127,52 @@ public sealed class FlushScopeTests : IAsyncLifetime
             await _producer.FlushAsync();
         });
         await hasEnqueued.Task;
-        await Assert.ThrowsAsync<LogBrokerException>(() => _producer.FlushAsync());
+        await _producer.FlushAsync();
         otherHasFlushed.SetResult();
         await Assert.ThrowsAsync<LogBrokerException>(() => call);
+    }
+
+    [Fact]
+    public async Task AFailureThatASharedScopeReportsToAnotherCallStillFailsItsOwnAttempt()
+    {
+        Producer shared = _producer.CreateFlushScope();
+        HandlerScope call = await InCallAsync(async () =>
+        {
+            await shared.EnqueueAsync(Refusing, Order);
+            return HandlerScope.Current!;
+        });
+        await Assert.ThrowsAsync<LogBrokerException>(() => InCallAsync(() => shared.FlushAsync()));
+        Assert.Equal(1, call.Unreported().Records);
+    }
+
+    [Fact]
+    public async Task AFlushThatOutlivesItsCallLeavesTheFailureToTheAttempt()
+    {
+        var mayAck = new TaskCompletionSource();
+        _broker.AckGate = mayAck.Task;
+        (HandlerScope call, Task flush) = await InCallAsync(async () =>
+        {
+            await _producer.EnqueueAsync(Accepting, Order);
+            await _producer.EnqueueAsync(Refusing, Order);
+            return (HandlerScope.Current!, _producer.FlushAsync());
+        });
+        Assert.False(call.Completed.IsCompleted);
+        mayAck.SetResult();
+        await Assert.ThrowsAsync<LogBrokerException>(() => flush);
+        Assert.Equal(1, call.Unreported().Records);
+    }
+
+    [Fact]
+    public async Task ARecordThatCannotBeEnqueuedIsNotWaitedFor()
+    {
+        HandlerScope call = await InCallAsync(async () =>
+        {
+            await Assert.ThrowsAsync<LogBrokerException>(() => _producer.EnqueueAsync("missing", Order).AsTask());
+            await Assert.ThrowsAsync<LogBrokerException>(async () => await _producer.EnqueueAsync("not a name", Order));
+            return HandlerScope.Current!;
+        });
+        Assert.True(call.Completed.IsCompleted);
+        Assert.Equal(0, call.Unreported().Records);
     }
 
     /// <summary>Other callers use the producer itself, and so report the scopes' failures at any time.</summary>
@@ -156,6 +204,7 @@ public sealed class FlushScopeTests : IAsyncLifetime
         Assert.Equal([false, true], outcomes.SelectMany(threw => threw).Distinct().Order());
     }
 
+    /// <summary>Two of the callers are requests with scopes.</summary>
     [Theory]
     [MemberData(nameof(Seeds))]
     public async Task AFlushInAHandlerFailsIfAndOnlyIfOneOfItsCallsRecordsDid(int seed)
@@ -166,7 +215,10 @@ public sealed class FlushScopeTests : IAsyncLifetime
             var random = new Random((seed * 100) + caller);
             for (int call = 0; call < 15; call++)
             {
-                (bool hasThrown, bool hasLost) = await InCallAsync(() => EnqueueAndFlushAsync(_producer, $"{caller}-{call}", random));
+                string name = $"{caller}-{call}";
+                (bool hasThrown, bool hasLost) = await (caller < 6
+                    ? InCallAsync(() => EnqueueAndFlushAsync(_producer, name, random))
+                    : EnqueueAndFlushAsync(_producer.CreateFlushScope(), name, random));
                 Assert.Equal(hasLost, hasThrown);
             }
         })));

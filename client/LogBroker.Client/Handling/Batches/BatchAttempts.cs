@@ -49,25 +49,24 @@ internal sealed class BatchAttempts(
     private async Task<(ArraySegment<PendingRecord> Batch, AttemptFailure? Failure)> TryAsync(PartitionWork work, int countMax)
     {
         await slots.EnterAsync(work).ConfigureAwait(false);
-        try
-        {
-            // A commit never passes the record that is being read. It must not fall inside a batch, whose results are committed together.
-            long before = options.ExactlyOnce ? work.Held.Processed : long.MaxValue;
-            if (work.TryBeginBatch(countMax, before) is not { } records)
-            {
-                return default;
-            }
 
-            HandlerResults? results = alone.CollectResults();
-            (int count, AttemptFailure? failure) = await call.TryAsync(records, work.Aborted).ConfigureAwait(false);
-            var batch = new ArraySegment<PendingRecord>(records, 0, count);
-            work.EndAttempt(batch, isDone: count > 0 && failure is null, results?.Close());
-            return (batch, failure);
-        }
-        finally
+        // A commit never passes the record that is being read. It must not fall inside a batch, whose results are committed together.
+        long before = options.ExactlyOnce ? work.Held.Processed : long.MaxValue;
+        if (work.TryBeginBatch(countMax, before) is not { } records)
         {
             slots.Exit();
+            return default;
         }
+
+        HandlerResults? collector = alone.CollectResults();
+        (int count, EndedCall ended) = await call.TryAsync(records, work.Aborted).ConfigureAwait(false);
+        HandlerResult[]? results = collector?.Close();
+        slots.Exit();
+
+        AttemptFailure? failure = await ended.EndAttemptAsync(work.Aborted).ConfigureAwait(false);
+        var batch = new ArraySegment<PendingRecord>(records, 0, count);
+        work.EndAttempt(batch, isDone: count > 0 && failure is null, results);
+        return (batch, failure);
     }
 
     private async Task OnFailedAsync(PartitionWork work, ArraySegment<PendingRecord> batch, Exception error, bool isFirstFailure)

@@ -4,10 +4,10 @@ namespace LogBroker.Client;
 internal interface IBatchCall
 {
     /// <summary>
-    /// Makes one attempt at the records before the first one that cannot be deserialized. Returns their number, and the failure or null.
-    /// Without any, the handler is not called. Never throws.
+    /// Begins an attempt at the records before the first one that cannot be deserialized. Returns their number, and the call through which
+    /// the caller ends the attempt. Without any records, the handler is not called. Never throws.
     /// </summary>
-    Task<(int Count, AttemptFailure? Failure)> TryAsync(PendingRecord[] batch, CancellationToken abort);
+    Task<(int Count, EndedCall Call)> TryAsync(PendingRecord[] batch, CancellationToken abort);
 }
 
 internal sealed class BatchCall<TKey, TValue>(
@@ -19,7 +19,7 @@ internal sealed class BatchCall<TKey, TValue>(
 {
     private readonly HandlerInvoker<IReadOnlyList<Record<TKey, TValue>>> _invoker = new(calls, group, options, handler);
 
-    public async Task<(int Count, AttemptFailure? Failure)> TryAsync(PendingRecord[] batch, CancellationToken abort)
+    public async Task<(int Count, EndedCall Call)> TryAsync(PendingRecord[] batch, CancellationToken abort)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(abort);
         using ITimer timer = _invoker.StartTimeout(batch[0], either);
@@ -27,13 +27,12 @@ internal sealed class BatchCall<TKey, TValue>(
         int count = records.Count;
         if (count == 0)
         {
-            return (0, null);
+            return default;
         }
 
         var span = ProcessSpan.StartBatch(calls, group, new ArraySegment<PendingRecord>(batch, 0, count));
-        AttemptFailure? failure = await _invoker.CallAsync(records, either.Token, abort).ConfigureAwait(false);
-        span?.End(failure?.Error);
-        return (count, failure);
+        EndedCall ended = await _invoker.CallAsync(records, either.Token, abort).ConfigureAwait(false);
+        return (count, ended with { Span = span });
     }
 
     private async Task<List<Record<TKey, TValue>>> DeserializeAsync(PendingRecord[] batch, CancellationToken cancellation)

@@ -4,38 +4,34 @@ namespace LogBroker.Client;
 /// Records that have failed for one reason, and that were enqueued through the same scope and in the same call of a handler. Guarded by the
 /// lock of <see cref="FlushFailures"/>.
 /// </summary>
-internal sealed class FailedRecords(LogBrokerException cause, FlushScope? scope, HandlerScope? call)
+/// <param name="cause">The failure of the first one.</param>
+/// <param name="scope">Their scope, or null.</param>
+/// <param name="call">Their call, or null.</param>
+/// <param name="countedIn">Where the producer's own flush finds them; null for the records of a call, whose attempt reports them.</param>
+internal sealed class FailedRecords(LogBrokerException cause, FlushScope? scope, HandlerScope? call, UnreportedFailures? countedIn)
 {
-    private UnreportedFailures? _countedIn;
     private long _count;
     private bool _isReported;
 
+    public FailureSummary Unreported => _isReported ? default : new FailureSummary(_count, cause);
+
     /// <summary>True if a further record shares their reason and owners, and no flush has reported them.</summary>
     public bool Matches(LogBrokerException failure, FlushScope? itsScope, HandlerScope? itsCall) =>
-        !_isReported && _countedIn is not { IsTaken: true } && failure.Reason == cause.Reason && itsScope == scope && itsCall == call;
+        !_isReported && countedIn is not { IsTaken: true } && failure.Reason == cause.Reason && itsScope == scope && itsCall == call;
 
     public void AddOne()
     {
         _count++;
-        _countedIn?.Add(cause, 1);
+        countedIn?.Add(cause, 1);
     }
 
-    /// <summary>Passes them to the producer's own flush, unless that has happened or an owner has reported them.</summary>
-    public void CountIn(UnreportedFailures unreported)
+    /// <summary>Notes an owner's flush. For the records of a call, only a flush in that call counts.</summary>
+    public void OnReported(HandlerScope? flushingCall)
     {
-        if (!_isReported && _countedIn is null)
-        {
-            _countedIn = unreported;
-            unreported.Add(cause, _count);
-        }
-    }
-
-    public void OnReportedByOwner()
-    {
-        if (!_isReported)
+        if (!_isReported && (call is null || call == flushingCall))
         {
             _isReported = true;
-            _countedIn?.Add(cause, -_count);
+            countedIn?.Add(cause, -_count);
         }
     }
 }

@@ -1,6 +1,6 @@
 namespace LogBroker.Client;
 
-/// <summary>The failed records that a flush throws for.</summary>
+/// <summary>The failed records that a flush throws for, or that fail an attempt of a handler.</summary>
 /// <param name="Records">Their number.</param>
 /// <param name="Cause">The failure of one of them, with an unknown outcome if any has that; null if there are none.</param>
 internal readonly record struct FailureSummary(long Records, LogBrokerException? Cause)
@@ -10,11 +10,16 @@ internal readonly record struct FailureSummary(long Records, LogBrokerException?
 
     public void ThrowIfAny()
     {
-        if (Cause is not null)
+        if (ToException("were enqueued on this producer") is { } failure)
         {
-            throw WithMessage(Cause, $"{Records} records that were enqueued on this producer failed, such as: {Cause.Message}");
+            throw failure;
         }
     }
+
+    /// <summary>Returns null if no record has failed.</summary>
+    /// <param name="origin">Continues the words "records that".</param>
+    public LogBrokerException? ToException(string origin) =>
+        Cause is null ? null : WithMessage(Cause, $"{Records} records that {origin} failed, such as: {Cause.Message}");
 
     private static LogBrokerException WithMessage(LogBrokerException cause, string message) => cause switch
     {

@@ -4,9 +4,10 @@ namespace LogBroker.Client;
 /// <remarks>
 /// <list type="bullet">
 /// <item>A scope's flush throws for the records that were enqueued through it.</item>
-/// <item>In a handler, the producer's flush throws for that call's records, and for unreported failures of no running call.</item>
+/// <item>In a handler, the producer's flush throws for that call's records, and for unreported failures without an owner.</item>
 /// <item>
-/// Elsewhere it throws for the failures that were unreported when it began, and for those since its method's first unflushed record.
+/// Elsewhere it throws for the failures that were unreported when it began, and for those since its method's first unflushed record. That
+/// leaves out the records of calls, whose attempts report them.
 /// </item>
 /// </list>
 /// </remarks>
@@ -15,33 +16,25 @@ internal sealed class FlushFailures
     private readonly Lock _lock = new();
     private readonly AsyncLocal<FirstRecord?> _firstRecord = new();
 
-    /// <summary>Failures of records without an owner, and those that a flush has taken from <see cref="_leftByOwners"/>.</summary>
-    private readonly FailureCounter _common = new();
+    /// <summary>Failures of records that have neither a scope nor a call.</summary>
+    private readonly FailureCounter _withoutOwner = new();
 
-    /// <summary>Failures that a flush outside of handlers has taken from running calls. Other calls do not see them.</summary>
-    private readonly FailureCounter _takenFromCalls = new();
+    /// <summary>Failures that a flush outside of handlers has taken from <see cref="_leftByScopes"/>.</summary>
+    private readonly FailureCounter _takenFromScopes = new();
 
-    /// <summary>The calls that have failures, and that were running when they were last checked.</summary>
-    private readonly Dictionary<HandlerScope, FlushScope> _calls = [];
+    /// <summary>Failures that their scopes have not reported.</summary>
+    private UnreportedFailures _leftByScopes = new();
 
-    /// <summary>Unreported failures of scopes, and of calls that have ended.</summary>
-    private UnreportedFailures _leftByOwners = new();
+    /// <summary>The call of a handler in which the current code runs, or null.</summary>
+    private static HandlerScope? RunningCall => HandlerScope.Current is { IsRunning: true } call ? call : null;
 
-    /// <summary>Returns the listener for a record. No async method may lie between the application and this call.</summary>
-    public Delivery OnEnqueue(FlushScope? scope)
+    /// <summary>Notes that the calling method enqueues a record without an owner. No async method may lie between the two.</summary>
+    public void OnEnqueueWithoutOwner()
     {
-        HandlerScope? call = HandlerScope.Current is { IsRunning: true } running ? running : null;
-        if (scope is not null || call is not null)
-        {
-            return new Delivery((object?)scope ?? call, call);
-        }
-
         if (_firstRecord.Value is not { IsFlushed: false })
         {
-            _firstRecord.Value = new FirstRecord(_common.Failed);
+            _firstRecord.Value = new FirstRecord(_withoutOwner.Failed);
         }
-
-        return default;
     }
 
     /// <summary>Removes this producer from the calling flow, which may outlive it.</summary>
@@ -52,7 +45,7 @@ internal sealed class FlushFailures
     {
         lock (_lock)
         {
-            _common.Add(failure, records);
+            _withoutOwner.Add(failure, records);
         }
     }
 
@@ -63,7 +56,9 @@ internal sealed class FlushFailures
         {
             FlushScope? ofCall = call?.FindOrAdd(this);
             FailedRecords? newest = (scope ?? ofCall)!.Unreported.LastOrDefault();
-            FailedRecords records = newest?.Matches(failure, scope, call) == true ? newest : new FailedRecords(failure, scope, call);
+            FailedRecords records = newest?.Matches(failure, scope, call) == true
+                ? newest
+                : new FailedRecords(failure, scope, call, call is null ? _leftByScopes : null);
             records.AddOne();
             foreach (FlushScope owner in OwnersOf(scope, ofCall))
             {
@@ -73,28 +68,38 @@ internal sealed class FlushFailures
                     owner.Unreported.Add(records);
                 }
             }
-
-            if (call is not { IsRunning: true })
-            {
-                records.CountIn(_leftByOwners);
-            }
-            else if (_calls.TryAdd(call, ofCall!))
-            {
-                RemoveEndedCalls();
-            }
         }
     }
 
     /// <summary>Runs a flush of a scope or, if that is null, of the producer.</summary>
-    public Task FlushAsync(FlushScope? scope, Func<CancellationToken, Task> waitForRecords, CancellationToken cancellation) =>
-        scope is null ? FlushProducerAsync(waitForRecords, cancellation) : FlushScopeAsync(scope, waitForRecords, cancellation);
+    public Task FlushAsync(FlushScope? scope, Func<CancellationToken, Task> waitForRecords, CancellationToken cancellation)
+    {
+        if (scope is not null)
+        {
+            return FlushScopeAsync(scope, waitForRecords, cancellation);
+        }
 
-    /// <summary>Throws for the failures that no flush has reported.</summary>
+        return RunningCall is { } call
+            ? FlushInCallAsync(call, waitForRecords, cancellation)
+            : FlushElsewhereAsync(waitForRecords, cancellation);
+    }
+
+    /// <summary>Throws for the failures that no flush has reported, except those of other calls than the current one.</summary>
     public void ThrowUnreported()
     {
         lock (_lock)
         {
-            (ReportCommon(_common.Reported) + ReportRunningCalls(_takenFromCalls.Reported)).ThrowIfAny();
+            FailureSummary own = RunningCall is { } call ? ReportCall(call, ReportedTo(call)) : default;
+            (own + _withoutOwner.ReportAfter(_withoutOwner.Reported) + ReportScopes(_takenFromScopes.Reported)).ThrowIfAny();
+        }
+    }
+
+    /// <summary>The failures of a call on this producer that no flush in that call has reported.</summary>
+    public FailureSummary UnreportedIn(FlushScope ofCall)
+    {
+        lock (_lock)
+        {
+            return ofCall.Unreported.Aggregate(default(FailureSummary), static (sum, records) => sum + records.Unreported);
         }
     }
 
@@ -122,23 +127,36 @@ internal sealed class FlushFailures
         await waitForRecords(cancellation).ConfigureAwait(false);
         lock (_lock)
         {
-            scope.ReportAfter(known).ThrowIfAny();
+            scope.ReportAfter(known, RunningCall).ThrowIfAny();
         }
     }
 
-    private async Task FlushProducerAsync(Func<CancellationToken, Task> waitForRecords, CancellationToken cancellation)
+    private async Task FlushInCallAsync(HandlerScope call, Func<CancellationToken, Task> waitForRecords, CancellationToken cancellation)
     {
-        HandlerScope? call = HandlerScope.Current;
-        bool isInHandler = call is { IsRunning: true };
-        FirstRecord? first = !isInHandler && _firstRecord.Value is { IsFlushed: false } unflushed ? unflushed : null;
-        long knownCommon;
-        long knownOfCalls;
         long knownOwn;
+        long knownWithoutOwner;
         lock (_lock)
         {
-            knownCommon = Math.Min(_common.Reported, first?.EarlierFailures ?? long.MaxValue);
-            knownOfCalls = _takenFromCalls.Reported;
-            knownOwn = call?.Find(this)?.Failures.Reported ?? 0;
+            knownOwn = ReportedTo(call);
+            knownWithoutOwner = _withoutOwner.Reported;
+        }
+
+        await waitForRecords(cancellation).ConfigureAwait(false);
+        lock (_lock)
+        {
+            (ReportCall(call, knownOwn) + _withoutOwner.ReportAfter(knownWithoutOwner)).ThrowIfAny();
+        }
+    }
+
+    private async Task FlushElsewhereAsync(Func<CancellationToken, Task> waitForRecords, CancellationToken cancellation)
+    {
+        FirstRecord? first = _firstRecord.Value is { IsFlushed: false } unflushed ? unflushed : null;
+        long knownWithoutOwner;
+        long knownOfScopes;
+        lock (_lock)
+        {
+            knownWithoutOwner = Math.Min(_withoutOwner.Reported, first?.EarlierFailures ?? long.MaxValue);
+            knownOfScopes = _takenFromScopes.Reported;
         }
 
         first?.IsFlushed = true;
@@ -154,52 +172,32 @@ internal sealed class FlushFailures
 
         lock (_lock)
         {
-            FailureSummary own = call?.Find(this)?.ReportAfter(knownOwn) ?? default;
-            (own + ReportCommon(knownCommon) + (isInHandler ? default : ReportRunningCalls(knownOfCalls))).ThrowIfAny();
+            (_withoutOwner.ReportAfter(knownWithoutOwner) + ReportScopes(knownOfScopes)).ThrowIfAny();
         }
     }
 
-    private FailureSummary ReportCommon(long known)
+    private long ReportedTo(HandlerScope call) => call.Find(this)?.Failures.Reported ?? 0;
+
+    /// <summary>A flush that outlives its call throws too, but leaves the failures to the attempt, because no handler awaits it.</summary>
+    private FailureSummary ReportCall(HandlerScope call, long known)
     {
-        RemoveEndedCalls();
-        if (!_leftByOwners.IsEmpty)
+        if (call.Find(this) is not { } ofCall)
         {
-            _leftByOwners.MoveTo(_common);
-            _leftByOwners = new UnreportedFailures();
+            return default;
         }
 
-        return _common.ReportAfter(known);
+        return call.IsRunning ? ofCall.ReportAfter(known, call) : ofCall.Failures.ReportAfter(known);
     }
 
-    private FailureSummary ReportRunningCalls(long known)
+    private FailureSummary ReportScopes(long known)
     {
-        if (_calls.Count > 0)
+        if (!_leftByScopes.IsEmpty)
         {
-            var taken = new UnreportedFailures();
-            foreach (FailedRecords records in _calls.Values.SelectMany(static ofCall => ofCall.Unreported))
-            {
-                records.CountIn(taken);
-            }
-
-            taken.MoveTo(_takenFromCalls);
+            _leftByScopes.MoveTo(_takenFromScopes);
+            _leftByScopes = new UnreportedFailures();
         }
 
-        return _takenFromCalls.ReportAfter(known);
-    }
-
-    private void RemoveEndedCalls()
-    {
-        foreach ((HandlerScope call, FlushScope ofCall) in _calls)
-        {
-            if (!call.IsRunning)
-            {
-                _calls.Remove(call);
-                foreach (FailedRecords records in ofCall.Unreported)
-                {
-                    records.CountIn(_leftByOwners);
-                }
-            }
-        }
+        return _takenFromScopes.ReportAfter(known);
     }
 
     /// <summary>The first record without an owner that an async method has enqueued since its last flush.</summary>

@@ -14,12 +14,12 @@ internal sealed class FlushScope(FlushScope? parent)
     /// <summary>The failures since its last flush.</summary>
     public List<FailedRecords> Unreported { get; } = [];
 
-    /// <summary>As <see cref="FailureCounter.ReportAfter"/>. The producer's own flush no longer throws for these failures.</summary>
-    public FailureSummary ReportAfter(long known)
+    /// <summary>As <see cref="FailureCounter.ReportAfter"/>, and see <see cref="FailedRecords.OnReported"/>.</summary>
+    public FailureSummary ReportAfter(long known, HandlerScope? flushingCall)
     {
         foreach (FailedRecords records in Unreported)
         {
-            records.OnReportedByOwner();
+            records.OnReported(flushingCall);
         }
 
         Unreported.Clear();

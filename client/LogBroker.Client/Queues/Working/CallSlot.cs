@@ -18,6 +18,12 @@ internal sealed class CallSlot
 
     public TimeSpan StartedAt { get; private set; }
 
+    /// <summary>True while the call has returned, and its attempt waits for the records that it has enqueued.</summary>
+    public bool IsWaiting { get; set; }
+
+    /// <summary>The size of the current record's key and value.</summary>
+    public int RecordBytes => (Current.Record.Key?.Length ?? 0) + (Current.Record.Value?.Length ?? 0);
+
     /// <summary>The handler's token.</summary>
     public CancellationToken Token => _call.Token;
 

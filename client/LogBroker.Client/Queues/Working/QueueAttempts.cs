@@ -7,7 +7,9 @@ namespace LogBroker.Client;
 internal sealed class QueueAttempts(
     BrokerCalls calls, QueueSubscription subscription, HandlerOptions options, IHandlerCall call, CancellationToken stopping)
 {
-    public async ValueTask<Disposition> RunAsync(CallSlot slot)
+    /// <param name="slot">The slot with the record.</param>
+    /// <param name="onWaiting">Called if the handler returns before the records that it has enqueued are written.</param>
+    public async ValueTask<Disposition> RunAsync(CallSlot slot, Action<CallSlot> onWaiting)
     {
         if (slot.Current.Record.Topic is null)
         {
@@ -17,9 +19,19 @@ internal sealed class QueueAttempts(
             return OnFailure(slot, damage, isPermanent: false);
         }
 
-        AttemptFailure? failure = options.SkipTombstones && slot.Current.Record.Value is null
-            ? null
-            : await call.TryAsync(slot.Current.Record, null, slot.Current.Attempt, slot.Token, slot.Aborted).ConfigureAwait(false);
+        if (options.SkipTombstones && slot.Current.Record.Value is null)
+        {
+            return Disposition.Accept;
+        }
+
+        EndedCall ended =
+            await call.TryAsync(slot.Current.Record, null, slot.Current.Attempt, slot.Token, slot.Aborted).ConfigureAwait(false);
+        if (ended.HasPendingRecords)
+        {
+            onWaiting(slot);
+        }
+
+        AttemptFailure? failure = await ended.EndAttemptAsync(slot.Aborted).ConfigureAwait(false);
         if (failure is null)
         {
             return Disposition.Accept;
@@ -33,12 +45,13 @@ internal sealed class QueueAttempts(
             return Disposition.GiveBack;
         }
 
-        bool isInterrupted = slot.Aborted.IsCancellationRequested
-            || (stopping.IsCancellationRequested && failure.Error is OperationCanceledException or ObjectDisposedException);
-        return isInterrupted
+        return slot.Aborted.IsCancellationRequested || (stopping.IsCancellationRequested && ComesFromStop(failure.Error))
             ? Disposition.GiveBack
             : OnFailure(slot, failure.Error, options.OnFailure == FailurePolicy.DeadLetter && failure.IsPermanent(options));
     }
+
+    private static bool ComesFromStop(Exception error) =>
+        error is OperationCanceledException or ObjectDisposedException or LogBrokerException { Reason: ErrorCode.ShuttingDown };
 
     private Disposition OnFailure(CallSlot slot, Exception error, bool isPermanent)
     {

@@ -26,6 +26,10 @@ internal sealed class WorkerState(
     private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _settled = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _running;
+
+    /// <summary>The running attempts that only wait for their calls' records. They do not count toward the concurrency.</summary>
+    private int _waiting;
+    private long _waitingBytes;
     private int _finishedSinceFlush;
     private bool _isSlotStarting;
     private bool _isStopped;
@@ -103,7 +107,7 @@ internal sealed class WorkerState(
         _finishedSinceFlush = 0;
         if (TakesRecords)
         {
-            Credit.Distribute(_unstarted.Count + _running, _unstarted.Bytes);
+            Credit.Distribute(_unstarted.Count + _running, _unstarted.Bytes + _waitingBytes);
         }
 
         foreach (var stream in Streams)
@@ -153,7 +157,9 @@ internal sealed class WorkerState(
     {
         foreach (CallSlot slot in _slots)
         {
-            if (slot.Delivery is { } delivery && !slot.Current.IsTimedOut && now - slot.StartedAt >= options.AttemptTimeout)
+            if (slot is { Delivery: { } delivery, IsWaiting: false }
+                && !slot.Current.IsTimedOut
+                && now - slot.StartedAt >= options.AttemptTimeout)
             {
                 LogEvents.QueueAttemptTimedOut(calls.Log, queue, delivery.Partition.Id, slot.Current.Offset, options.AttemptTimeout);
                 slot.TimeOut();
@@ -238,7 +244,7 @@ internal sealed class WorkerState(
     /// <summary>Starts one more slot. That starts the next one, so short calls do not wake more threads than they can use.</summary>
     private void StartSlot(bool isInReceiveLoop)
     {
-        if (_isSlotStarting || _unstarted.Count == 0 || _slots.Count - _idleSlots.Count == options.Concurrency)
+        if (_isSlotStarting || _unstarted.Count == 0 || _slots.Count - _idleSlots.Count - _waiting == options.Concurrency)
         {
             return;
         }
@@ -264,17 +270,35 @@ internal sealed class WorkerState(
             await Task.Yield();
         }
 
+        Action<CallSlot> onWaiting = OnWaiting;
         for (Disposition? result = null; MoveNext(slot, result);)
         {
             try
             {
-                result = await attempts.RunAsync(slot).ConfigureAwait(false);
+                result = await attempts.RunAsync(slot, onWaiting).ConfigureAwait(false);
             }
             catch (Exception e)
             {
                 // The application's IsRetriable has thrown.
                 result = Disposition.GiveBack;
                 fail(e);
+            }
+        }
+    }
+
+    /// <summary>Lets another slot run in the place of one that keeps its record and lock until its call's records are written.</summary>
+    private void OnWaiting(CallSlot slot)
+    {
+        TimeSpan now = Now;
+        lock (Lock)
+        {
+            slot.IsWaiting = true;
+            _waiting++;
+            _waitingBytes += slot.RecordBytes;
+            Credit.OnCallEnded(now - slot.StartedAt);
+            if (TakesRecords)
+            {
+                StartSlot(isInReceiveLoop: false);
             }
         }
     }
@@ -309,15 +333,25 @@ internal sealed class WorkerState(
         }
     }
 
-    /// <summary>Returns true if the settlement should be sent at once.</summary>
+    /// <summary>Returns true if the settlement should be sent at once, and the slot should become idle.</summary>
     private bool Finish(CallSlot slot, Disposition result, TimeSpan duration)
     {
-        bool isUrgent = duration >= ShortCall || slot.Current.Attempt > 1;
+        bool isUrgent = slot.IsWaiting || duration >= ShortCall || slot.Current.Attempt > 1;
+        if (slot.IsWaiting)
+        {
+            slot.IsWaiting = false;
+            _waiting--;
+            _waitingBytes -= slot.RecordBytes;
+        }
+        else
+        {
+            Credit.OnCallEnded(duration);
+        }
+
         slot.Delivery!.Partition.Settle(slot.Delivery, slot.Index, result);
         slot.Delivery = null;
         _running--;
         _finishedSinceFlush++;
-        Credit.OnCallEnded(duration);
         return isUrgent;
     }
 

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Collections.Concurrent;
 using LogBroker.Client;
 using LogBroker.Client.Extensions;
@@ -51,6 +50,32 @@ public sealed class ServiceProcessTests(HandlerBroker broker) : IClassFixture<Ha
         await host.StopAsync();
         Assert.Contains(log.Lines, line => line.Contains("1 records", StringComparison.Ordinal));
         Assert.Contains(log.Lines, line => line.Contains("the producer was closed", StringComparison.Ordinal));
+        Assert.Equal(1, Environment.ExitCode);
+    }
+
+    /// <summary>The delivery timeout is longer than the ten seconds that records get after a stop.</summary>
+    [HeavyTheory]
+    [InlineData(false, "within 12 s")]
+    [InlineData(true, "the producer was closed")]
+    public async Task Without_a_stop_a_disposal_waits_for_the_delivery_timeout(bool stops, string reason)
+    {
+        await using var own = new HandlerBroker();
+        await own.InitializeAsync();
+        string topic = await own.TopicAsync(1);
+        using var log = new LogLines(LogLevel.Error);
+        IHost host = Build(own, services => services
+            .Configure<LogBrokerSettings>(s => s.Producers["Default"] = new() { DeliveryTimeout = TimeSpan.FromSeconds(12) })
+            .AddSingleton<ILoggerProvider>(log));
+        await host.StartAsync();
+        Producer<string, string> orders = host.Services.GetRequiredService<Producer>().For<string, string>(topic);
+        await orders.ProduceAsync("a", "written");
+        await own.Server.Nodes[0].KillAsync();
+        await (stops ? host.StopAsync() : Task.CompletedTask);
+        await orders.EnqueueAsync("a", "lost");
+
+        host.Dispose();
+        string logged = Assert.Single(log.Lines, line => line.StartsWith("the host stops with records", StringComparison.Ordinal));
+        Assert.Contains(reason, logged, StringComparison.Ordinal);
         Assert.Equal(1, Environment.ExitCode);
     }
 
@@ -159,14 +184,6 @@ public sealed class ServiceProcessTests(HandlerBroker broker) : IClassFixture<Ha
     private sealed class Accepting : IRecordHandler<string, string>
     {
         public Task HandleAsync(Record<string, string> record, CancellationToken cancellationToken) => Task.CompletedTask;
-    }
-
-    private sealed class HangingSerializer : IRecordSerializer<string>
-    {
-        public TaskCompletionSource<bool> Result { get; } = new();
-
-        public ValueTask<bool> SerializeAsync(
-            string value, IBufferWriter<byte> output, SerializerContext context, CancellationToken cancellationToken) => new(Result.Task);
     }
 
     private sealed class LogLines(LogLevel levelMin) : ILoggerProvider, ILogger

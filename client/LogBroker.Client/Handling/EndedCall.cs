@@ -1,0 +1,36 @@
+namespace LogBroker.Client;
+
+/// <summary>A call of a handler that has returned or thrown. Its attempt lasts until the records that it has enqueued are written.</summary>
+internal readonly struct EndedCall
+{
+    private readonly AttemptFailure? _failure;
+    private readonly HandlerScope? _records;
+
+    /// <summary>A call that has failed. Its records no longer matter, because it is repeated or becomes a dead letter.</summary>
+    public EndedCall(AttemptFailure failure) => _failure = failure;
+
+    public EndedCall(HandlerScope records) => _records = records;
+
+    public ProcessSpan? Span { get; init; }
+
+    public bool HasPendingRecords => _records is { Completed.IsCompleted: false };
+
+    /// <summary>Ends the attempt. Returns its failure, or null when the call has returned and its records are written. Never throws.</summary>
+    public ValueTask<AttemptFailure?> EndAttemptAsync(CancellationToken abort) =>
+        HasPendingRecords ? WaitForRecordsAsync(abort) : new(End(_failure ?? FailureOfRecords()));
+
+    private async ValueTask<AttemptFailure?> WaitForRecordsAsync(CancellationToken abort)
+    {
+        await _records!.Completed.WaitAsync(abort).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return End(HasPendingRecords ? new AttemptFailure(new OperationCanceledException(abort), IsUnreadable: false) : FailureOfRecords());
+    }
+
+    private AttemptFailure? FailureOfRecords() =>
+        _records?.Unreported().ToException("the handler enqueued") is { } error ? new AttemptFailure(error, IsUnreadable: false) : null;
+
+    private AttemptFailure? End(AttemptFailure? failure)
+    {
+        Span?.End(failure?.Error);
+        return failure;
+    }
+}
