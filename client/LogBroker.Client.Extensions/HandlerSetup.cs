@@ -22,6 +22,8 @@ internal sealed class HandlerSetup(ClusterServices cluster, Type handler, Consum
 
     public HandlerSource Source { get; init; }
 
+    public HandlerShutdown Shutdown { get; } = cluster.Provider.GetRequiredService<HandlerShutdown>();
+
     /// <summary>Returns the function that runs the handler. Invalid settings throw here, so that the host does not start.</summary>
     public Func<CancellationToken, Task> Prepare<TKey, TValue>()
     {
@@ -102,10 +104,19 @@ internal sealed class HandlerSetup(ClusterServices cluster, Type handler, Consum
 
     private async Task InScopeAsync(Func<object, Task> use)
     {
-        AsyncServiceScope scope = cluster.Provider.CreateAsyncScope();
-        await using (scope.ConfigureAwait(false))
+        try
         {
-            await use(scope.ServiceProvider.GetRequiredService(handler)).ConfigureAwait(false);
+            AsyncServiceScope scope = cluster.Provider.CreateAsyncScope();
+            await using (scope.ConfigureAwait(false))
+            {
+                await use(scope.ServiceProvider.GetRequiredService(handler)).ConfigureAwait(false);
+            }
+        }
+        catch (Exception e) when (Shutdown.IsContainerDisposed)
+        {
+            // The handler's services are gone, so the failure says nothing about the record.
+            await Shutdown.BeginAsync().ConfigureAwait(false);
+            throw new OperationCanceledException("the host is being disposed of", e);
         }
     }
 }

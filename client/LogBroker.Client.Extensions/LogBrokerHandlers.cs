@@ -80,6 +80,7 @@ public static class LogBrokerHandlers
 
         services.AddSingleton(subscription);
         services.TryAddScoped<THandler>();
+        services.TryAddSingleton(static provider => new HandlerShutdown(provider));
         services.TryAddKeyedSingleton(group, new HandlerControl());
         ClusterServices.SetDefaultTopic(services, serviceKey, group, topic);
         return services.AddSingleton<IHostedService>(provider =>

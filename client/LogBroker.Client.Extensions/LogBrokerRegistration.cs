@@ -77,7 +77,7 @@ public static class LogBrokerRegistration
 
     private static void AddShutdown(IServiceCollection services)
     {
-        services.TryAddSingleton(static _ => new ProducerShutdown());
+        services.TryAddSingleton(static provider => new ProducerShutdown(provider.GetService<HandlerShutdown>()));
         services.AddHostedService(static provider => provider.GetRequiredService<ProducerShutdown>());
     }
 

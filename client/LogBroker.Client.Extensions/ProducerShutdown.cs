@@ -8,13 +8,15 @@ namespace LogBroker.Client.Extensions;
 /// Flushes the registered producers after all services have stopped, within the host's shutdown timeout, and closes them when they are
 /// disposed of. It logs failed records, because an exception would keep the host from stopping and disposing of its other services.
 /// </summary>
-internal sealed class ProducerShutdown : IHostedLifecycleService
+/// <param name="handlers">Null if no handler is registered.</param>
+internal sealed class ProducerShutdown(HandlerShutdown? handlers) : IHostedLifecycleService
 {
-    /// <summary>For records that services write while they are disposed of. The host's shutdown timeout has ended by then.</summary>
+    /// <summary>After a stop, whose timeout has ended by then: for records that services write while they are disposed of.</summary>
     private static readonly TimeSpan DisposalTimeout = TimeSpan.FromSeconds(10);
 
     private readonly ConcurrentBag<(Producer Producer, ILogger Log)> _producers = [];
     private volatile bool _isHosted;
+    private volatile bool _wasStopped;
 
     public void Add(Producer producer, ILoggerFactory logs)
     {
@@ -33,7 +35,11 @@ internal sealed class ProducerShutdown : IHostedLifecycleService
 
     public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    public Task StoppingAsync(CancellationToken cancellationToken)
+    {
+        _wasStopped = true;
+        return Task.CompletedTask;
+    }
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
@@ -66,9 +72,21 @@ internal sealed class ProducerShutdown : IHostedLifecycleService
         }
     }
 
-    private static async Task CloseAsync(Producer producer)
+    private async Task CloseAsync(Producer producer)
     {
-        using var timeout = new CancellationTokenSource(DisposalTimeout);
-        await producer.CloseAsync(timeout.Token).ConfigureAwait(false);
+        if (_wasStopped)
+        {
+            using var timeout = new CancellationTokenSource(DisposalTimeout);
+            await producer.CloseAsync(timeout.Token).ConfigureAwait(false);
+            return;
+        }
+
+        // Running calls may still write. Then each record has its delivery timeout.
+        if (handlers is { IsContainerDisposed: true })
+        {
+            await handlers.StopAllAsync().ConfigureAwait(false);
+        }
+
+        await producer.CloseAsync(CancellationToken.None).ConfigureAwait(false);
     }
 }
