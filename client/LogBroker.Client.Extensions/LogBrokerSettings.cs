@@ -64,10 +64,11 @@ public sealed class LogBrokerSettings
     public IDictionary<string, HandlerOptions> Handlers { get; } = new Dictionary<string, HandlerOptions>(StringComparer.OrdinalIgnoreCase);
 
     /// <summary>
-    /// How registered producers, tables, consumers and handlers write and read JSON. Default: as ASP.NET Core does. A trimmed or native
-    /// program adds its <c>JsonSerializerContext</c> to <see cref="JsonSerializerOptions.TypeInfoResolverChain"/>.
+    /// How registered producers, tables, consumers and handlers write and read JSON. Default: as ASP.NET Core does, but <c>$type</c>
+    /// need not be first. A trimmed or native program adds its <c>JsonSerializerContext</c> to
+    /// <see cref="JsonSerializerOptions.TypeInfoResolverChain"/>.
     /// </summary>
-    public JsonSerializerOptions Json { get; } = new(JsonSerializerDefaults.Web);
+    public JsonSerializerOptions Json { get; } = new(JsonSerializerDefaults.Web) { AllowOutOfOrderMetadataProperties = true };
 
     /// <summary>
     /// Options of producers by name, for <see cref="LogBrokerClient.CreateProducer(ProducerOptions?)"/>. Those named <c>Default</c> are for

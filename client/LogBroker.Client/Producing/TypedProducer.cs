@@ -18,9 +18,9 @@ public sealed class Producer<TKey, TValue> : IProducer<TKey, TValue>, IAsyncDisp
         _isView = isView;
         Untyped = producer;
         Topic = topic;
-        _keys = keys;
+        _keys = keys.ForKeys();
         _values = values;
-        _ordered = new OrderedSerialization<TKey, TValue>(producer, topic, keys, values);
+        _ordered = new OrderedSerialization<TKey, TValue>(producer, topic, _keys, values);
     }
 
     /// <summary>The topic.</summary>

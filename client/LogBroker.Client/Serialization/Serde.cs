@@ -9,6 +9,8 @@ public static class Serde
 {
     private const string NeedsReflection = "JSON by reflection is not safe for trimming or AOT; pass a JsonTypeInfo<T> instead.";
 
+    private static JsonSerializerOptions? _defaultJson;
+
     /// <summary>Bytes without conversion; null stays null. Reading copies them.</summary>
     public static ISerde<byte[]?> Bytes { get; } = new BytesSerde();
 
@@ -31,12 +33,15 @@ public static class Serde
     public static ISerde<T?> Json<T>(JsonTypeInfo<T> typeInfo) => new JsonSerde<T>(typeInfo);
 
     /// <summary>JSON by reflection. A null reference is a null value: where there are tombstones, make the type nullable.</summary>
-    /// <param name="options">Null for those of ASP.NET Core: names are written in camel case and read in any case.</param>
+    /// <param name="options">
+    /// Null for those of ASP.NET Core: names are written in camel case and read in any case. In addition, <c>$type</c> need not be first.
+    /// </param>
     [RequiresUnreferencedCode(NeedsReflection)]
     [RequiresDynamicCode(NeedsReflection)]
     public static ISerde<T> Json<T>(JsonSerializerOptions? options = null)
     {
-        options ??= JsonSerializerOptions.Web;
+        _defaultJson ??= new JsonSerializerOptions(JsonSerializerOptions.Web) { AllowOutOfOrderMetadataProperties = true };
+        options ??= _defaultJson;
         options.MakeReadOnly(populateMissingResolver: true);
         return new JsonSerde<T>((JsonTypeInfo<T>)options.GetTypeInfo(typeof(T)))!;
     }

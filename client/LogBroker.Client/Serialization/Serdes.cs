@@ -1,9 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.Runtime.CompilerServices;
 using System.Text;
-using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
 
 namespace LogBroker.Client;
 
@@ -80,47 +77,4 @@ internal sealed class NullSerde : ISerde<Nothing>
     public bool Serialize(Nothing value, IBufferWriter<byte> output) => false;
 
     public Nothing Deserialize(ReadOnlySpan<byte> bytes, bool isNull) => default;
-}
-
-internal sealed class JsonSerde<T>(JsonTypeInfo<T> typeInfo) : ISerde<T?>
-{
-    private const int DefaultDepthMax = 64;
-
-    /// <summary>One writer for each set of options, because the writer's own options decide escaping and indentation.</summary>
-    [ThreadStatic]
-    private static ConditionalWeakTable<JsonSerializerOptions, Utf8JsonWriter>? _writers;
-
-    public bool Serialize(T? value, IBufferWriter<byte> output)
-    {
-        if (value is null)
-        {
-            return false;
-        }
-
-        Utf8JsonWriter writer = (_writers ??= []).GetValue(typeInfo.Options, CreateWriter);
-        writer.Reset(output);
-        try
-        {
-            JsonSerializer.Serialize(writer, value, typeInfo);
-            writer.Flush();
-        }
-        finally
-        {
-            writer.Reset(Stream.Null);
-        }
-
-        return true;
-    }
-
-    public T? Deserialize(ReadOnlySpan<byte> bytes, bool isNull) => isNull ? default : JsonSerializer.Deserialize(bytes, typeInfo);
-
-    private static Utf8JsonWriter CreateWriter(JsonSerializerOptions options) => new(Stream.Null, new JsonWriterOptions
-    {
-        Encoder = options.Encoder,
-        Indented = options.WriteIndented,
-        IndentCharacter = options.IndentCharacter,
-        IndentSize = options.IndentSize,
-        NewLine = options.NewLine,
-        MaxDepth = options.MaxDepth == 0 ? DefaultDepthMax : options.MaxDepth,
-    });
 }

@@ -7,16 +7,17 @@ namespace LogBroker.Client;
 internal sealed class TableCodec<TKey, TValue>(BrokerCalls calls, string topic, ISerde<TKey> keys, ISerde<TValue> values)
 {
     private readonly SerializerRetry _retry = new(calls, calls.Options.RequestTimeout, nameof(LogBrokerClientOptions.RequestTimeout));
+    private readonly ISerializer<TKey> _keySerializer = keys.ForKeys();
 
     public ValueTask<byte[]> SerializeKeyAsync(TKey key, CancellationToken cancellation)
     {
-        if (keys is IRecordSerializer<TKey>)
+        if (_keySerializer is IRecordSerializer<TKey>)
         {
             return _retry.RunAsync(topic, (Codec: this, Key: key), static (s, c) => s.Codec.SerializeOnceAsync(s.Key, c), cancellation);
         }
 
         var output = new ArrayBufferWriter<byte>(64);
-        return new(KeyBytes(keys.Serialize(key, output), output));
+        return new(KeyBytes(_keySerializer.Serialize(key, output), output));
     }
 
     public ValueTask<TKey> ReadKeyAsync(TableLookup found, CancellationToken cancellation) =>
@@ -48,7 +49,8 @@ internal sealed class TableCodec<TKey, TValue>(BrokerCalls calls, string topic, 
     private async ValueTask<byte[]> SerializeOnceAsync(TKey key, CancellationToken cancellation)
     {
         var output = new ArrayBufferWriter<byte>(64);
-        return KeyBytes(await keys.CallAsync(key, output, new(topic, IsKey: true, []), cancellation).ConfigureAwait(false), output);
+        bool hasKey = await _keySerializer.CallAsync(key, output, new(topic, IsKey: true, []), cancellation).ConfigureAwait(false);
+        return KeyBytes(hasKey, output);
     }
 
     private ValueTask<T> DeserializeAsync<T>(IDeserializer<T> format, TableLookup found, bool isKey, CancellationToken cancellation) =>
