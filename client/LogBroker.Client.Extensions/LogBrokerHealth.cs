@@ -59,7 +59,8 @@ public sealed class LogBrokerHealthOptions
 public static class LogBrokerHealth
 {
     /// <summary>
-    /// Adds a health check of the application's client. It uses the client's own connections.
+    /// Adds a health check of the application's client. It uses the client's own connections, and replaces the check of the same
+    /// name that <see cref="LogBrokerHosting.AddLogBrokerClient"/> adds.
     /// <list type="bullet">
     /// <item>Unhealthy (or <paramref name="failureStatus"/>): no broker can be reached, or a group exceeds its unhealthy threshold.</item>
     /// <item>Degraded: the cluster reports that it is not healthy, or a group's lag exceeds a threshold or is unknown.</item>
@@ -83,24 +84,52 @@ public static class LogBrokerHealth
         TimeSpan? timeout = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        name ??= serviceKey is null ? "logbroker" : "logbroker-" + serviceKey;
-        builder.Services.AddOptions<LogBrokerHealthOptions>(name)
-            .Configure<IOptionsMonitor<LogBrokerSettings>>(
-                (options, settings) => options.CopyFrom(settings.Get(serviceKey ?? Options.DefaultName).Health))
-            .Configure(options => configure?.Invoke(options))
-            .ValidateOnStart();
-        builder.Services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<LogBrokerHealthOptions>, HealthValidation>());
-        return builder.Add(new HealthCheckRegistration(
-            name,
-            provider => new LogBrokerHealthCheck(
-                serviceKey is null
-                    ? provider.GetRequiredService<LogBrokerClient>()
-                    : provider.GetRequiredKeyedService<LogBrokerClient>(serviceKey),
-                provider.GetRequiredService<IOptionsMonitor<LogBrokerHealthOptions>>().Get(name)),
-            failureStatus,
-            tags,
-            timeout));
+        name ??= DefaultName(serviceKey);
+        builder.Services.AddSingleton(new ExplicitCheck(name));
+        AddOptions(builder.Services, name)
+            .Configure<IOptionsMonitor<LogBrokerSettings>>((options, settings) => options.CopyFrom(HealthOf(settings, serviceKey)))
+            .Configure(options => configure?.Invoke(options));
+        return builder.Add(new HealthCheckRegistration(name, p => CreateCheck(p, name, serviceKey), failureStatus, tags, timeout));
     }
+
+    /// <summary>Adds the check with its defaults. Another check of the same name replaces it, whichever is added first.</summary>
+    internal static void AddAutomatic(IServiceCollection services, string? serviceKey)
+    {
+        string name = DefaultName(serviceKey);
+        AddOptions(services, name).Configure<IOptionsMonitor<LogBrokerSettings>, IEnumerable<ExplicitCheck>>((options, settings, others) =>
+        {
+            // An explicit check of this name fills the same options.
+            if (!others.Contains(new ExplicitCheck(name)))
+            {
+                options.CopyFrom(HealthOf(settings, serviceKey));
+            }
+        });
+        var automatic = new HealthCheckRegistration(name, p => CreateCheck(p, name, serviceKey), failureStatus: null, tags: null);
+        services.AddHealthChecks().Add(automatic);
+        services.PostConfigure<HealthCheckServiceOptions>(checks =>
+        {
+            if (checks.Registrations.Any(other => other != automatic && other.Name.Equals(name, StringComparison.OrdinalIgnoreCase)))
+            {
+                checks.Registrations.Remove(automatic);
+            }
+        });
+    }
+
+    private static string DefaultName(string? serviceKey) => serviceKey is null ? "logbroker" : "logbroker-" + serviceKey;
+
+    private static OptionsBuilder<LogBrokerHealthOptions> AddOptions(IServiceCollection services, string name)
+    {
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<LogBrokerHealthOptions>, HealthValidation>());
+        return services.AddOptions<LogBrokerHealthOptions>(name).ValidateOnStart();
+    }
+
+    private static LogBrokerHealthOptions HealthOf(IOptionsMonitor<LogBrokerSettings> settings, string? serviceKey) =>
+        settings.Get(serviceKey ?? Options.DefaultName).Health;
+
+    private static LogBrokerHealthCheck CreateCheck(IServiceProvider provider, string name, string? serviceKey) => new(
+        new ClusterServices(provider, serviceKey).Client, provider.GetRequiredService<IOptionsMonitor<LogBrokerHealthOptions>>().Get(name));
+
+    private sealed record ExplicitCheck(string Name);
 }
 
 /// <summary>Checks the bounds when the host starts.</summary>

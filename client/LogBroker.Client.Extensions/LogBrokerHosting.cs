@@ -14,7 +14,8 @@ public static class LogBrokerHosting
 
     /// <summary>
     /// Registers what <c>AddLogBroker</c> does, for the servers in <c>ConnectionStrings:NAME</c>. Other settings come from the section
-    /// <c>LogBrokerClient:NAME</c>. It adds the health check, and the client's spans and metrics if the application uses OpenTelemetry.
+    /// <c>LogBrokerClient:NAME</c>. It adds the client's spans and metrics if the application uses OpenTelemetry, and the health check
+    /// unless the application adds one of the same name.
     /// </summary>
     /// <param name="builder">The application.</param>
     /// <param name="connectionName">The name of the connection string; with Aspire that of the resource.</param>
@@ -56,10 +57,9 @@ public static class LogBrokerHosting
 
     private static IHostApplicationBuilder AddObservability(IHostApplicationBuilder builder, string? key)
     {
-        // A second health check of the same name would be refused.
         if (builder.Properties.TryAdd($"{Section}:{key}", true))
         {
-            builder.Services.AddHealthChecks().AddLogBroker(serviceKey: key);
+            LogBrokerHealth.AddAutomatic(builder.Services, key);
             builder.Services.ConfigureOpenTelemetryTracerProvider(static tracing => tracing.AddSource(TelemetryName));
             builder.Services.ConfigureOpenTelemetryMeterProvider(static metrics => metrics.AddMeter(TelemetryName));
         }
