@@ -78,6 +78,11 @@ public static class LogBrokerHandlers
                 + $"so each would get only some of the records; give {typeof(THandler).Name} a {kind} of its own");
         }
 
+        if (source == HandlerSource.Group)
+        {
+            StaticMemberValidation.Register(services, new RegisteredMember(serviceKey, group, $"the handler of {topic}"));
+        }
+
         services.AddSingleton(subscription);
         services.TryAddScoped<THandler>();
         services.TryAddSingleton(static provider => new HandlerShutdown(provider));

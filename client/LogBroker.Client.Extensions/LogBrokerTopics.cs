@@ -41,6 +41,11 @@ public static class LogBrokerTopics
     {
         new ConsumerOptions { GroupId = group, Topics = [topic] }.Validate();
         ClusterServices.SetDefaultTopic(services, serviceKey, group, topic);
+        if (Find<IConsumer<TKey, TValue>>(services, topic) is null)
+        {
+            StaticMemberValidation.Register(services, new RegisteredMember(serviceKey, group, $"the consumer of {topic}"));
+        }
+
         Add<IConsumer<TKey, TValue>>(
             services,
             new Source(topic, serviceKey, group),
@@ -56,8 +61,7 @@ public static class LogBrokerTopics
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentException.ThrowIfNullOrEmpty(source.Topic, "topic");
-        Source? known = services.Where(static s => !s.IsKeyedService).Select(static s => s.ImplementationInstance)
-            .OfType<Registered<TService>>().Select(static r => r.Source).FirstOrDefault(s => s.Topic == source.Topic);
+        Source? known = Find<TService>(services, source.Topic);
         if (known is not null)
         {
             return known == source ? services : throw new InvalidOperationException(
@@ -69,6 +73,10 @@ public static class LogBrokerTopics
         services.AddKeyedSingleton(source.Topic, (provider, _) => make(new ClusterServices(provider, source.Cluster)));
         return services.AddSingleton(static provider => ResolveSingle<TService>(provider));
     }
+
+    private static Source? Find<TService>(IServiceCollection services, string topic) =>
+        services.Where(static s => !s.IsKeyedService).Select(static s => s.ImplementationInstance)
+            .OfType<Registered<TService>>().Select(static r => r.Source).FirstOrDefault(s => s.Topic == topic);
 
     /// <summary>Throws if several are registered: the container would pick the last, and records would go to the wrong topic.</summary>
     private static TService ResolveSingle<TService>(IServiceProvider provider)
