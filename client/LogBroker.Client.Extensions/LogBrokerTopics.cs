@@ -1,14 +1,38 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace LogBroker.Client.Extensions;
 
 /// <summary>
-/// Registers producers, tables and consumers of single topics, as singletons. Each can be injected by its interface. Where several have the
+/// Registers topics, and their producers, tables and consumers as singletons. Each can be injected by its interface. Where several have the
 /// same types, <c>[FromKeyedServices("topic")]</c> chooses one. The format of a type is the registered <see cref="ISerde{T}"/>, else the
 /// default of <see cref="Serde"/>, else JSON by <see cref="LogBrokerSettings.Json"/>.
 /// </summary>
 public static class LogBrokerTopics
 {
+    /// <summary>
+    /// Creates a topic unless it exists, before the host starts its hosted services and its web server. An existing topic is never changed.
+    /// While the broker is unavailable, the start waits and logs why; the host's <c>StartupTimeout</c> or a stop, such as Ctrl-C, ends it
+    /// with an <see cref="OperationCanceledException"/>. A permanent refusal fails the start with its <see cref="LogBrokerException"/>.
+    /// </summary>
+    /// <param name="services">The collection.</param>
+    /// <param name="name">The topic. If it is registered twice, the first registration creates it.</param>
+    /// <param name="configure">Sets partitions, replicas and configuration; without it the broker's defaults apply.</param>
+    /// <param name="serviceKey">The key of the client; null for the client without a key.</param>
+    public static IServiceCollection AddLogBrokerTopic(
+        this IServiceCollection services, string name, Action<TopicSpec>? configure = null, string? serviceKey = null)
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        if (!services.Any(static s => s.ServiceType == typeof(RequiredTopic)))
+        {
+            // First, so that it also precedes the StartingAsync of services that were registered earlier.
+            services.Insert(0, ServiceDescriptor.Singleton<IHostedService, TopicCreation>());
+        }
+
+        return services.AddSingleton(new RequiredTopic(serviceKey, name, configure));
+    }
+
     /// <summary>Registers an <see cref="IProducer{TKey, TValue}"/>: a view of the application's one <see cref="Producer"/>.</summary>
     /// <param name="services">The collection.</param>
     /// <param name="topic">The topic.</param>

@@ -6,11 +6,18 @@ builder.Configuration["ConnectionStrings:log"] ??= "localhost:7070";
 builder.AddLogBrokerClient("log");
 builder.Services.AddLogBrokerProducer<string, Mail>("mails");
 builder.Services.AddLogBrokerQueueHandler<Mailer>(topic: "mails", queue: "mailer", options => options with { Attempts = 3 });
-var host = builder.Build();
 
 // With this setting, retention deletes no job that a queue has not finished.
-var client = host.Services.GetRequiredService<LogBrokerClient>();
-await client.Topics.EnsureAsync("mails", topic => topic.Config["retention.queues"] = "wait");
+builder.Services.AddLogBrokerTopic("mails", topic => topic.Config["retention.queues"] = "wait");
+using var host = builder.Build();
+try
+{
+    await host.StartAsync();
+}
+catch (OperationCanceledException)
+{
+    return;    // Ctrl-C while the start waits for the broker
+}
 
 // Any producer can add jobs. Jobs with the same key run one after the other.
 var mails = host.Services.GetRequiredService<IProducer<string, Mail>>();
@@ -18,7 +25,7 @@ await mails.ScheduleAsync("ada", new Mail("reminder"), DateTimeOffset.UtcNow.Add
 await mails.ProduceAsync("ada", new Mail("welcome"));
 await mails.ProduceAsync("bob", new Mail("invoice", Attachment: "invoice.txt"));
 
-await host.RunAsync();
+await host.WaitForShutdownAsync();
 
 internal sealed record Mail(string Subject, string? Attachment = null);
 
