@@ -196,6 +196,29 @@ public sealed partial class SdkGuideTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Several_kinds_of_event_share_a_topic()
+    {
+        var client = _broker.Client;
+        ISerde<OrderEvent> json = Serde.Json<OrderEvent>();
+        await using var events = client.CreateProducer<string, OrderEvent>("orders", valueSerializer: json);
+        await events.ProduceAsync("order-1", new OrderPlaced(12));    // {"$type":"placed","total":12}
+        await events.ProduceAsync("order-1", new OrderCancelled("too late"));
+
+        await foreach (var record in client.ReadAsync("orders", Position.Start, Position.End, Serde.String, json))
+        {
+            Console.WriteLine(record.Value switch
+            {
+                OrderPlaced placed => $"charge {placed.Total}",
+                OrderCancelled cancelled => $"refund: {cancelled.Reason}",
+                _ => "ignored",
+            });
+        }
+
+        Assert.Equal(["charge 12", "refund: too late"], Console);
+        Assert.Equal("""{"$type":"placed","total":12}""", (await ValuesAsync("orders", Serde.String))[0]);
+    }
+
+    [Fact]
     public async Task The_partitioner_of_librdkafka_takes_the_checksum_of_the_key()
     {
         var client = _broker.Client;
@@ -322,15 +345,17 @@ public sealed partial class SdkGuideTests : IAsyncLifetime
     [Fact]
     public async Task A_service_imports_batches_and_pauses()
     {
+        await _broker.Client.Topics.DeleteAsync("orders");
         var builder = WebApplication.CreateSlimBuilder(
             ["--urls=http://127.0.0.1:0", "--Logging:LogLevel:Default=None", $"--ConnectionStrings:log={_broker.Server.Servers}"]);
         var database = new OrderDatabase();
         builder.Services.AddSingleton(database);
+        builder.Services.AddHealthChecks().AddLogBroker(tags: ["ready"], timeout: TimeSpan.FromSeconds(3));
         builder.AddLogBrokerClient("log");    // ConnectionStrings:log is "localhost:7070"
+        builder.Services.AddLogBrokerTopic("orders", t => t.Partitions = 6);
         builder.Services.AddLogBrokerProducer<string, Order>("orders");
         builder.Services.AddLogBrokerHandler<OrderImport>("orders", "import", o => o with { BatchSize = 1000 });
         await using var app = builder.Build();
-        await app.Services.GetRequiredService<LogBrokerClient>().Topics.EnsureAsync("orders", t => t.Partitions = 6);
 
         app.MapPost("/orders/{id}", async (string id, Order order, IProducer<string, Order> orders) =>
         {
@@ -467,6 +492,14 @@ public sealed partial class SdkGuideTests : IAsyncLifetime
     }
 
     internal sealed record Order(int Count, string What);
+
+    [JsonDerivedType(typeof(OrderPlaced), "placed")]
+    [JsonDerivedType(typeof(OrderCancelled), "cancelled")]
+    internal abstract record OrderEvent;
+
+    internal sealed record OrderPlaced(int Total) : OrderEvent;
+
+    internal sealed record OrderCancelled(string Reason) : OrderEvent;
 
     [JsonSerializable(typeof(Order))]
     internal sealed partial class AppJson : JsonSerializerContext;
