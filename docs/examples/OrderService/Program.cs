@@ -1,11 +1,18 @@
-// Takes orders over HTTP, bills them in a consumer group, and keeps the newest state of each in a table.
+// Takes orders over HTTP, publishes them through an outbox, bills them in a consumer group, and keeps the result of each in a table.
 using LogBroker.Client;
 using LogBroker.Client.Extensions;
+using Microsoft.EntityFrameworkCore;
 
 var builder = WebApplication.CreateBuilder(args);
 builder.Configuration["ConnectionStrings:log"] ??= "localhost:7070";
+builder.Configuration["ConnectionStrings:database"] ??= "Data Source=orders.db";
+builder.Logging.AddFilter("Microsoft.EntityFrameworkCore", LogLevel.Warning);
+builder.Services.AddDbContextFactory<OrderDatabase>(options => options.UseSqlite(builder.Configuration.GetConnectionString("database")));
 builder.AddLogBrokerClient("log");
-builder.Services.AddLogBrokerProducer<string, Order>("orders");
+builder.Services.AddLogBrokerTopic("orders", topic => topic.Partitions = 4);
+builder.Services.AddLogBrokerTopic("order-states", topic => topic.Config["cleanup.policy"] = "compact");
+builder.Services.AddLogBrokerProducer<string, string>("orders");
+builder.Services.AddHostedService<OutboxPublisher>();
 builder.Services.AddLogBrokerTable<string, OrderState>("order-states", new TableReadOptions { Linearizable = true });
 builder.Services.AddLogBrokerHandler<Billing>("orders", "billing", options => options with
 {
@@ -15,29 +22,32 @@ builder.Services.AddLogBrokerHandler<Billing>("orders", "billing", options => op
 });
 
 await using var app = builder.Build();
-var client = app.Services.GetRequiredService<LogBrokerClient>();
-await client.Topics.EnsureAsync("orders", topic => topic.Partitions = 4);
-await client.Topics.EnsureAsync("order-states", topic => topic.Config["cleanup.policy"] = "compact");
-
-app.MapPost("/orders", async (Order order, IProducer<string, Order> orders, ITable<string, OrderState> states) =>
+app.MapPost("/orders", async (Order order, OrderDatabase database) =>
 {
-    if (string.IsNullOrWhiteSpace(order.Item) || order.Price <= 0)
+    // An event that is too large for the broker would block the outbox.
+    if (string.IsNullOrWhiteSpace(order.Item) || order.Item.Length > 200 || order.Price <= 0)
     {
-        return Results.BadRequest("an order needs an item and a price above 0");
+        return Results.BadRequest("an order needs an item of up to 200 characters and a price above 0");
     }
 
-    string id = Guid.CreateVersion7().ToString();
-    var placed = new OrderState(order, "placed");
-    await states.PutAsync(id, placed);
-    await orders.ProduceAsync(id, order);    // fsynced when this returns
-    return Results.Accepted($"/orders/{id}", placed);
+    string id = await database.PlaceAsync(order);
+    return Results.Accepted($"/orders/{id}", new OrderState(order, "placed"));
 });
 
-app.MapGet("/orders/{id}", async (string id, ITable<string, OrderState> states) =>
-    await states.GetAsync(id) is { HasValue: true } found ? Results.Ok(found.Value) : Results.NotFound());
+app.MapGet("/orders/{id}", async (string id, OrderDatabase database, ITable<string, OrderState> states) =>
+    await states.GetAsync(id) is { HasValue: true } billed ? Results.Ok(billed.Value)
+    : await database.Orders.FindAsync(id) is { } stored ? Results.Ok(new OrderState(new Order(stored.Item, stored.Price), "placed"))
+    : Results.NotFound());
 
 app.MapHealthChecks("/health");
-await app.RunAsync();
+try
+{
+    await app.RunAsync();
+}
+catch (OperationCanceledException)
+{
+    // Ctrl-C while the start waits for the broker.
+}
 
 internal sealed record Order(string Item, decimal Price);
 

@@ -33,6 +33,7 @@ object? kafka = null;
 object? registry = null;
 var orders = builder.AddProject<Projects.OrderService>("orders", launchProfileName: null)
     .WithHttpEndpoint().WithHttpHealthCheck("/health").WithReference(log).WaitFor(log)
+    .WithEnvironment("ConnectionStrings__database", $"Data Source={Path.Combine(Path.GetTempPath(), "orders.db")}")
     .WithEnvironment(context => { kafka = context.EnvironmentVariables["LOG_KAFKASERVERS"]; })
     .WithEnvironment(context => { registry = context.EnvironmentVariables["LOG_SCHEMAREGISTRYURL"]; });
 

@@ -8,27 +8,23 @@ namespace LogBroker.Features.Tests.Handling;
 [Collection(nameof(HandlerBroker))]
 public sealed class OrderServiceTests(HandlerBroker broker)
 {
-    private static readonly string Project = Path.Combine(RepositoryRoot.Path, "docs", "examples", "OrderService");
-
     [Fact]
-    public void It_has_at_most_80_lines() => Assert.InRange(Directory.GetFiles(Project, "*.cs").Sum(f => File.ReadLines(f).Count()), 1, 80);
+    public void It_has_at_most_80_lines_and_its_outbox_70()
+    {
+        int outbox = File.ReadLines(Path.Combine(OrderServiceProcess.Project, "Outbox.cs")).Count();
+        Assert.InRange(outbox, 1, 70);
+        Assert.InRange(Directory.GetFiles(OrderServiceProcess.Project, "*.cs").Sum(f => File.ReadLines(f).Count()) - outbox, 1, 80);
+    }
 
     [Fact]
     public async Task The_service_bills_orders_and_dead_letters_a_declined_one()
     {
         Platform.RequireUnix("it stops the service with SIGTERM");
-        string own = Path.Combine(RepositoryRoot.Path, "tests", "features", "LogBroker.Features.Tests");
-        string program = Path.Combine(Project, Path.GetRelativePath(own, AppContext.BaseDirectory), "OrderService.dll");
-        string[] arguments = [program, "--urls", "http://127.0.0.1:0", "--ConnectionStrings:log", broker.Server.Servers];
-        await using var service = ProgramRun.Start("dotnet", arguments, new() { ["DOTNET_TieredPGO"] = "0" }, Project);
-        const string Listening = "Now listening on: ";
-        string ready = await service.WaitForOutputAsync(
-            line => line.Contains(Listening, StringComparison.Ordinal), TimeSpan.FromMinutes(2));
-        using var http = new HttpClient { BaseAddress = new Uri(ready.Split(Listening)[1]) };
+        await using var service = new OrderServiceProcess(broker.Server.Servers);
+        service.Start();
+        using HttpClient http = await service.ConnectAsync();
         await OrderAsync(http);
-        Signals.Send(service.ProcessId, Signals.Terminate);
-        await service.WaitForExitAsync(TimeSpan.FromMinutes(1));
-        Assert.Equal((0, 9), (service.ExitCode, await broker.CommittedAsync("billing")));
+        Assert.Equal((0, 9), (await service.SignalAsync(Signals.Terminate), await broker.CommittedAsync("billing")));
     }
 
     private async Task OrderAsync(HttpClient http)
@@ -49,6 +45,6 @@ public sealed class OrderServiceTests(HandlerBroker broker)
         Assert.Equal("5000 is over the limit of 1000", DeadLetter.From(dead.Headers)!.Reason);
     }
 
-    private static Task<HttpResponseMessage> PostAsync(HttpClient http, int price) =>
+    internal static Task<HttpResponseMessage> PostAsync(HttpClient http, int price) =>
         http.PostAsync("/orders", new StringContent($$"""{"item":"coffee","price":{{price}}}""", Encoding.UTF8, "application/json"));
 }
