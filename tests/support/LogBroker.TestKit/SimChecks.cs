@@ -171,6 +171,7 @@ internal sealed class SimChecks(SimCluster cluster)
         List<SimReplica> live = _live[node.Id.Value];
         foreach (SimReplica gone in live.Where(r => !hosted.Replicas.Contains(r.Live)).ToArray())
         {
+            gone.ObserveLastCommit();
             gone.Died(isInStep: false);
             gone.Partition.IsDeleted |= !hosted.Topics.Any(t => t.Info.Id == gone.Partition.Id.Topic);
             live.Remove(gone);

@@ -144,6 +144,21 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
         }
 
         IsExempt = true; // it gives up its vote, and is rebuilt as a new replica
+        ObserveDamaged();
+        return true;
+    }
+
+    /// <summary>Records what a leader committed in the step in which it found damage and was closed for a repair.</summary>
+    public void ObserveLastCommit()
+    {
+        if (!partition.IsDeleted && IsDamaged && _role == RaftRole.Leader && Live!.Log.Bounds.HighWatermark > _highWatermark)
+        {
+            ObserveDamaged();
+        }
+    }
+
+    private void ObserveDamaged()
+    {
         try
         {
             ObserveNow(isWhole: false);
@@ -152,8 +167,6 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
         {
             // Best effort: check what it did in this step before it detected the damage.
         }
-
-        return true;
     }
 
     private bool ObserveNow(bool isWhole)
