@@ -26,12 +26,16 @@ internal sealed class CompactionFilter(KeyOffsets map, Offset tombstonesStayFrom
     /// <summary>The offset after the last record in the map.</summary>
     public Offset End => end;
 
+    /// <summary>See <see cref="CompactionPlan.LastOffset"/>.</summary>
+    public Offset LastOffset { get; init; } = Offset.None;
+
     /// <summary>The delete horizon of the current batch, or null.</summary>
     public long? BatchHorizonMs { get; set; }
 
     public bool Keeps(Offset offset, ReadOnlySpan<byte> key, bool isTombstone)
     {
-        if (offset >= end)
+        // The last tombstone sets no expiry time, because only a later record can make it removable.
+        if (offset >= end || offset == LastOffset)
         {
             return true;
         }
@@ -53,5 +57,5 @@ internal sealed class CompactionFilter(KeyOffsets map, Offset tombstonesStayFrom
 
     /// <summary>Keeps a transaction marker like a tombstone, for delete.retention.ms (T22 in docs/internals/transactions.md).</summary>
     public bool KeepsMarker(RecordBatch marker, long retentionMs) =>
-        marker.BaseOffset >= tombstonesStayFrom || nowMs - marker.MaxTimestampMs < retentionMs;
+        marker.BaseOffset >= tombstonesStayFrom || marker.LastOffset == LastOffset || nowMs - marker.MaxTimestampMs < retentionMs;
 }

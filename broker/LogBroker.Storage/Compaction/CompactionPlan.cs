@@ -50,6 +50,12 @@ public sealed class CompactionPlan
     /// <summary>Tombstones at or after this offset are kept, however old they are.</summary>
     internal Offset TombstonesStayFrom { get; init; } = new(long.MaxValue);
 
+    /// <summary>
+    /// The last committed offset of the log. A tombstone or marker there is kept, however old it is. Without it, a Kafka fetch would have
+    /// to invent a record to bring its client to the log end.
+    /// </summary>
+    internal Offset LastOffset { get; init; } = Offset.None;
+
     /// <summary>Null for a log without transactions.</summary>
     internal ITransactionOutcomes? Transactions { get; init; }
 

@@ -92,7 +92,10 @@ public sealed class LogCleaner(LogEnvironment env, long mapBytes)
             return null;
         }
 
-        var filter = new CompactionFilter(_map, Offset.Min(plan.FirstDirty, plan.TombstonesStayFrom), end, plan.NowMs, plan.HorizonMs);
+        var filter = new CompactionFilter(_map, Offset.Min(plan.FirstDirty, plan.TombstonesStayFrom), end, plan.NowMs, plan.HorizonMs)
+        {
+            LastOffset = plan.LastOffset,
+        };
         long bytesBefore = 0;
         long bytesAfter = 0;
         long recordsBefore = 0;

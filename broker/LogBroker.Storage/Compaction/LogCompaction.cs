@@ -88,6 +88,7 @@ internal sealed class LogCompaction(
         return new CompactionPlan(owner, log.Config, segments, firstDirty, nowMs, kept)
         {
             TombstonesStayFrom = tombstonesStayFrom ?? new Offset(long.MaxValue),
+            LastOffset = log.Bounds.HighWatermark - 1,
             Transactions = transactions,
         };
     }

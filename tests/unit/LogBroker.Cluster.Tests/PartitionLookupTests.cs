@@ -94,7 +94,7 @@ public sealed class PartitionLookupTests
     }
 
     [Fact]
-    public async Task AFetchReachesTheHighWatermarkWhenOnlyEmptiedBatchesRemain()
+    public async Task AFetchReachesTheHighWatermarkByTheLastTombstone()
     {
         await using TestBroker broker = await TestBroker.Open();
         await broker.Create(
@@ -110,7 +110,7 @@ public sealed class PartitionLookupTests
         Compact(broker);
         using FetchedSlices response = await Fetch(broker, 0, bytesMax: 1 << 20);
         LogSlice slice = response.Items[0].Slice;
-        Assert.Equal((true, false, response.Items[0].HighWatermark), (slice.Length > 0, slice.HasRecords, slice.NextOffset));
+        Assert.Equal((true, 4, response.Items[0].HighWatermark), (slice.HasRecords, slice.NextOffset.Value, slice.NextOffset));
     }
 
     [Fact]

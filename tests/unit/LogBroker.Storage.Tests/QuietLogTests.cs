@@ -29,7 +29,7 @@ public sealed class QuietLogTests
         log.World.NowMs += RetentionMs;
         Assert.True(CheckAndFlush(log).IsDue);
         Assert.NotNull(log.Compact());
-        Assert.Equal(["b=1", "a="], Left(log)); // readers have delete.retention.ms to see it
+        Assert.Equal(["a=", "b=1"], Left(log)); // readers have delete.retention.ms to see it
         log.World.NowMs += RetentionMs - 1;
         if (restart is { } mode)
         {
@@ -64,7 +64,7 @@ public sealed class QuietLogTests
         log.Restart(LossMode.KeepAll);
         Assert.True(CheckAndFlush(log).IsDue);
         Assert.NotNull(log.Compact());
-        Assert.Equal(["b=1", "a="], Left(log));
+        Assert.Equal(["a=", "b=1"], Left(log));
         Assert.False(CheckAndFlush(log).IsDue);
         log.World.NowMs += RetentionMs;
         Assert.NotNull(log.Compact());
@@ -81,12 +81,38 @@ public sealed class QuietLogTests
         Assert.NotNull(log.Compact());
         log.World.NowMs += RetentionMs;
         Assert.NotNull(log.Compact(tombstonesStayFrom: Offset.Zero));
-        Assert.Equal(["b=1", "a="], Left(log));
+        Assert.Equal(["a=", "b=1"], Left(log));
         Assert.False(CheckAndFlush(log).IsDue);
         log.World.NowMs += 60_000;
         Assert.True(CheckAndFlush(log).IsDue);
         Assert.NotNull(log.Compact());
         Assert.Equal(["b=1"], Left(log));
+    }
+
+    /// <summary>Otherwise a Kafka fetch would invent a control record, which kafka-go and kafka-python pass to the application.</summary>
+    [Fact]
+    public void The_last_tombstone_stays_without_further_compactions_until_a_record_follows()
+    {
+        KeyedLog log = Written();
+        log.Append(("c", null), ("b", null));
+        log.World.Commit();
+        for (int i = 0; i < 2; i++)
+        {
+            log.World.NowMs += RetentionMs;
+            Assert.True(CheckAndFlush(log).IsDue);
+            Assert.NotNull(log.Compact());
+        }
+
+        Assert.Equal(["b="], Left(log));
+        log.World.NowMs += 10 * KeyedLog.DayMs;
+        Assert.False(CheckAndFlush(log).IsDue);
+
+        log.Append(("d", "1"));
+        log.World.Commit();
+        log.World.NowMs += RetentionMs;
+        Assert.True(CheckAndFlush(log).IsDue);
+        Assert.NotNull(log.Compact());
+        Assert.Equal(["d=1"], Left(log));
     }
 
     [Fact]
@@ -106,8 +132,8 @@ public sealed class QuietLogTests
     {
         var log = new KeyedLog(Config);
         log.World.BeginEpoch(1);
-        log.Append(("a", "1"), ("b", "1"));
-        log.Append(("a", null));
+        log.Append(("a", "1"));
+        log.Append(("a", null), ("b", "1"));
         log.World.Commit();
         return log;
     }

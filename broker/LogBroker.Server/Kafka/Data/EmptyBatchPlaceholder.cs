@@ -7,8 +7,8 @@ namespace LogBroker.Server.Kafka;
 
 /// <summary>
 /// Replaces batches that compaction has emptied. Some clients refetch the same offset forever if a response has no records, and
-/// applications that read to the log end must be able to reach it. Every client counts a control batch as a record, and none passes it to
-/// the application.
+/// applications that read to the log end must be able to reach it. Every client counts a control batch as a record. kafka-go and
+/// kafka-python also pass it to the application, which is why compaction keeps the last record of a log.
 /// </summary>
 internal static class EmptyBatchPlaceholder
 {

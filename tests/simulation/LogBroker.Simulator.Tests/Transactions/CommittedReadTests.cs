@@ -1,4 +1,5 @@
 using LogBroker.Protocol;
+using LogBroker.Storage;
 using LogBroker.TestKit;
 using static LogBroker.Simulator.Tests.TransactionScript;
 using static LogBroker.Simulator.TransactionProtocol;
@@ -119,6 +120,27 @@ public sealed class CommittedReadTests
         s.Script.Request(b => b.DeleteRecords(A, new Offset(2), false, default));
         Assert.True(s.Script.Cluster.RunUntil(() => s.Replica(A, 2).Live!.Log.CleanedUpto.Value > 2, SimScheduler.Ms(60_000)));
         Assert.Equal(["kept"], s.Read(A, 2, from: 2));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void T22_The_last_marker_of_a_log_stays_and_an_aborted_record_does_not(bool commits)
+    {
+        var s = new TransactionScript(Compacted);
+        TransactionalClient producer = s.Producer(Version2);
+        s.Write(producer, A, "first");
+        s.End(producer, commits: true);
+        s.Write(producer, A, null, "first");
+        s.End(producer, commits);
+        s.Script.Run(200_000);
+
+        PartitionLog log = s.Replica(A, 2).Live!.Log;
+        using LogSlice last = log.Read(new Offset(3), log.Bounds.HighWatermark, bytesMax: 1).Value;
+        Assert.Equal((4, 3, true), (log.CleanedUpto.Value, last.BaseOffset.Value, last.HasRecords));
+        using LogSlice before = log.Read(new Offset(2), log.Bounds.HighWatermark, bytesMax: 1).Value;
+        Assert.False(before.HasRecords);
+        Assert.Equal(commits ? [] : ["first"], s.Read(A, 2));
     }
 
     /// <summary>Redpanda's report on Kafka 3.9 to 4.2, June 2026. A tombstone waits for the replica too.</summary>
