@@ -139,7 +139,7 @@ internal sealed class ChainReader(ArchiveNode node)
         var batch = new byte[EmptyBatch.Bytes];
         Offset next = from + Math.Min(range.Until - from, EmptyBatch.SpanMax);
         EmptyBatch.Write(batch, range.Object.Name.LastEpoch, from, next);
-        return new MemorySlice(batch, next, hasRecords: false, owner: null);
+        return new MemorySlice(batch, next, contents: default, owner: null);
     }
 
     private static LogSlice WithoutAborted(LogSlice slice, ObjectLayout layout) => layout.Aborted.IsEmpty

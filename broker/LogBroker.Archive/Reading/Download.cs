@@ -92,7 +92,7 @@ internal sealed class Download(ObjectLayout layout, int firstBlock, int endBlock
 
         int end = start;
         Offset next = from;
-        bool hasRecords = false;
+        var contents = default(SliceContents);
         while (end < length)
         {
             var batch = new RecordBatch(_bytes.AsSpan(end));
@@ -103,23 +103,25 @@ internal sealed class Download(ObjectLayout layout, int firstBlock, int endBlock
 
             end += batch.TotalBytes;
             next = batch.NextOffset;
-            hasRecords = hasRecords || batch.RecordsCount > 0;
+            contents.Add(isEmpty: batch.RecordsCount == 0);
         }
 
-        return new MemorySlice(_bytes.AsMemory(start..end), next, hasRecords, this);
+        return new MemorySlice(_bytes.AsMemory(start..end), next, contents, this);
     }
 
     private int PositionOf(int block) => (int)(layout.PositionOf(block) - layout.PositionOf(firstBlock));
 }
 
 /// <summary>Batches in memory. Disposing it releases the download that they are in, if any.</summary>
-internal sealed class MemorySlice(ReadOnlyMemory<byte> batches, Offset next, bool hasRecords, Download? owner) : LogSlice
+internal sealed class MemorySlice(ReadOnlyMemory<byte> batches, Offset next, SliceContents contents, Download? owner) : LogSlice
 {
     private Download? _owner = owner;
 
     public override int Length => batches.Length;
 
-    public override bool HasRecords => hasRecords;
+    public override bool HasRecords => contents.HasRecords;
+
+    public override bool HasEmptyRun => contents.HasEmptyRun;
 
     public override Offset BaseOffset { get; } = new RecordBatch(batches.Span).BaseOffset;
 

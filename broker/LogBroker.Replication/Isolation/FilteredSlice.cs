@@ -12,7 +12,7 @@ internal sealed class FilteredSlice : LogSlice
 {
     private byte[]? _bytes;
     private int _length;
-    private bool _hasRecords;
+    private SliceContents _contents;
 
     /// <exception cref="IOException">The disk could not be read.</exception>
     public FilteredSlice(LogSlice slice, List<AbortedTransaction> aborted)
@@ -26,7 +26,9 @@ internal sealed class FilteredSlice : LogSlice
 
     public override int Length => _length;
 
-    public override bool HasRecords => _hasRecords;
+    public override bool HasRecords => _contents.HasRecords;
+
+    public override bool HasEmptyRun => _contents.HasEmptyRun;
 
     public override Offset BaseOffset { get; }
 
@@ -61,7 +63,7 @@ internal sealed class FilteredSlice : LogSlice
             {
                 batch.Bytes.CopyTo(_bytes.AsSpan(_length));
                 _length += batch.TotalBytes;
-                _hasRecords = _hasRecords || batch.RecordsCount > 0;
+                _contents.Add(isEmpty: batch.RecordsCount == 0);
                 runFrom = null;
                 continue;
             }
@@ -69,6 +71,7 @@ internal sealed class FilteredSlice : LogSlice
             if (runFrom is null)
             {
                 _length += EmptyBatch.Bytes;
+                _contents.Add(isEmpty: true);
             }
 
             runFrom ??= batch.BaseOffset;

@@ -155,7 +155,7 @@ internal sealed class ReplicaReads(ReplicaContext replica)
     {
         if (command.SkipsEmptied)
         {
-            return replica.Log.ReadRecords(item.Offset, end, bytesMax, options);
+            return replica.Log.ReadRecords(item.Offset, end, bytesMax, options with { FindsEmptyRuns = !command.OnlyMeasures });
         }
 
         if (item.Until is not { } until || until >= end)

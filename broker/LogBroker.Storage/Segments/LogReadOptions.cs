@@ -18,4 +18,7 @@ public readonly record struct LogReadOptions(Verification Verification)
 {
     /// <summary>The slice is empty if its first batch is larger, so that no batch is verified which the caller would drop.</summary>
     public int? FirstBatchBytesMax { get; init; }
+
+    /// <summary>True if <see cref="LogSlice.HasEmptyRun"/> must be exact. Otherwise a read that does not verify may skip headers.</summary>
+    public bool FindsEmptyRuns { get; init; }
 }

@@ -16,6 +16,9 @@ public abstract class LogSlice : IDisposable
     /// <summary>False when compaction has left no record in any of the batches.</summary>
     public virtual bool HasRecords => Length > 0;
 
+    /// <summary>True if two batches without records follow each other. See <see cref="LogReadOptions.FindsEmptyRuns"/>.</summary>
+    public virtual bool HasEmptyRun => false;
+
     /// <summary>Base offset of the first batch; it may lie before the requested offset.</summary>
     public abstract Offset BaseOffset { get; }
 

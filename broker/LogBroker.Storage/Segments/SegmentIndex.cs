@@ -39,6 +39,9 @@ internal sealed class SegmentIndex(string directory, Offset baseOffset, bool kee
     /// <summary>The relative last offset of the first batch with <see cref="MaxTimestampMs"/>.</summary>
     public int MaxTimestampRelativeOffset { get; private set; }
 
+    /// <summary>False if every batch of the segment was added since the start, and none is without records. It is not stored.</summary>
+    public bool MayHaveEmptyBatches { get; private set; }
+
     /// <summary>True while entries may be added.</summary>
     public bool IsOpen => _open is not null;
 
@@ -52,6 +55,7 @@ internal sealed class SegmentIndex(string directory, Offset baseOffset, bool kee
     /// </remarks>
     public void Add(RecordBatch batch, long position, int intervalBytes)
     {
+        MayHaveEmptyBatches |= batch.IsEmpty;
         long last = batch.LastOffset - baseOffset;
         int interval = last < RelativeOffsetMax ? intervalBytes : int.MaxValue;
         Add((int)Math.Min(last, RelativeOffsetMax), (int)position, batch.TotalBytes, batch.MaxTimestampMs, interval);
@@ -177,6 +181,7 @@ internal sealed class SegmentIndex(string directory, Offset baseOffset, bool kee
     public void MarkClosed(long maxTimestampMs)
     {
         MaxTimestampMs = maxTimestampMs;
+        MayHaveEmptyBatches = true;
         Volatile.Write(ref _open, null);
     }
 
@@ -184,6 +189,7 @@ internal sealed class SegmentIndex(string directory, Offset baseOffset, bool kee
     public bool TryReopen(IDisk disk, long segmentBytes, long maxTimestampMs)
     {
         MaxTimestampMs = maxTimestampMs;
+        MayHaveEmptyBatches = true;
         if (Load(disk, segmentBytes) is not { } entries)
         {
             return false;

@@ -55,7 +55,8 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
             Offset baseOffset = first.BaseOffset;
             Offset next = baseOffset;
             long position = start;
-            bool hasRecords = false;
+            var contents = default(SliceContents);
+            bool skipsHeaders = skipsChecksums && !(options.FindsEmptyRuns && segment.Index.MayHaveEmptyBatches);
             while (position < end)
             {
                 RecordBatch batch = Header(ref window, position);
@@ -83,12 +84,12 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
 
                 next = batchEnd;
                 position += totalBytes;
-                if (!hasRecords && !isEmpty && skipsChecksums)
+                if (!contents.HasRecords && !isEmpty && skipsHeaders)
                 {
                     position = SkipByIndex(ref window, position, start + bytesMax, limit, ref next);
                 }
 
-                hasRecords |= !isEmpty;
+                contents.Add(isEmpty);
             }
 
             if (position == start)
@@ -106,7 +107,7 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
                 slice.VerifyOnAccess(epochs.At(baseOffset));
             }
 
-            slice.Fill(window.DetachMapping(position), start, (int)(position - start), baseOffset, next, hasRecords);
+            slice.Fill(window.DetachMapping(position), start, (int)(position - start), baseOffset, next, contents);
             indexes.Cursors.Remember(segment, next, position);
             return true;
         }
@@ -163,7 +164,7 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
                 position += totalBytes;
             }
 
-            slice.Fill(window.DetachMapping(position), start, (int)(position - start), from.Offset, next, hasRecords: true);
+            slice.Fill(window.DetachMapping(position), start, (int)(position - start), from.Offset, next, new() { HasRecords = true });
             return true;
         }
         finally

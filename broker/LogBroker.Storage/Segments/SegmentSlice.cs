@@ -19,7 +19,7 @@ internal sealed class SegmentSlice(PublishedLog log, LogIndexes indexes, Segment
     private int _length;
     private Offset _base;
     private Offset _next;
-    private bool _hasRecords;
+    private SliceContents _contents;
     private Epoch? _unverifiedEpoch; // the epoch of its batches, until the first access has verified them
     private int _state = Copying;
 
@@ -30,7 +30,9 @@ internal sealed class SegmentSlice(PublishedLog log, LogIndexes indexes, Segment
     /// <summary>The byte of the segment at which it begins.</summary>
     public long Start => _start;
 
-    public override bool HasRecords => _hasRecords;
+    public override bool HasRecords => _contents.HasRecords;
+
+    public override bool HasEmptyRun => _contents.HasEmptyRun;
 
     public override Offset BaseOffset => _base;
 
@@ -48,10 +50,10 @@ internal sealed class SegmentSlice(PublishedLog log, LogIndexes indexes, Segment
     public void VerifyOnAccess(Epoch epoch) => _unverifiedEpoch = epoch;
 
     /// <summary>Sets the range, before the slice is handed out.</summary>
-    public void Fill(MappedRange mapped, long start, int length, Offset baseOffset, Offset next, bool hasRecords)
+    public void Fill(MappedRange mapped, long start, int length, Offset baseOffset, Offset next, SliceContents contents)
     {
         _mapped = mapped;
-        _hasRecords = hasRecords;
+        _contents = contents;
         _start = start;
         _length = length;
         _base = baseOffset;

@@ -62,8 +62,9 @@ internal sealed class FetchHandler(KafkaCluster cluster, FetchSessions sessions)
 
             call.DisposeAtEnd(found.Value);
             call.Traffic.OnFetched(command, found.Value);
-            response = new FetchResponses(cluster, session, request, call.Version, call.Caller) { ReadReplicas = readReplicas }
-                .Of(found.Value);
+            var responses = new FetchResponses(cluster, session, request, call.Version, call.Caller) { ReadReplicas = readReplicas };
+            call.DisposeAtEnd(responses);
+            response = responses.Of(found.Value);
             TimeSpan throttleTime = call.Throttle.Charge(QuotaKeys.ConsumerByteRate, found.Value.Bytes);
             response.ThrottleTimeMs = Math.Max(throttleMs, (int)throttleTime.TotalMilliseconds);
             return response;

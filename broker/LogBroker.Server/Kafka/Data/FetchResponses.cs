@@ -2,17 +2,20 @@ using LogBroker.Kafka;
 using LogBroker.Protocol;
 using LogBroker.Replication;
 using LogBroker.Server.Security;
+using LogBroker.Storage;
 
 namespace LogBroker.Server.Kafka;
 
-/// <summary>Builds one Fetch response from the broker's result.</summary>
+/// <summary>Builds one Fetch response from the broker's result. Dispose of it when the response has been sent.</summary>
 internal sealed class FetchResponses(KafkaCluster cluster, FetchSession session, FetchRequest request, short version, Caller caller)
+    : IDisposable
 {
     private const short FirstVersionWithOffsetNotAvailable = 11;
     private const short FirstVersionWithLeader = 16;
     private const sbyte ReadCommitted = 1;
 
     private readonly LeaderHints _leaders = new(cluster);
+    private List<LogSlice>? _copies;
 
     /// <summary>The preferred read replica of each partition, or -1; null if no partition has one.</summary>
     public int[]? ReadReplicas { get; init; }
@@ -52,6 +55,8 @@ internal sealed class FetchResponses(KafkaCluster cluster, FetchSession session,
         return new FetchResponse { Responses = [.. topics], NodeEndpoints = EndPoints() };
     }
 
+    public void Dispose() => _copies?.ForEach(static copy => copy.Dispose());
+
     private FetchResponse.FetchableTopicResponse TopicOf(int index, List<FetchResponse.PartitionData> partitions) => new()
     {
         Topic = session.Items[index].Partition.Topic,
@@ -74,9 +79,7 @@ internal sealed class FetchResponses(KafkaCluster cluster, FetchSession session,
             LastStableOffset = found.StableEnd.Value,
             LogStartOffset = found.LogStart.Value,
             AbortedTransactions = request.IsolationLevel == ReadCommitted ? [] : null,
-            Records = found.Slice.Length == 0 ? KafkaRecords.Empty
-                : found.Slice.HasRecords ? new KafkaRecords(found.Slice, found.Slice.Length)
-                : EmptyBatchPlaceholder.Of(found.Slice),
+            Records = RecordsOf(found.Slice),
         };
         data.PreferredReadReplica = PreferredReplicaOf(index);
         if (data.PreferredReadReplica >= 0)
@@ -92,6 +95,27 @@ internal sealed class FetchResponses(KafkaCluster cluster, FetchSession session,
         }
 
         return data;
+    }
+
+    private KafkaRecords RecordsOf(LogSlice slice)
+    {
+        if (slice.Length == 0)
+        {
+            return KafkaRecords.Empty;
+        }
+
+        if (!slice.HasRecords)
+        {
+            return EmptyBatchPlaceholder.Of(slice);
+        }
+
+        if (slice.HasEmptyRun)
+        {
+            slice = new MergedEmptyBatches(slice);
+            (_copies ??= []).Add(slice);
+        }
+
+        return new KafkaRecords(slice, slice.Length);
     }
 
     private int PreferredReplicaOf(int index) => ReadReplicas?[index] ?? -1;
