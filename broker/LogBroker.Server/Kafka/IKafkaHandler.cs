@@ -12,6 +12,9 @@ internal interface IKafkaHandler
     /// <summary>The lowest version that is advertised to clients.</summary>
     short VersionMin { get; }
 
+    /// <summary>The lowest version that is served.</summary>
+    short ServedVersionMin => VersionMin;
+
     /// <summary>The highest version that is advertised to clients.</summary>
     short VersionMax { get; }
 
@@ -33,6 +36,8 @@ internal abstract class KafkaHandler<TRequest, TResponse>(KafkaApi api, short ve
     public KafkaApi Api { get; } = api;
 
     public short VersionMin => versionMin;
+
+    public virtual short ServedVersionMin => versionMin;
 
     public short VersionMax => versionMax;
 

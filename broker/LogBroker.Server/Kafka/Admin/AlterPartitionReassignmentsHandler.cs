@@ -2,6 +2,7 @@ using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Server.Security;
+using Microsoft.Extensions.Logging;
 using static LogBroker.Kafka.AlterPartitionReassignmentsResponse;
 
 namespace LogBroker.Server.Kafka;
@@ -10,10 +11,20 @@ namespace LogBroker.Server.Kafka;
 /// Starts and cancels reassignments. Kafka clients expect a result per partition, but the controller accepts all or none. So each partition
 /// is validated here, and only the valid ones go to the controller.
 /// </summary>
-internal sealed class AlterPartitionReassignmentsHandler(KafkaCluster cluster)
+internal sealed class AlterPartitionReassignmentsHandler(KafkaCluster cluster, ILogger log)
     : ControllerHandler<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(
         KafkaApi.AlterPartitionReassignments, 0, 1, cluster.Broker)
 {
+    /// <summary>Only the client's own node knows its id, so the warning comes from there.</summary>
+    protected override async ValueTask<AlterPartitionReassignmentsResponse?> RespondAsync(
+        AlterPartitionReassignmentsRequest request, KafkaCall call)
+    {
+        var warning = new EvenReplicasWarning(cluster, request);
+        AlterPartitionReassignmentsResponse response = await RunAsync(request, call.Caller, call.Version, call.Aborted);
+        warning.LogAccepted(response, call, log);
+        return response;
+    }
+
     protected override async ValueTask<AlterPartitionReassignmentsResponse> ExecuteAsync(
         AlterPartitionReassignmentsRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation)
     {

@@ -50,7 +50,7 @@ internal abstract class ControllerHandler<TRequest, TResponse>(KafkaApi api, sho
         return ExecuteLocallyAsync(TRequest.Read(ref reader, version), caller, version, cancellation);
     }
 
-    protected sealed override async ValueTask<TResponse?> RespondAsync(TRequest request, KafkaCall call) =>
+    protected override async ValueTask<TResponse?> RespondAsync(TRequest request, KafkaCall call) =>
         await RunAsync(request, call.Caller, call.Version, call.Aborted);
 
     /// <summary>Executes a request on this node.</summary>

@@ -31,7 +31,7 @@ internal static class KafkaAdminHandlers
             new AlterReplicaLogDirsHandler(cluster, directory),
             new DescribeQuorumHandler(cluster, settings.Time),
             new ElectLeadersHandler(cluster),
-            new AlterPartitionReassignmentsHandler(cluster),
+            new AlterPartitionReassignmentsHandler(cluster, settings.Log),
             new ListPartitionReassignmentsHandler(cluster),
             new DescribeAclsHandler(settings.Broker),
             new CreateAclsHandler(settings.Broker),

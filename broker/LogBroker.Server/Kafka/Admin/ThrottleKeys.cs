@@ -33,7 +33,9 @@ internal static class ThrottleKeys
                 }
 
                 return new BrokerError(
-                    ErrorCode.InvalidArgument, $"{ShownValue.Of(key)} of a node cannot change while it runs: start it with other flags");
+                    ErrorCode.InvalidArgument,
+                    $"{ShownValue.Of(key)} of a node cannot be changed by a Kafka request. docs/reference/configuration.md lists a node's "
+                    + "options, which apply at its next start; `logbrokerd reload` applies a new log level at once");
             }
 
             if (value is not null && !(long.TryParse(value, NumberStyles.Integer, CultureInfo.InvariantCulture, out bytes) && bytes > 0))

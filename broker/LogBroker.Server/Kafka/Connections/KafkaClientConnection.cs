@@ -240,7 +240,8 @@ internal sealed class KafkaClientConnection : IDisposable
         {
             if (e is KafkaFormatException)
             {
-                _logRefusal(e.Message);
+                string request = $"{(KafkaApi)call.Header.Key} version {call.Version}";
+                _logRefusal($"{e.Message} ({request}, client id {ShownValue.Of(call.Header.ClientId ?? "")})");
             }
             else
             {

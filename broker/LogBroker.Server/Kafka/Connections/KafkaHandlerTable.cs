@@ -1,4 +1,5 @@
 using LogBroker.Kafka;
+using LogBroker.Protocol;
 
 namespace LogBroker.Server.Kafka;
 
@@ -23,12 +24,22 @@ internal sealed class KafkaHandlerTable
         IKafkaHandler? handler = (ushort)header.Key < _byKey.Length ? _byKey[header.Key] : null;
         if (handler is null)
         {
-            throw new KafkaFormatException($"the client requested API {header.Key}, which is not supported");
+            throw new KafkaFormatException($"{ClientOf(header)} requested API {header.Key}, which is not supported");
         }
 
-        bool isSupported = (header.Version >= handler.VersionMin && header.Version <= handler.VersionMax)
-            || handler.Api == KafkaApi.ApiVersions;
-        return isSupported ? handler : throw new KafkaFormatException(
-            $"the client sent {handler.Api} version {header.Version}; supported are {handler.VersionMin} to {handler.VersionMax}");
+        if (handler.Api == KafkaApi.ApiVersions || (header.Version >= handler.ServedVersionMin && header.Version <= handler.VersionMax))
+        {
+            return handler;
+        }
+
+        string advice = header.Version < handler.ServedVersionMin
+            ? ". The client is too old: upgrade it, or raise the Kafka version in its settings"
+            : "";
+        throw new KafkaFormatException(
+            $"{ClientOf(header)} sent {handler.Api} version {header.Version}; "
+            + $"supported are {handler.ServedVersionMin} to {handler.VersionMax}{advice}");
     }
+
+    private static string ClientOf(in KafkaHeader header) =>
+        header.ClientId is { Length: > 0 } id ? $"client {ShownValue.Of(id)}" : "the client";
 }

@@ -26,15 +26,11 @@ internal sealed class ProduceHandler(KafkaCluster cluster, InvalidRecordLog inva
 
     private readonly IBroker _broker = cluster.Broker;
 
+    public override short ServedVersionMin => ProduceRequest.VersionMin;
+
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     protected override async ValueTask<ProduceResponse?> RespondAsync(ProduceRequest request, KafkaCall call)
     {
-        if (call.Version < ProduceRequest.VersionMin)
-        {
-            throw new KafkaFormatException(
-                $"Produce version {call.Version} has an unsupported record format; {ProduceRequest.VersionMin} is the lowest version");
-        }
-
         // Later requests are throttled before they are read. Without this wait, a client could evade its quota by reconnecting.
         if (!call.Client.HasProduced)
         {

@@ -75,7 +75,9 @@ public sealed class ConfigApiTests
         Assert.Equal(0, (await AlterAsync(listener, Topic, "t", ("cleanup.policy", 3, "delete"))).ErrorCode);
         Assert.Equal("compact", listener.Broker.Topics.Find("t")!.Overrides["cleanup.policy"]);
         Assert.Equal(3, (await AlterAsync(listener, Topic, "nowhere", ("retention.ms", 0, "1"))).ErrorCode);
-        Assert.Equal(42, (await AlterAsync(listener, Node, "1", ("log.retention.ms", 0, "1"))).ErrorCode);
+        var refused = await AlterAsync(listener, Node, "1", ("log.retention.ms", 0, "1"));
+        Assert.Equal(42, refused.ErrorCode);
+        Assert.Matches("log.retention.ms.*configuration.md.*logbrokerd reload", refused.ErrorMessage);
         Assert.Equal(0, (await AlterAsync(listener, Node, "1", ("leader.replication.throttled.rate", 1, null))).ErrorCode);
     }
 
