@@ -1,6 +1,6 @@
 namespace LogBroker.Client;
 
-/// <summary>A call of a handler that has returned or thrown. Its attempt lasts until the records that it has enqueued are written.</summary>
+/// <summary>A call of a handler that has returned or thrown. Its attempt lasts until the records that it enqueued are written.</summary>
 internal readonly struct EndedCall
 {
     private readonly AttemptFailure? _failure;
@@ -15,7 +15,7 @@ internal readonly struct EndedCall
 
     public bool HasPendingRecords => _records is { Completed.IsCompleted: false };
 
-    /// <summary>Ends the attempt. Returns its failure, or null when the call has returned and its records are written. Never throws.</summary>
+    /// <summary>Ends the attempt. Returns its failure, or null if the call has returned and its records are written. Never throws.</summary>
     public ValueTask<AttemptFailure?> EndAttemptAsync(CancellationToken abort) =>
         HasPendingRecords ? WaitForRecordsAsync(abort) : new(End(_failure ?? FailureOfRecords()));
 

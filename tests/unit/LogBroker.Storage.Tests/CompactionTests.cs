@@ -156,6 +156,32 @@ public sealed class CompactionTests
         log.Check();
     }
 
+    /// <summary>A read that does not verify could skip from the first batch to the last index entry.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_read_without_verification_finds_a_run_of_empty_batches(bool restarts)
+    {
+        var log = new KeyedLog(KeyedLog.Compacted with { SegmentBytesMax = 1 << 16 });
+        log.World.BeginEpoch(1);
+        log.Append(("first", "1"));
+        log.AppendOf(producer: 7, sequence: 0, ("a", "1"));
+        log.AppendOf(producer: 7, sequence: 1, ("a", "2"));
+        log.Append(("a", new string('x', 20_000)));
+        log.Append(("b", new string('x', 20_000)));
+        log.Roll();
+        log.Compact(new KeptBatches(new HashSet<Offset>(), new Dictionary<ProducerId, Offset> { [new(7)] = Offset.Zero }));
+        if (restarts)
+        {
+            log.Reopen();
+        }
+
+        var options = new LogReadOptions(Verification.None) { FindsEmptyRuns = true };
+        using LogSlice whole = log.Log.Read(Offset.Zero, log.Log.Bounds.HighWatermark, 1 << 20, options).Value;
+        using LogSlice later = log.Log.Read(new Offset(2), log.Log.Bounds.HighWatermark, 1 << 20, options).Value;
+        Assert.Equal((true, false), (whole.HasEmptyRun, later.HasEmptyRun));
+    }
+
     [Fact]
     public void Small_segments_are_merged_and_the_log_opens_without_a_scan()
     {

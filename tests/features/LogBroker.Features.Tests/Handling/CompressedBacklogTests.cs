@@ -3,7 +3,7 @@ using LogBroker.Client;
 
 namespace LogBroker.Features.Tests.Handling;
 
-/// <summary>Handlers on more decompressed batches than their prefetch limit allows. Run alone, because one test measures the heap.</summary>
+/// <summary>Handlers on more decompressed batches than fit their prefetch limit. Run alone, because a test measures the heap.</summary>
 [Collection(nameof(ServiceProcessTests))]
 public sealed class CompressedBacklogTests(HandlerBroker broker) : IClassFixture<HandlerBroker>
 {
