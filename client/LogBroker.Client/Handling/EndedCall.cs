@@ -15,7 +15,7 @@ internal readonly struct EndedCall
 
     public bool HasPendingRecords => _records is { Completed.IsCompleted: false };
 
-    /// <summary>Ends the attempt. Returns its failure, or null if the call has returned and its records are written. Never throws.</summary>
+    /// <summary>Ends the attempt. Returns its failure, or null if the call returned and its records are written. Never throws.</summary>
     public ValueTask<AttemptFailure?> EndAttemptAsync(CancellationToken abort) =>
         HasPendingRecords ? WaitForRecordsAsync(abort) : new(End(_failure ?? FailureOfRecords()));
 
