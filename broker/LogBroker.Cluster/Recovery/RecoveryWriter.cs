@@ -85,6 +85,7 @@ internal sealed class RecoveryWriter(
                 LostEnd.Put(batch, logs.State, id, EndLoss.Assumed, _mark.Epoch);
             }
 
+            HardStateStore.LimitHighWatermark(batch, logs.State, id, new Offset(partition.End));
             if (partition.Diverging.Contains(self.Id.Value))
             {
                 RestoredCluster.ForgetCommitted(logs.State, StateKey.OfPartition(id), batch);

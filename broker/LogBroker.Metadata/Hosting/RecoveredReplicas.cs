@@ -107,6 +107,7 @@ internal sealed class RecoveredReplicas(LocalNode self, LogEnvironment logs, Dat
         log.Close();
         ReplicaIdentityStore.Put(batch, partition.Id, _identities.NewIdentity(reassignmentId) with { HasVotingRights = true });
         StoredChosenLog.Delete(batch, partition.Id);
+        HardStateStore.LimitHighWatermark(batch, logs.State, partition.Id, recovery.Position.Offset);
         StoreEpoch(batch, partition.Id, epoch);
         ControlLog.RecoveredHere(self.Log, partition.Name.ToString(), recovery.Position.Offset.Value);
         return null;

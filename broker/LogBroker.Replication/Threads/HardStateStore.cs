@@ -56,6 +56,15 @@ internal static class HardStateStore
             : Offset.Zero;
     }
 
+    /// <summary>Lowers a stored high watermark to the offset from which a recovery writes other records (R47).</summary>
+    public static void LimitHighWatermark(StateBatch batch, IStateStore store, PartitionId partition, Offset end)
+    {
+        if (LoadHighWatermark(store, partition) > end)
+        {
+            PutHighWatermark(batch, partition, end);
+        }
+    }
+
     public static void PutHighWatermark(StateBatch batch, PartitionId partition, Offset highWatermark)
     {
         var value = new byte[9];
