@@ -60,7 +60,10 @@ internal sealed class NodeHealth(HealthServiceImpl grpc)
         ? new ProbeResult(false, $"starting: {_recoveredPercent}% of the log recovered")
         : new ProbeResult(true, "started: 100% of the log recovered");
 
-    /// <summary>The readiness probe: passes when this node can serve requests, regardless of partitions on other nodes.</summary>
+    /// <summary>
+    /// The readiness probe: passes when this node can serve requests, regardless of partitions on other nodes. A full disk does not fail
+    /// it, because disks fill up together, and clients must still connect to read and to free space.
+    /// </summary>
     public ProbeResult Ready()
     {
         if (_phase is not NodePhase.Serving || _broker is not { } broker)
@@ -78,9 +81,7 @@ internal sealed class NodeHealth(HealthServiceImpl grpc)
             return new ProbeResult(false, "not ready: " + why.Message);
         }
 
-        return broker.Status.DiskFull
-            ? new ProbeResult(false, "not ready: the disk is full up to Storage:DiskHeadroom")
-            : new ProbeResult(true, "ready");
+        return new ProbeResult(true, "ready");
     }
 
     /// <summary>The safe-to-stop probe: passes when stopping this node would cost no partition its majority.</summary>

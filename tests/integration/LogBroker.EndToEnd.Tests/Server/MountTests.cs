@@ -34,11 +34,15 @@ public sealed class MountTests
         Assert.Equal("DISK_FULL", TestClient.Explain(ack.Error).Reason);
         Assert.Contains(ack.Error.Details, detail => detail.Is(Google.Rpc.RetryInfo.Descriptor));
 
-        // Reads continue, and the probe reports why producers are refused.
+        // Reads continue, so the node stays ready. Health and the metric report why producers are refused.
         Assert.Equal("first", TestClient.Records((await client.FetchAsync("t", 0, 0)).Batches)[0].Value);
         Assert.Equal(written, (await client.FetchAsync("t", 0, 0)).HighWatermark);
         using var probe = await http.GetAsync(server.HttpUri("/healthz/ready"));
-        Assert.Equal(HttpStatusCode.ServiceUnavailable, probe.StatusCode);
+        Assert.Equal(HttpStatusCode.OK, probe.StatusCode);
+        Assert.Matches(@"(?m)^logbroker_disk_full\S* 1$", await http.GetStringAsync(server.HttpUri("/metrics")));
+        CliRun health = await CliRun.With(["cluster", "health", "-s", server.GrpcAddress], "");
+        Assert.NotEqual(0, health.ExitCode);
+        Assert.Contains("the disk is full", health.Output, StringComparison.Ordinal);
 
         File.Delete(ballast);
         using var deadline = new CancellationTokenSource(ResumeTime);

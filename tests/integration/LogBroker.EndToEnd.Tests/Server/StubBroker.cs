@@ -77,12 +77,14 @@ internal sealed class StubBroker(int nodeId) : IBroker
 
     public int PartitionsLeaderless { get; set; }
 
+    public bool IsDiskFull { get; set; }
+
     /// <summary>The number of status requests that fail because the node is not ready yet.</summary>
     public int StatusRefusals { get; set; }
 
     public BrokerStatus Status => StatusRefusals-- > 0
         ? throw new RpcException(new Status(StatusCode.Unavailable, "it is starting"))
-        : new(1, 2, 0, 0, 10, 50, 100, DiskFull: false) { PartitionsLeaderless = PartitionsLeaderless };
+        : new(1, 2, 0, 0, 10, 50, 100, IsDiskFull) { PartitionsLeaderless = PartitionsLeaderless };
 
     public TopicLocations? Locate(string topic) => null;
 

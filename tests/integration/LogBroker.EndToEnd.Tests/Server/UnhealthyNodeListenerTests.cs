@@ -36,6 +36,18 @@ public sealed class UnhealthyNodeListenerTests
         Assert.False(health.Live().IsOk);
     }
 
+    /// <summary>Equal disks fill up together, and a Service without a ready node would admit no reader.</summary>
+    [Fact]
+    public void A_full_disk_alone_leaves_a_node_ready()
+    {
+        var health = new NodeHealth(new HealthServiceImpl());
+        health.Serving(_broker);
+        _broker.IsDiskFull = true;
+        Assert.True(health.Ready().IsOk);
+        _broker.Health = new BrokerHealth { Outdated = TryAgain, ShouldBeAvoided = true };
+        Assert.False(health.Ready().IsOk);
+    }
+
     [Fact]
     public async Task Probes_get_a_response_when_idle_connections_fill_the_port()
     {
