@@ -360,6 +360,8 @@ public sealed class Broker : IBroker, IAsyncDisposable
 
     public IReadOnlyList<BrokerNode> Nodes => _describer.ReachableNodes;
 
+    public bool IsStopping(NodeId node) => _describer.IsStopping(node);
+
     public int ReplicationFactorDefault => ReplicationFactors.Default(Cluster.NodeCount);
 
     public NodeId Controller => Cluster.Controller;
@@ -377,6 +379,12 @@ public sealed class Broker : IBroker, IAsyncDisposable
 
     /// <summary>Creates the reader of the counters from which the node's samples are made.</summary>
     public NodeCounts OpenCounts() => _gauges.OpenCounts();
+
+    /// <summary>Sets whether this node reports to its peers that a preStop hook delays its stop.</summary>
+    public void SetWaitingToStop(bool isWaiting) => _env.Peers.Liveness?.IsWaitingToStop = isWaiting;
+
+    /// <summary>True when every reachable peer waits to stop or has begun to stop.</summary>
+    public bool AreAllPeersWaitingToStop => _env.Peers.Liveness?.AreAllPeersWaitingToStop ?? true;
 
     /// <summary>Transfers all leaderships before the node stops. Does nothing in a single-node cluster.</summary>
     public Task TransferLeadershipsAsync(CancellationToken cancellation) => _leaderships.ResignAll(cancellation);

@@ -161,6 +161,9 @@ public interface IBroker
     /// <summary>The currently reachable nodes, this one included, in order of id.</summary>
     IReadOnlyList<BrokerNode> Nodes { get; }
 
+    /// <summary>True if a node of a cluster has announced its shutdown. One that only waits in its preStop hook has not.</summary>
+    bool IsStopping(NodeId node);
+
     /// <summary>The leader of the metadata log, as far as this node knows, or none.</summary>
     NodeId Controller { get; }
 

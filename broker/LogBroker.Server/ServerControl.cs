@@ -6,12 +6,10 @@ using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Server;
 
-/// <summary>The broker's side of <c>logbrokerd reload</c> and <c>logbrokerd pre-stop --release</c>.</summary>
-internal sealed class ServerControl(EffectiveConfig config, ServerLogging logging, ILogger log)
+/// <summary>The broker's side of <c>logbrokerd reload</c> and <c>logbrokerd pre-stop</c>.</summary>
+internal sealed class ServerControl(EffectiveConfig config, ServerLogging logging, PreStopWaits preStops, ILogger log)
 {
     private const string LogLevelRequest = "log-level";
-
-    private readonly PreStopWaits _preStops = new();
 
     /// <summary>The request that gives a running broker the log level of this configuration.</summary>
     public static string ReloadRequestOf(EffectiveConfig config) =>
@@ -35,8 +33,9 @@ internal sealed class ServerControl(EffectiveConfig config, ServerLogging loggin
     private async Task<(bool IsOk, string Text)> HandleAsync(string request, Task disconnected) => request.Split(' ') switch
     {
         [LogLevelRequest, var level, var originName] when Enum.TryParse(originName, out ConfigOrigin origin) => SetLogLevel(level, origin),
-        [PreStopWaits.WaitRequest] => (await _preStops.WaitAsync(disconnected), "released: not waiting for the other nodes"),
+        [PreStopWaits.WaitRequest] => (await preStops.WaitAsync(disconnected), "released: not waiting for the other nodes"),
         [PreStopWaits.ReleaseRequest] => ReleasePreStop(),
+        [PreStopWaits.PeersWaitingRequest] => (preStops.AreAllPeersWaiting, ""),
         _ => (false, $"the running broker has version {ServerVersion.Text}, and does not know this request; use its own logbrokerd"),
     };
 
@@ -62,7 +61,7 @@ internal sealed class ServerControl(EffectiveConfig config, ServerLogging loggin
 
     private (bool IsOk, string Text) ReleasePreStop()
     {
-        if (!_preStops.TryRelease())
+        if (!preStops.TryRelease())
         {
             return (false, "no `logbrokerd pre-stop` is waiting, so nothing was released; delete the pod first, then repeat this command");
         }

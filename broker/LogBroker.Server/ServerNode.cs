@@ -80,7 +80,8 @@ internal static class ServerNode
             return ExitWithError(ServerExit.Failed, httpError);
         }
 
-        using var control = new ServerControl(options.Config, logging, log).TryListen(http.BoundEndPoints[0].Port);
+        var preStops = new PreStopWaits();
+        using var control = new ServerControl(options.Config, logging, preStops, log).TryListen(http.BoundEndPoints[0].Port);
         string advertised = "";
         var removed = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
         var cluster = PeerWiring.ClusterOf(options, () => Volatile.Read(ref advertised), why => removed.TrySetResult(why));
@@ -103,6 +104,7 @@ internal static class ServerNode
         }
 
         await using var broker = opened.Value;
+        preStops.Attach(broker);
         metrics.Observe(broker);
         collector.KeepOnly(
             hasTopic: topic => topic == TopicName.ClusterMetadata || broker.Topics.Find(topic) is not null,

@@ -66,6 +66,9 @@ internal sealed class ClusterDescriber(LocalNode self, LogEnvironment logs, Peer
     /// <summary>Implements <c>IBroker.AllNodes</c>.</summary>
     public IReadOnlyList<BrokerNode> AllNodes => NodesWhere(static _ => true);
 
+    /// <summary>Implements <c>IBroker.IsStopping</c>.</summary>
+    public bool IsStopping(NodeId node) => peers.Liveness?.IsLeaving(node) == true;
+
     private BrokerNode[] NodesWhere(Func<NodeId, bool> isListed) => self.Settings.Cluster is not { } settings
         ? [new BrokerNode(self.Id, self.Settings.KafkaAddress(), "", self.Settings.Listeners())]
         :
@@ -147,7 +150,8 @@ internal sealed class ClusterDescriber(LocalNode self, LogEnvironment logs, Peer
         }
         else if (!self.IsStandalone && partition.Replica is { } replica && (refreshed is null || refreshed.Contains(replica.Id)))
         {
-            progress = replica.Progress;
+            // A node that is stopping will be gone in a moment, so no verdict may count on it (R62).
+            progress = [.. replica.Progress.Select(p => IsStopping(p.Node) ? p with { IsInSync = false } : p)];
         }
 
         return new ClusterPartition(

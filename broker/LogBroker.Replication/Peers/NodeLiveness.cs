@@ -26,6 +26,7 @@ internal sealed class NodeLiveness
     private long _version;
     private bool _isLeaving;
     private volatile NodeCondition _condition;
+    private volatile bool _isWaitingToStop;
 
     /// <summary>Caches the reachable peers, because every partition reads them at every tick.</summary>
     private volatile NodeId[] _reachable = [];
@@ -47,6 +48,21 @@ internal sealed class NodeLiveness
 
     /// <summary>The condition of this node, which its heartbeats report.</summary>
     public NodeCondition Condition { get => _condition; set => _condition = value; }
+
+    /// <summary>True while a preStop hook delays this node's stop, which its heartbeats report.</summary>
+    public bool IsWaitingToStop { get => _isWaitingToStop; set => _isWaitingToStop = value; }
+
+    /// <summary>True when every reachable peer waits to stop or has begun to stop.</summary>
+    public bool AreAllPeersWaitingToStop
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _peers.Values.Where(IsReachable).All(peer => peer.IsWaitingToStop || peer.IsLeaving);
+            }
+        }
+    }
 
     /// <summary>True when a reachable peer reports that it is unhealthy.</summary>
     public bool HasUnhealthyPeer => Array.Exists(_reachable, node => ConditionOf(node) == NodeCondition.Unhealthy);
@@ -158,6 +174,7 @@ internal sealed class NodeLiveness
 
             peer.IsGone = false;
             peer.IsLeaving = heartbeat is { IsLeaving: true, Condition: NodeCondition.Healthy };
+            peer.IsWaitingToStop = heartbeat.IsWaitingToStop;
             peer.Condition = heartbeat.Condition;
             peer.Disk = heartbeat.Disk;
             peer.IsOlder = heartbeat.Clocks == default;
@@ -427,7 +444,12 @@ internal sealed class NodeLiveness
         {
             peer.Sequence++;
             peer.SentAt[peer.Sequence % SentHistorySize] = (_tick, _nowMs);
-            due.Add((peer.Node, new Heartbeat(peer.Sequence, peer.Boot, peer.ReceivedSequence, 0, 0, isLeaving) { Condition = condition }));
+            var heartbeat = new Heartbeat(peer.Sequence, peer.Boot, peer.ReceivedSequence, 0, 0, isLeaving)
+            {
+                Condition = condition,
+                IsWaitingToStop = _isWaitingToStop,
+            };
+            due.Add((peer.Node, heartbeat));
         }
 
         return due;
@@ -487,6 +509,8 @@ internal sealed class NodeLiveness
         public bool IsOlder { get; set; }
 
         public bool IsLeaving { get; set; }
+
+        public bool IsWaitingToStop { get; set; }
 
         public NodeCondition Condition { get; set; }
 

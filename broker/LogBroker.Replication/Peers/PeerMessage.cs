@@ -57,6 +57,9 @@ public sealed record Heartbeat(
 
     /// <summary>The sender's clocks (R60).</summary>
     public ClockReport Clocks { get; init; }
+
+    /// <summary>True while a preStop hook delays the sender's stop. The sender still serves, and may lead.</summary>
+    public bool IsWaitingToStop { get; init; }
 }
 
 /// <summary>One partition that a node leads.</summary>

@@ -5,7 +5,7 @@ namespace LogBroker.Server.Configuration;
 /// <summary>Sends a request to the <see cref="ControlSocket"/> of the broker that has the same Listen:Http.</summary>
 internal static class ControlRequest
 {
-    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(10);
 
     public static HostPort AddressOf(EffectiveConfig config)
     {

@@ -304,6 +304,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             Condition = (int)heartbeat.Condition,
             ClockMs = heartbeat.Clocks.OwnMs,
             AgreedClockMs = heartbeat.Clocks.AgreedMs,
+            IsWaitingToStop = heartbeat.IsWaitingToStop,
             LaggingDigest = heartbeat.LaggingDigest,
         };
     }
@@ -403,6 +404,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
                 heartbeat.IsOldCopy),
             Condition = (NodeCondition)Math.Clamp(heartbeat.Condition, 0, (int)NodeCondition.Unhealthy),
             Clocks = new ClockReport(heartbeat.ClockMs, heartbeat.AgreedClockMs),
+            IsWaitingToStop = heartbeat.IsWaitingToStop,
             LaggingDigest = heartbeat.LaggingDigest,
         };
     }

@@ -1,12 +1,13 @@
 using System.CommandLine;
-using System.Net;
-using System.Net.Sockets;
 using LogBroker.Server.Configuration;
 using LogBroker.Server.Process;
 
 namespace LogBroker.Server.Stopping;
 
-/// <summary><c>logbrokerd pre-stop</c>: Kubernetes' preStop hook, which delays SIGTERM until the node is safe to stop.</summary>
+/// <summary>
+/// <c>logbrokerd pre-stop</c>: Kubernetes' preStop hook, which delays SIGTERM until the node is safe to stop. It also ends once every node
+/// that this one reaches waits to stop too, as after an uninstall, because they would wait for each other.
+/// </summary>
 internal static class PreStopCommand
 {
     /// <summary>Passes in a row that are required, because a leader of 0.4.0 or older reports lagging replicas a second late.</summary>
@@ -49,12 +50,11 @@ internal static class PreStopCommand
 
     private static async Task<int> RunAsync(EffectiveConfig config)
     {
-        string host = config.Text(ConfigTable.NodeHost);
         long passesAfterWait = PassesMin + (PassesPerId * ((config.Number(ConfigTable.NodeId) - 1) % IdsStaggered));
         long passesLeft = PassesMin;
         string lastText = "";
         Task<(bool? IsOk, string Text)> release = AwaitReleaseAsync(config);
-        for (int failures = 0, unresolved = 0; failures < FailuresMax; await Task.Delay(Interval))
+        for (int failures = 0; failures < FailuresMax; await Task.Delay(Interval))
         {
             if (release.IsCompleted)
             {
@@ -76,15 +76,14 @@ internal static class PreStopCommand
 
             passesLeft = isSafe == true ? passesLeft - 1 : passesAfterWait;
             failures = isSafe is null ? failures + 1 : 0;
-            unresolved = isSafe == false && await IsGoneFromDnsAsync(host) ? unresolved + 1 : 0;
             if (passesLeft == 0)
             {
                 return ServerExit.Ok;
             }
 
-            if (unresolved == FailuresMax)
+            if (isSafe == false && await AreAllPeersWaitingAsync(config))
             {
-                Console.Out.WriteLine($"the name {host} no longer exists, as after an uninstall: not waiting for the other nodes");
+                Console.Out.WriteLine("every reachable node is waiting to stop too: not waiting for the other nodes");
                 return ServerExit.Ok;
             }
         }
@@ -96,19 +95,10 @@ internal static class PreStopCommand
     private static Task<(bool? IsOk, string Text)> AwaitReleaseAsync(EffectiveConfig config) =>
         ControlSocket.RequestAsync(ControlRequest.AddressOf(config).ToString(), PreStopWaits.WaitRequest, Timeout.InfiniteTimeSpan);
 
-    /// <summary>
-    /// True when DNS reports that a name does not exist; a DNS outage does not count. The trailing dot bypasses the hosts file, where
-    /// Kubernetes writes the pod's own name.
-    /// </summary>
-    private static async Task<bool> IsGoneFromDnsAsync(string host)
+    private static async Task<bool> AreAllPeersWaitingAsync(EffectiveConfig config)
     {
-        try
-        {
-            return host.Contains(".svc.", StringComparison.Ordinal) && await Dns.GetHostAddressesAsync(host.TrimEnd('.') + ".") is [];
-        }
-        catch (SocketException e)
-        {
-            return e.SocketErrorCode == SocketError.HostNotFound;
-        }
+        string address = ControlRequest.AddressOf(config).ToString();
+        var (areWaiting, _) = await ControlSocket.RequestAsync(address, PreStopWaits.PeersWaitingRequest, ControlRequest.ResponseTimeout);
+        return areWaiting == true;
     }
 }

@@ -24,11 +24,12 @@ internal static class SafeToStop
     private static IEnumerable<string> RisksOf(IBroker broker, IReadOnlySet<NodeId> reported)
     {
         HashSet<int> running = [.. broker.Nodes.Select(node => node.Node.Value)];
+        NodeId[] stopping = [.. broker.AllNodes.Select(node => node.Node).Where(broker.IsStopping)];
         foreach (TopicLocations locations in broker.Topics.Topics.Select(topic => broker.Locate(topic.Name)).OfType<TopicLocations>())
         {
             foreach (var (index, location) in locations.Partitions.Index())
             {
-                int[]? inSync = reported.Contains(location.Leader) ? Ids(location.InSync) : null;
+                int[]? inSync = reported.Contains(location.Leader) ? Ids(location.InSync.Except(stopping)) : null;
                 var risk = new StopRisk(Ids(location.Replicas), inSync, Ids(locations.Topic.TargetOf(index)?.Nodes ?? []));
                 if (risk.Of(broker.NodeId.Value, running) is { } reason)
                 {

@@ -34,6 +34,9 @@ public readonly record struct PeerHeartbeat(
 
     /// <summary>The time that the sender has from a majority of the nodes, or 0.</summary>
     public long AgreedClockMs { get; init; }
+
+    /// <summary>True while a preStop hook delays the sender's stop.</summary>
+    public bool IsWaitingToStop { get; init; }
 }
 
 /// <summary>A manual codec for <c>Heartbeat</c> frames: the same bytes as the generated one. Pure and thread-safe.</summary>
@@ -55,7 +58,11 @@ public static class PeerHeartbeatCodec
     private const int ConditionField = 13;
     private const int ClockField = 14;
     private const int AgreedClockField = 15;
+    private const int WaitingToStopField = 16;
     private const int FlagBytes = 2;
+
+    /// <summary>From field 16 on, a tag takes two bytes.</summary>
+    private const int LongTagFlagBytes = 3;
 
     /// <summary>Bytes of the whole frame.</summary>
     public static int SizeOf(in PeerHeartbeat heartbeat) => PeerFrameCodec.SizeOf(BodyBytes(heartbeat));
@@ -80,6 +87,7 @@ public static class PeerHeartbeatCodec
         writer.Field(ConditionField, heartbeat.Condition);
         writer.Field(ClockField, heartbeat.ClockMs);
         writer.Field(AgreedClockField, heartbeat.AgreedClockMs);
+        writer.Field(WaitingToStopField, heartbeat.IsWaitingToStop ? 1 : 0);
         Invariant.Require(writer.Written == destination.Length);
     }
 
@@ -101,6 +109,7 @@ public static class PeerHeartbeatCodec
         int condition = 0;
         long clockMs = 0;
         long agreedClockMs = 0;
+        bool isWaitingToStop = false;
         var reader = new WireReader(body);
         bool isValid = true;
         while (isValid && !reader.IsAtEnd)
@@ -122,6 +131,7 @@ public static class PeerHeartbeatCodec
                 ConditionField << 3 => reader.TryReadInt32(out condition),
                 ClockField << 3 => reader.TryReadInt64(out clockMs),
                 AgreedClockField << 3 => reader.TryReadInt64(out agreedClockMs),
+                WaitingToStopField << 3 => reader.TryReadBool(out isWaitingToStop),
                 _ => reader.TrySkip(tag),
             };
         }
@@ -137,6 +147,7 @@ public static class PeerHeartbeatCodec
             Condition = condition,
             ClockMs = clockMs,
             AgreedClockMs = agreedClockMs,
+            IsWaitingToStop = isWaitingToStop,
         };
         return isValid;
     }
@@ -156,5 +167,6 @@ public static class PeerHeartbeatCodec
         + WireFormat.FieldSize(heartbeat.LaggingDigest)
         + WireFormat.FieldSize(heartbeat.Condition)
         + WireFormat.FieldSize(heartbeat.ClockMs)
-        + WireFormat.FieldSize(heartbeat.AgreedClockMs);
+        + WireFormat.FieldSize(heartbeat.AgreedClockMs)
+        + (heartbeat.IsWaitingToStop ? LongTagFlagBytes : 0);
 }

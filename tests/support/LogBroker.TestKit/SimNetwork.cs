@@ -238,7 +238,7 @@ internal sealed class SimNetwork
                 "got", to, from.Node.Value, items?.Length ?? 0, text: NameOf(message), details: DetailsOf(message));
             bool isOld = OfOldVersion.Contains(from.Node) || OfOldVersion.Contains(receiver.Node.Id);
             PeerMessage read = isOld && message is Heartbeat beat
-                ? beat with { Disk = default, EchoDisk = default, LaggingDigest = 0, Clocks = default }
+                ? beat with { Disk = default, EchoDisk = default, LaggingDigest = 0, Clocks = default, IsWaitingToStop = false }
                 : isOld && message is LedPartitions led ? new LedPartitions([.. led.Partitions.Select(p => p with { Lagging = [] })])
                 : With(message, items);
             receiver.Receiver!.Received(from, read);

@@ -89,6 +89,7 @@ public sealed class PeerCodecTests
         from notedAge in Samples.Longs
         from old in Flags
         from lagging in Samples.Longs
+        from waiting in Flags
         select new PeerHeartbeat(sequence, boot, echo, unchecked((ulong)digest), count, leaving)
         {
             Disk = disk,
@@ -100,6 +101,7 @@ public sealed class PeerCodecTests
             ClockMs = lagging,
             AgreedClockMs = lagging / 2,
             Condition = (int)(lagging & 3),
+            IsWaitingToStop = waiting,
         };
 
     [Fact]
@@ -324,6 +326,7 @@ public sealed class PeerCodecTests
         ClockMs = h.ClockMs,
         AgreedClockMs = h.AgreedClockMs,
         Condition = h.Condition,
+        WaitingToStop = h.IsWaitingToStop,
     };
 
     private static ByteString Bytes(Guid id) => id == Guid.Empty ? ByteString.Empty : ByteString.CopyFrom(id.ToByteArray(bigEndian: true));

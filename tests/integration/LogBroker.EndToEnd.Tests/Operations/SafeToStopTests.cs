@@ -1,4 +1,8 @@
 using LogBroker.Protocol;
+using LogBroker.Protocol.V1;
+using LogBroker.Rpc;
+using LogBroker.Server.Process;
+using LogBroker.Server.Stopping;
 
 namespace LogBroker.EndToEnd.Tests;
 
@@ -47,6 +51,62 @@ public sealed class SafeToStopTests
         (await cluster.RunAsync("cluster safe-to-stop 1 --wait")).MustSucceed();
     }
 
+    /// <summary>A deleted namespace takes the pods before their names, and the pod that is down never returns.</summary>
+    [Fact]
+    public async Task Hooks_end_once_every_reachable_node_waits_to_stop()
+    {
+        await using ThreeKafkaNodes cluster = await ThreeKafkaNodes.StartAsync();
+        await cluster.KillAsync(2);
+        await cluster.UntilAsync(0, response => response.Brokers.Length == 2);
+        await using var hook = ProgramRun.Start(ServerProcess.ProgramPath, ["pre-stop", "--http", cluster.Nodes[0]!.HttpAddress]);
+        await Wait.UntilAsync(() => AreAllPeersWaitingAsync(cluster.Nodes[1]!));
+        Assert.False(await AreAllPeersWaitingAsync(cluster.Nodes[0]!));
+
+        _ = BeginWaitingAsync(cluster.Nodes[1]!);
+        Assert.Equal(0, await hook.WaitForExitAsync(TestClient.CallTime));
+        Assert.StartsWith("every reachable node is waiting to stop too", hook.OutputLines[^1], StringComparison.Ordinal);
+
+        // A node waits only as long as its hook runs.
+        await Wait.UntilAsync(async () => !await AreAllPeersWaitingAsync(cluster.Nodes[1]!));
+    }
+
+    [Fact]
+    public async Task A_node_counts_for_the_others_while_it_waits_and_not_after_SIGTERM()
+    {
+        await using ThreeKafkaNodes cluster = await ThreeKafkaNodes.StartAsync("--node:stoptimeout", "60s");
+        (await cluster.RunAsync("topic create scans -p 1 -r 1")).MustSucceed();
+        (await cluster.RunAsync("produce scans", string.Join('\n', Enumerable.Repeat(new string('x', 900_000), 4)))).MustSucceed();
+        var metadata = await cluster.UntilAsync(0, response => response.Topics[0].Partitions is [{ LeaderId: > 0 }], "scans");
+        int leaving = metadata.Topics[0].Partitions[0].LeaderId - 1;
+        int staying = (leaving + 1) % 3;
+        using var http = new HttpClient();
+        async Task<bool> ProbePassesAsync() =>
+            (await http.GetAsync(cluster.Nodes[staying]!.HttpUri("/healthz/safe-to-stop"))).IsSuccessStatusCode;
+
+        _ = BeginWaitingAsync(cluster.Nodes[leaving]!);
+        _ = BeginWaitingAsync(cluster.Nodes[(leaving + 2) % 3]!);
+        await Wait.UntilAsync(() => AreAllPeersWaitingAsync(cluster.Nodes[staying]!));
+        await Wait.UntilAsync(ProbePassesAsync);
+        (await cluster.RunAsync($"cluster safe-to-stop {staying + 1} --wait")).MustSucceed();
+
+        // The responses to a stalled reader keep the node in the stopping state, in which it still replicates.
+        await using var narrow =
+            GrpcChannel.ForAddress(cluster.Nodes[leaving]!.GrpcUri, new GrpcChannelOptions { StreamWindowBytes = 65_535 });
+        using var read = narrow.ServerStreaming(
+            ConsumerMethods.Read, new ReadRequest { Topic = "scans", From = new Position { Start = new Position.Types.Anchor() } });
+        Assert.True(await read.ResponseStream.MoveNext());
+        cluster.Nodes[leaving]!.Signal(15);
+        await Wait.UntilAsync(async () =>
+        {
+            CliRun refused = await cluster.RunAsync($"cluster safe-to-stop {staying + 1}");
+            return refused.Output.Contains("would have 1 of 3 replicas in sync", StringComparison.Ordinal);
+        });
+
+        Assert.False(await ProbePassesAsync());
+        Assert.Equal((int)ExitCode.CheckWarning, (await cluster.RunAsync($"cluster safe-to-stop {staying + 1}")).ExitCode);
+        Assert.Equal(3, (await cluster.MetadataAsync(staying)).Brokers.Length);
+    }
+
     /// <summary>Deleting a pod again does not end its hook (kubernetes#83916). A restarted kubelet may run a second one.</summary>
     [Fact]
     public async Task A_release_ends_the_hooks_that_wait_and_no_later_one()
@@ -80,5 +140,15 @@ public sealed class SafeToStopTests
         Assert.Equal(0, await later.WaitForExitAsync(TestClient.CallTime));
         Assert.Equal("safe to stop", later.OutputLines[^1]);
         Assert.Equal(1, (await ServerProcess.RunAsync([.. preStop, "--release"])).ExitCode);
+    }
+
+    /// <summary>Acts as a hook that waits until the node's process ends.</summary>
+    private static Task<(bool? IsOk, string Text)> BeginWaitingAsync(ServerProcess node) =>
+        ControlSocket.RequestAsync(node.HttpAddress, PreStopWaits.WaitRequest, Timeout.InfiniteTimeSpan);
+
+    private static async Task<bool> AreAllPeersWaitingAsync(ServerProcess node)
+    {
+        var (areWaiting, text) = await ControlSocket.RequestAsync(node.HttpAddress, PreStopWaits.PeersWaitingRequest, TestClient.CallTime);
+        return areWaiting ?? throw new InvalidOperationException(text);
     }
 }

@@ -98,6 +98,8 @@ internal sealed class StubBroker(int nodeId) : IBroker
 
     public IReadOnlyList<BrokerNode> Nodes => [.. Cluster.Nodes.Where(n => n.IsReachable).Select(n => new BrokerNode(n.Node, "", ""))];
 
+    public bool IsStopping(NodeId node) => false;
+
     public int ReplicationFactorDefault => 1;
 
     public NodeId Controller => Cluster.Controller;
