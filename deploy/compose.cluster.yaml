@@ -34,8 +34,9 @@ services:
     entrypoint: [logbroker, cluster, health, --watch]
     environment:
       LOGBROKER_SERVERS: localhost:7070,localhost:7170,localhost:7270
+    # Passes while any node serves. `up --wait` refuses a service whose check is disabled.
     healthcheck:
-      disable: true
+      test: [CMD, logbroker, topic, list, --timeout, 10s]
     ports:
       - 127.0.0.1:7070:17070
       - 127.0.0.1:7080:7080

@@ -39,6 +39,9 @@ public sealed class ComposeTests(PackagesFixture packages)
         string other = await network.AddHostAsync();
         ContainerSpec watcher = await SpecOfAsync(image, services["cluster"]!);
         Container watching = network.Start(host, watcher);
+        string[] healthCheck = [.. services["cluster"]!["healthcheck"]!["test"]!.AsArray().GetValues<string>()];
+        Assert.Equal("CMD", healthCheck[0]); // the image has no shell
+        ContainerSpec watcherCheck = watcher with { Command = healthCheck[1..] };
 
         var nodes = new List<(ContainerSpec Spec, Container Container)>();
         foreach (JsonNode service in services.Where(service => service.Key != "cluster").Select(service => service.Value!))
@@ -55,6 +58,7 @@ public sealed class ComposeTests(PackagesFixture packages)
         await Task.WhenAll(nodes.Select(node => AssertPublishedAsync(network, host, node.Spec, services["cluster"]!)));
         await nodes[0].Container.StopAsync();
         await MainJob.ReadAsync(args => network.RunAsync(host, watcher.Client(args)));
+        (await network.RunAsync(host, watcherCheck)).MustSucceed();
     }
 
     /// <summary>Each published port leads to the listener that advertises it.</summary>
@@ -85,6 +89,8 @@ public sealed class ComposeTests(PackagesFixture packages)
         ContainerSpec spec = await image.SpecAsync(packages.NewDirectory());
         Assert.True((bool?)service["read_only"]);
         Assert.All(service["volumes"]?.AsArray() ?? [], volume => Assert.Equal(spec.Mounts[0].Path, (string?)volume!["target"]));
+        // `up --wait` fails for a service whose health check is disabled (docker/compose#13522).
+        Assert.Null(service["healthcheck"]?["disable"]);
         // There is no authentication, so any client that can connect has full access.
         Assert.All(service["ports"]?.AsArray() ?? [], port => Assert.Equal("127.0.0.1", (string?)port!["host_ip"]));
         return spec.With(service["environment"]!.AsObject().Select(variable => $"{variable.Key}={variable.Value}")) with
