@@ -84,7 +84,7 @@ clusterDomain: cluster.local
 # Listen on IPv6 as well as IPv4.
 ipv6: false
 
-# With limits.memory below 2Gi, the broker makes its caches and queues smaller.
+# For the nodes and the resize job. With limits.memory below 2Gi, the broker makes its caches and queues smaller.
 resources:
   requests:
     cpu: 500m
@@ -96,6 +96,7 @@ nodeSelector: {}
 tolerations: []
 topologySpreadConstraints: []
 priorityClassName: ""
+# For the nodes and the resize job.
 podAnnotations: {}
 podLabels: {}
 

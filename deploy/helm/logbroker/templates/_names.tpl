@@ -28,11 +28,16 @@ app.kubernetes.io/name: logbroker
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 
+{{/* A version may have a +, as Flux adds it. A label's value may not, has at most 63 characters, and ends with a letter or digit. */}}
+{{- define "logbroker.labelValue" -}}
+{{ regexReplaceAll "[^-.\\w]" . "_" | trunc 63 | trimAll "-._" | quote }}
+{{- end }}
+
 {{- define "logbroker.labels" -}}
 {{ include "logbroker.selector" . }}
-app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
+app.kubernetes.io/version: {{ include "logbroker.labelValue" .Chart.AppVersion }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
-helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
+helm.sh/chart: {{ include "logbroker.labelValue" (printf "%s-%s" .Chart.Name .Chart.Version) }}
 {{- end }}
 
 {{/* The HTTP port of a Service. Ingresses and monitors refer to its name; for Istio, appProtocol goes before the name. */}}

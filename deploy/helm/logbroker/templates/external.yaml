@@ -2,7 +2,7 @@
 {{- if $external.host }}
 {{- range $id := splitList " " (include "logbroker.ids" .) }}
 ---
-# Leads clients from outside to one node. That node serves also while it waits to stop, or has a full disk.
+# Leads clients from outside to one node. That node serves also while it waits to stop.
 apiVersion: v1
 kind: Service
 metadata:

@@ -35,6 +35,10 @@ spec:
       # Not the labels of a node, or the Services would select this pod.
       labels:
         {{- merge (dict "app.kubernetes.io/name" "logbroker-resize") .Values.podLabels | toYaml | nindent 8 }}
+      {{- with .Values.podAnnotations }}
+      annotations:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
     spec:
       restartPolicy: Never
       {{- include "logbroker.pod" . | nindent 6 }}
@@ -46,7 +50,7 @@ spec:
           {{- include "logbroker.container" $ | nindent 10 }}
           command: {{ concat (list "logbroker" "cluster") . | toJson }}
           resources:
-            requests: { cpu: 100m, memory: 128Mi }
+            {{- toYaml $.Values.resources | nindent 12 }}
           env:
             - { name: LOGBROKER_SERVERS, value: "{{ $name }}.{{ $.Release.Namespace }}.svc.{{ $.Values.clusterDomain }}:7070" }
             {{- if $.Values.tls.secret }}

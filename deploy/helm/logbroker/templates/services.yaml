@@ -1,6 +1,6 @@
 # Istio reads the protocol from a port's name. gRPC is tcp to it, because that port also carries TLS and direct connections.
 #
-# Gives each node its name. Nodes must find each other before they are ready, and one with a full disk still serves readers.
+# Gives each node its name. Nodes must find each other before they are ready, and one that waits to stop still serves.
 apiVersion: v1
 kind: Service
 metadata:

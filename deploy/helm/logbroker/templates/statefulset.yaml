@@ -19,6 +19,9 @@ spec:
   podManagementPolicy: Parallel
   updateStrategy:
     type: RollingUpdate
+    # Without it, a pod that is deleted ahead of its turn comes back with the old values (kubernetes#96218).
+    rollingUpdate:
+      partition: 0
   minReadySeconds: {{ int .Values.minReadySeconds }}
   selector:
     matchLabels:

@@ -53,6 +53,42 @@ public sealed class ChartTests(PackagesFixture packages)
         Assert.Equal(90, release.Container.LivenessProbe.TerminationGracePeriodSeconds);
     }
 
+    /// <summary>Without the field, a deleted pod comes back with the old values until the update reaches it (kubernetes#96218).</summary>
+    [HeavyFact]
+    public async Task An_update_applies_to_every_pod_that_is_created() =>
+        Assert.Equal(0, (await Release.RenderAsync("insecure=true")).Nodes.Spec.UpdateStrategy.RollingUpdate?.Partition);
+
+    /// <summary>A namespace with a quota admits only containers with limits, and annotations choose a mesh's sidecar.</summary>
+    [HeavyFact]
+    public async Task The_resize_job_has_the_resources_and_annotations_of_the_nodes()
+    {
+        Release release =
+            await Release.RenderAsync("insecure=true,nodes=5,previousNodes=3,resources.limits.memory=2Gi,podAnnotations.mesh=enabled");
+        V1PodTemplateSpec job = release.Objects.OfType<V1Job>().Single().Spec.Template;
+        Assert.Equal("enabled", job.Metadata.Annotations["mesh"]);
+        Assert.All(job.Spec.InitContainers.Concat(job.Spec.Containers), step =>
+        {
+            Assert.Equal("2Gi", step.Resources.Limits["memory"].ToString());
+            Assert.Equal(release.Container.Resources.Requests, step.Resources.Requests);
+        });
+    }
+
+    /// <summary>Flux appends a revision to the version. The second version would be truncated after its dot.</summary>
+    [HeavyTheory]
+    [InlineData("1.2.3+4f9c2ab07d1e")]
+    [InlineData("1.2.3-rc.1+0123456789abcdef0123456789abcdef012345678.1")]
+    public async Task Any_chart_version_gives_valid_labels(string version)
+    {
+        string directory = packages.NewDirectory();
+        (await DeployTool.HelmAsync("package", Release.Chart, "--version", version, "--app-version", version, "--destination", directory))
+            .MustSucceed();
+        Release release = await Release.RenderAsync("insecure=true,nodes=5,previousNodes=3", Directory.GetFiles(directory).Single());
+        Assert.StartsWith("logbroker-1.2.3", release.Nodes.GetLabel("helm.sh/chart"), StringComparison.Ordinal);
+        Assert.All(
+            release.Objects.Cast<IMetadata<V1ObjectMeta>>().SelectMany(rendered => rendered.Labels().Values),
+            value => Assert.Matches("^[A-Za-z0-9]([-_.A-Za-z0-9]{0,61}[A-Za-z0-9])?$", value));
+    }
+
     [HeavyFact]
     public async Task The_ingress_and_each_external_service_lead_to_one_node_on_ports_that_a_mesh_understands()
     {

@@ -25,12 +25,12 @@ internal sealed class Release
 
     internal int[] Ordinals => [.. Enumerable.Range(Nodes.Spec.Ordinals.Start!.Value, Nodes.Spec.Replicas!.Value)];
 
-    internal static Task<Command> TemplateAsync(string values) =>
-        DeployTool.HelmAsync("template", Name, Chart, "--namespace", Namespace, "--set", "image.repository=logbroker," + values);
+    internal static Task<Command> TemplateAsync(string values, string? chart = null) =>
+        DeployTool.HelmAsync("template", Name, chart ?? Chart, "--namespace", Namespace, "--set", "image.repository=logbroker," + values);
 
     /// <summary>Renders the chart. A field that the Kubernetes API does not have is an error.</summary>
-    internal static async Task<Release> RenderAsync(string values) =>
-        new(KubernetesYaml.LoadAllFromString((await TemplateAsync(values)).MustSucceed().Output, strict: true));
+    internal static async Task<Release> RenderAsync(string values, string? chart = null) =>
+        new(KubernetesYaml.LoadAllFromString((await TemplateAsync(values, chart)).MustSucceed().Output, strict: true));
 
     internal V1Service Service(string name) => Objects.OfType<V1Service>().Single(service => service.Name() == name);
 
