@@ -6,7 +6,8 @@ namespace LogBroker.Testing;
 /// <summary>
 /// Reserves loopback ports for servers that are stopped or start later. Each port is held by a bound socket that does not listen, so the
 /// kernel never assigns it as an ephemeral port, but a server can still bind it explicitly. Until then connections are refused. This relies
-/// on Linux's SO_REUSEADDR, which .NET sets on all TCP sockets.
+/// on Linux's SO_REUSEADDR, which .NET sets on all TCP sockets. Windows and macOS let no server bind a port that is held, so there the
+/// ports are only chosen, and another socket may take one.
 /// </summary>
 internal sealed class HeldPorts : IDisposable
 {
@@ -27,6 +28,10 @@ internal sealed class HeldPorts : IDisposable
         }
 
         Numbers = [.. _sockets.Select(s => ((IPEndPoint)s.LocalEndPoint!).Port)];
+        if (!OperatingSystem.IsLinux())
+        {
+            Dispose();
+        }
     }
 
     /// <summary>The reserved ports, all distinct.</summary>
