@@ -11,7 +11,6 @@ using LogBroker.Bench.Systems.Kafka;
 using LogBroker.Bench.Systems.LogBroker;
 using LogBroker.Bench.Systems.Warm;
 using LogBroker.Bench.Transactions;
-using Spectre.Console;
 
 // The first signal stops everything cleanly; the second exits immediately, and the guard does the rest.
 using var interrupted = new CancellationTokenSource();
@@ -38,7 +37,7 @@ var host = new BenchHost
     ReadResults = ResultFileJson.Read,
     WriteResults = ResultFileJson.Write,
     WriteReport = HtmlReport.Write,
-    Summarize = file => ConsoleSummary.Write(AnsiConsole.Console, file),
+    Summarize = file => ConsoleSummary.Write(StandardOutput.CreateConsole(), file),
     OtherCommands =
     [
         ReportCommand.Create(), PublishCommand.Create(), LoadCommand.Create(), AbortsCommand.Create(),

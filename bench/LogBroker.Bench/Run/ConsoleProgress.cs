@@ -17,7 +17,7 @@ internal sealed class ConsoleProgress(TextWriter writer, IAnsiConsole? terminal)
 
     /// <summary>On the standard output of this program.</summary>
     public static ConsoleProgress ForStandardOutput() =>
-        new(Console.Out, Console.IsOutputRedirected ? null : AnsiConsole.Console);
+        new(Console.Out, Console.IsOutputRedirected ? null : StandardOutput.CreateConsole());
 
     public void Note(string line) => Write(line, null);
 

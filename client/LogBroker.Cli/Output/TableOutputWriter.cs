@@ -97,6 +97,8 @@ internal sealed class TableOutputWriter(CliHost host) : OutputWriter
             Ansi = host.UsesColor ? AnsiSupport.Yes : AnsiSupport.No,
             ColorSystem = host.UsesColor ? ColorSystemSupport.Standard : ColorSystemSupport.NoColors,
             Interactive = InteractionSupport.No,
+            // On build servers, the default enrichers override these settings.
+            Enrichment = new ProfileEnrichment { UseDefaultEnrichers = false },
             Out = new AnsiConsoleOutput(rendered),
         });
         console.Profile.Width = host.StdoutIsTerminal ? Math.Max(40, host.TerminalColumns) : WidthOfFile;
