@@ -145,10 +145,10 @@ make_windows_archive() {
 
 # make_deb RID ARCHITECTURE
 make_deb() {
-  # For dpkg a tilde sorts a pre-release before its release.
-  local number=${version/-/\~}
-  packaging/debian/build.sh "$stage/$1/logbroker" "$number" "$2" "$compression" "$stage/logbroker_${number}_$2.deb"
-  deliver "$stage/logbroker_${number}_$2.deb"
+  # For dpkg a tilde sorts a pre-release before its release. The file's name has none, because GitHub would rename the file.
+  local number=${version/-/\~} file=$stage/logbroker_${version}_$2.deb
+  packaging/debian/build.sh "$stage/$1/logbroker" "$number" "$2" "$compression" "$file"
+  deliver "$file"
 }
 
 if wants nuget; then make_nuget; fi

@@ -4,6 +4,16 @@ namespace LogBroker.Packaging.Tests;
 [Collection(PackagesDefinition.Name)]
 public sealed class DebianPackageTests(PackagesFixture packages)
 {
+    private string Package => Path.Combine(packages.Feed, $"logbroker_{packages.Version}_{PackagesFixture.DebianArchitecture}.deb");
+
+    /// <summary>GitHub renames a release's file that has a tilde, so SHA256SUMS would name a missing one.</summary>
+    [HeavyFact]
+    public async Task A_pre_release_has_a_tilde_in_its_version_but_in_no_file_name()
+    {
+        Assert.Equal(packages.Version.Replace('-', '~') + "\n", await Command.OutputAsync("dpkg-deb", "--field", Package, "Version"));
+        Assert.All(Directory.GetFiles(packages.Feed), file => Assert.Matches("^[A-Za-z0-9._-]+$", Path.GetFileName(file)));
+    }
+
     [HeavyFact]
     public async Task It_installs_runs_keeps_changed_options_and_leaves_the_data()
     {
@@ -14,13 +24,11 @@ public sealed class DebianPackageTests(PackagesFixture packages)
         Directory.CreateDirectory(In("etc"));
         await File.WriteAllTextAsync(In("etc/passwd"), "root:x:0:0::/root:/bin/sh\n");
         await File.WriteAllTextAsync(In("etc/group"), "root:x:0:\n");
-        string version = packages.Version.Replace('-', '~');
-        string package = Path.Combine(packages.Feed, $"logbroker_{version}_{PackagesFixture.DebianArchitecture}.deb");
         // The root has no other packages: the scripts and the programs use those of this machine.
         Task<string> DpkgAsync(params string[] args) => Command.OutputAsync(
             "dpkg", ["--root", root, "--log", In("dpkg.log"), "--force-script-chrootless,depends,unsafe-io", .. args]);
 
-        Assert.Contains("systemctl enable --now logbrokerd", await DpkgAsync("--install", package), StringComparison.Ordinal);
+        Assert.Contains("systemctl enable --now logbrokerd", await DpkgAsync("--install", Package), StringComparison.Ordinal);
         string[] user = Assert.Single(File.ReadLines(In("etc/passwd")).Select(line => line.Split(':')), fields => fields[0] == "logbroker");
         Assert.Equal($"{user[2]} {user[3]} 750\n", await Command.OutputAsync("stat", "-c", "%u %g %a", In("var/lib/logbroker")));
         Assert.All(
@@ -37,7 +45,7 @@ public sealed class DebianPackageTests(PackagesFixture packages)
         await MainJob.DoAsync(root + Path.GetDirectoryName(start), In("var/lib/logbroker"));
 
         await File.WriteAllTextAsync(In("etc/logbroker/logbrokerd.env"), "LOGBROKER__Node__Rack=a\n");
-        await DpkgAsync("--install", package);
+        await DpkgAsync("--install", Package);
         Assert.Equal("LOGBROKER__Node__Rack=a\n", await File.ReadAllTextAsync(In("etc/logbroker/logbrokerd.env")));
 
         Assert.Contains("is kept", await DpkgAsync("--purge", "logbroker"), StringComparison.Ordinal);
