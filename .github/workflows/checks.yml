@@ -38,6 +38,9 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 22 # Debian's is too old for the schema registry's test clients
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
