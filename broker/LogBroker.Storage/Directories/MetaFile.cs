@@ -65,6 +65,11 @@ public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId Nod
 
     private const int BytesMax = 64 * 1024;
 
+    private const string LineEnd = "\n";
+
+    /// <summary>On Windows, earlier releases computed the checksum over this line end.</summary>
+    private const string OldWindowsLineEnd = "\r\n";
+
     private static readonly string[] Fields =
         ["formatVersion", "clusterId", "nodeId", "directoryId", "loneVoter", "formedWith", "checksum"];
 
@@ -76,14 +81,16 @@ public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId Nod
     };
 
     /// <summary>The file as text.</summary>
-    public byte[] Encode() => Encode(Checksum());
+    public byte[] Encode() => Encode(Checksum(LineEnd), LineEnd);
 
-    private string Checksum() => Crc32C.Compute(Encode(checksum: null)).ToString("x8", CultureInfo.InvariantCulture);
+    private string Checksum(string lineEnd) => Crc32C.Compute(Encode(checksum: null, lineEnd)).ToString("x8", CultureInfo.InvariantCulture);
 
-    private byte[] Encode(string? checksum)
+    private bool Matches(string? checksum) => checksum == Checksum(LineEnd) || checksum == Checksum(OldWindowsLineEnd);
+
+    private byte[] Encode(string? checksum, string lineEnd)
     {
         using var stream = new MemoryStream();
-        using (var json = new Utf8JsonWriter(stream, new JsonWriterOptions { Indented = true }))
+        using (var json = new Utf8JsonWriter(stream, new JsonWriterOptions { Indented = true, NewLine = lineEnd }))
         {
             json.WriteStartObject();
             json.WriteNumber("formatVersion", VersionInFile);
@@ -145,9 +152,9 @@ public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId Nod
                 return Damaged(path, $"unknown field {ShownValue.Of(unknown)}");
             }
 
-            return !meta.HasChecksum || checksum.GetString() == meta.Checksum()
+            return !meta.HasChecksum || meta.Matches(checksum.GetString())
                 ? meta
-                : Damaged(path, $"its checksum is {ShownValue.Of(checksum.GetString() ?? "")}, its content has {meta.Checksum()}");
+                : Damaged(path, $"its checksum is {ShownValue.Of(checksum.GetString() ?? "")}, its content has {meta.Checksum(LineEnd)}");
         }
         catch (Exception e) when (
             e is JsonException or KeyNotFoundException or FormatException or InvalidOperationException or ArgumentNullException)

@@ -65,10 +65,13 @@ public sealed class DataDirectoryTests
         Assert.Contains("up to 6", message, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public void A_meta_file_of_version_6_with_a_replica_in_doubt_stays_readable()
+    /// <summary>The second checksum is that of earlier releases on Windows, which refused the first, as Linux refused theirs.</summary>
+    [Theory]
+    [InlineData("f3a7b6d0")]
+    [InlineData("cbc5c738")]
+    public void A_meta_file_of_version_6_with_a_replica_in_doubt_stays_readable(string checksum)
     {
-        const string Text = """
+        string text = $$"""
             {
               "formatVersion": 6,
               "clusterId": "de1c631f690b4732bc6daae24104291f",
@@ -77,13 +80,14 @@ public sealed class DataDirectoryTests
               "loneVoter": true,
               "formatVersionWithout": 4,
               "inDoubt": true,
-              "checksum": "f3a7b6d0"
+              "checksum": "{{checksum}}"
             }
             """;
         Open(Node1).Value.Dispose();
-        SmallFile.Replace(_disk, "/data", MetaFile.FileName, Encoding.UTF8.GetBytes(Text));
+        SmallFile.Replace(_disk, "/data", MetaFile.FileName, Encoding.UTF8.GetBytes(text));
         MetaFile meta = MetaFile.TryRead(_disk, "/data")!.Value.Value;
         Assert.True(meta is { FormatVersion: 4, HasDoubt: true, Journal: null });
+        Assert.Contains("f3a7b6d0", Encoding.UTF8.GetString(meta.Encode()), StringComparison.Ordinal);
     }
 
     [Fact]
