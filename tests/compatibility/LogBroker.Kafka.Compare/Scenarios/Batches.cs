@@ -7,6 +7,9 @@ namespace LogBroker.Kafka.Compare.Scenarios;
 /// <summary>Builds valid and malformed record batches.</summary>
 internal static class Batches
 {
+    private const int GzipSystemAt = 9;
+    private const byte GzipUnix = 3;
+
     /// <summary>A batch of numbered records, one millisecond apart, starting at the scenario's base timestamp.</summary>
     public static byte[] Of(
         Scenario scenario, int records, int firstMs = 0, CompressionCodec codec = CompressionCodec.None, bool hasKeys = true,
@@ -19,7 +22,9 @@ internal static class Batches
             Invariant.Require(builder.TryAppend(scenario.BaseMs + firstMs + i, key, Encoding.UTF8.GetBytes(new string('v', valueBytes))));
         }
 
-        return builder.Finish().ToArray();
+        // Gzip's header names the operating system, and the recorded responses have checksums of the bytes that Linux makes.
+        byte[] batch = builder.Finish().ToArray();
+        return codec == CompressionCodec.Gzip ? Changed(batch, b => b[BatchHeader.Bytes + GzipSystemAt] = GzipUnix) : batch;
     }
 
     /// <summary>A batch of an idempotent producer.</summary>
