@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using LogBroker.Client;
+using LogBroker.Rpc;
 
 namespace LogBroker.Cli;
 
@@ -24,11 +25,11 @@ internal static class KafkaPortProbe
         limit.CancelAfter(timeout);
         try
         {
-            using var connection = new TcpClient();
-            await connection.ConnectAsync(server.IdnHost, server.Port, limit.Token);
-            await connection.GetStream().WriteAsync(Request, limit.Token);
+            using Socket socket = await HostConnector.ConnectAsync(server.IdnHost, server.Port, limit.Token);
+            await using var connection = new NetworkStream(socket);
+            await connection.WriteAsync(Request, limit.Token);
             byte[] sizeAndId = new byte[8];
-            await connection.GetStream().ReadExactlyAsync(sizeAndId, limit.Token);
+            await connection.ReadExactlyAsync(sizeAndId, limit.Token);
             return sizeAndId.AsSpan().EndsWith("port"u8);
         }
         catch (Exception e) when (e is IOException or SocketException or OperationCanceledException)

@@ -95,7 +95,21 @@ internal static class NodeSurvey
         return [.. results.Select(r => r.Response).OfType<NodeReport>()];
     }
 
+    /// <summary>Queries a node, and once more if the look-up of its name outlasted the first query.</summary>
     private static async Task<(string Server, NodeReport? Response, string Reason)> QueryNodeAsync(
+        LogBrokerClient client, string server, string? topic, CancellationToken ct)
+    {
+        var result = await QueryOnceAsync(client, server, topic, ct);
+        if (result.Response is not null || client.Options.PendingLookup(server) is not { } lookup)
+        {
+            return result;
+        }
+
+        await lookup.WaitAsync(ct);
+        return await QueryOnceAsync(client, server, topic, ct);
+    }
+
+    private static async Task<(string Server, NodeReport? Response, string Reason)> QueryOnceAsync(
         LogBrokerClient client, string server, string? topic, CancellationToken ct)
     {
         try

@@ -14,10 +14,8 @@ internal static class HostConnector
     /// <exception cref="SocketException">The name is unknown, or every address has failed.</exception>
     public static async Task<Socket> ConnectAsync(string host, int port, CancellationToken cancellation)
     {
-        IPAddress[] addresses = IPAddress.TryParse(host, out IPAddress? literal)
-            ? [literal]
-            : await Dns.GetHostAddressesAsync(host, cancellation).WaitAsync(cancellation).ConfigureAwait(false);
-        return await ConnectAsync([.. addresses.Select(address => new IPEndPoint(address, port))], cancellation).ConfigureAwait(false);
+        IPEndPoint[] endPoints = await HostResolver.Shared.ResolveAsync(host, port, cancellation).ConfigureAwait(false);
+        return await ConnectAsync(endPoints, cancellation).ConfigureAwait(false);
     }
 
     public static async Task<Socket> ConnectAsync(IPEndPoint[] endPoints, CancellationToken cancellation)

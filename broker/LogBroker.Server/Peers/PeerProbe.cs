@@ -1,5 +1,5 @@
-using System.Net;
 using System.Net.Sockets;
+using LogBroker.Rpc;
 using LogBroker.Server.Configuration;
 
 namespace LogBroker.Server.Peers;
@@ -33,7 +33,7 @@ internal static class PeerProbe
         {
             for (var pause = PauseMin; ; pause *= 2)
             {
-                var response = await ProbeAsync(new DnsEndPoint(at.Host, at.Port), timeout.Token);
+                var response = await ProbeAsync(at, timeout.Token);
                 if (response is not ProbeOutcome.Unclear)
                 {
                     return response is ProbeOutcome.Refused;
@@ -48,12 +48,11 @@ internal static class PeerProbe
         }
     }
 
-    private static async Task<ProbeOutcome> ProbeAsync(DnsEndPoint at, CancellationToken cancellationToken)
+    private static async Task<ProbeOutcome> ProbeAsync(HostPort at, CancellationToken cancellationToken)
     {
         try
         {
-            using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-            await socket.ConnectAsync(at, cancellationToken);
+            using Socket socket = await HostConnector.ConnectAsync(at.Host, at.Port, cancellationToken);
             await socket.SendAsync(Http2Preface, cancellationToken);
             return await socket.ReceiveAsync(new byte[1], cancellationToken) > 0 ? ProbeOutcome.Alive : ProbeOutcome.Unclear;
         }

@@ -11,6 +11,8 @@ internal sealed class CommandContext
 {
     private const string TimeoutVariable = "LOGBROKER_TIMEOUT";
 
+    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(10);
+
     private OutputWriter? _output;
     private LogBrokerClientOptions? _connection;
 
@@ -108,7 +110,7 @@ internal sealed class CommandContext
 
     /// <summary>Creates a client; the caller disposes of it.</summary>
     /// <exception cref="CliException">The server list is invalid.</exception>
-    public LogBrokerClient CreateClient() => CreateClient(Timeout ?? TimeSpan.FromSeconds(10));
+    public LogBrokerClient CreateClient() => CreateClient(Timeout ?? DefaultTimeout);
 
     /// <summary>Creates a client whose calls take no longer than <paramref name="timeout"/>; the caller disposes of it.</summary>
     /// <exception cref="CliException">The server list is invalid.</exception>
@@ -116,7 +118,7 @@ internal sealed class CommandContext
 
     /// <summary>Creates a client that reports long outages on stderr while it retries; the caller disposes of it.</summary>
     /// <exception cref="CliException">The server list is invalid.</exception>
-    public LogBrokerClient CreateRetryingClient() => CreateClient(Timeout ?? TimeSpan.FromSeconds(10), new OutageNotice(this));
+    public LogBrokerClient CreateRetryingClient() => CreateClient(Timeout ?? DefaultTimeout, new OutageNotice(this));
 
     /// <summary>Creates a client with a short timeout, for querying each node; the caller disposes of it.</summary>
     /// <exception cref="CliException">The server list is invalid.</exception>
@@ -124,7 +126,7 @@ internal sealed class CommandContext
         CreateClient(Timeout is { } timeout && timeout < Host.NodeTimeout ? timeout : Host.NodeTimeout);
 
     private LogBrokerClient CreateClient(TimeSpan timeout, OutageNotice? notice) =>
-        ConnectionResolver.OrUsageError(() => new LogBrokerClient(Connection with
+        ConnectionResolver.OrUsageError(() => new LogBrokerClient(Connection.AwaitingLookups(Timeout ?? DefaultTimeout) with
         {
             ClientId = "logbroker-cli",
             // Below the request timeout, so that an unreachable broker is reported as unreachable rather than slow.

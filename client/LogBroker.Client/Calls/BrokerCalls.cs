@@ -111,6 +111,15 @@ internal sealed class BrokerCalls : IDisposable
         }
     }
 
+    /// <summary>
+    /// How long a call may last while these servers are unreachable. The wait for a look-up ends before the request timeout, so that the
+    /// server is reported as unreachable rather than slow.
+    /// </summary>
+    public TimeSpan UnreachableLimit(params IEnumerable<string?> servers) =>
+        servers.OfType<string>().Any(server => _options.PendingLookup(server) is not null)
+            ? Max(_options.ConnectTimeout, _options.RequestTimeout * 0.8)
+            : _options.ConnectTimeout;
+
     public void Dispose() => Channels.Dispose();
 
     private async Task<(TResponse Response, string Server)> RetryAsync<TRequest, TResponse>(
@@ -227,7 +236,7 @@ internal sealed class BrokerCalls : IDisposable
         LogBrokerException failure, long begin, int attempt, IReadOnlyCollection<string> servers, CancellationToken cancellation)
     {
         TimeSpan limit = failure is ServerUnreachableException
-            ? Min(_options.ConnectTimeout, _options.RequestTimeout)
+            ? Min(UnreachableLimit(servers), _options.RequestTimeout)
             : _options.RequestTimeout;
         TimeSpan wait = _retry.Wait(attempt, failure.RetryAfter);
         TimeSpan elapsed = _options.TimeProvider.GetElapsedTime(begin);

@@ -75,6 +75,12 @@ public sealed record LogBrokerClientOptions
     internal Func<string, string> Route { get; init; } = static address => address;
 
     /// <summary>
+    /// Returns the look-up of a server's name that has outlasted an attempt to connect, or null. While there is one, a call may
+    /// outlast <see cref="ConnectTimeout"/>. The command line sets this, because its timeouts are shorter than a slow look-up.
+    /// </summary>
+    internal Func<string, Task?> PendingLookup { get; init; } = static _ => null;
+
+    /// <summary>
     /// Loads servers, TLS and credentials as the CLI does: from the environment variables listed in <see cref="ClientProfile"/>, and from
     /// the profile <c>LOGBROKER_PROFILE</c> or the current one. A client reads neither unless its options come from this method.
     /// </summary>

@@ -102,8 +102,16 @@ internal sealed class CoordinatorCalls(
     // The timeout has cleared the cached coordinator. On a slow broker, the next call would spend most of its time on finding it again.
     protected override void OnLateResponse(string server) => _server ??= server;
 
-    protected override TimeSpan LimitAfter(LogBrokerException failure, TimeSpan limit) =>
-        failure is ServerUnreachableException && Calls.Options.ConnectTimeout < limit ? Calls.Options.ConnectTimeout : limit;
+    protected override TimeSpan LimitAfter(LogBrokerException failure, TimeSpan limit)
+    {
+        if (failure is not ServerUnreachableException)
+        {
+            return limit;
+        }
+
+        TimeSpan unreachableLimit = Calls.UnreachableLimit(failure.Endpoint);
+        return unreachableLimit < limit ? unreachableLimit : limit;
+    }
 
     private string? HintedCoordinator(LogBrokerException failure)
     {

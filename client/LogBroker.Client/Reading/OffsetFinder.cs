@@ -96,7 +96,7 @@ internal sealed class OffsetFinder(BrokerCalls calls, MetadataCache metadata)
         BrokerCalls calls, LogBrokerException failure, long begin, int attempt, CancellationToken cancellation)
     {
         TimeSpan wait = calls.Retry.Wait(attempt, failure.RetryAfter);
-        TimeSpan limit = failure is ServerUnreachableException ? calls.Options.ConnectTimeout : calls.Options.RequestTimeout;
+        TimeSpan limit = failure is ServerUnreachableException ? calls.UnreachableLimit(failure.Endpoint) : calls.Options.RequestTimeout;
         if (!failure.IsRetriable || calls.Options.TimeProvider.GetElapsedTime(begin) + wait >= limit)
         {
             throw failure;

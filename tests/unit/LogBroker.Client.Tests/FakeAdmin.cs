@@ -59,6 +59,8 @@ internal static class FakeAdmin
             return Task.FromResult(response);
         });
         services.Unary(ClusterMethods.GetStatus, (_, _) => Task.FromResult(Status(broker)));
+        services.Unary(ClusterMethods.ListNodes, (_, _) => Task.FromResult(new ListNodesResponse()));
+        services.Unary(ClusterMethods.ListClusterPartitions, (_, _) => Task.FromResult(new ListClusterPartitionsResponse()));
         services.Unary(ClusterMethods.ListConfig, (_, _) =>
         {
             var response = new ListConfigResponse();

@@ -1,7 +1,9 @@
 using System.Net.Security;
+using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using LogBroker.Protocol;
+using LogBroker.Rpc;
 using Microsoft.IdentityModel.Protocols;
 using Microsoft.IdentityModel.Protocols.OpenIdConnect;
 using Microsoft.IdentityModel.Tokens;
@@ -11,6 +13,11 @@ namespace LogBroker.Server.Security;
 /// <summary>Loads the identity provider's signing keys: by discovery, from an address, or from a file. Thread-safe.</summary>
 internal sealed class ProviderKeySource(TokenOptions options)
 {
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>Shorter than a request, so that the result of a slow look-up goes to the next load, not to one that has failed.</summary>
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(4);
+
     /// <summary>The address or the file.</summary>
     public string Location => options.Keys.Length > 0 ? options.Keys : options.Issuer.TrimEnd('/') + "/.well-known/openid-configuration";
 
@@ -27,13 +34,24 @@ internal sealed class ProviderKeySource(TokenOptions options)
         }
 
         // A new client per load rereads the CA file, so that the file can be replaced.
-        using var handler = new SocketsHttpHandler { SslOptions = options.AuthorityFile.Length > 0 ? CustomCaOptions() : new() };
-        using var http = new HttpClient(handler) { Timeout = TimeSpan.FromSeconds(5), MaxResponseContentBufferSize = 1024 * 1024 };
+        using var handler = new SocketsHttpHandler
+        {
+            SslOptions = options.AuthorityFile.Length > 0 ? CustomCaOptions() : new(),
+            ConnectCallback = ConnectAsync,
+            ConnectTimeout = ConnectTimeout,
+        };
+        using var http = new HttpClient(handler) { Timeout = RequestTimeout, MaxResponseContentBufferSize = 1024 * 1024 };
         var documents = new HttpDocumentRetriever(http) { RequireHttps = !new Uri(Location).IsLoopback };
         string address = options.Keys.Length > 0 ? options.Keys
             : OpenIdConnectConfiguration.Create(await documents.GetDocumentAsync(Location, CancellationToken.None)).JwksUri
                 ?? throw new InvalidDataException("its response has no jwks_uri");
         return Parse(await documents.GetDocumentAsync(address, CancellationToken.None), address);
+    }
+
+    private static async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
+    {
+        Socket socket = await HostConnector.ConnectAsync(context.DnsEndPoint.Host, context.DnsEndPoint.Port, cancellation);
+        return new NetworkStream(socket, ownsSocket: true);
     }
 
     private static SecurityKey[] Parse(string json, string origin)

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -13,11 +14,15 @@ internal static class BrokerConnector
     {
         IDisposable? opened = null;
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        deadline.CancelAfter(options.ConnectTimeout);
+        IPEndPoint[]? endPoints = null;
         string advice = "check the address, and that the broker is running";
         try
         {
-            Socket socket = await HostConnector.ConnectAsync(address.Host, address.Port, deadline.Token);
+            // Commands such as "mirror plan" make one attempt, so a slow name server must not use up the time to connect.
+            deadline.CancelAfter(options.RequestTimeout);
+            endPoints = await HostResolver.Shared.ResolveAsync(address.Host, address.Port, deadline.Token);
+            deadline.CancelAfter(options.ConnectTimeout);
+            Socket socket = await HostConnector.ConnectAsync(endPoints, deadline.Token);
             opened = socket;
             Stream stream = new NetworkStream(socket, ownsSocket: true);
             advice = "check that this is a Kafka port; if it expects TLS, set security.protocol=SSL or SASL_SSL in --command-config";
@@ -50,6 +55,8 @@ internal static class BrokerConnector
             cancellation.ThrowIfCancellationRequested();
             string cause = e switch
             {
+                OperationCanceledException when endPoints is null =>
+                    $"the host name was not resolved within {options.RequestTimeout.TotalSeconds} s",
                 OperationCanceledException => $"no response within {options.ConnectTimeout.TotalSeconds} s",
                 SocketException { SocketErrorCode: SocketError.HostNotFound or SocketError.TryAgain or SocketError.NoData } =>
                     "the host name cannot be resolved",
