@@ -6,7 +6,8 @@ namespace LogBroker.Cli;
 /// <summary>One indented JSON document; a list is an object with one array, named as in the proto.</summary>
 internal sealed class JsonOutputWriter(Stream stdout) : OutputWriter
 {
-    private static readonly JsonWriterOptions Options = new() { Indented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    private static readonly JsonWriterOptions Options =
+        new() { Indented = true, NewLine = "\n", Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     private readonly Utf8JsonWriter _json = new(stdout, Options);
 

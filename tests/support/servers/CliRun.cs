@@ -30,7 +30,7 @@ internal sealed record CliRun(int ExitCode, string Output, string Error)
         CancellationToken interrupted = default)
     {
         var stdout = new MemoryStream();
-        var stderr = new StringWriter();
+        var stderr = new StringWriter { NewLine = "\n" };
         var host = new CliHost
         {
             Stdout = stdout,

@@ -67,6 +67,7 @@ public sealed class RocksDatabaseTests : IDisposable
 
         Assert.True(File.Exists(directory + "/CURRENT"));
         var locked = Assert.Throws<RocksDbException>(() => RocksDatabase.Open(directory, walBytesMax: 0, Recovery.PointInTime));
+        Platform.RequireUnix("on Windows, RocksDB's binding decodes the text of an error in the system's code page");
         Assert.Contains(directory, locked.Message, StringComparison.Ordinal);
     }
 

@@ -13,7 +13,7 @@ public sealed class MirrorProgressTests
     [Fact]
     public void The_time_left_allows_for_the_source_s_growth()
     {
-        var (time, log, tree, seconds) = (new FakeTimeProvider(), new StringWriter(), new CommandTree(), 0);
+        var (time, log, tree, seconds) = (new FakeTimeProvider(), new StringWriter { NewLine = "\n" }, new CommandTree(), 0);
         var host = new CliHost { Stdout = Stream.Null, Stdin = Stream.Null, Stderr = log, Time = time, Environment = _ => null };
         using var progress = new MirrorProgress(
             new CommandContext(host, tree.Root.Parse([]), tree.Globals), () => StatusOf(seconds * 30, 500 + (seconds * 20)));

@@ -19,7 +19,7 @@ internal sealed record CliCall(int ExitCode, string Output, string Error)
         Stream? stdin = null, TimeProvider? time = null)
     {
         stdout ??= new MemoryStream();
-        var stderr = new StringWriter();
+        var stderr = new StringWriter { NewLine = "\n" };
         var host = new CliHost
         {
             Stdout = stdout,

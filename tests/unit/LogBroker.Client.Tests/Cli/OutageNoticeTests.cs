@@ -8,7 +8,7 @@ namespace LogBroker.Client.Tests;
 public sealed class OutageNoticeTests
 {
     private readonly FakeTimeProvider _time = new();
-    private readonly StringWriter _stderr = new();
+    private readonly StringWriter _stderr = new() { NewLine = "\n" };
 
     /// <summary>Regression: when a broker stopped, produce and consume printed nothing for two minutes.</summary>
     [Fact]

@@ -104,6 +104,6 @@ public sealed class StoreTests : IDisposable
     {
         string path = Path.Combine(_directory.FullName, name);
         File.WriteAllBytes(path, content);
-        return $"ssl.{name}.location={path}";
+        return $"ssl.{name}.location={path.Replace('\\', '/')}"; // in properties, a backslash starts an escape
     }
 }

@@ -18,7 +18,7 @@ internal sealed class UserHome : IDisposable
     public async Task<CliCall> RunAsync(string line, string input = "", Func<string, string?>? promptHidden = null)
     {
         var stdout = new MemoryStream();
-        var stderr = new StringWriter();
+        var stderr = new StringWriter { NewLine = "\n" };
         var host = new CliHost
         {
             Stdout = stdout,
