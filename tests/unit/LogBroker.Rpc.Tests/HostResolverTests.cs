@@ -4,7 +4,7 @@ using System.Threading.Channels;
 
 namespace LogBroker.Rpc.Tests;
 
-/// <summary>Regression: with the first name server down, each attempt timed out in a look-up of its own, and nodes never connected.</summary>
+/// <summary>Regression: with the first name server down, each attempt timed out in its own look-up, and nodes never connected.</summary>
 public sealed class HostResolverTests
 {
     private const string Host = "broker.test";
