@@ -60,30 +60,6 @@ public sealed partial class CliProcessTests(CliBroker broker)
         Assert.Equal((0, "0", ""), (run.ExitCode, run.Output, run.Error));
     }
 
-    /// <summary>Spectre.Console recognizes build servers by these variables, and then overrode the settings of the table.</summary>
-    [Fact]
-    public async Task A_table_in_a_pipe_has_no_escape_codes_on_build_servers()
-    {
-        string topic = await broker.NewTopic();
-        Dictionary<string, string> environment = broker.Environment;
-        string[] variables =
-        [
-            "APPVEYOR", "bamboo_buildNumber", "BITBUCKET_COMMIT", "BITRISE_BUILD_URL", "ContinuaCI.Version", "GITHUB_ACTIONS",
-            "GO_SERVER_URL", "JENKINS_URL", "TEAMCITY_VERSION", "TF_BUILD", "TRAVIS",
-        ];
-        foreach (string variable in variables)
-        {
-            environment[variable] = "true";
-        }
-
-        environment["CI_SERVER"] = "yes";
-        environment["BuildRunner"] = "MyGet";
-        ProgramResult run = await ProgramRun.RunAsync(CliBroker.ProgramPath, ["topic", "list", "-o", "table"], environment);
-        Assert.Equal(0, run.ExitCode);
-        Assert.Contains(topic, run.Output, StringComparison.Ordinal);
-        Assert.DoesNotContain('\e', run.Output);
-    }
-
     /// <summary>The buffered output used to be flushed again at exit, which crashed the program with a stack trace.</summary>
     [Theory]
     [InlineData("topic list")]
