@@ -6,6 +6,8 @@ namespace LogBroker.Cluster.Tests;
 /// <summary>The disk blocks every call that frees a segment's space, until the test releases it.</summary>
 public sealed class HeldDeletionTests
 {
+    private const string NoThreadOnWindows = "on Windows the broker has no thread for deletions";
+
     private static readonly TopicPartition Orders = new("orders", 0);
 
     [Theory(Timeout = 120_000)]
@@ -14,6 +16,7 @@ public sealed class HeldDeletionTests
     [InlineData("compaction")]
     public async Task A_partition_takes_and_serves_records_while_the_deletion_of_its_segments_is_held(string cause)
     {
+        Platform.RequireUnix(NoThreadOnWindows);
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create(Orders.Topic, 1, cause switch
         {
@@ -42,6 +45,7 @@ public sealed class HeldDeletionTests
     [Fact(Timeout = 120_000)]
     public async Task A_topic_is_deleted_and_created_again_while_the_deletion_of_its_files_is_held()
     {
+        Platform.RequireUnix(NoThreadOnWindows);
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create(Orders.Topic, 1);
         await FillTwoSegments(cluster, Orders);
