@@ -31,16 +31,29 @@ public sealed class HostResolverTests
         (await _lookups.Reader.ReadAsync()).SetResult([First]);
 
         Assert.Equal([new IPEndPoint(First, 1)], await third);
-        Assert.Equal(0, _lookups.Reader.Count);
     }
 
     [Fact]
-    public async Task AResultThatArrivesBetweenAttemptsServesOnlyTheNext()
+    public async Task ATimelyResultIsNotKept()
+    {
+        await AssertLooksUpAgainAsync(port: 1);
+        Assert.Null(_resolver.PendingLookup(Host, 1));
+        await AssertLooksUpAgainAsync(port: 1);
+    }
+
+    /// <summary>Regression: the connection for metadata took each result, so a reader's connection for records never got one.</summary>
+    [Fact]
+    public async Task ALateResultServesAttemptsUntilTheNextLookupEnds()
     {
         await TimeOutAsync(port: 1);
         (await _lookups.Reader.ReadAsync()).SetResult([First]);
         await _resolver.PendingLookup(Host, 1)!;
         Assert.Equal([new IPEndPoint(First, 1)], await _resolver.ResolveAsync(Host, 1, CancellationToken.None));
+        Assert.Equal([new IPEndPoint(First, 1)], await _resolver.ResolveAsync(Host, 1, CancellationToken.None));
+
+        (await _lookups.Reader.ReadAsync()).SetResult([Second]);
+        await _resolver.PendingLookup(Host, 1)!;
+        Assert.Equal([new IPEndPoint(Second, 1)], await _resolver.ResolveAsync(Host, 1, CancellationToken.None));
         Assert.Null(_resolver.PendingLookup(Host, 1));
 
         await AssertLooksUpAgainAsync(port: 1);
