@@ -175,6 +175,11 @@ public sealed class LogBrokerTestServer : IAsyncDisposable
     {
         var held = new HeldPorts((2 + (_options.ServesKafka ? 1 : 0) + (_options.ServesRegistry ? 1 : 0)) * count);
         _ports.Add(held);
+        if (_options.IsPortable)
+        {
+            held.Dispose(); // Windows and macOS let no server listen on a port that is held
+        }
+
         IReadOnlyList<int> ports = held.Numbers;
         return
         [
