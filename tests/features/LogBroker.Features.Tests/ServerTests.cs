@@ -76,7 +76,8 @@ public sealed class ServerTests
         await ProduceAsync(producer, "t", "kept");
 
         // The Linux disk implementation would have preallocated a whole segment.
-        string segment = Directory.GetFiles(broker.DirectoryPath!, "*.log", SearchOption.AllDirectories).Single(f => f.Contains("/t~"));
+        string segment = Directory.GetFiles(broker.DirectoryPath!, "*.log", SearchOption.AllDirectories)
+            .Single(f => f.Contains($"{Path.DirectorySeparatorChar}t~"));
         Assert.InRange(new FileInfo(segment).Length, 1, 1_000);
         await broker.Nodes[0].KillAsync();
         await broker.Nodes[0].StartAsync(Cancellation);
