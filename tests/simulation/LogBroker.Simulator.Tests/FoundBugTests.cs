@@ -344,6 +344,7 @@ public sealed class FoundBugTests
     [InlineData("every-factor", 235275950UL)] // the checker did not expect a member to commit a lower offset than before
     [InlineData("every-factor", 235276439UL)] // a recovery left a memory topic two voters, one of which was then reset
     [InlineData("every-factor", 246678545UL)] // a restart after a trim put the high watermark inside a batch
+    [InlineData("every-factor", 957000772UL)] // the journal had entries for an unreadable segment, and no operator moved that away
     public void SeedsThatOnceFoundABugNowPass(string mixture, ulong seed)
     {
         Swarm swarm = mixture switch

@@ -5,7 +5,7 @@ namespace LogBroker.Simulator;
 
 /// <summary>
 /// Flips bits in the segments and journals of all nodes, and makes segments unreadable. It leaves an intact copy of each committed batch,
-/// and avoids the exceptions in docs/operations/damaged-data.md. So no node is exempt from a check, and no operator helps. Not thread-safe.
+/// and avoids the exceptions in docs/operations/damaged-data.md that lose records. So no node is exempt from a check. Not thread-safe.
 /// </summary>
 internal sealed class DiskDamage(SimCluster cluster, Swarm swarm, SimNode victim, Action<string, SimNode, Action<SimNode>> count)
 {
@@ -23,6 +23,16 @@ internal sealed class DiskDamage(SimCluster cluster, Swarm swarm, SimNode victim
 
     /// <summary>True if the victim may lose its disk or its vote. A node of an older version gives up its vote after damage.</summary>
     private bool IsVictimAtRisk => swarm.DamagesAtRest || swarm.Membership?.Deaths > 0 || swarm.OldVersions > 0;
+
+    /// <summary>The journal's replay fails the start at an unreadable segment (J6). The error tells the operator to move it away.</summary>
+    public static void RemoveSegmentThatRefusedStart(SimNode node)
+    {
+        if (node.Refusal is { } refusal && node.Disk.AllFiles.FirstOrDefault(
+            file => node.Disk.PeekFile(file)!.IsUnreadable && refusal.Message.Contains(file, StringComparison.Ordinal)) is { } segment)
+        {
+            node.Disk.DeleteFile(segment);
+        }
+    }
 
     public void OnBeat(double beatSeconds)
     {

@@ -105,6 +105,7 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
     {
         if (node.State == SimNodeState.Down && node.IsInService && node != _asleep && node != _keptDown)
         {
+            DiskDamage.RemoveSegmentThatRefusedStart(node);
             node.Start();
         }
     }
