@@ -33,7 +33,7 @@ count_cases() { cut -f 4 "$1" | grep -cx "$2"; }
 
 # judge CASES: prints the verdicts of verdict.awk on these cases, and records the skips.
 judge() {
-  awk -f .ci/guarantees.awk -f .ci/verdict.awk docs/reference/guarantees.md "$1" > "$1.verdicts" || return
+  awk -f .ci/guarantees.awk -f .ci/verdict.awk tests/guarantees.md "$1" > "$1.verdicts" || return
   sed -n 's/^skip\t//p' "$1.verdicts" >> "$results/skips"
   sed -n 's/^fail\t/FAIL: /p' "$1.verdicts"
   count failed "$(grep -c '^fail' "$1.verdicts")"
@@ -84,7 +84,7 @@ run_heavy_tests() {
 
 # guarantee_filter OPERATOR SEPARATOR: a filter of `dotnet test` that compares a test's name with each that guarantees.md has.
 guarantee_filter() {
-  awk -f .ci/guarantees.awk -f <(echo 'END { for (name in isNamed) print name }') docs/reference/guarantees.md | grep -v / | sort \
+  awk -f .ci/guarantees.awk -f <(echo 'END { for (name in isNamed) print name }') tests/guarantees.md | grep -v / | sort \
     | sed "/\./! s/$/./; s/^/FullyQualifiedName$1./" | paste -sd "$2"
 }
 

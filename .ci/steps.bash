@@ -36,7 +36,7 @@ add build always "the whole solution, with analyzers; warnings are errors"
 add tests always "the README's test command"
 add process-tests always "the server, the command line and the benchmark tool as real processes"
 add injected-bugs always "the simulator and Raft's tests find bugs that were put into a copy of the broker"
-add guarantee-tests always "the heavy process tests that guarantees.md names"
+add guarantee-tests always "the heavy process tests that tests/guarantees.md names"
 add heavy-tests always "the heavy tests of the first tier's projects: more seeds, larger scenarios"
 add kafka-clients always "Kafka's clients on three nodes through kill -9"
 add upgrade always "a rolling upgrade from the latest release, and back"
@@ -233,4 +233,4 @@ step_guides() { all run_script tests/integration/smoke/{filters,http}.sh; }
 step_monitoring() { run_script tests/integration/monitoring/run.sh; }
 
 # Follows a run of all steps of a tier.
-step_guarantees() { awk -f .ci/guarantees.awk -f .ci/missing.awk docs/reference/guarantees.md "$results/cases" "$results/scripts"; }
+step_guarantees() { awk -f .ci/guarantees.awk -f .ci/missing.awk tests/guarantees.md "$results/cases" "$results/scripts"; }

@@ -81,9 +81,14 @@ public sealed partial class DocumentTests
     [Fact]
     public void Each_guarantee_names_the_tests_that_check_it()
     {
-        string page = Repository.Read("docs/reference/guarantees.md");
-        Assert.InRange(NamedTest().Count(page), 50, int.MaxValue);
-        Assert.All(Enumerable.Range(1, 28), row => Assert.Contains($"\n| {row} | ", page, StringComparison.Ordinal));
+        string[] guarantees = [.. Repository.Read("docs/reference/guarantees.md").Split('\n')
+            .Where(line => line.StartsWith("### ", StringComparison.Ordinal))
+            .Select(line => line[4..])];
+        IEnumerable<string> tested = Repository.Read("tests/guarantees.md").Split('\n')
+            .Where(line => line.StartsWith('|') && NamedTest().IsMatch(line))
+            .Select(row => row.Split('|')[1].Trim());
+        Assert.NotEmpty(guarantees);
+        Assert.Equal(guarantees, tested);
     }
 
     [Fact]
