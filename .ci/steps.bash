@@ -69,6 +69,7 @@ add monitoring full "the dashboard and the alerts, by Prometheus' own tool"
 # This one comes last, and runs alone too: on a machine that another step overloads, leaders do change.
 add steady-load full "three machines under load: Prometheus' alerts, every gauge that they use, and a rolling restart"
 
+first_tier=tests/FirstTier.slnf
 end_to_end=tests/integration/LogBroker.EndToEnd.Tests
 bench=tests/integration/LogBroker.Bench.Tests
 
@@ -106,7 +107,7 @@ step_tools() {
 
 step_build() { within 2400 dotnet build LogBroker.sln -c Release; }
 
-step_tests() { run_tests LogBroker.sln; }
+step_tests() { run_tests "$first_tier"; }
 
 step_process_tests() { all run_built_tests "$end_to_end" "$bench"; }
 
@@ -117,7 +118,7 @@ build_and_run_tests() { within 900 dotnet build "$1" -c Release --no-dependencie
 
 step_guarantee_tests() { run_heavy_tests "$end_to_end" "$(guarantee_filter '~' '|')"; }
 
-step_heavy_tests() { run_heavy_tests LogBroker.sln 'Category!=Long'; }
+step_heavy_tests() { run_heavy_tests "$first_tier" 'Category!=Long'; }
 
 step_kafka_clients() { run_script tests/compatibility/kafka-clients/run.sh; }
 
@@ -152,9 +153,9 @@ real_input() { run_script tests/integration/real-input/run.sh --nodes "$1"; }
 step_smoke() { all run_script tests/integration/smoke/{run,three-nodes}.sh; }
 
 # From this effort on, every stride is 1.
-step_crash_points() { test_seconds=10800 LOGBROKER_TEST_EFFORT=100 run_built_tests LogBroker.sln --filter Category=CrashPoints; }
+step_crash_points() { test_seconds=10800 LOGBROKER_TEST_EFFORT=100 run_built_tests "$first_tier" --filter Category=CrashPoints; }
 
-step_damages() { LOGBROKER_TEST_EFFORT=100 run_built_tests LogBroker.sln --filter Category=Damages; }
+step_damages() { LOGBROKER_TEST_EFFORT=100 run_built_tests "$first_tier" --filter Category=Damages; }
 
 step_seeds() {
   local simulator=tests/simulation/LogBroker.Simulator
@@ -186,7 +187,7 @@ step_steady_load() { build_packages && run_script tests/integration/steady-load/
 
 step_long_tests() {
   local code=0
-  run_heavy_tests LogBroker.sln Category=Long || code=1
+  run_heavy_tests "$first_tier" Category=Long || code=1
   run_heavy_tests "$end_to_end" "$(guarantee_filter '!~' '&')" || code=1
   run_heavy_tests "$bench" || code=1
   return "$code"

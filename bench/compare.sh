@@ -38,7 +38,7 @@ Parts:
   --logbroker-server FILE        another build of logbrokerd
   --keep-data                    starts a cold broker for each run, and keeps its data
 
-NO_BUILD=1 uses the Release build that is there. BENCH_TOOLS=DIR replaces artifacts/tools.
+NO_BUILD=1 uses the programs that are there. BENCH_TOOLS=DIR replaces artifacts/tools.
 bench/README.md explains the workloads.
 END
 }
@@ -52,7 +52,7 @@ fail() {
 kafka_home=${KAFKA_HOME:-}
 kgo_bench=${KGO_BENCH:-}
 data_dir=${TMPDIR:-/tmp}
-may_download='' has_clusters='' has_cloud_disk='' is_list='' size='' systems=kafka
+may_download='' has_clusters='' has_server='' has_cloud_disk='' is_list='' size='' systems=kafka
 arguments=()
 while [ $# -gt 0 ]; do
   option=$1
@@ -88,6 +88,7 @@ while [ $# -gt 0 ]; do
         *) arguments+=("$option" "$1") ;;
       esac
       [[ $option != --*-cluster ]] || has_clusters=1
+      [ "$option" != --logbroker-server ] || has_server=1
       [ "$option" != --data-dir ] || data_dir=$1
       [ "$option" != --systems ] || systems=${1,,}
       shift
@@ -180,6 +181,10 @@ bench=$project/bin/Release/net10.0/LogBroker.Bench
 if [ -z "${NO_BUILD:-}" ]; then
   echo "Building LogBroker"
   dotnet build "$project" -c Release -v:q --nologo --disable-build-servers -clp:NoSummary
+  if [ -z "$is_list$has_clusters$has_server" ]; then
+    # No server of the build may run beside a measurement.
+    UseSharedCompilation=false MSBUILDDISABLENODEREUSE=1 "$root/packaging/build.sh" programs > /dev/null
+  fi
 fi
 [ -x "$bench" ] || fail "$bench is not built; run this without NO_BUILD"
 [ -z "$is_list" ] || exec "$bench" list

@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
 # Many idle partitions on three nodes: partitions.sh [PARTITIONS] [SERVER]. PARTITIONS, by default 10,000, are spread over two topics.
-# SERVER is another logbrokerd to measure.
+# SERVER is another logbrokerd than that of `packaging/build.sh programs`.
 # Prints a line for each figure, with its name and value. Needs a Release build.
 set -euo pipefail
 partitions=${1:-10000}
-server=${2:-}
-[ -z "$server" ] || server=$(realpath "$server")
+server=$(realpath -m "${2:-$(dirname "$0")/../artifacts/packages/programs/logbrokerd}")
 # shellcheck source=bench/peers.bash
 source "$(dirname "$0")/peers.bash"
+[ -x "$server" ] || fail "$server is no program; publish it with packaging/build.sh programs, or give SERVER"
 [[ $partitions =~ ^[1-9][0-9]*[02468]$ ]] || fail "PARTITIONS must be an even number from 10 on; it is '$partitions'"
 topics=(wide-1 wide-2)
 per_topic=$((partitions / 2))
@@ -17,7 +17,7 @@ export LOGBROKER_TIMEOUT=10m
 end_others() { "$logbroker" dev down --wipe --dir "$cluster" > /dev/null 2>&1 || true; }
 
 logbroker_start() {
-  eval "$("$logbroker" dev up --nodes 3 --dir "$cluster" --server-path "${server:-$logbrokerd}" 2> dev.err)"
+  eval "$("$logbroker" dev up --nodes 3 --dir "$cluster" --server-path "$server" 2> dev.err)"
   [ -n "${LOGBROKER_SERVERS:-}" ] || fail "no cluster: $(cat dev.err)"
   seq -f '{"partition":%.0f,"value":"x"}' 0 $((per_topic - 1)) > records.jsonl
 }

@@ -15,6 +15,9 @@ WHAT, by default all of these:
   deb-arm64        the same for 64-bit Arm; makes linux-arm64 too
   win-x64          an archive for development on Windows
 
+WHAT, only if it is named:
+  programs         a directory with the programs of this machine's archive, for benchmarks
+
   --out DIR          where they go; default: artifacts/packages
   --version VERSION  such as 1.2.3 or 1.2.3-rc.1; default: that of Directory.Build.props
   --quick            compress less: for files that are only tried
@@ -43,7 +46,7 @@ while [ $# -gt 0 ]; do
       shift
       ;;
     *)
-      [[ " ${all[*]} " == *" $1 "* ]] || refuse "cannot make '$1'; choose from: ${all[*]}"
+      [[ " ${all[*]} programs " == *" $1 "* ]] || refuse "cannot make '$1'; choose from: ${all[*]} programs"
       wanted+=("$1")
       ;;
   esac
@@ -71,7 +74,7 @@ export SOURCE_DATE_EPOCH
 
 # Symbols hold the sources, and no path of this machine. Analyzers are for `dotnet build`.
 run_dotnet() {
-  dotnet "$@" -c Release -v:quiet --nologo --artifacts-path "$build" -p:Version="$version" -p:RunAnalyzers=false -p:Precompiled=false \
+  dotnet "$@" -c Release -v:quiet --nologo --artifacts-path "$build" -p:Version="$version" -p:RunAnalyzers=false \
     -p:ContinuousIntegrationBuild=true -p:EmbedAllSources=true >&2
 }
 
@@ -117,6 +120,17 @@ publish_programs() {
   done
 }
 
+# publish_precompiled RID DIRECTORY
+publish_precompiled() { publish_programs "$1" "$2" -p:PublishReadyToRun=true; }
+
+make_programs() {
+  local platform
+  platform=$(dotnet msbuild broker/LogBroker.Server -getProperty:NETCoreSdkPortableRuntimeIdentifier)
+  publish_precompiled "$platform" "$stage/programs"
+  rm -rf "$out/programs"
+  deliver "$stage/programs"
+}
+
 # deliver_archive RID
 deliver_archive() {
   local archive=$stage/logbroker-$version-$1.tar.gz
@@ -129,7 +143,7 @@ deliver_archive() {
 make_archive() {
   local tree=$stage/$1/logbroker
   [ -d "$stage/share" ] || make_manuals
-  publish_programs "$1" "$tree/lib" -p:PublishReadyToRun=true -p:PrecompiledIn="$tree/lib"
+  publish_precompiled "$1" "$tree/lib"
   ln -s lib/logbrokerd lib/logbroker "$tree"
   cp -r LICENSE packaging/NOTICES.txt packaging/archive/README.txt packaging/{systemd,monitoring} "$stage/share" "$tree"
   find "$tree" -type d -exec chmod 755 {} + -o -type f -exec chmod 644 {} +
@@ -158,3 +172,4 @@ if wants linux-arm64 || wants deb-arm64; then make_archive linux-arm64; fi
 if wants deb-arm64; then make_deb linux-arm64 arm64; fi
 if wants linux-musl-x64; then make_archive linux-musl-x64; fi
 if wants win-x64; then make_windows_archive; fi
+if wants programs; then make_programs; fi

@@ -24,7 +24,7 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
-      - run: dotnet test LogBroker.sln
+      - run: dotnet test tests/FirstTier.slnf
 
   checks:
     uses: ./.github/workflows/checks.yml

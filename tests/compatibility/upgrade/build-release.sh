@@ -1,16 +1,16 @@
 #!/usr/bin/env bash
 # build-release.sh COMMIT: prints a directory that has server/logbrokerd and cli/logbroker of that commit. They are built once for each
-# commit and SDK, and kept in the user's cache.
+# commit and SDK, and kept in LOGBROKER_CACHE, or in artifacts/cache.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/../../.." && pwd)
-# shellcheck source=packaging/cache.bash
-source "$root/packaging/cache.bash"
 
 if ! commit=$(git -C "$root" rev-parse --verify --quiet "${1:?usage: build-release.sh COMMIT}^{commit}"); then
   echo "FAIL: commit $1 is not in this clone; \`git fetch --unshallow\` brings it" >&2
   exit 1
 fi
-releases=$(cache_directory releases)
+releases=${LOGBROKER_CACHE:-$root/artifacts/cache}/releases
+mkdir -p "$releases"
+releases=$(realpath "$releases")
 programs=$releases/$commit-Release-sdk-$(cd "$root" && dotnet --version)-$(uname -m)
 
 build() (
@@ -21,6 +21,7 @@ build() (
   printf '<Solution><Project Path="%s" /><Project Path="%s" /></Solution>\n' \
     broker/LogBroker.Server/LogBroker.Server.csproj client/LogBroker.Cli/LogBroker.Cli.csproj > programs.slnx
   # The compiler's server outlives the build, and must not hold the lock.
+  # Some releases precompile into a cache in the user's home, unless Precompiled is false.
   # Without the last property, the libraries, which this solution does not list, would be built in Debug.
   DOTNET_TieredPGO=0 dotnet build programs.slnx -c Release --nologo -v quiet -p:RunAnalyzers=false -p:Precompiled=false \
     -p:ShouldUnsetParentConfigurationAndPlatform=false 9>&-

@@ -7,17 +7,17 @@ using LogBroker.Bench.Systems.Warm;
 namespace LogBroker.Bench.Systems.LogBroker;
 
 /// <summary>
-/// Our own broker, from the build output of this checkout, with its defaults. Loads run through the public SDK, except those that compare
+/// Our own broker, as this checkout publishes it, with its defaults. Loads run through the public SDK, except those that compare
 /// both brokers with the same client of Kafka.
 /// </summary>
 internal sealed class LogBrokerSystem : IBenchedSystem, IBrokerLender
 {
-    private const string ServerBelowRoot = "broker/LogBroker.Server/bin/Release/net10.0/logbrokerd";
+    private const string ServerBelowRoot = "artifacts/packages/programs/logbrokerd";
     internal const string Version = "this checkout";
 
     private readonly KafkaClients _clients;
 
-    /// <param name="serverFile">The program logbrokerd; null is the Release build of the checkout that this program is in.</param>
+    /// <param name="serverFile">The program logbrokerd; null is the published one of the checkout that this program is in.</param>
     /// <param name="kafkaHome">An unpacked Kafka, whose clients are used; null when none was given.</param>
     /// <param name="kgoBenchFile">The kgo-bench program; null when none was given.</param>
     public LogBrokerSystem(string? serverFile = null, string? kafkaHome = null, string? kgoBenchFile = null)
@@ -36,7 +36,7 @@ internal sealed class LogBrokerSystem : IBenchedSystem, IBrokerLender
     public string? WhyAbsent() => ServerFile switch
     {
         null => "no checkout lies above this program; name logbrokerd yourself",
-        _ when !File.Exists(ServerFile) => $"{ServerFile} does not exist; build broker/LogBroker.Server with -c Release",
+        _ when !File.Exists(ServerFile) => $"{ServerFile} does not exist; publish it with `packaging/build.sh programs`",
         _ => null,
     };
 
