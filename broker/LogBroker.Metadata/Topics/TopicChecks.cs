@@ -164,11 +164,12 @@ internal static class TopicChecks
             : null;
     }
 
-    /// <summary>Checks the node's partition limit; null if the new partitions fit.</summary>
+    /// <summary>Checks the cluster's partition limit; null if the new partitions fit.</summary>
     public static BrokerError? Capacity(int hosted, int more) => hosted + more > Limits.PartitionsPerNodeMax
         ? new BrokerError(
             ErrorCode.LimitExceeded,
-            $"{more} more partitions do not fit: the node has {hosted} of at most {Limits.PartitionsPerNodeMax}")
+            $"{more} more partitions do not fit: the cluster has {hosted} of at most {Limits.PartitionsPerNodeMax}; "
+                + "ask for fewer, or delete a topic")
         : null;
 
     /// <summary>Validates an explicit replica assignment; null if it is valid.</summary>
