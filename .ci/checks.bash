@@ -31,47 +31,35 @@ all() {
 # count_cases CASES OUTCOME
 count_cases() { cut -f 4 "$1" | grep -cx "$2"; }
 
-# judge CASES: prints the verdicts of verdict.awk on these cases, and records the skips.
-judge() {
-  awk -f .ci/guarantees.awk -f .ci/verdict.awk tests/guarantees.md "$1" > "$1.verdicts" || return
-  sed -n 's/^skip\t//p' "$1.verdicts" >> "$results/skips"
-  sed -n 's/^fail\t/FAIL: /p' "$1.verdicts"
-  count failed "$(grep -c '^fail' "$1.verdicts")"
-  ! grep -q '^fail' "$1.verdicts"
+# record CASES: keeps these lines of trx.awk, and notes the skips. Heavy tests have steps of their own, and explicit ones no message.
+record() {
+  flock "$results/cases.lock" cat "$1" >> "$results/cases"
+  awk -F '\t' '$4 == "skipped" && $7 != "" && $7 !~ /^runs only with LOGBROKER_TEST_EFFORT=2/ { print $2 ": " $7 }' "$1" >> "$results/skips"
 }
 
 # Runs `dotnet test` with these arguments. A test that hangs is named after five minutes.
 run_tests() {
-  local into code=0 failed=0 program method
+  local into code=0
   install_minio || return
   into=$(mktemp -d "$results/${step:?}.XXXX")
   within "${test_seconds:-2400}" dotnet test "$@" --logger trx --results-directory "$into" \
     -- xUnit.DiagnosticMessages=true xUnit.LongRunningTestSeconds=300 > "$into/output" 2>&1 || code=$?
   grep -vE '^ +Skipped |\[SKIP\]$|^No test matches|^A total of |^Results File|^Test run for|^$' "$into/output"
   find "$into" -name '*.trx' -exec awk -f .ci/trx.awk {} + > "$into/cases"
-  flock "$results/cases.lock" cat "$into/cases" >> "$results/cases"
+  record "$into/cases"
   count passed "$(count_cases "$into/cases" passed)"
-  judge "$into/cases" || failed=1
+  count failed "$(count_cases "$into/cases" failed)"
 
-  while IFS=$'\t' read -r program method; do
-    if within 600 "${program%.dll}" -method "$method" < /dev/null; then
-      echo "$method" >> "$results/flaky"
-    else
-      echo "FAIL: $method failed again, alone"
-      count failed 1
-      failed=1
-    fi
-  done < <(sed -n 's/^retry\t//p' "$into/cases.verdicts")
-
-  if [ "$(count_cases "$into/cases" passed)" -eq 0 ]; then
+  if [ "$(count_cases "$into/cases" failed)" -gt 0 ]; then
+    awk -F '\t' '$4 == "failed" { print "FAIL: " $6 ": " substr($7, 1, 300) }' "$into/cases"
+  elif [ "$(count_cases "$into/cases" passed)" -eq 0 ]; then
     echo "FAIL: no test passed in: dotnet test $*"
-    failed=1
-  elif grep -qE 'Catastrophic failure|Cleanup Failure|[Tt]est [Rr]un (was )?[Aa]borted|^FAIL: stopped' "$into/output" \
-    || { [ "$code" -ne 0 ] && [ "$(count_cases "$into/cases" failed)" -eq 0 ]; }; then
+  elif [ "$code" -ne 0 ] || grep -qE 'Catastrophic failure|Cleanup Failure|[Tt]est [Rr]un (was )?[Aa]borted' "$into/output"; then
     echo "FAIL: a test host or a fixture failed, with exit code $code: dotnet test $*"
-    failed=1
+  else
+    return 0
   fi
-  return "$failed"
+  return 1
 }
 
 # Hexadecimal. Tests live too briefly to gain from compiling anew, optimised, all that was called 30 times.
@@ -82,13 +70,16 @@ run_heavy_tests() {
   LOGBROKER_TEST_EFFORT=2 run_built_tests "$1" --filter "(Category=Heavy|Category=Sampled|Category=CrashPoints|Category=Damages)${2:+&($2)}"
 }
 
-# guarantee_filter OPERATOR SEPARATOR: a filter of `dotnet test` that compares a test's name with each that guarantees.md has.
-guarantee_filter() {
-  awk -f .ci/guarantees.awk -f <(echo 'END { for (name in isNamed) print name }') tests/guarantees.md | grep -v / | sort \
-    | sed "/\./! s/$/./; s/^/FullyQualifiedName$1./" | paste -sd "$2"
+# Prints the test methods that have the trait of a guarantee, and the scripts that have its comment.
+list_guards() {
+  local project
+  for project in tests/*/*.Tests; do
+    "$project/bin/Release/net10.0/${project##*/}" -noColor -list methods -trait Category=Guarantee | sed -n '/^LogBroker\./p' || return
+  done
+  git grep -l '^# Guarantee: ' -- 'tests/*.sh'
 }
 
-# Runs a script with real processes, which get the settings of those in the end-to-end tests. Scripts check records, so none runs twice.
+# Runs a script with real processes, which get the settings of those in the end-to-end tests.
 # Clients that no package registry has take part if other systems to test against are beside the repository.
 run_script() (
   local peers=${LOGBROKER_PEERS:-../shared/peers} output code=0
@@ -100,13 +91,13 @@ run_script() (
   DOTNET_TC_CallCountThreshold=1000 DOTNET_TC_CallCountingDelayMs=3E8 within 1200 bash "$@" > "$output" 2>&1 || code=$?
   cat "$output"
   awk -v script="$1" -v name="$*" '/^SKIP/ { print "\t" script "\t\tskipped\t0\t" name "\t" $0 }' "$output" > "$output.cases"
-  judge "$output.cases" || code=1
+  [ "$code" -ne 0 ] || printf '\t%s\t\tpassed\t0\t%s\t\n' "$1" "$*" >> "$output.cases"
+  record "$output.cases"
   [ "$code" -eq 0 ] || { echo "FAIL: $* ended with $code" && return 1; }
-  printf '\t%s\t\tpassed\t0\t%s\t\n' "$1" "$*" >> "$results/scripts"
 )
 
 slowest_classes() {
-  awk -F '\t' '{ seconds[$2] += $5 } END { for (class in seconds) printf "%6d %s\n", seconds[class], class }' "$results/cases" \
+  awk -F '\t' '$1 != "" { seconds[$2] += $5 } END { for (class in seconds) printf "%6d %s\n", seconds[class], class }' "$results/cases" \
     | sort -nr | sed -n 1,15p
 }
 

@@ -1,29 +1,46 @@
-# Reads the tests and scripts that guarantees.md names from the first file, for verdict.awk and missing.awk. The other files have the lines
-# of trx.awk; a script has no program, its path as its class, and its command as its name. The page may name it with its first option.
+# Fails unless each test and script that guards a guarantee has run with all its cases. Only a missing peer excuses a skip.
+# The first file names them, as CLASS.METHOD or by path. The others have the lines of trx.awk; a script's path is its class.
 BEGIN { FS = "\t" }
 
 NR == FNR {
-  while (match($0, /`([A-Z][A-Za-z0-9]*Tests(\.[A-Za-z0-9_]+)?|tests\/[^` ]*\.sh[^`]*)`/)) {
-    isNamed[substr($0, RSTART + 1, RLENGTH - 2)] = 1
-    $0 = substr($0, RSTART + RLENGTH)
-  }
+  isGuard[$0] = 1
   next
 }
 
-{
-  class = $2
-  if ($1 != "") {
-    sub(/.*\./, "", class)
-    member = class "." $3
-  } else {
-    split($6, words, " ")
-    member = class " " words[2]
+{ guard = $3 == "" ? $2 : $2 "." $3 }
+!(guard in isGuard) { next }
+
+$4 != "skipped" || $7 ~ /LOGBROKER_PEERS|KAFKA_HOME|KGO_BENCH|GRPCURL/ {
+  hasRun[guard] = caseHasRun[$6] = 1
+  next
+}
+
+# An explicit test has no message. Only the writer of a golden directory may be one.
+$7 == "" && $3 ~ /^Write_the_director/ {
+  hasRun[guard] = 1
+  next
+}
+
+# A heavy case has a step of its own.
+$7 ~ /^runs only with LOGBROKER_TEST_EFFORT=2/ {
+  isHeavy[$6] = 1
+  next
+}
+
+{ problem[$6] = "was skipped: " $7 }
+
+END {
+  for (name in isHeavy) {
+    if (!(name in caseHasRun)) problem[name] = "did not run"
   }
-  outcome = $4
-  message = $7
-  isGuarantee = class in isNamed || member in isNamed
-  isHeavy = outcome == "skipped" && message ~ /^runs only with LOGBROKER_TEST_EFFORT=2/
-  lacksPeer = outcome == "skipped" && message ~ /LOGBROKER_PEERS|KAFKA_HOME|KGO_BENCH|GRPCURL/
-  # An explicit test runs on request, and has no message. In a guarantee's class, only the writer of a golden directory may be one.
-  isExplicit = outcome == "skipped" && message == "" && (!isGuarantee || $3 ~ /^Write_the_director/)
+  for (name in isGuard) {
+    guards++
+    if (!(name in hasRun) && !(name in problem)) problem[name] = "did not run"
+  }
+  for (name in problem) {
+    print "FAIL: " name " guards a guarantee, but " problem[name]
+    failed = 1
+  }
+  if (!failed) print "all " guards " tests and scripts that guard a guarantee have run"
+  exit failed
 }

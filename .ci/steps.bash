@@ -36,7 +36,7 @@ add build always "the whole solution, with analyzers; warnings are errors"
 add tests always "the README's test command"
 add process-tests always "the server, the command line and the benchmark tool as real processes"
 add injected-bugs always "the simulator and Raft's tests find bugs that were put into a copy of the broker"
-add guarantee-tests always "the heavy process tests that tests/guarantees.md names"
+add guarantee-tests always "the heavy process tests that guard a guarantee"
 add heavy-tests always "the heavy tests of the first tier's projects: more seeds, larger scenarios"
 add kafka-clients always "Kafka's clients on three nodes through kill -9"
 add upgrade always "a rolling upgrade from the latest release, and back"
@@ -116,7 +116,7 @@ step_injected_bugs() { all build_and_run_tests tests/simulation/*.Injected.Tests
 
 build_and_run_tests() { within 900 dotnet build "$1" -c Release --no-dependencies -p:RunAnalyzers=true && run_built_tests "$1"; }
 
-step_guarantee_tests() { run_heavy_tests "$end_to_end" "$(guarantee_filter '~' '|')"; }
+step_guarantee_tests() { run_heavy_tests "$end_to_end" Category=Guarantee; }
 
 step_heavy_tests() { run_heavy_tests "$first_tier" 'Category!=Long'; }
 
@@ -188,7 +188,7 @@ step_steady_load() { build_packages && run_script tests/integration/steady-load/
 step_long_tests() {
   local code=0
   run_heavy_tests "$first_tier" Category=Long || code=1
-  run_heavy_tests "$end_to_end" "$(guarantee_filter '!~' '&')" || code=1
+  run_heavy_tests "$end_to_end" 'Category!=Guarantee' || code=1
   run_heavy_tests "$bench" || code=1
   return "$code"
 }
@@ -234,4 +234,4 @@ step_guides() { all run_script tests/integration/smoke/{filters,http}.sh; }
 step_monitoring() { run_script tests/integration/monitoring/run.sh; }
 
 # Follows a run of all steps of a tier.
-step_guarantees() { awk -f .ci/guarantees.awk -f .ci/missing.awk tests/guarantees.md "$results/cases" "$results/scripts"; }
+step_guarantees() { list_guards > "$results/guards" && awk -f .ci/guarantees.awk "$results/guards" "$results/cases"; }

@@ -8,6 +8,9 @@ internal static class TestTraits
     /// <summary>Set by the attributes of heavy tests.</summary>
     public const string Heavy = "Heavy";
 
+    /// <summary>Set by <see cref="GuaranteeAttribute"/>.</summary>
+    public const string Guarantee = "Guarantee";
+
     /// <summary>For heavy tests of the first tier's projects that only <c>.ci/run --full</c> runs.</summary>
     public const string Long = "Long";
 

@@ -6,6 +6,7 @@
 # Clients with transactions also copy a topic exactly once, through kills.
 # A client that cannot be installed is left out, and named. KAFKA_HOME names an unpacked distribution of Kafka whose clients and tools join in,
 # and KGO_BENCH the program of that name for franz-go.
+# Guarantee: A transaction is atomic
 set -euo pipefail
 # shellcheck source=tests/integration/smoke/broker.bash
 source "$(dirname "$0")/../../integration/smoke/broker.bash"

@@ -2,6 +2,7 @@
 # latest.sh [COMMIT]: a rolling upgrade from the latest release, 0.5.0, or from another one with format 5, and back. Its features are in use
 # on old, mixed, new and again old nodes. This version also starts on the journal that a killed node of the release left, and a node of
 # each version gets a flipped bit while the cluster is mixed.
+# Guarantee: Rolling upgrades lose nothing
 set -euo pipefail
 released=${1:-f52c5ee7}
 # shellcheck source=tests/compatibility/upgrade/released.bash

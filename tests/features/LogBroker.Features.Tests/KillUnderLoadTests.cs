@@ -1,6 +1,7 @@
 namespace LogBroker.Features.Tests;
 
 /// <summary>Fault 1, one node: kill -9 at random moments under load.</summary>
+[Guarantee("A killed broker recovers by itself")]
 public sealed class KillUnderLoadTests
 {
     private const int PartitionsCount = 3;
@@ -8,6 +9,7 @@ public sealed class KillUnderLoadTests
     private const int RoundsFew = 4;
 
     [Fact]
+    [Guarantee("No duplicates and no reordering")]
     public Task Fault1_every_acknowledged_record_survives_kill_9_exactly_once_in_order_and_the_others_come_at_most_once() =>
         KillAsync(TestEffort.Seeds(RoundsFew), "auto");
 

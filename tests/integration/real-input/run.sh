@@ -3,6 +3,7 @@
 # into a topic of six partitions while the broker is killed with kill -9 three times; with `--nodes 3` it is three brokers, and each time
 # the one that leads some partition. What is consumed must be exactly the stanzas, in order per key; the comparison is done by awk, sort
 # and cmp. A generated index stands in where there is none.
+# Guarantee: No duplicates and no reordering
 set -euo pipefail
 # shellcheck source=tests/integration/smoke/broker.bash
 source "$(dirname "$0")/../smoke/broker.bash"

@@ -2,6 +2,7 @@
 # docs/operations/security.md on three nodes in three network namespaces: its commands as printed, every client with a password and without, and
 # certificates and their authority replaced under load. Then a cluster with a shared secret replaces that and changes over to mutual TLS, under
 # load too. KAFKA_HOME names an unpacked distribution of Kafka whose tools join in, and GRPCURL that program.
+# Guarantee: Every call is authenticated and authorised
 set -euo pipefail
 # shellcheck source=tests/integration/security/hosts.bash
 source "$(dirname "$0")/hosts.bash"

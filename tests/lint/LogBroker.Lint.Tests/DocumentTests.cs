@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.RegularExpressions;
 
 namespace LogBroker.Lint.Tests;
@@ -79,19 +80,6 @@ public sealed partial class DocumentTests
     }
 
     [Fact]
-    public void Each_guarantee_names_the_tests_that_check_it()
-    {
-        string[] guarantees = [.. Repository.Read("docs/reference/guarantees.md").Split('\n')
-            .Where(line => line.StartsWith("### ", StringComparison.Ordinal))
-            .Select(line => line[4..])];
-        IEnumerable<string> tested = Repository.Read("tests/guarantees.md").Split('\n')
-            .Where(line => line.StartsWith('|') && NamedTest().IsMatch(line))
-            .Select(row => row.Split('|')[1].Trim());
-        Assert.NotEmpty(guarantees);
-        Assert.Equal(guarantees, tested);
-    }
-
-    [Fact]
     public void The_solution_holds_every_project()
     {
         string solution = Repository.Read("LogBroker.sln").Replace('\\', '/');
@@ -102,6 +90,19 @@ public sealed partial class DocumentTests
                     && !f.StartsWith("tests/integration/aot-smoke/", StringComparison.Ordinal)
                     && !f.StartsWith("tests/integration/aspire/", StringComparison.Ordinal)),
             project => Assert.Contains(project, solution, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void The_first_tier_holds_every_test_project_outside_integration_and_lint()
+    {
+        using var filter = JsonDocument.Parse(Repository.Read("tests/FirstTier.slnf"));
+        IEnumerable<string> listed = filter.RootElement.GetProperty("solution").GetProperty("projects").EnumerateArray()
+            .Select(project => project.GetString()!.Replace('\\', '/'));
+        IEnumerable<string> expected = Repository.Files.Where(
+            f => f.EndsWith(".Tests.csproj", StringComparison.Ordinal)
+                && !f.EndsWith(".Injected.Tests.csproj", StringComparison.Ordinal)
+                && f.Split('/')[1] is not ("integration" or "lint"));
+        Assert.Equal(expected.Order(StringComparer.Ordinal), listed.Order(StringComparer.Ordinal));
     }
 
     private static bool Exists(string path)

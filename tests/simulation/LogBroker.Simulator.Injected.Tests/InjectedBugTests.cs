@@ -104,6 +104,7 @@ public sealed class InjectedBugTests
     [InlineData(801, 27, "SnapshotIsReplay")]
     [InlineData(901, 4, "LastCopyIsKept")]
     [InlineData(902, 25, "LastCopyIsKept")]
+    [Guarantee("An accident on one node deletes nothing")]
     public void ASeedOfTheDefaultMixFindsTheBug(int script, int first, string invariant)
     {
         IEnumerable<int> seeds = Enumerable.Range(1, 1_000).Where(seed => MayFind(script, DefaultMix.Of((ulong)seed)));

@@ -14,6 +14,7 @@ public sealed class DeletionTests
     /// had been acknowledged.
     /// </summary>
     [Fact]
+    [Guarantee("Retention and compaction remove only what is due")]
     public void RecordsThatAMajorityDeletedAreNotServedByALeaderThatStillHasToFlush()
     {
         for (ulong seed = 1; seed <= 12; seed++)

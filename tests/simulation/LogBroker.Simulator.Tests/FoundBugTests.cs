@@ -163,6 +163,7 @@ public sealed class FoundBugTests
     /// quiet followers kept old segments forever.
     /// </summary>
     [Fact]
+    [Guarantee("Retention and compaction remove only what is due")]
     public void DeletedRecordsStayDeletedUnderTheNextLeader()
     {
         Script script = Script.Start(3);
@@ -187,6 +188,7 @@ public sealed class FoundBugTests
 
     /// <summary>A node that missed a trim and is then elected learns the majority's log start from its followers' fetches.</summary>
     [Fact]
+    [Guarantee("Retention and compaction remove only what is due")]
     public void ALeaderThatWasDownLearnsTheLogStartFromItsFollowers()
     {
         Script script = Script.Start(3);

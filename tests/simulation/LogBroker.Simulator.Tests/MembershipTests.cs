@@ -103,6 +103,7 @@ public sealed class MembershipTests
 
     /// <summary>R34: the old voters continue without the new ones, and the move can be cancelled.</summary>
     [Fact]
+    [Guarantee("Moves lose nothing")]
     public void NewNodesThatDieDuringAMoveDoNotStopThePartition()
     {
         var scenario = new MoveScript(nodes: 3, spares: 2);
@@ -198,6 +199,7 @@ public sealed class MembershipTests
 
     /// <summary>R44: a node of the previous version would treat an epoch marker with voter sets as damage.</summary>
     [Fact]
+    [Guarantee("Rolling upgrades lose nothing")]
     public void MovesAreRefusedWhileANodeRunsAnOlderVersion()
     {
         var scenario = new MoveScript(nodes: 3, spares: 0);
@@ -219,6 +221,7 @@ public sealed class MembershipTests
     /// <summary>The node that takes a step of the change loses power right after it, or in one of its next disk operations.</summary>
     [Fact]
     [Trait(TestTraits.Category, TestTraits.CrashPoints)]
+    [Guarantee("Moves lose nothing")]
     public void AMoveCompletesDespiteAPowerCutAtAnyStep()
     {
         bool wasCut = true;

@@ -12,6 +12,11 @@ public sealed class SeedTests
 
     [Theory]
     [MemberData(nameof(FirstSeeds))]
+    [Guarantee("Acknowledged means durable")]
+    [Guarantee("The record at an offset never changes")]
+    [Guarantee("Consumers see committed records in order")]
+    [Guarantee("Damage is repaired from any replica")]
+    [Guarantee("A majority elects a leader")]
     public void InvariantsHoldWithAllFeaturesAndFaults(ulong first)
     {
         SimulationResult[] results = RunAll(first, DefaultMix.Of);
@@ -35,6 +40,7 @@ public sealed class SeedTests
     /// record is skipped.
     /// </summary>
     [Fact]
+    [Guarantee("A group has one owner for each partition")]
     public void InvariantsHoldWithConsumerGroups()
     {
         ClientCounts done = Done(RunAll(1, Swarm.OfAllGroups));
@@ -47,6 +53,8 @@ public sealed class SeedTests
     /// Tables match their logs, linearizable reads see all acknowledged writes, and a conditional append succeeds at most once.
     /// </summary>
     [Fact]
+    [Guarantee("A conditional append is atomic")]
+    [Guarantee("A table equals its log")]
     public void InvariantsHoldWithTablesAndConditionalAppends()
     {
         ClientCounts done = Done(RunAll(1, Swarm.OfTables));
@@ -57,6 +65,7 @@ public sealed class SeedTests
 
     /// <summary>Transactions are atomic, copy each input once, and never hang.</summary>
     [Fact]
+    [Guarantee("A transaction is atomic")]
     public void InvariantsHoldWithTransactions()
     {
         ClientCounts done = Done(RunAll(1, TransactionMix.Of));
@@ -66,6 +75,7 @@ public sealed class SeedTests
 
     /// <summary>A queue loses nothing, gives a record to one worker at a time, keeps keys in order, and writes one dead letter.</summary>
     [Fact]
+    [Guarantee("A queue gives a record to one worker at a time")]
     public void InvariantsHoldWithQueues()
     {
         ClientCounts done = Done(RunAll(1, QueueMix.Of));
@@ -90,6 +100,7 @@ public sealed class SeedTests
 
     /// <summary>Compacted topics: replicas compact at different times, and no newest record of a key is ever gone.</summary>
     [Fact]
+    [Guarantee("Retention and compaction remove only what is due")]
     public void InvariantsHoldWithCompaction()
     {
         Assert.InRange(RunAll(1, Swarm.OfCompaction).Sum(r => r.Compactions), 4 * SeedsPerCase, int.MaxValue);
@@ -97,6 +108,7 @@ public sealed class SeedTests
 
     /// <summary>With durability=memory, a power cut of a majority may lose records, but must break no other invariant.</summary>
     [Fact]
+    [Guarantee("Acknowledged means durable")]
     public void InvariantsHoldWhenPowerCutsLoseRecordsOfMemoryTopics()
     {
         Assert.InRange(RunAll(1, Swarm.OfMemory).Sum(r => r.Lost), 4 * SeedsPerCase, int.MaxValue);
@@ -146,6 +158,7 @@ public sealed class SeedTests
     }
 
     [Fact]
+    [Guarantee("A clock jump deletes nothing at once")]
     public void TheSeedsDrawEveryKindOfFault()
     {
         Swarm[] swarms = [.. Enumerable.Range(1, 200).Select(s => DefaultMix.Of((ulong)s))];

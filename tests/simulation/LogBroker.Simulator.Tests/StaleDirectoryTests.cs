@@ -7,6 +7,7 @@ namespace LogBroker.Simulator.Tests;
 /// A stale node is one that restarts on an earlier copy of its data directory, and so has forgotten votes and acknowledged records. Such a
 /// node and a lagging one used to elect a leader that lacked those records. The invariants are checked after every step.
 /// </summary>
+[Guarantee("Acknowledged means durable")]
 public sealed class StaleDirectoryTests
 {
     private static readonly TopicPartition Partition = new("t", 0);

@@ -132,6 +132,7 @@ public sealed class HandshakeTests : IAsyncLifetime
     }
 
     [Fact]
+    [Guarantee("Every call is authenticated and authorised")]
     public async Task Input44_frames_from_an_unauthenticated_peer_are_not_delivered()
     {
         foreach (var message in (PeerMessage[])[PeerSamples.Vote, PeerSamples.Fetch])

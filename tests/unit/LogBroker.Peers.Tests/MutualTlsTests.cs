@@ -10,6 +10,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace LogBroker.Peers.Tests;
 
 /// <summary>Nodes prove by their certificates which node they are.</summary>
+[Guarantee("Every call is authenticated and authorised")]
 public sealed class MutualTlsTests : IDisposable
 {
     private static readonly string[] Here = ["127.0.0.1"];

@@ -113,6 +113,7 @@ public sealed class HotCodecTests
     }
 
     [Fact]
+    [Guarantee("Malformed input does no harm")]
     public void Random_and_mutated_bytes_never_throw()
     {
         var random = new Random(17);

@@ -39,6 +39,7 @@ public sealed class RandomWalkTests
     [InlineData(3, 3, 7000)]
     [InlineData(3, 1, 8000)]
     [InlineData(1, 1, 9000)]
+    [Guarantee("Moves lose nothing")]
     public void VotersChangeAndNothingIsLostOrStuck(int voters, int targetSizeMin, int firstSeed)
     {
         int seeds = TestEffort.Seeds(8);
@@ -70,6 +71,7 @@ public sealed class RandomWalkTests
     /// its successor from Raft messages.
     /// </summary>
     [Fact]
+    [Guarantee("A majority elects a leader")]
     public void ReplicasAgreeOnALeaderWithoutNodeHeartbeats()
     {
         for (int seed = 6000; seed < 6000 + TestEffort.Seeds(15); seed++)

@@ -4,6 +4,8 @@ namespace LogBroker.Raft.Tests;
 /// The scripts of docs/internals/replication.md. Each is the shortest sequence in which one broken rule does harm. The injected tests show
 /// that each script fails when its rule is broken.
 /// </summary>
+[Guarantee("Acknowledged means durable")]
+[Guarantee("Moves lose nothing")]
 public sealed class RegressionScriptTests
 {
     [Fact]

@@ -1,6 +1,8 @@
 namespace LogBroker.Raft.Tests;
 
 /// <summary>Scenarios with pinned transcripts: what is sent, stored and counted, step by step.</summary>
+[Guarantee("A stale leader acknowledges nothing")]
+[Guarantee("A majority elects a leader")]
 public sealed class ScriptTests
 {
     public static TheoryData<string> Scripts =>

@@ -10,6 +10,7 @@ namespace LogBroker.Features.Tests.Filters;
 
 /// <summary>Each test has a topic, and a group of the same name.</summary>
 [Collection(nameof(FilteredRecords))]
+[Guarantee("A filter delivers exactly the matches")]
 public sealed class FilteredGroupTests(HandlerBroker broker)
 {
     private LogBrokerClient Client => broker.Client;

@@ -5,6 +5,7 @@ using LogBroker.Mirror.Promoting;
 namespace LogBroker.Features.Tests.Mirroring;
 
 /// <summary>A promotion never loses a record without reporting it.</summary>
+[Guarantee("A mirror copies each record once")]
 public sealed class MirrorPromoteTests : MirrorScenario
 {
     [Fact]

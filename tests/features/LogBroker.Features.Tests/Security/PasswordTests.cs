@@ -14,6 +14,7 @@ namespace LogBroker.Features.Tests;
 
 /// <summary>Password authentication on every listener.</summary>
 [Collection(SecuredDefinition.Name)]
+[Guarantee("Every call is authenticated and authorised")]
 public sealed class PasswordTests(SecuredServer secured)
 {
     private const string Password = SecuredServer.Password;

@@ -5,6 +5,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Features.Tests;
 
 /// <summary>Transactions from the SDK and the command line to the disk and back.</summary>
+[Guarantee("A transaction is atomic")]
 public sealed class TransactionTests : IAsyncLifetime
 {
     private LogBrokerTestServer _broker = null!;

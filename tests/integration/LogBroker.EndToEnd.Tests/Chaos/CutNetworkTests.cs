@@ -4,12 +4,14 @@ namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>Faults 21 to 27: network partitions, made with namespaces and proxies.</summary>
 [Collection(ScenarioDefinition.Name)]
+[Guarantee("Acknowledged means durable")]
 public sealed class CutNetworkTests
 {
     private const int Seed = 11;
     private static readonly TimeSpan CallTime = TimeSpan.FromSeconds(5);
 
     [HeavyFact]
+    [Guarantee("A majority elects a leader")]
     public async Task Fault21_22_23_25_full_one_way_and_partial_partitions_and_slow_links_lose_no_record()
     {
         var network = await ScenarioTest.OrSkipAsync(NamespaceNetwork.MakeAsync());
@@ -27,6 +29,7 @@ public sealed class CutNetworkTests
     }
 
     [HeavyFact]
+    [Guarantee("A stale leader acknowledges nothing")]
     public Task Fault22_a_leader_that_cannot_receive_or_cannot_send_is_replaced() =>
         ScenarioTest.RunAsync(ScenarioTest.Small with { HasProxies = true }, faults: 2, leaderChanges: 2, async scenario =>
         {
@@ -49,6 +52,7 @@ public sealed class CutNetworkTests
         });
 
     [Fact]
+    [Guarantee("No duplicates and no reordering")]
     public Task Fault26_27_lost_responses_and_late_requests_cause_no_duplicates() =>
         ScenarioTest.RunAsync(ScenarioTest.Small with { HasProxies = true }, faults: 2, leaderChanges: 1, async scenario =>
         {

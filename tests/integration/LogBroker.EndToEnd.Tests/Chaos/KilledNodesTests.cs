@@ -10,9 +10,11 @@ namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>Fault 1 on three nodes, and the loss of two nodes of three.</summary>
 [Collection(ScenarioDefinition.Name)]
+[Guarantee("Rolling upgrades lose nothing")]
 public sealed class KilledNodesTests
 {
     [Fact]
+    [Guarantee("Acknowledged means durable")]
     public Task Fault1_kill_9_of_a_leader_of_a_follower_and_of_all_loses_nothing() =>
         ScenarioTest.RunAsync(ScenarioTest.Small, faults: 3, leaderChanges: 2, async scenario =>
         {

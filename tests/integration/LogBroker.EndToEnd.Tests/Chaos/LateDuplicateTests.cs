@@ -18,6 +18,7 @@ public sealed class LateDuplicateTests
     private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(60);
 
     [Fact]
+    [Guarantee("No duplicates and no reordering")]
     public Task Fault26_a_retry_after_a_lost_acknowledgement_stores_one_copy() =>
         ScenarioTest.RunAsync(ScenarioTest.Small with { HasProxies = true }, faults: 1, leaderChanges: 0, async scenario =>
         {
@@ -68,6 +69,7 @@ public sealed class LateDuplicateTests
     /// than the sequence window holds. The test waits for these events instead of a fixed 60 s.
     /// </summary>
     [HeavyFact]
+    [Guarantee("No duplicates and no reordering")]
     public Task Fault27_a_request_held_until_after_a_failover_is_written_once_and_refused_when_older_than_the_window() =>
         ScenarioTest.RunAsync(ScenarioTest.Small with { HasProxies = true }, faults: 1, leaderChanges: 1, async scenario =>
         {

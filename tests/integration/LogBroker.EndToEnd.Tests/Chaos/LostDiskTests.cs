@@ -7,6 +7,7 @@ namespace LogBroker.EndToEnd.Tests;
 public sealed class LostDiskTests
 {
     [HeavyFact]
+    [Guarantee("Acknowledged means durable")]
     public Task Fault16_a_wiped_node_rejoins_and_copies_all_records() =>
         ScenarioTest.RunAsync(ScenarioTest.Small, faults: 2, leaderChanges: 1, async scenario =>
         {
@@ -18,6 +19,7 @@ public sealed class LostDiskTests
         });
 
     [HeavyFact]
+    [Guarantee("Acknowledged means durable")]
     public Task Fault17_a_disk_that_is_rolled_back_loses_nothing() =>
         ScenarioTest.RunAsync(ScenarioTest.Small, faults: 1, leaderChanges: 0, async scenario =>
         {

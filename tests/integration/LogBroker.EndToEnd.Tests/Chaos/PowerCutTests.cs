@@ -8,6 +8,7 @@ namespace LogBroker.EndToEnd.Tests;
 public sealed class PowerCutTests
 {
     [Fact]
+    [Guarantee("Acknowledged means durable")]
     public Task Fault4_a_power_cut_of_all_nodes_at_once_loses_nothing_that_was_acknowledged() =>
         ScenarioTest.RunAsync(ScenarioTest.Small with { HasImages = true }, faults: 2, leaderChanges: 1, async scenario =>
         {
@@ -40,6 +41,7 @@ public sealed class PowerCutTests
         });
 
     [HeavyFact]
+    [Guarantee("Acknowledged means durable")]
     public Task Fault3_a_power_cut_of_the_leader_loses_nothing_that_was_acknowledged() =>
         ScenarioTest.RunAsync(ScenarioTest.Small with { HasImages = true }, faults: 1, leaderChanges: 1, async scenario =>
         {
@@ -92,6 +94,7 @@ public sealed class PowerCutTests
     /// acknowledged records and diverged permanently (NATS#7567), because it had acknowledged records that B had not synced.
     /// </summary>
     [HeavyFact]
+    [Guarantee("Acknowledged means durable")]
     public Task Fault5_S27_a_power_cut_between_pauses_causes_no_divergence_and_no_loss() =>
         ScenarioTest.RunAsync(ScenarioTest.Small with { HasImages = true }, faults: 1, leaderChanges: 1, async scenario =>
         {

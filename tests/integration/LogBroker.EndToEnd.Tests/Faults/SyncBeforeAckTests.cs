@@ -8,6 +8,7 @@ public sealed class SyncBeforeAckTests
     private const int ProducesCount = 100;
 
     [Fact]
+    [Guarantee("Acknowledged means durable")]
     public async Task Each_of_100_acknowledged_produces_has_its_own_sync_before_the_acknowledgement()
     {
         var (spans, syncs) = await TraceAsync(("durability", "fsync"));
@@ -16,6 +17,7 @@ public sealed class SyncBeforeAckTests
     }
 
     [Fact]
+    [Guarantee("Acknowledged means durable")]
     public async Task A_memory_topic_syncs_no_data_for_its_acknowledgements()
     {
         var (spans, syncs) = await TraceAsync(("durability", "memory"));

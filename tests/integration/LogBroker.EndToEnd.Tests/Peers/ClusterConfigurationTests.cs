@@ -101,6 +101,7 @@ public sealed class ClusterConfigurationTests : IDisposable
     }
 
     [Fact]
+    [Guarantee("Every call is authenticated and authorised")]
     public async Task The_secret_is_shown_nowhere()
     {
         string file = Secret("such a well kept secret", UnixFileMode.UserRead);

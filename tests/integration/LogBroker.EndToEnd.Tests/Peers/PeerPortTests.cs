@@ -8,6 +8,7 @@ namespace LogBroker.EndToEnd.Tests;
 public sealed class PeerPortTests(ServerFixture fixture)
 {
     [Fact]
+    [Guarantee("Every call is authenticated and authorised")]
     public async Task The_client_port_does_not_serve_peers()
     {
         await using var channel = GrpcChannel.ForAddress(fixture.Server.GrpcUri);

@@ -7,6 +7,7 @@ namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>Checks docs/reference/permissions.md against a running broker: every call of every listener, in every role.</summary>
 [Collection(SecuredDefinition.Name)]
+[Guarantee("Every call is authenticated and authorised")]
 public sealed class PermissionsTests(SecuredServer secured)
 {
     private static readonly Dictionary<string, string[]> Table = File.ReadLines(

@@ -10,6 +10,7 @@ namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>TLS on the client listeners, and the certificates that they refuse.</summary>
 [Collection(SecuredDefinition.Name)]
+[Guarantee("Every call is authenticated and authorised")]
 public sealed class TlsTests(SecuredServer secured)
 {
     private static readonly string[] Listeners = ["grpc", "kafka", "http"];

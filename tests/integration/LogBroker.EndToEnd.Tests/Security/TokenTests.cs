@@ -7,6 +7,7 @@ namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>Tokens of an OpenID Connect provider on every listener.</summary>
 [Collection(SecuredDefinition.Name)]
+[Guarantee("Every call is authenticated and authorised")]
 public sealed class TokenTests(SecuredServer secured)
 {
     private TestProvider Provider => secured.Provider;

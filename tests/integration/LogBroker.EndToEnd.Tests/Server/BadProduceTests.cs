@@ -9,6 +9,7 @@ namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>Bad input on the produce stream over gRPC.</summary>
 [Collection(ServerDefinition.Name)]
+[Guarantee("Malformed input does no harm")]
 public sealed class BadProduceTests(ServerFixture fixture) : IAsyncDisposable
 {
     private readonly TestClient _client = new(fixture.Server);
@@ -59,6 +60,7 @@ public sealed class BadProduceTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
+    [Guarantee("Damaged bytes are never served")]
     public async Task Input18_a_wrong_checksum_is_refused()
     {
         string topic = await TopicAsync();
@@ -264,6 +266,7 @@ public sealed class BadProduceTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
+    [Guarantee("Acknowledged means durable")]
     public async Task Weaker_acks_are_named_in_the_receipt()
     {
         string topic = await TopicAsync();

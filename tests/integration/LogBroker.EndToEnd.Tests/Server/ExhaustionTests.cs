@@ -160,6 +160,7 @@ public sealed class ExhaustionTests
     }
 
     [HeavyFact]
+    [Guarantee("Requests hold bounded memory")]
     public async Task Fault31_the_broker_survives_many_large_batches_under_a_memory_limit()
     {
         await using var server = await ServerProcess.StartAsync(
@@ -217,6 +218,7 @@ public sealed class ExhaustionTests
     }
 
     [Fact]
+    [Guarantee("A slow reader delays no other")]
     public async Task Fault28_idle_and_slow_connections_do_not_block_other_clients()
     {
         await using var server = await ServerProcess.StartAsync(

@@ -10,6 +10,7 @@ namespace LogBroker.EndToEnd.Tests;
 public sealed class TableServiceTests
 {
     [Fact]
+    [Guarantee("A table equals its log")]
     public async Task Keys_are_read_and_scanned_before_and_after_a_kill()
     {
         using var directory = new TestDirectory();

@@ -19,6 +19,7 @@ public sealed class RepairTests
     [InlineData(1, 5, 9)]
     [InlineData(4, 5, 6)]
     [InlineData(9, 9, 10)]
+    [Guarantee("Damage is repaired from any replica")]
     public void ThreeDamagedReplicasRepairEachOtherWithoutALeader(int onFirst, int onSecond, int onThird)
     {
         using var script = Start(3, [1, 2, 3]);
@@ -154,6 +155,7 @@ public sealed class RepairTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Guarantee("Damage is repaired from any replica")]
     public void AReplicaInDoubtElectsNobodyUntilTheIntactCopyReturns(bool restartsInDoubt)
     {
         using var script = Start(3, [1, 2, 3]);

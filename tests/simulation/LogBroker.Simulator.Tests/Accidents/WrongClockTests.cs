@@ -5,6 +5,7 @@ using static LogBroker.Simulator.Tests.AccidentScript;
 namespace LogBroker.Simulator.Tests;
 
 /// <summary>A node that booted a month ahead deleted fresh records on all nodes, and one that was behind refused good ones (R60).</summary>
+[Guarantee("An accident on one node deletes nothing")]
 public sealed class WrongClockTests
 {
     private const long DayMs = 24 * 3600 * 1000;
@@ -93,6 +94,7 @@ public sealed class WrongClockTests
     [InlineData(1, true)]
     [InlineData(3, false)]
     [InlineData(3, true)]
+    [Guarantee("A clock jump deletes nothing at once")]
     public void ClocksThatGoBackAYearAndReturnDeleteNothing(int nodes, bool restarts)
     {
         int[] all = [.. Enumerable.Range(1, nodes)];

@@ -6,6 +6,7 @@ namespace LogBroker.Simulator.Tests.Histories;
 public sealed class AnomalyTests
 {
     [Fact]
+    [Guarantee("The record at an offset never changes")]
     public void Two_values_at_one_offset_are_reported() =>
         new Scenario().Sends(1, 1).Sends(1, 2).Polled(8, (0, 1)).Polled(9, (0, 2)).Shows(Anomaly.InconsistentOffsets);
 
@@ -35,6 +36,7 @@ public sealed class AnomalyTests
     }
 
     [Fact]
+    [Guarantee("An error means not written")]
     public void A_read_of_a_refused_record_is_reported() =>
         new Scenario().Sends(1, 1).Refused(1, 1).Polled(9, (0, 1)).Shows(Anomaly.AbortedRead);
 

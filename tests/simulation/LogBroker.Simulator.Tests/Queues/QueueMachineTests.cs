@@ -8,6 +8,7 @@ namespace LogBroker.Simulator.Tests;
 /// <summary>
 /// Compares the queue's state machine with a naive model that keeps every record in a list, and has no pages, heaps or parked keys.
 /// </summary>
+[Guarantee("A queue gives a record to one worker at a time")]
 public sealed class QueueMachineTests
 {
     [Fact]

@@ -6,6 +6,7 @@ using static LogBroker.Simulator.Tests.QueueScript;
 namespace LogBroker.Simulator.Tests;
 
 /// <summary>Scenarios made from the bug reports of other brokers. Each names its reports.</summary>
+[Guarantee("A queue gives a record to one worker at a time")]
 public sealed class ReportedQueueTests
 {
     private const string ShortLock = "share.record.lock.duration.ms=1000 ";

@@ -7,6 +7,7 @@ using static LogBroker.Simulator.TransactionProtocol;
 namespace LogBroker.Simulator.Tests;
 
 /// <summary>Reads of committed records across aborts, failovers and compaction.</summary>
+[Guarantee("A transaction is atomic")]
 public sealed class CommittedReadTests
 {
     [Fact]

@@ -6,6 +6,7 @@ using static LogBroker.Simulator.TransactionProtocol;
 namespace LogBroker.Simulator.Tests;
 
 /// <summary>Coordinators, leaders and producers that fail during a transaction.</summary>
+[Guarantee("A transaction is atomic")]
 public sealed class CoordinatorFailureTests
 {
     private readonly TransactionScript _s = new();

@@ -5,6 +5,7 @@ using static LogBroker.Simulator.TransactionProtocol;
 namespace LogBroker.Simulator.Tests;
 
 /// <summary>Requests and markers that come late, twice or out of order. The numbers are those of docs/internals/transactions.md.</summary>
+[Guarantee("A transaction is atomic")]
 public sealed class LateMessageTests
 {
     private readonly TransactionScript _s = new();

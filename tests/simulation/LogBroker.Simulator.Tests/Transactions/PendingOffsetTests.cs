@@ -4,6 +4,7 @@ using static LogBroker.Simulator.TransactionProtocol;
 namespace LogBroker.Simulator.Tests;
 
 /// <summary>Offsets that a group commits in a transaction.</summary>
+[Guarantee("A transaction is atomic")]
 public sealed class PendingOffsetTests
 {
     private readonly TransactionScript _s = new();

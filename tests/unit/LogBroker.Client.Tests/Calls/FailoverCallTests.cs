@@ -63,6 +63,7 @@ public sealed class FailoverCallTests
     }
 
     [Fact]
+    [Guarantee("An error means not written")]
     public async Task ADeletionWhoseResponseIsLostHasAnUnknownOutcome()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();

@@ -6,6 +6,7 @@ namespace LogBroker.Client.Tests;
 /// Records that a topic refuses, combined with other faults or with first-release brokers, which do not identify the bad records. The
 /// current broker's behaviour is tested with the in-process broker.
 /// </summary>
+[Guarantee("A refused record fails alone")]
 public sealed class BadRecordTests
 {
     private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(30);

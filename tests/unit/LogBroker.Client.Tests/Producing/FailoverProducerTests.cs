@@ -5,6 +5,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace LogBroker.Client.Tests;
 
 /// <summary>Producers during leader changes: no duplicates, no reordering, and no needless unknown outcomes.</summary>
+[Guarantee("No duplicates and no reordering")]
 public sealed class FailoverProducerTests
 {
     private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(60);

@@ -153,6 +153,7 @@ public sealed class ProducerFaultTests
     }
 
     [Fact]
+    [Guarantee("An error means not written")]
     public async Task NoResponseUntilTheDeadlineIsAnUnknownOutcomeAndTheNextRecordFollowsInOrder()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
@@ -174,6 +175,7 @@ public sealed class ProducerFaultTests
     }
 
     [Fact]
+    [Guarantee("An error means not written")]
     public async Task WithoutABrokerUntilTheDeadlineTheErrorIsDefiniteAndNamesTheServer()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
@@ -309,6 +311,7 @@ public sealed class ProducerFaultTests
     }
 
     [Fact]
+    [Guarantee("An error means not written")]
     public async Task ARefusalAfterALostResponseIsAnUnknownOutcome()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));

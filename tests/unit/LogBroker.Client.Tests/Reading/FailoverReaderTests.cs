@@ -5,6 +5,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace LogBroker.Client.Tests;
 
 /// <summary>Readers that switch replicas neither miss nor repeat a record.</summary>
+[Guarantee("Consumers see committed records in order")]
 public sealed class FailoverReaderTests
 {
     private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(60);

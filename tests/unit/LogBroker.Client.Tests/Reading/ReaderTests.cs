@@ -128,6 +128,7 @@ public sealed class ReaderTests
     }
 
     [Fact]
+    [Guarantee("Damaged bytes are never served")]
     public async Task DamagedBytesNeverReachTheApplication()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));

@@ -3,6 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Client.Tests;
 
 /// <summary>Reading a compacted topic by key.</summary>
+[Guarantee("A table equals its log")]
 public sealed class TableTests
 {
     [Fact]

@@ -177,6 +177,7 @@ public sealed class CompactedTopicTests
     /// Compaction keeps a producer's last batches as empty batches, so a node without its state store still detects duplicates.
     /// </summary>
     [Fact]
+    [Guarantee("No duplicates and no reordering")]
     public async Task DuplicatesAreDetectedAfterACompactionEvenWithoutTheStateStore()
     {
         await using TestBroker broker = await TestBroker.Open();

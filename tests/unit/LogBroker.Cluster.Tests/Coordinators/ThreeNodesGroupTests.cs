@@ -30,6 +30,7 @@ public sealed class ThreeNodesGroupTests
     }
 
     [Fact]
+    [Guarantee("A group has one owner for each partition")]
     public async Task FailoverKeepsEveryAcknowledgedCommitAndTheAssignments()
     {
         await using ThreeNodes cluster = await Start();
@@ -72,6 +73,7 @@ public sealed class ThreeNodesGroupTests
     }
 
     [Fact]
+    [Guarantee("A group has one owner for each partition")]
     public async Task CommitWithoutAMajorityIsNotAcknowledged()
     {
         await using ThreeNodes cluster = await Start();
@@ -87,6 +89,7 @@ public sealed class ThreeNodesGroupTests
     }
 
     [Fact]
+    [Guarantee("A stop is clean")]
     public async Task ACoordinatorThatTransfersLeadershipRedirectsItsMembers()
     {
         await using ThreeNodes cluster = await Start();

@@ -51,6 +51,7 @@ public sealed class GroupCommitTests
     }
 
     [Fact]
+    [Guarantee("A group has one owner for each partition")]
     public void AFencedMemberCannotCommit()
     {
         _script.Join("a");

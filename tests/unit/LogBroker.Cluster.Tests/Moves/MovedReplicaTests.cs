@@ -18,6 +18,7 @@ public sealed class MovedReplicaTests
     [InlineData(LossMode.Torn)]
     [InlineData(LossMode.Reordered)]
     [Trait(TestTraits.Category, TestTraits.CrashPoints)]
+    [Guarantee("Moves lose nothing")]
     public void ACrashAtAnyIoLeavesNoVoterWithoutItsRecordsAndNoUnassignedReplica(LossMode mode)
     {
         SimCrashPoints points;
@@ -112,6 +113,7 @@ public sealed class MovedReplicaTests
     }
 
     [Fact]
+    [Guarantee("Moves lose nothing")]
     public void TheListOfMovesReportsWhyAMoveWaitsAndHowItEnded()
     {
         using ScriptedHost host = Prepared();
@@ -133,6 +135,7 @@ public sealed class MovedReplicaTests
     }
 
     [Fact]
+    [Guarantee("Rolling upgrades lose nothing")]
     public void ARequestThatChangesNothingStillAllowsADowngrade()
     {
         using var host = new ScriptedHost();

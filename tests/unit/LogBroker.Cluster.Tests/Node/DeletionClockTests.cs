@@ -1,5 +1,6 @@
 namespace LogBroker.Cluster.Tests;
 
+[Guarantee("A clock jump deletes nothing at once")]
 public sealed class DeletionClockTests
 {
     private const long HourMs = 3_600_000;

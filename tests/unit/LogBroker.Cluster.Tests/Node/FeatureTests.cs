@@ -3,6 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster.Tests;
 
 /// <summary>Data that older versions cannot read is written only once all nodes support it. The older nodes are simulated.</summary>
+[Guarantee("Rolling upgrades lose nothing")]
 public sealed class FeatureTests
 {
     [Fact]

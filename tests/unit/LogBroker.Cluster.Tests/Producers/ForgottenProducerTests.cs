@@ -5,6 +5,7 @@ using LogBroker.TestKit;
 namespace LogBroker.Cluster.Tests;
 
 /// <summary>A Kafka producer without state continues at any sequence, and no batch is acknowledged unless it was written.</summary>
+[Guarantee("No duplicates and no reordering")]
 public sealed class ForgottenProducerTests
 {
     private const int ExpiryMs = 3_600_000;

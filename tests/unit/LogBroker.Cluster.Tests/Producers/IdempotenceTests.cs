@@ -92,6 +92,7 @@ public sealed class IdempotenceTests
     }
 
     [Fact]
+    [Guarantee("No duplicates and no reordering")]
     public async Task ProducerStateSurvivesTheDeletionOfItsRecords()
     {
         await using TestBroker broker = await TestBroker.Open();
@@ -317,6 +318,7 @@ public sealed class IdempotenceTests
     }
 
     [Fact]
+    [Guarantee("A clock jump deletes nothing at once")]
     public async Task IdleProducersExpireByMonotonicTimeNotByTheWallClock()
     {
         await using TestBroker broker = await TestBroker.Open(with: s => s with { ProducerExpiryMs = 3_600_000, RetentionCheckMs = 1_000 });

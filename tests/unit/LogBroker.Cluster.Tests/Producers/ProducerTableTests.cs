@@ -185,6 +185,7 @@ public sealed class ProducerTableTests
 
     /// <summary>Any order of sends, resends and restarts through a snapshot agrees with a list of all that was ever appended.</summary>
     [Fact]
+    [Guarantee("No duplicates and no reordering")]
     public void AgreesWithAModelThatForgetsNothing() => Check.One(
         Config.QuickThrowOnFailure.WithMaxTest(300),
         Prop.ForAll(Gen.Choose(0, 40).ListOf().ToArbitrary(), steps =>

@@ -24,6 +24,7 @@ public sealed class DamagedStateTests : IDisposable
     [InlineData(0.0)]
     [InlineData(0.2)]
     [InlineData(0.6)]
+    [Guarantee("Damage is repaired from any replica")]
     public async Task ADamagedLogOfTheStateStoreLosesNoRecordAndNoDeletion(double where)
     {
         string killed = await Killed(_ => { });

@@ -24,6 +24,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
+    [Guarantee("Damage is repaired from any replica")]
     public async Task ADamagedPartitionIsQuarantinedAndTheOthersServe()
     {
         await using TestBroker broker = await TestBroker.Open();
@@ -53,6 +54,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
+    [Guarantee("An accident on one node deletes nothing")]
     public async Task AnUnknownDirectoryIsReportedAndKept()
     {
         var log = new RecordingLoggers();

@@ -7,6 +7,7 @@ namespace LogBroker.Cluster.Tests;
 public sealed class FetchTests
 {
     [Fact]
+    [Guarantee("Consumers see committed records in order")]
     public async Task ALongPollIsWokenByTheHighWatermarkAndByNothingEarlier()
     {
         await using TestBroker broker = await TestBroker.Open();

@@ -85,6 +85,7 @@ public sealed class ProduceTests
     }
 
     [Fact]
+    [Guarantee("Requests hold bounded memory")]
     public async Task AFullQueueRespondsBusyAndTheNodeKeepsRunning()
     {
         await using TestBroker broker = await TestBroker.Open(with: s => s with { ProduceQueueBatchesMax = 10 });
@@ -118,6 +119,7 @@ public sealed class ProduceTests
     }
 
     [Fact]
+    [Guarantee("An error means not written")]
     public async Task ABatchThatIsNotAcknowledgedInTimeHasAnUnknownOutcome()
     {
         await using TestBroker broker = await TestBroker.Open();
@@ -139,6 +141,7 @@ public sealed class ProduceTests
     }
 
     [Fact]
+    [Guarantee("A failed write ends the process")]
     public async Task AFailedSyncEndsTheProcessAndNothingIsAcknowledgedAfterIt()
     {
         await using TestBroker broker = await TestBroker.Open();

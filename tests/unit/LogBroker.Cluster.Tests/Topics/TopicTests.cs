@@ -274,6 +274,7 @@ public sealed class TopicTests
     }
 
     [Fact]
+    [Guarantee("A clock jump deletes nothing at once")]
     public async Task AForwardClockJumpDeletesNothingUntilTheHoldTimeHasPassed()
     {
         await using TestBroker broker = await TestBroker.Open(with: s => s with { RetentionCheckMs = 1_000 });

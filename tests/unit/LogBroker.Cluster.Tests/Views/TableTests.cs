@@ -8,6 +8,7 @@ namespace LogBroker.Cluster.Tests;
 /// <summary>
 /// Compacted topics read by key. The materialized table equals a replay of the log, whatever happens to the broker or the log.
 /// </summary>
+[Guarantee("A table equals its log")]
 public sealed class TableTests
 {
     private static readonly TopicPartition Table = new("t", 0);
@@ -341,6 +342,7 @@ public sealed class TableTests
     }
 
     [Fact]
+    [Guarantee("A stale leader acknowledges nothing")]
     public async Task OnThreeNodesALinearizableReadSeesAcknowledgedWritesAndFollowersServeOtherReads()
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();

@@ -4,6 +4,7 @@ using LogBroker.TestKit;
 namespace LogBroker.Storage.Tests;
 
 /// <summary>A log's stored state when group commits, compactions, deletions and truncations interleave.</summary>
+[Guarantee("Retention and compaction remove only what is due")]
 public sealed class CompactionStateTests
 {
     /// <summary>

@@ -7,6 +7,7 @@ namespace LogBroker.Storage.Tests;
 public sealed class CompactionTests
 {
     [Fact]
+    [Guarantee("The record at an offset never changes")]
     public void Superseded_records_are_removed_the_newest_stay_and_no_offset_changes()
     {
         KeyedLog log = Filled(keys: 5, batches: 60);
@@ -42,6 +43,7 @@ public sealed class CompactionTests
     }
 
     [Fact]
+    [Guarantee("Retention and compaction remove only what is due")]
     public void The_active_segment_and_uncommitted_or_unsynced_records_are_not_compacted()
     {
         KeyedLog log = Filled(keys: 1, batches: 30);

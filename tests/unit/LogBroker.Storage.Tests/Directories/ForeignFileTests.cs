@@ -3,6 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage.Tests;
 
 /// <summary>Regression: when <c>journal/</c> was a link, startup emptied its target.</summary>
+[Guarantee("An accident on one node deletes nothing")]
 public sealed class ForeignFileTests : IDisposable
 {
     private static readonly DataDirectoryOptions Options = new(new NodeId(1));

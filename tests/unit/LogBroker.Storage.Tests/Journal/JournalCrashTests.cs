@@ -4,6 +4,7 @@ namespace LogBroker.Storage.Tests;
 
 /// <summary>J1 to J5 of docs/internals/storage.md, with a crash at every operation.</summary>
 [Trait(TestTraits.Category, TestTraits.CrashPoints)]
+[Guarantee("A killed broker recovers by itself")]
 public sealed class JournalCrashTests
 {
     public static MatrixTheoryData<string, LossMode> KindsAndLosses => new(

@@ -355,6 +355,10 @@ public abstract class ReadPathContractTests : IDisposable, IFlushListener
     }
 }
 
+[Guarantee("Damaged bytes are never served")]
+[Guarantee("A failed read does not end the process")]
 public sealed class MappedReadContractTests() : ReadPathContractTests(mappingsMax: 16);
 
+[Guarantee("Damaged bytes are never served")]
+[Guarantee("A failed read does not end the process")]
 public sealed class CopiedReadContractTests() : ReadPathContractTests(mappingsMax: 0);

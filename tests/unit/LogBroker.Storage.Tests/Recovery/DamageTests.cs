@@ -11,6 +11,7 @@ public sealed class DamageTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Guarantee("Damage is repaired from any replica")]
     public void Fault6_a_tail_torn_at_any_byte_is_truncated_exactly(bool byZeros)
     {
         byte[][] last = [TestBatches.Of(2, 20), TestBatches.Of(1, 33), TestBatches.Of(3, 5)];
@@ -81,6 +82,7 @@ public sealed class DamageTests
     }
 
     [Fact]
+    [Guarantee("Damage is repaired from any replica")]
     public void Fault13_a_bit_flipped_anywhere_below_the_checkpoint_quarantines_the_partition()
     {
         var template = new LogWorld();
@@ -136,6 +138,7 @@ public sealed class DamageTests
     }
 
     [Fact]
+    [Guarantee("Damaged bytes are never served")]
     public void Fault13_a_flipped_bit_in_a_closed_segment_is_never_served()
     {
         string path = ClosedSegment(Rolled());
@@ -321,6 +324,7 @@ public sealed class DamageTests
     }
 
     [Fact]
+    [Guarantee("Damaged bytes are never served")]
     public void Fault13_a_bit_flipped_in_the_active_segment_is_detected_before_it_is_served()
     {
         var world = new LogWorld();

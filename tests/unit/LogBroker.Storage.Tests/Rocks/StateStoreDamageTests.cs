@@ -37,6 +37,7 @@ public sealed class StateStoreDamageTests : IDisposable
     [InlineData("CURRENT")]
     [InlineData("OPTIONS-*")]
     [InlineData("SYNCED")]
+    [Guarantee("Damage is repaired from any replica")]
     public void Fault13_a_flipped_bit_never_loses_synced_state_unreported(string files)
     {
         foreach (string file in Directory.GetFiles(_killed, files))

@@ -2,6 +2,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Storage.Tests;
 
+[Guarantee("A directory can be verified offline")]
 public sealed class LogVerifierTests
 {
     [Fact]
