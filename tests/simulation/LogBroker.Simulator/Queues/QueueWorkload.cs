@@ -9,6 +9,8 @@ namespace LogBroker.Simulator;
 /// </summary>
 internal sealed class QueueWorkload(Clients clients, TopicChanges topics)
 {
+    private const int AttemptsMax = 300;
+
     private static readonly TopicPartition Jobs = new(QueueMix.Jobs, 0);
 
     private readonly QueueMix _mix = clients.Swarm.Queues!;
@@ -97,14 +99,27 @@ internal sealed class QueueWorkload(Clients clients, TopicChanges topics)
 
     private void Retry<T>(Func<LogBroker.Cluster.Broker, ValueTask<Result<T>>> request)
     {
+        SimNetworkFaults faults = Cluster.Network.Faults;
         (bool? isDone, BrokerError? error) = (false, null);
         for (int attempt = 0; isDone != true; attempt++)
         {
-            isDone = attempt < 300 ? null : throw new SimViolation("ClusterForms", $"the queue or its topic was not created: {error}");
+            if (attempt == AttemptsMax)
+            {
+                // A request takes many round trips between the nodes, so only a network that works must let it succeed.
+                Cluster.Network.Faults = new SimNetworkFaults();
+            }
+            else if (attempt == 2 * AttemptsMax)
+            {
+                throw new SimViolation("ClusterForms", $"the queue or its topic was not created: {error}");
+            }
+
+            isDone = null;
             clients.Request(_link, clients.Any(), request, (end, r) => (isDone, error) = (end == CallEnd.Responded && r.IsOk, r.Error));
             Cluster.RunUntil(() => isDone is not null, SimScheduler.Ms(10_000));
             Cluster.RunUntil(Cluster.Scheduler.NowTicks + SimScheduler.Ms(20));
         }
+
+        Cluster.Network.Faults = faults;
     }
 
     private void Operate()
