@@ -82,12 +82,8 @@ internal sealed class TailTruncation(RecoveringLog log, LogOpenOptions options)
 
     private TailLoss LossAt(Segment segment, long dataEnd, bool hasLaterFiles)
     {
-        if (dataEnd > segment.Bytes && !TornWrite.Explains(segment.File, segment.Bytes, log.End))
-        {
-            return TailLoss.Damaged;
-        }
-
-        return hasLaterFiles || SegmentTail.HasValidBatchAfter(segment.File, segment.Bytes, dataEnd) ? TailLoss.Possible : TailLoss.None;
+        TailLoss loss = SegmentTail.LossAt(segment.File, segment.Bytes, dataEnd, log.End);
+        return loss == TailLoss.None && hasLaterFiles ? TailLoss.Possible : loss;
     }
 
     private void Report(Segment segment, LogDamage fault, long bytes, bool isDamage)

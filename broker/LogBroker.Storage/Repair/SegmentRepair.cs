@@ -79,22 +79,22 @@ public sealed class SegmentRepair : SegmentCheck
 
         var position = new LogPosition(_markers[_markersWritten - 1].Epoch, End);
         Invariant.Require(!HoldsCheckpoint || Truncates || position == _checkpoint.Position); // the replica keeps its vote
-        bool hasLostTail;
+        TailLoss loss;
         using (IDiskFile file = OpenTemporary())
         {
             WritePending(file);
-            hasLostTail = HoldsCheckpoint && !Truncates && !TryCopyTail(file);
+            loss = HoldsCheckpoint && !Truncates ? CopyTail(file) : TailLoss.None;
             file.Sync();
         }
 
-        if (hasLostTail)
+        if (loss != TailLoss.None)
         {
-            StoredTailLoss.Raise(batch, Env.State, _log.Id, TailLoss.Damaged);
+            StoredTailLoss.Raise(batch, Env.State, _log.Id, loss);
         }
 
         AddCheckpoint(batch, position);
         AddCompaction(batch, supersededUpto);
-        RepairedSegment.Commit(_log, Base, keepsOldFile: hasLostTail, batch);
+        RepairedSegment.Commit(_log, Base, keepsOldFile: loss != TailLoss.None, batch);
     }
 
     /// <summary>As <see cref="ClosedLog.BeginRepair"/>.</summary>
@@ -238,20 +238,28 @@ public sealed class SegmentRepair : SegmentCheck
         _pending.ResetWrittenCount();
     }
 
-    /// <summary>Copies the bytes after the checkpoint unchanged, for recovery to judge. False if the old file does not have them.</summary>
-    private bool TryCopyTail(IDiskFile file)
+    /// <summary>Copies the bytes after the checkpoint unchanged, for recovery to judge. Returns what recovery will not see.</summary>
+    private TailLoss CopyTail(IDiskFile file)
     {
         long from = _checkpoint.FileBytes;
         try
         {
             if (!Env.Disk.FileExists(_log.PathOf(Base)))
             {
-                return false;
+                return TailLoss.Damaged;
             }
 
             using IDiskFile old = Env.Disk.Open(_log.PathOf(Base), DiskAccess.ReadOnly);
             long dataEnd = SegmentTail.FindDataEnd(old, from, stopAtFirst: false);
             long end = dataEnd > from ? Math.Min(old.Length, dataEnd + BatchScanner.BatchBytesMax) : from; // a batch may end in zeros
+            TailLoss loss = TailLoss.None;
+            if (dataEnd > from && (_writtenBytes - from) % TornWrite.SectorBytes != 0)
+            {
+                // Only the old file's sector boundaries tell a torn write from damage.
+                (end, Offset next) = SegmentTail.FindValidEnd(old, from, End);
+                loss = SegmentTail.LossAt(old, end, dataEnd, next);
+            }
+
             var buffer = new byte[CopyBytes];
             for (long at = from; at < end; at += buffer.Length)
             {
@@ -261,12 +269,14 @@ public sealed class SegmentRepair : SegmentCheck
 
             // A file without a byte of the last entry before the checkpoint may be an older version of itself. A compacted copy does not
             // tell how long that entry was.
-            return old.Length >= from && (SegmentTail.HasBytes(old, Math.Max(0, from - _lastEntryBytes)) || HeadersLeadTo(old, from));
+            bool isCurrent = old.Length >= from
+                && (SegmentTail.HasBytes(old, Math.Max(0, from - _lastEntryBytes)) || HeadersLeadTo(old, from));
+            return isCurrent ? loss : TailLoss.Damaged;
         }
         catch (DiskReadException)
         {
             file.SetLength(_writtenBytes);
-            return false;
+            return TailLoss.Damaged;
         }
     }
 

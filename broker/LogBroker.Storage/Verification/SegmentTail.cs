@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// Examines the bytes after the last valid entry of a segment file. Recovery and the verifier both use it to distinguish a torn tail from
+/// Examines the bytes after the last valid entry of a segment file. Recovery, repairs and the verifier use it to tell a torn tail from
 /// damage. Read-only and stateless; any thread.
 /// </summary>
 internal static class SegmentTail
@@ -42,6 +42,29 @@ internal static class SegmentTail
         }
 
         return end;
+    }
+
+    /// <summary>Skips the valid entries from a position on. Returns where they end, and the offset that belongs there.</summary>
+    public static (long Position, Offset Next) FindValidEnd(IDiskFile file, long from, Offset next)
+    {
+        using var scanner = new BatchScanner(file, from);
+        while (scanner.MoveNext() == ScanStep.Batch && scanner.Current.BaseOffset == next)
+        {
+            next = scanner.Current.IsEpochRow ? next : scanner.Current.NextOffset;
+        }
+
+        return (scanner.Position, next);
+    }
+
+    /// <summary>What the bytes after the last valid entry prove, where the entry with the expected offset belongs (R67).</summary>
+    public static TailLoss LossAt(IDiskFile file, long position, long dataEnd, Offset expected)
+    {
+        if (dataEnd > position && !TornWrite.Explains(file, position, expected))
+        {
+            return TailLoss.Damaged;
+        }
+
+        return HasValidBatchAfter(file, position, dataEnd) ? TailLoss.Possible : TailLoss.None;
     }
 
     /// <summary>Searches every byte position for a batch or epoch marker with a valid header and checksum.</summary>

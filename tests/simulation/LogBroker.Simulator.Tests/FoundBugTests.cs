@@ -347,6 +347,8 @@ public sealed class FoundBugTests
     [InlineData("every-factor", 235276439UL)] // a recovery left a memory topic two voters, one of which was then reset
     [InlineData("every-factor", 246678545UL)] // a restart after a trim put the high watermark inside a batch
     [InlineData("every-factor", 957000772UL)] // the journal had entries for an unreadable segment, and no operator moved that away
+    [InlineData("every-factor", 957001520UL)] // a repair moved a torn write to other sectors, where it counted as damage
+    [InlineData("every-factor", 957001858UL)] // the network lost too many messages for a queue to be created
     public void SeedsThatOnceFoundABugNowPass(string mixture, ulong seed)
     {
         Swarm swarm = mixture switch

@@ -90,6 +90,34 @@ public sealed class TornWriteTests
         Assert.Equal(severity, finding.Severity);
     }
 
+    /// <summary>The repair replaces a deleted batch by an empty one, which moves the bytes after it to other sectors.</summary>
+    [Theory]
+    [InlineData(true, TailLoss.None)]
+    [InlineData(false, TailLoss.Damaged)]
+    public void A_repair_that_shortens_the_file_does_not_change_whether_a_write_was_torn(bool isTorn, TailLoss expected)
+    {
+        const int Shift = 100;
+        var world = new LogWorld();
+        world.BeginEpoch(1);
+        byte[] deleted = Enumerable.Range(0, Sector).Select(Last).First(batch => batch.Length == EmptyBatch.Bytes + Shift);
+        world.Append(deleted, Last(100));
+        world.Commit();
+        world.Log.AdvanceLogStart(new Offset(1));
+        world.Commit();
+        world.Append(Last(100), Last(2_000));
+        world.Log.Dispose();
+        TestRepair.Flip(world, deleted.Length - 1, 0);
+
+        // The damage is a blank sector only in the new file, and the torn write only in the old one.
+        world.Disk.Corrupt(File, bytes => bytes.AsSpan((2 * Sector) + (isTorn ? 0 : Shift), Sector).Clear());
+        world.Machine.Restart(LossMode.KeepAll, new Random(0));
+        world.Start();
+        TestRepair.RepairAll(world);
+
+        Assert.Equal(3, world.Log.Bounds.End.Value);
+        Assert.Equal(expected, StoredTailLoss.Load(world.State, LogWorld.Id));
+    }
+
     private static byte[] Last(int valueBytes) => TestBatches.Keyed([("k", new string('v', valueBytes))]);
 
     /// <summary>A log with one record before its checkpoint, and a batch after it that begins this far before a sector's end.</summary>
