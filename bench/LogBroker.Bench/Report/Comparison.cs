@@ -15,8 +15,8 @@ internal sealed record Comparison(Scenario Scenario, Figure Figure, Score? Ours,
     /// <summary>The maximum ratio between fsync probe medians within one performance mode of a disk.</summary>
     private const double ModeFactor = 5;
 
-    /// <summary>The ratios of a row with four columns.</summary>
-    public static IReadOnlyList<DurabilityClass> Classes { get; } = [DurabilityClass.Defaults, DurabilityClass.B, DurabilityClass.A];
+    /// <summary>The comparisons of a workload that runs with and without fsync.</summary>
+    private static readonly DurabilityClass[] Classes = [DurabilityClass.Defaults, DurabilityClass.B, DurabilityClass.A];
 
     /// <summary>The durability at which the two are compared.</summary>
     public DurabilityClass Class { get; init; } = Scenario.Class;

@@ -10,10 +10,8 @@ internal static class Promise
         + "failure of all nodes. Kafka is designed to rely on replication and not on fsync: it acknowledges from the page cache of its "
         + "in-sync replicas, so the record survives a crashed process, but can be lost if those replicas lose power together.";
 
-    public const string NeitherVerifies = "neither verifies";
-
     public static string WordsOf(DurabilityClass durability, bool skipsVerification) =>
-        skipsVerification ? NeitherVerifies : WordsOf(durability);
+        skipsVerification ? "neither verifies" : WordsOf(durability);
 
     public static string WordsOf(DurabilityClass durability) => durability switch
     {

@@ -10,16 +10,16 @@ namespace LogBroker.Bench.Tests.Publish;
 
 public sealed class PublicationTests : IDisposable
 {
-    private const string LatencyRow = "| latency, p50 | franz-go | 2.0 ms | 20 ms | 1.6 ms | 8.0 ms | 0.25× | 0.10× | 0.20× |";
+    private const string LatencyRow = "| latency, p50 | 2.0 ms | 8.0 ms | 0.25× |";
 
-    private static readonly string[] PageParts = ["machine", "brokers", "costs", "clients"];
+    private static readonly string[] PartNames = ["machine", "defaults", "both_fsync", "neither_fsyncs", "clients"];
 
     private readonly string _root = Directory.CreateTempSubdirectory("bench-publish").FullName;
 
     public PublicationTests()
     {
         Directory.CreateDirectory(Path.Combine(_root, "bench"));
-        Write(Publication.Template, PageParts);
+        Write(Publication.Template, PartNames);
     }
 
     public void Dispose() => Directory.Delete(_root, recursive: true);
@@ -33,14 +33,8 @@ public sealed class PublicationTests : IDisposable
         Assert.StartsWith("By hand.\n<!-- machine -->\n\nSome CPU, 2 cores", page, StringComparison.Ordinal);
         Assert.DoesNotContain("stale", page, StringComparison.Ordinal);
         Assert.Contains(LatencyRow, page, StringComparison.Ordinal);
-        Assert.Contains("disk | franz-go | 200 MB/s | 25 MB/s | 300 MB/s | 50 MB/s | 4.0× | 8.0× | 6.0× |", page, StringComparison.Ordinal);
-        Assert.Contains(
-            "| LogBroker | Kafka with flush.messages=1 | LogBroker with durability=memory | Kafka "
-                + "| ratio, defaults | ratio, both fsync | ratio, neither fsyncs |",
-            page,
-            StringComparison.Ordinal);
         Assert.EndsWith(
-            "is killed | longest wait of a record | franz-go | 2.0 s |  |  | 1.0 s | **2.0×** |  |  |",
+            "is killed | longest wait of a record | 2.0 s | 1.0 s | **2.0×** |",
             Assert.Single(page.Split('\n'), line => line.Contains("**", StringComparison.Ordinal)),
             StringComparison.Ordinal);
         Assert.Contains(
@@ -52,8 +46,29 @@ public sealed class PublicationTests : IDisposable
         Assert.Equal(page, Publication.Files(ResultFileJson.Parse(files[Publication.Results], "x"), _root)[Publication.Page]);
     }
 
+    [Theory]
+    [InlineData("defaults", "| LogBroker | Kafka |", "| 200 MB/s | 50 MB/s | 4.0× |")]
+    [InlineData("both_fsync", "| LogBroker | Kafka with flush.messages=1 |", "| 200 MB/s | 25 MB/s | 8.0× |")]
+    [InlineData("neither_fsyncs", "| LogBroker with durability=memory | Kafka |", "| 300 MB/s | 50 MB/s | 6.0× |")]
+    public void Each_durability_has_its_own_tables_of_five_columns(string part, string columns, string untilOnDisk)
+    {
+        string[] lines = PageParts.Of(new RunSet(Full()))[part].Split('\n');
+
+        IEnumerable<string> headers = lines.Where(line => line.StartsWith("| workload", StringComparison.Ordinal));
+        Assert.Equal($"| workload | figure {columns} ratio |", Assert.Single(headers.Distinct()));
+        Assert.Contains($"|  | until it is on disk {untilOnDisk}", lines);
+    }
+
     [Fact]
-    public void Reading_has_a_column_without_verification()
+    public void A_row_names_its_client_unless_that_is_franz_go()
+    {
+        ResultFile results = Changed(r => r.Scenario == DefaultsScenarios.LeaderKilled.Name, r => r with { Client = "java" });
+        string page = Publication.Files(results, _root)[Publication.Page];
+        Assert.Contains("is killed (Java) | longest wait of a record | 2.0 s | 1.0 s |", page, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Reading_has_a_table_without_verification()
     {
         RunResult Read(string system, int round, double rate) =>
             SampleResults.Made(DefaultsScenarios.Read.Name, system, "franz-go", round) with
@@ -66,8 +81,9 @@ public sealed class PublicationTests : IDisposable
 
         ResultFile results = SampleResults.File([.. defaults, .. unverified]) with { Arguments = "--full" };
         string page = Publication.Files(ResultFileJson.Parse(ResultFileJson.Serialize(results), "x"), _root)[Publication.Page];
-        Assert.Contains("| Kafka | LogBroker with VerifyReads=false | ratio, defaults | ratio, neither verifies |", page);
-        Assert.Contains("| 400 MB/s | 500 MB/s | 600 MB/s | **0.80×** | 1.2× |", page);
+        Assert.Contains("| read | 400 MB/s | 500 MB/s | **0.80×** |", page);
+        Assert.Contains("| LogBroker with VerifyReads=false | Kafka | ratio |", page);
+        Assert.Contains("| read | 600 MB/s | 500 MB/s | 1.2× |", page);
 
         static RunResult[] Rounds(Func<int, RunResult> run) => [.. Enumerable.Range(1, 3).Select(run)];
     }
@@ -107,7 +123,7 @@ public sealed class PublicationTests : IDisposable
         IReadOnlyDictionary<string, string> files = Publication.Files(NotHeld(r => r.Class == DurabilityClass.B), _root);
 
         string page = files[Publication.Page];
-        Assert.Contains("| 2.0 ms | rate not held | 1.6 ms | 8.0 ms | 0.25× |  | 0.20× |", page, StringComparison.Ordinal);
+        Assert.Contains("| latency, p50 | 2.0 ms | rate not held |  |", page, StringComparison.Ordinal);
         Assert.DoesNotContain("cold or overloaded", page, StringComparison.Ordinal);
         Assert.Contains("Kafka, fsync|rate not held", ChartText(files), StringComparison.Ordinal);
     }
@@ -124,7 +140,7 @@ public sealed class PublicationTests : IDisposable
     {
         ResultFile results = NotHeld(_ => true);
         string page = Publication.Files(results, _root)[Publication.Page];
-        Assert.Contains("| latency, p50 | franz-go | **rate not held** | rate not held |", page, StringComparison.Ordinal);
+        Assert.Contains("| latency, p50 | **rate not held** | rate not held |", page, StringComparison.Ordinal);
         Assert.Contains("rate not held", HtmlReport.Of(results), StringComparison.Ordinal);
     }
 
@@ -167,9 +183,9 @@ public sealed class PublicationTests : IDisposable
     [Fact]
     public void A_page_with_an_unknown_or_a_missing_part_is_refused()
     {
-        Write(Publication.Template, [.. PageParts, "goals"]);
+        Write(Publication.Template, [.. PartNames, "goals"]);
         AssertRefused("there is no part 'goals'", Full());
-        Write(Publication.Template, PageParts[..^1]);
+        Write(Publication.Template, PartNames[..^1]);
         AssertRefused("<!-- clients -->", Full());
     }
 

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using LogBroker.Bench.Publish;
+using LogBroker.Bench.Report;
 using LogBroker.Bench.Results;
 
 namespace LogBroker.Bench.Tests.Publish;
@@ -17,6 +18,18 @@ public sealed partial class PublishedPagesTests
 
         Assert.All(Publication.Files(results, RepositoryRoot.Path), file => Assert.Equal(file.Value, Read(file.Key)));
         Assert.Contains($"]({Publication.Chart})", Read("README.md"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_page_shows_every_loss_in_bold()
+    {
+        var runs = new RunSet(ResultFileJson.Parse(Read(Publication.Results), Publication.Results));
+        IEnumerable<string> losses = Section.AllOf(runs).SelectMany(section => section.Comparisons)
+            .Where(row => row.IsLoss)
+            .Select(row => row.RatioText());
+
+        IEnumerable<string> bold = BoldRatio().Matches(Read(Publication.Page)).Select(match => match.Groups[1].Value);
+        Assert.Equal(losses.Order(StringComparer.Ordinal), bold.Order(StringComparer.Ordinal));
     }
 
     [Fact]
@@ -43,4 +56,7 @@ public sealed partial class PublishedPagesTests
 
     [GeneratedRegex(@"\d[\d.,]*( [kM])?( ([MG]B|records|jobs|transactions)/s| [µn]s\b|×)|(twice|times) (as fast|faster)|\bp\d\d\b.*\d m?s")]
     private static partial Regex Speed();
+
+    [GeneratedRegex(@"\| \*\*([\d.,]+×[^*]*)\*\* \|")]
+    private static partial Regex BoldRatio();
 }
