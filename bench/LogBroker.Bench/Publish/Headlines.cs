@@ -5,39 +5,59 @@ using LogBroker.Bench.Systems;
 
 namespace LogBroker.Bench.Publish;
 
-/// <summary>One figure of a workload in the README's chart, with a cell for each column that ran.</summary>
-internal sealed record Headline(string Title, Figure Figure, IReadOnlyList<Cell> Cells);
+/// <summary>One figure of both brokers at their defaults: a pair of bars in the README's chart.</summary>
+internal sealed record Headline(string Label, Cell Ours, Cell Kafka);
 
-/// <summary>The rows of the README's chart, all of three nodes. They are chosen before any run.</summary>
+/// <summary>The pairs that share a unit, and therefore a scale. <paramref name="Divisor"/> converts their figures to that unit.</summary>
+internal sealed record HeadlineGroup(string Title, string Unit, double Divisor, IReadOnlyList<Headline> Pairs);
+
+/// <summary>The contents of the README's chart. They do not depend on which broker wins.</summary>
 internal static class Headlines
 {
-    public static IReadOnlyList<(Scenario Scenario, Figure Figure)> All { get; } =
+    private const string OneNode = "one node";
+    private const string ThreeNodes = "three nodes";
+
+    /// <exception cref="BenchException">A pair lacks rounds.</exception>
+    public static IReadOnlyList<HeadlineGroup> Of(RunSet runs) =>
     [
-        (DefaultsScenarios.KeyedOnThreeNodes, Figures.EndToEndP50),
-        (DefaultsScenarios.KeyedOnThreeNodes, Figures.EndToEndP99),
-        (DefaultsScenarios.WriteOnThreeNodes, Figures.Burst),
-        (DefaultsScenarios.WriteOnThreeNodes, Figures.UntilOnDisk),
-        (DefaultsScenarios.OneAtATimeOnThreeNodes, Figures.InRecords),
-        (DefaultsScenarios.LeaderKilled, Figures.Pause),
+        Latency(runs),
+        new("One producer at full speed, in a burst", "MB/s", 1,
+        [
+            Pair(runs, ThreeNodes, DefaultsScenarios.WriteOnThreeNodes, Figures.Burst),
+            Pair(runs, OneNode, DefaultsScenarios.Write, Figures.Burst),
+        ]),
+        new(DefaultsScenarios.OneAtATime.Title, "records/s", 1,
+        [
+            Pair(runs, ThreeNodes, DefaultsScenarios.OneAtATimeOnThreeNodes, Figures.InRecords),
+            Pair(runs, OneNode, DefaultsScenarios.OneAtATime, Figures.InRecords),
+        ]),
+        new("Longest wait of a record when a node is killed", "s", 1,
+            [Pair(runs, ThreeNodes, DefaultsScenarios.LeaderKilled, Figures.Pause)]),
+        new($"Memory at {DefaultsScenarios.KeyedOnThreeNodes.Title}", "MB", 1e6,
+            [Pair(runs, ThreeNodes, DefaultsScenarios.KeyedOnThreeNodes, Figures.Memory)]),
     ];
 
-    /// <exception cref="BenchException">A row lacks rounds.</exception>
-    public static IReadOnlyList<Headline> Of(RunSet runs)
+    private static HeadlineGroup Latency(RunSet runs)
     {
-        var rows = new List<Headline>();
-        foreach ((Scenario scenario, Figure figure) in All)
-        {
-            IReadOnlyList<Cell> cells = Cell.RowOf(runs, scenario, figure);
-            if (cells.Count(cell => cell.Contender.HasDefaults && cell.Rounds >= RunPlan.FullRounds) < 2)
-            {
-                throw new BenchException(
-                    $"the README needs '{figure.Title}' of both brokers in {RunPlan.FullRounds} rounds of {scenario.Name}; "
-                    + "run with Kafka and kgo-bench, and repeat failed runs with --resume");
-            }
+        Scenario scenario = DefaultsScenarios.KeyedOnThreeNodes;
+        return new HeadlineGroup($"Latency at {scenario.Title}", "ms", 1e3,
+        [
+            Pair(runs, $"{ThreeNodes}, p50", scenario, Figures.EndToEndP50),
+            Pair(runs, $"{ThreeNodes}, p99", scenario, Figures.EndToEndP99),
+        ]);
+    }
 
-            rows.Add(new Headline(scenario.Title, figure, cells));
+    private static Headline Pair(RunSet runs, string label, Scenario scenario, Figure figure)
+    {
+        IEnumerable<Cell> cells = Cell.RowOf(runs, scenario, figure)
+            .Where(cell => cell.Contender.HasDefaults && cell.Rounds >= RunPlan.FullRounds);
+        if (cells.ToArray() is not [var ours, var kafka])
+        {
+            throw new BenchException(
+                $"the README needs '{figure.Title}' of both brokers in {RunPlan.FullRounds} rounds of {scenario.Name}; "
+                + "run with Kafka and kgo-bench, and repeat failed runs with --resume");
         }
 
-        return rows;
+        return new Headline(label, ours, kafka);
     }
 }

@@ -3,59 +3,72 @@ using LogBroker.Bench.Report.Charts;
 
 namespace LogBroker.Bench.Publish;
 
-/// <summary>The README's chart: a group of bars for each headline, in two columns, each group on its own scale from zero.</summary>
+/// <summary>The README's chart: a pair of bars for each headline. The bars of a group share one scale from zero.</summary>
 internal static class SummaryChart
 {
+    private const string Footnote = "Bars and numbers are medians of the rounds, and whiskers their range. Kafka's heap has a fixed size.";
     private const double Margin = 20;
     private const double Top = 84;
-    private const double ColumnWidth = 350;
-    private const double HeadingHeight = 52;
-    private const double NameWidth = 126;
-    private const double BarWidthMax = 100;
-    private const double BarHeight = 16;
-    private const double BarStep = 20;
+    private const double HeadingHeight = 10;
+    private const double NameEnd = 210;
+    private const double BarStart = 218;
+    private const double BarWidthMax = 370;
+    private const double BarHeight = 14;
+    private const double BarStep = 16;
+    private const double PairStep = 40;
+    private const double GroupGap = 22;
 
-    public static string Draw(IReadOnlyList<Headline> rows, string subtitle)
+    public static string Draw(IReadOnlyList<HeadlineGroup> groups, string subtitle)
     {
-        double rowHeight = HeadingHeight + (BarStep * rows.Max(row => row.Cells.Count));
-        double bottom = Top + ((rows.Count + 1) / 2 * rowHeight);
-        var canvas = new SvgCanvas("Three nodes, with and without fsync; the defaults are bold", subtitle, (int)bottom + 12);
-        for (int i = 0; i < rows.Count; i++)
+        double bottom = Top + groups.Sum(HeightOf);
+        var canvas = new SvgCanvas("At their defaults, where only LogBroker fsyncs", subtitle, (int)bottom + 12);
+        double y = Top;
+        foreach (HeadlineGroup group in groups)
         {
-            Headline row = rows[i];
-            double x = Margin + (i % 2 * ColumnWidth);
-            double y = Top + (i / 2 * rowHeight);
-            double top = row.Cells.Max(cell => cell.Spread?.Max ?? 0);
-            canvas.Text(x, y, row.Title, 12, SvgCanvas.Ink);
-            canvas.Text(x, y + 16, $"{row.Figure.Title} ({row.Figure.Direction})", 12, SvgCanvas.Faint);
-            for (int bar = 0; bar < row.Cells.Count; bar++)
-            {
-                DrawBar(canvas, x, y + 24 + (bar * BarStep), top, row.Cells[bar]);
-            }
+            DrawGroup(canvas, y, group);
+            y += HeightOf(group);
         }
 
-        canvas.Text(Margin, bottom - 4, "Bars are medians of the rounds; whiskers are their range.", 12, SvgCanvas.Faint);
+        canvas.Text(Margin, bottom - 4, Footnote, 12, SvgCanvas.Faint);
         return canvas.ToString();
     }
 
-    private static void DrawBar(SvgCanvas canvas, double x, double y, double top, Cell cell)
-    {
-        double X(double value) => x + NameWidth + (BarWidthMax * value / top);
+    private static double HeightOf(HeadlineGroup group) => HeadingHeight + (group.Pairs.Count * PairStep) + GroupGap;
 
-        Contender contender = cell.Contender;
+    private static void DrawGroup(SvgCanvas canvas, double top, HeadlineGroup group)
+    {
+        canvas.Line(Margin, top - 19, SvgCanvas.Width - Margin, top - 19, SvgCanvas.Grid);
+        canvas.Text(Margin, top, group.Title, 13, SvgCanvas.Ink, isBold: true);
+        canvas.Text(SvgCanvas.Width - Margin, top, group.Pairs[0].Ours.Figure.Direction, 12, SvgCanvas.Faint, Anchor.End);
+
+        double largest = group.Pairs.Max(pair => Math.Max(pair.Ours.Spread?.Max ?? 0, pair.Kafka.Spread?.Max ?? 0));
+        double y = top + HeadingHeight;
+        foreach (Headline pair in group.Pairs)
+        {
+            canvas.Text(Margin, y + BarStep + 3, pair.Label, 12, SvgCanvas.Ink);
+            DrawBar(canvas, y, largest, group, pair.Ours);
+            DrawBar(canvas, y + BarStep, largest, group, pair.Kafka);
+            y += PairStep;
+        }
+    }
+
+    private static void DrawBar(SvgCanvas canvas, double y, double largest, HeadlineGroup group, Cell cell)
+    {
+        double X(double value) => BarStart + (BarWidthMax * value / largest);
+
         double middle = y + (BarHeight / 2);
-        string name = $"{Contender.TitleOf(contender.System)}, {(contender.Fsyncs ? "fsync" : "no fsync")}";
-        canvas.Text(x, middle + 4, name, 12, SvgCanvas.Ink, isBold: contender.HasDefaults);
+        canvas.Text(NameEnd, middle + 4, cell.Contender.SystemTitle, 12, SvgCanvas.Faint, Anchor.End);
+        string text = cell.TextWith(value => $"{Quantity.Digits(value / group.Divisor)} {group.Unit}");
         if (cell.Spread is not { } spread)
         {
-            canvas.Text(X(0), middle + 4, cell.Text, 12, SvgCanvas.Ink, isBold: contender.HasDefaults);
+            canvas.Text(BarStart, middle + 4, text, 12, SvgCanvas.Ink);
             return;
         }
 
-        canvas.Bar(X(0), y, X(spread.Median) - X(0), BarHeight, Palette.ColourOf(contender));
+        canvas.Bar(BarStart, y, X(spread.Median) - BarStart, BarHeight, Palette.ColourOf(cell.Contender));
         canvas.Line(X(spread.Min), middle, X(spread.Max), middle, SvgCanvas.Ink, 1.2);
         canvas.Line(X(spread.Min), middle - 3, X(spread.Min), middle + 3, SvgCanvas.Ink, 1.2);
         canvas.Line(X(spread.Max), middle - 3, X(spread.Max), middle + 3, SvgCanvas.Ink, 1.2);
-        canvas.Text(X(spread.Max) + 6, middle + 4, cell.Text, 12, SvgCanvas.Ink, isBold: contender.HasDefaults);
+        canvas.Text(X(spread.Max) + 6, middle + 4, text, 12, SvgCanvas.Ink);
     }
 }

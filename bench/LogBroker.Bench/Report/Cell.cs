@@ -11,12 +11,14 @@ internal sealed record Cell(Contender Contender, Figure Figure, Spread? Spread, 
     public int Rounds => (Spread?.Count ?? 0) + RoundsNotHeld;
 
     /// <summary>Empty if the contender did not run.</summary>
-    public string Text => (Spread, RoundsNotHeld) switch
+    public string Text => TextWith(Figure.Text);
+
+    public string TextWith(Func<double, string> format) => (Spread, RoundsNotHeld) switch
     {
         (null, 0) => "",
         (null, _) => NotHeld,
-        ({ } all, 0) => Figure.Text(all.Median),
-        ({ } held, _) => $"{Figure.Text(held.Median)} (held {held.Count} of {Rounds})",
+        ({ } all, 0) => format(all.Median),
+        ({ } held, _) => $"{format(held.Median)} (held {held.Count} of {Rounds})",
     };
 
     public static Cell Of(RunSet runs, Scenario scenario, Figure figure, Contender contender)

@@ -22,6 +22,13 @@ public sealed class PublicationTests : IDisposable
         Write(Publication.Template, PartNames);
     }
 
+    /// <summary>The scenarios without which the chart cannot be drawn.</summary>
+    internal static IReadOnlyList<Scenario> Charted { get; } =
+    [
+        DefaultsScenarios.KeyedOnThreeNodes, DefaultsScenarios.WriteOnThreeNodes, DefaultsScenarios.OneAtATimeOnThreeNodes,
+        DefaultsScenarios.LeaderKilled, DefaultsScenarios.Write, DefaultsScenarios.OneAtATime,
+    ];
+
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
     [Fact]
@@ -37,10 +44,7 @@ public sealed class PublicationTests : IDisposable
             "is killed | longest wait of a record | 2.0 s | 1.0 s | **2.0×** |",
             Assert.Single(page.Split('\n'), line => line.Contains("**", StringComparison.Ordinal)),
             StringComparison.Ordinal);
-        Assert.Contains(
-            "LogBroker, fsync|400 MB/s|Kafka, fsync|50 MB/s|LogBroker, no fsync|600 MB/s|Kafka, no fsync|100 MB/s",
-            ChartText(files),
-            StringComparison.Ordinal);
+        Assert.Contains("three nodes|LogBroker|400 MB/s|Kafka|100 MB/s|one node", ChartText(files), StringComparison.Ordinal);
 
         File.WriteAllText(Path.Combine(_root, Publication.Template), page);
         Assert.Equal(page, Publication.Files(ResultFileJson.Parse(files[Publication.Results], "x"), _root)[Publication.Page]);
@@ -120,13 +124,36 @@ public sealed class PublicationTests : IDisposable
     [Fact]
     public void A_column_that_did_not_hold_its_rate_is_published_as_such_without_a_ratio()
     {
-        IReadOnlyDictionary<string, string> files = Publication.Files(NotHeld(r => r.Class == DurabilityClass.B), _root);
-
-        string page = files[Publication.Page];
+        string page = Publication.Files(NotHeld(r => r.Class == DurabilityClass.B), _root)[Publication.Page];
         Assert.Contains("| latency, p50 | 2.0 ms | rate not held |  |", page, StringComparison.Ordinal);
         Assert.DoesNotContain("cold or overloaded", page, StringComparison.Ordinal);
-        Assert.Contains("Kafka, fsync|rate not held", ChartText(files), StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void The_chart_has_eight_pairs_of_bars_and_one_scale_for_each_unit()
+    {
+        ResultFile results = Changed(
+            run => run.Scenario == DefaultsScenarios.Write.Name && run.System == "logbroker",
+            run => run with { Load = Load(800, 2_000, pauseSeconds: 2) });
+        IReadOnlyList<HeadlineGroup> groups = Headlines.Of(new RunSet(results));
+        IEnumerable<XElement> shapes = XDocument.Parse(SummaryChart.Draw(groups, "")).Root!.Elements();
+        double[] widths = [.. shapes.Where(e => e.Name.LocalName == "rect").Skip(1).Select(bar => (double)bar.Attribute("width")!)];
+
+        Assert.Equal(16, widths.Length);
+        Assert.Distinct(groups.Select(group => group.Unit));
+        Assert.Equal([400, 100, 800, 100], widths[4..8].Select(width => Math.Round(800 * width / widths[6])));
+    }
+
+    [Fact]
+    public void The_chart_marks_a_rate_that_was_not_held()
+    {
+        string chart = ChartText(Publication.Files(NotHeld(r => r.System == "kafka" || r.Round == 2), _root));
+        Assert.Contains("p50|LogBroker|2.0 ms (held 2 of 3)|Kafka|rate not held", chart, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_run_without_a_figure_of_the_chart_is_refused() =>
+        AssertRefused("the README needs 'broker's memory'", Changed(r => r.System == "kafka", r => r with { Broker = null }));
 
     [Fact]
     public void A_round_that_LogBroker_did_not_hold_is_marked_as_a_loss()
@@ -193,12 +220,14 @@ public sealed class PublicationTests : IDisposable
     private static ResultFile Full()
     {
         var runs = new List<RunResult>();
-        foreach (Scenario scenario in Headlines.All.Select(row => row.Scenario).Distinct())
+        foreach (Scenario scenario in Charted)
         {
             for (int round = 1; round <= 3; round++)
             {
                 RunResult ours = SampleResults.Made(scenario.Name, "logbroker", "franz-go", round, Load(400, 2_000, pauseSeconds: 2));
                 RunResult kafka = SampleResults.Made(scenario.Name, "kafka", "franz-go", round, Load(100, 8_000, pauseSeconds: 1));
+                ours = ours with { Broker = Usage(100_000_000) };
+                kafka = kafka with { Broker = Usage(400_000_000) };
                 runs.AddRange(ours, kafka);
                 if (scenario.ComparesDurability)
                 {
@@ -216,7 +245,7 @@ public sealed class PublicationTests : IDisposable
 
     private static ResultFile NotHeld(Func<RunResult, bool> isChosen) => Changed(
         run => run.Scenario == DefaultsScenarios.KeyedOnThreeNodes.Name && isChosen(run),
-        run => run with { Load = new ClientResult { Client = run.Client, Overload = "stopped" } });
+        run => run with { Load = new ClientResult { Client = run.Client, Overload = "stopped" }, Broker = null });
 
     private static string ChartText(IReadOnlyDictionary<string, string> files) =>
         string.Join('|', XDocument.Parse(files[Publication.Chart]).Root!.Elements().Select(e => e.Value).Where(text => text.Length > 0));
@@ -227,6 +256,9 @@ public sealed class PublicationTests : IDisposable
         PauseSeconds = pauseSeconds,
         WriteBackSeconds = 10,
     };
+
+    private static BrokerUsage Usage(long memoryBytes) =>
+        new() { CpuSeconds = 1, CpuPercent = 10, RssBytesPeak = memoryBytes, RssAnonBytesPeak = memoryBytes, Seconds = 10 };
 
     private void AssertRefused(string why, ResultFile results) =>
         Assert.Contains(why, Assert.Throws<BenchException>(() => Publication.Files(results, _root)).Message, StringComparison.Ordinal);

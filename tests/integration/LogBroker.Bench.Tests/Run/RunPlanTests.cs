@@ -1,7 +1,7 @@
 using LogBroker.Bench.Plan;
-using LogBroker.Bench.Publish;
 using LogBroker.Bench.Run;
 using LogBroker.Bench.Systems;
+using LogBroker.Bench.Tests.Publish;
 
 namespace LogBroker.Bench.Tests.Run;
 
@@ -58,7 +58,7 @@ public sealed class RunPlanTests
         Assert.InRange(plan.Scenarios.Count, 1, 15);
         Assert.Equal(3, plan.Scenarios[0].Nodes);
         Assert.Equal(LoadKind.Failover, plan.Runs.Last(r => r.Scenario.Nodes == 3).Scenario.Kind);
-        Assert.All(Headlines.All, row => Assert.Contains(plan.Runs, r => r.Scenario == row.Scenario && r.Round == 3));
+        Assert.All(PublicationTests.Charted, scenario => Assert.Contains(plan.Runs, r => r.Scenario == scenario && r.Round == 3));
     }
 
     [Fact]
