@@ -103,6 +103,15 @@ internal static class DefaultsScenarios
         Duration = TimeSpan.FromSeconds(5),
     };
 
+    /// <summary>Each step is <see cref="KeyedOnThreeNodes"/> at a higher rate.</summary>
+    public static Scenario LadderOnThreeNodes { get; } = OnThreeNodes(Ladder) with
+    {
+        Producers = KeyedOnThreeNodes.Producers,
+        Warmup = KeyedOnThreeNodes.Warmup,
+        Duration = KeyedOnThreeNodes.Duration,
+        BytesWrittenMax = 2_000_000_000,
+    };
+
     public static Scenario OneAtATimeOnThreeNodes { get; } = OnThreeNodes(OneAtATime);
 
     public static Scenario WriteOnThreeNodes { get; } = OnThreeNodes(Write) with

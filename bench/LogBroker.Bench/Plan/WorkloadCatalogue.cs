@@ -19,7 +19,8 @@ public static class WorkloadCatalogue
                 DefaultsScenarios.KeyedOnThreeNodes,
             ]),
         new("LADDER", "How does latency grow with the load?",
-            "The load of KEYED at growing rates, until the broker no longer keeps up.", [DefaultsScenarios.Ladder]),
+            "The load of KEYED at growing rates, until the broker no longer keeps up.",
+            [DefaultsScenarios.Ladder, DefaultsScenarios.LadderOnThreeNodes]),
         new("BULK", "How much goes in and out in large batches?",
             "The ceiling of one log, and the cost per record rather than per byte.",
             [
@@ -93,9 +94,9 @@ public static class WorkloadCatalogue
     /// <summary>The scenarios of <c>--full</c>, in the order of the published page. The others are for tuning.</summary>
     public static IReadOnlyList<string> Published { get; } =
     [
-        DefaultsScenarios.KeyedOnThreeNodes.Name, DefaultsScenarios.OneAtATimeOnThreeNodes.Name, DefaultsScenarios.WriteOnThreeNodes.Name,
-        DefaultsScenarios.WriteWithTls.Name, DefaultsScenarios.LeaderKilled.Name, .. BoundByDisk, SteadyScenarios.Short.Name,
-        DefaultsScenarios.Read.Name, ClientScenarios.Write.Name, ClientScenarios.Read.Name,
+        DefaultsScenarios.KeyedOnThreeNodes.Name, DefaultsScenarios.LadderOnThreeNodes.Name, DefaultsScenarios.OneAtATimeOnThreeNodes.Name,
+        DefaultsScenarios.WriteOnThreeNodes.Name, DefaultsScenarios.WriteWithTls.Name, DefaultsScenarios.LeaderKilled.Name,
+        .. BoundByDisk, SteadyScenarios.Short.Name, DefaultsScenarios.Read.Name, ClientScenarios.Write.Name, ClientScenarios.Read.Name,
     ];
 
     private static Scenario New(string name, DurabilityClass durability, string title) => new()

@@ -37,14 +37,20 @@ internal static class Headlines
             [Pair(runs, ThreeNodes, DefaultsScenarios.KeyedOnThreeNodes, Figures.Memory)]),
     ];
 
+    /// <summary>Under the heaviest load that both brokers held.</summary>
     private static HeadlineGroup Latency(RunSet runs)
     {
-        Scenario scenario = DefaultsScenarios.KeyedOnThreeNodes;
-        return new HeadlineGroup($"Latency at {scenario.Title}", "ms", 1e3,
-        [
-            Pair(runs, $"{ThreeNodes}, p50", scenario, Figures.EndToEndP50),
-            Pair(runs, $"{ThreeNodes}, p99", scenario, Figures.EndToEndP99),
-        ]);
+        Scenario ladder = DefaultsScenarios.LadderOnThreeNodes;
+        if (CommonRate.Of(runs.Of(ladder.Name)) is { } rate)
+        {
+            return Group($"Latency at {rate.Text}, the highest round rate that both hold", ladder, rate.P50, rate.P99);
+        }
+
+        Scenario light = DefaultsScenarios.KeyedOnThreeNodes;
+        return Group($"Latency at {light.Title}", light, Figures.EndToEndP50, Figures.EndToEndP99);
+
+        HeadlineGroup Group(string title, Scenario scenario, Figure p50, Figure p99) =>
+            new(title, "ms", 1e3, [Pair(runs, $"{ThreeNodes}, p50", scenario, p50), Pair(runs, $"{ThreeNodes}, p99", scenario, p99)]);
     }
 
     private static Headline Pair(RunSet runs, string label, Scenario scenario, Figure figure)

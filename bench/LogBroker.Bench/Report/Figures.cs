@@ -75,7 +75,7 @@ internal static class Figures
         LoadKind.Ingest or LoadKind.Tail => scenario.ValueBytes < 512 ? [InRecords] : [InMegabytes],
         LoadKind.Singles => [InRecords],
         LoadKind.CatchUp => [OutMegabytes],
-        LoadKind.Ladder => [RateHeld],
+        LoadKind.Ladder => CommonRate.Of(runs) is { } rate ? [RateHeld, rate.P50, rate.P99] : [RateHeld],
         LoadKind.Idle => scenario.Restart == RestartKind.None ? [IdleCpu] : [Restart],
         LoadKind.Failover => [Pause],
         _ => [],

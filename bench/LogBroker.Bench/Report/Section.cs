@@ -26,6 +26,10 @@ internal sealed record Section(SectionKind Kind, string Title, string Text, IRea
         "The same nodes, through a second listener. For both brokers only the producer's connections are encrypted, and replication is "
         + "not. The client differs from that of the rows without TLS, so the difference to them is not the cost of TLS.";
 
+    private const string LadderText =
+        "The growing rate rises in steps. Its latency is shown at the highest step that both brokers held in every round, with a p50 under "
+        + "100 ms. The slower broker may be near its limit there.";
+
     private const string ClientsText =
         "Both clients run against one node of LogBroker at its defaults. Allocations are those of the managed heap, so they leave out "
         + "librdkafka's.";
@@ -51,7 +55,13 @@ internal sealed record Section(SectionKind Kind, string Title, string Text, IRea
         Section OfBrokers(string title, Func<Scenario, bool> belongs, string text)
         {
             Scenario[] scenarios = [.. all.Where(s => s.IsSameClient && belongs(s))];
-            return new(SectionKind.Brokers, title, WithDisk(text, scenarios), Compare(scenarios));
+            string description = WithDisk(text, scenarios);
+            if (scenarios.Any(s => s.Kind == LoadKind.Ladder))
+            {
+                description = $"{description} {LadderText}".TrimStart();
+            }
+
+            return new(SectionKind.Brokers, title, description, Compare(scenarios));
         }
 
         string WithDisk(string text, IEnumerable<Scenario> scenarios) =>

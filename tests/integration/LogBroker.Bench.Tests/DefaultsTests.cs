@@ -40,6 +40,13 @@ public sealed class DefaultsTests
     }
 
     [Fact]
+    public async Task The_ladder_of_three_nodes_offers_round_rates_and_has_enough_bytes_for_all()
+    {
+        ClientResult result = await RateLadder.ClimbAsync(DefaultsScenarios.LadderOnThreeNodes, step => Offered(step, 1_000));
+        Assert.Equal([1_000, 2_000, 5_000, 10_000, 20_000, 50_000, 100_000], result.Ladder!.Select(step => step.RecordsPerSecond));
+    }
+
+    [Fact]
     public void Without_kgo_bench_the_scenarios_use_Kafkas_own_tools_with_a_notice()
     {
         var clients = new KafkaClients("k", null);

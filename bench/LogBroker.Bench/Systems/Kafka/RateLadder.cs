@@ -8,8 +8,10 @@ internal static class RateLadder
 {
     private const double HopelessMicroseconds = 1_000_000;
 
-    public static IReadOnlyList<int> Rates { get; } =
+    private static readonly int[] RatesOfOneNode =
         [5_000, 10_000, 20_000, 40_000, 60_000, 80_000, 120_000, 160_000, 240_000, 320_000, 480_000, 640_000, 1_000_000];
+
+    private static readonly int[] RatesOfCluster = [1_000, 2_000, 5_000, 10_000, 20_000, 50_000, 100_000];
 
     /// <param name="scenario">The times of one step, and the bytes of all.</param>
     /// <param name="offerAsync">Runs an open loop at the rate of the scenario that it gets.</param>
@@ -18,7 +20,7 @@ internal static class RateLadder
         var steps = new List<LadderStep>();
         ClientResult? last = null;
         long records = 0;
-        foreach (int rate in Rates)
+        foreach (int rate in scenario.Nodes == 1 ? RatesOfOneNode : RatesOfCluster)
         {
             double recordsAfter = records + (rate * (scenario.Warmup + scenario.Duration).TotalSeconds);
             if (IsSaturated(steps) || (steps.Count > 0 && recordsAfter * scenario.ValueBytes > scenario.BytesWrittenMax))

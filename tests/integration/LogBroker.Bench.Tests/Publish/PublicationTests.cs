@@ -151,6 +151,35 @@ public sealed class PublicationTests : IDisposable
         Assert.Contains("p50|LogBroker|2.0 ms (held 2 of 3)|Kafka|rate not held", chart, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("kafka")]
+    [InlineData("logbroker")]
+    public void Latency_is_published_at_the_highest_rate_that_both_brokers_held_in_every_round(string slower)
+    {
+        ResultFile results = WithLadder((system, round) => system == slower && round == 2 ? 2_000 : 5_000);
+        IReadOnlyDictionary<string, string> files = Publication.Files(ResultFileJson.Parse(ResultFileJson.Serialize(results), "x"), _root);
+
+        string page = files[Publication.Page];
+        Assert.Contains("| latency at 2,000 records/s, p50 | 2.0 ms | 4.0 ms | 0.50× |", page, StringComparison.Ordinal);
+        Assert.Contains("| latency at 2,000 records/s, p99 | 30 ms | 20 ms | **1.5×** |", page, StringComparison.Ordinal);
+        Assert.Contains("both brokers held in every round", page, StringComparison.Ordinal);
+        Assert.Contains(LatencyRow, page, StringComparison.Ordinal);
+        Assert.Contains(
+            "2,000 records/s, the highest round rate that both hold|less is better|three nodes, p50|LogBroker|2.0 ms|Kafka|4.0 ms",
+            ChartText(files),
+            StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Without_a_rate_that_both_held_the_chart_shows_the_light_load()
+    {
+        IReadOnlyDictionary<string, string> files = Publication.Files(WithLadder((system, _) => system == "kafka" ? 5_000 : 0), _root);
+
+        Assert.Contains("under 100 ms | 0 records/s | 5,000 records/s |", files[Publication.Page], StringComparison.Ordinal);
+        Assert.DoesNotContain("| latency at", files[Publication.Page], StringComparison.Ordinal);
+        Assert.Contains("Latency at 500 records/s", ChartText(files), StringComparison.Ordinal);
+    }
+
     [Fact]
     public void A_run_without_a_figure_of_the_chart_is_refused() =>
         AssertRefused("the README needs 'broker's memory'", Changed(r => r.System == "kafka", r => r with { Broker = null }));
@@ -238,6 +267,29 @@ public sealed class PublicationTests : IDisposable
         }
 
         return SampleResults.File([.. runs]) with { Arguments = "--full", RunsPlanned = runs.Count };
+    }
+
+    /// <summary>Latency grows with the rate. LogBroker has the better p50, and Kafka the better p99.</summary>
+    private static ResultFile WithLadder(Func<string, int, int> highestRateHeld)
+    {
+        int[] rates = [1_000, 2_000, 5_000, 10_000];
+        List<RunResult> runs = [.. Full().Runs];
+        for (int round = 1; round <= 3; round++)
+        {
+            runs.Add(Climbed("logbroker", round, p50Factor: 1, p99Factor: 15));
+            runs.Add(Climbed("kafka", round, p50Factor: 2, p99Factor: 10));
+        }
+
+        return SampleResults.File([.. runs]) with { Arguments = "--full" };
+
+        RunResult Climbed(string system, int round, int p50Factor, int p99Factor)
+        {
+            int held = highestRateHeld(system, round);
+            IEnumerable<LadderStep> steps =
+                rates.Select(rate => new LadderStep(rate, Math.Min(rate, held), rate * p50Factor, rate * p99Factor, IsEndToEnd: true));
+            var load = new ClientResult { Client = "franz-go", Ladder = [.. steps] };
+            return SampleResults.Made(DefaultsScenarios.LadderOnThreeNodes.Name, system, "franz-go", round, load);
+        }
     }
 
     private static ResultFile Changed(Func<RunResult, bool> isChosen, Func<RunResult, RunResult> change) =>

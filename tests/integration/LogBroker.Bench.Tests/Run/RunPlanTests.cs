@@ -52,13 +52,22 @@ public sealed class RunPlanTests
     }
 
     [Fact]
-    public void The_full_plan_begins_with_three_nodes_and_has_three_rounds_of_at_most_15_scenarios()
+    public void The_full_plan_begins_with_three_nodes_and_has_three_rounds_of_at_most_16_scenarios()
     {
         RunPlan plan = RunPlan.Create(new RunOptions { Full = true }, Systems);
-        Assert.InRange(plan.Scenarios.Count, 1, 15);
+        Assert.InRange(plan.Scenarios.Count, 1, 16);
         Assert.Equal(3, plan.Scenarios[0].Nodes);
         Assert.Equal(LoadKind.Failover, plan.Runs.Last(r => r.Scenario.Nodes == 3).Scenario.Kind);
         Assert.All(PublicationTests.Charted, scenario => Assert.Contains(plan.Runs, r => r.Scenario == scenario && r.Round == 3));
+    }
+
+    [Fact]
+    public void The_full_plan_climbs_the_ladder_of_three_nodes_only_at_the_defaults()
+    {
+        RunPlan plan = RunPlan.Create(new RunOptions { Full = true, CloudDirectory = "volume" }, Systems);
+        PlannedRun[] ladders = [.. plan.Runs.Where(r => r.Scenario.Kind == LoadKind.Ladder)];
+        Assert.Equal([DefaultsScenarios.LadderOnThreeNodes], ladders.Select(r => r.Scenario).Distinct());
+        Assert.Equal(["logbroker", "kafka"], ladders.Where(r => r.Round == 3).Select(r => r.System.Name).Distinct());
     }
 
     [Fact]
