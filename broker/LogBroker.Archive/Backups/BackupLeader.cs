@@ -49,9 +49,18 @@ internal sealed class BackupLeader : LeaderWork
         get
         {
             long ageMs = _uploader.AgeMs;
-            return _uploader.Limit > _uploader.From && (ageMs >= IntervalMs || _state?.Target is not null);
+            return _state is { Target: not null } state
+                ? _uploader.Limit > state.Chain.End
+                : _uploader.Limit > _uploader.From && ageMs >= IntervalMs;
         }
     }
+
+    /// <summary>
+    /// True if the backup is oversized, and no upload will replace it because it has every record. A new one ends at the same offset or
+    /// later. A log without records gets none, because a backup needs an object to be complete.
+    /// </summary>
+    private bool IsIdleAndOversized => _state is { Id: > 0, Target: null } state && _uploader.Limit == state.Chain.End
+        && Log.Bounds.LogStart < state.Chain.End && IsOversized(state);
 
     public override PartitionArchive Status()
     {
@@ -88,7 +97,7 @@ internal sealed class BackupLeader : LeaderWork
     }
 
     protected override bool IsDue() => (IsUploadDue && !_uploader.IsWaiting) || MustList() || (_garbage.Count > 0 && MayDelete)
-        || (_state is { Id: > 0 } state && Log.Bounds.LogStart > state.Chain.Start && FollowsLogStart);
+        || (_state is { Id: > 0 } state && Log.Bounds.LogStart > state.Chain.Start && FollowsLogStart) || IsIdleAndOversized;
 
     protected override async Task<bool> Step()
     {
@@ -100,12 +109,31 @@ internal sealed class BackupLeader : LeaderWork
         await AdvanceStart(FollowsLogStart);
         HashSet<string> deleted = await DeleteSome(_garbage);
         _garbage.ExceptWith(deleted);
+        if (IsIdleAndOversized)
+        {
+            await BeginAgain();
+        }
+
         return (IsUploadDue && await TryUpload()) || deleted.Count > 0;
     }
 
     protected override void OnPaused(Exception? failure) => _uploader.ReturnUnused();
 
-    private bool MustList() => _mustList || (Node.NowMs - _listedMs >= Node.Settings.ListIntervalMs && _state?.Target is null);
+    private bool MustList()
+    {
+        if (_mustList)
+        {
+            return true;
+        }
+
+        if (_state?.Target is null)
+        {
+            return Node.NowMs - _listedMs >= Node.Settings.ListIntervalMs;
+        }
+
+        // A copy cannot be completed once all its records are deleted. The listing returns to the old backup, which must get the new start.
+        return Log.Bounds.LogStart >= _uploader.Limit;
+    }
 
     private string PrefixOf(State state) => Node.Store.Keys.Backup(Replica.Id, state.Id);
 
@@ -217,19 +245,7 @@ internal sealed class BackupLeader : LeaderWork
     {
         if (MustBeginAgain(_state!))
         {
-            _lastId = Math.Max(Node.Self.WallClockMs, _lastId + 1);
-            _state = new State(_lastId, ObjectChain.Empty, _state!.CompleteEnd)
-            {
-                Target = _uploader.Limit,
-                TombstonesDropped = Log.TombstonesDroppedUpTo,
-            };
-            await AdvanceStart(inBackup: true);
-            if (Replica.Context.IsMetadata)
-            {
-                _state = _state with { Target = Log.Bounds.HighWatermark }; // past the snapshot at that start
-            }
-
-            await _uploader.ContinueAt(_state.Chain.End);
+            await BeginAgain();
             return true;
         }
 
@@ -245,11 +261,30 @@ internal sealed class BackupLeader : LeaderWork
         return true;
     }
 
+    /// <summary>Begins a new backup. The old one stays until a listing finds that the new one is complete.</summary>
+    private async Task BeginAgain()
+    {
+        _lastId = Math.Max(Node.Self.WallClockMs, _lastId + 1);
+        _state = new State(_lastId, ObjectChain.Empty, _state!.CompleteEnd)
+        {
+            Target = _uploader.Limit,
+            TombstonesDropped = Log.TombstonesDroppedUpTo,
+        };
+        await AdvanceStart(inBackup: true);
+        if (Replica.Context.IsMetadata)
+        {
+            _state = _state with { Target = Log.Bounds.HighWatermark }; // past the snapshot at that start
+        }
+
+        await _uploader.ContinueAt(_state.Chain.End);
+    }
+
     private bool MustBeginAgain(State state) => state.Id == 0 || MayLackTombstones(state)
         || (!FollowsLogStart && Log.Bounds.LogStart > state.Chain.End)
         || (state.Target is null
-            && (state.Chain.Bytes + _uploader.Bytes > (2 * Log.SizeBytes) + Node.Settings.DownloadBytesMax
-                || state.Chain.Ranges.Count > ObjectsMin + (state.Chain.Bytes / Node.Settings.DownloadBytesMax)));
+            && (IsOversized(state) || state.Chain.Ranges.Count > ObjectsMin + (state.Chain.Bytes / Node.Settings.DownloadBytesMax)));
+
+    private bool IsOversized(State state) => state.Chain.Bytes + _uploader.Bytes > (2 * Log.SizeBytes) + Node.Settings.DownloadBytesMax;
 
     /// <summary>True if compaction has removed a tombstone that the backup lacks, of a key that the backup may have.</summary>
     private bool MayLackTombstones(State state)

@@ -29,21 +29,7 @@ public sealed class AgeingTests(ITestOutputHelper output)
     [Trait(TestTraits.Category, TestTraits.Long)]
     public void AClusterDoesNotGrowUnderHeavyTenantChurn() => Age(tenantsPerRound: 168);
 
-    /// <summary>
-    /// The backup of a log that compaction has shrunk is replaced only at the next upload (A18). So the last tenants come after the others
-    /// have expired, and no round ends with the backups of its peak.
-    /// </summary>
-    private static void RunRound(AgeingCluster cluster, int[] numbers)
-    {
-        if (numbers.Length > TenantsAtOnce)
-        {
-            RunTenantsUntilExpired(cluster, numbers[..^TenantsAtOnce]);
-        }
-
-        RunTenantsUntilExpired(cluster, numbers[^TenantsAtOnce..]);
-    }
-
-    private static void RunTenantsUntilExpired(AgeingCluster cluster, int[] numbers)
+    private static void RunRound(AgeingCluster cluster, IEnumerable<int> numbers)
     {
         foreach (int[] some in numbers.Chunk(TenantsAtOnce))
         {
@@ -96,7 +82,7 @@ public sealed class AgeingTests(ITestOutputHelper output)
         List<Usage> varying = [];
         for (int round = 0; round < Rounds; round++)
         {
-            RunRound(cluster, [.. Enumerable.Range(round * tenantsPerRound, tenantsPerRound)]);
+            RunRound(cluster, Enumerable.Range(round * tenantsPerRound, tenantsPerRound));
             steady.AddRange(neverRestarted.SelectMany(Footprint.Of));
             varying.AddRange([Footprint.Of(cluster.Store), .. neverRestarted.Select(Footprint.HandlesOf)]);
             steady.AddRange(cluster.Restart());

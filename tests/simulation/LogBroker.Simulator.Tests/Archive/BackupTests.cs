@@ -27,6 +27,50 @@ public sealed class BackupTests
     }
 
     [Fact]
+    public void A18_TheBackupOfAnIdleTableShrinksWithTheTable()
+    {
+        using ArchiveScript s = WithUncompactedBackup();
+        Assert.Null(s.Alter("min.compaction.lag.ms=0").Error);
+        s.Script.Run(25_000);
+
+        string[] keys = BackupKeys(s);
+        Assert.InRange(keys.Sum(key => s.Store.Objects[key].Length), 1_000, 5_000);
+        s.Script.Run(25_000);
+        Assert.Equal(keys, BackupKeys(s));
+    }
+
+    [Fact]
+    public void A18_AnIdleTableKeepsItsOldBackupUntilTheNewOneIsComplete()
+    {
+        using ArchiveScript s = WithUncompactedBackup();
+        Assert.Null(s.Call(T, b => b.DeleteRecords(T, new Offset(1), false, default)).Error); // the new backup begins with a start marker
+        s.Script.Run(1_000);
+        string[] old = BackupKeys(s);
+        s.Store.Refuses = (operation, _) => operation == "put";
+        Assert.Null(s.Alter("min.compaction.lag.ms=0").Error);
+        s.Script.Run(25_000);
+        Assert.Equal(old, BackupKeys(s));
+
+        s.Store.Refuses = null;
+        s.Until(() => !BackupKeys(s).Intersect(old).Any());
+        Assert.Equal([29], RestoredOffsets(s));
+    }
+
+    [Fact]
+    public void A18_RecordsThatAreDeletedWhileTheirBackupIsReplacedAreNotRestored()
+    {
+        using ArchiveScript s = WithUncompactedBackup();
+        s.Store.Refuses = (operation, _) => operation == "put";
+        Assert.Null(s.Alter("min.compaction.lag.ms=0").Error);
+        s.Until(() => s.Status(T).Problem.Length > 0);
+        Assert.Null(s.Call(T, b => b.DeleteRecords(T, new Offset(30), false, default)).Error);
+
+        s.Store.Refuses = null;
+        s.Script.Run(35_000);
+        Assert.Empty(RestoredOffsets(s));
+    }
+
+    [Fact]
     public void A18_AKeyStaysDeletedThoughANewLeaderNeverSawItsTombstone()
     {
         using var lost = new ArchiveScript();
@@ -89,6 +133,29 @@ public sealed class BackupTests
         s.CrashLeader(Table);
         s.Until(IsRefused);
         Assert.Equal(keys, s.Store.Objects.Keys);
+    }
+
+    /// <summary>The topic "t" and its backup have 30 records of one key, which compaction may not remove yet.</summary>
+    private static ArchiveScript WithUncompactedBackup()
+    {
+        var s = new ArchiveScript(nodes: 1);
+        s.Script.Create(T.Topic, 1, Pairs($"{Compacted} cleanup.policy=compact,delete min.compaction.lag.ms=86400000"));
+        s.Write(T, 29, _ => "key");
+        s.Script.Run(1_500); // the next record closes the segment
+        s.Write(T, 1, _ => "key");
+        s.UntilUploaded();
+        return s;
+    }
+
+    private static string[] BackupKeys(ArchiveScript s) =>
+        [.. s.Store.Objects.Keys.Where(key => key.Contains(s.FolderOf(T.Topic), StringComparison.Ordinal))];
+
+    private static long[] RestoredOffsets(ArchiveScript lost)
+    {
+        using var s = new ArchiveScript(nodes: 1, lost.Store.Objects, seed: 2);
+        Assert.Null(s.Restore(new()).Error);
+        s.UntilUploaded();
+        return s.Offsets(T, s.Status(T).StartOffset);
     }
 
     /// <summary>Overwrites the key "kept", so that segments roll and are compacted.</summary>
