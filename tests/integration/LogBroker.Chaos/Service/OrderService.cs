@@ -1,7 +1,9 @@
 using LogBroker.Client;
 using LogBroker.Client.Extensions;
+using LogBroker.Protocol;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Chaos;
 
@@ -14,19 +16,18 @@ internal static class OrderService
 
     /// <param name="bootstrap">Its only address.</param>
     /// <param name="history">Receives what happens.</param>
+    /// <param name="log">Receives the log of the host and of the SDK, and the handler's calls.</param>
     /// <param name="takesOrders">False for an instance that only works off the backlog, without pauses.</param>
-    public static async Task<IHost> StartAsync(string bootstrap, OrderHistory history, bool takesOrders = true)
+    public static async Task<IHost> StartAsync(string bootstrap, OrderHistory history, MemberLog log, bool takesOrders)
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Logging.AddProvider(log).SetMinimumLevel(LogLevel.Debug);
         builder.Services.AddLogBroker(settings =>
         {
             settings.Servers = bootstrap;
             settings.Producers["Default"] = new ProducerOptions { DeliveryTimeout = TimeSpan.FromSeconds(2) };
-
-            // A member whose session expires while all nodes restart cannot commit, so its last records would rightly be handled again.
-            settings.Consumers["billing"] = new ConsumerOptions { GroupId = "billing", SessionTimeout = TimeSpan.FromMinutes(5) };
         });
-        builder.Services.AddSingleton(history).AddSingleton(new Billing(history, TimeSpan.FromMilliseconds(takesOrders ? 200 : 0)));
+        builder.Services.AddSingleton(history).AddSingleton(new Billing(history, log, TimeSpan.FromMilliseconds(takesOrders ? 200 : 0)));
         builder.Services.AddLogBrokerHandler<Billing>(Topic, "billing", options => options with { DrainTimeout = TimeSpan.FromSeconds(6) });
         if (takesOrders)
         {
@@ -38,12 +39,15 @@ internal static class OrderService
         return host;
     }
 
-    private sealed class Billing(OrderHistory history, TimeSpan callTime) : IRecordHandler<string, long>
+    private sealed class Billing(OrderHistory history, MemberLog log, TimeSpan callTime) : IRecordHandler<string, long>
     {
         public async Task HandleAsync(Record<string, long> record, CancellationToken cancellationToken)
         {
+            var partition = new TopicPartition(record.Topic, record.Partition);
+            Ownership ownership = log.OwnershipOf(partition);
             await Wait.ForAsync(callTime, CancellationToken.None);
-            history.Handled.Enqueue(record);
+            history.Handled.Enqueue(new HandledOrder(record.Value, record.Key, record.Offset, ownership));
+            log.Write($"handled order {record.Value} at offset {record.Offset} of {partition}");
         }
     }
 
