@@ -1,13 +1,10 @@
 using LogBroker.Protocol;
-using Microsoft.Extensions.Time.Testing;
 
 namespace LogBroker.Client.Tests;
 
 /// <summary>A consumer while no broker is reachable, and a consumer that another process has replaced.</summary>
 public sealed class ConsumerOutageTests
 {
-    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(30);
-
     /// <summary>Regression: a service exited with code 0 because its broker started a little later.</summary>
     [Fact]
     public async Task AConsumerWaitsForItsBrokerAndReportsTheOutage()
@@ -61,7 +58,7 @@ public sealed class ConsumerOutageTests
     [Fact]
     public async Task DisposingWithADeadBrokerTakesTenSecondsAndReportsUncommittedOffsets()
     {
-        var clock = new FakeTimeProvider();
+        var clock = new CallClock();
         var lines = new LogLines();
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using var client = new LogBrokerClient(new LogBrokerClientOptions
@@ -74,17 +71,8 @@ public sealed class ConsumerOutageTests
         var run = new ConsumerRun(client, ConsumerRun.Options());
         await run.HasSeenAsync(3);
         await broker.KillAsync();
-        DateTimeOffset began = clock.GetUtcNow();
-        Task disposing = run.DisposeAsync().AsTask();
-        using var patience = new CancellationTokenSource(WaitLimit);
-        while (!disposing.IsCompleted)
-        {
-            clock.Advance(TimeSpan.FromMilliseconds(50));
-            await Task.Delay(1, patience.Token); // because connections are refused in real time
-        }
-
-        await disposing;
-        Assert.InRange((clock.GetUtcNow() - began).TotalSeconds, 0, 15);
+        TimeSpan taken = await clock.MeasureAsync(() => run.DisposeAsync().AsTask());
+        Assert.InRange(taken.TotalSeconds, 0, 15);
         Assert.Contains(lines.All, static l => l.StartsWith("411 Warning group g: offset 3 of t/0 were released without being committed"));
         Assert.Contains(lines.All, static l => l.StartsWith("403 Warning group g: leaving failed"));
     }
