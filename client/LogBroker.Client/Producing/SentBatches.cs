@@ -112,10 +112,11 @@ internal sealed class SentBatches(
 
         switch (error.Reason)
         {
-            case ErrorCode.DuplicateSequence:
+            case ErrorCode.DuplicateSequence when batch.MayBeWritten: // otherwise another producer has this id, since a restore
                 batch.Complete(new ProduceAckView(0, null, -1, 0, Protocol.V1.Durability.Unspecified, true, -1));
                 break;
-            case ErrorCode.UnknownProducer or ErrorCode.OutOfOrderSequence when core.IsIdempotent && !batch.MayBeWritten:
+            case ErrorCode.UnknownProducer or ErrorCode.OutOfOrderSequence or ErrorCode.DuplicateSequence
+                when core.IsIdempotent && !batch.MayBeWritten:
                 Repair(SequenceRepair.NextEpoch, batch);
                 Requeue(batch, error, startsBackoff: true);
                 break;

@@ -338,10 +338,25 @@ public sealed class ProducerFaultTests
     }
 
     [Fact]
-    public async Task ASequenceGapAtTheBrokerIsResolvedByTheNextProducerEpoch()
+    public async Task ARetryThatTheBrokerCallsADuplicateSucceeds()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
-        broker.Refusal = ErrorCode.OutOfOrderSequence;
+        broker.Refusal = ErrorCode.DuplicateSequence;
+        broker.OnBatch = (n, _) => n == 1 ? BatchAction.WriteAndDisconnect : BatchAction.Refuse;
+        await using LogBrokerClient client = Clients.Of(broker);
+        await using Producer producer = client.CreateProducer();
+        Assert.True((await producer.ProduceAsync("t", Record(0, 0))).IsDuplicate);
+        Assert.Equal(0, broker.EpochsBumped);
+    }
+
+    /// <summary>A first attempt is a duplicate only of another producer's batch, whose id a restored broker has allocated again.</summary>
+    [Theory]
+    [InlineData(ErrorCode.OutOfOrderSequence)]
+    [InlineData(ErrorCode.DuplicateSequence)]
+    public async Task AnUnexpectedSequenceAtTheBrokerIsResolvedByTheNextProducerEpoch(ErrorCode refusal)
+    {
+        await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
+        broker.Refusal = refusal;
         broker.OnBatch = (n, _) => n == 2 ? BatchAction.Refuse : BatchAction.Serve;
         await using LogBrokerClient client = Clients.Of(broker);
         await using Producer producer = client.CreateProducer();
