@@ -142,7 +142,9 @@ public sealed class MappedReadTests
         await using KafkaConnection stalled = await KafkaConnection.OpenAsync(server.KafkaAddress);
         await stalled.SendAsync(Requests.Fetch("t", Requests.From(0, bytesMax: Limits.FetchBytesMax)), version: 12);
         await MetricsPage.UntilAsync(server, page => page.Value(ZeroCopyBytes) > 0);
-        Assert.Contains(MappedSegments(server), line => line.EndsWith(path, StringComparison.Ordinal));
+
+        // A deleted topic's directory is renamed before its files go, so the mapping is known by its address and inode, without the path.
+        string mapping = MappedSegments(server).First(line => line.EndsWith(path, StringComparison.Ordinal))[..^path.Length];
         if (removal == "deletion")
         {
             await client.CallAsync(TopicMethods.DeleteTopic, new DeleteTopicRequest { Name = "t" });
@@ -153,6 +155,7 @@ public sealed class MappedReadTests
             await client.CallAsync(TopicMethods.UpdateTopic, new UpdateTopicRequest { Name = "t", Set = { [key] = "1" } });
         }
 
+        await Wait.UntilAsync(() => !MappedSegments(server).Any(line => line.StartsWith(mapping, StringComparison.Ordinal)));
         await Wait.UntilAsync(() => new FileInfo(path) is not { Exists: true, Length: > 2_000_000 } && !HoldsDeletedSegment(server));
         await Assert.ThrowsAnyAsync<IOException>(() => stalled.ReceiveAsync<KafkaFetchResponse>());
         await server.WaitForErrorAsync(line => line.Contains("its segment was deleted", StringComparison.Ordinal), TestClient.CallTime);

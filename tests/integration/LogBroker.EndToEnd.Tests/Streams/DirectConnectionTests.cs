@@ -64,7 +64,7 @@ public sealed class DirectConnectionTests(ServerFixture fixture)
         await client.CallAsync(Protocol.V1.TopicMethods.DeleteTopic, new Protocol.V1.DeleteTopicRequest { Name = "t" });
         using var idle = new RawFetchStream(client.Channel);
         await idle.UntilDirectAsync("t");
-        await Wait.UntilAsync(() => !File.ReadAllText($"/proc/{server.ProcessId}/maps").Contains(".log (deleted)"));
+        await Wait.UntilAsync(() => !File.ReadAllText($"/proc/{server.ProcessId}/maps").Contains("/topics/t~"));
 
         Task<int> stopping = server.StopAsync();
         Assert.Equal("SHUTTING_DOWN", TestClient.Explain(await Assert.ThrowsAsync<RpcException>(idle.NextAsync)).Reason);
