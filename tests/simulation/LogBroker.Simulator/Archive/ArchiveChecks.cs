@@ -25,7 +25,7 @@ internal sealed class ArchiveChecks
         store.Changed = (operation, key) =>
         {
             if (operation == "put" && key.Contains("/backup/", StringComparison.Ordinal) && !store.IsUnmounted
-                && PartitionOf(key) is { Compaction: not null, IsDeleted: false } partition
+                && PartitionOf(key) is { Compaction: not null } partition && !IsDeleted(partition)
                 && !TopicName.IsInternal(partition.Name.Topic))
             {
                 CheckBackup(partition, key[..(key.LastIndexOf('/') + 1)], mayMissTombstones);
@@ -89,7 +89,7 @@ internal sealed class ArchiveChecks
 
     private void CheckSent(string key, byte[] content)
     {
-        if (PartitionOf(key) is not { IsDeleted: false } partition)
+        if (PartitionOf(key) is not { } partition || IsDeleted(partition))
         {
             return;
         }
@@ -167,10 +167,14 @@ internal sealed class ArchiveChecks
         }
     }
 
+    /// <summary>The controller removes a deleted topic's objects without waiting for its replicas (A15).</summary>
+    private bool IsDeleted(SimPartition partition) =>
+        partition.IsDeleted || _cluster.Checks.Metadata.DeletedTopics.Contains(partition.Id.Topic);
+
     private void Probe()
     {
         _cluster.Scheduler.After(ProbeTicks, Probe);
-        foreach (SimPartition partition in _cluster.Checks.Partitions.Where(p => !p.IsDeleted && !TopicName.IsInternal(p.Name.Topic)))
+        foreach (SimPartition partition in _cluster.Checks.Partitions.Where(p => !IsDeleted(p) && !TopicName.IsInternal(p.Name.Topic)))
         {
             PartitionReplica[] replicas =
                 [.. _cluster.InService.Select(node => _cluster.Checks.Find(node.Id, partition.Id)?.Live).OfType<PartitionReplica>()];

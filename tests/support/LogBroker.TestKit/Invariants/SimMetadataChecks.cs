@@ -14,6 +14,9 @@ internal sealed class SimMetadataChecks
     /// <summary>The whole snapshots that nodes have applied.</summary>
     public HashSet<SnapshotRange> Snapshots { get; } = [];
 
+    /// <summary>The topics whose deletion a node has applied. Their replicas on other nodes may not know yet.</summary>
+    public HashSet<TopicId> DeletedTopics { get; } = [];
+
     public void Observe(NodeId node, MetadataLog metadata)
     {
         if (_applied.GetValueOrDefault(node) == metadata.Applied)
@@ -22,6 +25,7 @@ internal sealed class SimMetadataChecks
         }
 
         _applied[node] = metadata.Applied;
+        DeletedTopics.UnionWith(metadata.State.Deleted.Keys);
         if (metadata.Snapshot is { } snapshot)
         {
             Snapshots.Add(snapshot);
