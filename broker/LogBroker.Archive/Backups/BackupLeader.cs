@@ -149,7 +149,7 @@ internal sealed class BackupLeader : LeaderWork
         }
 
         History.OnFitted();
-        bool mayContinue = newest is not null && MayContinue(newest);
+        bool mayContinue = newest is not null && await MayContinue(newest);
         if (Replica.Context.IsMetadata && _state is null)
         {
             await StoredDefaults.Write(Node.Store, Node.Store.Keys, Node.Self.Settings.TopicDefaults);
@@ -187,6 +187,11 @@ internal sealed class BackupLeader : LeaderWork
         }
 
         string? mismatch = await Node.Work(() => History.FindMismatch(backup.Chain));
+        if (mismatch is not null && await WasLoadedByRecovery(backup))
+        {
+            mismatch = await Node.Work(() => History.FindMismatch(backup.Chain));
+        }
+
         if (mismatch is not null)
         {
             Node.Store.Notes.NoteMismatch(prefix, mismatch);
@@ -195,8 +200,15 @@ internal sealed class BackupLeader : LeaderWork
         return mismatch;
     }
 
+    /// <summary>A recovered partition may have a leader before that has the metadata record of the recovery, so it catches up.</summary>
+    private async Task<bool> WasLoadedByRecovery(Backup backup)
+    {
+        await CatchUpWithMetadata();
+        return backup.Chain.LastOwn is { } last && History.WasLoadedByRecovery(BatchId.Of(last.Name));
+    }
+
     /// <summary>False if the new records belong into a new backup.</summary>
-    private bool MayContinue(Backup backup)
+    private async Task<bool> MayContinue(Backup backup)
     {
         // Such a start may be of another history, and would hide the records that have its offsets now.
         if (backup.Chain.Start > Log.Bounds.LogStart)
@@ -212,7 +224,7 @@ internal sealed class BackupLeader : LeaderWork
 
         // New objects would overlap parts that a recovery has loaded, with other checksums.
         ObjectChain complete = backup.Complete!;
-        if (backup.Chain.End > complete.End && backup.Chain.LastOwn is { } last && History.WasLoadedByRecovery(BatchId.Of(last.Name)))
+        if (backup.Chain.End > complete.End && await WasLoadedByRecovery(backup))
         {
             return false;
         }

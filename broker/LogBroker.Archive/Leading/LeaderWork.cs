@@ -56,6 +56,18 @@ internal abstract class LeaderWork(ArchiveNode node, PartitionReplica replica) :
         }
     }
 
+    /// <summary>Throws unless the replica has all changes of its topic that were committed when it was called.</summary>
+    protected async Task CatchUpWithMetadata()
+    {
+        // The result is posted, so that it follows the changes that the node has posted to the replica.
+        var check = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        Node.CatchUp(isCurrent => replica.Post(() => check.SetResult(isCurrent)));
+        if (!await Waiting.InTime(check.Task, ArchiveRead.WaitMax, Node.Self.Time) || !await check.Task)
+        {
+            throw new ArchiveException($"node {Node.Self.Id} could not confirm with the controller that its metadata is current");
+        }
+    }
+
     /// <summary>
     /// Deletes some of these objects, and returns their keys. A failure pauses deletions, but not uploads, and they go on with the next
     /// objects.

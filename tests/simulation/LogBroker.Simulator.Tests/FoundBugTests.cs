@@ -349,6 +349,8 @@ public sealed class FoundBugTests
     [InlineData("every-factor", 957000772UL)] // the journal had entries for an unreadable segment, and no operator moved that away
     [InlineData("every-factor", 957001520UL)] // a repair moved a torn write to other sectors, where it counted as damage
     [InlineData("every-factor", 957001858UL)] // the network lost too many messages for a queue to be created
+    [InlineData("every-factor", 163671992UL)] // the checker expected the objects of a deleted topic whose replica lagged
+    [InlineData("every-factor", 163672268UL)] // a leader without the record of a recovery took its backup for another history
     public void SeedsThatOnceFoundABugNowPass(string mixture, ulong seed)
     {
         Swarm swarm = mixture switch

@@ -75,6 +75,37 @@ public sealed class RecoveryFromStoreTests
     }
 
     [Fact]
+    public void A21_ALeaderThatLacksTheRecordOfTheRecoveryDoesNotTakeItsBackupForAnotherHistory()
+    {
+        using var s = new ArchiveScript(nodes: 5, objects: new(StringComparer.Ordinal));
+        s.Script.Request(b => b.CreateTopic(
+            new CreateTopicCommand(Table.Topic, 1, 5, Pairs("cleanup.policy=compact"), Table.Topic, false), default));
+        ProducerIdentity producer = s.Script.Request(b => b.InitProducer(null, default));
+        s.Script.Converge();
+        s.Script.Node(1).Kill(LossMode.LoseUnsynced);
+        s.Script.Node(2).Kill(LossMode.LoseUnsynced);
+        Assert.Null(s.TryWrite(Table, s.Script.Batch(1, producer, sequence: 0, key: "k")).Error);
+        s.Until(() => s.Status(Table).ArchivedEndOffset == 1);
+        KillAll(s, survivors: 2);
+        foreach (int node in new[] { 1, 2 })
+        {
+            Request(s, node, survivors: 2);
+            s.Script.Node(node).Start();
+        }
+
+        // The metadata needs both survivors, and the table only the first.
+        s.Until(() => s.Script.Node(1).Broker?.Hosted.Find(Table.Topic) is not null);
+        SimNode other = s.Script.Node(2);
+        other.Kill(LossMode.LoseUnsynced);
+        s.Until(() => s.Status(Table).Problem.Length > 0);
+        Assert.False(s.Status(Table).HasOtherHistory);
+
+        other.Start();
+        Assert.Equal(new Offset(1), s.TryWrite(Table, "new", "new").BaseOffset);
+        s.Until(() => s.Status(Table) is { ArchivedEndOffset: 2, Problem: "" });
+    }
+
+    [Fact]
     public void A21_ARecoveryWaitsForAnUnavailableStore()
     {
         using ArchiveScript s = LoseMajority();
