@@ -351,6 +351,7 @@ public sealed class FoundBugTests
     [InlineData("every-factor", 957001858UL)] // the network lost too many messages for a queue to be created
     [InlineData("every-factor", 163671992UL)] // the checker expected the objects of a deleted topic whose replica lagged
     [InlineData("every-factor", 163672268UL)] // a leader without the record of a recovery took its backup for another history
+    [InlineData("every-factor", 239009802UL)] // the checker minded the vote of a deleted topic's replica, made from old metadata
     public void SeedsThatOnceFoundABugNowPass(string mixture, ulong seed)
     {
         Swarm swarm = mixture switch

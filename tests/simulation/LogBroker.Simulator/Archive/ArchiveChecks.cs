@@ -168,8 +168,7 @@ internal sealed class ArchiveChecks
     }
 
     /// <summary>The controller removes a deleted topic's objects without waiting for its replicas (A15).</summary>
-    private bool IsDeleted(SimPartition partition) =>
-        partition.IsDeleted || _cluster.Checks.Metadata.DeletedTopics.Contains(partition.Id.Topic);
+    private bool IsDeleted(SimPartition partition) => _cluster.Checks.IsDeletionCommitted(partition);
 
     private void Probe()
     {

@@ -40,6 +40,9 @@ internal sealed class SimChecks(SimCluster cluster)
 
     public SimReplica? Find(NodeId node, PartitionId partition) => _replicas.GetValueOrDefault((node, partition));
 
+    /// <summary>True once any node has applied the deletion of the partition's topic, even one without a replica.</summary>
+    public bool IsDeletionCommitted(SimPartition partition) => partition.IsDeleted || Metadata.DeletedTopics.Contains(partition.Id.Topic);
+
     /// <summary>All voters in a partition's last committed epoch marker; null if no node hosts it yet.</summary>
     public IReadOnlyList<NodeId>? VotersOf(PartitionId partition) => _partitions.GetValueOrDefault(partition)?.Voters.InForce.All.ToArray();
 

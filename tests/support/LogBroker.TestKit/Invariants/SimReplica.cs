@@ -91,7 +91,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
         _role = RaftRole.Follower;
         _epoch = replica.Core.Epoch;
         _countedMarker = Epoch.None;
-        _seat.Started(replica, IsExempt);
+        _seat.Started(replica, IsExempt || cluster.Checks.IsDeletionCommitted(partition));
         Note("recovered");
     }
 

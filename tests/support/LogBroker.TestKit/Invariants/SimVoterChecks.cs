@@ -26,7 +26,9 @@ internal sealed class SimVoterChecks(SimNode node, SimPartition partition)
 
     /// <summary>A process opened the replica.</summary>
     /// <param name="replica">The replica.</param>
-    /// <param name="isExempt">True when its disk may be a stale copy, from before a deletion.</param>
+    /// <param name="isExempt">
+    /// True when its disk may be a stale copy, from before a deletion, or when its topic is deleted, which removes the stored identity too.
+    /// </param>
     public void Started(PartitionReplica replica, bool isExempt)
     {
         _path = replica.Log.Directory;
