@@ -7,6 +7,8 @@ namespace LogBroker.Cli;
 /// <summary>The <c>queue</c> command, with the subcommands that change nothing: <c>list</c>, <c>describe</c> and <c>peek</c>.</summary>
 internal static class QueueCommands
 {
+    private static readonly TimeSpan LeaderPollInterval = TimeSpan.FromMilliseconds(100);
+
     /// <summary>Creates the command with its subcommands.</summary>
     public static CliCommand Create() => new("queue", "Create and inspect work queues, and run a command for each job.")
     {
@@ -99,7 +101,7 @@ internal static class QueueCommands
                 QueueDescription queue = await client.Queues.DescribeAsync(args.NameIn(context), ct);
                 bool isDead = context.Arguments.GetValue(dead);
                 int max = (int)(context.Arguments.GetValue(count) ?? 20);
-                QueuePartitionDescription[] chosen = isDead ? [] : args.Choose(context, queue);
+                QueuePartitionDescription[] chosen = isDead ? [] : await AwaitLeadersAsync(context, client, args, queue, ct);
                 var peek = new QueuePeek(client, queue.Definition, context.Host.Time, DecodeOption.Read(context, decode));
                 IAsyncEnumerable<OutputRecord> all = isDead
                     ? client.Queues.ReadDeadLettersAsync(queue.Name, ct).Where(args.ChooseDeadLetters(context, queue)).Select(peek.OfAsync)
@@ -117,5 +119,21 @@ internal static class QueueCommands
                     : ExitCode.Ok;
             },
         };
+    }
+
+    /// <summary>Returns the chosen partitions once each has a leader that reports its counts, or as they are at the timeout.</summary>
+    private static async Task<QueuePartitionDescription[]> AwaitLeadersAsync(
+        CommandContext context, LogBrokerClient client, QueueArguments args, QueueDescription queue, CancellationToken ct)
+    {
+        TimeProvider time = context.Host.Time;
+        long begin = time.GetTimestamp();
+        QueuePartitionDescription[] chosen = args.Choose(context, queue);
+        while (chosen.Any(p => p.Counts is null) && time.GetElapsedTime(begin) < context.RequestTimeout)
+        {
+            await Task.Delay(LeaderPollInterval, time, ct);
+            chosen = args.Choose(context, await client.Queues.DescribeAsync(queue.Name, ct));
+        }
+
+        return chosen;
     }
 }

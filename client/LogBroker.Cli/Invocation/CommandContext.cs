@@ -75,6 +75,9 @@ internal sealed class CommandContext
     /// <summary>The value of <c>--timeout</c> or its environment variable, or null.</summary>
     public TimeSpan? Timeout { get; }
 
+    /// <summary>How long a request may take: <see cref="Timeout"/>, or its default.</summary>
+    public TimeSpan RequestTimeout => Timeout ?? DefaultTimeout;
+
     /// <summary>True for the commands below <c>topic</c>.</summary>
     public bool IsTopicCommand => Arguments.CommandResult.Parent is CommandResult { Command.Name: "topic" };
 
@@ -110,7 +113,7 @@ internal sealed class CommandContext
 
     /// <summary>Creates a client; the caller disposes of it.</summary>
     /// <exception cref="CliException">The server list is invalid.</exception>
-    public LogBrokerClient CreateClient() => CreateClient(Timeout ?? DefaultTimeout);
+    public LogBrokerClient CreateClient() => CreateClient(RequestTimeout);
 
     /// <summary>Creates a client whose calls take no longer than <paramref name="timeout"/>; the caller disposes of it.</summary>
     /// <exception cref="CliException">The server list is invalid.</exception>
@@ -118,7 +121,7 @@ internal sealed class CommandContext
 
     /// <summary>Creates a client that reports long outages on stderr while it retries; the caller disposes of it.</summary>
     /// <exception cref="CliException">The server list is invalid.</exception>
-    public LogBrokerClient CreateRetryingClient() => CreateClient(Timeout ?? DefaultTimeout, new OutageNotice(this));
+    public LogBrokerClient CreateRetryingClient() => CreateClient(RequestTimeout, new OutageNotice(this));
 
     /// <summary>Creates a client with a short timeout, for querying each node; the caller disposes of it.</summary>
     /// <exception cref="CliException">The server list is invalid.</exception>
@@ -126,7 +129,7 @@ internal sealed class CommandContext
         CreateClient(Timeout is { } timeout && timeout < Host.NodeTimeout ? timeout : Host.NodeTimeout);
 
     private LogBrokerClient CreateClient(TimeSpan timeout, OutageNotice? notice) =>
-        ConnectionResolver.OrUsageError(() => new LogBrokerClient(Connection.AwaitingLookups(Timeout ?? DefaultTimeout) with
+        ConnectionResolver.OrUsageError(() => new LogBrokerClient(Connection.AwaitingLookups(RequestTimeout) with
         {
             ClientId = "logbroker-cli",
             // Below the request timeout, so that an unreachable broker is reported as unreachable rather than slow.

@@ -36,24 +36,11 @@ populate() {
   ! grep cancelled content.expected || fail "aborted records are served"
 }
 
-# Waits until the partition has a leader: while its leadership returns to the preferred node, "queue peek" leaves it out and says so.
-peek_jobs() {
-  local deadline=$((SECONDS + 30))
-  until logbroker queue peek jobs -o jsonl > jobs.out 2> jobs.err; do
-    if ! grep -q 'has no leader that responds' jobs.err || [ "$SECONDS" -ge "$deadline" ]; then
-      cat jobs.err >&2
-      return 1
-    fi
-    sleep 0.1
-  done
-  grep -o 'job-[0-9]' jobs.out
-}
-
 content() {
   logbroker consume payments -q -f '%o %v' \
     && logbroker group describe audit -o json | grep '"committed"' \
     && logbroker table scan prices -o jsonl \
-    && peek_jobs \
+    && logbroker queue peek jobs -o jsonl | grep -o 'job-[0-9]' \
     && logbroker schema show names-value
 }
 

@@ -161,11 +161,10 @@ internal sealed class StubNode : IAsyncDisposable
 {
     private readonly GrpcServer _server;
 
-    private StubNode(int nodeId)
+    private StubNode(int nodeId, GrpcServices services)
     {
         Broker = new StubBroker(nodeId);
         EffectiveConfig config = ConfigLoader.Load(null, new Dictionary<string, string>(), [], out _)!;
-        var services = new GrpcServices();
         new ClusterService(Broker, new LocalNodeInfo(config, () => Address, () => TimeSpan.FromSeconds(7))).AddTo(services);
         new TopicsService(Broker).AddTo(services);
         _server = new GrpcServer(
@@ -182,9 +181,10 @@ internal sealed class StubNode : IAsyncDisposable
     /// <summary>HOST:PORT.</summary>
     public string Address => _server.BoundEndPoints[0].ToString();
 
-    public static async Task<StubNode> StartAsync(int nodeId)
+    /// <summary>Starts a node, which also serves the methods that a test has put into <paramref name="services"/>.</summary>
+    public static async Task<StubNode> StartAsync(int nodeId, GrpcServices? services = null)
     {
-        var node = new StubNode(nodeId);
+        var node = new StubNode(nodeId, services ?? new GrpcServices());
         await node._server.StartAsync();
         return node;
     }
