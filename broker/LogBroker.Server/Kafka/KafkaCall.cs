@@ -14,6 +14,7 @@ internal sealed class KafkaCall(KafkaHeader header, KafkaClient client, Cancella
 {
     private ManualResetValueTaskSourceCore<bool> _next;
     private int _isNextAllowed;
+    private int _unansweredBatches;
     private List<IDisposable>? _disposables;
 
     /// <summary>The request's header.</summary>
@@ -43,8 +44,19 @@ internal sealed class KafkaCall(KafkaHeader header, KafkaClient client, Cancella
     /// <summary>Completes when the connection may start the next request. Supports a single awaiter.</summary>
     public ValueTask NextAllowed => new(this, _next.Version);
 
-    /// <summary>Lets the connection start the next request. Responses are still sent in request order.</summary>
-    public void AllowNext() => Allow(hasEnded: false);
+    /// <summary>
+    /// Lets the connection start the next request, unless it has too many <see cref="UnansweredBatches"/>. Responses are still sent in
+    /// request order. Call at most once.
+    /// </summary>
+    /// <param name="batches">The batches that the response reports on. A request without any counts as one.</param>
+    public void AllowNext(int batches = 1)
+    {
+        _unansweredBatches = Math.Max(1, batches);
+        if (client.Unanswered.Add(_unansweredBatches))
+        {
+            Allow(hasEnded: false);
+        }
+    }
 
     /// <summary>Disposes of an object once the response has been sent or abandoned.</summary>
     public void DisposeAtEnd(IDisposable resource) => (_disposables ??= []).Add(resource);
@@ -64,6 +76,7 @@ internal sealed class KafkaCall(KafkaHeader header, KafkaClient client, Cancella
         }
 
         _disposables = null;
+        client.Unanswered.Remove(_unansweredBatches);
         Allow(hasEnded: true);
     }
 

@@ -25,6 +25,9 @@ internal sealed class KafkaClient(ClientConnection connection, TlsPeer? tls, Nam
     /// <summary>The Produce requests in flight.</summary>
     public ProduceRequests PendingProduces { get; } = new();
 
+    /// <summary>The batches whose requests let the next one start, and have not been answered yet.</summary>
+    public UnansweredBatches Unanswered { get; } = new();
+
     /// <summary>True once the client has sent a Produce request.</summary>
     public bool HasProduced { get; set; }
 

@@ -47,7 +47,8 @@ internal sealed class ProduceHandler(KafkaCluster cluster, InvalidRecordLog inva
             sender = new TransactionalSender(id, AddsPartitions: call.Version >= FirstVersionAddingPartitions);
         }
 
-        var outcomes = new ProduceOutcomes(CountBatches(request));
+        int batches = CountBatches(request);
+        var outcomes = new ProduceOutcomes(batches);
         if (refusal is null)
         {
             int requestNumber = call.Client.PendingProduces.Add(outcomes);
@@ -64,7 +65,7 @@ internal sealed class ProduceHandler(KafkaCluster cluster, InvalidRecordLog inva
             }
 
             await submitted;
-            call.AllowNext();
+            call.AllowNext(batches);
             await outcomes.Done;
             call.Client.PendingProduces.Remove(requestNumber);
             ReportOutcomes(request, outcomes, submittedAt, call);

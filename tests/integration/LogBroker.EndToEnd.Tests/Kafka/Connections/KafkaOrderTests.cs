@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using LogBroker.Kafka;
 using LogBroker.KafkaWire;
+using LogBroker.Server.Kafka;
 
 namespace LogBroker.EndToEnd.Tests;
 
@@ -62,6 +63,45 @@ public sealed class KafkaOrderTests
         }
 
         Assert.Equal(Enumerable.Range(0, Requests).SelectMany(i => (string[])[$"begin {i}", $"end {i}"]), steps);
+    }
+
+    [Fact]
+    [Guarantee("Requests hold bounded memory")]
+    public async Task No_request_begins_while_too_many_batches_are_unanswered()
+    {
+        TaskCompletionSource<IKafkaMessage?> responses = null!;
+        var handler = new TestHandler((_, call) =>
+        {
+            call.AllowNext(UnansweredBatches.CountMax / 4);
+            return responses.Task;
+        });
+        await using TestKafkaServer server = await TestKafkaServer.StartAsync(handler);
+        await using KafkaConnection client = await server.ConnectAsync();
+
+        // The second round shows that answered batches no longer count.
+        for (int round = 0; round < 2; round++)
+        {
+            responses = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            int begunMax = handler.Begun.Count + 4;
+            for (int i = 0; i < 5; i++)
+            {
+                await client.SendAsync(new HeartbeatRequest(), version: 4);
+            }
+
+            await Wait.UntilAsync(() => handler.Begun.Count >= begunMax);
+            await server.AssertRespondsAsync();
+            Assert.Equal(begunMax, handler.Begun.Count);
+
+            responses.SetResult(new HeartbeatResponse());
+            for (int i = 0; i < 5; i++)
+            {
+                await client.ReceiveAsync<HeartbeatResponse>();
+            }
+
+            // This response follows the end of the earlier requests.
+            await client.SendAsync(new ApiVersionsRequest(), version: 0);
+            await client.ReceiveAsync<ApiVersionsResponse>();
+        }
     }
 
     [Fact]
