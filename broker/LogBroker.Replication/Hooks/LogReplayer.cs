@@ -32,8 +32,16 @@ internal static class LogReplayer
         }
 
         using LogSlice slice = read.Value;
-        using SliceMemory batches = slice.Open();
-        return slice.Length > 0 && apply(batches.Bytes, from, slice.NextOffset) is { } error ? error : slice.Length;
+        try
+        {
+            using SliceMemory batches = slice.Open();
+            return slice.Length > 0 && apply(batches.Bytes, from, slice.NextOffset) is { } error ? error : slice.Length;
+        }
+        catch (DiskReadException) when (log.Damage is not null)
+        {
+            // The slice has quarantined the log, which the next read reports.
+            return Step(log, from, limit, apply);
+        }
     }
 
     /// <summary>Applies all slices up to a limit, advancing <paramref name="applied"/>. Stops at the first error.</summary>

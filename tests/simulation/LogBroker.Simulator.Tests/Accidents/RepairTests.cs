@@ -134,6 +134,33 @@ public sealed class RepairTests
     }
 
     [Fact]
+    [Guarantee("A failed read does not end the process")]
+    public void ASegmentThatBecomesUnreadableAtAnyReadOfAReplayIsReplaced()
+    {
+        for (int goodReads = 0; ; goodReads++)
+        {
+            using var script = Start(3, [1, 2, 3], prepare: cluster => cluster.Settings = cluster.Settings with { MappingsMax = 0 });
+            SimDisk disk = script.Node(2).Disk;
+            string segment = script.Segments(2)[1];
+            int reads = 0;
+            disk.Fault = (call, path) =>
+            {
+                disk.PeekFile(segment)!.IsUnreadable |= call == "pread" && path == segment && ++reads > goodReads;
+                return null;
+            };
+            script.FindDamage(T, 2);
+            disk.Fault = null;
+            if (reads == goodReads)
+            {
+                Assert.True(reads > 1, "a copied read verifies its batches first, and then reads them again");
+                return;
+            }
+
+            AssertIsRepaired(script);
+        }
+    }
+
+    [Fact]
     public void ADamagedBatchThatWasNeverCommittedIsTruncatedAndTheVoteIsKept()
     {
         using var script = Start(3, [1, 2, 3]);
