@@ -291,7 +291,7 @@ internal static class ConfigTable
     { Min = 100, Max = 60_000 };
 
     public static readonly ConfigKey MessageReadTimeout = new("Limits:MessageReadTimeout", ConfigType.Duration, "30s",
-        "How long a request message may take to arrive completely, from its first byte.")
+        "How long a gRPC request may take to arrive from its first byte, or a Kafka client to authenticate or to continue a request.")
     { Min = 100, Max = 3_600_000 };
 
     public static readonly ConfigKey MessageWriteTimeout = new("Limits:MessageWriteTimeout", ConfigType.Duration, "5m",
