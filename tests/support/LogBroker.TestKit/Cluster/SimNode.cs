@@ -111,6 +111,9 @@ internal sealed class SimNode
     /// <summary>The loss mode of the last crash or shutdown.</summary>
     public LossMode LastLoss { get; private set; }
 
+    /// <summary>How often its process has ended in a way that can lose unflushed writes.</summary>
+    public int PowerCuts { get; private set; }
+
     /// <summary>The features that the next process supports. A subset simulates an older version.</summary>
     public IReadOnlyList<ClusterFeature> Reads { get; set; } = ClusterFeatureName.All;
 
@@ -364,6 +367,7 @@ internal sealed class SimNode
         State = SimNodeState.Down;
         HadJournal |= Disk.PeekHasDirectory("/data/journal");
         LastLoss = Refusal is null || mode != LossMode.KeepAll ? mode : LastLoss; // a refused start keeps the previous loss mode
+        PowerCuts += mode == LossMode.KeepAll ? 0 : 1;
         _isStopped = false;
         _isWorking = false;
         _process!.Die();

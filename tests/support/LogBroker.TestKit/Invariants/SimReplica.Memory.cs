@@ -7,6 +7,7 @@ namespace LogBroker.TestKit;
 internal sealed partial class SimReplica
 {
     private readonly List<SimLogModel> _lostWithPower = [];
+    private int _powerCutsAtOpen;
 
     /// <summary>The model of its log: current, or as of the end of its process.</summary>
     public SimLogModel? Log => _log;
@@ -35,7 +36,9 @@ internal sealed partial class SimReplica
 
     private void RecordLoss(SimLogModel? before)
     {
-        bool mayLose = !partition.IsDurable && node.LastLoss != LossMode.KeepAll;
+        // The node may have run in between without opening this log.
+        bool mayLose = !partition.IsDurable && node.PowerCuts > _powerCutsAtOpen;
+        _powerCutsAtOpen = node.PowerCuts;
         if (mayLose && before is not null && !Has(_log, (before.Position, before.Chain)))
         {
             _lostWithPower.Add(before);
