@@ -30,6 +30,8 @@ internal sealed class ScheduledDeletionDisk(IDisk disk, DeleteScheduler schedule
 
     public DiskSpace Space(string path) => disk.Space(path);
 
+    public void WaitForSpace() => disk.WaitForSpace();
+
     public long CreationTimeOf(string path) => disk.CreationTimeOf(path);
 
     public MappingLimit MappingLimitOf(string directory) => disk.MappingLimitOf(directory);

@@ -15,8 +15,6 @@ public sealed class DiskSpaceGuard
     /// <summary>The most that <see cref="FitsInHeadroom"/> leaves for votes, state and the broker's own partitions.</summary>
     private const long OwnWritesBytesMax = 256L << 20;
 
-    private const int PauseMs = 100;
-
     private readonly IDisk _disk;
     private readonly string _path;
     private readonly long? _headroomBytes;
@@ -121,7 +119,7 @@ public sealed class DiskSpaceGuard
             catch (DiskFullException)
             {
                 OnFull();
-                Thread.Sleep(PauseMs);
+                _disk.WaitForSpace();
             }
         }
     }

@@ -72,6 +72,9 @@ public interface IDisk
     /// <summary>Size and free space of the file system that holds <paramref name="path"/>.</summary>
     DiskSpace Space(string path);
 
+    /// <summary>Pauses before a write that a full disk has refused is tried again.</summary>
+    void WaitForSpace() => Thread.Sleep(100);
+
     /// <summary>A directory's creation time, or 0 if unknown. Only for comparison: it never changes, and a copy has another.</summary>
     long CreationTimeOf(string path) => 0;
 

@@ -52,6 +52,7 @@ internal sealed class SimNode
         _random = random;
         Id = id;
         Disk = new SimDisk(Machine);
+        Disk.WhileFull = () => throw new SimViolation("WaitsForSpace", $"node {Id} waits for free space, which nothing will free");
         Store = new SimStateStore(Machine);
         Tables = new SimTableStore(Machine);
     }

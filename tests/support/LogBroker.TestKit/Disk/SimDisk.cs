@@ -25,6 +25,9 @@ public sealed partial class SimDisk : IDisk, ISimulatedDevice
     /// <summary>Size of the disk; no limit unless set.</summary>
     public long TotalBytes { get; set; } = 1L << 40;
 
+    /// <summary>Runs when a write waits for free space.</summary>
+    public Action WhileFull { get; set; } = static () => Thread.Sleep(10); // because the caller polls until another thread frees some
+
     /// <summary>False for a disk on which <see cref="IDisk.ProbeHoles"/> has found no holes: only writes make a file longer.</summary>
     public bool ExtendsFiles { get; set; } = true;
 
@@ -221,6 +224,8 @@ public sealed partial class SimDisk : IDisk, ISimulatedDevice
             found.Sync();
         }
     }
+
+    public void WaitForSpace() => WhileFull();
 
     public DiskSpace Space(string path)
     {
