@@ -41,13 +41,19 @@ internal sealed record TransactionalProducer(Scenario Scenario, string Id)
         byte[] batch = Batches.OfProducer(Scenario, ProducerId, Epoch, sequence);
         BatchHeader.StampTransactional(batch, isTransactional);
         Guid topicId = await Scenario.Stage.IdOfAsync(topic);
-        await Scenario.CallAsync<ProduceResponse>(what, new ProduceRequest
+        var request = new ProduceRequest
         {
             TransactionalId = namesId ? Id : null,
             Acks = acks,
             TimeoutMs = 10_000,
             TopicData = [new() { Name = topic, TopicId = topicId, PartitionData = [new() { Records = Scenario.RecordsOf(batch) }] }],
-        });
+        };
+
+        // A broker refuses the write for now if its coordinator is slow to confirm the transaction.
+        await Scenario.RetryAsync<ProduceResponse>(
+            what,
+            request,
+            r => r.Responses.SelectMany(t => t.PartitionResponses).Any(p => p.ErrorCode == (short)KafkaError.NotEnoughReplicas));
     }
 
     public Task CommitOffsetAsync(

@@ -133,7 +133,12 @@ public sealed class ShareFetchTests : ShareGroupTestBase
         await Wait.UntilAsync(async () => (producer = await Node.Kafka.RequestAsync<InitProducerIdResponse>(init, 5)).ErrorCode == 0);
         byte[] batch = TestBatches.Keyed([("a", "1"), ("b", "2")], producer: producer.ProducerId, sequence: 0);
         BatchHeader.StampTransactional(batch, true);
-        Assert.Equal(0, (await Node.ProduceAsync(Topic, batch, transactionalId: id)).ErrorCode);
+
+        // Like a client, it retries until the coordinator has admitted the write.
+        KafkaError error = default;
+        await Wait.UntilAsync(async () =>
+            (error = (KafkaError)(await Node.ProduceAsync(Topic, batch, transactionalId: id)).ErrorCode) != KafkaError.NotEnoughReplicas);
+        Assert.Equal(KafkaError.None, error);
         return new EndTxnRequest { TransactionalId = id, ProducerId = producer.ProducerId, ProducerEpoch = producer.ProducerEpoch };
     }
 
