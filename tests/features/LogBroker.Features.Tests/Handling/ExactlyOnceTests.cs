@@ -23,12 +23,12 @@ public sealed class ExactlyOnceTests(HandlerBroker broker)
         }))
         {
             await broker.UntilCommittedAsync(from, 1_500);
-            Assert.Equal(inputs[..1_500], await ValuesAsync(to));
+            Assert.Equal(inputs[..1_500], await ValuesAsync(to, atLeast: 1_500));
         }
 
         await using Run second = Start(from, Once, (r, _) => WriteAsync(to, r.Value));
         await broker.UntilCommittedAsync(from, inputs.Length);
-        Assert.Equal(inputs, await ValuesAsync(to));
+        Assert.Equal(inputs, await ValuesAsync(to, atLeast: inputs.Length));
 
         // Only a marker follows the committed offset.
         await Wait.UntilAsync(async () => (await broker.Client.Groups.GetLagAsync(from)).Partitions is [{ Records: 0 }]);
@@ -50,7 +50,7 @@ public sealed class ExactlyOnceTests(HandlerBroker broker)
         }
 
         await broker.UntilCommittedAsync(from, inputs.Length);
-        Assert.Equal(inputs.Order(), (await ValuesAsync(to)).Order());
+        Assert.Equal(inputs.Order(), (await ValuesAsync(to, atLeast: inputs.Length)).Order());
     }
 
     [Theory]
@@ -76,10 +76,11 @@ public sealed class ExactlyOnceTests(HandlerBroker broker)
             await broker.UntilCommittedAsync(from, 3);
         }
 
-        Assert.Equal(["a", "c"], await ValuesAsync(to));
+        Assert.Equal(["a", "c"], await ValuesAsync(to, atLeast: 2));
+        await ValuesAsync(from + ".dead", atLeast: 1);
         Assert.Contains(reason, DeadLetter.From(Assert.Single(await broker.ReadAsync(from + ".dead")).Headers)!.Reason);
         await broker.Client.ReplayDeadLettersAsync<string, string>(from, from, (r, _) => WriteAsync(to, r.Value), Once);
-        Assert.Equal(["a", "c", "bad"], await ValuesAsync(to));
+        Assert.Equal(["a", "c", "bad"], await ValuesAsync(to, atLeast: 3));
     }
 
     [Fact]
@@ -94,6 +95,7 @@ public sealed class ExactlyOnceTests(HandlerBroker broker)
             await own.EnqueueAsync(to, new ProducerRecord(Encoding.UTF8.GetBytes(r.Value), new byte[200_000]), stop);
         });
         await broker.UntilCommittedAsync(from, inputs.Length);
+        await ValuesAsync(to, atLeast: 2 * inputs.Length);
         List<ConsumedRecord> large = [.. (await broker.ReadAsync(to)).Where(r => r.Value!.Value.Length == 200_000)];
         Assert.Equal(inputs.Order(), large.Select(r => Encoding.UTF8.GetString(r.Key!.Value.Span)).Order());
         Assert.All(large, r => Assert.Equal(3, r.Partition));
@@ -110,7 +112,7 @@ public sealed class ExactlyOnceTests(HandlerBroker broker)
         await (await other.BeginAsync()).CommitAsync();
         await broker.WriteAsync(from, "b");
         await broker.UntilCommittedAsync(from, 2);
-        Assert.Equal(["a", "b"], await ValuesAsync(to));
+        Assert.Equal(["a", "b"], await ValuesAsync(to, atLeast: 2));
     }
 
     [Fact]
@@ -174,6 +176,14 @@ public sealed class ExactlyOnceTests(HandlerBroker broker)
         await broker.Producer.For<string, string>(topic).ProduceAsync(value, value);
 
     private Task<List<string>> ValuesAsync(string topic) => ServerTests.ReadAsync(broker.Client, topic);
+
+    /// <summary>Waits for the results, because a commit can reach the group's offsets before it reaches their partition.</summary>
+    private async Task<List<string>> ValuesAsync(string topic, int atLeast)
+    {
+        List<string> values = [];
+        await Wait.UntilAsync(async () => (values = await ValuesAsync(topic)).Count >= atLeast);
+        return values;
+    }
 
     private sealed record Run(Task Running, CancellationTokenSource Stop) : IAsyncDisposable
     {
