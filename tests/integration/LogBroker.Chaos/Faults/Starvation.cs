@@ -10,6 +10,7 @@ internal static class Starvation
     private const int ConnectionsCount = 100;
     private const int SpareDescriptors = 3;
     private const int BurnersCount = 3;
+    private const int InternalError = 1;
     private const int Aborted = 134;
     private static readonly TimeSpan CallTime = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(60);
@@ -62,7 +63,7 @@ internal static class Starvation
                 if (process.HasEnded)
                 {
                     await process.WaitForEndAsync(); // also drains its output
-                    process.IsEndExpected |= process.ExitCode == Aborted && IsOutOfMemory(process.LastLines);
+                    process.IsEndExpected |= CouldNotStartThread(process.ExitCode, process.LastLines);
                     if (process.IsEndExpected)
                     {
                         await scenario.Cluster.StartAsync(node); // as a supervisor does
@@ -85,9 +86,20 @@ internal static class Starvation
         }
     }
 
-    private static bool IsOutOfMemory(string lines) =>
-        lines.Split('\n').Any(line => line.EndsWith("Out of memory.", StringComparison.Ordinal))
-        || lines.Contains(nameof(OutOfMemoryException), StringComparison.Ordinal);
+    /// <summary>
+    /// True if a node has ended as it does when .NET has no descriptors for a new thread. The runtime aborts it for a thread of the pool;
+    /// for one of its own, the broker reports an internal error.
+    /// </summary>
+    public static bool CouldNotStartThread(int exitCode, string lines)
+    {
+        bool isOutOfMemory = lines.Contains(nameof(OutOfMemoryException), StringComparison.Ordinal);
+        return exitCode switch
+        {
+            Aborted => isOutOfMemory || lines.Split('\n').Any(line => line.EndsWith("Out of memory.", StringComparison.Ordinal)),
+            InternalError => isOutOfMemory && lines.Contains("at System.Threading.Thread.StartCore()", StringComparison.Ordinal),
+            _ => false,
+        };
+    }
 
     /// <summary>Pins a node to one core together with busy-looping processes.</summary>
     public static Fault Cpu(ChaosScenario scenario, int node)

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using LogBroker.Chaos;
 using LogBroker.Protocol.V1;
 using LogBroker.Rpc;
 
@@ -11,7 +12,6 @@ namespace LogBroker.EndToEnd.Tests;
 public sealed class ExhaustionTests
 {
     private const int TriesMax = 3;
-    private const int Aborted = 134;
     private static readonly TimeSpan RecoverTime = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan EndTime = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan BusyTime = TimeSpan.FromSeconds(1);
@@ -49,8 +49,7 @@ public sealed class ExhaustionTests
     {
         try
         {
-            return await server.WaitForExitAsync(EndTime) == Aborted
-                && server.ErrorLines.Any(line => line.EndsWith("Out of memory.", StringComparison.Ordinal));
+            return Starvation.CouldNotStartThread(await server.WaitForExitAsync(EndTime), string.Join('\n', server.ErrorLines));
         }
         catch (TimeoutException)
         {
