@@ -183,7 +183,8 @@ internal sealed class GroupChecker
         }
 
         holding.Next = e.Offset + 1;
-        if (holding.IsDoubtful && e.Ns - holding.AssignedNs > _options.HeartbeatNs)
+        long runningSinceNs = Math.Max(holding.AssignedNs, Member(e.Member).ResumedNs); // a paused member detects no loss
+        if (holding.IsDoubtful && e.Ns - runningSinceNs > _options.HeartbeatNs)
         {
             Own(e, partition, holding);
         }

@@ -106,6 +106,18 @@ public sealed class GroupCheckerTests
     }
 
     [Fact]
+    public void A_second_pause_does_not_confirm_an_assignment_announced_after_the_first()
+    {
+        GroupEvent[] pausedTwice =
+        [
+            At(1, 1, GroupEventKind.Paused), At(12, 1, GroupEventKind.Resumed), At(15, 1, GroupEventKind.Assigned), Handled(15, 1, 0),
+            At(16, 1, GroupEventKind.Paused), At(24, 2, GroupEventKind.Assigned), At(25, 1, GroupEventKind.Resumed), Handled(25, 1, 1),
+        ];
+        Clean([.. pausedTwice, At(25, 1, GroupEventKind.Lost)]);
+        Found("while member 2 had it", [.. pausedTwice, Handled(28, 1, 2)]);
+    }
+
+    [Fact]
     public void Committed_offsets_neither_decrease_nor_pass_the_handled_records()
     {
         GroupEvent[] begin = [At(1, 1, GroupEventKind.Assigned), Handled(2, 1, 0), Handled(3, 1, 1), Committed(4, 1, 2)];
