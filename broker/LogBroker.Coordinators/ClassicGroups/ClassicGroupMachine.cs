@@ -266,6 +266,10 @@ public sealed partial class ClassicGroupMachine
         foreach (string name in member.ProtocolNames)
         {
             _supporters[name] = _supporters.GetValueOrDefault(name) + delta;
+            if (_supporters[name] == 0)
+            {
+                _supporters.Remove(name);
+            }
         }
     }
 

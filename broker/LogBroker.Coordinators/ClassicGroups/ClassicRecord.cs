@@ -1,3 +1,4 @@
+using System.Text;
 using LogBroker.Kafka;
 
 namespace LogBroker.Coordinators;
@@ -16,6 +17,13 @@ internal static class ClassicRecord
     public static byte[] Key(string group) => Versioned.Write(new GroupKey { Group = group }, KeyVersion);
 
     public static byte[] Value(GroupMetadataValue value) => Versioned.Write(value, ValueVersion);
+
+    /// <summary>True if a member with this id can be stored. As in Kafka, the length of each of its names has 16 bits.</summary>
+    public static bool CanStore(ClassicJoin join, string memberId)
+    {
+        string[] names = [memberId, join.Member.InstanceId ?? "", join.ClientId, join.ProtocolType, .. join.Protocols.Select(p => p.Name)];
+        return names.All(name => Encoding.UTF8.GetByteCount(name) <= short.MaxValue);
+    }
 
     /// <summary>Parses a value; null if it is unreadable.</summary>
     public static GroupMetadataValue? Read(byte[] value) =>

@@ -150,7 +150,10 @@ internal sealed class BrokerGroups(
         for (int i = 0; i < topics.Length; i++)
         {
             OffsetTarget target = targets[i];
-            if (target.Offset != -1 && await CheckOffset(target.Partition, target.Offset, out topics[i]) is { } bad)
+            BrokerError? bad = target.Offset == -1
+                ? TopicName.Check(target.Partition.Topic) // the offset of a deleted topic can be deleted too
+                : await CheckOffset(target.Partition, target.Offset, out topics[i]);
+            if (bad is not null)
             {
                 return bad;
             }

@@ -27,8 +27,15 @@ internal sealed class ClassicRequests(
         }
 
         bool isNew = join.Member.MemberId.Length == 0;
-        CoordinatedGroup? group = isNew ? groups.FindOrAdd(join.Group) : groups.Find(join.Group);
         string id = $"{self.Settings.NewId()}";
+        string classicId = $"{join.Member.InstanceId ?? join.ClientId}-{id}";
+        if (!ClassicRecord.CanStore(join, isNew ? classicId : join.Member.MemberId))
+        {
+            response(new ClassicResponse.Code(0, Kafka.KafkaError.InvalidRequest));
+            return;
+        }
+
+        CoordinatedGroup? group = isNew ? groups.FindOrAdd(join.Group) : groups.Find(join.Group);
         if (group is { Classic: null, MembersCount: > 0 })
         {
             adapter.Join(group, join, id, response);
@@ -40,7 +47,7 @@ internal sealed class ClassicRequests(
             kinds.BecomeClassic(group!);
         }
 
-        classic.Submit(group, callId => new ClassicEvent.Joined(callId, join, $"{join.Member.InstanceId ?? join.ClientId}-{id}"), response);
+        classic.Submit(group, callId => new ClassicEvent.Joined(callId, join, classicId), response);
     });
 
     public void Sync(ClassicSync sync, Action<ClassicResponse> response) =>

@@ -167,6 +167,6 @@ internal static class NodeChanges
         UriHostNameType type = Uri.CheckHostName(host);
         bool isWildcard = IPAddress.TryParse(host, out IPAddress? ip) && (ip.Equals(IPAddress.Any) || ip.Equals(IPAddress.IPv6Any));
         bool isHost = type is UriHostNameType.Dns or UriHostNameType.IPv4 || (type is UriHostNameType.IPv6 && host[0] == '[');
-        return port > 0 && isHost && !isWildcard && host.Length <= HostCharsMax;
+        return port > 0 && isHost && !isWildcard && host.Length <= HostCharsMax && address.Length <= host.Length + ":65535".Length;
     }
 }

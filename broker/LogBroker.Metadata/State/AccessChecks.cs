@@ -114,6 +114,7 @@ public static class AccessChecks
         { Host: not AccessRule.Any } when AddressOf(rule.Host) is null => $"host {ShownValue.Of(rule.Host)} is neither an IP address nor *",
         _ => ProblemOfName("user", rule.Principal[AccessRule.UserPrefix.Length..])
             ?? ProblemOfName("name", rule.Name)
+            ?? ProblemOfName("host", rule.Host)
             ?? ProblemOfNumber("operation", rule.Operation)
             ?? ProblemOfNumber("resource", rule.Resource)
             ?? ProblemOfNumber("permission", rule.Permission),

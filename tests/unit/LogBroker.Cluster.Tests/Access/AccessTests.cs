@@ -51,6 +51,7 @@ public sealed class AccessTests
             (new AccessChange.OfRule(Rule with { Name = "orders,bills" }, true), "would match no topic"),
             (new AccessChange.OfRule(Rule with { Name = "" }, true), "1 to 255 bytes"),
             (new AccessChange.OfRule(Rule with { Host = "127.1" }, true), "neither an IP address"),
+            (new AccessChange.OfRule(Rule with { Host = "::1%" + new string('z', 40_000) }, true), "must have 1 to 255 bytes"),
             (new AccessChange.OfRule(Rule with { Operation = 0 }, true), "operation 0 is none of"),
             (new AccessChange.OfUser("*", ScramMechanism.All[0], new([1], 4096, [], [])), "stands for everybody"),
             (new AccessChange.OfUser("shop", ScramMechanism.All[0], new([1], 1, [], [])), "4096 to 16384"),

@@ -195,6 +195,18 @@ public sealed class CommitTests
     }
 
     [Fact]
+    [Guarantee("Malformed input does no harm")]
+    public async Task DeletingAnOffsetNeedsAValidTopicNameButNoTopic()
+    {
+        await using TestBroker broker = await Open();
+        IGroups groups = broker.Broker.Groups;
+        OffsetTarget[] tooLong = [new(new TopicPartition(new string('t', 40_000), 0), -1)];
+        Assert.Contains("is too long", (await groups.Alter(Group, tooLong, validateOnly: false, CancellationToken.None)).Error?.Message);
+        OffsetTarget[] missing = [new(new TopicPartition("missing", 0), -1)];
+        Assert.True((await groups.Alter(Group, missing, validateOnly: false, CancellationToken.None)).IsOk);
+    }
+
+    [Fact]
     public async Task DeletedGroupIsGone()
     {
         await using TestBroker broker = await Open();

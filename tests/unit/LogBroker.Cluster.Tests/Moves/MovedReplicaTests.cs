@@ -147,6 +147,8 @@ public sealed class MovedReplicaTests
         Assert.Null(host.Run(() => moves.Throttle(0, CancellationToken.None)));
         Assert.Equal(ErrorCode.InvalidArgument, host.Run(() => moves.Throttle(-1, CancellationToken.None))?.Code);
         Assert.Equal(ErrorCode.InvalidArgument, host.Run(() => moves.AddNode(new NodeId(2), "nowhere", CancellationToken.None))?.Code);
+        string padded = $"node-2:{new string('0', 40_000)}7071";
+        Assert.Equal(ErrorCode.InvalidArgument, host.Run(() => moves.AddNode(new NodeId(2), padded, CancellationToken.None))?.Code);
         Assert.Empty(host.Broker.Features.InUse);
 
         Assert.Null(host.Run(() => moves.Throttle(1_000, CancellationToken.None)));

@@ -64,6 +64,26 @@ public sealed class ClassicGroupTests(GroupListener listener)
         Assert.Equal(KafkaError.None, await good.BeatAsync());
     }
 
+    [Fact]
+    [Guarantee("Malformed input does no harm")]
+    public async Task A_name_that_is_too_long_to_store_is_refused()
+    {
+        string group = await listener.GroupAsync();
+        string longest = new('n', short.MaxValue);
+        string tooLong = new('é', (short.MaxValue / 2) + 1);
+        KafkaConnection named = await listener.ConnectAsync();
+        named.ClientId = longest; // the member id begins with it
+        await IsRefusedAsync(KafkaError.InvalidRequest, new(named, group));
+        await IsRefusedAsync(KafkaError.InvalidRequest, new(await listener.ConnectAsync(), group) { InstanceId = longest });
+        await IsRefusedAsync(KafkaError.InvalidRequest, new(await listener.ConnectAsync(), group) { Id = tooLong });
+        await IsRefusedAsync(KafkaError.InvalidRequest, new(await listener.ConnectAsync(), group) { ProtocolType = tooLong });
+        await IsRefusedAsync(KafkaError.InvalidRequest, new(await listener.ConnectAsync(), group) { Protocols = ["range", tooLong] });
+
+        await using var good = new ClassicClient(await listener.ConnectAsync(), group) { ProtocolType = longest, Protocols = [longest] };
+        Assert.Equal(KafkaError.None, (KafkaError)(await good.JoinAsync()).ErrorCode);
+        Assert.Equal([1], (await good.SyncAsync((good, [1]))).Assignment);
+    }
+
     private static async Task IsRefusedAsync(KafkaError expected, ClassicClient member)
     {
         await using (member)
