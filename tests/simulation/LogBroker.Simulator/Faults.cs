@@ -114,7 +114,7 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
     {
         node.MayDie = false;
         node.Disk.Fault = null;
-        node.Disk.TotalBytes = 1L << 40;
+        node.FreeSpace();
     }
 
     private void Beat()
@@ -379,10 +379,8 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
         long used = space.TotalBytes - space.FreeBytes;
         node.Disk.TotalBytes = used + random.Between(0, 64 * 1024);
         node.MayDie = true; // a truncation or close on a full disk is fatal
-        cluster.Scheduler.After(Seconds(3), FreeSpace);
-        node.Disk.WhileFull = FreeSpace; // virtual time cannot pass while a thread waits
-
-        void FreeSpace() => node.Disk.TotalBytes = 1L << 40;
+        cluster.Scheduler.After(Seconds(3), node.FreeSpace);
+        node.Disk.WhileFull = node.FreeSpace; // virtual time cannot pass while a thread waits
     }
 
     /// <summary>May damage a node's data at rest before it restarts.</summary>

@@ -52,7 +52,7 @@ internal sealed class SimNode
         _random = random;
         Id = id;
         Disk = new SimDisk(Machine);
-        Disk.WhileFull = () => throw new SimViolation("WaitsForSpace", $"node {Id} waits for free space, which nothing will free");
+        FreeSpace();
         Store = new SimStateStore(Machine);
         Tables = new SimTableStore(Machine);
     }
@@ -201,6 +201,13 @@ internal sealed class SimNode
             Broker broker = Broker!;
             process.Enter(() => _ = Guarded(StopNow(broker, process), process));
         }
+    }
+
+    /// <summary>Gives the disk ample free space. Until a fault fills it again, a wait for space is a violation.</summary>
+    public void FreeSpace()
+    {
+        Disk.TotalBytes = 1L << 40;
+        Disk.WhileFull = () => throw new SimViolation("WaitsForSpace", $"node {Id} waits for free space, which nothing will free");
     }
 
     public void Pause()
