@@ -49,7 +49,7 @@ internal sealed class KafkaCall(KafkaHeader header, KafkaClient client, Cancella
     /// request order. Call at most once.
     /// </summary>
     /// <param name="batches">The batches that the response reports on. A request without any counts as one.</param>
-    public void AllowNext(int batches = 1)
+    public void AllowNext(int batches)
     {
         _unansweredBatches = Math.Max(1, batches);
         if (client.Unanswered.Add(_unansweredBatches))

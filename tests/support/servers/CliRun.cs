@@ -27,6 +27,7 @@ internal sealed record CliRun(int ExitCode, string Output, string Error)
         byte[]? inputBytes = null,
         TimeSpan? nodeTimeout = null,
         IFullScreen? screen = null,
+        TimeProvider? time = null,
         CancellationToken interrupted = default)
     {
         var stdout = new MemoryStream();
@@ -41,6 +42,7 @@ internal sealed record CliRun(int ExitCode, string Output, string Error)
             StdinIsTerminal = isTerminal,
             OpenScreen = screen is null ? null : () => screen,
             UsesColor = false,
+            Time = time ?? TimeProvider.System,
             NodeTimeout = nodeTimeout ?? TimeSpan.FromMinutes(1),
             Environment = name => environment?.GetValueOrDefault(name) ?? (name == "LOGBROKER_TIMEOUT" ? Timeout : null),
         };

@@ -58,7 +58,7 @@ public sealed class BatchHandlerTests(HandlerBroker broker) : IClassFixture<Hand
             }
         });
 
-        await Wait.UntilAsync(async () => (await broker.ReadAsync(target)).Count >= 99); // the commit may reach the offsets first
+        await broker.ReadAsync(target, atLeast: 99);
         var written = broker.Client.ReadAsync<int, int>(target, Position.Start, Position.End).Select(r => r.Value);
         Assert.Equal(Enumerable.Range(0, 100).Except([60]), await written.ToListAsync());
     }

@@ -77,8 +77,7 @@ public sealed class ExactlyOnceTests(HandlerBroker broker)
         }
 
         Assert.Equal(["a", "c"], await ValuesAsync(to, atLeast: 2));
-        await ValuesAsync(from + ".dead", atLeast: 1);
-        Assert.Contains(reason, DeadLetter.From(Assert.Single(await broker.ReadAsync(from + ".dead")).Headers)!.Reason);
+        Assert.Contains(reason, DeadLetter.From(Assert.Single(await broker.ReadAsync(from + ".dead", atLeast: 1)).Headers)!.Reason);
         await broker.Client.ReplayDeadLettersAsync<string, string>(from, from, (r, _) => WriteAsync(to, r.Value), Once);
         Assert.Equal(["a", "c", "bad"], await ValuesAsync(to, atLeast: 3));
     }
@@ -95,8 +94,8 @@ public sealed class ExactlyOnceTests(HandlerBroker broker)
             await own.EnqueueAsync(to, new ProducerRecord(Encoding.UTF8.GetBytes(r.Value), new byte[200_000]), stop);
         });
         await broker.UntilCommittedAsync(from, inputs.Length);
-        await ValuesAsync(to, atLeast: 2 * inputs.Length);
-        List<ConsumedRecord> large = [.. (await broker.ReadAsync(to)).Where(r => r.Value!.Value.Length == 200_000)];
+        List<ConsumedRecord> written = await broker.ReadAsync(to, atLeast: 2 * inputs.Length);
+        List<ConsumedRecord> large = [.. written.Where(r => r.Value!.Value.Length == 200_000)];
         Assert.Equal(inputs.Order(), large.Select(r => Encoding.UTF8.GetString(r.Key!.Value.Span)).Order());
         Assert.All(large, r => Assert.Equal(3, r.Partition));
     }
@@ -175,15 +174,8 @@ public sealed class ExactlyOnceTests(HandlerBroker broker)
     private async Task WriteAsync(string topic, string value) =>
         await broker.Producer.For<string, string>(topic).ProduceAsync(value, value);
 
-    private Task<List<string>> ValuesAsync(string topic) => ServerTests.ReadAsync(broker.Client, topic);
-
-    /// <summary>Waits for the results, because a commit can reach the group's offsets before it reaches their partition.</summary>
-    private async Task<List<string>> ValuesAsync(string topic, int atLeast)
-    {
-        List<string> values = [];
-        await Wait.UntilAsync(async () => (values = await ValuesAsync(topic)).Count >= atLeast);
-        return values;
-    }
+    private async Task<List<string>> ValuesAsync(string topic, int atLeast = 0) =>
+        [.. (await broker.ReadAsync(topic, atLeast)).Select(r => Encoding.UTF8.GetString(r.Value!.Value.Span))];
 
     private sealed record Run(Task Running, CancellationTokenSource Stop) : IAsyncDisposable
     {

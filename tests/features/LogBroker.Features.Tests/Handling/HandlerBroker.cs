@@ -66,6 +66,14 @@ public sealed class HandlerBroker : IAsyncLifetime
     public async Task<List<ConsumedRecord>> ReadAsync(string topic) =>
         await Client.ReadAsync(topic, Position.Start, Position.End).Select(r => r.Copy()).ToListAsync();
 
+    /// <summary>Waits for a transaction's results, because its commit can reach the group's offsets before their partition.</summary>
+    public async Task<List<ConsumedRecord>> ReadAsync(string topic, int atLeast)
+    {
+        List<ConsumedRecord> records = [];
+        await Wait.UntilAsync(async () => (records = await ReadAsync(topic)).Count >= atLeast);
+        return records;
+    }
+
     internal Task<CliRun> CliAsync(params string[] args) => CliRun.Of([.. args, "-s", Server.Servers]);
 }
 

@@ -12,7 +12,7 @@ public sealed class CliQueueLeaderTests
     {
         int requests = 0;
 
-        (await Peek(hasLeader: () => ++requests > 2, "--timeout", "5m")).MustSucceed();
+        (await Peek(hasLeader: () => ++requests > 2, ["--timeout", "5m"])).MustSucceed();
 
         Assert.Equal(3, requests);
     }
@@ -20,8 +20,17 @@ public sealed class CliQueueLeaderTests
     [Fact]
     public async Task Peek_names_a_partition_that_has_no_leader_at_the_timeout()
     {
-        CliRun run = await Peek(hasLeader: () => false, "--timeout", "5s");
+        var clock = new SkippingClock();
+        int requests = 0;
+        bool HasLeader()
+        {
+            clock.Skipped = TimeSpan.FromMinutes(2 * ++requests);
+            return false;
+        }
 
+        CliRun run = await Peek(HasLeader, ["--timeout", "5m"], clock);
+
+        Assert.Equal(4, requests);
         Assert.Equal((int)ExitCode.Partial, run.ExitCode);
         Assert.Contains("jobs/1 is left out: it has no leader", run.Error);
     }
@@ -31,16 +40,16 @@ public sealed class CliQueueLeaderTests
     {
         int requests = 0;
 
-        (await Peek(hasLeader: () => ++requests > 1, "--partition", "0", "--timeout", "5m")).MustSucceed();
+        (await Peek(hasLeader: () => ++requests > 1, ["--partition", "0", "--timeout", "5m"])).MustSucceed();
 
         Assert.Equal(1, requests);
     }
 
-    private static async Task<CliRun> Peek(Func<bool> hasLeader, params string[] options)
+    private static async Task<CliRun> Peek(Func<bool> hasLeader, string[] options, TimeProvider? time = null)
     {
         GrpcServices services = new GrpcServices().Unary(QueueMethods.DescribeQueue, (_, _) => Task.FromResult(Jobs(hasLeader())));
         await using StubNode node = await StubNode.StartAsync(1, services);
-        return await CliRun.With(["queue", "peek", "jobs", .. options], environment: new() { ["LOGBROKER_SERVERS"] = node.Address });
+        return await CliRun.With(["queue", "peek", "jobs", "--servers", node.Address, .. options], time: time);
     }
 
     private static DescribedQueue Jobs(bool hasLeader) => new()
@@ -52,4 +61,12 @@ public sealed class CliQueueLeaderTests
     private static DescribedQueue.Types.Partition Partition(int number, bool hasLeader) => hasLeader
         ? new() { Topic = "jobs", Partition_ = number, LeaderNodeId = 1, Counts = new() }
         : new() { Topic = "jobs", Partition_ = number, Blocker = DescribedQueue.Types.Blocker.Leader, Detail = "it has no leader" };
+
+    /// <summary>Adds to the elapsed time. Timers run in real time.</summary>
+    private sealed class SkippingClock : TimeProvider
+    {
+        public TimeSpan Skipped { get; set; }
+
+        public override long GetTimestamp() => base.GetTimestamp() + (long)(Skipped.TotalSeconds * TimestampFrequency);
+    }
 }

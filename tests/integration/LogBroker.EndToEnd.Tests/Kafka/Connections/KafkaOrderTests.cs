@@ -14,7 +14,7 @@ public sealed class KafkaOrderTests
         var ends = new ConcurrentDictionary<string, TaskCompletionSource<IKafkaMessage?>>();
         var handler = new TestHandler((request, call) =>
         {
-            call.AllowNext();
+            call.AllowNext(batches: 1);
             return ends.GetOrAdd(request.GroupId, _ => new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
         });
         await using TestKafkaServer server = await TestKafkaServer.StartAsync(handler);
@@ -123,7 +123,7 @@ public sealed class KafkaOrderTests
         var first = new TaskCompletionSource<IKafkaMessage?>(TaskCreationOptions.RunContinuationsAsynchronously);
         var handler = new TestHandler((request, call) =>
         {
-            call.AllowNext();
+            call.AllowNext(batches: 1);
             return request.GroupId == "good" ? first.Task : throw new InvalidOperationException("a fault of the test");
         });
         await using TestKafkaServer server = await TestKafkaServer.StartAsync(handler);

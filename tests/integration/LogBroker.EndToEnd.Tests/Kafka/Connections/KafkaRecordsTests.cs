@@ -21,7 +21,7 @@ public sealed class KafkaRecordsTests
         var kept = new ConcurrentQueue<BatchBuffer>();
         var handler = new TestProduceHandler((request, call) =>
         {
-            call.AllowNext();
+            call.AllowNext(batches: 1);
             foreach (ProduceRequest.PartitionProduceData partition in request.TopicData[0].PartitionData)
             {
                 kept.Enqueue(call.BatchOf(partition.Records));
