@@ -10,9 +10,9 @@ namespace LogBroker.Raft;
 /// <para>
 /// Failure policy: an event that contradicts the state is a bug of the driver and breaks an invariant. There are no expected failures here,
 /// because a failed write or flush ends the process before it is reported (R10). Messages are untrusted: a stale one is fenced or
-/// dropped, an impossible one is counted and ignored. One message is fatal: this epoch's leader ordering the truncation of committed
-/// records (R17, R26). With memory durability that message is not fatal, because the other replicas may have lost those records in a power
-/// failure.
+/// dropped, an impossible one is counted and ignored. One message is fatal: this epoch's leader ordering a truncation or reset that is
+/// impossible, or that removes committed records (R17, R26). With memory durability the latter is not fatal, because the other replicas may
+/// have lost those records in a power failure.
 /// </para>
 /// Ownership: one driver, one thread at a time.
 /// </summary>
