@@ -285,10 +285,11 @@ internal sealed class PartitionReplica
             return;
         }
 
+        bool wasMemory = _replica.Topic.Config.Durability == TopicDurability.Memory;
         _replica.Topic = topic;
         Log.Config = topic.Config;
         Hooks.Each(static hook => hook.OnConfigured());
-        if (Core.CommitsBeforeFsync && topic.Config.Durability != TopicDurability.Memory)
+        if (wasMemory && topic.Config.Durability != TopicDurability.Memory)
         {
             _acks.MarkMemoryUntilNow();
             _replica.RequestFlush();

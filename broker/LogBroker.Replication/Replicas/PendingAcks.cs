@@ -1,4 +1,5 @@
 using LogBroker.Protocol;
+using LogBroker.Storage;
 
 namespace LogBroker.Replication;
 
@@ -127,8 +128,8 @@ internal sealed class PendingAcks(ReplicaContext replica)
                     return null;
                 }
 
-                // Records committed while the topic had durability=memory are reported as in memory only.
-                bool isMemory = replica.Core.CommitsBeforeFsync || ack.NextOffset <= _memoryUntil;
+                // The topic decides, not the core: that waits for fsyncs during a transaction's batch, but has not for the earlier ones.
+                bool isMemory = replica.Topic.Config.Durability == TopicDurability.Memory || ack.NextOffset <= _memoryUntil;
                 // Local durability implies majority durability only if there is no other voter.
                 return isMemory && !(isDurable && replica.Voters.Count == 1)
                     ? ReachedDurability.QuorumMemory
