@@ -144,11 +144,14 @@ internal sealed class ScrubCycle
         {
             HostedPartition? hosted = _parts.Cluster.Hosted.Find(position.Partition);
             LogBounds? bounds = hosted?.Replica?.Log.Bounds;
-            if (hosted is not { RemoteState: null } || position.Offset < bounds?.LogStart || position.Offset >= bounds?.End)
+            bool isGone = hosted is not { RemoteState: null } || position.Offset >= bounds?.End;
+            if (isGone || position.Offset < bounds?.LogStart)
             {
                 _parts.Damage.RemoveWhere(known => known == position);
             }
-            else if (hosted.Replica is { } replica)
+
+            // The segment of deleted records may remain. Their repair needs no copy any more (R69).
+            if (!isGone && hosted!.Replica is { } replica)
             {
                 var scrub = new ReplicaScrub(_parts, replica, position.Offset, position.Offset + 1);
                 while (!scrub.IsDone)

@@ -354,6 +354,7 @@ public sealed class FoundBugTests
     [InlineData("every-factor", 239009802UL)] // the checker minded the vote of a deleted topic's replica, made from old metadata
     [InlineData("every-factor", 125061114UL)] // the checker forgot a power cut if the node was killed again before it opened the log
     [InlineData("every-factor", 76612535UL)] // the simulation hung when the reset of a log waited for free space
+    [InlineData("every-factor", 55474711UL)] // damage that had no copy was forgotten when its records were trimmed, but its segment stayed
     public void SeedsThatOnceFoundABugNowPass(string mixture, ulong seed)
     {
         Swarm swarm = mixture switch
