@@ -257,12 +257,13 @@ internal sealed class QueuePartition
         machine.AdvanceTime(nowMs, _node.NowMs);
         _operations.Apply(machine);
         DeadLetters!.Poll(nowMs);
-        if (!Fetches.IsEmpty)
+        int demand = Fetches.Demand(machine);
+        if (demand > 0)
         {
-            Archived!.Poll(nowMs);
+            Archived!.Poll(nowMs); // keeps the next batch in the archive's cache, where one that nobody may take would displace others
         }
 
-        Scanner!.Poll(Fetches.Demand(machine));
+        Scanner!.Poll(demand);
         bool wasLimited = state.IsWriteHalfFull && !Coordinator.IsBusy; // work that did not fit can continue once this write has started
         if (!Coordinator.IsBusy)
         {

@@ -30,11 +30,24 @@ public sealed class ArchivedOriginalTests : IDisposable
     [Fact]
     public void Q18_DeadLettersOfArchivedRecordsAreWritten()
     {
-        var largeSegments = new AlterTopicCommand(QueueScript.Dead.Topic, QueueScript.Pairs("segment.bytes=1048576")!, [], false);
-        _script.Call(broker => broker.AlterTopic(largeSegments, default));
+        AllowLargeLetters();
         _worker.Settle(SettleAction.Reject, Offsets);
         _script.Until(() => _script.Counts.Dead == Records);
         Assert.Equal(Enumerable.Repeat<int?>(RecordBytes, Records), _script.Letters.Select(letter => letter.Value?.Length));
+    }
+
+    [Fact]
+    public void Q18_ARecordThatNoWorkerMayTakeLeavesTheCacheToDeadLetters()
+    {
+        AllowLargeLetters();
+        var oneLock = QueueScript.Pairs("share.partition.max.record.locks=1");
+        Assert.True(_script.Change(new QueueChange(QueueScript.Queue, QueueChangeMode.Update) { Settings = oneLock }).IsOk);
+        _worker.Settle(SettleAction.Release, 0);
+        Assert.Empty(_worker.Fetch(waitMs: 1_000));
+
+        WorkerResponse waiting = _worker.Send([new Settlement(1, 1, SettleAction.Reject)], ScriptedWorker.FetchOf(1, waitMs: 20_000));
+        _script.Until(() => _script.Counts.Dead == 1);
+        Assert.False(waiting.Fetched.IsCompleted);
     }
 
     /// <summary>The waits for free space in the cache multiplied, until the partition's loop had no time for anything else.</summary>
@@ -54,5 +67,11 @@ public sealed class ArchivedOriginalTests : IDisposable
         _worker.Settle(SettleAction.Accept, Offsets);
         _script.Redrive(Offsets);
         Assert.Equal(Records, _script.Counts.Ready);
+    }
+
+    private void AllowLargeLetters()
+    {
+        var largeSegments = new AlterTopicCommand(QueueScript.Dead.Topic, QueueScript.Pairs("segment.bytes=1048576")!, [], false);
+        _script.Call(broker => broker.AlterTopic(largeSegments, default));
     }
 }
