@@ -51,6 +51,11 @@ internal sealed class ReplicaScrub(ScrubParts parts, PartitionReplica replica, O
         if (_segment is not { } segment || replica.Log.Damage is not null)
         {
             IsDone = true;
+            if (!IsInterrupted)
+            {
+                ForgetDeleted();
+            }
+
             return 0;
         }
 
@@ -122,6 +127,13 @@ internal sealed class ReplicaScrub(ScrubParts parts, PartitionReplica replica, O
         Forget(segment, except: damagedAt);
         Next = segment.End;
         _segment = null;
+    }
+
+    /// <summary>No segment is left to verify, so the deleted records in the rest of the range have none.</summary>
+    private void ForgetDeleted()
+    {
+        Offset end = Offset.Min(until, replica.Log.Bounds.LogStart);
+        parts.Damage.RemoveWhere(known => known.Partition == Id && known.Offset >= Next && known.Offset < end);
     }
 
     private void Forget(SegmentScrub segment, Offset? except) => parts.Damage.RemoveWhere(

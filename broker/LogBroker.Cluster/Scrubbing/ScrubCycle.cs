@@ -137,21 +137,17 @@ internal sealed class ScrubCycle
         });
     }
 
-    /// <summary>A replica with a copy may have returned, or the damage may be gone.</summary>
+    /// <summary>A replica with a copy may have returned, or the records may be deleted by now, and need no copy (R69).</summary>
     private async Task RetryDamage()
     {
         foreach (ScrubPosition position in _parts.Damage.Positions)
         {
             HostedPartition? hosted = _parts.Cluster.Hosted.Find(position.Partition);
-            LogBounds? bounds = hosted?.Replica?.Log.Bounds;
-            bool isGone = hosted is not { RemoteState: null } || position.Offset >= bounds?.End;
-            if (isGone || position.Offset < bounds?.LogStart)
+            if (hosted is not { RemoteState: null } || position.Offset >= hosted.Replica?.Log.Bounds.End)
             {
                 _parts.Damage.RemoveWhere(known => known == position);
             }
-
-            // The segment of deleted records may remain. Their repair needs no copy any more (R69).
-            if (!isGone && hosted!.Replica is { } replica)
+            else if (hosted.Replica is { } replica)
             {
                 var scrub = new ReplicaScrub(_parts, replica, position.Offset, position.Offset + 1);
                 while (!scrub.IsDone)

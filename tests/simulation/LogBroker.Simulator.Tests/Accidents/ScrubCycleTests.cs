@@ -1,4 +1,5 @@
 using LogBroker.Cluster;
+using LogBroker.Storage;
 using LogBroker.TestKit;
 using static LogBroker.Simulator.Tests.AccidentScript;
 
@@ -45,6 +46,24 @@ public sealed class ScrubCycleTests
         script.Script.Run(PeriodMs);
         Assert.Equal(0, DamagedSegments(script, 2));
         script.AssertServes(2, 10);
+    }
+
+    [Fact]
+    public void DamageInRecordsThatAreDeletedLaterIsRemovedAfterARetryThatLackedDescriptors()
+    {
+        using AccidentScript script = StartScrubbing(3, [2]);
+        script.Damage(2, record: 9);
+        Assert.True(script.Cluster.RunUntil(() => StatusOf(script, 2).Damage.Count > 0, SimScheduler.Ms(2 * PeriodMs)));
+        script.Trim(10);
+        string damaged = script.Segments(2)[^1];
+        script.Node(2).Disk.Fault = (operation, path) =>
+            operation == "open" && path == damaged ? new DiskBusyException(operation, path, 24, "too many open files") : null;
+        script.Script.Run(90_000);
+        Assert.Equal(1, DamagedSegments(script, 2));
+
+        script.Node(2).Disk.Fault = null;
+        script.Script.Run(90_000);
+        Assert.Equal(0, DamagedSegments(script, 2));
     }
 
     [Fact]
