@@ -8,6 +8,9 @@ namespace LogBroker.Kafka;
 /// <param name="output">Where the bytes go.</param>
 public readonly ref struct KafkaWriter(IBufferWriter<byte> output)
 {
+    /// <summary>The longest string of a version that is not flexible, where its length has 16 bits.</summary>
+    public const int StringBytesMax = short.MaxValue;
+
     /// <summary>One byte.</summary>
     public void Bool(bool value) => Int8(value ? (sbyte)1 : (sbyte)0);
 

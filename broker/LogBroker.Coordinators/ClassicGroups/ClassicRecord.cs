@@ -18,11 +18,11 @@ internal static class ClassicRecord
 
     public static byte[] Value(GroupMetadataValue value) => Versioned.Write(value, ValueVersion);
 
-    /// <summary>True if a member with this id can be stored. As in Kafka, the length of each of its names has 16 bits.</summary>
+    /// <summary>True if a member with this id can be stored. As in Kafka, each of its names is a string in the record.</summary>
     public static bool CanStore(ClassicJoin join, string memberId)
     {
         string[] names = [memberId, join.Member.InstanceId ?? "", join.ClientId, join.ProtocolType, .. join.Protocols.Select(p => p.Name)];
-        return names.All(name => Encoding.UTF8.GetByteCount(name) <= short.MaxValue);
+        return names.All(name => Encoding.UTF8.GetByteCount(name) <= KafkaWriter.StringBytesMax);
     }
 
     /// <summary>Parses a value; null if it is unreadable.</summary>

@@ -1,3 +1,4 @@
+using LogBroker.Kafka;
 using LogBroker.Protocol;
 
 namespace LogBroker.Coordinators;
@@ -7,8 +8,8 @@ internal static class TransactionCoordinatorErrors
 {
     public const string LateKey = "lateConnection";
 
-    /// <summary>The longest transactional id. As in Kafka, record keys store its length in 16 bits.</summary>
-    private const int IdBytesMax = short.MaxValue;
+    /// <summary>The longest transactional id. As in Kafka, it is a string in the keys of records.</summary>
+    private const int IdBytesMax = KafkaWriter.StringBytesMax;
 
     public static BrokerError? CheckId(string id)
     {
