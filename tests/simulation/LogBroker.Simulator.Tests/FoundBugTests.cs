@@ -292,7 +292,7 @@ public sealed class FoundBugTests
             Assert.InRange(++stored, 0, 1_000); // commits succeed until the preallocated space is used up
         }
 
-        script.Node(1).Disk.TotalBytes = 1L << 40;
+        script.Node(1).FreeSpace();
         Assert.Null(script.Request(b => b.Groups.Commit(commit, CancellationToken.None))[0]);
     }
 

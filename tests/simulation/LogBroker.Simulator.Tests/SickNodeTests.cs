@@ -47,7 +47,8 @@ public sealed class SickNodeTests
 
         _script.Run(30_000);
         Assert.Equal(sickness == Sickness.LoopsHang, _leader.Broker.Health.NeedsRestart);
-        (_leader.SyncsHang, _leader.LoopsHang, _leader.Disk.TotalBytes) = (false, false, 1L << 40);
+        (_leader.SyncsHang, _leader.LoopsHang) = (false, false);
+        _leader.FreeSpace();
         _script.Run(10_000);
         Assert.Equal(replaced.LeaderEpoch, PlaceAt(_follower).LeaderEpoch);
         Assert.Equal(BrokerHealth.Good, _leader.Broker.Health);
