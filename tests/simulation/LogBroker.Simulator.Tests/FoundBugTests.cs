@@ -355,6 +355,7 @@ public sealed class FoundBugTests
     [InlineData("every-factor", 125061114UL)] // the checker forgot a power cut if the node was killed again before it opened the log
     [InlineData("every-factor", 76612535UL)] // the simulation hung when the reset of a log waited for free space
     [InlineData("every-factor", 55474711UL)] // damage that had no copy was forgotten when its records were trimmed, but its segment stayed
+    [InlineData("every-factor", 111095511UL)] // after a recovery the store stayed too slow to take a long backlog before the deadline
     public void SeedsThatOnceFoundABugNowPass(string mixture, ulong seed)
     {
         Swarm swarm = mixture switch

@@ -12,6 +12,7 @@ internal sealed class RollbackWorkload
 {
     private const int TransactionTimeoutMs = 2_000;
     private const int DrainMsMax = 90_000;
+    private const int SlowStoreMsMax = 30_000;
     private const string Group = "readers";
 
     private readonly Clients _clients;
@@ -126,10 +127,24 @@ internal sealed class RollbackWorkload
         await RequireKept();
         if (_store is not null)
         {
-            // A recovery continues the store's history, unless a power cut had already left another one there.
-            await new ArchiveOperator(_clients).AwaitUploads(mayHaveOtherHistory: _ => isRestored || Swarm.IsInMemory);
+            await AwaitUploads(_store, isRestored);
             await RequireKept();
         }
+    }
+
+    /// <summary>
+    /// The operator's deadline assumes a healed store: a slow one can take minutes for a backlog of tiny objects. The store stays slow at
+    /// first, so that uploads overlap with setting another history aside.
+    /// </summary>
+    private async Task AwaitUploads(SimObjectStore store, bool isRestored)
+    {
+        SimStoreFaults faults = store.Faults;
+        SimEvent healing = _clients.Cluster.Scheduler.After(SimScheduler.Ms(SlowStoreMsMax), () => store.Faults = new SimStoreFaults());
+
+        // A recovery continues the store's history, unless a power cut had already left another one there.
+        await new ArchiveOperator(_clients).AwaitUploads(mayHaveOtherHistory: _ => isRestored || Swarm.IsInMemory);
+        healing.Cancel();
+        store.Faults = faults;
     }
 
     private bool IsInMetadata(TopicPartition partition) =>
