@@ -26,17 +26,12 @@ internal sealed class ChainReader(ArchiveNode node)
     public (LogSlice? Slice, Exception? Failure, Task? Pending) TryRead(
         ObjectChain chain, Offset from, Offset limit, int bytesMax, bool skipsAborted)
     {
-        (ObjectChain? objects, Exception? pageFailure, Task? pagePending) = TryOpen(chain, from);
-        if (objects is null)
+        ArchiveObject? page = chain.Find(from) is { Object: { IsPage: true } folded } ? folded : null;
+        (ArchiveRange? found, Exception? pageFailure, Task? pagePending) =
+            page is not null && _downloads.FindRange(page, from) is { } known ? (known, null, null) : TryLocate(chain, from, limit);
+        if (found is not { } range)
         {
             return (null, pageFailure, pagePending);
-        }
-
-        if (objects.Find(from) is not { } range)
-        {
-            int next = objects.IndexAfter(from);
-            Offset holeEnd = next < objects.Ranges.Count ? objects.Ranges[next].From : chain.Find(from)?.Until ?? limit;
-            return (null, ArchiveDamageException.Hole(from, holeEnd), null);
         }
 
         if (range.Object.IsGap)
@@ -59,6 +54,7 @@ internal sealed class ChainReader(ArchiveNode node)
             return (null, null, Retry());
         }
 
+        _downloads.OnFoundIn(download, page, range);
         if (!download.Done.IsCompleted || download.Failure is not null || block >= download.EndBlock)
         {
             download.Release();
@@ -162,6 +158,25 @@ internal sealed class ChainReader(ArchiveNode node)
         }
 
         return entry.Done.IsCompleted ? (entry.Value, entry.Failure, null) : (null, null, entry.Done);
+    }
+
+    /// <summary>Returns the object's range that has an offset. Exactly one part of the result is set.</summary>
+    private (ArchiveRange? Range, Exception? Failure, Task? Pending) TryLocate(ObjectChain chain, Offset from, Offset limit)
+    {
+        (ObjectChain? objects, Exception? failure, Task? pending) = TryOpen(chain, from);
+        if (objects is null)
+        {
+            return (null, failure, pending);
+        }
+
+        if (objects.Find(from) is { } range)
+        {
+            return (range, null, null);
+        }
+
+        int next = objects.IndexAfter(from);
+        Offset holeEnd = next < objects.Ranges.Count ? objects.Ranges[next].From : chain.Find(from)?.Until ?? limit;
+        return (null, ArchiveDamageException.Hole(from, holeEnd), null);
     }
 
     /// <summary>Like <see cref="Find"/>, but null while the page is being listed.</summary>

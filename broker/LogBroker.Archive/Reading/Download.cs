@@ -42,6 +42,9 @@ internal sealed class Download(ObjectLayout layout, int firstBlock, int endBlock
     /// <summary>The offset after the last read; <see cref="Offset.None"/> before the first.</summary>
     public Offset ReadUpTo { get; set; } = Offset.None;
 
+    /// <summary>The page in which a reader last found the object, if any, and the object's range in it.</summary>
+    public (ArchiveObject? Page, ArchiveRange Range) FoundIn { get; set; }
+
     public static long MemoryFor(ObjectLayout layout, int firstBlock, int endBlock) =>
         (long)BitOperations.RoundUpToPowerOf2((ulong)(layout.PositionOf(endBlock) - layout.PositionOf(firstBlock)));
 

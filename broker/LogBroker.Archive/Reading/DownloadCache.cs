@@ -64,6 +64,36 @@ internal sealed class DownloadCache(ArchiveNode node)
         return started;
     }
 
+    /// <summary>Notes the page in which a reader has found a download's object, if any.</summary>
+    public void OnFoundIn(Download download, ArchiveObject? page, ArchiveRange range)
+    {
+        lock (_lock)
+        {
+            download.FoundIn = (page, range);
+        }
+    }
+
+    /// <summary>
+    /// Returns the range of a page that has an offset, if a download was found through it. The page may be evicted by now, and a reader
+    /// that waited for it again would leave its download in the cache, where it keeps others waiting.
+    /// </summary>
+    public ArchiveRange? FindRange(ArchiveObject page, Offset offset)
+    {
+        lock (_lock)
+        {
+            foreach (Download download in _all)
+            {
+                (ArchiveObject? itsPage, ArchiveRange range) = download.FoundIn;
+                if (ReferenceEquals(itsPage, page) && range.From <= offset && offset < range.Until)
+                {
+                    return range;
+                }
+            }
+
+            return null;
+        }
+    }
+
     /// <summary>Notes that a download was read up to an offset.</summary>
     public void OnRead(Download download, Offset next)
     {

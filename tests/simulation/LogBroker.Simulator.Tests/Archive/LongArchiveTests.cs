@@ -20,6 +20,19 @@ public sealed class LongArchiveTests
     }
 
     [Fact]
+    public void A23_ADownloadIsReadAfterItsPageWasEvicted()
+    {
+        using ArchiveScript s = Filled();
+        for (int page = 1; page <= 7; page++)
+        {
+            Assert.NotEmpty(s.Fetch(T, page * PageObjects, waitMs: 500).Bytes);
+        }
+
+        s.Store.Holds = (operation, _) => operation == "list";
+        Assert.NotEmpty(s.Fetch(T, PageObjects, waitMs: 500).Bytes);
+    }
+
+    [Fact]
     public void A23_TimesAreFoundInPagesAndAllObjectsAreVerified()
     {
         using ArchiveScript s = Filled();
