@@ -124,18 +124,22 @@ public sealed class ShareSessionTests : ShareGroupTestBase
         await StartAsync(2);
         await Node.CreateAsync("other");
         Assert.Equal("0-0", await First.TakeAsync(1));
-        ShareFetchRequest request = First.Fetch(acks: Ack(0, 0, Accept));
-        request.Topics =
+        async Task<(int Error, int Ranges)[]> FetchWithAsync(ShareFetchRequest request, params ShareFetchRequest.FetchTopic[] others)
+        {
+            ShareFetchResponse response = await First.SendAsync(request, f => f.Topics = [.. f.Topics, .. others]);
+            return [.. response.Responses.SelectMany(t => t.Partitions).Select(p => ((int)p.ErrorCode, p.AcquiredRecords.Length))];
+        }
+
+        ShareFetchRequest.FetchTopic[] missing =
         [
-            .. request.Topics,
             new() { TopicId = IdOf(Topic), Partitions = [new() { PartitionIndex = 7 }, new() { PartitionIndex = -1 }] },
-            new() { TopicId = IdOf("other"), Partitions = [new()] },
             new() { TopicId = Guid.NewGuid(), Partitions = [new()] },
         ];
-        Assert.Equal(
-            [(0, 1), (3, 0), (3, 0), (3, 0), (100, 0)],
-            (await First.SendAsync(request)).Responses.SelectMany(t => t.Partitions)
-                .Select(p => ((int)p.ErrorCode, p.AcquiredRecords.Length)));
+        Assert.Equal([(0, 1), (3, 0), (3, 0), (100, 0)], await FetchWithAsync(First.Fetch(acks: Ack(0, 0, Accept)), missing));
+
+        // A partition's own loop says that the queue does not read it. Only a fetch without records is sure to wait for that.
+        ShareFetchRequest.FetchTopic unread = new() { TopicId = IdOf("other"), Partitions = [new()] };
+        Assert.Equal([(0, 0), (3, 0), (3, 0), (3, 0), (100, 0)], await FetchWithAsync(First.Fetch(waitMs: 0), unread));
 
         await Node.Broker.DeleteTopic(Topic, null, validateOnly: false, default);
         Assert.Equal(100, PartitionOf(await Second.SendAsync(Second.Fetch(waitMs: 0))).ErrorCode);
