@@ -95,6 +95,7 @@ public sealed class FilteredReadTests(HandlerBroker broker)
             await (commits ? transaction.CommitAsync() : transaction.AbortAsync());
         }
 
+        await Client.UntilCompleteAsync(topic);
         await Client.WriteAsync(topic, [new ProducerRecord("ada"u8.ToArray(), null)]);
         Assert.Equal([2L], await Client.OffsetsAsync(topic, "value = paid"));
         Assert.Equal([2L, 4], await Client.OffsetsAsync(topic, "key = ada"));

@@ -130,6 +130,7 @@ public sealed class StandbyFeatureTests : StandbyScenario
             await transaction.EnqueueAsync("t", "key", value);
             await transaction.FlushAsync();
             await (commits ? transaction.CommitAsync() : transaction.AbortAsync());
+            await site.Client.UntilCompleteAsync("billing-1");
         }
     }
 
