@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using LogBroker.Server.Configuration;
 using LogBroker.Server.Metrics;
@@ -98,7 +99,7 @@ public sealed class OtlpSettingsTests
     [Fact]
     public void Every_histogram_in_seconds_has_buckets_below_a_millisecond()
     {
-        var histograms = new List<Histogram<double>>();
+        var histograms = new ConcurrentQueue<Histogram<double>>(); // the brokers of other tests publish theirs too
         using var storage = new StorageMetrics();
         using var server = new ServerMetrics(TimeProvider.System);
         using var listener = new MeterListener
@@ -107,7 +108,7 @@ public sealed class OtlpSettingsTests
             {
                 if (instrument is Histogram<double> { Unit: "s" } one && one.Name.StartsWith("logbroker_", StringComparison.Ordinal))
                 {
-                    histograms.Add(one);
+                    histograms.Enqueue(one);
                 }
             },
         };

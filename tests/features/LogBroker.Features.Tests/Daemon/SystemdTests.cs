@@ -11,6 +11,9 @@ using LogBroker.Server.Stopping;
 namespace LogBroker.Features.Tests.Daemon;
 
 /// <summary>Startup notifications to systemd, and the settings that the unit passes to the broker.</summary>
+/// <remarks>Runs alone: the brokers of other tests would notify the same socket.</remarks>
+[CollectionDefinition(nameof(SystemdTests), DisableParallelization = true)]
+[Collection(nameof(SystemdTests))]
 public sealed class SystemdTests
 {
     private const string DataDirectory = "Storage:DataDirectory";
@@ -37,14 +40,18 @@ public sealed class SystemdTests
             }
 
             Assert.Contains("43%", health.Startup().Text, StringComparison.Ordinal);
-            progress.Ready("serving");
-            string last = "";
-            while (socket.Available > 0)
+
+            // The socket holds few datagrams, so it is read while the last one is sent.
+            Task ready = Task.Run(() => progress.Ready("serving"), ServerTests.Cancellation);
+            string last;
+            do
             {
                 last = await ReceiveAsync(socket);
             }
+            while (last.StartsWith(Extension, StringComparison.Ordinal));
 
-            Assert.Equal("READY=1\nSTATUS=serving", last);
+            await ready;
+            Assert.Equal(("READY=1\nSTATUS=serving", 0), (last, socket.Available));
         }
         finally
         {

@@ -39,7 +39,7 @@ public sealed class QueueLockTests(HandlerBroker broker) : IClassFixture<Handler
     [HeavyFact]
     public async Task Prefetched_records_wait_three_lock_durations_for_a_slow_call_and_none_fails_or_runs_twice()
     {
-        const int LockMs = 2_000;
+        const int LockMs = 4_000;
         string queue = await broker.Client.QueueAsync(await broker.TopicAsync(1, "a", "b"), LockMs);
         await using var slow = new RunningHandler(broker.Server, queue, WaitAsync, Quick with { Concurrency = 1 });
         await broker.Client.UntilAsync(queue, c => c.Held == 2);
@@ -57,7 +57,7 @@ public sealed class QueueLockTests(HandlerBroker broker) : IClassFixture<Handler
     [HeavyFact]
     public async Task Without_renewals_the_running_call_is_cancelled_and_no_other_starts()
     {
-        string queue = await broker.Client.QueueAsync(await broker.TopicAsync(1, "a", "b"), lockMs: 1_500);
+        string queue = await broker.Client.QueueAsync(await broker.TopicAsync(1, "a", "b"), lockMs: 4_000);
         Task? call = null;
         await using var worker =
             new RunningHandler(broker.Server, queue, (v, token) => call = WaitAsync(v, token), Quick with { Concurrency = 1 });

@@ -127,7 +127,7 @@ public sealed class WorkProtocolTests(HandlerBroker broker)
     [Fact]
     public async Task A_worker_with_unlimited_credit_that_never_reads_costs_a_record_one_attempt()
     {
-        string queue = await broker.Client.QueueAsync(await broker.TopicAsync(1, "a", "b"), lockMs: 1_000);
+        string queue = await broker.Client.QueueAsync(await broker.TopicAsync(1, "a", "b"), lockMs: 4_000);
         using RawWorker frozen = Worker(queue);
         await frozen.OpenAsync(credit: int.MaxValue);
         await Wait.UntilAsync(async () => await broker.Client.Queues.ListEntriesAsync(queue, queue, 0)

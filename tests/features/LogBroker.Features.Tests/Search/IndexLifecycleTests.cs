@@ -103,7 +103,14 @@ public sealed class IndexLifecycleTests : IAsyncLifetime
         {
             var found = await _client.FindAsync(topic, string.Join(" or ", Enumerable.Range(0, 60).Select(i => $"a{i * 100}")));
             Assert.Equal(Enumerable.Range(0, 60).Select(i => (0, i * 100L)), found.Matches);
-            return !File.Exists(files[2]) || File.ReadAllBytes(files[2]).LastOrDefault() != third[^1];
+            try
+            {
+                return File.ReadAllBytes(files[2]).LastOrDefault() != third[^1];
+            }
+            catch (FileNotFoundException)
+            {
+                return true;
+            }
         });
         await _client.UntilIndexedAsync(topic);
         Assert.Contains(IndexFiles(topic), file => File.GetLastWriteTimeUtc(file) == longAgo);

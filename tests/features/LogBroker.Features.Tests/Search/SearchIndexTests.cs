@@ -16,10 +16,12 @@ public sealed class SearchIndexTests(SearchedBroker broker) : IClassFixture<Sear
     public async Task I2_A_word_skips_the_same_blocks_in_any_case()
     {
         string topic = await FillAsync("case", (1_500, "Überweisung Failed"));
-        var exact = await Client.FindAsync(topic, "Überweisung Failed");
         var other = await Client.FindAsync(topic, "üBERWEISUNG failed");
+
+        // A merge of index files between two searches can change their blocks.
+        await Wait.UntilAsync(async () => (await Client.FindAsync(topic, "Überweisung Failed")).Progress
+            == (other = await Client.FindAsync(topic, "üBERWEISUNG failed")).Progress);
         Assert.Equal([(0, 1_500)], other.Matches);
-        Assert.Equal(exact.Progress, other.Progress);
         Assert.InRange(other.Progress.BytesSearched, 1, OneBlockBytes);
         Assert.Equal(3_000, other.Progress.RecordsSearched + other.Progress.RecordsSkipped);
         Assert.Equal(
@@ -71,9 +73,11 @@ public sealed class SearchIndexTests(SearchedBroker broker) : IClassFixture<Sear
         string topic = await FillAsync("alternatives", (100, "alpha"), (2_000, "beta"));
         async Task<long> ScannedAsync(string query) => (await Client.FindAsync(topic, query)).Progress.BytesSearched;
         Assert.Equal([(0, 100), (0, 2_000)], (await Client.FindAsync(topic, "alpha or beta")).Matches);
-        long neither = await ScannedAsync("alpha beta");
-        Assert.InRange(neither, 0, BlockBytes / 2);
-        Assert.Equal(await ScannedAsync("alpha") + await ScannedAsync("beta") - neither, await ScannedAsync("alpha or beta"));
+        Assert.InRange(await ScannedAsync("alpha beta"), 0, BlockBytes / 2);
+
+        // A merge of index files between two searches can change their blocks.
+        await Wait.UntilAsync(async () => await ScannedAsync("alpha") + await ScannedAsync("beta") - await ScannedAsync("alpha beta")
+            == await ScannedAsync("alpha or beta"));
     }
 
     [Fact]
@@ -125,7 +129,7 @@ public sealed class SearchIndexTests(SearchedBroker broker) : IClassFixture<Sear
             await (commits ? transaction.CommitAsync() : transaction.AbortAsync());
         }
 
-        await Wait.UntilAsync(async () => await Client.ReadAsync(topic, Position.Start, Position.End).AnyAsync());
+        await Client.UntilCompleteAsync("indexed");
         await Client.WriteAsync(topic, Enumerable.Range(0, 500).Select(i => Text($"filler {i}")));
         await Client.UntilIndexedAsync(topic);
         Assert.Equal([(0, 2)], (await Client.FindAsync(topic, "rare")).Matches);

@@ -44,7 +44,10 @@ public sealed class DevThreeNodesTests : IAsyncLifetime
         (await Dev("kill", "2")).MustSucceed();
         (await Dev("kill", "3")).MustSucceed();
         await UntilHealth(11, "CRITICAL: the cluster has no controller");
-        Assert.Equal(6, (await Run("cluster", "drain", "1", "--timeout", "1s")).ExitCode);
+        const int TimedOut = 7; // the node's refusal took more than a second
+        int exitCode = 0;
+        await Wait.UntilAsync(async () => (exitCode = (await Run("cluster", "drain", "1", "--timeout", "1s")).ExitCode) != TimedOut);
+        Assert.Equal(6, exitCode);
         (await Dev("restart")).MustSucceed();
         (await Run("cluster", "health", "--wait-healthy", "--timeout", "2m")).MustSucceed();
         Assert.Equal(3, (await Run("consume", "orders")).MustSucceed().Output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Length);

@@ -53,8 +53,18 @@ public sealed class AddressTests
             (found = await connection.RequestAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = "g" }, 3)).ErrorCode == 0);
         Assert.Equal(kafka[found.NodeId - 1], $"{found.Host}:{found.Port}");
 
-        // On a busy machine, node 2 may have won none of the first elections.
-        await client.Cluster.TransferLeaderAsync("t", 0, toNodeId: 2);
+        // On a busy machine, node 2 may have won none of the first elections, and may not be in sync yet.
+        await Wait.UntilAsync(async () =>
+        {
+            try
+            {
+                return await client.Cluster.TransferLeaderAsync("t", 0, toNodeId: 2) == 2;
+            }
+            catch (LogBrokerException e) when (e.Reason == Protocol.ErrorCode.Timeout)
+            {
+                return false;
+            }
+        });
         await using var channel = GrpcChannel.ForAddress("http://" + grpc[0]);
         var fetch = new Wire.FetchRequest
         {

@@ -53,7 +53,7 @@ internal sealed class LinkedResources(SecuredServer secured)
 
         await Admin.Queues.CreateAsync(Queue, [HiddenTopic, Topic]);
         await Admin.Queues.CreateAsync("covert-queue", [HiddenTopic, Topic]);
-        await FillAsync();
+        await FillAsync(hasDeadLetterTopic: true);
     }
 
     /// <summary>Deletes the topics, and creates all but the dead-letter topic again.</summary>
@@ -68,11 +68,11 @@ internal sealed class LinkedResources(SecuredServer secured)
 
         await Admin.Queues.UpdateAsync(Queue, new() { AddTopics = [HiddenTopic, Topic] });
         await Admin.Queues.UpdateAsync("covert-queue", new() { AddTopics = [HiddenTopic, Topic] });
-        await FillAsync();
+        await FillAsync(hasDeadLetterTopic: false);
     }
 
     /// <summary>Commits an order with the count 21 to each topic, has the queue reject it, and opens the transactions.</summary>
-    private async Task FillAsync()
+    private async Task FillAsync(bool hasDeadLetterTopic)
     {
         var order = new ProducerRecord(new byte[] { 0, 0, 0, 0, (byte)SchemaId, 42 });
         string[] topics = [Topic, HiddenTopic];
@@ -84,7 +84,7 @@ internal sealed class LinkedResources(SecuredServer secured)
         await Wait.UntilAsync(async () =>
         {
             QueueRecordCounts total = (await Admin.Queues.DescribeAsync(Queue)).Total;
-            return total.Dead + total.DeadLettering == topics.Length;
+            return total.Dead + (hasDeadLetterTopic ? 0 : total.DeadLettering) == topics.Length;
         });
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => worker);

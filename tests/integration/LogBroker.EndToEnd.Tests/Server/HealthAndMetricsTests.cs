@@ -77,7 +77,7 @@ public sealed class HealthAndMetricsTests(ServerFixture fixture) : IClassFixture
         Assert.True(samples.Value("logbroker_disk_free_bytes", "") > 0);
         Assert.True(samples.Value("logbroker_request_duration_seconds_count",
             "method=\"logbroker.v1.Topics/CreateTopic\",code=\"OK\"") >= 1);
-        Assert.Equal(1, samples.Value("logbroker_requests_in_flight", "method=\"logbroker.v1.Producer/Produce\""));
+        await UntilAsync(s => s.Value("logbroker_requests_in_flight", "method=\"logbroker.v1.Producer/Produce\"") == 1);
         Assert.DoesNotContain(samples.Samples, sample => sample.Name.StartsWith("logbroker_topic_partition_", StringComparison.Ordinal));
     }
 

@@ -17,6 +17,7 @@ public sealed class ThreeNodesGroupTests
         await using ThreeNodes cluster = await Start();
         int at = await cluster.WaitForLeader(Place);
         var expected = new NodeId(at + 1);
+        await cluster.Until(() => cluster.Brokers.All(broker => broker!.Find(Place).Leader == expected));
         foreach (Broker? broker in cluster.Brokers)
         {
             Result<CoordinatorLocation> place = await broker!.Groups.FindCoordinator(Group, TestContext.Current.CancellationToken);

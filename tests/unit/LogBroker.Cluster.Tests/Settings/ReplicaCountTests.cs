@@ -35,6 +35,7 @@ public sealed class ReplicaCountTests
         };
         Assert.Null(await cluster.AtController(async b => (await b.CreateTopic(command, CancellationToken.None)).Error));
         Assert.Null((await cluster.Produce(Orders, TestBatches.Of(1))).Error);
+        await cluster.Until(() => cluster.Brokers[0]!.Topics.Find(Orders.Topic) is not null);
         Assert.Equal(command.Replicas[0], cluster.ReplicaOf(0, Orders).Voters);
     }
 

@@ -17,10 +17,14 @@ internal sealed class InProcessPeers
     /// <summary>Breaks all links of a node as the end of its process does.</summary>
     public void Gone(NodeId node)
     {
-        _ = _nodes.TryRemove(node, out _);
+        if (_nodes.TryRemove(node, out Node? gone))
+        {
+            gone.IsGone = true;
+        }
+
         foreach (Node other in _nodes.Values)
         {
-            other.Receiver?.LinkDown(node, isGone: true);
+            other.OnGone(node);
         }
     }
 
@@ -45,6 +49,7 @@ internal sealed class InProcessPeers
     private sealed class Node(InProcessPeers hub, NodeId id) : IPeerTransport
     {
         private readonly BlockingCollection<Action> _inbox = [];
+        private readonly Lock _receiving = new();
         private volatile PeerList _peers = new("", []);
 
         public NodeId Id => id;
@@ -52,6 +57,8 @@ internal sealed class InProcessPeers
         public PeerIdentity? Self { get; private set; }
 
         public IPeerReceiver? Receiver { get; private set; }
+
+        public bool IsGone { get; set; }
 
         public void Start(PeerIdentity self, ClusterId? cluster, IPeerReceiver receiver)
         {
@@ -101,7 +108,15 @@ internal sealed class InProcessPeers
 
             if (hub._nodes.ContainsKey(id) && hub._nodes.TryGetValue(to, out Node? other) && HasPeer(other) && other.HasPeer(this))
             {
-                other.Post(() => other.Receiver!.Received(Self!, message));
+                other.Post(() => other.Receive(this, message));
+            }
+        }
+
+        public void OnGone(NodeId other)
+        {
+            lock (_receiving)
+            {
+                Receiver?.LinkDown(other, isGone: true);
             }
         }
 
@@ -123,6 +138,18 @@ internal sealed class InProcessPeers
             catch (InvalidOperationException)
             {
                 // It has just stopped.
+            }
+        }
+
+        /// <summary>As on a real link, no message arrives after its end. A late heartbeat would make the sender seem alive.</summary>
+        private void Receive(Node sender, PeerMessage message)
+        {
+            lock (_receiving)
+            {
+                if (!sender.IsGone)
+                {
+                    Receiver!.Received(sender.Self!, message);
+                }
             }
         }
 

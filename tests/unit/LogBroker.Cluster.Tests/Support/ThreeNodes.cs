@@ -183,7 +183,7 @@ internal sealed class ThreeNodes : IAsyncDisposable
         return leader;
     }
 
-    /// <summary>Transfers a leadership. Retries, because a node that has just started is not reachable at once.</summary>
+    /// <summary>Transfers a leadership. Retries: a node that has just started is unreachable, and a late one loses the election.</summary>
     public async Task MoveLeaderTo(TopicPartition partition, NodeId to)
     {
         Result<NodeId> moved = default;
@@ -191,7 +191,7 @@ internal sealed class ThreeNodes : IAsyncDisposable
         {
             Broker leader = Brokers[await WaitForLeader(partition)]!;
             moved = await leader.TransferLeader(partition, to, CancellationToken.None);
-            return moved.Error?.Code is not (ErrorCode.NotLeader or ErrorCode.Timeout);
+            return moved.IsOk ? moved.Value == to : moved.Error.Code is not (ErrorCode.NotLeader or ErrorCode.Timeout);
         });
         Assert.Equal(to, moved.Value);
     }

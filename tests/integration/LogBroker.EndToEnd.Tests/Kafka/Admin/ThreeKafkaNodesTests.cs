@@ -1,5 +1,6 @@
 using LogBroker.Client;
 using LogBroker.Kafka;
+using LogBroker.TestKit;
 
 namespace LogBroker.EndToEnd.Tests;
 
@@ -83,7 +84,14 @@ public sealed class ThreeKafkaNodesTests
         await using var client = new LogBrokerClient(string.Join(',', cluster.Nodes.Select(n => n!.GrpcAddress)));
         await client.Cluster.SetDrainingAsync(3, true);
         MetadataResponse moved = await cluster.UntilAsync(0, a => a.Topics[0].Partitions is [{ LeaderId: 1 or 2 }], "t");
-        int other = moved.Topics[0].Partitions[0].LeaderId == 1 ? 1 : 0;
+        int leader = moved.Topics[0].Partitions[0].LeaderId;
+        int other = leader == 1 ? 1 : 0;
+
+        // The metadata names a leader before it serves, and each node learns of it by itself.
+        ProduceRequest produce = Requests.Produce("t", TestBatches.Of(1));
+        await Wait.UntilAsync(async () =>
+            (await cluster.RequestAsync<ProduceResponse>(leader - 1, produce, 12)).Responses[0].PartitionResponses[0].ErrorCode == 0);
+        await cluster.UntilAsync(other, a => a.Topics[0].Partitions is [var partition] && partition.LeaderId == leader, "t");
         ElectLeadersResponse elected = await cluster.RequestAsync<ElectLeadersResponse>(
             other,
             new ElectLeadersRequest { TopicPartitions = [new ElectLeadersRequest.ElectedTopic { Topic = "t", Partitions = [0] }] },

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Net.Sockets;
 using LogBroker.Kafka;
 using LogBroker.KafkaWire;
+using Microsoft.Extensions.Time.Testing;
 
 namespace LogBroker.EndToEnd.Tests;
 
@@ -51,14 +52,22 @@ public sealed class KafkaLimitTests
     {
         var response = new TaskCompletionSource<IKafkaMessage?>(TaskCreationOptions.RunContinuationsAsynchronously);
         var handler = new TestHandler((_, _) => response.Task);
-        await using TestKafkaServer server = await TestKafkaServer.StartAsync(options => options with { IdleTimeout = Short }, handler);
+        var time = new FakeTimeProvider();
+        await using TestKafkaServer server =
+            await TestKafkaServer.StartAsync(options => options with { IdleTimeout = Short, Time = time }, handler);
         await using KafkaConnection waiting = await server.ConnectAsync();
         await waiting.SendAsync(new HeartbeatRequest(), version: 0);
         await Wait.UntilAsync(() => handler.Begun.Count == 1);
 
         // The idle check that closes this connection also examines the other one.
         await using KafkaConnection idle = await server.ConnectAsync();
-        Assert.Null(await idle.ReceiveFrameAsync());
+        Task<byte[]?> closed = idle.ReceiveFrameAsync();
+        await Wait.UntilAsync(() =>
+        {
+            time.Advance(2 * Short);
+            return closed.IsCompleted;
+        });
+        Assert.Null(await closed);
         response.SetResult(new HeartbeatResponse { ErrorCode = 27 });
         Assert.Equal(27, (await waiting.ReceiveAsync<HeartbeatResponse>()).ErrorCode);
     }

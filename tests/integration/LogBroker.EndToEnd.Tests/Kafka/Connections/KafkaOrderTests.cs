@@ -25,7 +25,7 @@ public sealed class KafkaOrderTests
             await client.SendAsync(new HeartbeatRequest { GroupId = group }, version: 4);
         }
 
-        await Wait.UntilAsync(() => handler.Begun.Count == groups.Length);
+        await Wait.UntilAsync(() => ends.Count == groups.Length);
         Assert.Equal(groups, handler.Begun);
         foreach (string group in Enumerable.Reverse(groups))
         {

@@ -43,8 +43,8 @@ internal sealed class ConfluentReader : IAsyncDisposable
         _consumer = new ConsumerBuilder<byte[], byte[]>(config)
             .SetPartitionsAssignedHandler((_, partitions) =>
             {
+                Interlocked.Increment(ref _assignments); // first, because tests read it once they see the partitions
                 partitions.ForEach(p => _holds[p.Partition.Value] = true);
-                Interlocked.Increment(ref _assignments);
             })
             .SetPartitionsRevokedHandler((_, partitions) => partitions.ForEach(p => _holds.TryRemove(p.Partition.Value, out bool _)))
             .SetPartitionsLostHandler((_, partitions) => partitions.ForEach(p => _holds.TryRemove(p.Partition.Value, out bool _)))
