@@ -20,8 +20,11 @@ internal sealed class ArchivedEntries(PartitionReplica replica, DeliveryOrder or
     /// <summary>Why the last download failed; null if no record waits for one.</summary>
     public string? Problem { get; private set; }
 
-    /// <summary>Postpones the first ready records, until one can be read at once.</summary>
-    public void Poll(long nowMs)
+    /// <summary>
+    /// Postpones the first ready records, until one can be read at once. That keeps its batch in the archive's cache, so it is done only
+    /// while a worker may take a record.
+    /// </summary>
+    public void Poll(long nowMs, bool hasDemand)
     {
         if (order.HasPostponed && nowMs >= _retryAtMs)
         {
@@ -34,7 +37,8 @@ internal sealed class ArchivedEntries(PartitionReplica replica, DeliveryOrder or
             _retryAtMs = nowMs + RetryMs;
         }
 
-        while (order.Peek(includesSuspects: true) is { } offset && replica.Reads.MayBeArchived(new Offset(offset)) && !IsDownloaded(offset))
+        while (hasDemand && order.Peek(includesSuspects: true) is { } offset
+            && replica.Reads.MayBeArchived(new Offset(offset)) && !IsDownloaded(offset))
         {
             order.Postpone(offset);
         }

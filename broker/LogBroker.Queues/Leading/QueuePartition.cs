@@ -258,9 +258,9 @@ internal sealed class QueuePartition
         _operations.Apply(machine);
         DeadLetters!.Poll(nowMs);
         int demand = Fetches.Demand(machine);
-        if (demand > 0)
+        if (!Fetches.IsEmpty)
         {
-            Archived!.Poll(nowMs); // keeps the next batch in the archive's cache, where one that nobody may take would displace others
+            Archived!.Poll(nowMs, hasDemand: demand > 0);
         }
 
         Scanner!.Poll(demand);

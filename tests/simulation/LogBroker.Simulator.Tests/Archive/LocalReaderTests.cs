@@ -65,4 +65,24 @@ public sealed class LocalReaderTests
         Assert.Equal([0], worker.Receive(waiting));
         Assert.Equal(1, worker.Ranges[0].Attempt);
     }
+
+    [Fact]
+    public void Q12_AQueueAtItsLockLimitDoesNotBlameAStoreThatHasRecovered()
+    {
+        using var s = new QueueScript("share.partition.max.record.locks=1", topic: Tiered, hasStore: true);
+        s.Produce(1);
+        ScriptedWorker worker = s.Worker("w");
+        Assert.Equal([0], worker.Fetch());
+        s.Until(() => s.LeaderOf(QueueScript.Jobs).Broker!.Archive.Status().Partitions is [{ LocalStartOffset: 1 }]);
+        s.Store!.IsUnmounted = true;
+        worker.Settle(SettleAction.GiveBack, 0);
+        WorkerResponse waiting = worker.Send(null, ScriptedWorker.FetchOf(1, waitMs: 30_000));
+        s.Until(() => s.Status.Detail.Contains("offset 0 waits for the archive", StringComparison.Ordinal));
+        s.Produce(1);
+        Assert.Equal([1], worker.Receive(waiting));
+
+        s.Store.IsUnmounted = false;
+        worker.Send(null, ScriptedWorker.FetchOf(1, waitMs: 30_000));
+        s.Until(() => s.Status.Blocker == QueueBlocker.LockLimit);
+    }
 }
