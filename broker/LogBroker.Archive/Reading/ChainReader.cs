@@ -26,7 +26,7 @@ internal sealed class ChainReader(ArchiveNode node)
     public (LogSlice? Slice, Exception? Failure, Task? Pending) TryRead(
         ObjectChain chain, Offset from, Offset limit, int bytesMax, bool skipsAborted)
     {
-        ArchiveObject? page = chain.Find(from) is { Object: { IsPage: true } folded } ? folded : null;
+        ArchiveObject? page = PageOf(chain, from);
         (ArchiveRange? found, Exception? pageFailure, Task? pagePending) =
             page is not null && _downloads.FindRange(page, from) is { } known ? (known, null, null) : TryLocate(chain, from, limit);
         if (found is not { } range)
@@ -130,6 +130,9 @@ internal sealed class ChainReader(ArchiveNode node)
         _downloads.DropIdle();
     }
 
+    private static ArchiveObject? PageOf(ObjectChain chain, Offset offset) =>
+        chain.Find(offset) is { Object: { IsPage: true } page } ? page : null;
+
     private static MemorySlice GapOf(ArchiveRange range, Offset from)
     {
         var batch = new byte[EmptyBatch.Bytes];
@@ -147,7 +150,7 @@ internal sealed class ChainReader(ArchiveNode node)
     /// <summary>Returns the objects of the page that has an offset, or else the chain. Exactly one part of the result is set.</summary>
     private (ObjectChain? Objects, Exception? Failure, Task? Pending) TryOpen(ObjectChain chain, Offset offset)
     {
-        if (chain.Find(offset) is not { Object: { IsPage: true } page })
+        if (PageOf(chain, offset) is not { } page)
         {
             return (chain, null, null);
         }
@@ -224,6 +227,7 @@ internal sealed class ChainReader(ArchiveNode node)
                 return;
             }
 
+            _downloads.OnFoundIn(next, PageOf(chain, at), range);
             at = Offset.Min(next.Until, range.Until);
             next.Release();
         }
