@@ -85,7 +85,8 @@ internal sealed class ReplicaScrub(ScrubParts parts, PartitionReplica replica, O
 
     private void Finish(SegmentScrub segment)
     {
-        Offset first = Offset.Max(Next, replica.Log.Bounds.LogStart);
+        // The retry begins here: at the first record that is not deleted, or earlier if only deleted ones are damaged.
+        Offset first = Offset.Min(Offset.Max(Next, replica.Log.Bounds.LogStart), segment.LastDamaged ?? segment.End);
         if (segment.Damage is null)
         {
             End(segment, damagedAt: null);

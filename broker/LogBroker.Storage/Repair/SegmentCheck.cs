@@ -42,6 +42,9 @@ public abstract class SegmentCheck
     /// <summary>The epoch and an offset of the batch that it needs a copy of, or null.</summary>
     public LogPosition? Wanted { get; private set; }
 
+    /// <summary>The offset of the last batch so far that the segment's file does not have intact, or null.</summary>
+    public Offset? LastDamaged { get; private set; }
+
     private protected LogEpochs Epochs { get; }
 
     /// <summary>Damage before this offset needs no copy, because those records are deleted.</summary>
@@ -63,8 +66,11 @@ public abstract class SegmentCheck
                 if (_own.TryFind(Next) && Fits(new RecordBatch(_own.Current.Span)))
                 {
                     bytes += Pass(new RecordBatch(_own.Current.Span), isCopy: false);
+                    continue;
                 }
-                else if (Next < LogStart)
+
+                LastDamaged = Next;
+                if (Next < LogStart)
                 {
                     Next = Offset.Min(LogStart, End);
                 }

@@ -48,20 +48,30 @@ public sealed class ScrubCycleTests
         script.AssertServes(2, 10);
     }
 
-    [Fact]
-    public void DamageInRecordsThatAreDeletedLaterIsRemovedAfterARetryThatLackedDescriptors()
+    [Theory]
+    [InlineData("descriptors")]
+    [InlineData("space")]
+    public void DamageInRecordsThatAreDeletedLaterIsRemovedAfterARetryThatLacked(string what)
     {
         using AccidentScript script = StartScrubbing(3, [2]);
-        script.Damage(2, record: 9);
+        script.Damage(2, record: 0);
         Assert.True(script.Cluster.RunUntil(() => StatusOf(script, 2).Damage.Count > 0, SimScheduler.Ms(2 * PeriodMs)));
-        script.Trim(10);
-        string damaged = script.Segments(2)[^1];
-        script.Node(2).Disk.Fault = (operation, path) =>
-            operation == "open" && path == damaged ? new DiskBusyException(operation, path, 24, "too many open files") : null;
-        script.Script.Run(90_000);
+        script.Trim(2);
+        script.Stop(2);
+        script.Cluster.Settings = script.Cluster.Settings with { ScrubPeriodMs = 0 }; // only the retry can find it again
+        script.Node(2).Start();
+        script.Script.Run(5_000);
+        string damaged = script.Segments(2)[0];
+        SimDisk disk = script.Node(2).Disk;
+        disk.TotalBytes -= what == "space" ? disk.Space("/").FreeBytes - 20_000 : 0;
+        disk.Fault = (operation, path) => what == "descriptors" && operation == "open" && path == damaged
+            ? new DiskBusyException(operation, path, 24, "too many open files")
+            : null;
+        script.Script.Run(150_000);
         Assert.Equal(1, DamagedSegments(script, 2));
 
-        script.Node(2).Disk.Fault = null;
+        disk.Fault = null;
+        script.Node(2).FreeSpace();
         script.Script.Run(90_000);
         Assert.Equal(0, DamagedSegments(script, 2));
     }
