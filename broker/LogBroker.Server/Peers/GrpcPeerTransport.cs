@@ -72,8 +72,9 @@ internal sealed class GrpcPeerTransport : IPeerTransport
             }
 
             Run(() => _port.RunAsync(_stop.Token));
-            DialNewPeers(connections);
-            _service.Open(connections);
+            PeerNode[] others = connections.UpdatePeers(_peers);
+            _service.Open(connections); // before it dials, because a peer that is dialed dials back at once
+            Dial(connections, others);
         }
     }
 
@@ -85,7 +86,7 @@ internal sealed class GrpcPeerTransport : IPeerTransport
             _port.SetAddress(peers.OwnAddress);
             if (_connections is { } connections && !_isStopped)
             {
-                DialNewPeers(connections);
+                Dial(connections, connections.UpdatePeers(_peers));
             }
         }
     }
@@ -161,9 +162,9 @@ internal sealed class GrpcPeerTransport : IPeerTransport
         await _port.StopAsync();
     }
 
-    private void DialNewPeers(PeerConnections connections)
+    private void Dial(PeerConnections connections, PeerNode[] added)
     {
-        foreach (var node in connections.UpdatePeers(_peers))
+        foreach (var node in added)
         {
             var client = new PeerClient(node, connections, _dialer!, _settings, _log);
             Run(async () =>

@@ -89,6 +89,11 @@ public sealed class LargeFrameTests
         if (!isSupported)
         {
             first.Received!.Value.Return();
+
+            // The vote is behind these entries if their write had begun.
+            var second = await candidate.Receiver.WaitAsync<MessageEvent>(
+                1, e => e.Message is PartitionMessage { Received.Length: 32 * Large });
+            ((PartitionMessage)second.Message).Received!.Value.Return();
         }
 
         await candidate.Receiver.WaitAsync<MessageEvent>(1, e => e.Message is PartitionMessage { Message: Raft.VoteResult });
