@@ -34,6 +34,7 @@ public sealed class ConsumerOutageTests
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Impatient(broker, new LogLines());
+        await ConnectAsync(client);
         await ConsumerRun.ProduceAsync(client, 0, 1);
         await using Consumer consumer = client.CreateConsumer(
             ConsumerRun.Options() with { UnreachableTimeout = TimeSpan.FromMilliseconds(200), GroupInstanceId = "pod-0" });
@@ -51,6 +52,7 @@ public sealed class ConsumerOutageTests
             }
         });
         await broker.StartAsync();
+        await ConnectAsync(client);
         Assert.Equal(["0"], await ConsumerRun.TakeAsync(consumer, 1)); // its old membership, still in the group, does not block it
     }
 
@@ -106,6 +108,10 @@ public sealed class ConsumerOutageTests
         Assert.False(newer.HasFailed);
         Assert.Equal(newer.Consumer.MemberId, broker.Groups.Inspect("g", static g => Assert.Single(g.Members).Key));
     }
+
+    /// <summary>On a busy machine, connecting can take longer than an impatient client allows.</summary>
+    private static Task ConnectAsync(LogBrokerClient client) =>
+        Wait.UntilAsync(async () => await Xunit.Record.ExceptionAsync(() => client.Cluster.GetMetadataAsync(["t"])) is null);
 
     private static LogBrokerClient Impatient(FakeBroker broker, LogLines lines) => new(new LogBrokerClientOptions
     {

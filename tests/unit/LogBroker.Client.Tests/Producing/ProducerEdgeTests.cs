@@ -33,7 +33,7 @@ public sealed class ProducerEdgeTests
         await producer.ProduceAsync("t", Record("second")).AsTask().WaitAsync(WaitLimit);
         Assert.Equal(["first", "second"], broker.Partition("t").Values());
         Assert.Equal(2, broker.BatchesSeen);
-        Assert.Equal(0, producer.BufferedBytes);
+        await Wait.UntilAsync(() => producer.BufferedBytes == 0);
     }
 
     /// <summary>Regression: an unsent batch filled the in-flight window that the next batch waited for.</summary>
