@@ -237,6 +237,8 @@ public sealed class LogBrokerTestNode
     {
         if (isKill)
         {
+            // First, because a call that met the lost disk would send its error, which a killed process cannot.
+            await RefuseConnectionsAsync().ConfigureAwait(false);
             _disk?.Disconnect();
             _state?.Disconnect();
         }
