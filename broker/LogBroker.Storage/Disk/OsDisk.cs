@@ -71,7 +71,7 @@ public sealed class OsDisk : IDisk
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new DiskReadException("readdir", directory, 0, e.Message);
+            throw PortableErrors.ReadFailure("readdir", directory, e);
         }
     }
 

@@ -48,6 +48,11 @@ internal sealed class LogRecovery
         {
             return Quarantined(e.Damage);
         }
+        catch (DiskException e) when (e is DiskBusyException or DiskReadException { Errno: LinuxErrno.Emfile or LinuxErrno.Enfile })
+        {
+            // The listing of a directory reports every failure as one of a read.
+            return Quarantined(new LogDamage(e.Path, 0, $"the process is at a limit: {e.Message}") { IsTransient = true });
+        }
         catch (DiskReadException e)
         {
             return Quarantined(LogDamage.Unreadable(e.Path, e));
@@ -55,10 +60,6 @@ internal sealed class LogRecovery
         catch (DiskFullException e)
         {
             return Quarantined(new LogDamage(e.Path, 0, $"not enough disk space to repair it: {e.Message}") { IsTransient = true });
-        }
-        catch (DiskBusyException e)
-        {
-            return Quarantined(new LogDamage(e.Path, 0, $"the process is at a limit: {e.Message}") { IsTransient = true });
         }
         catch (DiskFailedException e)
         {

@@ -143,12 +143,16 @@ public sealed class OpenFilesTests
     }
 
     /// <summary>Existing data must not prevent a restart, whatever the limit is.</summary>
-    [Fact]
-    public void A_start_without_descriptors_defers_opening_the_partition()
+    [Theory]
+    [InlineData("open")]
+    [InlineData("readdir")]
+    public void A_start_without_descriptors_defers_opening_the_partition(string failedCall)
     {
         LogWorld world = Filled(FilesMax);
-        world.Disk.Fault = (operation, path) => operation == "open" && path.EndsWith(".log", StringComparison.Ordinal)
-            ? new DiskBusyException(operation, path, 24, "too many open files") : null;
+        DiskException failure = failedCall == "open"
+            ? new DiskBusyException(failedCall, LogWorld.Directory, 24, "too many open files")
+            : new DiskReadException(failedCall, LogWorld.Directory, 24, "too many open files");
+        world.Disk.Fault = (operation, path) => operation == "open" && path.EndsWith(".log", StringComparison.Ordinal) ? failure : null;
         world.Restart(LossMode.KeepAll);
         Assert.True(world.Opening.Damage is { IsTransient: true }, world.Opening.Damage?.ToString());
         Assert.Contains("too many open files", world.Opening.Damage?.Reason, StringComparison.Ordinal);
