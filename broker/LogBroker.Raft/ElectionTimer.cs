@@ -10,6 +10,7 @@ internal sealed class ElectionTimer
     private readonly int _ticksMax;
     private ulong _state;
     private int _ticksLeft;
+    private bool _awaitsElection;
 
     public ElectionTimer(ulong seed, int ticksMin, int ticksMax)
     {
@@ -24,16 +25,33 @@ internal sealed class ElectionTimer
     public bool IsRunning => _ticksLeft > 0;
 
     /// <summary>Stops counting, because the leader is reachable.</summary>
-    public void Stop() => _ticksLeft = 0;
+    public void Stop() => Set(0);
 
     /// <summary>Begins a new random timeout.</summary>
-    public void Restart() => _ticksLeft = _ticksMin + (int)(Next() % (ulong)(_ticksMax - _ticksMin + 1));
+    public void Restart() => Set(_ticksMin + (int)(Next() % (ulong)(_ticksMax - _ticksMin + 1)));
 
-    /// <summary>Expires after this many ticks: 1 or more.</summary>
-    public void Set(int ticks) => _ticksLeft = ticks;
+    /// <summary>Begins a new random timeout that <see cref="Shorten"/> leaves alone: only random timeouts end split votes.</summary>
+    public void RestartAfterVote()
+    {
+        Restart();
+        _awaitsElection = true;
+    }
 
-    /// <summary>Expires after this many ticks, or earlier if it would anyway.</summary>
-    public void Shorten(int ticks) => _ticksLeft = _ticksLeft == 0 ? ticks : Math.Min(_ticksLeft, ticks);
+    /// <summary>Expires after this many ticks; 0 stops it.</summary>
+    public void Set(int ticks)
+    {
+        _ticksLeft = ticks;
+        _awaitsElection = false;
+    }
+
+    /// <summary>Expires after this many ticks, or earlier if it would anyway. Does nothing to the timeout after a vote.</summary>
+    public void Shorten(int ticks)
+    {
+        if (!IsRunning || (!_awaitsElection && ticks < _ticksLeft))
+        {
+            Set(ticks);
+        }
+    }
 
     /// <summary>Counts a tick; true when the timer expires.</summary>
     public bool Tick()

@@ -73,7 +73,7 @@ public sealed partial class RaftCore
         EnterEpoch(new HardState(next, _config.Self, _config.SelfDirectory));
         Role = RaftRole.Candidate;
         Leader = NodeId.None;
-        _timer.Restart();
+        _timer.RestartAfterVote();
         SendToVoters(new VoteRequest(Epoch, AppendedPosition, IsPreVote: false, HasVotingRights: true));
     }
 

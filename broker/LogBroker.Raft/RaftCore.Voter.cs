@@ -24,11 +24,11 @@ public sealed partial class RaftCore
             HardState = HardState with { VotedFor = from.Node, VotedForDirectory = from.Directory };
             _persistNext = HardState; // R2: the reply is held until then
             _isPreVoting = false;
-            _timer.Restart();
+            _timer.RestartAfterVote();
         }
         else if (!isGranted && !IsUpToDate(request.Appended) && KnownLeader == NodeId.None && MayCampaign && !IsRenewingEpoch)
         {
-            _timer.Shorten(1); // a candidate needs this log, or a longer one
+            _timer.Shorten(1); // R4: a candidate needs this log, or a longer one
         }
 
         Send(from.Node, new VoteResult(Epoch, request.Epoch, isGranted, request.IsPreVote, KnownLeader, from.Directory)

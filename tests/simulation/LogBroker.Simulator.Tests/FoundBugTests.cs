@@ -356,6 +356,7 @@ public sealed class FoundBugTests
     [InlineData("every-factor", 76612535UL)] // the simulation hung when the reset of a log waited for free space
     [InlineData("every-factor", 55474711UL)] // damage that had no copy was forgotten when its records were trimmed, but its segment stayed
     [InlineData("every-factor", 111095511UL)] // after a recovery the store stayed too slow to take a long backlog before the deadline
+    [InlineData("every-factor", 730000894UL)] // a removed replica's pre-votes made both voters campaign at the same tick, for ever
     public void SeedsThatOnceFoundABugNowPass(string mixture, ulong seed)
     {
         Swarm swarm = mixture switch
