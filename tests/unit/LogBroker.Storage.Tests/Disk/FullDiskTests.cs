@@ -11,7 +11,7 @@ public sealed class FullDiskTests : IDisposable
     private bool _isMounted;
 
     [Fact]
-    public void Fault11_a_real_full_disk_refuses_serves_and_resumes()
+    public async Task Fault11_a_real_full_disk_refuses_serves_and_resumes()
     {
         Platform.RequireLinux("it mounts a tmpfs");
         _isMounted = Run("mount", "-t", "tmpfs", "-o", "size=8m", "tmpfs", _root);
@@ -45,6 +45,7 @@ public sealed class FullDiskTests : IDisposable
         Assert.Equal(ErrorCode.DiskFull, log.Append([TestBatches.Of(300, 1_000)], new Epoch(1), 1).Error!.Code);
 
         Assert.True(log.ApplyRetention(2) > 0);
+        await ThisProcess.UntilOpenFilesAsync(_root, open => !open.Any(path => path.EndsWith("(deleted)", StringComparison.Ordinal)));
         Assert.Null(log.Append([TestBatches.Of(300, 1_000)], new Epoch(1), 1).Error);
         Commit(env, log);
         Assert.Equal(accepted + 300 - log.Bounds.LogStart.Value, Count(log));
@@ -56,7 +57,7 @@ public sealed class FullDiskTests : IDisposable
         again.Dispose();
         Assert.Null(failure.Cause);
         Assert.Empty(ThisProcess.MapsUnder(_root));
-        Assert.Equal(0, ThisProcess.DescriptorsUnder(_root));
+        await ThisProcess.UntilOpenFilesAsync(_root, open => open.Length == 0);
     }
 
     public void Dispose()

@@ -41,7 +41,7 @@ public sealed class ManySegmentsTests : IDisposable, IFlushListener
 
         Assert.All(await Task.WhenAll(readers), read => Assert.InRange(read, 1, int.MaxValue));
         Assert.InRange(env.Files.Count, 1, FilesMax + readers.Length);
-        Assert.InRange(ThisProcess.DescriptorsUnder(_root), 1, 2 * FilesMax);
+        await ThisProcess.UntilOpenFilesAsync(_root, open => open.Length is >= 1 and <= 2 * FilesMax);
         Assert.InRange(ThisProcess.MapsUnder(_root).Count(), 1, FilesMax);
         int segments = log.SegmentCount;
         log.Close();

@@ -72,7 +72,7 @@ public abstract class ReadPathContractTests : IDisposable, IFlushListener
     }
 
     [Fact]
-    public void A_slice_outlives_the_roll_and_the_deletion_of_its_segment_and_the_closing_of_its_log()
+    public async Task A_slice_outlives_the_roll_and_the_deletion_of_its_segment_and_the_closing_of_its_log()
     {
         byte[] appended = Commit(2, 300_000);
         using (LogSlice slice = ReadFirst().Value)
@@ -85,7 +85,7 @@ public abstract class ReadPathContractTests : IDisposable, IFlushListener
         }
 
         Assert.Empty(ThisProcess.MapsUnder(_root));
-        Assert.Equal(0, ThisProcess.DescriptorsUnder(_root));
+        await ThisProcess.UntilOpenFilesAsync(_root, open => open.Length == 0);
     }
 
     [Theory]

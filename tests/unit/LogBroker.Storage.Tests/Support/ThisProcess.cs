@@ -3,11 +3,15 @@ namespace LogBroker.Storage.Tests;
 /// <summary>The descriptors and mappings that this process holds under a directory, read from /proc.</summary>
 internal static class ThisProcess
 {
-    public static int DescriptorsUnder(string root) =>
-        Directory.GetFiles("/proc/self/fd").Count(f => TargetOf(f).StartsWith(root, StringComparison.Ordinal));
+    /// <summary>Waits for the paths of the open files, because a prefetch closes its duplicate descriptor on another thread.</summary>
+    public static Task UntilOpenFilesAsync(string root, Func<string[], bool> isExpected) =>
+        Wait.UntilAsync(() => isExpected(OpenFilesUnder(root)), what: () => $"other files than {string.Join(' ', OpenFilesUnder(root))}");
 
     public static IEnumerable<string> MapsUnder(string root) =>
         File.ReadLines("/proc/self/maps").Where(line => line.Contains(root, StringComparison.Ordinal));
+
+    private static string[] OpenFilesUnder(string root) =>
+        [.. Directory.GetFiles("/proc/self/fd").Select(TargetOf).Where(path => path.StartsWith(root, StringComparison.Ordinal))];
 
     /// <summary>The file that a descriptor refers to; "" if another test has closed it meanwhile.</summary>
     private static string TargetOf(string link)
