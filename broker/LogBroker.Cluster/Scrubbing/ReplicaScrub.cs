@@ -53,7 +53,8 @@ internal sealed class ReplicaScrub(ScrubParts parts, PartitionReplica replica, O
             IsDone = true;
             if (!IsInterrupted)
             {
-                ForgetDeleted();
+                // No segment is left to verify, so the deleted records in the rest of the range have none.
+                Forget(Offset.Min(until, replica.Log.Bounds.LogStart), except: null);
             }
 
             return 0;
@@ -105,7 +106,7 @@ internal sealed class ReplicaScrub(ScrubParts parts, PartitionReplica replica, O
         }
         else
         {
-            Forget(segment, except: null);
+            Forget(segment.End, except: null);
             segment.Quarantine();
             HasQuarantined = true;
             IsDone = true;
@@ -125,20 +126,13 @@ internal sealed class ReplicaScrub(ScrubParts parts, PartitionReplica replica, O
 
     private void End(SegmentScrub segment, Offset? damagedAt)
     {
-        Forget(segment, except: damagedAt);
+        Forget(segment.End, except: damagedAt);
         Next = segment.End;
         _segment = null;
     }
 
-    /// <summary>No segment is left to verify, so the deleted records in the rest of the range have none.</summary>
-    private void ForgetDeleted()
-    {
-        Offset end = Offset.Min(until, replica.Log.Bounds.LogStart);
-        parts.Damage.RemoveWhere(known => known.Partition == Id && known.Offset >= Next && known.Offset < end);
-    }
-
-    private void Forget(SegmentScrub segment, Offset? except) => parts.Damage.RemoveWhere(
-        known => known.Partition == Id && known.Offset >= Next && known.Offset < segment.End && known.Offset != except);
+    private void Forget(Offset end, Offset? except) =>
+        parts.Damage.RemoveWhere(known => known.Partition == Id && known.Offset >= Next && known.Offset < end && known.Offset != except);
 }
 
 /// <summary>The components of a node that scrubbing uses.</summary>
