@@ -298,6 +298,12 @@ internal sealed class Segment
         return true;
     }
 
+    /// <summary>
+    /// Closes a segment that recovery has only opened, and whose file stays. <see cref="Retire"/> would leave its descriptor to the
+    /// <see cref="DeleteScheduler"/>, where those of many partitions add up.
+    /// </summary>
+    public void CloseUnread() => _file.Dispose();
+
     /// <summary>True when the log has released it.</summary>
     public bool IsRetired
     {

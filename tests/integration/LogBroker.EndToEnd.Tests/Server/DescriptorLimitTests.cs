@@ -31,16 +31,11 @@ public sealed class DescriptorLimitTests
             await server.KillAsync();
         }
 
-        // A partition that finds no free descriptor is opened at the next retention check.
-        await using var again = await ServerProcess.StartAsync(
-            data,
-            environment: new() { ["LOGBROKER__Storage__RetentionCheckInterval"] = "1s" },
-            wrapper: [Limiter, "--nofile=340:340"]);
+        await using var again = await ServerProcess.StartAsync(data, wrapper: [Limiter, "--nofile=340:340"]);
         await using var reader = new TestClient(again);
         foreach (int partition in Enumerable.Range(0, Partitions))
         {
-            Google.Rpc.Status? error = null;
-            await Wait.UntilAsync(async () => (error = (await reader.FetchAsync("t", partition, 0)).Error) is null, what: () => $"{error}");
+            Assert.Null((await reader.FetchAsync("t", partition, 0)).Error);
         }
 
         foreach (int partition in new[] { 0, Partitions / 2, Partitions - 1 })

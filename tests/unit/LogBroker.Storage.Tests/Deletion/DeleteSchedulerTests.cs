@@ -99,6 +99,14 @@ public sealed class DeleteSchedulerTests
     }
 
     [Fact]
+    public void A_start_after_a_crash_leaves_the_scheduler_no_descriptor_to_close()
+    {
+        LogWorld world = Filled(segments: 1).World;
+        world.Restart(LossMode.KeepAll);
+        Assert.Equal(1, world.Env.Files.Count);
+    }
+
+    [Fact]
     public void A_deleted_topic_loses_its_name_at_once_and_its_files_later()
     {
         (LogWorld world, DataDirectory directory) = WithTopic();
