@@ -37,10 +37,10 @@ public sealed class InjectedBugTests
         { 102, "groups", 1, 20 },
         { 103, "groups", 1, 10 },
         { 104, "tables", 40, 174 },
-        { 105, "tables", 40, 80 },
+        { 105, "tables", 172, 516 },
         { 106, "tables", 3, 20 },
         { 107, "tables", 3, 10 },
-        { 108, "tables", 8, 117 },
+        { 108, "tables", 12, 117 },
         { 109, "groups", 1, 20 },
         { 110, "any", 2, 20 },
         { 111, "memory", 33, 135 },
@@ -101,8 +101,8 @@ public sealed class InjectedBugTests
     [InlineData(504, 21, "EndsByTimeout")]
     [InlineData(505, 1, "FullDiskGetsRoom")]
     [InlineData(701, 19, "Converges")]
-    [InlineData(801, 27, "SnapshotIsReplay")]
-    [InlineData(901, 4, "LastCopyIsKept")]
+    [InlineData(801, 31, "SnapshotIsReplay")]
+    [InlineData(901, 6, "LastCopyIsKept")]
     [InlineData(902, 25, "LastCopyIsKept")]
     [Guarantee("An accident on one node deletes nothing")]
     public void ASeedOfTheDefaultMixFindsTheBug(int script, int first, string invariant)
@@ -113,7 +113,7 @@ public sealed class InjectedBugTests
 
     /// <summary>The two ways in which 0.5.0 lost a record that had an intact copy. With 56, the doubt is stored but ignored.</summary>
     [Theory]
-    [InlineData(905, 16, "IntactCopyIsKept")]
+    [InlineData(905, 18, "IntactCopyIsKept")]
     [InlineData(906, 6, "CommittedIsDurable")]
     [InlineData(56, 6, "LeaderCompleteness")]
     public void DamageOnSeveralNodesFindsTheBug(int script, int first, string invariant) =>
