@@ -155,7 +155,7 @@ public sealed class OsDisk : IDisk
         int handle = OpenHandle(path, Posix.OpenReadWrite | Posix.OpenCreate, "open");
         if (Posix.FLock(handle, Posix.LockExclusiveNonBlocking) == 0)
         {
-            return new OsDiskFile(path, handle);
+            return new OsFileLock(handle);
         }
 
         int errno = Marshal.GetLastPInvokeError();
@@ -172,9 +172,8 @@ public sealed class OsDisk : IDisk
         }
 
         int handle = OpenHandle(path, Posix.OpenReadOnly, "open");
-        bool isLocked = Posix.FLock(handle, Posix.LockSharedNonBlocking) != 0 && Marshal.GetLastPInvokeError() == LinuxErrno.Eagain;
-        _ = Posix.Close(handle);
-        return isLocked;
+        using var probe = new OsFileLock(handle);
+        return Posix.FLock(handle, Posix.LockSharedNonBlocking) != 0 && Marshal.GetLastPInvokeError() == LinuxErrno.Eagain;
     }
 
     /// <summary>Maps the errno of a failed change to an exception.</summary>

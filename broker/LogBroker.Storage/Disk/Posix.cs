@@ -40,6 +40,7 @@ internal static unsafe partial class Posix
     public const uint SyncRangeWriteAndWait = 7;
     public const int LockSharedNonBlocking = 5;
     public const int LockExclusiveNonBlocking = 6;
+    public const int LockRelease = 8;
 
     public const int AtWorkingDirectory = -100;
     public const int AtEmptyPath = 0x1000;

@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace LogBroker.Storage.Tests;
 
 /// <summary>The descriptors and mappings that this process holds under a directory, read from /proc.</summary>
@@ -6,6 +8,9 @@ internal static class ThisProcess
     /// <summary>Waits for the paths of the open files, because a prefetch closes its duplicate descriptor on another thread.</summary>
     public static Task UntilOpenFilesAsync(string root, Func<string[], bool> isExpected) =>
         Wait.UntilAsync(() => isExpected(OpenFilesUnder(root)), what: () => $"other files than {string.Join(' ', OpenFilesUnder(root))}");
+
+    public static int DescriptorOf(string path) =>
+        int.Parse(Path.GetFileName(Directory.GetFiles("/proc/self/fd").Single(f => TargetOf(f) == path)), CultureInfo.InvariantCulture);
 
     public static IEnumerable<string> MapsUnder(string root) =>
         File.ReadLines("/proc/self/maps").Where(line => line.Contains(root, StringComparison.Ordinal));
