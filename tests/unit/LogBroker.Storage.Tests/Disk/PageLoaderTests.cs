@@ -1,15 +1,14 @@
 using System.Globalization;
-using System.Runtime.InteropServices;
 
 namespace LogBroker.Storage.Tests;
 
 /// <summary>Loading into the page cache, checked against what the kernel reports.</summary>
-public sealed partial class PageLoaderTests : IDisposable
+/// <remarks>Runs alone, because the process has one queue of hints, which drops a hint when it is full.</remarks>
+[CollectionDefinition(nameof(PageLoaderTests), DisableParallelization = true)]
+[Collection(nameof(PageLoaderTests))]
+public sealed class PageLoaderTests : IDisposable
 {
     private const int Bytes = 3 * 1024 * 1024;
-    private const int Dropped = 4; // POSIX_FADV_DONTNEED
-    private const int Readable = 1; // PROT_READ
-    private const int Shared = 1; // MAP_SHARED
     private const string ThreadIoPath = "/proc/thread-self/io";
 
     private readonly string _path = Path.GetTempFileName();
@@ -24,9 +23,8 @@ public sealed partial class PageLoaderTests : IDisposable
         {
             file.Write(0, new byte[Bytes]);
             file.Sync();
-            using SafeHandle handle = File.OpenHandle(_path);
-            Assert.Equal(0, FAdvise(handle, 0, 0, Dropped));
-            if (PagesInMemory() > 0)
+            file.Evict(Bytes);
+            if (PageCache.PagesOf(_path) > 0)
             {
                 Assert.Skip("this file system keeps all files in memory");
             }
@@ -34,7 +32,7 @@ public sealed partial class PageLoaderTests : IDisposable
             file.Prefetch(0, Bytes, new DiskPacer(TimeProvider.System, 512 * 1024));
         }
 
-        await Wait.UntilAsync(() => PagesInMemory() == Bytes / Environment.SystemPageSize);
+        await Wait.UntilAsync(() => PageCache.PagesOf(_path) == Bytes / Environment.SystemPageSize);
     }
 
     /// <summary>The kernel evicts only clean pages, so this also shows that a write-back has reached the disk.</summary>
@@ -46,11 +44,11 @@ public sealed partial class PageLoaderTests : IDisposable
         file.Write(0, new byte[Bytes]);
         file.WriteBack(0, Bytes);
         file.Evict(Bytes);
-        Assert.SkipWhen(PagesInMemory() > 0, "this file system keeps its files in memory");
+        Assert.SkipWhen(PageCache.PagesOf(_path) > 0, "this file system keeps its files in memory");
 
         file.Load(0, Bytes / 3);
-        await Wait.UntilAsync(() => PagesInMemory() >= Bytes / 3 / Environment.SystemPageSize);
-        Assert.Equal(Bytes / 3 / Environment.SystemPageSize, PagesInMemory());
+        await Wait.UntilAsync(() => PageCache.PagesOf(_path) >= Bytes / 3 / Environment.SystemPageSize);
+        Assert.Equal(Bytes / 3 / Environment.SystemPageSize, PageCache.PagesOf(_path));
     }
 
     /// <summary>The kernel charges a thread for the whole folio that it makes dirty, and writes back no less.</summary>
@@ -73,27 +71,4 @@ public sealed partial class PageLoaderTests : IDisposable
     private static long BytesMadeDirty() => long.Parse(
         File.ReadLines(ThreadIoPath).Single(line => line.StartsWith("write_bytes:", StringComparison.Ordinal)).Split(' ')[1],
         CultureInfo.InvariantCulture);
-
-    private int PagesInMemory()
-    {
-        using SafeHandle file = File.OpenHandle(_path);
-        nint start = MMap(0, Bytes, Readable, Shared, file, 0);
-        Assert.NotEqual(-1, start);
-        byte[] pages = new byte[Bytes / Environment.SystemPageSize];
-        int result = MInCore(start, Bytes, pages);
-        Assert.Equal((0, 0), (result, MUnmap(start, Bytes)));
-        return pages.Count(p => (p & 1) == 1);
-    }
-
-    [LibraryImport("libc", EntryPoint = "posix_fadvise")]
-    private static partial int FAdvise(SafeHandle file, long at, long bytes, int advice);
-
-    [LibraryImport("libc", EntryPoint = "mmap")]
-    private static partial nint MMap(nint at, nint bytes, int access, int kind, SafeHandle file, long from);
-
-    [LibraryImport("libc", EntryPoint = "munmap")]
-    private static partial int MUnmap(nint start, nint bytes);
-
-    [LibraryImport("libc", EntryPoint = "mincore")]
-    private static partial int MInCore(nint start, nint bytes, byte[] pages);
 }

@@ -118,9 +118,9 @@ public sealed class OsLogTests : IDisposable, IFlushListener
         }
 
         file.Evict(file.Length);
-        Assert.SkipUnless(file.IsInMemory(200_000, 4096) is false, "the file system keeps the file in memory");
+        Assert.SkipWhen(PageCache.PagesOf(file.Path) > 0, "the file system keeps the file in memory");
         Assert.Null(TestRepair.Scrub(reopened));
-        Assert.False(file.IsInMemory(200_000, 4096));
+        Assert.Equal(0, PageCache.PagesOf(file.Path));
     }
 
     [Fact]

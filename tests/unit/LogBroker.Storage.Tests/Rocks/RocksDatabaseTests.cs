@@ -4,6 +4,9 @@ using RocksDbSharp;
 
 namespace LogBroker.Storage.Tests;
 
+/// <summary>Runs alone, because garbage collections caused by parallel tests add to a thread's count of allocated bytes.</summary>
+[CollectionDefinition(nameof(RocksDatabaseTests), DisableParallelization = true)]
+[Collection(nameof(RocksDatabaseTests))]
 public sealed class RocksDatabaseTests : IDisposable
 {
     private readonly string _root = Directory.CreateTempSubdirectory("logbroker-rocks-").FullName;
