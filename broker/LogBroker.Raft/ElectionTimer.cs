@@ -10,7 +10,7 @@ internal sealed class ElectionTimer
     private readonly int _ticksMax;
     private ulong _state;
     private int _ticksLeft;
-    private bool _awaitsElection;
+    private bool _isAfterVote;
 
     public ElectionTimer(ulong seed, int ticksMin, int ticksMax)
     {
@@ -34,20 +34,20 @@ internal sealed class ElectionTimer
     public void RestartAfterVote()
     {
         Restart();
-        _awaitsElection = true;
+        _isAfterVote = true;
     }
 
     /// <summary>Expires after this many ticks; 0 stops it.</summary>
     public void Set(int ticks)
     {
         _ticksLeft = ticks;
-        _awaitsElection = false;
+        _isAfterVote = false;
     }
 
     /// <summary>Expires after this many ticks, or earlier if it would anyway. Does nothing to the timeout after a vote.</summary>
     public void Shorten(int ticks)
     {
-        if (!IsRunning || (!_awaitsElection && ticks < _ticksLeft))
+        if (!IsRunning || (!_isAfterVote && ticks < _ticksLeft))
         {
             Set(ticks);
         }

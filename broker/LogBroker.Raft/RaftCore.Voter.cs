@@ -28,7 +28,7 @@ public sealed partial class RaftCore
         }
         else if (!isGranted && !IsUpToDate(request.Appended) && KnownLeader == NodeId.None && MayCampaign && !IsRenewingEpoch)
         {
-            _timer.Shorten(1); // R4: a candidate needs this log, or a longer one
+            _timer.Shorten(1); // R4: this log is longer, so this replica should campaign
         }
 
         Send(from.Node, new VoteResult(Epoch, request.Epoch, isGranted, request.IsPreVote, KnownLeader, from.Directory)
