@@ -5,7 +5,7 @@ namespace LogBroker.Storage;
 /// <summary>
 /// Frees the space of deleted files on a thread of its own, in paced steps, because that can take half a second for a segment. A file
 /// system frees a file when its last name, descriptor and mapping are gone. So this class keeps each file open while its name is removed,
-/// and it closes and unmaps all segments. It keeps no state on disk: after a crash the file system frees files without a name.
+/// and it closes and unmaps the segments of open logs. It keeps no state on disk: after a crash the file system frees files without a name.
 /// Thread-safe. A failed sync or truncation ends the process.
 /// </summary>
 public sealed class DeleteScheduler : IDisposable

@@ -90,7 +90,7 @@ internal sealed class LogRecovery
         }
         finally
         {
-            RetireSegments();
+            CloseSegments();
         }
 
         return _log.Epochs.Markers.IsEmpty || _log.End < _log.Start.Offset
@@ -195,17 +195,17 @@ internal sealed class LogRecovery
         _log.End = _log.Start.Offset;
     }
 
-    private void RetireSegments()
+    private void CloseSegments()
     {
         foreach (Segment segment in _log.Segments)
         {
-            _ = segment.Retire();
+            segment.CloseNow();
         }
     }
 
     private LogOpening Quarantined(LogDamage damage)
     {
-        RetireSegments();
+        CloseSegments();
         _log.Env.Metrics.CorruptBatches.Add(1);
         StorageLog.Quarantined(_log.Env.Log, _log.Id, damage.File, damage.Position, damage.Reason);
         return new LogOpening(null, damage, Report());

@@ -50,7 +50,7 @@ internal sealed class TrustedSegments(RecoveringLog log)
         Segment segment = log.OpenSegment(baseOffset);
         if (segment.FileBytes < info.Bytes)
         {
-            segment.CloseUnread();
+            segment.CloseNow();
             throw RecoveringLog.Damaged(
                 segment.Path, segment.FileBytes, $"the segment is shorter than the {info.Bytes} bytes that were flushed");
         }
@@ -58,13 +58,13 @@ internal sealed class TrustedSegments(RecoveringLog log)
         int nextKnown = checkpoint.IndexOf(baseOffset) + 1;
         if (nextKnown < checkpoint.Segments.Count && checkpoint.Segments[nextKnown].Base < bases[at + 1])
         {
-            segment.CloseUnread();
+            segment.CloseNow();
             throw RecoveringLog.Damaged(log.PathOf(checkpoint.Segments[nextKnown].Base), 0, "a segment is missing");
         }
 
         if (segment.FileBytes != info.Bytes)
         {
-            segment.CloseUnread();
+            segment.CloseNow();
             return false;
         }
 
@@ -87,7 +87,7 @@ internal sealed class TrustedSegments(RecoveringLog log)
         Segment segment = log.OpenSegment(checkpoint.FileBase);
         if (segment.FileBytes != info.Bytes || !segment.Index.TryReopen(log.Env.Disk, info.Bytes, info.MaxTimestampMs))
         {
-            segment.CloseUnread();
+            segment.CloseNow();
             return false;
         }
 

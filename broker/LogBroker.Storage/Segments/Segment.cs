@@ -299,10 +299,17 @@ internal sealed class Segment
     }
 
     /// <summary>
-    /// Closes a segment that recovery has only opened, and whose file stays. <see cref="Retire"/> would leave its descriptor to the
+    /// Closes a segment whose file stays, unless it is retired. Only for recovery. <see cref="Retire"/> would leave its descriptor to the
     /// <see cref="DeleteScheduler"/>, where those of many partitions add up.
     /// </summary>
-    public void CloseUnread() => _file.Dispose();
+    public void CloseNow()
+    {
+        if (!IsRetired)
+        {
+            Env.Mappings.Drop(Mapping);
+            _file.Dispose();
+        }
+    }
 
     /// <summary>True when the log has released it.</summary>
     public bool IsRetired

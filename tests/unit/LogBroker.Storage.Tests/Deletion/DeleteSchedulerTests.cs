@@ -107,6 +107,16 @@ public sealed class DeleteSchedulerTests
     }
 
     [Fact]
+    public void A_quarantine_at_the_start_leaves_the_scheduler_no_descriptor_to_close()
+    {
+        LogWorld world = Filled(segments: 4).World;
+        world.Disk.DeleteFile(world.Disk.AllFiles.Where(IsSegment).Order(StringComparer.Ordinal).ElementAt(2));
+        world.Restart(LossMode.KeepAll);
+        Assert.NotNull(world.Opening.Damage);
+        Assert.Equal(0, world.Env.Files.Count);
+    }
+
+    [Fact]
     public void A_deleted_topic_loses_its_name_at_once_and_its_files_later()
     {
         (LogWorld world, DataDirectory directory) = WithTopic();
