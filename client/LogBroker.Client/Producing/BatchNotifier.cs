@@ -75,12 +75,12 @@ internal sealed class BatchNotifier(ProducerCore core, Lock gate)
 
             core.Reports.OnCompleted(batch);
             batch.NotifyListeners(core);
+            core.Memory.Release(batch.HeldBytes); // first, because a flush waits only for batches that are still in the queue
             lock (gate)
             {
                 _order.Dequeue();
             }
 
-            core.Memory.Release(batch.HeldBytes);
             batch.NotifyFlushWaiters();
             core.Batches.Release(batch);
         }
