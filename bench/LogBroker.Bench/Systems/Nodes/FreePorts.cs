@@ -13,6 +13,9 @@ internal static class FreePorts
     private const int End = 26_000;
     private const int TriesMax = 1_000;
 
+    // Ports are taken in turn, so that this process gives none out again while its node starts or is down.
+    private static int _next = Random.Shared.Next(End - First);
+
     /// <summary>Returns distinct free ports. Another program may take one before it is used.</summary>
     /// <exception cref="BenchException">There are not enough.</exception>
     public static int[] Take(int count)
@@ -20,7 +23,7 @@ internal static class FreePorts
         var ports = new HashSet<int>();
         for (int tries = 0; ports.Count < count; tries++)
         {
-            int port = Random.Shared.Next(First, End);
+            int port = First + (Interlocked.Increment(ref _next) % (End - First));
             if (IsFree(port))
             {
                 ports.Add(port);
