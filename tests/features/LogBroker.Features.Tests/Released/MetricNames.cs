@@ -14,8 +14,11 @@ namespace LogBroker.Features.Tests.Released;
 internal static partial class MetricNames
 {
     /// <summary>These metrics appear last, a second after a group gets its partitions, possibly in the middle of a scrape.</summary>
-    private static readonly string[] LagSeries =
-        ["logbroker_consumer_group_lag{", "logbroker_consumer_group_lag_max{", "logbroker_consumer_group_lag_seconds{"];
+    private static readonly string[] GroupSeries =
+    [
+        "logbroker_consumer_group_members{", "logbroker_consumer_group_rebalances_total{",
+        "logbroker_consumer_group_lag{", "logbroker_consumer_group_lag_max{", "logbroker_consumer_group_lag_seconds{",
+    ];
 
     public static async Task<IReadOnlyList<string>> AfterWorkAsync(CancellationToken cancellation)
     {
@@ -47,7 +50,7 @@ internal static partial class MetricNames
         await using IAsyncEnumerator<ConsumedRecord> records = consumer.ConsumeAsync(cancellation).GetAsyncEnumerator(cancellation);
         Assert.True(await records.MoveNextAsync());
         var text = new StringBuilder();
-        while (!LagSeries.All(series => text.ToString().Contains(series, StringComparison.Ordinal)))
+        while (!GroupSeries.All(series => text.ToString().Contains(series, StringComparison.Ordinal)))
         {
             await Task.Delay(20, cancellation); // because the figures of groups are those of a second ago
             text.Clear();

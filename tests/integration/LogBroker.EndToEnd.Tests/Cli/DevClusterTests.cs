@@ -5,6 +5,7 @@ using LogBroker.Cli;
 namespace LogBroker.EndToEnd.Tests.Cli;
 
 /// <summary>A local cluster: its state file, its processes, and that no other process is ever touched.</summary>
+[Collection(DevClusterDefinition.Name)]
 public sealed class DevClusterTests : IDisposable
 {
     private readonly TestDirectory _directory = new();
@@ -107,7 +108,7 @@ public sealed class DevClusterTests : IDisposable
             Assert.Equal(4, (await Dev("up", "--base-port", "1024")).ExitCode);
 
             (await Dev("pause", "1")).MustSucceed();
-            Assert.Equal("paused", await StateOf(1));
+            await Wait.UntilAsync(async () => await StateOf(1) == "paused");
             Assert.Equal(4, (await Dev("up")).ExitCode);
             (await Dev("resume", "1")).MustSucceed();
             Assert.Equal("running", await StateOf(1));

@@ -4,6 +4,7 @@ using System.Text.Json;
 namespace LogBroker.EndToEnd.Tests.Cli;
 
 /// <summary>Three real brokers that the CLI starts, kills, pauses and restarts.</summary>
+[Collection(DevClusterDefinition.Name)]
 public sealed class DevThreeNodesTests : IAsyncLifetime
 {
     private readonly TestDirectory _directory = new();

@@ -128,6 +128,8 @@ public sealed class FileSystemTests : IDisposable
                 Assert.Equal((read, "kept"), TestClient.Records((await client.FetchAsync("orders", 0, read)).Batches)[0]);
             }
 
+            // Another thread writes the log, and this event follows the one about holes.
+            await server.WaitForErrorAsync(line => line.Contains("[1002]", StringComparison.Ordinal), TestClient.CallTime);
             await server.KillAsync();
 
             string topic = Assert.Single(Directory.GetDirectories(server.DataDirectory + "/topics", "orders~*"));

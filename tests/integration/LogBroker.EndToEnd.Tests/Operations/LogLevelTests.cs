@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>Events that need an operator's attention are logged once as warnings, and the rest of the log is short.</summary>
+[Collection(DevClusterDefinition.Name)]
 public sealed partial class LogLevelTests
 {
     private const int Groups = 40;

@@ -4,6 +4,7 @@ using LogBroker.Rpc;
 namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>A real broker that is configured to run as it does on Windows and macOS.</summary>
+[Collection(DevClusterDefinition.Name)]
 public sealed class PortableBrokerTests
 {
     private const string Variable = "LOGBROKER__Storage__Disk";

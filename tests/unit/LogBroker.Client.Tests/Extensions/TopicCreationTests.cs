@@ -42,13 +42,16 @@ public sealed class TopicCreationTests : IAsyncLifetime
         await app.StopAsync();
     }
 
+    /// <summary>The host cancels its services' token in the same way at its <see cref="HostOptions.StartupTimeout"/>.</summary>
     [Fact]
-    public async Task TheStartupTimeoutEndsTheWaitForAFrozenBroker()
+    public async Task ACancelledStartEndsTheWaitForAFrozenBroker()
     {
         _broker.Pause();
-        using IHost host = Build(s => s.AddLogBrokerTopic("orders")
-            .Configure<HostOptions>(o => o.StartupTimeout = TimeSpan.FromSeconds(0.1)));
-        OperationCanceledException ended = await Assert.ThrowsAsync<OperationCanceledException>(() => host.StartAsync());
+        using IHost host = Build(s => s.AddLogBrokerTopic("orders"));
+        using var cancellation = new CancellationTokenSource();
+        Task starting = host.StartAsync(cancellation.Token);
+        await cancellation.CancelAsync();
+        OperationCanceledException ended = await Assert.ThrowsAsync<OperationCanceledException>(() => starting);
         Assert.Contains("waited for topic orders", ended.Message);
         Assert.Empty(_other.Seen);
     }

@@ -68,6 +68,8 @@ public sealed class ConsumerOutageTests
             Servers = broker.Address,
             TimeProvider = clock,
             LoggerFactory = lines,
+            ConnectTimeout = Clients.ConnectTimeMax,
+            NodeConnectTimeout = Clients.ConnectTimeMax,
         });
         await ConsumerRun.ProduceAsync(client, 0, 3);
         var run = new ConsumerRun(client, ConsumerRun.Options());

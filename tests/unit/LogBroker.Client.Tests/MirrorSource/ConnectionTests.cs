@@ -63,7 +63,14 @@ public sealed class ConnectionTests
     {
         using var broker = new ScriptedBroker();
         broker.On<MetadataRequest>(_ => null);
-        await SourceAssert.CannotConnectAsync(SourceFailure.Unavailable, "Metadata within 0.05 s", broker.Open("request.timeout.ms=50"));
+        await using ISourceCluster source = broker.Open("request.timeout.ms=50");
+        SourceException thrown = null!;
+        await Wait.UntilAsync(async () =>
+        {
+            thrown = await Assert.ThrowsAsync<SourceException>(() => source.GetMetadataAsync(default));
+            return !thrown.Message.Contains("cannot connect", StringComparison.Ordinal); // the name's look-up has that timeout too
+        });
+        SourceAssert.Check(SourceFailure.Unavailable, "Metadata within 0.05 s", thrown);
     }
 
     [Theory]

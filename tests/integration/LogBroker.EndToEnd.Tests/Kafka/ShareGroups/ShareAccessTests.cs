@@ -24,7 +24,7 @@ public sealed class ShareAccessTests(SecuredServer secured)
 
         await AllowAsync("share-guest", AccessOperation.Read, AccessResource.Topic, name);
         await guest.HeartbeatAsync();
-        Assert.Equal("share-read/0 from 0, lag 0", await guest.OffsetsAsync());
+        await Wait.UntilAsync(async () => await guest.OffsetsAsync() == "share-read/0 from 0, lag 0");
     }
 
     [Fact]

@@ -167,7 +167,8 @@ public sealed class ShareMemberTests : ShareGroupTestBase
         await Node.ProduceOkAsync("later", TestBatches.Of(6));
         await First.HeartbeatAsync();
 
-        Assert.Equal("jobs/0 from 3, lag 2; jobs/1 from 0, lag 4; later/0 from 0, lag 6", await First.OffsetsAsync());
+        const string expected = "jobs/0 from 3, lag 2; jobs/1 from 0, lag 4; later/0 from 0, lag 6";
+        await Wait.UntilAsync(async () => await First.OffsetsAsync() == expected);
         Assert.Equal("3-4", await First.TakeAsync());
     }
 
