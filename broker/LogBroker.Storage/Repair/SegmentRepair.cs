@@ -271,7 +271,7 @@ public sealed class SegmentRepair : SegmentCheck
             // tell how long that entry was.
             bool isCurrent = old.Length >= from
                 && (SegmentTail.HasBytes(old, Math.Max(0, from - _lastEntryBytes)) || HeadersLeadTo(old, from));
-            return isCurrent ? loss : TailLoss.Damaged;
+            return isCurrent || EndsAtRoll(old) ? loss : TailLoss.Damaged;
         }
         catch (DiskReadException)
         {
@@ -279,6 +279,13 @@ public sealed class SegmentRepair : SegmentCheck
             return TailLoss.Damaged;
         }
     }
+
+    /// <summary>True if the file ends after its last record because a roll has moved the checkpoint's markers to the next file.</summary>
+    private bool EndsAtRoll(IDiskFile old) =>
+        End > Base
+        && old.Length == _checkpoint.FileBytes - _markers.Where(marker => marker.Start == End).Sum(marker => marker.Length)
+        && Env.Disk.FileExists(_log.PathOf(End))
+        && _log.FindRepeatedMarker(End) is not null;
 
     /// <summary>Adds the new file's length. Without a stored length, recovery scans a segment, and gives it the present time.</summary>
     private void AddCheckpoint(StateBatch batch, LogPosition position)

@@ -357,6 +357,7 @@ public sealed class FoundBugTests
     [InlineData("every-factor", 55474711UL)] // damage that had no copy was forgotten when its records were trimmed, but its segment stayed
     [InlineData("every-factor", 111095511UL)] // after a recovery the store stayed too slow to take a long backlog before the deadline
     [InlineData("every-factor", 730000894UL)] // a removed replica's pre-votes made both voters campaign at the same tick, for ever
+    [InlineData("every-factor", 51816032UL)] // a repair took the markers that a roll had moved for a lost tail, and caused doubt
     public void SeedsThatOnceFoundABugNowPass(string mixture, ulong seed)
     {
         Swarm swarm = mixture switch

@@ -167,6 +167,41 @@ public sealed class SegmentRepairTests
         Assert.Equal(TailLoss.None, StoredTailLoss.Load(World.State, LogWorld.Id));
     }
 
+    [Theory]
+    [InlineData(false, TailLoss.None)]
+    [InlineData(true, TailLoss.Damaged)]
+    public void Markers_that_a_roll_moved_after_the_checkpoint_are_no_lost_tail_while_their_file_exists(bool losesFile, TailLoss loss)
+    {
+        foreach (int epoch in (int[])[6, 7])
+        {
+            World.BeginEpoch(epoch);
+            _source.World.BeginEpoch(epoch);
+        }
+
+        World.Commit();
+        string rolled = SegmentsOf(World)[^1];
+        _ = _log.Log.RetentionStart(World.NowMs + KeyedLog.DayMs, retentionMs: 1, retentionBytes: -1, limit: Offset.Zero);
+        Assert.Equal(rolled, SegmentsOf(World)[^2]);
+
+        // The power cut keeps the shorter file, and loses the checkpoint that the roll wrote.
+        using (IDiskFile file = World.Disk.Open(rolled, DiskAccess.ReadWrite))
+        {
+            file.Sync();
+        }
+
+        _log.Restart(LossMode.LoseUnsynced);
+        _log.Log.Dispose();
+        Flip(World, InBody, 78);
+        if (losesFile)
+        {
+            Lose(SegmentsOf(World)[^1], "missing");
+        }
+
+        World.Start();
+        Assert.Equal(1, RepairAll(World, _source.World));
+        RequireWhole(loss);
+    }
+
     [Fact]
     public void Damaged_epoch_markers_need_no_source_and_keep_their_voter_sets()
     {
