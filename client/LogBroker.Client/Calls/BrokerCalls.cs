@@ -167,8 +167,7 @@ internal sealed class BrokerCalls : IDisposable
             {
                 await WaitOrThrow(why, begin, attempt, round.Tried, attempts.Cancellation).ConfigureAwait(false);
             }
-            catch (LogBrokerException e) when (
-                mayBeApplied && rules.IsChange && (e is ServerUnreachableException || e.Reason == ErrorCode.Timeout))
+            catch (LogBrokerException e) when (mayBeApplied && rules.IsChange && e is not OutcomeUnknownException)
             {
                 throw UnknownOutcome(e);
             }
@@ -204,7 +203,7 @@ internal sealed class BrokerCalls : IDisposable
 
         bool mayRetry = isUnreachable
             || (failure.Reason is ErrorCode.Timeout or ErrorCode.OutcomeUnknown ? rules.IsRepeatable : failure.IsRetriable);
-        return mayRetry ? isLost : throw failure;
+        return mayRetry ? isLost || failure is OutcomeUnknownException : throw failure;
     }
 
     private static OutcomeUnknownException UnknownOutcome(LogBrokerException failure) =>
@@ -270,7 +269,10 @@ internal sealed class BrokerCalls : IDisposable
         private int _redirects;
         private bool _hasResponse;
 
-        /// <summary>The most useful failure: a server's error response takes precedence over an unreachable server.</summary>
+        /// <summary>
+        /// The most useful failure. A server's error response takes precedence over an unreachable server, and the controller's own error
+        /// over another node's NOT_LEADER.
+        /// </summary>
         public LogBrokerException? Failure { get; private set; }
 
         public IReadOnlyCollection<string> Tried => _tried;
@@ -299,7 +301,7 @@ internal sealed class BrokerCalls : IDisposable
         public void Add(LogBrokerException failure, string? hint)
         {
             _hasResponse |= failure is not ServerUnreachableException;
-            if (Failure is null or ServerUnreachableException)
+            if (Failure is null or ServerUnreachableException || (Failure.Reason == ErrorCode.NotLeader && IsControllersError(failure)))
             {
                 Failure = failure;
             }
@@ -310,5 +312,9 @@ internal sealed class BrokerCalls : IDisposable
                 _next = hint;
             }
         }
+
+        /// <summary>False for the failures that a node can have without being the controller.</summary>
+        private static bool IsControllersError(LogBrokerException failure) =>
+            failure.Reason is not (ErrorCode.None or ErrorCode.NotLeader or ErrorCode.Timeout or ErrorCode.ShuttingDown);
     }
 }

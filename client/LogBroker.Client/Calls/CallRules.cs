@@ -9,7 +9,7 @@ namespace LogBroker.Client;
 /// For repeatable calls: the timeout per server in the first round, which doubles with each round. Null gives each attempt all the
 /// remaining time.
 /// </param>
-/// <param name="IsChange">True for a write: a timeout after a lost response is then reported as an unknown outcome.</param>
+/// <param name="IsChange">True for a write: if its retries run out after a lost response, its outcome is reported as unknown.</param>
 /// <param name="IsRead">True when the call changes nothing, so that its attempts may overlap.</param>
 internal readonly record struct CallRules(
     string? Topic, bool IsRepeatable, bool NeedsController = false, bool UseOtherServer = false, TimeSpan? AttemptTimeout = null,

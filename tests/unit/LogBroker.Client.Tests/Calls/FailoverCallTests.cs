@@ -1,4 +1,5 @@
 using LogBroker.Protocol;
+using LogBroker.Protocol.V1;
 using Microsoft.Extensions.Time.Testing;
 
 namespace LogBroker.Client.Tests;
@@ -51,6 +52,50 @@ public sealed class FailoverCallTests
         });
         var e = await Assert.ThrowsAsync<LogBrokerException>(() => creating);
         Assert.Equal(ErrorCode.NotLeader, e.Reason);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task TheControllersErrorIsReportedThoughAnotherNodeWasAskedFirst(bool givesHints)
+    {
+        await using FakeCluster cluster = await FakeCluster.StartAsync();
+        cluster.Controller = 3;
+        cluster.GivesHints = givesHints;
+        cluster.Node(3).ProducerIdRefusal = ErrorCode.DiskFull;
+        await using LogBrokerClient client = cluster.Client(new LogBrokerClientOptions { TimeProvider = new FakeTimeProvider() });
+        var reported = new TaskCompletionSource<LogBrokerException>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var rules = new CallRules(null, IsRepeatable: true, NeedsController: true) { OnRetry = reported.SetResult };
+        using var stop = new CancellationTokenSource();
+        Task call = client.Calls.CallAsync(ProducerMethods.InitProducer, new InitProducerRequest(), rules, stop.Token);
+        Assert.Equal(ErrorCode.DiskFull, (await reported.Task.WaitAsync(WaitLimit)).Reason);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [Guarantee("An error means not written")]
+    public async Task AChangeThatMayHaveBeenAppliedHasAnUnknownOutcomeIfNoControllerFollows(bool isReportedByController)
+    {
+        await using FakeCluster cluster = await FakeCluster.StartAsync();
+        int requests = 0;
+        cluster.Controller = 0;
+        cluster.Node(1).IsController = () => Interlocked.Increment(ref requests) == 1;
+        cluster.Node(1).LosesResponse = true;
+        cluster.Node(1).ReportsLostResponse = isReportedByController;
+        var clock = new FakeTimeProvider();
+        await using LogBrokerClient client = cluster.Client(new LogBrokerClientOptions { TimeProvider = clock });
+        Task<TopicDescription> creating = client.Topics.CreateAsync("u");
+        await Wait.UntilAsync(() => cluster.Nodes.Sum(n => n.ControllerRefusals) >= 2);
+        await Wait.UntilAsync(() =>
+        {
+            clock.Advance(TimeSpan.FromSeconds(1));
+            return creating.IsCompleted;
+        });
+        await Assert.ThrowsAsync<OutcomeUnknownException>(() => creating);
+        Assert.Contains("u", cluster.Node(1).TopicNames);
     }
 
     [Fact]

@@ -146,12 +146,17 @@ internal sealed partial class FakeBroker
     /// <summary>Drops the response to the next creation or deletion of a topic.</summary>
     public bool LosesResponse { get; set; }
 
+    /// <summary>True to send OUTCOME_UNKNOWN in place of the dropped response, as a controller does that was deposed meanwhile.</summary>
+    public bool ReportsLostResponse { get; set; }
+
     public void LoseResponseOnce()
     {
         if (LosesResponse)
         {
             LosesResponse = false;
-            throw new Rpc.RpcException(new Rpc.Status(Rpc.StatusCode.Unavailable, "the answer was lost"));
+            throw ReportsLostResponse
+                ? Error(ErrorCode.OutcomeUnknown, "the controller has changed")
+                : new Rpc.RpcException(new Rpc.Status(Rpc.StatusCode.Unavailable, "the answer was lost"));
         }
     }
 
