@@ -14,6 +14,8 @@ internal sealed class IndexWorkload(Clients clients, Func<IReadOnlyList<TopicPar
 
     private readonly SimRandom _random = clients.Random.Fork();
     private readonly Lazy<IndexBuilder> _builder = new(() => new IndexBuilder());
+    private readonly Dictionary<Broker, Task> _lastLookUps = [];
+    private bool _isHealed;
 
     /// <summary>Lookups that an index file or an object's index answered.</summary>
     public int Hits { get; private set; }
@@ -21,6 +23,12 @@ internal sealed class IndexWorkload(Clients clients, Func<IReadOnlyList<TopicPar
     public int Version => 1;
 
     public void Begin() => clients.Cluster.Scheduler.After(SimScheduler.Ms(_random.Between(1, StepMsMax)), Step);
+
+    /// <summary>
+    /// From now on a node gets one look-up at a time. They come faster than an archive's tiny cache serves them, and dozens that wait would
+    /// take nearly all of it from the readers whose progress is checked.
+    /// </summary>
+    public void Heal() => _isHealed = true;
 
     public void Add(ReadOnlySpan<byte> batches, IndexBuilder builder)
     {
@@ -45,7 +53,9 @@ internal sealed class IndexWorkload(Clients clients, Func<IReadOnlyList<TopicPar
 
         TopicPartition partition = _random.Pick(partitions());
         double fraction = _random.NextDouble();
-        _random.Pick(clients.Cluster.Nodes).Call(broker => LookUp(broker, partition, fraction));
+        _random.Pick(clients.Cluster.Nodes).Call(broker => _isHealed && _lastLookUps.GetValueOrDefault(broker) is { IsCompleted: false }
+            ? Task.CompletedTask
+            : _lastLookUps[broker] = LookUp(broker, partition, fraction));
     }
 
     private async Task LookUp(Broker broker, TopicPartition partition, double fraction)

@@ -204,6 +204,7 @@ internal sealed partial class Simulation
     {
         _faults.Damage.RequireIntactCopies();
         _archive?.Heal();
+        _index?.Heal();
         _faults.Heal();
         _upgrade?.End();
         _membership?.End();
