@@ -22,6 +22,11 @@ internal sealed class FinalReads(LoadContext context)
         try
         {
             await Wait.UntilAsync(AreEqualAsync, deadline, () => "the high watermarks of all replicas are equal");
+            foreach (int node in _clients.Keys)
+            {
+                // A slow fsync can outlast its fault, and an unhealthy follower redirects at its high watermark.
+                await Wait.UntilAsync(() => _probe.ServesEndAsync(node), deadline, () => $"node {node} serves its high watermarks");
+            }
         }
         catch (TimeoutException e)
         {

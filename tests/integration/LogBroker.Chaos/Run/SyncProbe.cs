@@ -48,7 +48,13 @@ internal sealed class SyncProbe(LoadContext context)
     }
 
     /// <summary>A node's high watermarks in partition order, or null if it does not report them.</summary>
-    public async Task<long[]?> WatermarksAsync(int node)
+    public Task<long[]?> WatermarksAsync(int node) => WatermarksAsync(node, offsets: null);
+
+    /// <summary>True if a node answers fetches at its high watermarks without an error.</summary>
+    public async Task<bool> ServesEndAsync(int node) =>
+        await WatermarksAsync(node) is { } marks && await WatermarksAsync(node, marks) is not null;
+
+    private async Task<long[]?> WatermarksAsync(int node, long[]? offsets)
     {
         if (context.PartitionsOf(node) is not [_, ..] partitions)
         {
@@ -58,7 +64,8 @@ internal sealed class SyncProbe(LoadContext context)
         await using var client = new NodeClient(context.Cluster.Network.ClientAddress(node));
         try
         {
-            var wanted = partitions.Select(p => new FetchPartition { Topic = context.Topic, Partition = p, Offset = 0, MaxBytes = 1 });
+            var wanted = partitions.Select(
+                (p, i) => new FetchPartition { Topic = context.Topic, Partition = p, Offset = offsets?[i] ?? 0, MaxBytes = 1 });
             var response = await client.FetchHereAsync(wanted, CallTime, bytesMax: 1);
             return response.Partitions.Any(fetched => fetched.Error is not null)
                 ? null
