@@ -36,10 +36,11 @@ populate() {
   ! grep cancelled content.expected || fail "aborted records are served"
 }
 
+# A table's behindMs is no content: on a leader, it is the age of its last contact with a majority.
 content() {
   logbroker consume payments -q -f '%o %v' \
     && logbroker group describe audit -o json | grep '"committed"' \
-    && logbroker table scan prices -o jsonl \
+    && logbroker table scan prices -o jsonl | sed 's/,"behindMs":[0-9]*//' \
     && logbroker queue peek jobs -o jsonl | grep -o 'job-[0-9]' \
     && logbroker schema show names-value
 }
