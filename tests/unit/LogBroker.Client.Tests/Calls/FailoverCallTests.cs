@@ -41,17 +41,21 @@ public sealed class FailoverCallTests
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync();
         cluster.Controller = 0;
-        var clock = new FakeTimeProvider();
-        await using LogBrokerClient client = cluster.Client(new LogBrokerClientOptions { TimeProvider = clock });
-        Task<TopicDescription> creating = client.Topics.CreateAsync("u");
-        await Wait.UntilAsync(() => cluster.Nodes.Sum(n => n.ControllerRefusals) >= 3);
-        await Wait.UntilAsync(() =>
+
+        // The clock stands still, because an attempt that times out has an unknown outcome. The backoff would pass the deadline.
+        await using var client = new LogBrokerClient(new LogBrokerClientOptions
         {
-            clock.Advance(TimeSpan.FromSeconds(1));
-            return creating.IsCompleted;
+            Servers = cluster.Servers,
+            TimeProvider = new FakeTimeProvider(),
+            RequestTimeout = WaitLimit,
+            RetryBackoff = 2 * WaitLimit,
+            RetryBackoffMax = 2 * WaitLimit,
+            ConnectTimeout = Clients.ConnectTimeMax,
+            NodeConnectTimeout = Clients.ConnectTimeMax,
         });
-        var e = await Assert.ThrowsAsync<LogBrokerException>(() => creating);
+        var e = await Assert.ThrowsAsync<LogBrokerException>(() => client.Topics.CreateAsync("u").WaitAsync(WaitLimit));
         Assert.Equal(ErrorCode.NotLeader, e.Reason);
+        Assert.Equal(3, cluster.Nodes.Sum(n => n.ControllerRefusals));
     }
 
     [Theory]
