@@ -9,11 +9,10 @@ namespace LogBroker.Features.Tests.Released;
 /// </summary>
 internal static class ProtoFiles
 {
-    public static IEnumerable<string> Of(Assembly assembly)
-    {
-        FileDescriptor[] files = [.. assembly.GetTypes().Select(DescriptorOf).OfType<FileDescriptor>()];
-        return files.SelectMany(OfFile).Concat(files.GroupBy(f => f.Package).Select(OfPackage));
-    }
+    public static IEnumerable<string> Of(FileDescriptor[] files) =>
+        files.SelectMany(OfFile).Concat(files.GroupBy(f => f.Package).Select(OfPackage));
+
+    public static IEnumerable<FileDescriptor> In(Assembly assembly) => assembly.GetTypes().Select(DescriptorOf).OfType<FileDescriptor>();
 
     /// <summary>Returns the top-level types that protoc generated: each file's reflection class, messages and enums.</summary>
     public static Type[] GeneratedTypes(Assembly assembly)

@@ -4,7 +4,6 @@ using LogBroker.Cli;
 using LogBroker.Client;
 using LogBroker.Client.Extensions;
 using LogBroker.Protocol;
-using LogBroker.Rpc;
 using LogBroker.Server;
 using LogBroker.Server.Configuration;
 using LogBroker.Server.Http;
@@ -25,9 +24,22 @@ public sealed class ReleasedSurfaceTests
         ["LogBroker.Client.ConfluentSerdes"] = Assembly.Load("LogBroker.Client.ConfluentSerdes"),
         ["LogBroker.Client.Extensions"] = typeof(LogBrokerHealth).Assembly,
         ["LogBroker.Protocol"] = typeof(Offset).Assembly,
-        ["LogBroker.Rpc"] = typeof(RpcException).Assembly,
         ["LogBroker.Testing"] = typeof(LogBrokerTestServer).Assembly,
     };
+
+    /// <summary>The types of <c>LogBroker.Protocol</c> that the SDK's signatures need. All its other types are free to change.</summary>
+    private static readonly Type[] ProtocolTypes =
+    [
+        typeof(ErrorCode), typeof(TopicPartition), typeof(RecordHeader), typeof(OffsetGap),
+        typeof(AccessRule), typeof(AccessRuleFilter), typeof(AccessOperation), typeof(AccessResource), typeof(AccessPattern),
+        typeof(AccessPermission), typeof(QuotaEntity), typeof(QuotaKeys),
+        typeof(SchemaDefinition), typeof(SchemaFormat), typeof(SchemaMode), typeof(SchemaCompatibility), typeof(SchemaVersion),
+        typeof(StoredSchema), typeof(ResolvedSchema), typeof(ReferencedSchema), typeof(SubjectReference), typeof(SubjectSettings),
+        typeof(SubjectSummary),
+    ];
+
+    /// <summary>Names that are public only for the command line and the other packages.</summary>
+    private static readonly string[] FreeNames = ["LogBroker.Client.ClientProfile", "LogBroker.Client.ProfileFile", " OnDisposing"];
 
     public static TheoryData<string> PackageNames => [.. Packages.Keys];
 
@@ -41,10 +53,21 @@ public sealed class ReleasedSurfaceTests
     [Theory]
     [MemberData(nameof(PackageNames))]
     public void The_released_public_API_of_each_package_is_kept(string package) =>
-        ReleasedList.IsKept(package, PublicApi.Of(Packages[package]));
+        ReleasedList.IsKept(package, PublicApi.Of(Packages[package]).Where(entry => IsPromised(package, entry)));
 
     [Fact]
-    public void Released_proto_messages_and_services_are_kept() => ReleasedList.IsKept("protos", ProtoFiles.Of(typeof(Offset).Assembly));
+    public void Released_proto_messages_and_services_are_kept() => ReleasedList.IsKept(
+        "protos", ProtoFiles.Of([.. ProtoFiles.In(typeof(Offset).Assembly).Where(file => file.Package != PeerFields.Package)]));
+
+    [Fact]
+    public void Released_field_numbers_between_nodes_and_on_disk_are_kept() => ReleasedList.IsKept("peer-fields", PeerFields.All());
+
+    [Fact]
+    public void The_field_numbers_of_every_message_between_nodes_and_on_disk_are_guarded()
+    {
+        var files = ProtoFiles.In(typeof(Offset).Assembly).Where(file => file.Package == PeerFields.Package);
+        Assert.Empty(files.SelectMany(file => file.MessageTypes).Except(PeerFields.Messages()).Select(message => message.Name));
+    }
 
     [Fact]
     public void Released_commands_and_options_are_kept()
@@ -102,4 +125,8 @@ public sealed class ReleasedSurfaceTests
 
         ReleasedList.IsKept("pages", pages);
     }
+
+    private static bool IsPromised(string package, string entry) => package == "LogBroker.Protocol"
+        ? ProtocolTypes.Any(type => entry.StartsWith(type.FullName + ":", StringComparison.Ordinal))
+        : !FreeNames.Any(name => entry.Contains(name, StringComparison.Ordinal));
 }
