@@ -58,6 +58,7 @@ internal static class GoldenCluster
         _ => new Dictionary<string, string>
         {
             ["LOGBROKER__Limits__ProducerExpiry"] = "36500d",
+            ["LOGBROKER__Groups__OffsetsRetention"] = "36500d",
             ["LOGBROKER__TopicDefaults__RetentionTime"] = "36500d",
         },
         program: program);
