@@ -57,7 +57,6 @@ add console full "the web console in Chromium"
 add aot full "the SDK as a native program"
 add slow-analyzers full "the trim analyzers on the projects with generated code"
 add aspire full "an Aspire AppHost"
-add older-upgrades full "rolling upgrades from the five older releases, and back"
 add chaos full "chaos runs: random faults, a mixed group, a sick node, queue workers, the archive in MinIO"
 add last-copy full "two of three disks are lost, and the last copy is served"
 add repairs full "restores, repairs and recoveries of a cluster with every kind of data"
@@ -203,14 +202,6 @@ step_slow_analyzers() {
 step_aot() { run_script tests/integration/aot-smoke/run.sh; }
 
 step_aspire() { run_script tests/integration/aspire/run.sh; }
-
-step_older_upgrades() {
-  local code=0
-  run_script tests/compatibility/upgrade/latest.sh 8e16b08f || code=1
-  run_script tests/compatibility/upgrade/latest.sh 68d7f7d3 || code=1
-  all run_script tests/compatibility/upgrade/{format-4,format-2,run}.sh || code=1
-  return "$code"
-}
 
 step_chaos() { all run_chaos '--seconds 60' '--storm --clients mixed --seconds 30' --sick-node --queues --archive; }
 

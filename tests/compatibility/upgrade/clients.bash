@@ -1,4 +1,4 @@
-# Sourced by the upgrade scripts: the command lines of both versions write and read the topic "orders" throughout, and use the table
+# Sourced by latest.sh: the command lines of both versions write and read the topic "orders" throughout, and use the table
 # "stock" at each check.
 # shellcheck shell=bash
 : "${logbroker:?}" "${work:?}" "${RELEASED_CLI:?}"

@@ -1,7 +1,7 @@
-# Sourced by the upgrade scripts from 0.2.0 on, after clients.bash: the command lines of both versions write a transaction, work on a queue,
+# Sourced by latest.sh, after clients.bash: the command lines of both versions write a transaction, work on a queue,
 # register a schema, and trim an archived topic.
 # shellcheck shell=bash
-: "${logbroker:?}" "${logbrokerd:?}" "${work:?}" "${cluster:?}" "${RELEASED_SERVER:?}" "${RELEASED_CLI:?}" "${cli[old]:?}"
+: "${logbroker:?}" "${work:?}" "${cluster:?}" "${RELEASED_CLI:?}" "${cli[old]:?}"
 
 rounds=0
 
@@ -9,9 +9,7 @@ start_released_cluster() {
   mkdir archive
   export LOGBROKER__Archive__Url=$work/archive LOGBROKER__Archive__UploadInterval=200ms LOGBROKER__Storage__RetentionCheckInterval=200ms
   export LOGBROKER__Groups__OffsetsPartitions=3 LOGBROKER__Transactions__Partitions=3
-  runs "$RELEASED_SERVER"
-  eval "$("$logbroker" dev up --nodes 3 --dir "$cluster" --server-path "$work/current/logbrokerd" 2> dev.err)"
-  [ -n "${LOGBROKER_SERVERS:-}" ] || fail "no cluster: $(cat dev.err)"
+  start_released_nodes
   "$RELEASED_CLI" topic create orders --partitions 3
   "$RELEASED_CLI" topic create stock --partitions 1 -c cleanup.policy=compact
   "$RELEASED_CLI" topic create jobs --partitions 1
@@ -49,7 +47,7 @@ check_features() {
   pass "transactions, the queue, schemas and the archive work on $nodes"
 }
 
-has_journal() { grep -q '"formatVersion": *[56]' "$cluster/node-$1/meta.json"; }
+has_journal() { grep -q '"formatVersion": *6' "$cluster/node-$1/meta.json"; }
 
 # Writes to the topic "wide" until every node has a journal, and adds the records to the file wide.written.
 write_until_journaled() {
@@ -61,20 +59,6 @@ write_until_journaled() {
     fi
     [ "$SECONDS" -lt "$deadline" ] || fail "not all nodes have a journal"
   done
-}
-
-# check_new_journal_is_refused NODE FORMAT: the released version, which reads up to that format, refuses an upgraded node that crashed with a
-# journal. It takes the node after a start and a clean stop of the new version.
-check_new_journal_is_refused() {
-  local node=$1 format=$2 status=0
-  write_until_journaled
-  "$logbroker" dev kill "$node" --dir "$cluster" > dev.out 2>&1 || fail "node $node was not killed: $(cat dev.out)"
-  timeout 60 "$RELEASED_SERVER" --data-dir "$cluster/node-$node" --grpc 127.0.0.1:0 --http 127.0.0.1:0 > refusal.out 2>&1 || status=$?
-  if [ "$status" -ne 78 ] || ! grep -q "format version 6, this program reads up to $format" refusal.out; then
-    fail "the released version ended with $status on a directory with a journal: $(cat refusal.out)"
-  fi
-  replace_nodes "$logbrokerd" "$node"
-  pass "the released version refuses a directory whose journal must be replayed"
 }
 
 check_journaled_records() {

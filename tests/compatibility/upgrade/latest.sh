@@ -1,16 +1,18 @@
 #!/usr/bin/env bash
-# latest.sh [COMMIT]: a rolling upgrade from the latest release, 0.5.0, or from another one with format 5, and back. Its features are in use
-# on old, mixed, new and again old nodes. This version also starts on the journal that a killed node of the release left, and a node of
-# each version gets a flipped bit while the cluster is mixed.
+# latest.sh [COMMIT]: a rolling upgrade from the latest release, and back. Its features are in use on old, mixed, new and again old nodes.
+# Each version also starts on the journal that a killed node of the other left, and a node of each version gets a flipped bit while the
+# cluster is mixed.
 # Guarantee: Rolling upgrades lose nothing
 set -euo pipefail
-released=${1:-f52c5ee7}
+released=${1:-bbcba223}
 # shellcheck source=tests/compatibility/upgrade/released.bash
 source "$(dirname "$0")/released.bash"
 # shellcheck source=tests/compatibility/upgrade/clients.bash
 source "$(dirname "$0")/clients.bash"
 # shellcheck source=tests/compatibility/upgrade/features.bash
 source "$(dirname "$0")/features.bash"
+# shellcheck source=tests/compatibility/upgrade/first-use.bash
+source "$(dirname "$0")/first-use.bash"
 
 # The topic "checked" enforces a schema, and the group "even" reads it through a stored filter.
 check_enforcement_and_filter() {
@@ -34,7 +36,7 @@ replace_killed_node() {
 }
 
 # check_flipped_bit SERVER NODE RECORD: damages a record in a sealed segment of a node that runs this program, and lets a consumer read it
-# there. The restart makes a released node forget which batches it has verified.
+# there.
 check_flipped_bit() {
   local server=$1 node=$2 record=$3 directory segment at deadline
   directory=$(echo "$cluster/node-$node"/topics/sealed~*/0)
@@ -44,8 +46,7 @@ check_flipped_bit() {
   replace_nodes "$server" "$node"
   "$logbroker" cluster transfer-leader sealed/0 --to "$node" > change.out 2>&1 || fail "node $node does not lead: $(cat change.out)"
 
-  # A released node may fail the read. No node may serve the changed record.
-  "$logbroker" consume sealed -q > sealed.read 2> read.out || [ "$server" = "$RELEASED_SERVER" ] || fail "the read failed: $(cat read.out)"
+  "$logbroker" consume sealed -q > sealed.read 2> read.out || fail "the read failed: $(cat read.out)"
   ! grep -q ^secord sealed.read || fail "node $node served the damaged record"
   deadline=$((SECONDS + 120))
   until grep -qsa "$record" "$directory"/*.log; do
@@ -71,6 +72,9 @@ check() {
 }
 
 cd "$work"
+check_first_use old new
+check_first_use new old
+
 # Nodes of both versions then write and read snapshots of the metadata.
 export LOGBROKER__Storage__MetadataSnapshotBytes=1KiB
 start_released_cluster
@@ -92,8 +96,8 @@ check_flipped_bit "$RELEASED_SERVER" 3 record-01500
 check "nodes of both versions"
 replace_nodes "$logbrokerd" 3
 check "upgraded nodes"
-check_new_journal_is_refused 3 5
-replace_nodes "$RELEASED_SERVER" 3 2 1
+replace_killed_node "$RELEASED_SERVER" 3
+replace_nodes "$RELEASED_SERVER" 2 1
 check "downgraded nodes"
 stop_clients
 stop_and_verify_nodes

@@ -1,4 +1,4 @@
-# Sourced by the upgrade scripts, after they set `released` to a commit: builds that version, unless RELEASED_SERVER and RELEASED_CLI name its
+# Sourced by latest.sh, after it sets `released` to a commit: builds that version, unless RELEASED_SERVER and RELEASED_CLI name its
 # programs, and replaces the nodes of a local cluster.
 # shellcheck shell=bash
 # shellcheck source=tests/integration/smoke/broker.bash
@@ -12,21 +12,15 @@ if [ -z "${RELEASED_SERVER:-}" ] || [ -z "${RELEASED_CLI:-}" ]; then
   RELEASED_SERVER=$programs/server/logbrokerd
   RELEASED_CLI=$programs/cli/logbroker
 fi
-released_directory=$(dirname "$RELEASED_SERVER")
-
-# NAME=VALUE for the environment of upgraded nodes only, because a node refuses a setting that it does not know.
-new_settings=()
 
 # Nodes start what this link names at that moment.
-runs() {
-  local setting
-  if [ "$1" = "$RELEASED_SERVER" ]; then
-    ln -sfn "$released_directory" "$work/current"
-    unset "${new_settings[@]%%=*}"
-  else
-    ln -sfn "$(dirname "$1")" "$work/current"
-    for setting in "${new_settings[@]}"; do export "${setting?}"; done
-  fi
+runs() { ln -sfn "$(dirname "$1")" "$work/current"; }
+
+# Starts three nodes of the release.
+start_released_nodes() {
+  runs "$RELEASED_SERVER"
+  eval "$("$logbroker" dev up --nodes 3 --dir "$cluster" --server-path "$work/current/logbrokerd" 2> dev.err)"
+  [ -n "${LOGBROKER_SERVERS:-}" ] || fail "no cluster: $(cat dev.err)"
 }
 
 # True when a node of the cluster is a process of this program.
