@@ -58,7 +58,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
             isFeatureInUse: () => cluster.FeaturesInUse.Contains(ClusterFeature.Transactions));
         var transactions = new TransactionCoordinators(self, settings.Transactions, metrics.Meter, threads, cluster, participants);
         _coordinators = new GroupCoordinators(self, settings.Groups, metrics, threads, cluster, router);
-        _cleaning = new Cleaning(self, logs, threads, () => cluster.Hosted.Replicas, () => Supports(ClusterFeature.Transactions));
+        _cleaning = new Cleaning(self, logs, threads, () => cluster.Hosted.Replicas);
         var queues = new QueuePlugin(self, settings.Queues, peers, metrics, threads, cluster);
         var indexes = new SearchIndexes(self, logs, cluster);
         Plugins = [participants, tables, _coordinators, transactions, _cleaning, queues, indexes];
@@ -76,9 +76,9 @@ public sealed class Broker : IBroker, IAsyncDisposable
         var controller = new Controller(self, _changes, cluster, hosting);
         var membership = new Membership(self, logs, peers, threads, directory, _changes, cluster, controller, _metadata);
         Features = new ClusterFeatures(self, peers, cluster, controller, watches);
-        _topics = new TopicCommands(self, peers, threads, directory, _changes, cluster, controller, Features, watches);
+        _topics = new TopicCommands(self, peers, threads, directory, _changes, cluster, controller, watches);
         _producerIds = new ProducerIdAllocator(cluster, controller);
-        Access = new AccessCommands(cluster, controller, Features);
+        Access = new AccessCommands(cluster, controller);
         _leaderships = new Leaderships(self, peers, cluster, controller, watches);
 
         // Messages between nodes. A request for a feature or an internal topic gets no response: its sender watches the metadata.
@@ -98,7 +98,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
 
         // Consumer groups.
         CoordinatorTopic offsetsTopic = TopicOf(OffsetsTopic.Plan(settings.Groups));
-        var groups = new BrokerGroups(self, settings.Groups, threads, cluster, _coordinators, offsetsTopic, Features);
+        var groups = new BrokerGroups(self, settings.Groups, threads, cluster, _coordinators, offsetsTopic);
         var groupLags = new GroupLags(self, peers, metrics, threads, cluster, _coordinators);
         Groups = groups;
         _messages.On<OffsetsTopicRequest>((_, _) => threads.Start(() => offsetsTopic.Create(CancellationToken.None)));
@@ -113,7 +113,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         _messages.On<TransactionMessage>(router.Receive);
 
         // Work queues.
-        Queues = new BrokerQueues(queues, threads, watches, controller, Features, _topics, TopicOf(queues.StateTopic));
+        Queues = new BrokerQueues(queues, threads, watches, controller, _topics, TopicOf(queues.StateTopic));
         _messages.On<QueueMessage>((from, message) => queues.Node.Calls.Receive(from, message.Frame));
 
         // Mirrors, and the barrier with which they and others wait for the newest metadata.
@@ -125,8 +125,8 @@ public sealed class Broker : IBroker, IAsyncDisposable
         _messages.On<MetadataEndMessage>((from, message) => barrier.Receive(from, message.Frame));
 
         // The schema registry.
-        _registry = new RegistryCommands(self, peers, threads, cluster, controller, Features, watches);
-        Schemas = new BrokerSchemas(cluster, Features, barrier.Pass, watches, _registry);
+        _registry = new RegistryCommands(self, peers, threads, cluster, controller, watches);
+        Schemas = new BrokerSchemas(cluster, barrier.Pass, watches, _registry);
         _messages.On<RegistryMessage>((from, message) => _registry.Receive(from, message.Frame));
 
         // The archive.
@@ -167,7 +167,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         // Requests of clients, and those that other nodes forward.
         var imports = new MirrorImports(cluster, env.Budget, barrier);
         IRecordChecks? recordChecks = settings.CreateRecordChecks?.Invoke(this);
-        _writer = new PartitionWriter(env.Refusals, _changes, cluster, Features, barrier, imports, Schemas, recordChecks);
+        _writer = new PartitionWriter(env.Refusals, _changes, cluster, barrier, imports, Schemas, recordChecks);
         _reader = new PartitionReader(self, peers, threads, _changes, cluster);
         _lookup = new PartitionLookup(peers, cluster, watches);
         _tables = new TableReader(self, tables, _changes, cluster);
@@ -366,8 +366,6 @@ public sealed class Broker : IBroker, IAsyncDisposable
 
     public NodeId Controller => Cluster.Controller;
 
-    public bool Supports(ClusterFeature feature) => Features.Supports(feature);
-
     public ValueTask<Result<NodeId>> TransferLeader(TopicPartition partition, NodeId to, CancellationToken cancellation) =>
         _leaderships.Transfer(partition, to, cancellation);
 
@@ -478,7 +476,6 @@ public sealed class Broker : IBroker, IAsyncDisposable
         }
 
         _scrubber.Close();
-        WriteOrFail("format version of the data directory", () => _directory.ForgetEndedDoubt(_env.Logs.State));
         WriteOrFail("marker of a clean shutdown", _directory.MarkCleanShutdown);
     }
 

@@ -141,7 +141,6 @@ internal sealed class BrokerStart
             deps.Disk, state, deps.Fatal, space, storageMetrics, deps.Time, settings.OpenFilesMax, journal, deletions)
         {
             Log = deps.Loggers.CreateLogger("LogBroker.Storage"),
-            RaiseFormat = directory.RaiseFormat,
             KeepsIndexes = isPumped,
             DeletedSegments = { SliceAgeMsMax = settings.StalledReadMsMax },
         };

@@ -169,7 +169,4 @@ public interface IBroker
 
     /// <summary>The replication factor of a new topic that does not specify one.</summary>
     int ReplicationFactorDefault { get; }
-
-    /// <summary>True when every member supports the feature, including members that are down.</summary>
-    bool Supports(ClusterFeature feature);
 }

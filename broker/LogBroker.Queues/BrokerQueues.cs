@@ -12,12 +12,12 @@ internal sealed class BrokerQueues : IQueues
     private readonly QueueDescriber _describer;
 
     public BrokerQueues(
-        QueuePlugin plugin, IBrokerThreads threads, TickWatches watches, Controller controller, ClusterFeatures features,
+        QueuePlugin plugin, IBrokerThreads threads, TickWatches watches, Controller controller,
         TopicCommands topics, CoordinatorTopic stateTopic)
     {
         _plugin = plugin;
-        _calls = new AdminCalls(plugin.Node, watches, features);
-        _commands = new QueueCommands(plugin.Node, _calls, controller, features, topics, stateTopic);
+        _calls = new AdminCalls(plugin.Node, watches);
+        _commands = new QueueCommands(plugin.Node, _calls, controller, topics, stateTopic);
         _describer = new QueueDescriber(plugin.Node, _calls, plugin.Workers);
         plugin.Node.Calls.Handler = new QueueRequestRouter(plugin, threads, _calls, _commands, _describer).Handle;
     }

@@ -7,7 +7,7 @@ namespace LogBroker.Archive;
 /// <param name="env">The node.</param>
 /// <param name="settings">The archive's settings.</param>
 /// <param name="cluster">The metadata.</param>
-/// <param name="features">The features that all nodes support.</param>
+/// <param name="features">Marks the archive as in use.</param>
 /// <param name="directory">Has the cluster's id.</param>
 /// <param name="catchUp">Calls back once the node has all metadata that was committed at the call, or with an error.</param>
 /// <param name="index">Builds the search index for the batches of an object.</param>
@@ -48,18 +48,7 @@ internal sealed class ArchiveNode(
     public bool IsExpected(Exception failure) => failure is IOException || _isStopped;
 
     /// <summary>Calls back with true once the node knows of all topics that are archived now, or with false after a while.</summary>
-    public void CatchUp(Action<bool> done)
-    {
-        // Nothing is archived while a node is too old, and such a controller would not respond.
-        if (cluster.MayMissTopics is null && features.Refusal(ClusterFeature.Archive)?.Code == ErrorCode.UnsupportedVersion)
-        {
-            done(true);
-        }
-        else
-        {
-            catchUp(error => done(error is null));
-        }
-    }
+    public void CatchUp(Action<bool> done) => catchUp(error => done(error is null));
 
     public IReadOnlyList<BuiltIndexFile> Index(PartitionReplica replica, ReadOnlyMemory<byte> batches) => index(replica, batches);
 

@@ -13,6 +13,9 @@ namespace LogBroker.Archive;
 /// <param name="path">The data directory.</param>
 public sealed class OfflineRecovery(IDisk disk, string path)
 {
+    /// <inheritdoc cref="ClusterSettings.SupportedFeatures"/>
+    public IReadOnlyList<ClusterFeature> SupportedFeatures { get; init; } = ClusterFeature.All;
+
     /// <summary>Shows what a recovery would do. Changes nothing.</summary>
     /// <param name="lost">The nodes whose data is gone.</param>
     /// <param name="survivors">The nodes that take part; null for all other members that the directory knows.</param>
@@ -75,15 +78,11 @@ public sealed class OfflineRecovery(IDisk disk, string path)
             return Invalid($"a broker is using {path}: stop node {preview.Node} first");
         }
 
-        Result<MetaFile> meta = ReadMeta();
-        if (!meta.IsOk)
+        if (ReadMeta().Error is { } unreadable)
         {
-            return meta.Error;
+            return unreadable;
         }
 
-        // Raise the format version so that older brokers refuse the directory. Otherwise they would ignore the request and start, and a
-        // later upgrade would run the recovery in a healthy cluster.
-        (meta.Value with { FormatVersion = Math.Max(meta.Value.FormatVersion, MetaFile.RecoveryFormatVersion) }).Write(disk, path);
         var files = new RecoveryFiles(disk, path);
         RecoveryRequest? before = files.ReadRequest();
         var request = new RecoveryRequest { Id = id.ToBytes(), Replaced = before?.Replaced + 1 ?? 0 };
@@ -161,7 +160,7 @@ public sealed class OfflineRecovery(IDisk disk, string path)
     /// <summary>Applies the metadata log up to a gap or damage that no snapshot follows.</summary>
     private Result<MetadataState> Replay(MetaFile meta, Dictionary<TopicPartition, string> files)
     {
-        var replay = MetadataReplay.Begin(new TopicConfig(), Limits.SegmentBytesDefault, meta.FormedWith);
+        var replay = MetadataReplay.Begin(new TopicConfig(), Limits.SegmentBytesDefault, meta.FormedWith, SupportedFeatures);
         string? directory = files.GetValueOrDefault(DirectoryOf(replay.State.Partitions.First()));
         IEnumerable<string> segments = directory is null ? [] : LogTail.SegmentsOf(disk, directory);
         foreach (DumpedBatch dumped in segments.SelectMany(segment => LogVerifier.Dump(disk, segment)))

@@ -148,12 +148,11 @@ internal sealed class TieredLeader : LeaderWork
             status.ArchivedBytes = chain.Bytes;
             status.Objects = chain.Count;
             status.UnarchivedBytes = _uploader.Bytes;
-            string? problem = !IsRecorded
-                ? Node.Features.Refusal(ClusterFeature.Archive)?.Message
-                : chain.Holes(LocalStart).Select(hole => ArchiveDamageException.Hole(hole.From, hole.Until).Message).FirstOrDefault();
-            if (status.Problem.Length <= 0)
+            if (IsRecorded && status.Problem.Length == 0)
             {
-                status.Problem = problem ?? "";
+                status.Problem = chain.Holes(LocalStart)
+                    .Select(hole => ArchiveDamageException.Hole(hole.From, hole.Until).Message)
+                    .FirstOrDefault("");
             }
         }
 

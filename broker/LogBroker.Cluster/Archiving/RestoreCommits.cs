@@ -15,14 +15,6 @@ internal sealed class RestoreCommits(
     private const int RegistryBytesPerCommit = 256 * 1024;
     private const int AccessChangesPerCommit = 200;
 
-    /// <summary>The features that restored data may need. Transactions are not restored.</summary>
-    private static readonly ClusterFeature[] KeptFeatures =
-    [
-        ClusterFeature.Codecs, ClusterFeature.TopicSettings, ClusterFeature.Mirror, ClusterFeature.MirrorOrigins, ClusterFeature.Access,
-        ClusterFeature.Schemas, ClusterFeature.Queues, ClusterFeature.ConsumerGroupSettings, ClusterFeature.Snapshots,
-        ClusterFeature.SchemaEnforcement, ClusterFeature.Filters,
-    ];
-
     private MetadataState State => node.Cluster.Metadata.State;
 
     /// <summary>Returns why this cluster cannot be restored from the source, or null.</summary>
@@ -30,10 +22,10 @@ internal sealed class RestoreCommits(
 
     public Task<BrokerError?> Begin(Guid storeId) => Change(async () =>
     {
-        BrokerError? error = Refusal();
-        foreach (ClusterFeature feature in KeptFeatures.Where(source.State.FeaturesInUse.Contains).Prepend(ClusterFeature.Archive))
+        BrokerError? error = Refusal() ?? await node.Features.CommitUnderLock(ClusterFeature.Archive);
+        if (source.State.FeaturesInUse.Contains(ClusterFeature.Snapshots))
         {
-            error ??= await node.Features.CommitUnderLock(feature);
+            error ??= await node.Features.CommitUnderLock(ClusterFeature.Snapshots);
         }
 
         RestoreProgress progress = State.Archive.Restore?.Clone() ?? new() { SourceClusterId = source.Id };
@@ -109,7 +101,7 @@ internal sealed class RestoreCommits(
     {
         string? problem = WhyNotEmpty();
         return problem is null
-            ? node.Features.Refusal(ClusterFeature.Archive)
+            ? null
             : new BrokerError(
                 ErrorCode.InvalidArgument,
                 $"only an empty cluster can be restored, but {problem}; start nodes with empty data directories");

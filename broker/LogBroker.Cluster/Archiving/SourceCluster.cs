@@ -13,7 +13,8 @@ internal sealed class SourceCluster(
     private const int ParallelPartitions = 16;
     private const short GroupEpochKeyVersion = 3;
 
-    private readonly MetadataReplay _replay = MetadataReplay.Begin(defaults, node.Self.Settings.MetadataSegmentBytes, voters: []);
+    private readonly MetadataReplay _replay =
+        MetadataReplay.Begin(defaults, node.Self.Settings.MetadataSegmentBytes, voters: [], node.Self.Settings.SupportedFeatures);
     private ConcurrentDictionary<string, string> _filters = [];
 
     public ArchiveKeys Keys => keys;

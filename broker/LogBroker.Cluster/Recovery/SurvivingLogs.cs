@@ -77,12 +77,11 @@ internal sealed class SurvivingLogs
     }
 
     /// <summary>Begins with the state before the first metadata record.</summary>
-    public MetadataReplay NewReplay() =>
-        MetadataReplay.Begin(_self.Settings.TopicDefaults, _self.Settings.MetadataSegmentBytes, _directory.Meta.FormedWith);
+    public MetadataReplay NewReplay() => MetadataReplay.Begin(_self.Settings, _directory.Meta.FormedWith);
 
     public RecoveryReport Report(RecoveryRequest request, Epoch epochMin)
     {
-        var report = new RecoveryReport { Request = request, Epoch = epochMin.Value, SupportsStore = true };
+        var report = new RecoveryReport { Request = request, Epoch = epochMin.Value, SupportsStore = true }; // 0.6.0 demands it
         foreach (PartitionId id in Metadata.Partitions.Select(p => p.Id).Union(_paths.Keys))
         {
             RecoveryReport.Types.Partition entry = EntryOf(id);

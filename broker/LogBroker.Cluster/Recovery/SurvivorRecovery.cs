@@ -129,13 +129,7 @@ internal sealed class SurvivorRecovery(
             throw new RecoveryException($"node {request.Survivors[0]} has not decided yet");
         }
 
-        RecoveryDecision decision = RecoveryPlanner.Decide(reports, Nodes.AddressOf, self.Settings.NewId());
-        if (!decision.StoreId.IsEmpty && reports.FirstOrDefault(report => !report.Value.SupportsStore) is { Value: not null } old)
-        {
-            throw new RecoveryException($"node {old.Key} runs a version that cannot continue partitions from the archive. Upgrade it");
-        }
-
-        return decision;
+        return RecoveryPlanner.Decide(reports, Nodes.AddressOf, self.Settings.NewId());
     }
 
     private async Task<RecoveryReport> Report(RecoveryRequest request)
@@ -202,7 +196,6 @@ internal sealed class SurvivorRecovery(
 
     private async Task Apply(RecoveryDecision decision)
     {
-        directory.RaiseFormatTo(MetaFile.RecoveryFormatVersion);
         SurvivingLogs surviving = await LoadStoredLogs(decision);
         ClusterMembers members = new RecoveryWriter(self, logs, directory, surviving, decision).Write(Nodes.CurrentMembers!);
         _files.DeleteRequest();

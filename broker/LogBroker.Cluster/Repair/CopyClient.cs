@@ -17,11 +17,10 @@ internal sealed class CopyClient(ReplicaEnvironment env)
         .. (env.Peers.Nodes?.Peers.Others ?? []).Select(peer => peer.Node).Where(node => partition.IsMetadata || partition.Includes(node)),
     ];
 
-    /// <summary>Those that can send copies, voters first.</summary>
+    /// <summary>Those that have reported their replica, voters first.</summary>
     public NodeId[] SourcesAmong(PartitionInfo partition, IEnumerable<ReportedReplica> reports) =>
     [
-        .. reports.Where(report => report.State.ServesCopies)
-            .OrderByDescending(report => report.CanVote)
+        .. reports.OrderByDescending(report => report.CanVote)
             .Select(report => report.Node)
             .Intersect(OtherReplicasOf(partition)),
     ];
@@ -54,7 +53,7 @@ internal sealed class CopyClient(ReplicaEnvironment env)
         NodeId[] silent = [.. OtherReplicasOf(partition).Except(search.Refusals.Keys)];
         string batch = $"the batch with offset {search.Wanted.Offset}";
         return silent.Length > 0
-            ? $"{batch} needs a copy from node {string.Join(',', silent)}, which is unreachable, starting, or of an older version"
+            ? $"{batch} needs a copy from node {string.Join(',', silent)}, which is unreachable or starting"
             : $"no replica has an intact copy of {batch}; see docs/operations/damaged-data.md";
     }
 

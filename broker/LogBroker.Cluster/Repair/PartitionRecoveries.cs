@@ -120,7 +120,7 @@ internal sealed class PartitionRecoveries(
             return MoveErrors.Invalid($"node {node} is named as lost, but is {(peers.IsReachable(node) ? "running" : "no member")}");
         }
 
-        return features.Refusal(ClusterFeature.PartitionRecovery) is { } refusal ? refusal : new PartitionInfo(topic, name.Partition);
+        return new PartitionInfo(topic, name.Partition);
     }
 
     private PartitionRecoveryPlan PlanOf(PartitionInfo partition, NodeId source, ChosenLog chosen, ReportedReplica[] replicas)
@@ -142,16 +142,6 @@ internal sealed class PartitionRecoveries(
     /// <summary>Sends the plan to the chosen replica, and returns the transactions that it will abort (R63).</summary>
     private async Task<Result<OpenTransaction[]>> Prepare(PartitionInfo partition, ReportedReplica best, ChosenLog chosen)
     {
-        if (!best.State.HasDeletedBefore)
-        {
-            bool mayHaveOpen = !chosen.HasAllCommitted && chosen.Start < chosen.End && features.InUse.Contains(ClusterFeature.Transactions);
-            return mayHaveOpen || chosen.DeletedBefore > best.State.Start
-                ? MoveErrors.Invalid(
-                    $"node {best.Node} has the best replica of {partition.Name}, but its version could serve aborted or deleted records "
-                    + "after a recovery; nothing was changed: upgrade that node first")
-                : Array.Empty<OpenTransaction>();
-        }
-
         ReportedReplica? prepared = (await states.Query([best.Node], [partition.Id], chosen: chosen))[partition.Id].SingleOrDefault();
         if (prepared?.State.ToAbort is not { } toAbort)
         {
@@ -172,8 +162,7 @@ internal sealed class PartitionRecoveries(
             return new BrokerError(ErrorCode.Busy, $"{partition.Name} has changed meanwhile; nothing was recovered: try again");
         }
 
-        BrokerError? error = await features.CommitUnderLock(ClusterFeature.Membership)
-            ?? await features.CommitUnderLock(ClusterFeature.PartitionRecovery);
+        BrokerError? error = await features.CommitUnderLock(ClusterFeature.Membership);
         if (error is not null)
         {
             return error;

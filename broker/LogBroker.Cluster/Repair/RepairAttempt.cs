@@ -246,8 +246,7 @@ internal sealed class RepairAttempt(RepairParts parts, QuarantinedReplica replic
     private async Task<bool> TryRefetchFromLeaderWithoutCopy(CopySearch search)
     {
         string why = parts.Copies.Explain(partition, search);
-        bool isLeaderOlder = ConfirmedLeader() is not { State.ServesCopies: true };
-        if (isLeaderOlder || (LeadersRefusal(search) is { } refusal && (refusal.LacksBatch || refusal.Start > search.Wanted.Offset.Value)))
+        if (LeadersRefusal(search) is { } refusal && (refusal.LacksBatch || refusal.Start > search.Wanted.Offset.Value))
         {
             return await TryRefetch(why);
         }
@@ -259,7 +258,7 @@ internal sealed class RepairAttempt(RepairParts parts, QuarantinedReplica replic
     /// <summary>R21: gives up the vote and everything from the damage on, once a leader has all committed records.</summary>
     private async Task<bool> TryRefetch(string whyWaiting)
     {
-        if (LeadersHighWatermark() is not { } highWatermark)
+        if (ConfirmedLeader() is not { } leader)
         {
             parts.Waits.Begin(replica.Hosted, partition.Name, whyWaiting);
             return false;
@@ -268,23 +267,9 @@ internal sealed class RepairAttempt(RepairParts parts, QuarantinedReplica replic
         await parts.Files.Run(replica, () =>
         {
             ControlLog.Healing(Env.Self.Log, Name, _damage.ToString());
-            parts.Logs.PrepareRefetch(partition, highWatermark);
+            parts.Logs.PrepareRefetch(partition, new Offset(leader.State.HighWatermark));
         });
         return true;
-    }
-
-    /// <summary>Null without a confirmed leader. A leader of 0.3.0 cannot confirm, so the claim in its heartbeats must do.</summary>
-    private Offset? LeadersHighWatermark()
-    {
-        if (ConfirmedLeader() is { } leader)
-        {
-            return new Offset(leader.State.HighWatermark);
-        }
-
-        LedBy claim = Env.Peers.Liveness!.LeaderOf(replica.Id);
-        bool isOlderLeader = Env.Peers.Liveness.RunsOlderVersion(claim.Node) && Env.Peers.IsReachable(claim.Node)
-            && claim.Epoch >= (_storedEpoch ?? Epoch.None);
-        return isOlderLeader ? new Offset(long.MaxValue) : null;
     }
 
     private ReportedReplica? ConfirmedLeader() =>

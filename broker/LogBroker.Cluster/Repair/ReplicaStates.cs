@@ -61,7 +61,7 @@ internal sealed class ReplicaStates(
 
         var responses = new ConcurrentDictionary<NodeId, ReplicaStatesFrame>();
         _responses[id] = responses;
-        NodeId[] asked = [.. nodes.Where(node => env.Peers.IsReachable(node) && !env.Peers.Liveness!.RunsOlderVersion(node))];
+        NodeId[] asked = [.. nodes.Where(env.Peers.IsReachable)];
         foreach (NodeId node in asked)
         {
             Send(node, request);
@@ -230,7 +230,7 @@ internal sealed class ReplicaStates(
 
         ReplicaState state = EmptyStateOf(id);
         state.Epoch = logs.StoredEpochOf(id)?.Value ?? 0;
-        state.ServesCopies = env.Self.Settings.Cluster!.SupportedFeatures.Contains(ClusterFeature.Repair);
+        state.ServesCopies = true; // 0.6.0 asks only such replicas for copies
         if (needsPrefix)
         {
             state.Unapplied = StoredChosenLog.Find(env.Logs.State, id);

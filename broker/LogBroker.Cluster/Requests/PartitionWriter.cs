@@ -7,8 +7,8 @@ namespace LogBroker.Cluster;
 /// replica. Stateless; allocates nothing for an accepted batch. Records rejections in <see cref="EarlierRefusals"/>.
 /// </summary>
 internal sealed class PartitionWriter(
-    EarlierRefusals refusals, ChangeLock changes, ClusterView cluster, ClusterFeatures features, MetadataBarrier barrier,
-    MirrorImports imports, ISchemas schemas, IRecordChecks? recordChecks)
+    EarlierRefusals refusals, ChangeLock changes, ClusterView cluster, MetadataBarrier barrier, MirrorImports imports,
+    ISchemas schemas, IRecordChecks? recordChecks)
 {
     private Func<ProduceCommand, BatchBuffer, IProduceCallback, ValueTask>? _checkAgain;
 
@@ -60,7 +60,7 @@ internal sealed class PartitionWriter(
     }
 
     /// <summary>No producer can have a transactional id before the feature is in use, but this node may not know yet.</summary>
-    private BrokerError? CheckTransactions() => features.InUse.Contains(ClusterFeature.Transactions)
+    private BrokerError? CheckTransactions() => cluster.FeaturesInUse.Contains(ClusterFeature.Transactions)
         ? null
         : new BrokerError(ErrorCode.Busy, "this node knows of no transactional id yet; nothing was written");
 
@@ -68,34 +68,15 @@ internal sealed class PartitionWriter(
     {
         HostedPartition partition = null!;
         BrokerError? error = Check(command) ?? cluster.Find(command.Partition, out partition) ?? validationError;
-        if (error is null && partition.Replica!.LatestTopic.Config.IsMirror)
-        {
-            // The refusal is final, so it must not rest on metadata from before a promotion. Nodes that support mirrors read all codecs.
-            return ProduceWhenEnabled(new ValueTask<BrokerError?>(barrier.Pass()), command, partition, batch, callback);
-        }
-
-        CompressionCodec codec = batch.Length < BatchHeader.Bytes ? CompressionCodec.None : new RecordBatch(batch.Span).Codec;
-        if (error is null && codec is CompressionCodec.Snappy or CompressionCodec.Lz4 or CompressionCodec.Zstd)
-        {
-            ValueTask<BrokerError?> enabling = features.Use(ClusterFeature.Codecs, CancellationToken.None);
-            if (!enabling.IsCompletedSuccessfully)
-            {
-                return ProduceWhenEnabled(enabling, command, partition, batch, callback);
-            }
-
-            error = enabling.Result;
-        }
-
         if (error is not null)
         {
             Refuse(error, command, batch, callback);
             return ValueTask.CompletedTask;
         }
 
-        // Every node must be able to decompress the batches that compaction and tables read.
         PartitionReplica replica = partition.Replica!;
-        return codec == CompressionCodec.Gzip && replica.LatestTopic.Config.IsCompacted && !features.Supports(ClusterFeature.Codecs)
-            ? Submit(replica, command with { IsForFirstRelease = true }, batch, callback)
+        return replica.LatestTopic.Config.IsMirror
+            ? SubmitToMirror(replica, command, batch, callback)
             : Submit(replica, command, batch, callback);
     }
 
@@ -132,16 +113,16 @@ internal sealed class PartitionWriter(
         await Route(again, batch, callback, notCurrent);
     }
 
-    private async ValueTask ProduceWhenEnabled(
-        ValueTask<BrokerError?> enabling, ProduceCommand command, HostedPartition partition, BatchBuffer batch, IProduceCallback callback)
+    /// <summary>A mirror topic's refusal is final, so it must not rest on metadata from before a promotion.</summary>
+    private async ValueTask SubmitToMirror(PartitionReplica replica, ProduceCommand command, BatchBuffer batch, IProduceCallback callback)
     {
-        if (await enabling is { } error)
+        if (await barrier.Pass() is { } error)
         {
             Refuse(error, command, batch, callback);
             return;
         }
 
-        await Submit(partition.Replica!, command, batch, callback);
+        await Submit(replica, command, batch, callback);
     }
 
     private void Refuse(BrokerError error, in ProduceCommand command, BatchBuffer batch, IProduceCallback callback)

@@ -4,16 +4,10 @@ using LogBroker.Protocol;
 namespace LogBroker.Coordinators;
 
 /// <summary>Routes classic-protocol requests to this node's coordinators. Thread-safe.</summary>
-internal sealed class BrokerClassicGroups(ClusterView cluster, ClusterFeatures features, GroupCoordinators coordinators) : IClassicGroups
+internal sealed class BrokerClassicGroups(ClusterView cluster, GroupCoordinators coordinators) : IClassicGroups
 {
     public async ValueTask<ClassicJoinResponse> Join(ClassicJoin join, CancellationToken cancellation)
     {
-        if (await features.Use(ClusterFeature.ClassicGroups, cancellation) is not null)
-        {
-            // Clients retry until the last node is upgraded.
-            return new ClassicJoinResponse(KafkaError.CoordinatorNotAvailable, join.Member.MemberId);
-        }
-
         ClassicResponse response = coordinators.Find(join.Group, out GroupCoordinator coordinator) is { } error
             ? Refusal(error)
             : await coordinators.Host.CallAndWait<ClassicResponse>(completed => coordinator.Classic.Join(join, completed), cancellation);

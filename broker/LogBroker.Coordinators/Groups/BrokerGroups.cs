@@ -6,14 +6,14 @@ namespace LogBroker.Coordinators;
 /// <summary>Validates a listener's group request, posts it to the group's coordinator, and awaits the response. Thread-safe.</summary>
 internal sealed class BrokerGroups(
     LocalNode self, GroupSettings settings, IBrokerThreads threads, ClusterView cluster, GroupCoordinators coordinators,
-    CoordinatorTopic offsetsTopic, ClusterFeatures features) : IGroups
+    CoordinatorTopic offsetsTopic) : IGroups
 {
     /// <summary>Maximum size of an offset's metadata, in bytes.</summary>
     public const int MetadataBytesMax = 4096;
 
     private const int OffsetsPerCommitMax = 10_000;
 
-    public IClassicGroups Classic { get; } = new BrokerClassicGroups(cluster, features, coordinators);
+    public IClassicGroups Classic { get; } = new BrokerClassicGroups(cluster, coordinators);
 
     public ValueTask<Result<CoordinatorLocation>> FindCoordinator(string group, CancellationToken cancellation) =>
         GroupChecks.GroupIdLength(group) is { } error
@@ -163,12 +163,11 @@ internal sealed class BrokerGroups(
             response => coordinator.Offsets.Alter(group, targets, topics, validateOnly, response), cancellation);
     }
 
-    public async ValueTask<BrokerError?> PrepareFilter(string filter, CancellationToken cancellation) =>
-        filter.Length == 0 ? null : SubscriptionFilter.Parse(filter).Error ?? await features.Use(ClusterFeature.Filters, cancellation);
+    public BrokerError? CheckFilter(string filter) => filter.Length == 0 ? null : SubscriptionFilter.Parse(filter).Error;
 
     public async ValueTask<BrokerError?> SetFilter(string group, string filter, CancellationToken cancellation) =>
         coordinators.Find(group, out GroupCoordinator coordinator)
-            ?? await PrepareFilter(filter, cancellation)
+            ?? CheckFilter(filter)
             ?? await coordinators.Host.Call<BrokerError?>(response => coordinator.Members.SetFilter(group, filter, response), cancellation);
 
     public async ValueTask<BrokerError?> Delete(string group, bool validateOnly, CancellationToken cancellation)

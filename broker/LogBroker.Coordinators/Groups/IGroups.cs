@@ -56,8 +56,8 @@ public interface IGroups
     ValueTask<Result<OffsetChange[]>> Alter(
         string group, IReadOnlyList<OffsetTarget> targets, bool validateOnly, CancellationToken cancellation);
 
-    /// <summary>Validates a filter, and enables the cluster feature. Call it before a member joins with one. "" needs nothing.</summary>
-    ValueTask<BrokerError?> PrepareFilter(string filter, CancellationToken cancellation);
+    /// <summary>Validates a filter, or "" for none. Call it before a member joins with one.</summary>
+    BrokerError? CheckFilter(string filter);
 
     /// <summary>Sets the normalized filter of an empty group, or removes it with "". Creates a missing group.</summary>
     ValueTask<BrokerError?> SetFilter(string group, string filter, CancellationToken cancellation);

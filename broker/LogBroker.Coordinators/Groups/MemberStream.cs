@@ -44,7 +44,7 @@ public sealed record OpenMemberStreamRequest(string Group, string Member, int Me
     /// <summary>Topics whose whole name matches are subscribed to as well; "" for none.</summary>
     public string TopicRegex { get; init; } = "";
 
-    /// <summary>Its filter, normalized and allowed by <see cref="IGroups.PrepareFilter"/>, or "".</summary>
+    /// <summary>Its filter, normalized and allowed by <see cref="IGroups.CheckFilter"/>, or "".</summary>
     public string Filter { get; init; } = "";
 
     /// <summary>The preferred assignor, or "".</summary>

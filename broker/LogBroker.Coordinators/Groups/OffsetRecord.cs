@@ -14,7 +14,7 @@ internal sealed record CommittedEntry(long Offset, int LeaderEpoch, string Metad
     /// <summary>Epochs begin at 1. A client sends 0 for an unset field, and consumers that got it back would rewind to offset 0.</summary>
     public int LeaderEpoch { get; init; } = LeaderEpoch > 0 ? LeaderEpoch : -1;
 
-    /// <summary>True if a mirror copied it from another cluster. Needs <see cref="ClusterFeature.Mirror"/>.</summary>
+    /// <summary>True if a mirror copied it from another cluster.</summary>
     public bool IsImported { get; init; }
 
     /// <summary>

@@ -4,16 +4,13 @@ using LogBroker.Protocol;
 namespace LogBroker.Metadata;
 
 /// <summary>Changes users, ACLs and quotas through the controller. Thread-safe.</summary>
-internal sealed class AccessCommands(ClusterView cluster, Controller controller, ClusterFeatures features) : IAccess
+internal sealed class AccessCommands(ClusterView cluster, Controller controller) : IAccess
 {
     private const int DecoyKeyBytes = 32;
 
     private volatile bool _isKnown;
 
     public AccessState State => cluster.MetadataIfBootstrapped?.State.Access ?? AccessState.Empty;
-
-    public bool HasMemberWithout(ClusterFeature feature) => cluster.Nodes.Any(registered =>
-        !registered.Supports(feature) && cluster.Members.Any(member => member.Node == registered.Node));
 
     public ScramCredential? PreviousCredentialOf(string user, ScramMechanism mechanism) =>
         cluster.MetadataIfBootstrapped?.PreviousCredentials.Find(user, mechanism);
@@ -41,26 +38,8 @@ internal sealed class AccessCommands(ClusterView cluster, Controller controller,
         }
     }
 
-    public async Task<Result<AccessChange[]>> Change(Func<AccessState, IEnumerable<AccessChange>> plan, CancellationToken cancellation)
-    {
-        if (!features.InUse.Contains(ClusterFeature.Access))
-        {
-            // Enabling the feature makes a downgrade impossible, so check first that the change is valid and has an effect.
-            Result<AccessChange[]> dryRun = await controller.Run(cancellation, () => Task.FromResult(Check(plan)));
-            if (!dryRun.IsOk || dryRun.Value.Length == 0)
-            {
-                return dryRun;
-            }
-
-            BrokerError? tooLarge = cluster.Metadata.CheckSize(RecordOf(dryRun.Value));
-            if ((tooLarge ?? await features.Use(ClusterFeature.Access, cancellation)) is { } refusal)
-            {
-                return refusal;
-            }
-        }
-
-        return await controller.Run(cancellation, () => Commit(Check(plan)));
-    }
+    public async Task<Result<AccessChange[]>> Change(Func<AccessState, IEnumerable<AccessChange>> plan, CancellationToken cancellation) =>
+        await controller.Run(cancellation, () => Commit(Check(plan)));
 
     private Result<AccessChange[]> Check(Func<AccessState, IEnumerable<AccessChange>> plan)
     {

@@ -14,9 +14,6 @@ public interface IAccess
     /// </summary>
     bool IsKnown { get; }
 
-    /// <summary>True when this node knows of a member that has registered without a feature.</summary>
-    bool HasMemberWithout(ClusterFeature feature) => false;
-
     /// <summary>The credential that the user's current one has replaced; null unless this process has applied that change.</summary>
     ScramCredential? PreviousCredentialOf(string user, ScramMechanism mechanism) => null;
 

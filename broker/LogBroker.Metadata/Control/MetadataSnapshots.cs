@@ -77,8 +77,7 @@ internal sealed class MetadataSnapshots(
         MetadataLog metadata = cluster.Metadata;
         return metadata.BytesAfterSnapshot >= Math.Max(self.Settings.MetadataSnapshotBytes, metadata.Snapshot?.Bytes ?? 0)
             && metadata.Replica.Log.SizeBytes >= self.Settings.MetadataSnapshotBytes // the size that an operator can check
-            && !logs.Space.IsFull
-            && features.Supports(ClusterFeature.Snapshots);
+            && !logs.Space.IsFull;
     }
 
     private async Task RunRound()

@@ -48,8 +48,7 @@ internal sealed class MovedReplicas(
                 {
                     toDelete.Add(partition);
                 }
-                else if (requiredMoveId > storedMoveId && hosted.Replica is { } replica
-                    && TryOrPostpone(partition, _identities.RaiseFormat))
+                else if (requiredMoveId > storedMoveId && hosted.Replica is { } replica)
                 {
                     kept.Add(replica.StoreReassignmentId(requiredMoveId));
                 }

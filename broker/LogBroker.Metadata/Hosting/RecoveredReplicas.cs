@@ -76,7 +76,6 @@ internal sealed class RecoveredReplicas(LocalNode self, LogEnvironment logs, Dat
     /// <summary>Appends the marker that makes this replica the only voter, and keeps what was deleted or aborted so (R63).</summary>
     private LogDamage? Continue(PartitionInfo partition, RecoveredEnd recovery, ChosenLog chosen, bool isIntact)
     {
-        _identities.RaiseFormat();
         _identities.RevokeVotes([partition]);
         ClosedLog closed = _replicaLogs.Of(partition);
         LogOpening opening = isIntact ? closed.Open(closed.Options) : _replicaLogs.KeepIntactPrefix(partition);

@@ -23,7 +23,6 @@ internal sealed class ReplicaIdentities(LocalNode self, LogEnvironment logs, Dat
     public ReplicaIdentity NewIdentity(long madeFor) => new(new DirectoryId(self.Settings.NewId()), HasVotingRights: false, madeFor);
 
     /// <summary>Durably stores these replicas' reassignment ids. A new replica may not vote, even if it was an initial voter.</summary>
-    /// <exception cref="DiskException">The disk is full or busy; nothing was stored.</exception>
     public void CreateForTargets(IEnumerable<PartitionInfo> partitions)
     {
         var batch = new StateBatch();
@@ -45,7 +44,6 @@ internal sealed class ReplicaIdentities(LocalNode self, LogEnvironment logs, Dat
 
         if (batch.Count > 0)
         {
-            RaiseFormat();
             logs.StoreState(batch, "identity of new replicas");
         }
     }
@@ -63,21 +61,6 @@ internal sealed class ReplicaIdentities(LocalNode self, LogEnvironment logs, Dat
         }
 
         logs.StoreState(batch, "identity of replicas that give up their voting rights");
-    }
-
-    /// <summary>Raises the data directory's format version. Call it before storing an identity with a reassignment id (R44).</summary>
-    /// <exception cref="DiskException">The disk is full or busy.</exception>
-    public void RaiseFormat()
-    {
-        try
-        {
-            directory.RaiseFormat();
-        }
-        catch (DiskFailedException e)
-        {
-            logs.Fatal.Fail("format version of the data directory", e);
-            throw;
-        }
     }
 
     /// <summary>

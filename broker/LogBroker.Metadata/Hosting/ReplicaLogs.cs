@@ -156,7 +156,6 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
         }
         else if (loss >= TailLoss.Damaged && stored > Epoch.None && sets.Contains(self.Id) && _identities.Of(partition).HasVotingRights)
         {
-            directory.RecordDoubt();
             StoredDoubt.Put(batch, partition.Id, stored);
             ControlLog.InDoubt(self.Log, partition.Name.ToString(), log.Bounds.End.Value);
         }
@@ -198,7 +197,7 @@ internal sealed class ReplicaLogs(LocalNode self, LogEnvironment logs, DataDirec
             return false;
         }
 
-        var replay = MetadataReplay.Begin(self.Settings.TopicDefaults, self.Settings.MetadataSegmentBytes, directory.Meta.FormedWith);
+        var replay = MetadataReplay.Begin(self.Settings, directory.Meta.FormedWith);
         log.RaiseHighWatermark(log.Bounds.End); // only to make the whole log readable; not stored
         return replay.Apply(log, log.Bounds.End) is null && replay.Snapshot is not null;
     }

@@ -7,14 +7,14 @@ namespace LogBroker.Metadata;
 
 /// <summary>
 /// The part of a partition's recovery that only the chosen replica needs (R59 in docs/internals/replication.md). It is not in the metadata
-/// record, which 0.4.0 must still read. A node that loses it with its state store has a new directory id, and is no longer the chosen one.
+/// record. A node that loses it with its state store has a new directory id, and is no longer the chosen one.
 /// </summary>
 internal static class StoredChosenLog
 {
     public static void Store(LogEnvironment logs, PartitionId partition, ChosenLog chosen) =>
         logs.StoreState(new StateBatch().Put(KeyOf(partition), chosen.ToByteArray()), "plan of a partition's recovery");
 
-    /// <summary>A controller of 0.4.0 sends none. The log then keeps its start, and may have lost its end.</summary>
+    /// <summary>A recovery that 0.4.0 has recorded has none. The log then keeps its start, and may have lost its end.</summary>
     public static ChosenLog Load(IStateStore state, PartitionId partition, Epoch recovery) =>
         Find(state, partition) is { } stored && stored.Epoch == recovery.Value ? stored : new ChosenLog();
 

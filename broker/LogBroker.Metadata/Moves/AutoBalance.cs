@@ -47,7 +47,7 @@ internal sealed class AutoBalance(LocalNode self, IBrokerThreads threads, Cluste
             if (self.MonotonicMs - _stableSinceMs >= StableMsMin
                 && MovePlanner.NextStep(condition.Layout, p => p.Topic != MetadataPartition.TopicName) is { } step)
             {
-                // A rejection (for example because of an older node) changes nothing; retry after the next stable minute.
+                // A rejection changes nothing; retry after the next stable minute.
                 _lastMoved = step.Partition;
                 if (!(await moves.Reassign([step], validateOnly: false, CancellationToken.None)).IsOk)
                 {

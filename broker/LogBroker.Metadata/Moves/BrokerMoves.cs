@@ -5,8 +5,8 @@ namespace LogBroker.Metadata;
 /// <summary>
 /// Validates requests with <see cref="NodeChanges"/> and <see cref="PartitionChanges"/> and commits the resulting records, on the
 /// controller and under its lock. Stateless. Thread-safe.
-/// Invariant: a rejected or no-op request writes no record, because the first such record makes a downgrade impossible (rule R44 in
-/// docs/internals/replication.md).
+/// Invariant: a rejected or no-op request writes no record, because from the first one on the metadata has the peers' addresses (rule
+/// R44 in docs/internals/replication.md).
 /// </summary>
 internal sealed class BrokerMoves(
     LocalNode self, PeerRouter peers, ClusterView cluster, Controller controller, ClusterFeatures features, LeaderLoads loads,
@@ -85,9 +85,7 @@ internal sealed class BrokerMoves(
             return decided.Error;
         }
 
-        BrokerError? error = self.IsStandalone
-            ? MoveErrors.SingleNode(self.Id)
-            : cluster.Metadata.CheckSize(records) ?? features.Refusal(ClusterFeature.Membership);
+        BrokerError? error = self.IsStandalone ? MoveErrors.SingleNode(self.Id) : cluster.Metadata.CheckSize(records);
         if (error is not null || validateOnly)
         {
             return error;

@@ -19,7 +19,7 @@ internal sealed class LeaderLoads(LocalNode self, PeerRouter peers, ClusterView 
     private readonly Dictionary<long, LoadResponses> _pendingQueries = [];
     private long _lastQueryId;
 
-    /// <summary>Queries all reachable nodes that support the request.</summary>
+    /// <summary>Queries all reachable nodes.</summary>
     public async Task<LoadResponses> Query(bool onlyMoving, CancellationToken cancellation)
     {
         NodeId[] requested = [.. cluster.Nodes.Where(ShouldQuery).Select(n => n.Node)];
@@ -89,8 +89,7 @@ internal sealed class LeaderLoads(LocalNode self, PeerRouter peers, ClusterView 
         }
     }
 
-    private bool ShouldQuery(NodeRecord node) =>
-        node.Node != self.Id && peers.IsReachable(node.Node) && node.Supports(ClusterFeature.Membership);
+    private bool ShouldQuery(NodeRecord node) => node.Node != self.Id && peers.IsReachable(node.Node);
 
     private bool HaveAllResponded(LoadResponses responses, NodeId[] requested)
     {

@@ -16,7 +16,7 @@ public sealed record VotersReport(IReadOnlyList<ReportedVoters> Outcomes) : Peer
 /// <summary>The completed reassignment of one partition.</summary>
 public sealed record ReportedVoters(PartitionId Partition, SettledVoters Settled);
 
-/// <summary>Requests a <see cref="LoadsReport"/>. Sent only to nodes that support <see cref="ClusterFeature.Membership"/>.</summary>
+/// <summary>Requests a <see cref="LoadsReport"/>.</summary>
 /// <param name="Round">A correlation id, which the response repeats.</param>
 /// <param name="OnlyMoving">True when partitions that do not move may be left out.</param>
 public sealed record LoadsQuery(long Round, bool OnlyMoving) : PeerMessage;

@@ -136,6 +136,7 @@ internal sealed class ClusterDescriber(LocalNode self, LogEnvironment logs, Peer
                 cluster.IsDraining(n.Node))
             {
                 IsBeingRemoved = cluster.MemberList.Leaving.Contains(n.Node),
+                IsOutdated = peers.IsOutdated(n.Node),
             }),
         ];
     }

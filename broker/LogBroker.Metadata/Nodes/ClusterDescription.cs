@@ -31,6 +31,9 @@ public sealed record NodeDescription(
 {
     /// <summary>True when it is removed as soon as it has no replicas.</summary>
     public bool IsBeingRemoved { get; init; }
+
+    /// <summary>True when the handshake refuses it, because it lacks a feature of <see cref="ClusterFeature.Baseline"/>.</summary>
+    public bool IsOutdated { get; init; }
 }
 
 /// <summary>Describes a partition.</summary>

@@ -136,28 +136,19 @@ internal sealed class Membership(
             return;
         }
 
+        // New partitions name their voters by the registered id, so it must follow when the directory proves to be an old copy.
         var record = new NodeRecord(
             self.Id,
-            self.Directory,
+            self.ReplicaDirectory,
             clients,
             peerAddress,
             settings.Rack,
             NodeRecord.Describe(settings.Version, self.Settings.KafkaAddress(), settings.SupportedFeatures)
                 + self.Settings.Listeners().Words);
         record = record.WithSettingDigests(settings.SettingDigests);
-
-        // New partitions name their voters by the registered id, so it must follow when the directory proves to be an old copy. That is a
-        // second step, because a controller of version 0.2.0 accepts only the id of the handshake.
-        NodeRecord renewed = record with { Directory = self.ReplicaDirectory };
-        NodeRecord? registered = cluster.Nodes.FirstOrDefault(n => n.Node == self.Id);
-        if (registered == renewed)
+        if (cluster.Nodes.Contains(record))
         {
             return;
-        }
-
-        if (registered == record)
-        {
-            record = renewed;
         }
 
         if (controllerNode == self.Id)

@@ -6,8 +6,7 @@ namespace LogBroker.Metadata;
 /// <summary>Implements <see cref="ISchemas"/>. Thread-safe.</summary>
 /// <remarks>Rule numbers refer to docs/internals/registry.md.</remarks>
 internal sealed class BrokerSchemas(
-    ClusterView cluster, ClusterFeatures features, Func<Task<BrokerError?>> passBarrier, TickWatches watches, RegistryCommands commands)
-    : ISchemas
+    ClusterView cluster, Func<Task<BrokerError?>> passBarrier, TickWatches watches, RegistryCommands commands) : ISchemas
 {
     /// <summary>Long enough for a node that has just started to learn of the others.</summary>
     private const int StartupMs = 3_000;
@@ -22,12 +21,6 @@ internal sealed class BrokerSchemas(
         if (!await watches.Until(() => cluster.NotReady is null, StartupMs).WaitAsync(cancellation))
         {
             return NoController;
-        }
-
-        // A node that does not know the barrier's request cannot read schemas either, so none exist.
-        if (cluster.MayMissTopics is null && features.Refusal(ClusterFeature.Mirror)?.Code == ErrorCode.UnsupportedVersion)
-        {
-            return null;
         }
 
         return await passBarrier().WaitAsync(cancellation) is null ? null : NoController;

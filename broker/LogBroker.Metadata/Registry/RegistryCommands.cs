@@ -6,8 +6,7 @@ namespace LogBroker.Metadata;
 
 /// <summary>Carries changes of the schema registry from any node to the controller, and executes them there. Thread-safe.</summary>
 internal sealed class RegistryCommands(
-    LocalNode self, PeerRouter peers, IBrokerThreads threads, ClusterView cluster, Controller controller, ClusterFeatures features,
-    TickWatches watches)
+    LocalNode self, PeerRouter peers, IBrokerThreads threads, ClusterView cluster, Controller controller, TickWatches watches)
 {
     /// <summary>Long enough for the election of a controller.</summary>
     private const int RetryForMs = 10_000;
@@ -31,8 +30,7 @@ internal sealed class RegistryCommands(
         BrokerError? unknown = null;
         while (true)
         {
-            Result<RegistryOutcome> result =
-                cluster.NotReady ?? features.Refusal(ClusterFeature.Schemas) ?? await SendOnce(command, cancellation);
+            Result<RegistryOutcome> result = cluster.NotReady ?? await SendOnce(command, cancellation);
             if (result.IsOk)
             {
                 result.Value.Changed |= unknown is not null;
@@ -134,7 +132,6 @@ internal sealed class RegistryCommands(
         }
     }
 
-    /// <summary>Enables the feature only for a valid change that has an effect, because that makes a downgrade impossible.</summary>
     private async Task<Result<RegistryOutcome>> Commit(RegistryCommand command)
     {
         Result<SchemaPlan> plan = SchemaRules.Plan(cluster.Metadata.State.Schemas, command);
@@ -150,8 +147,6 @@ internal sealed class RegistryCommands(
                 $"the schema has {change.CalculateSize()} bytes with its references, more than a metadata record holds; split it");
         }
 
-        return (await features.CommitUnderLock(ClusterFeature.Schemas) ?? await controller.Commit(record)) is { } error
-            ? error
-            : plan.Value.Outcome;
+        return await controller.Commit(record) is { } error ? error : plan.Value.Outcome;
     }
 }

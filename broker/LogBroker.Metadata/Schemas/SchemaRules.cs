@@ -180,7 +180,7 @@ internal static class SchemaRules
         {
             return TooLarge(
                 $"the registry would have written {loggedBytes} bytes of metadata, at most {RegistryLimits.LoggedBytesMax} without a "
-                    + "snapshot of the metadata; upgrade all nodes, or lower Storage:MetadataSnapshotBytes");
+                    + "snapshot of the metadata; lower Storage:MetadataSnapshotBytes");
         }
 
         return null;

@@ -89,7 +89,4 @@ internal static partial class ControlLog
         "Topic {Topic} has {Replicas} replicas instead of the requested {Requested}: writes need a majority, so an even number "
         + "survives no more failures than one replica less")]
     public static partial void ReplicationFactorRaised(ILogger log, string topic, int replicas, int requested);
-
-    [LoggerMessage(3041, LogLevel.Warning, "The compression.type of topic {Topic} has no effect until it is set again: {Reason}")]
-    public static partial void CompressionTypeIgnored(ILogger log, string topic, string reason);
 }

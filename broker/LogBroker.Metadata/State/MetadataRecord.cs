@@ -16,30 +16,30 @@ namespace LogBroker.Metadata;
 ///   2 config changed       16 bytes topic id | all config overrides from now on
 ///   3 partitions added     16 bytes topic id | i32 total partitions
 ///   4 topic deleted        16 bytes topic id
-///     removal finished     i64 -1 | i64 offset; older versions take it for the deletion of a topic that does not exist, and ignore it
+///     removal finished     i64 -1 | i64 offset, in place of the topic id
 ///   5 producer id block    i64 first id | i32 count
 ///   6 node registered      i32 node | 16 bytes directory id | client address | peer address | rack | about (see NodeRecord)
 ///   7 partitions placed    16 bytes topic id | i32 first partition | i16 count, then per partition i16 voters, and per voter, the
 ///                          preferred leader first: i32 node | 16 bytes directory id
 ///   8 node draining        i32 node | i16 1 or 0
-///   9 feature used         name; unreadable for version 0.1.0, and for later versions that lack the feature
-///  10 access changed       changes of users, ACLs and quotas (see AccessChangeCodec); needs the feature "access"
-///  11 node admitted        i32 node | peer address; this kind and those up to 16 need the feature "membership"
+///   9 feature used         name; unreadable for versions that lack the feature
+///  10 access changed       changes of users, ACLs and quotas (see AccessChangeCodec)
+///  11 node admitted        i32 node | peer address
 ///  12 node leaving         i32 node | i16 1, or 0 when the removal is cancelled
 ///  13 node removed         i32 node | 16 bytes directory id
 ///  14 target assigned      16 bytes topic id | i32 partition | i16 count, then i32 nodes, the preferred leader first
 ///  15 move completed       as 14 | i64 reassignment id: the offset of the completed record of kind 14
 ///  16 moves throttled      i64 bytes per second, 0 for no limit
-///  17 recompression on     16 bytes topic id; needs the feature "topic-settings"
-///  18 partition recovered  as 15 | i32 epoch | i64 offset at which the epoch begins; needs the feature "recovery"
-///  19 queue changed        a StoredQueue of queue_state.proto; needs the feature "queues"
-///  20 registry changed     a RegistryChange of registry.proto; needs the feature "schemas"
-///  21 archive changed      an ArchiveChange of archive_state.proto; needs the feature "archive"
-///  22 gaps added           16 bytes topic id | i16 count, then i32 partition | i64 from | i64 until; needs the feature "gaps"
-///  23 snapshot part        i64 offset of the first part | i32 index | i32 count | bytes; this kind and 24 need the feature "snapshots"
+///  17 recompression on     16 bytes topic id
+///  18 partition recovered  as 15 | i32 epoch | i64 offset at which the epoch begins
+///  19 queue changed        a StoredQueue of queue_state.proto
+///  20 registry changed     a RegistryChange of registry.proto
+///  21 archive changed      an ArchiveChange of archive_state.proto
+///  22 gaps added           16 bytes topic id | i16 count, then i32 partition | i64 from | i64 until
+///  23 snapshot part        i64 offset of the first part | i32 index | i32 count | bytes
 ///  24 deletions forgotten  i64 offset
 ///  25 replica chosen       16 bytes topic id | i32 partition | i32 epoch | i64 offset at which it begins | i32 node
-///                          | 16 bytes directory id | i64 log start | i32 last epoch | i64 reassignment id; needs "partition-recovery"
+///                          | 16 bytes directory id | i64 log start | i32 last epoch | i64 reassignment id
 /// </code>
 /// A reader that finds another version or kind stops: the log was written by a newer version. Immutable.
 /// </summary>
@@ -219,7 +219,7 @@ public abstract record MetadataRecord
                 break;
             case FeatureUsed used:
                 bytes.WriteByte((byte)Kind.FeatureUsed);
-                WriteString(bytes, ClusterFeatureName.Of(used.Feature));
+                WriteString(bytes, used.Feature.Name);
                 break;
             case AccessChanged access:
                 bytes.WriteByte((byte)Kind.AccessChanged);
@@ -314,7 +314,7 @@ public abstract record MetadataRecord
     }
 
     /// <summary>Parses a record value, or returns an error.</summary>
-    public static Result<MetadataRecord> Read(ReadOnlySpan<byte> value) => Read(value, ClusterFeatureName.All);
+    public static Result<MetadataRecord> Read(ReadOnlySpan<byte> value) => Read(value, ClusterFeature.All);
 
     /// <summary>Parses a record value on a node that supports only these features.</summary>
     public static Result<MetadataRecord> Read(ReadOnlySpan<byte> value, IReadOnlyList<ClusterFeature> features)
@@ -339,8 +339,8 @@ public abstract record MetadataRecord
 
     /// <summary>Finds a feature that is in use among those that this node supports.</summary>
     internal static Result<ClusterFeature> FeatureOf(string name, IReadOnlyList<ClusterFeature> features) =>
-        ClusterFeatureName.Find(name) is { } feature && features.Contains(feature)
-            ? feature
+        features.Contains(new ClusterFeature(name))
+            ? new ClusterFeature(name)
             : new BrokerError(
                 ErrorCode.UnsupportedVersion,
                 $"the cluster uses the feature {name}, which this version does not read: start the version that the other nodes run");

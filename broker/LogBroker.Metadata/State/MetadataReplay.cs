@@ -37,8 +37,13 @@ internal sealed class MetadataReplay(MetadataState state, IReadOnlyList<ClusterF
     public long BytesAfterSnapshot { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
     /// <summary>Begins with the state before the first record, to read a log or a backup that no replica has open.</summary>
-    public static MetadataReplay Begin(TopicConfig topicDefaults, int segmentBytes, IReadOnlyList<FormedVoter> voters) =>
-        new(new MetadataState(topicDefaults, MetadataPartition.TopicWith(segmentBytes, voters)), ClusterFeatureName.All);
+    public static MetadataReplay Begin(
+        TopicConfig topicDefaults, int segmentBytes, IReadOnlyList<FormedVoter> voters, IReadOnlyList<ClusterFeature> features) =>
+        new(new MetadataState(topicDefaults, MetadataPartition.TopicWith(segmentBytes, voters)), features);
+
+    /// <summary>As the other overload, with a node's settings.</summary>
+    public static MetadataReplay Begin(NodeSettings node, IReadOnlyList<FormedVoter> voters) =>
+        Begin(node.TopicDefaults, node.MetadataSegmentBytes, voters, node.SupportedFeatures);
 
     /// <summary>Applies a log's records up to a limit. Returns an error if one is unreadable.</summary>
     public BrokerError? Apply(PartitionLog log, Offset limit)

@@ -13,7 +13,7 @@ public sealed partial class MetadataState
 {
     internal byte[] WriteSnapshot() => new StoredMetadata
     {
-        Features = { _featuresInUse.Order().Select(ClusterFeatureName.Of) },
+        Features = { _featuresInUse.OrderBy(ClusterFeature.All.ToList().IndexOf).Select(feature => feature.Name) },
         NextProducerId = NextProducerId.Value,
         MoveBytesPerSecond = MoveBytesPerSecond,
         Nodes = NodesToSnapshot(),

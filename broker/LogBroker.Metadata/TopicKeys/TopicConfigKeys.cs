@@ -22,9 +22,6 @@ public sealed record TopicConfigKey(
 
     /// <summary>True for a key that gRPC lists only for topics that set it. Kafka's protocol lists all keys.</summary>
     public bool IsListedOnlyWhenSet { get; init; }
-
-    /// <summary>Whether nodes without <see cref="ClusterFeature.TopicSettings"/> would ignore the value, given the replica count.</summary>
-    internal Func<TopicConfig, int, bool> NeedsFeature { get; init; } = (_, _) => false;
 }
 
 /// <summary>The value type of a key, numbered as in Kafka's protocol.</summary>
@@ -176,10 +173,7 @@ public static class TopicConfigKeys
         Integer("min.insync.replicas",
             "With acks=all, this many replicas have a record before it is acknowledged. A value below a majority acts as a majority, "
             + "and one above the replica count as all replicas.",
-            1, int.MaxValue, c => c.InSyncReplicasMin, (c, v) => c with { InSyncReplicasMin = v }) with
-        {
-            NeedsFeature = (config, replicas) => config.InSyncReplicasMin > Quorum.Majority(replicas),
-        },
+            1, int.MaxValue, c => c.InSyncReplicasMin, (c, v) => c with { InSyncReplicasMin = v }),
     ];
 
     /// <summary>All keys in order of name.</summary>

@@ -62,7 +62,6 @@ internal static class TopicKeyTypes
             return Keep(key.Apply(config, effective).Value, key.Key, given, effective);
         },
         Show = config => config.VerbatimSettings.GetValueOrDefault(key.Key) ?? key.Show(config),
-        NeedsFeature = (config, _) => config.VerbatimSettings.ContainsKey(key.Key),
     };
 
     private static TopicConfig Keep(TopicConfig config, string key, string given, string effective) => config with
@@ -131,7 +130,6 @@ internal static class TopicKeyTypes
         config => config.VerbatimSettings.GetValueOrDefault(key) ?? NameOf(config.Cleanup))
     {
         Type = TopicConfigType.List,
-        NeedsFeature = (config, _) => config.Cleanup == TopicCleanup.None,
     };
 
     private static string NameOf(TopicCleanup cleanup) => cleanup switch
@@ -149,7 +147,6 @@ internal static class TopicKeyTypes
         return new TopicConfigKey(key, documentation + " Range: 0 to 1.", Apply, Show)
         {
             Type = TopicConfigType.Ratio,
-            NeedsFeature = (config, _) => !Show(config).All(c => char.IsAsciiDigit(c) || c == '.'),
         };
 
         Result<TopicConfig> Apply(TopicConfig config, string text)

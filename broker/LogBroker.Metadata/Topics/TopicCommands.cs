@@ -10,23 +10,14 @@ namespace LogBroker.Metadata;
 /// </summary>
 internal sealed class TopicCommands(
     LocalNode self, PeerRouter peers, IBrokerThreads threads, DataDirectory directory, ChangeLock changes, ClusterView cluster,
-    Controller controller, ClusterFeatures features, TickWatches watches)
+    Controller controller, TickWatches watches)
 {
-    private readonly TopicSettingsGate _settings = new(self, features);
-
     /// <summary>Implements <c>IBroker.CreateTopic</c>.</summary>
     public async ValueTask<Result<TopicDescription>> Create(CreateTopicCommand command, CancellationToken cancellation)
     {
         if (cluster.NotReady is { } notReady)
         {
             return notReady;
-        }
-
-        // Version 0.1.0 treats every name with this prefix as internal and would reject the records. Support for classic groups shows that
-        // all nodes are newer.
-        if (command.Name.StartsWith(TopicName.InternalPrefix, StringComparison.Ordinal) && !features.Supports(ClusterFeature.ClassicGroups))
-        {
-            return PartitionErrors.ReservedName(command.Name);
         }
 
         // Count members, not only the nodes registered so far, so that a topic created early gets all its replicas.
@@ -47,7 +38,7 @@ internal sealed class TopicCommands(
             BrokerError? refusal = TopicChecks.Capacity(cluster.Hosted.PartitionCount, topic.PartitionCount)
                 ?? TopicChecks.Replicas(command.Replicas, topic.PartitionCount, topic.ReplicationFactor, IsStayingMember)
                 ?? Unregistered(command.Replicas);
-            Result<TopicInfo> admitted = refusal ?? await _settings.Admit(topic, command.Config, command.ValidateOnly);
+            Result<TopicInfo> admitted = refusal ?? TopicSettingEffects.Apply(topic, command.Config, self.Settings.HasArchive);
             if (!admitted.IsOk)
             {
                 return admitted.Error;
@@ -204,7 +195,7 @@ internal sealed class TopicCommands(
             Result<TopicInfo> planned = TopicChecks.PlanConfig(topic.Info, command, self.Settings.TopicDefaults);
             if (planned.IsOk)
             {
-                planned = await _settings.Admit(planned.Value, command.Set, command.ValidateOnly);
+                planned = TopicSettingEffects.Apply(planned.Value, command.Set, self.Settings.HasArchive);
             }
 
             if (!planned.IsOk)
@@ -224,9 +215,7 @@ internal sealed class TopicCommands(
 
             List<MetadataRecord> records =
                 [new MetadataRecord.ConfigChanged(topic.Info.Id, planned.Value.Overrides), .. RecompressionRecords(planned.Value)];
-
-            // A promotion must not fail for the sake of counts, so the gaps are left out while a node cannot read them.
-            if (command.Gaps.Count > 0 && topic.Info.Config.IsMirror && await features.CommitUnderLock(ClusterFeature.Gaps) is null)
+            if (command.Gaps.Count > 0 && topic.Info.Config.IsMirror)
             {
                 records.Add(new MetadataRecord.GapsAdded(topic.Info.Id, command.Gaps));
             }

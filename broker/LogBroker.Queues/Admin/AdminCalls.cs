@@ -4,7 +4,7 @@ using LogBroker.Protocol.Peer.V1;
 namespace LogBroker.Queues;
 
 /// <summary>Sends administrative requests to the controller and to partition leaders, and waits out elections. Thread-safe.</summary>
-internal sealed class AdminCalls(QueueNode node, TickWatches watches, ClusterFeatures features)
+internal sealed class AdminCalls(QueueNode node, TickWatches watches)
 {
     /// <summary>How long to wait for a node that only reports its state.</summary>
     public const int QueryTimeoutMs = 3_000;
@@ -24,9 +24,9 @@ internal sealed class AdminCalls(QueueNode node, TickWatches watches, ClusterFea
     /// <summary>Catches up with the controller, so that a topic or queue that was just created elsewhere is known here.</summary>
     public async Task<BrokerError?> RefreshMetadata()
     {
-        if ((node.Cluster.NotReady ?? features.Refusal(ClusterFeature.Queues)) is { } refusal)
+        if (node.Cluster.NotReady is { } notReady)
         {
-            return refusal; // an older controller would not understand the request
+            return notReady;
         }
 
         Result<QueuePeerResponse> response = await ToController(new QueuePeerRequest(), QueryTimeoutMs);

@@ -9,7 +9,7 @@ namespace LogBroker.Queues;
 /// planned from. So the controller never waits for a partition's leader. Stateless and thread-safe.
 /// </summary>
 internal sealed class QueueCommands(
-    QueueNode node, AdminCalls calls, Controller controller, ClusterFeatures features, TopicCommands topics, CoordinatorTopic stateTopic)
+    QueueNode node, AdminCalls calls, Controller controller, TopicCommands topics, CoordinatorTopic stateTopic)
 {
     private const int AttemptsMax = 10;
     private const int PropagationTimeoutMs = 500;
@@ -43,8 +43,8 @@ internal sealed class QueueCommands(
     {
         var record = new MetadataRecord.QueueChanged(QueueInfoCodec.FromWire(put.Queue));
         CancellationToken never = CancellationToken.None;
-        Result<bool> allowed = await controller.Run<bool>(never, async () =>
-            (Check(record, put.ExpectedVersion) ?? await features.CommitUnderLock(ClusterFeature.Queues)) is { } error ? error : true);
+        Result<bool> allowed = await controller.Run(never, () =>
+            Task.FromResult<Result<bool>>(Check(record, put.ExpectedVersion) is { } error ? error : true));
         BrokerError? failure = allowed.Error ?? (record.Queue.Exists ? await stateTopic.Create(never) : null);
         if (failure is null && put.DeadLetterTopic.Length > 0 && node.Cluster.Hosted.Find(put.DeadLetterTopic) is null)
         {
@@ -107,18 +107,6 @@ internal sealed class QueueCommands(
             if (!planned.IsOk || validateOnly || (ReferenceEquals(planned.Value, current) && !lacksTopic))
             {
                 return planned;
-            }
-
-            if (planned.Value.Overrides.Keys.Any(ConsumerGroupConfig.HasKey)
-                && await features.Use(ClusterFeature.ConsumerGroupSettings, CancellationToken.None) is { } unsupported)
-            {
-                return unsupported;
-            }
-
-            if (planned.Value.Overrides.ContainsKey(QueueConfigKeys.Filter)
-                && await features.Use(ClusterFeature.Filters, CancellationToken.None) is { } tooOld)
-            {
-                return tooOld;
             }
 
             StoredQueue wanted = QueueInfoCodec.ToWire(planned.Value);

@@ -6,8 +6,7 @@ namespace LogBroker.Replication;
 /// Compacts a node's logs one at a time, starting with the dirtiest that is due. A tick picks a replica, its loop plans, the cleaner thread
 /// reads and writes, and the loop installs the result. Thread-safe.
 /// </summary>
-internal sealed class Cleaning(
-    LocalNode self, LogEnvironment logs, IBrokerThreads threads, Func<IEnumerable<PartitionReplica>> replicas, Func<bool> hasWatermarks)
+internal sealed class Cleaning(LocalNode self, LogEnvironment logs, IBrokerThreads threads, Func<IEnumerable<PartitionReplica>> replicas)
     : IReplicaPlugin
 {
     private readonly CancellationTokenSource _stop = new(); // has no timer or wait handle, so there is nothing to dispose
@@ -19,7 +18,7 @@ internal sealed class Cleaning(
     public void Attach(PartitionReplica replica)
     {
         replica.Hooks.Add(new ReplicaCompaction(replica, this));
-        replica.Hooks.Add(new CompactionWatermark(replica, hasWatermarks));
+        replica.Hooks.Add(new CompactionWatermark(replica));
     }
 
     /// <summary>Periodically checks for dirty logs, and starts a compaction if one is due and none runs.</summary>

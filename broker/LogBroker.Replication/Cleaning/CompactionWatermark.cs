@@ -2,9 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Replication;
 
-/// <summary>
-/// A message of <see cref="CompactionWatermark"/>. Sent only if all nodes support <see cref="ClusterFeature.Transactions"/>.
-/// </summary>
+/// <summary>A message of <see cref="CompactionWatermark"/>.</summary>
 public abstract record CompactionMessage(PartitionId Partition, long Round) : PeerMessage;
 
 /// <summary>Asks another replica how far it has compacted.</summary>
@@ -20,16 +18,14 @@ public sealed record CompactionReport(PartitionId Partition, long Round, Offset 
 /// enough: after its report, a replica may lose its disk and copy the log from one that has not compacted yet. Used only from the
 /// partition's loop. Rules: docs/internals/transactions.md.
 /// </summary>
-/// <param name="replica">The replica.</param>
-/// <param name="isSupported">False while a node of the cluster cannot respond; only delete.retention.ms applies then.</param>
-internal sealed class CompactionWatermark(PartitionReplica replica, Func<bool> isSupported) : IReplicaHook
+internal sealed class CompactionWatermark(PartitionReplica replica) : IReplicaHook
 {
     private readonly Dictionary<NodeId, Offset> _reports = [];
     private long _round;
     private Offset _previousRoundMin = Offset.Zero;
     private Offset _watermark = Offset.Zero;
 
-    public Offset? Applied => isSupported() && OtherReplicas.Any() ? _watermark : null;
+    public Offset? Applied => OtherReplicas.Any() ? _watermark : null;
 
     private IEnumerable<NodeId> OtherReplicas => replica.Voters
         .Union(replica.Topic.NodesOf(replica.Index))
@@ -38,7 +34,7 @@ internal sealed class CompactionWatermark(PartitionReplica replica, Func<bool> i
 
     public void Maintain()
     {
-        if (replica.Topic.Config.IsCompacted && _watermark < replica.Log.CleanedUpto && isSupported())
+        if (replica.Topic.Config.IsCompacted && _watermark < replica.Log.CleanedUpto)
         {
             Query();
         }

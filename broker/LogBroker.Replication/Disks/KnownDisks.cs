@@ -50,11 +50,6 @@ internal sealed class KnownDisks
     /// <summary>Handles a peer's generation. A new one is stored asynchronously, and confirmed to the peer once it is durable.</summary>
     public void OnHeartbeat(PeerIdentity from, DiskGeneration disk)
     {
-        if (disk.Generation == 0)
-        {
-            return; // an older version, which sends no generation
-        }
-
         lock (_lock)
         {
             KnownDirectory? known = _disks.GetValueOrDefault(disk.Directory);

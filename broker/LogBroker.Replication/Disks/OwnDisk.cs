@@ -84,10 +84,9 @@ internal sealed class OwnDisk
 
     /// <summary>Handles a peer's heartbeat, which may confirm this directory or report it as stale.</summary>
     /// <param name="from">The peer.</param>
-    /// <param name="peerDisk">The generation of its own directory.</param>
     /// <param name="echoBoot">The run of this node that it last heard from.</param>
     /// <param name="stored">What it has stored about this node's directory.</param>
-    public void OnHeartbeat(NodeId from, DiskGeneration peerDisk, BootId echoBoot, StoredGeneration stored)
+    public void OnHeartbeat(NodeId from, BootId echoBoot, StoredGeneration stored)
     {
         lock (_lock)
         {
@@ -98,9 +97,9 @@ internal sealed class OwnDisk
                 _staleReporter = from;
                 _mayParticipate = false;
             }
-            else if (peerDisk.Generation == 0 || (isAboutThisRun && stored.Disk.Generation >= _startGeneration))
+            else if (isAboutThisRun && stored.Disk.Generation >= _startGeneration)
             {
-                _confirmed.Add(from); // an older version tracks no generations, so it cannot object
+                _confirmed.Add(from);
             }
         }
     }

@@ -4,8 +4,8 @@ using LogBroker.Storage;
 
 namespace LogBroker.Replication;
 
-/// <summary>The clocks in a heartbeat, in milliseconds since 1970-01-01. Older versions send neither.</summary>
-/// <param name="OwnMs">The clock of the sender's machine, or 0.</param>
+/// <summary>The clocks in a heartbeat, in milliseconds since 1970-01-01.</summary>
+/// <param name="OwnMs">The clock of the sender's machine.</param>
 /// <param name="AgreedMs">The time that the sender has from a majority, or 0.</param>
 public readonly record struct ClockReport(long OwnMs, long AgreedMs);
 
@@ -18,7 +18,7 @@ internal enum ClockBasis
     /// <summary>The clocks of a majority are known, but differ. Stamps take the later time, and expiry the earlier one.</summary>
     Disputed,
 
-    /// <summary>This machine's clock alone, because the node has no peers or they run an older version.</summary>
+    /// <summary>This machine's clock alone, because the node has no peers.</summary>
     Own,
 
     /// <summary>No majority agrees now. The time that one last agreed on continues monotonically, and so misses a suspension.</summary>
@@ -88,7 +88,6 @@ internal sealed class ClusterClock(ClockBasis initial)
             _offsets.Clear();
             _offsets.Add(own);
             long? peersAgreed = null;
-            bool hasOlderPeer = false;
             for (int i = 0; i < others.Count; i++)
             {
                 if (!_peers.TryGetValue(others[i].Node, out PeerClock peer))
@@ -96,8 +95,7 @@ internal sealed class ClusterClock(ClockBasis initial)
                     continue;
                 }
 
-                hasOlderPeer |= peer.Report.OwnMs == 0;
-                if (peer.Report.OwnMs != 0 && monotonicMs - peer.ReceivedMs <= ReportAgeMsMax && peer.EchoedMs >= _jumpedAtMs)
+                if (monotonicMs - peer.ReceivedMs <= ReportAgeMsMax && peer.EchoedMs >= _jumpedAtMs)
                 {
                     _offsets.Add(peer.Report.OwnMs - peer.ReceivedMs);
                     peersAgreed ??= peer.Report.AgreedMs != 0 ? peer.Report.AgreedMs - peer.ReceivedMs : null;
@@ -105,11 +103,11 @@ internal sealed class ClusterClock(ClockBasis initial)
             }
 
             _offsets.Sort();
-            _estimate = Decide(Quorum.Majority(others.Count + 1), own, peersAgreed, hasOlderPeer);
+            _estimate = Decide(Quorum.Majority(others.Count + 1), own, peersAgreed);
         }
     }
 
-    private ClockEstimate Decide(int majority, long own, long? peersAgreed, bool hasOlderPeer)
+    private ClockEstimate Decide(int majority, long own, long? peersAgreed)
     {
         // A majority says that it is at least the earliest time, and a majority that it is at most the latest.
         bool hasMajority = _offsets.Count >= majority;
@@ -126,14 +124,7 @@ internal sealed class ClusterClock(ClockBasis initial)
             return Reuse(ClockBasis.LastAgreed, last, last, ownWithinMs: 0, own);
         }
 
-        if (hasMajority)
-        {
-            return Reuse(ClockBasis.Disputed, earliest, latest, ownWithinMs: 0, own);
-        }
-
-        return hasOlderPeer
-            ? Reuse(ClockBasis.Own, 0, 0, long.MaxValue, own)
-            : Reuse(ClockBasis.None, earliest, latest, ownWithinMs: 0, own);
+        return Reuse(hasMajority ? ClockBasis.Disputed : ClockBasis.None, earliest, latest, ownWithinMs: 0, own);
     }
 
     /// <summary>An idle node allocates nothing: its two clocks differ by a millisecond of rounding from tick to tick.</summary>

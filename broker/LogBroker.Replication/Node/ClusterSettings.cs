@@ -52,8 +52,8 @@ public sealed record ClusterSettings
     /// <summary>See <see cref="NodeRecord.SettingDigests"/>.</summary>
     public IReadOnlyList<string> SettingDigests { get; init; } = [];
 
-    /// <summary>The features this node supports and advertises; a subset only to simulate an older version.</summary>
-    public IReadOnlyList<ClusterFeature> SupportedFeatures { get; init; } = ClusterFeatureName.All;
+    /// <summary>The features this node supports and advertises; only tests set them, to simulate other versions.</summary>
+    public IReadOnlyList<ClusterFeature> SupportedFeatures { get; init; } = ClusterFeature.All;
 
     /// <summary>Milliseconds per tick, the time unit of elections, heartbeats and fetch retries.</summary>
     public int TickMs { get; init; } = 50;

@@ -3,7 +3,7 @@ namespace LogBroker.Replication;
 /// <summary>How well a node can write, as its heartbeats report it. The numbers are those of peer.proto.</summary>
 public enum NodeCondition
 {
-    /// <summary>Nothing is wrong, or the node runs an older version.</summary>
+    /// <summary>Nothing is wrong.</summary>
     Healthy = 0,
 
     /// <summary>It was unhealthy recently. It can lead, but its preferred leaderships do not return yet.</summary>

@@ -10,9 +10,9 @@ namespace LogBroker.Replication;
 /// <param name="Rack">Its rack, or "".</param>
 /// <param name="About">
 /// Space-separated: the software version, <c>kafka=</c> with the HOST:PORT advertised to Kafka clients, and <c>reads=</c> with the
-/// comma-separated features that the node supports. Version 0.1.0 sends only the version. Every node preserves the text of other nodes
-/// unchanged, including fields it does not know. The <see cref="ListenerAddresses"/> follow, and then
-/// <c>same=</c> with the <see cref="SettingDigests"/>.
+/// comma-separated features that the node supports. The <see cref="ListenerAddresses"/> follow, and then <c>same=</c> with the
+/// <see cref="SettingDigests"/>. A stored text may have only the version. Every node preserves the text of other nodes unchanged,
+/// including fields it does not know.
 /// </param>
 public sealed record NodeRecord(
     NodeId Node, DirectoryId Directory, string ClientAddress, string PeerAddress, string Rack, string About)
@@ -33,7 +33,7 @@ public sealed record NodeRecord(
     /// <summary>The advertised addresses of its named listeners.</summary>
     public ListenerAddresses Listeners => new(About);
 
-    /// <summary>Digests of its settings that must be the same on every node; empty for older versions.</summary>
+    /// <summary>Digests of its settings that must be the same on every node; empty if it has registered none.</summary>
     public IReadOnlyList<string> SettingDigests => Find(SameWord).Split(',', StringSplitOptions.RemoveEmptyEntries);
 
     /// <summary>Adds the digests, unless the addresses of many listeners leave no space for them.</summary>
@@ -44,15 +44,13 @@ public sealed record NodeRecord(
     }
 
     /// <summary>True if the node can read a feature's data.</summary>
-    public bool Supports(ClusterFeature feature) => Find(ReadsWord).Split(',').Contains(ClusterFeatureName.Of(feature));
+    public bool Supports(ClusterFeature feature) => Find(ReadsWord).Split(',').Contains(feature.Name);
 
     /// <summary>The text that a node registers with.</summary>
     public static string Describe(string version, string kafkaAddress, IEnumerable<ClusterFeature> reads)
     {
-        string features = string.Join(',', reads.Select(ClusterFeatureName.Of));
-        return version
-            + (kafkaAddress.Length > 0 ? $" {KafkaWord}{kafkaAddress}" : "")
-            + (features.Length > 0 ? $" {ReadsWord}{features}" : "");
+        string kafka = kafkaAddress.Length > 0 ? $" {KafkaWord}{kafkaAddress}" : "";
+        return $"{version}{kafka} {ReadsWord}{string.Join(',', reads)}";
     }
 
     private string Find(string word) =>

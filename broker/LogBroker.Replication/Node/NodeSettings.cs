@@ -80,4 +80,7 @@ public abstract record NodeSettings
 
     /// <summary>The cluster this node takes part in, or null for a single-node cluster.</summary>
     public ClusterSettings? Cluster { get; init; }
+
+    /// <summary>The features whose data this node reads.</summary>
+    public IReadOnlyList<ClusterFeature> SupportedFeatures => Cluster?.SupportedFeatures ?? ClusterFeature.All;
 }

@@ -111,7 +111,7 @@ public sealed record HandshakeData(string Address, ClusterMembers? Members)
     /// <summary>The id of its pending recovery request, else null.</summary>
     public Guid? RecoveryRequest { get; init; }
 
-    /// <summary>The handshake data of a node that does not support <see cref="ClusterFeature.Membership"/>.</summary>
+    /// <summary>Handshake data without an address or members.</summary>
     public static HandshakeData Blank { get; } = new("", null);
 }
 

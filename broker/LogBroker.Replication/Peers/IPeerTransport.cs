@@ -33,6 +33,9 @@ public interface IPeerTransport : IAsyncDisposable
     /// <summary>Requires a feature from now on: peers that lack it are rejected, with the reason.</summary>
     void Require(ClusterFeature feature);
 
+    /// <summary>True while the node at a peer's address lacks a feature of <see cref="ClusterFeature.Baseline"/>.</summary>
+    bool IsOutdated(NodeId node) => false;
+
     /// <summary>Queues a message for at-most-once delivery. The transport owns any slice in it, even if it drops the message.</summary>
     void Send(NodeId to, PeerMessage message);
 

@@ -45,16 +45,8 @@ internal static class MembersFile
 
     /// <summary>Replaces a directory's member list; durable when it returns.</summary>
     /// <exception cref="DiskException">The write failed; the file has either its old or its new content.</exception>
-    public static void Write(IDisk disk, DataDirectory directory, ClusterMembers members)
-    {
-        if (members.Recovery != default || members.FencedAt != Epoch.None)
-        {
-            // An older program would treat the file as damaged, and start without the fence.
-            directory.RaiseFormatTo(MetaFile.RecoveryFormatVersion);
-        }
-
+    public static void Write(IDisk disk, DataDirectory directory, ClusterMembers members) =>
         SmallFile.Replace(disk, directory.Path, FileName, Encode(members, ChecksumOf(members)));
-    }
 
     public static string PathOf(DataDirectory directory) => directory.Path + "/" + FileName;
 

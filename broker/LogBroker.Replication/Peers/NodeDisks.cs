@@ -14,7 +14,7 @@ internal sealed record NodeDisks(OwnDisk Own, KnownDisks Others)
     public void OnHeartbeat(PeerIdentity from, Heartbeat heartbeat)
     {
         Others.OnHeartbeat(from, heartbeat.Disk);
-        Own.OnHeartbeat(from.Node, heartbeat.Disk, heartbeat.EchoBoot, heartbeat.EchoDisk);
+        Own.OnHeartbeat(from.Node, heartbeat.EchoBoot, heartbeat.EchoDisk);
     }
 
     /// <summary>Adds the data directory fields to an outgoing heartbeat.</summary>

@@ -107,15 +107,6 @@ internal sealed class NodeLiveness
         }
     }
 
-    /// <summary>True if a peer's heartbeats are those of version 0.3.0 or older. Unlike its registration, they need no metadata.</summary>
-    public bool RunsOlderVersion(NodeId node)
-    {
-        lock (_lock)
-        {
-            return _peers.GetValueOrDefault(node.Value)?.IsOlder == true;
-        }
-    }
-
     /// <summary>Advances one tick and returns the heartbeats that are due. The caller fills in the leadership digest and count.</summary>
     /// <param name="nowMs">Monotonic time, used only to timestamp sent heartbeats.</param>
     public List<(NodeId To, Heartbeat Heartbeat)>? Tick(long nowMs)
@@ -177,7 +168,6 @@ internal sealed class NodeLiveness
             peer.IsWaitingToStop = heartbeat.IsWaitingToStop;
             peer.Condition = heartbeat.Condition;
             peer.Disk = heartbeat.Disk;
-            peer.IsOlder = heartbeat.Clocks == default;
             peer.ReceivedSequence = Math.Max(peer.ReceivedSequence, heartbeat.Sequence);
             peer.ReceivedTick = _tick;
             bool isEcho = heartbeat.EchoBoot == self
@@ -439,12 +429,11 @@ internal sealed class NodeLiveness
         var due = new List<(NodeId, Heartbeat)>(_peers.Count);
         _heartbeatRounds++;
         NodeCondition condition = _isLeaving ? NodeCondition.Healthy : _condition;
-        bool isLeaving = _isLeaving || condition != NodeCondition.Healthy;
         foreach (Peer peer in _peers.Values)
         {
             peer.Sequence++;
             peer.SentAt[peer.Sequence % SentHistorySize] = (_tick, _nowMs);
-            var heartbeat = new Heartbeat(peer.Sequence, peer.Boot, peer.ReceivedSequence, 0, 0, isLeaving)
+            var heartbeat = new Heartbeat(peer.Sequence, peer.Boot, peer.ReceivedSequence, 0, 0, _isLeaving)
             {
                 Condition = condition,
                 IsWaitingToStop = _isWaitingToStop,
@@ -505,8 +494,6 @@ internal sealed class NodeLiveness
         public long EchoedSendMs { get; set; }
 
         public bool IsGone { get; set; }
-
-        public bool IsOlder { get; set; }
 
         public bool IsLeaving { get; set; }
 

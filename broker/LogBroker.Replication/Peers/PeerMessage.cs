@@ -43,7 +43,7 @@ public sealed record PartitionMessage(PartitionId Partition, DirectoryId Directo
 public sealed record Heartbeat(
     long Sequence, BootId EchoBoot, long EchoSequence, ulong LedDigest, int LedCount, bool IsLeaving) : PeerMessage
 {
-    /// <summary>The sender's data directory and its generation. Older versions send no generation.</summary>
+    /// <summary>The sender's data directory and its generation.</summary>
     public DiskGeneration Disk { get; init; }
 
     /// <summary>The generation that the sender has stored for the receiver's data directory, in the run <see cref="EchoBoot"/>.</summary>
@@ -52,7 +52,7 @@ public sealed record Heartbeat(
     /// <summary>A digest over <see cref="LedPartition.Lagging"/> of all that the sender leads; 0 when all replicas are in sync.</summary>
     public ulong LaggingDigest { get; init; }
 
-    /// <summary>The sender's condition. If it is not healthy, <see cref="IsLeaving"/> is set too, only for older receivers.</summary>
+    /// <summary>The sender's condition. Unless it is healthy, receivers ignore <see cref="IsLeaving"/>, which 0.6.0 then sets.</summary>
     public NodeCondition Condition { get; init; }
 
     /// <summary>The sender's clocks (R60).</summary>
@@ -67,7 +67,7 @@ public sealed record Heartbeat(
 /// <param name="Epoch">The epoch led.</param>
 public readonly record struct LedPartition(PartitionId Partition, Epoch Epoch)
 {
-    /// <summary>The out-of-sync replicas; older versions send none. By id, because the receiver's voter set may differ.</summary>
+    /// <summary>The out-of-sync replicas. By id, because the receiver's voter set may differ.</summary>
     public IReadOnlyList<NodeId> Lagging { get => field ?? []; init; }
 }
 
@@ -100,28 +100,28 @@ public sealed record OffsetsTopicRequest : PeerMessage;
 /// </summary>
 public sealed record TransactionsTopicRequest : PeerMessage;
 
-/// <summary>A request or response about work queues. Sent only if all nodes support <see cref="ClusterFeature.Queues"/>.</summary>
+/// <summary>A request or response about work queues.</summary>
 public sealed record QueueMessage(Protocol.Peer.V1.QueueFrame Frame) : PeerMessage;
 
-/// <summary>Requests the metadata log's high watermark, or responds. Sent only to nodes with <see cref="ClusterFeature.Mirror"/>.</summary>
+/// <summary>Requests the metadata log's high watermark, or responds.</summary>
 public sealed record MetadataEndMessage(Protocol.Peer.V1.MetadataEndFrame Frame) : PeerMessage;
 
 /// <summary>Asks how far the metadata is applied, or responds. Sent once <see cref="ClusterFeature.Snapshots"/> is in use.</summary>
 public sealed record MetadataAppliedMessage(Protocol.Peer.V1.MetadataAppliedFrame Frame) : PeerMessage;
 
-/// <summary>Requests the state of replicas, or responds. Sent only to nodes with <see cref="ClusterFeature.PartitionRecovery"/>.</summary>
+/// <summary>Requests the state of replicas, or responds.</summary>
 public sealed record ReplicaStatesMessage(Protocol.Peer.V1.ReplicaStatesFrame Frame) : PeerMessage;
 
-/// <summary>Requests a copy of a damaged batch. Sent only to nodes with <see cref="ClusterFeature.Repair"/>.</summary>
+/// <summary>Requests a copy of a damaged batch.</summary>
 public sealed record CopiesRequestMessage(Protocol.Peer.V1.CopiesRequest Frame) : PeerMessage;
 
 /// <summary>The response to a <see cref="CopiesRequestMessage"/>.</summary>
 public sealed record CopiesResponseMessage(Protocol.Peer.V1.CopiesResponse Frame) : PeerMessage;
 
-/// <summary>A change of the schema registry, or the response. Sent only to nodes with <see cref="ClusterFeature.Schemas"/>.</summary>
+/// <summary>A change of the schema registry, or the response.</summary>
 public sealed record RegistryMessage(Protocol.Peer.V1.RegistryFrame Frame) : PeerMessage;
 
-/// <summary>Asks the controller to commit this record. Sent only to nodes with <see cref="ClusterFeature.Archive"/>.</summary>
+/// <summary>Asks the controller to commit this record.</summary>
 public sealed record ArchiveMessage(Protocol.Peer.V1.PartitionsArchived Frame) : PeerMessage;
 
 /// <summary>Asks the controller to mark a feature as in use; repeated until it is. Sent only to nodes known to support it.</summary>
@@ -129,7 +129,7 @@ public sealed record FeatureRequest(ClusterFeature Feature) : PeerMessage;
 
 /// <summary>
 /// A group coordinator's request for the end offsets of partitions that the receiver leads. It travels in the frame of
-/// <see cref="LedPartitionsQuery"/>, so older nodes respond to it as to that message.
+/// <see cref="LedPartitionsQuery"/>.
 /// </summary>
 /// <param name="Round">Chosen by the sender; the response echoes it.</param>
 /// <param name="Positions">The groups' positions; at most <see cref="PositionsMax"/>.</param>
@@ -161,7 +161,7 @@ public readonly record struct PartitionEnd(Offset LogStart, Offset HighWatermark
 
 /// <summary>
 /// A request forwarded by another node's listener (<see cref="INodeCalls"/>). It travels in the frame of
-/// <see cref="LedPartitionsQuery"/>, so older nodes respond to it as to that message.
+/// <see cref="LedPartitionsQuery"/>.
 /// </summary>
 /// <param name="Id">Chosen by the sender; the response echoes it.</param>
 /// <param name="Payload">The request payload; at least one byte.</param>

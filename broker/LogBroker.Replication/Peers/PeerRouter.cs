@@ -90,6 +90,9 @@ internal sealed class PeerRouter : IPeerReceiver
     /// <summary>Rejects peers that do not support a feature.</summary>
     public void Require(ClusterFeature feature) => _transport.Require(feature);
 
+    /// <inheritdoc cref="IPeerTransport.IsOutdated"/>
+    public bool IsOutdated(NodeId node) => _transport.IsOutdated(node);
+
     public ValueTask StopAsync() => _transport.DisposeAsync();
 
     public bool IsReachable(NodeId node) => Liveness is null ? node == Self : Liveness.IsReachable(node);

@@ -71,11 +71,6 @@ internal sealed class ReplicaVote(ReplicaContext replica, ReplicaProducers produ
 
     private void Write(long reassignmentId)
     {
-        if (replica.Env.Logs.RaiseFormat is { } raise)
-        {
-            replica.Env.Logs.Space.RetryWhileFull(raise); // R44
-        }
-
         var batch = new StateBatch();
         _written = _written with { ReassignmentId = reassignmentId };
         ReplicaIdentityStore.Put(batch, replica.Id, _written);

@@ -37,7 +37,7 @@ internal static class PartitionErrors
         ("file", damage.File),
         ("byte", damage.Position.ToString(CultureInfo.InvariantCulture)));
 
-    /// <summary>Uses the code NotLeader, so that every released client waits for the next leader, and continues there.</summary>
+    /// <summary>Uses the code NotLeader, so that a client waits for the next leader, and continues there.</summary>
     public static BrokerError QuarantinedWithPeers(TopicPartition partition, LogDamage damage, ReplicaView view, string? address) =>
         NotLeader(partition, view with { Detail = $"its replica is quarantined: {damage}" }, address);
 
@@ -61,13 +61,6 @@ internal static class PartitionErrors
         Metadata = new Dictionary<string, string> { ["topic"] = ShownValue.Of(topic)[1..^1], ["topicId"] = actual.ToString() },
     };
 
-    public static BrokerError ReservedName(string topic) => new(
-        ErrorCode.InternalTopic,
-        $"topic {ShownValue.Of(topic)}: names that begin with \"__\" are reserved while a node of the cluster runs 0.1.0 (format 1)")
-    {
-        Metadata = new Dictionary<string, string> { ["topic"] = ShownValue.Of(topic)[1..^1] },
-    };
-
     public static BrokerError Internal(string topic) => new(
         ErrorCode.InternalTopic, $"topic {ShownValue.Of(topic)} is internal: only the broker can create, write or change it")
     {
@@ -78,7 +71,7 @@ internal static class PartitionErrors
         partition, ErrorCode.Busy, $"the queue of partition {partition} has no capacity for {bytes} bytes; nothing was written");
 
     /// <summary>
-    /// Uses the code Busy, because every released SDK retries that code, and Kafka's clients get it as NOT_ENOUGH_REPLICAS.
+    /// Uses the code Busy, because the SDK retries that code, and Kafka's clients get it as NOT_ENOUGH_REPLICAS.
     /// </summary>
     public static BrokerError NotEnoughReplicas(TopicPartition partition, int inSyncMin) => Named(
         partition,

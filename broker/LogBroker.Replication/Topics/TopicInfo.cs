@@ -22,7 +22,7 @@ public sealed record TopicInfo(
     string RequestId)
 {
     /// <summary>
-    /// True once a codec was set as compression.type with <see cref="ClusterFeature.TopicSettings"/>; an older value has no effect. It
+    /// True once a codec was set as compression.type. A value that was stored without this, as by 0.1.0, has no effect. It
     /// stays true when the key is removed, because the log may still hold recompressed batches.
     /// </summary>
     public bool IsRecompressionEnabled { get; init; }

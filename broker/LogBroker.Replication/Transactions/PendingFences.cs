@@ -76,14 +76,8 @@ internal sealed class PendingFences(ReplicaContext replica, ITransactionRouter r
     public void Receive(OutcomeResponse response)
     {
         (ProducerId Id, short Epoch) producer = (response.Producer, response.Name.Epoch);
-        if (response.Id != _requestId || !producers.Contains(producer))
+        if (response.Id != _requestId || response.Marker is null || !producers.Contains(producer))
         {
-            return;
-        }
-
-        if (response.Marker is null)
-        {
-            router.Send(new AbortRequest(producer.Id, replica.Id, producer.Epoch)); // a coordinator of 0.4.0 has not fenced it
             return;
         }
 

@@ -38,11 +38,7 @@ internal sealed partial class TransactionGate
             AppendMarker(producer, marker with { Commits = marker.Commits && producer.Loss != EndLoss.Assumed });
             ReportWhenCommitted(producer, response.Name, from);
         }
-        else if (producer.Loss != EndLoss.None)
-        {
-            router.Send(new AbortRequest(producer.Id, partition, producer.Floor.Epoch)); // a coordinator of 0.4.0 has not fenced it
-        }
-        else if (producer.IsNumberUnknown)
+        else if (producer is { IsNumberUnknown: true, Loss: EndLoss.None })
         {
             producer.Floor = response.Name;
             producer.IsNumberUnknown = false;

@@ -23,24 +23,17 @@ internal sealed class HttpUser(Caller caller, string header) : IConsoleUser
         .Find([new() { Principal = caller.Identity.Principal }, new() { Principal = AccessRule.UserPrefix + AccessRule.Any }])
         .Any(rule => rule.Host != AccessRule.Any);
 
-    /// <summary>
-    /// A node of an earlier version rejects tickets. While there is one, the caller's own header is sent, unless that would lose the
-    /// certificate, or apply an ACL to this node's address instead of the caller's.
-    /// </summary>
-    private string? HeaderForOlderNodes =>
-        _auth.HasMemberWithoutTickets && caller.Identity.Method != Identity.ByCertificate && !HasHostAcl ? header : null;
-
     public BrokerError? Revalidate() => caller.Revalidate() is { } why ? new BrokerError(ErrorCode.Unauthenticated, why) : null;
 
     public bool MayCallFrom(HttpContext request) =>
         request.Features.GetRequiredFeature<ClientConnection>().Host.Equals(caller.Host) || !HasHostAcl;
 
-    public IForwardedCaller? Forward() => _auth.Options.Authenticates ? new Forwarded(this, _auth.Tickets.Issue(caller)) : null;
+    public IForwardedCaller? Forward() => _auth.Options.Authenticates ? new Forwarded(_auth.Tickets, _auth.Tickets.Issue(caller)) : null;
 
-    private sealed class Forwarded(HttpUser user, string ticket) : IForwardedCaller
+    private sealed class Forwarded(CallerTickets tickets, string ticket) : IForwardedCaller
     {
-        public string Authorization => user.HeaderForOlderNodes ?? ticket;
+        public string Authorization => ticket;
 
-        public void Dispose() => user._auth.Tickets.Revoke(ticket);
+        public void Dispose() => tickets.Revoke(ticket);
     }
 }

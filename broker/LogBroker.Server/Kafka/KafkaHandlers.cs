@@ -19,7 +19,6 @@ internal static class KafkaHandlers
             new SaslHandshakeHandler(),
             new SaslAuthenticateHandler(),
         ];
-        var versions = new ApiVersionsHandler(handlers) { HasShareGroups = () => settings.Broker.Supports(ClusterFeature.Queues) };
-        return [.. handlers.Select(handler => MetadataReadyGuard.Guard(handler, settings.Broker)), versions];
+        return [.. handlers.Select(handler => MetadataReadyGuard.Guard(handler, settings.Broker)), new ApiVersionsHandler(handlers)];
     }
 }

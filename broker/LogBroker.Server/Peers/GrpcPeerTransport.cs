@@ -106,6 +106,8 @@ internal sealed class GrpcPeerTransport : IPeerTransport
 
     public void Require(ClusterFeature feature) => _connections?.RequireFeature(feature);
 
+    public bool IsOutdated(NodeId node) => _connections?.NodeOf(node)?.IsOutdated == true;
+
     public void Send(NodeId to, PeerMessage message)
     {
         var frame = PeerFrame.Of(message);
@@ -115,22 +117,7 @@ internal sealed class GrpcPeerTransport : IPeerTransport
             return;
         }
 
-        // These messages can be sent before their feature is marked as in use, so the peer may just have been downgraded to a version
-        // that cannot read them.
-        ClusterFeature? needed = message switch
-        {
-            CompactionMessage => ClusterFeature.Transactions,
-            QueueMessage => ClusterFeature.Queues,
-            MetadataEndMessage => ClusterFeature.Mirror,
-            RegistryMessage => ClusterFeature.Schemas,
-            ArchiveMessage => ClusterFeature.Archive,
-            MetadataAppliedMessage => ClusterFeature.Snapshots,
-            ReplicaStatesMessage => ClusterFeature.PartitionRecovery,
-            CopiesRequestMessage or CopiesResponseMessage => ClusterFeature.Repair,
-            _ => null,
-        };
-        if (node?.LinkOf(frame.IsResponse ? LinkSide.Accepted : LinkSide.Dialed) is { } link
-            && (needed is null || link.Features.Contains(ClusterFeatureName.Of(needed.Value))))
+        if (node?.LinkOf(frame.IsResponse ? LinkSide.Accepted : LinkSide.Dialed) is { } link)
         {
             link.Post(frame);
         }

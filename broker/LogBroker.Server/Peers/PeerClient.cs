@@ -77,10 +77,12 @@ internal sealed class PeerClient(PeerNode node, PeerConnections connections, Pee
         }
         catch (Exception e) when (e is RpcException or OperationCanceledException && !stop.IsCancellationRequested)
         {
+            node.IsOutdated = e is RpcException refused && refused.Status.Detail == PeerRefusals.Outdated(node.Node).Status.Detail;
             LogFailure(address, e);
             return false;
         }
 
+        node.IsOutdated = false;
         node.OnReachedAt(address);
         LogUp();
         long upAt = settings.Time.GetTimestamp();

@@ -55,7 +55,7 @@ internal sealed class PeerConnections
     private ClusterId? Cluster => Volatile.Read(ref _cluster)?.Value;
 
     /// <summary>True once membership may differ from that at cluster bootstrap.</summary>
-    public bool HasDynamicMembership => _requiredFeatures.Contains(ClusterFeatureName.Of(ClusterFeature.Membership));
+    public bool HasDynamicMembership => _requiredFeatures.Contains(ClusterFeature.Membership.Name);
 
     /// <summary>A peer, or null.</summary>
     public PeerNode? NodeOf(NodeId node) => _nodes.GetValueOrDefault(node);
@@ -121,7 +121,7 @@ internal sealed class PeerConnections
     {
         lock (_lock)
         {
-            _requiredFeatures = [.. _requiredFeatures.Union([ClusterFeatureName.Of(feature)])];
+            _requiredFeatures = [.. _requiredFeatures.Union([feature.Name])];
         }
 
         foreach (var node in _nodes.Values)

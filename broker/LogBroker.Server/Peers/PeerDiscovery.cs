@@ -46,8 +46,6 @@ internal sealed class PeerDiscovery(PeerDialer dialer, PeerTransportSettings set
             return e switch
             {
                 RpcException { StatusCode: StatusCode.Unimplemented } => "this is a port for clients: give the peer port of a member",
-                RpcException refused when refused.Status.Detail.EndsWith($"not of node {NodeId.None}", StringComparison.Ordinal) =>
-                    "the node there runs a version in which no nodes can be added: upgrade the cluster first",
                 RpcException { StatusCode: StatusCode.FailedPrecondition or StatusCode.PermissionDenied } refused => refused.Status.Detail,
                 _ when e.GetBaseException() is AuthenticationException untrusted => untrusted.Message,
                 _ => dialer.WhyUnreachable(e),

@@ -12,8 +12,9 @@ namespace LogBroker.Server.Peers;
 /// Runs the handshake that opens a peer stream. Its frames are Hello, Challenge, Proof, one Card (a node's address and member list) in each
 /// direction, and Accepted. Both nodes identify themselves and prove that they know the shared secret, if there is one; no peer data
 /// reaches the <see cref="IPeerReceiver"/> before that. It then decides from the peer's Card whether the peer is a member. The frame size
-/// limit is small until the peer is authenticated. The <c>Reads</c> field lists the features that a node supports. Any failure ends the
-/// stream with a <see cref="PeerRefusals"/> status. Stateless; thread-safe.
+/// limit is small until the peer is authenticated. The <c>Reads</c> field lists the features that a node supports; a peer that
+/// lacks one of <see cref="ClusterFeature.Baseline"/> is refused before the proof. Any failure ends the stream with a
+/// <see cref="PeerRefusals"/> status. Stateless; thread-safe.
 /// </summary>
 internal sealed class PeerHandshake(
     PeerTransportSettings settings,
@@ -39,7 +40,7 @@ internal sealed class PeerHandshake(
             throw PeerRefusals.Unauthenticated(problem);
         }
 
-        var secret = SecretFor(claimed, hello.Reads, tls is not null);
+        var secret = settings.Secret?.Newest();
         var local = PeerInfo.Of(self, cluster());
         var remote = ValidateHello(hello, local);
         var expected = new NodeId(hello.DialedNodeId);
@@ -52,7 +53,7 @@ internal sealed class PeerHandshake(
             BootId = PeerTranslation.ToWire(self.Boot.Value),
             Nonce = UnsafeByteOperations.UnsafeWrap(local.Nonce),
             Mac = MacOf(secret, PeerInfo.DialedRole, remote, local, expected),
-            Reads = { settings.Features.Select(ClusterFeatureName.Of) },
+            Reads = { settings.Features.Select(feature => feature.Name) },
         };
         await responses.WriteAsync(new PeerFrame(PeerFrameKind.Challenge, null, challenge), WriteHint.Flush, cancellationToken);
         var proof = await NextAsync<Wire.Proof>(requests, cancellationToken);
@@ -61,16 +62,11 @@ internal sealed class PeerHandshake(
         // A certificate that names only a host cannot authenticate a node whose address is unknown here.
         bool isIdVerified =
             address is not null || tls?.Certificate is not { } certificate || CertificateChecks.NodeOf(certificate) is not null;
-        var card = HandshakeData.Blank;
-        if (ExchangesMembers(remote.Features))
-        {
-            CheckDiscoveryId(remote);
-            raiseFrameLimit();
-            var own = isIdVerified ? receiver.Handshake : new HandshakeData("", receiver.Handshake.Members?.ForNonMember(claimed));
-            await WriteAsync(responses, own, cancellationToken);
-            card = MemberListTranslation.ToCard(await NextAsync<Wire.Card>(requests, cancellationToken), remote.Cluster);
-        }
-
+        CheckDiscoveryId(remote);
+        raiseFrameLimit();
+        var own = isIdVerified ? receiver.Handshake : new HandshakeData("", receiver.Handshake.Members?.ForNonMember(claimed));
+        await WriteAsync(responses, own, cancellationToken);
+        var card = MemberListTranslation.ToCard(await NextAsync<Wire.Card>(requests, cancellationToken), remote.Cluster);
         if (receiver.OnHandshake(remote.Identity, isIdVerified ? card : HandshakeData.Blank) is { } refusal)
         {
             throw PeerRefusals.NotAMember(refusal);
@@ -99,7 +95,7 @@ internal sealed class PeerHandshake(
             BootId = PeerTranslation.ToWire(self.Boot.Value),
             Nonce = UnsafeByteOperations.UnsafeWrap(local.Nonce),
             DialedNodeId = expected.Value,
-            Reads = { settings.Features.Select(ClusterFeatureName.Of) },
+            Reads = { settings.Features.Select(feature => feature.Name) },
         };
         await requests.WriteAsync(new PeerFrame(PeerFrameKind.Hello, null, hello), WriteHint.Flush, cancellationToken);
         var challenge = await NextAsync<Wire.Challenge>(responses, cancellationToken);
@@ -115,22 +111,17 @@ internal sealed class PeerHandshake(
         }
 
         CheckCluster(remote, local);
-        var secret = SecretFor(remote.Identity.Node, remote.Features, settings.DialsWithTls);
+        CheckBaseline(remote);
+        var secret = settings.Secret?.Newest();
         VerifyMac(challenge.Mac, MacOf(secret, PeerInfo.DialedRole, local, remote, expected), remote.Identity.Node, settings.DialsWithTls);
         raiseFrameLimit();
         var proof = new Wire.Proof { Mac = MacOf(secret, PeerInfo.DialerRole, local, remote, expected) };
         await requests.WriteAsync(new PeerFrame(PeerFrameKind.Proof, null, proof), WriteHint.Flush, cancellationToken);
-        bool exchangesMembers = ExchangesMembers(remote.Features);
-        var card = exchangesMembers
-            ? MemberListTranslation.ToCard(await NextAsync<Wire.Card>(responses, cancellationToken), remote.Cluster)
-            : HandshakeData.Blank;
+        var card = MemberListTranslation.ToCard(await NextAsync<Wire.Card>(responses, cancellationToken), remote.Cluster);
         string? refusal = receiver.OnHandshake(remote.Identity, card);
-        if (exchangesMembers)
-        {
-            // Sent even to a rejected peer: that is how a node learns that it was removed.
-            await WriteAsync(requests, receiver.Handshake, cancellationToken);
-        }
 
+        // Sent even to a rejected peer: that is how a node learns that it was removed.
+        await WriteAsync(requests, receiver.Handshake, cancellationToken);
         await NextAsync<Wire.Accepted>(responses, cancellationToken);
         return refusal is null ? remote : throw PeerRefusals.NotAMember(refusal);
     }
@@ -171,21 +162,19 @@ internal sealed class PeerHandshake(
         }
 
         var remote = PeerInfo.Of(hello);
-        if (hello.DialedNodeId != self.Node.Value && !(remote.IsDiscovery && ExchangesMembers(remote.Features)))
+        if (hello.DialedNodeId != self.Node.Value && !remote.IsDiscovery)
         {
             throw PeerRefusals.WrongNode(new NodeId(hello.DialedNodeId), self.Node);
         }
 
         CheckCluster(remote, local);
+        CheckBaseline(remote);
         if (remote.Identity.Node == self.Node)
         {
             throw PeerRefusals.Duplicate(self.Node, self.Directory, remote.Identity.Directory);
         }
 
-        // An unknown node that sends a card may have a newer member list that includes it.
-        return ExchangesMembers(remote.Features) || NodeOf(remote.Identity.Node) is not null
-            ? remote
-            : throw UnknownNodeError(remote.Identity.Node);
+        return remote; // even an unknown node, whose card may have a newer member list that includes it
     }
 
     /// <summary>Rejects a joining node, whose data directory is empty, if a running node already has its id.</summary>
@@ -199,28 +188,12 @@ internal sealed class PeerHandshake(
 
     private PeerNode? NodeOf(NodeId node) => peers().FirstOrDefault(n => n.Node == node);
 
-    private bool ExchangesMembers(IReadOnlyCollection<string> features) => BothSupport(ClusterFeature.Membership, features);
-
-    private bool BothSupport(ClusterFeature feature, IReadOnlyCollection<string> features) =>
-        settings.Features.Contains(feature) && features.Contains(ClusterFeatureName.Of(feature));
-
-    /// <summary>The shared secret for this handshake's MACs, or null. Older versions neither send nor accept a MAC over TLS.</summary>
-    private PeerSecret? SecretFor(NodeId node, IReadOnlyCollection<string> features, bool hasTls)
+    private static void CheckBaseline(PeerInfo remote)
     {
-        if (!hasTls || BothSupport(ClusterFeature.PeerSecretOverTls, features))
+        if (!ClusterFeature.Baseline.All(feature => remote.Features.Contains(feature.Name)))
         {
-            return settings.Secret?.Newest();
+            throw PeerRefusals.Outdated(remote.Identity.Node);
         }
-
-        bool requiresProof = settings.Secret is not null && settings.Features.Contains(ClusterFeature.PeerSecretOverTls);
-        if (requiresProof && settings.Tls is { Mode: PeerTlsMode.Require } tls && !tls.HasMemberWithoutSecretOverTls())
-        {
-            throw PeerRefusals.Unauthenticated(
-                $"node {node} is too old to prove the peer secret over TLS, and node {self.Node} knows of no such member: "
-                + $"upgrade it, or start node {self.Node} with --peer-tls prefer");
-        }
-
-        return null;
     }
 
     private void CheckCluster(PeerInfo remote, PeerInfo local)

@@ -21,7 +21,7 @@ internal sealed record PeerInfo(int FormatVersion, ClusterId? Cluster, PeerIdent
 
     private const int IdentityBytes = 4 + 1 + 16 + 4 + 16 + 16;
 
-    /// <summary>The features that the node supports. The proof of the secret omits them, to stay compatible with version 0.1.0.</summary>
+    /// <summary>The features that the node supports. The proof of the secret does not cover them.</summary>
     public IReadOnlyCollection<string> Features { get; init; } = [];
 
     /// <summary>True for a joining node that dials no particular node: it only wants to learn about the cluster, not keep a link.</summary>

@@ -41,8 +41,6 @@ internal sealed class PeerLink
     private readonly CancellationTokenSource _writeCancellation;
     private readonly Action<PeerLink, ClusterId> _onClusterJoined;
     private RpcException? _closeReason;
-    private readonly bool _carriesFetchesBothWays;
-    private readonly bool _carriesVotesBothWays;
     private long _largeWrittenAt; // 0 before the first large frame
 
     public PeerLink(
@@ -52,10 +50,6 @@ internal sealed class PeerLink
         Peer = peer.Identity;
         Cluster = peer.Cluster;
         Features = peer.Features;
-        bool BothSupport(ClusterFeature feature) =>
-            settings.Features.Contains(feature) && peer.Features.Contains(ClusterFeatureName.Of(feature));
-        _carriesFetchesBothWays = BothSupport(ClusterFeature.FetchesOnBothLinks);
-        _carriesVotesBothWays = BothSupport(ClusterFeature.VotesOnBothLinks);
         _settings = settings;
         _receiver = receiver;
         _onClusterJoined = joined;
@@ -94,13 +88,10 @@ internal sealed class PeerLink
         }
     }
 
-    /// <summary>True for a frame that this link may carry in both directions.</summary>
-    public bool AllowsBothDirections(PeerFrame frame) => frame switch
-    {
-        { Kind: PeerFrameKind.Fetch or PeerFrameKind.FetchAnswer, IsLarge: false } => _carriesFetchesBothWays,
-        { Message: PartitionMessage { Message: VoteResult } } => _carriesVotesBothWays,
-        _ => false,
-    };
+    /// <summary>True for a frame that a link may carry in both directions.</summary>
+    public static bool AllowsBothDirections(PeerFrame frame) => frame
+        is { Kind: PeerFrameKind.Fetch or PeerFrameKind.FetchAnswer, IsLarge: false }
+        or { Message: PartitionMessage { Message: VoteResult } };
 
     /// <summary>Queues a frame; the link takes ownership.</summary>
     public void Post(PeerFrame frame)

@@ -37,6 +37,9 @@ internal sealed class PeerNode(ClusterNode node, PeerTransportSettings settings)
     /// <summary>Records that the node has proven its identity at an address.</summary>
     public void OnReachedAt(string address) => _reachedAt = address;
 
+    /// <summary>True if the last attempt to dial ended with <see cref="PeerRefusals.Outdated"/>.</summary>
+    public bool IsOutdated { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>Fires when the node is no longer a peer, or the transport stops.</summary>
     public CancellationToken Stopped => _stopped.Token;
 
@@ -75,7 +78,7 @@ internal sealed class PeerNode(ClusterNode node, PeerTransportSettings settings)
     /// <returns>False if the frame must take its usual link.</returns>
     public bool TryPostOnFasterLink(PeerFrame frame)
     {
-        if (LinkOf(LinkSide.Accepted) is not { } accepted || !accepted.AllowsBothDirections(frame))
+        if (!PeerLink.AllowsBothDirections(frame) || LinkOf(LinkSide.Accepted) is not { } accepted)
         {
             return false;
         }
@@ -86,9 +89,7 @@ internal sealed class PeerNode(ClusterNode node, PeerTransportSettings settings)
             return true;
         }
 
-        if (LinkOf(LinkSide.Dialed) is not { EntryBytes: < DialedEntryBytesMax } dialed
-            || !dialed.AllowsBothDirections(frame)
-            || frame.TryLoad() is not { } loaded)
+        if (LinkOf(LinkSide.Dialed) is not { EntryBytes: < DialedEntryBytesMax } dialed || frame.TryLoad() is not { } loaded)
         {
             return false;
         }

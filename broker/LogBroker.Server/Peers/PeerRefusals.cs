@@ -1,4 +1,5 @@
 using LogBroker.Protocol;
+using LogBroker.Replication;
 using LogBroker.Rpc;
 
 namespace LogBroker.Server.Peers;
@@ -27,6 +28,9 @@ internal static class PeerRefusals
 
     /// <summary>One of the two nodes was removed from the cluster, or never added.</summary>
     public static RpcException NotAMember(string why) => Precondition(why);
+
+    /// <summary>The node lacks a feature of <see cref="ClusterFeature.Baseline"/>.</summary>
+    public static RpcException Outdated(NodeId node) => Precondition(ClusterFeature.UpgradeAdvice(node));
 
     /// <summary>The cluster uses a feature that a node does not support.</summary>
     public static RpcException Unsupported(NodeId node, string feature) => Precondition(

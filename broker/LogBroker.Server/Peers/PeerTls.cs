@@ -10,12 +10,6 @@ namespace LogBroker.Server.Peers;
 /// <summary>Mutual TLS between nodes: each node is identified by its certificate. Thread-safe.</summary>
 internal sealed record PeerTls(TlsCertificates Certificates, PeerTlsMode Mode)
 {
-    /// <summary>
-    /// True while the metadata shows a member that cannot prove the shared secret over TLS. Only then is a peer accepted that claims to be
-    /// that old; a node without metadata accepts none.
-    /// </summary>
-    public Func<bool> HasMemberWithoutSecretOverTls { get; init; } = () => false;
-
     /// <summary>Returns why the certificate does not identify the node, or null. Without an address, any host is accepted.</summary>
     public static string? ProblemOf(TlsPeer peer, NodeId node, string? address)
     {

@@ -10,7 +10,7 @@ namespace LogBroker.Server.Peers;
 /// <summary>
 /// Converts the peer messages that are not on the hot path to and from protobuf, and validates what it reads. The wire names are released
 /// and differ from the broker's: "Asked" is a request, "Told" and "Answered" a response, "Forming" is cluster bootstrap, "Roster" the
-/// member list, and "Door" a forwarded Kafka request. For compatibility with older nodes, <c>LedAsked</c> carries three requests:
+/// member list, and "Door" a forwarded Kafka request. <c>LedAsked</c> carries three requests:
 /// which partitions the receiver leads (no fields), end offsets for consumer lag (<c>Places</c>), and a forwarded Kafka request.
 /// See protos/logbroker/peer/v1/peer.proto. Pure.
 /// </summary>
@@ -40,7 +40,7 @@ internal static class PeerTranslation
         BootstrapQuery => new PeerFrame(PeerFrameKind.FormingAsked, message, new Wire.FormingAsked()),
         OffsetsTopicRequest => new PeerFrame(PeerFrameKind.OffsetsTopicAsked, message, new Wire.OffsetsTopicAsked()),
         FeatureRequest request => new PeerFrame(
-            PeerFrameKind.FeatureAsked, message, new Wire.FeatureAsked { Feature = ClusterFeatureName.Of(request.Feature) }),
+            PeerFrameKind.FeatureAsked, message, new Wire.FeatureAsked { Feature = request.Feature.Name }),
         BootstrapReport reply => new PeerFrame(PeerFrameKind.FormingAnswered, message, new Wire.FormingAnswered
         {
             Empty = reply.IsEmpty,
@@ -90,9 +90,9 @@ internal static class PeerTranslation
         Wire.DoorAnswered reply => new ForwardedResponse(Id(reply.Id, "id"), reply.Answer.Memory),
         Wire.FormingAsked => new BootstrapQuery(),
         Wire.OffsetsTopicAsked => new OffsetsTopicRequest(),
-        Wire.FeatureAsked requested => new FeatureRequest(
-            ClusterFeatureName.Find(requested.Feature)
-                ?? throw PeerViolation.Create($"the feature {PeerChecks.Text(requested.Feature, "feature")}")),
+        Wire.FeatureAsked requested => ClusterFeature.All.Contains(new ClusterFeature(requested.Feature))
+            ? new FeatureRequest(new ClusterFeature(requested.Feature))
+            : throw PeerViolation.Create($"the feature {PeerChecks.Text(requested.Feature, "feature")}"),
         Wire.FormingAnswered reply => new BootstrapReport(reply.Empty, OptionalCluster(reply.ClusterId)),
         Wire.ClusterOffered offered => ToMessage(offered),
         Wire.Registration registration => new NodeRegistration(ToMessage(registration)),

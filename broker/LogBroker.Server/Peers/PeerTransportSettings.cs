@@ -31,7 +31,7 @@ internal sealed record PeerTransportSettings
     public bool IsLoopbackOnly { get; init; }
 
     /// <summary>The features that this node supports.</summary>
-    public IReadOnlyList<ClusterFeature> Features { get; init; } = ClusterFeatureName.All;
+    public IReadOnlyList<ClusterFeature> Features { get; init; } = ClusterFeature.All;
 
     /// <summary>
     /// The senders' limit on bytes of log entries queued for one peer. The transport uses it to tell them when to resume.

@@ -63,9 +63,7 @@ internal static class PeerWiring
                 Nodes = cluster.Nodes,
                 EndPoints = cluster.EndPoints,
                 Secret = cluster.Secret,
-                Tls = cluster.Tls is { } mode
-                    ? new PeerTls(auth.PeerCertificates!, mode) { HasMemberWithoutSecretOverTls = () => auth.HasMemberWithoutSecretOverTls }
-                    : null,
+                Tls = cluster.Tls is { } mode ? new PeerTls(auth.PeerCertificates!, mode) : null,
                 IsLoopbackOnly = cluster.IsLoopbackOnly,
                 EntryBytesMax = settings.PeerBytesMax,
                 Features = settings.SupportedFeatures,

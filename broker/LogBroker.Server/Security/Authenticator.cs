@@ -52,12 +52,6 @@ internal sealed class Authenticator : IDisposable
     /// <summary>A problem with certificates that an operator must attend to, or null.</summary>
     public string? CertificateProblem => Certificates?.Problem ?? PeerCertificates?.Problem ?? _revocations?.Problem;
 
-    /// <summary>True when the metadata shows a member whose version cannot prove the peer secret over TLS.</summary>
-    public bool HasMemberWithoutSecretOverTls => _access?.HasMemberWithout(ClusterFeature.PeerSecretOverTls) == true;
-
-    /// <summary>True when the metadata shows a member whose version does not accept <see cref="Tickets"/>.</summary>
-    public bool HasMemberWithoutTickets => _access?.HasMemberWithout(ClusterFeature.CallerTickets) == true;
-
     public PrincipalChecks Principals { get; }
 
     /// <summary>Null when passwords are not accepted.</summary>

@@ -2,6 +2,7 @@ using LogBroker.Cluster;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
+using LogBroker.Replication;
 
 namespace LogBroker.Server.Services;
 
@@ -95,8 +96,7 @@ internal static class ClusterProblems
     /// <summary>A store that fails, and records that stay out of it. Names no topic, because the caller may not see all.</summary>
     /// <param name="archive">This node's status.</param>
     /// <param name="uploadIntervalMs">Archive:UploadInterval.</param>
-    /// <param name="isSupported">False while a node of the cluster is too old for the archive.</param>
-    public static List<Problem> OfArchive(GetArchiveStatusResponse archive, long uploadIntervalMs, bool isSupported = true)
+    public static List<Problem> OfArchive(GetArchiveStatusResponse archive, long uploadIntervalMs)
     {
         const string Command = "logbroker archive status";
         const long GraceMs = 5 * 60_000;
@@ -107,7 +107,7 @@ internal static class ClusterProblems
         {
             Add(problems, Problem.Types.Scope.Node, false, Command, $"the archive fails: {archive.Problem}");
         }
-        else if (isSupported && !archive.AwaitsController && archive.Partitions.Count(p => p.Problem.Length > 0) is > 0 and var failing)
+        else if (!archive.AwaitsController && archive.Partitions.Count(p => p.Problem.Length > 0) is > 0 and var failing)
         {
             // The store's own messages begin with its URL, and have only the ids of topics.
             string? cause = archive.Partitions.Select(p => p.Problem)
@@ -162,6 +162,11 @@ internal static class ClusterProblems
     private static void AddCluster(List<Problem> problems, BrokerStatus status, ClusterDescription cluster)
     {
         const Problem.Types.Scope Scope = Problem.Types.Scope.Cluster;
+        foreach (NodeDescription outdated in cluster.Nodes.Where(node => node.IsOutdated))
+        {
+            Add(problems, Scope, true, NodesCommand, $"{ClusterFeature.UpgradeAdvice(outdated.Node)}");
+        }
+
         NodeId[] unreachable = [.. cluster.Nodes.Where(node => !node.IsReachable).Select(node => node.Node)];
         if (cluster.Cluster is null)
         {

@@ -124,8 +124,7 @@ internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
         problems.InsertRange(0, ClusterProblems.OfNode(broker)); // these may explain the others
         ScrubStatus scrub = broker.Scrubber.Status;
         problems.AddRange(ClusterProblems.OfDamage(scrub.Damage, context.Caller.MayList));
-        problems.AddRange(ClusterProblems.OfArchive(
-            broker.Archive.Status(), facts.Config.Number(ArchiveConfigKeys.UploadInterval), broker.Supports(ClusterFeature.Archive)));
+        problems.AddRange(ClusterProblems.OfArchive(broker.Archive.Status(), facts.Config.Number(ArchiveConfigKeys.UploadInterval)));
         var response = new GetStatusResponse
         {
             ClusterId = cluster.Cluster?.ToString() ?? "",

@@ -52,8 +52,7 @@ internal sealed class GroupsService(IBroker broker, LocalNodeInfo facts)
         }
 
         var opening = GroupMessages.OpeningOf(open, HostAndPort(context.Peer));
-        BrokerError? refusal = AuthorizedCall.Of(context).Check(open) ?? opening.Error
-            ?? await broker.Groups.PrepareFilter(opening.Value.Filter, context.CancellationToken);
+        BrokerError? refusal = AuthorizedCall.Of(context).Check(open) ?? opening.Error ?? broker.Groups.CheckFilter(opening.Value.Filter);
         if (refusal is not null)
         {
             context.Refuse(refusal);

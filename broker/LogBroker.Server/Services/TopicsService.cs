@@ -211,7 +211,7 @@ internal sealed class TopicsService(IBroker broker)
                 Origin = topic.Overrides.ContainsKey(key.Key) ? ConfigEntry.Types.Origin.Topic
                     : value == key.Show(BuiltIn) ? ConfigEntry.Types.Origin.Default : ConfigEntry.Types.Origin.Broker,
                 Documentation = key.Key == TopicConfigKeys.CompressionType && topic.IgnoresCompressionType
-                    ? "No effect, because it was set while a node ran version 0.1.0. Set it again after the upgrade."
+                    ? "No effect, because version 0.1.0 has stored it. Set it again."
                     : key.Documentation,
             });
         }

@@ -10,9 +10,6 @@ namespace LogBroker.Server.Stopping;
 /// </summary>
 internal static class PreStopCommand
 {
-    /// <summary>Passes in a row that are required, because a leader of 0.4.0 or older reports lagging replicas a second late.</summary>
-    private const int PassesMin = 2;
-
     /// <summary>
     /// The extra passes, per node id, that are required once the probe has failed. Nodes that wait for the same peer must not all stop at
     /// the moment when it returns.
@@ -50,8 +47,8 @@ internal static class PreStopCommand
 
     private static async Task<int> RunAsync(EffectiveConfig config)
     {
-        long passesAfterWait = PassesMin + (PassesPerId * ((config.Number(ConfigTable.NodeId) - 1) % IdsStaggered));
-        long passesLeft = PassesMin;
+        long passesAfterWait = 1 + (PassesPerId * ((config.Number(ConfigTable.NodeId) - 1) % IdsStaggered));
+        long passesLeft = 1;
         string lastText = "";
         Task<(bool? IsOk, string Text)> release = AwaitReleaseAsync(config);
         for (int failures = 0; failures < FailuresMax; await Task.Delay(Interval))

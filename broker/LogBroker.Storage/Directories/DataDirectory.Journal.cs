@@ -14,16 +14,16 @@ public sealed partial class DataDirectory
     {
         var journal = new JournalDirectory(_disk, Path);
         string? damage = Meta.Journal is { } stored ? Replay(journal, stored, log) : FindUnnamedEntries(journal);
-        bool causesDoubt = damage is not null && !Meta.IsSingleNode && !IsRestored; // the operator of a restore has accepted a loss
         if (damage is not null)
         {
+            bool causesDoubt = !Meta.IsSingleNode && !IsRestored; // the operator of a restore has accepted a loss
             RaiseAllTailLosses(state, causesDoubt ? TailLoss.JournalDamaged : TailLoss.Possible);
             StorageLog.JournalDamaged(log, damage, journal.MoveAside() ?? "no directory");
         }
 
-        if (Meta.Journal is not null || causesDoubt)
+        if (Meta.Journal is not null)
         {
-            ChangeMeta(meta => meta with { Journal = null, HasDoubt = meta.HasDoubt || causesDoubt });
+            ChangeMeta(meta => meta with { Journal = null });
         }
 
         journal.Delete();
@@ -68,7 +68,7 @@ public sealed partial class DataDirectory
 
     /// <summary>
     /// Finds entries in a journal that <c>meta.json</c> does not name, as after that file was restored from a backup. They are not safe to
-    /// replay, because an older version may have changed the segments since.
+    /// replay, because the segments may have changed since.
     /// </summary>
     private string? FindUnnamedEntries(JournalDirectory journal)
     {

@@ -263,13 +263,7 @@ public sealed partial class DataDirectory : IDisposable
         ChangeMeta(meta => meta with { ClusterId = cluster, FormedWith = [.. bootstrapVoters] });
     }
 
-    /// <summary>Raises the format version to the one that supports changes of the voter set (R44).</summary>
-    /// <exception cref="DiskException">A file operation failed; after a full disk it can be tried again.</exception>
-    public void RaiseFormat() => RaiseFormatTo(MetaFile.MembershipFormatVersion);
-
-    /// <summary>
-    /// Raises the format version, so that older programs refuse the directory. Durable when it returns; cheap once it is done.
-    /// </summary>
+    /// <summary>Raises the format version. Durable when it returns; cheap once it is done.</summary>
     /// <exception cref="DiskException">A file operation failed; after a full disk it can be tried again.</exception>
     public void RaiseFormatTo(int version)
     {
@@ -419,13 +413,9 @@ public sealed partial class DataDirectory : IDisposable
         }
     }
 
-    /// <summary>
-    /// Makes a standalone node the only bootstrap voter of its cluster, in one write. Also raises the format version, because older
-    /// programs would find no replicas for topics created in standalone mode.
-    /// </summary>
+    /// <summary>Makes a standalone node the only bootstrap voter of its cluster, in one write.</summary>
     private void BecomeClusterOfOne() => ChangeMeta(meta => meta with
     {
-        FormatVersion = Math.Max(meta.FormatVersion, MetaFile.MembershipFormatVersion),
         IsSingleNode = false,
         FormedWith = [new FormedVoter(meta.NodeId, meta.DirectoryId)],
     });

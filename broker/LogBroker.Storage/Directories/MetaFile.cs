@@ -12,12 +12,12 @@ namespace LogBroker.Storage;
 /// </code>
 /// A cluster member has <c>"loneVoter": false</c> and, once the cluster is formed, <c>"formedWith": [{ "nodeId", "directoryId" }, …]</c>;
 /// until then its cluster id is all zeros. The last field is <c>"checksum": "8 hex"</c>, the CRC-32C of the other fields as this program
-/// formats them, so reformatting the file does not invalidate it. Older directories have none. While there is a journal or a replica in
-/// doubt, the file has <c>"formatVersion": 6</c>, <c>"formatVersionWithout": 1</c>, and <c>"journal": { "id": "32 hex" }</c> or
-/// <c>"inDoubt": true</c>. Version 5 had only the journal, with that second version inside. R-numbers refer to
+/// formats them, so reformatting the file does not invalidate it. Older directories have none. While there is a journal, the file has
+/// <c>"formatVersion": 6</c>, <c>"formatVersionWithout": 1</c> and <c>"journal": { "id": "32 hex" }</c>. Version 5 had that second version
+/// inside the journal. Versions 2, 3 and 5, and <c>"inDoubt": true</c> of version 6, are only read. R-numbers refer to
 /// docs/internals/replication.md.
 /// </summary>
-/// <param name="FormatVersion">Version of the formats in the directory, apart from the journal and doubt. It never decreases.</param>
+/// <param name="FormatVersion">Version of the formats in the directory, apart from the journal. It never decreases.</param>
 /// <param name="ClusterId">The cluster.</param>
 /// <param name="NodeId">The node.</param>
 /// <param name="DirectoryId">The id of this directory; a wiped node gets a new one.</param>
@@ -30,35 +30,26 @@ public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId Nod
     /// <summary>The journal that the next start must replay, or null.</summary>
     public StoredJournal? Journal { get; init; }
 
-    /// <summary>True if a replica may be in doubt (R68). An older version would count its vote as any other.</summary>
-    public bool HasDoubt { get; init; }
-
     /// <summary>False when the file was read without a checksum and must be rewritten.</summary>
     public bool HasChecksum { get; init; } = true;
 
     /// <summary>True when the directory belongs to a cluster, of one node or more.</summary>
     public bool IsFormed => ClusterId != default;
 
-    /// <summary>The format version of a new directory. Every release reads it.</summary>
+    /// <summary>The format version of a new directory.</summary>
     public const int FirstFormatVersion = 1;
-
-    /// <summary>The format version of a directory whose voters have changed (R44).</summary>
-    public const int MembershipFormatVersion = 2;
-
-    /// <summary>The format version of a directory that a recovery from a lost majority has changed or fenced (R45, R49).</summary>
-    public const int RecoveryFormatVersion = 3;
 
     /// <summary>The format version of a directory that may hold transactions (T25 in docs/internals/transactions.md).</summary>
     public const int TransactionsFormatVersion = 4;
 
-    /// <summary>The format version in the file while it names a journal of 0.4.0 or 0.5.0.</summary>
-    public const int JournalFormatVersion = 5;
+    /// <summary>The format version in the file while it names a journal without sector checksums.</summary>
+    public const int FirstJournalFormatVersion = 5;
 
-    /// <summary>The format version in the file with a journal (J7 in docs/internals/storage.md) or <see cref="HasDoubt"/>.</summary>
-    public const int DoubtFormatVersion = 6;
+    /// <summary>The format version in the file with a journal (J7 in docs/internals/storage.md).</summary>
+    public const int JournalFormatVersion = 6;
 
     /// <summary>The newest format version that this program reads and writes.</summary>
-    public const int CurrentFormatVersion = DoubtFormatVersion;
+    public const int CurrentFormatVersion = JournalFormatVersion;
 
     /// <summary>Name of the file.</summary>
     public const string FileName = "meta.json";
@@ -67,16 +58,19 @@ public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId Nod
 
     private const string LineEnd = "\n";
 
-    /// <summary>On Windows, earlier releases computed the checksum over this line end.</summary>
+    /// <summary>On Windows, earlier versions computed the checksum over this line end.</summary>
     private const string OldWindowsLineEnd = "\r\n";
 
     private static readonly string[] Fields =
         ["formatVersion", "clusterId", "nodeId", "directoryId", "loneVoter", "formedWith", "checksum"];
 
+    /// <summary>The field <c>inDoubt</c>, which has no effect. It is set only to verify the checksum, which covers it.</summary>
+    private bool HasDoubt { get; init; }
+
     private int VersionInFile => this switch
     {
-        { Journal.HasSectorChecksums: false } => JournalFormatVersion,
-        { Journal: not null } or { HasDoubt: true } => DoubtFormatVersion,
+        { Journal.HasSectorChecksums: false } => FirstJournalFormatVersion,
+        { Journal: not null } or { HasDoubt: true } => JournalFormatVersion,
         _ => FormatVersion,
     };
 
@@ -142,9 +136,9 @@ public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId Nod
                 FormedWith = root.TryGetProperty("formedWith", out JsonElement voters) ? ReadVoters(voters) : [],
                 HasChecksum = root.TryGetProperty("checksum", out JsonElement checksum),
             };
-            if (version >= JournalFormatVersion)
+            if (version >= FirstJournalFormatVersion)
             {
-                meta = WithJournalAndDoubt(meta, root, isVersion5: version == JournalFormatVersion);
+                meta = WithJournalAndDoubt(meta, root, isVersion5: version == FirstJournalFormatVersion);
             }
 
             if (!meta.HasChecksum && root.EnumerateObject().Select(p => p.Name).FirstOrDefault(n => !Fields.Contains(n)) is { } unknown)
@@ -153,7 +147,7 @@ public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId Nod
             }
 
             return !meta.HasChecksum || meta.Matches(checksum.GetString())
-                ? meta
+                ? meta with { HasDoubt = false }
                 : Damaged(path, $"its checksum is {ShownValue.Of(checksum.GetString() ?? "")}, its content has {meta.Checksum(LineEnd)}");
         }
         catch (Exception e) when (
@@ -201,7 +195,7 @@ public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId Nod
 
     private void WriteJournalAndDoubt(Utf8JsonWriter json)
     {
-        if (VersionInFile == DoubtFormatVersion)
+        if (VersionInFile == JournalFormatVersion)
         {
             json.WriteNumber("formatVersionWithout", FormatVersion);
         }
@@ -210,7 +204,7 @@ public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId Nod
         {
             json.WriteStartObject("journal");
             json.WriteString("id", journal.Id.ToString("N"));
-            if (VersionInFile == JournalFormatVersion)
+            if (VersionInFile == FirstJournalFormatVersion)
             {
                 json.WriteNumber("formatVersionWithout", FormatVersion);
             }
@@ -220,7 +214,7 @@ public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId Nod
 
         if (HasDoubt)
         {
-            Invariant.Require(VersionInFile == DoubtFormatVersion);
+            Invariant.Require(VersionInFile == JournalFormatVersion);
             json.WriteBoolean("inDoubt", true);
         }
     }

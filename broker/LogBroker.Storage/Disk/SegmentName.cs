@@ -16,7 +16,7 @@ internal static class SegmentName
     /// <summary>The output of a compaction, before it is renamed to the first segment it replaces; removed at startup.</summary>
     public const string Cleaned = ".cleaned" + Temporary;
 
-    /// <summary>The output of a repair, before it is renamed. Its name is one that 0.5.0 also removes at startup.</summary>
+    /// <summary>The output of a repair, before it is renamed. It is removed at startup.</summary>
     public const string Repaired = Log + Cleaned;
 
     /// <summary>A file that is still being written; removed at start.</summary>

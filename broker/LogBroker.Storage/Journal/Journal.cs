@@ -183,7 +183,7 @@ public sealed class Journal : IDisposable
     }
 
     /// <summary>
-    /// Syncs all segments and removes the journal, so that older versions open the directory again (J7). Call it at a clean shutdown, after
+    /// Syncs all segments and removes the journal, so that the next start replays nothing (J7). Call it at a clean shutdown, after
     /// the last group commit and the last <see cref="Maintain"/>. On a full disk the journal stays, and the next start removes it.
     /// </summary>
     /// <param name="threads">Additional threads that sync segments.</param>

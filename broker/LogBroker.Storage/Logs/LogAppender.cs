@@ -72,11 +72,6 @@ internal sealed class LogAppender(
         Segment tail;
         try
         {
-            if (marker.Lists is not null)
-            {
-                log.RaiseFormat();
-            }
-
             tail = log.Map.Tail switch
             {
                 null => roller.StartSegment(),

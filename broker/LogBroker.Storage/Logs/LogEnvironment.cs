@@ -70,12 +70,6 @@ public sealed class LogEnvironment
     /// <summary>The progress of recoveries.</summary>
     public ScanProgress Scans { get; } = new();
 
-    /// <summary>
-    /// Runs <see cref="DataDirectory.RaiseFormat"/> before voter sets are stored (R44 in docs/internals/replication.md). Null outside a
-    /// data directory.
-    /// </summary>
-    public Action? RaiseFormat { get; init; }
-
     /// <summary>Keeps loaded indexes in memory. For simulations, whose disk I/O must not depend on the garbage collector.</summary>
     public bool KeepsIndexes { get; init; }
 

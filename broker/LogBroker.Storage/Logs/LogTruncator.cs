@@ -102,7 +102,6 @@ internal sealed class LogTruncator(
                 RecoveryCheckpoint.Clear(batch, log.Id);
                 if (repeated.Lists is not null)
                 {
-                    log.Env.Space.RetryWhileFull(log.RaiseFormat);
                     StoredLogStart.BeginReset(batch, log.Id, repeated);
                 }
 

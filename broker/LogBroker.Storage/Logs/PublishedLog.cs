@@ -83,23 +83,6 @@ internal sealed class PublishedLog(LogEnvironment env, PartitionId id, string di
         }
     }
 
-    /// <summary>
-    /// Makes older programs refuse the data directory, before voter sets are stored (R44 in docs/internals/replication.md).
-    /// </summary>
-    /// <exception cref="DiskFullException">The disk is full; the call can be retried.</exception>
-    /// <exception cref="DiskBusyException">The process is at a limit; it can be tried again.</exception>
-    public void RaiseFormat()
-    {
-        try
-        {
-            Env.RaiseFormat?.Invoke();
-        }
-        catch (DiskFailedException e)
-        {
-            throw EndProcess("raising of the format version for an epoch marker", e);
-        }
-    }
-
     public DiskException EndProcess(string what, DiskException cause)
     {
         _hasFailed = true;

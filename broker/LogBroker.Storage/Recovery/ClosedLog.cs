@@ -98,11 +98,6 @@ public sealed class ClosedLog(LogEnvironment env, PartitionId id, string directo
             return false;
         }
 
-        if (theirs.Lists is not null)
-        {
-            env.RaiseFormat?.Invoke();
-        }
-
         RecoveryCheckpoint.Clear(batch, id);
         StoredLogStart.BeginReset(batch, id, theirs);
         env.StoreState(batch, "reset of a damaged partition");

@@ -8,13 +8,8 @@ namespace LogBroker.Storage;
 /// An open RocksDB database. Thread-safe, including disposal: it closes when the calls in flight have ended and its iterators are disposed.
 /// <see cref="RocksDb"/> alone would free its memory while they use it. After a write that failed it refuses further ones.
 /// </summary>
-/// <remarks>
-/// The files must stay readable by RocksDB 7.8, which earlier releases of the broker used. Newer RocksDB defaults would break that or use
-/// more memory, so the options that matter are set to their 7.8 values.
-/// </remarks>
 internal sealed class RocksDatabase : SafeHandleZeroOrMinusOneIsInvalid
 {
-    private const int TableFormat = 5;
     private const int BlockCacheBytes = 8 * 1024 * 1024;
     private const int LookupCacheBytes = 128 * 1024 * 1024;
     private const int BloomBitsPerKey = 10;
@@ -53,7 +48,7 @@ internal sealed class RocksDatabase : SafeHandleZeroOrMinusOneIsInvalid
         DbOptions options = NewOptions(walBytesMax, walRecovery);
         if (servesLookups)
         {
-            // The first call gives the memtable a Bloom filter. Its table options are replaced, because they have a later format.
+            // The first call gives the memtable a Bloom filter. Its table options are replaced, to size the cache and the filter.
             options.OptimizeForPointLookup(1).SetBlockBasedTableFactory(
                 NewTableOptions((ulong)MemoryBudget.Scale(LookupCacheBytes))
                     .SetFilterPolicy(BloomFilterPolicy.Create(BloomBitsPerKey, false)));
@@ -144,7 +139,7 @@ internal sealed class RocksDatabase : SafeHandleZeroOrMinusOneIsInvalid
     }
 
     private static BlockBasedTableOptions NewTableOptions(ulong cacheBytes) =>
-        new BlockBasedTableOptions().SetFormatVersion(TableFormat).SetBlockCache(Cache.CreateLru(cacheBytes));
+        new BlockBasedTableOptions().SetBlockCache(Cache.CreateLru(cacheBytes));
 
     /// <summary>Keeps a database open until it is disposed.</summary>
     internal readonly struct Reference : IDisposable

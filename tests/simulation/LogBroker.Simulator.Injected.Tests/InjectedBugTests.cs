@@ -111,7 +111,7 @@ public sealed class InjectedBugTests
         AssertIsFound(script, DefaultMix.Of, first, seeds, name => name == invariant);
     }
 
-    /// <summary>The two ways in which 0.5.0 lost a record that had an intact copy. With 56, the doubt is stored but ignored.</summary>
+    /// <summary>Two ways to lose a record that has an intact copy. With 56, the doubt is stored but ignored.</summary>
     [Theory]
     [InlineData(905, 18, "IntactCopyIsKept")]
     [InlineData(906, 6, "CommittedIsDurable")]

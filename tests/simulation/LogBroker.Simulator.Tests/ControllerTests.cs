@@ -6,26 +6,25 @@ namespace LogBroker.Simulator.Tests;
 /// <summary>The controller's part in reassignments, and their reported status when there is no controller.</summary>
 public sealed class ControllerTests
 {
-    /// <summary>R44 counts living nodes: a machine that died before its upgrade must be replaceable.</summary>
     [Fact]
-    public void ADeadNodeOfAnOlderVersionIsWaitedForAndThenReplaced()
+    public void AMachineThatDiedBeforeItsUpgradeIsReplacedAndThenHoldsNoFeatureUp()
     {
         var scenario = new MoveScript(nodes: 3, spares: 1);
-        scenario.Node(3).Kill(LossMode.KeepAll);
-        scenario.Node(3).Reads = [];
-        scenario.Node(3).Start();
-        scenario.Until(
-            () => scenario.Cluster.InService.All(n => n.Broker?.Supports(ClusterFeature.Codecs) == false), "all know its version");
         scenario.Destroy(3);
-        scenario.Script.Run(2_000);
-        Result<bool>? early = scenario.Script.RequestOnce<bool>(
-            scenario.Node(1).Broker!.Controller.Value, async b => await b.Moves.Throttle(1, CancellationToken.None) is { } e ? e : true);
-        Assert.Equal(ErrorCode.Busy, early?.Error?.Code);
+        scenario.Node(4).Reads = NextVersion.Features;
+        foreach (SimNode node in (SimNode[])[scenario.Node(1), scenario.Node(2)])
+        {
+            node.Kill(LossMode.KeepAll);
+            node.Reads = NextVersion.Features;
+            node.Start();
+        }
 
+        scenario.Until(
+            () => scenario.Node(1).Broker?.Features.Refusal(NextVersion.Feature)?.Message.Contains("node 3") == true, "node 3 is named");
         scenario.Add(4);
         scenario.Request(m => m.ReplaceNode(new NodeId(3), new NodeId(4), false, CancellationToken.None));
         scenario.UntilRemoved(3);
-        Assert.True(scenario.Cluster.Newest!.Supports(ClusterFeature.Codecs));
+        scenario.Until(() => scenario.Node(1).Broker!.Features.Supports(NextVersion.Feature), "all members support it");
         scenario.End("{1,2,4}");
     }
 

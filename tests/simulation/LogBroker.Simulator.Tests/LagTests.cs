@@ -191,13 +191,6 @@ public sealed class LagTests
         Assert.DoesNotContain(_leader.Id, AwaitReportsAt(_third));
     }
 
-    [Fact]
-    public void ALeaderOfAnOlderVersionReportsToo()
-    {
-        Network.OfOldVersion.Add(_leader.Id);
-        Assert.Contains(_leader.Id, AwaitReportsAt(_third));
-    }
-
     private static PartitionLocation LocationAt(SimNode node) => node.Broker!.Locate(Orders.Topic)!.Partitions[0];
 
     private static PartitionReplica? ReplicaAt(SimNode node) => node.Broker?.Hosted.Find(Orders.Topic)?.Partitions[0].Replica;

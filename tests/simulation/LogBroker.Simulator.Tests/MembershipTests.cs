@@ -11,7 +11,6 @@ public sealed class MembershipTests
     {
         var scenario = new MoveScript(nodes: 3, spares: 3);
         scenario.Script.Run(1_000);
-        Assert.All(scenario.Cluster.InService, n => Assert.Equal(1, n.FormatVersion));
         scenario.Add(4, 5, 6);
         scenario.Reassign(4, 5, 6);
         scenario.UntilMoved();
@@ -197,27 +196,6 @@ public sealed class MembershipTests
         scenario.End(scenario.Voters);
     }
 
-    /// <summary>R44: a node of the previous version would treat an epoch marker with voter sets as damage.</summary>
-    [Fact]
-    [Guarantee("Rolling upgrades lose nothing")]
-    public void MovesAreRefusedWhileANodeRunsAnOlderVersion()
-    {
-        var scenario = new MoveScript(nodes: 3, spares: 0);
-        Restart(scenario.Node(3), [.. ClusterFeatureName.All.Except([ClusterFeature.Membership])]);
-        scenario.Until(
-            () => scenario.Cluster.InService.All(n => n.Broker?.Supports(ClusterFeature.Membership) == false), "all know its version");
-        WantedNodes[] wanted = [new(MoveScript.Name, [new NodeId(1), new NodeId(2)])];
-        scenario.Script.Converge();
-        Result<MovePlan>? response = scenario.Script.RequestOnce(
-            scenario.Node(1).Broker!.Controller.Value, b => new ValueTask<Result<MovePlan>>(b.Moves.Reassign(wanted, false, default)));
-        Assert.Equal(ErrorCode.UnsupportedVersion, response?.Error?.Code);
-        Assert.All(scenario.Cluster.InService, n => Assert.Equal(1, n.FormatVersion));
-
-        Restart(scenario.Node(3), ClusterFeatureName.All);
-        scenario.Reassign(1, 2);
-        scenario.End("{1,2}");
-    }
-
     /// <summary>The node that takes a step of the change loses power right after it, or in one of its next disk operations.</summary>
     [Fact]
     [Trait(TestTraits.Category, TestTraits.CrashPoints)]
@@ -256,12 +234,5 @@ public sealed class MembershipTests
         {
             node.KillInOperation(operations, LossMode.Torn);
         }
-    }
-
-    private static void Restart(SimNode node, IReadOnlyList<ClusterFeature> reads)
-    {
-        node.Kill(LossMode.KeepAll);
-        node.Reads = reads;
-        node.Start();
     }
 }

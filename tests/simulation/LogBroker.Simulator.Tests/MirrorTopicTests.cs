@@ -103,36 +103,6 @@ public sealed class MirrorTopicTests
         Assert.Single(queue.Letters);
     }
 
-    [Fact]
-    public void AnOlderNodeBlocksMirrorTopicsAndCannotReturnOnceThereIsOne()
-    {
-        ClusterFeature[] older = [.. ClusterFeatureName.All.Except([ClusterFeature.Mirror])];
-        Script script = Script.Start(3, prepare: cluster => cluster.Nodes[2].Reads = older);
-        script.Create("m");
-        script.Request(b => b.TransferLeader(Metadata, new NodeId(1), CancellationToken.None));
-        script.Converge();
-        var alter = new AlterTopicCommand("m", Mirror, [], false);
-        BrokerError? refusal = script.RequestOnce(1, b => b.AlterTopic(alter, default))?.Error;
-        Assert.Equal(ErrorCode.UnsupportedVersion, refusal?.Code);
-        Assert.Matches("mirror topics .* node 3", refusal!.Message);
-
-        Restart(ClusterFeatureName.All);
-        script.Request(b => b.AlterTopic(alter, default));
-        script.Converge();
-        script.Node(3).MayDie = true;
-        Restart(older);
-        script.RunUntil(() => script.Node(3).Refusal is not null);
-        Assert.Contains("mirror", script.Node(3).Refusal!.Message, StringComparison.Ordinal);
-
-        void Restart(IReadOnlyList<ClusterFeature> reads)
-        {
-            script.Run(100);
-            script.Node(3).Kill(LossMode.KeepAll);
-            script.Node(3).Reads = reads;
-            script.Node(3).Start();
-        }
-    }
-
     /// <summary>Node 1 is the controller, and node 2 leads the mirror topic.</summary>
     /// <summary>The node has the new setting up to one poll before the replica applies it.</summary>
     [Fact]

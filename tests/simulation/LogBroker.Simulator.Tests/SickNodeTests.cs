@@ -42,7 +42,7 @@ public sealed class SickNodeTests
         // Kafka's clients get this as a hint with NOT_LEADER_OR_FOLLOWER, and librdkafka then requests no metadata.
         KnownPartition hint = _leader.Broker!.Find(Orders);
         Assert.Equal((replaced.Leader, replaced.LeaderEpoch), (hint.Leader, hint.LeaderEpoch));
-        Assert.True(heartbeats[^1].IsLeaving, "older versions would hand the leadership back");
+        Assert.NotEqual(NodeCondition.Healthy, heartbeats[^1].Condition);
         Assert.False(_leader.Broker.Health.NeedsRestart);
 
         _script.Run(30_000);

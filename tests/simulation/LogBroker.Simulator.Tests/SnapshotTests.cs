@@ -29,31 +29,6 @@ public sealed class SnapshotTests
         Assert.Equal(Range(0, 4), s.Offsets(T));
     }
 
-    [Fact]
-    public void AnOlderNodeKeepsTheLogWholeAndCannotReturnAfterATrim()
-    {
-        using ArchiveScript s = Start(nodes: 3, snapshotBytes: long.MaxValue);
-        SimNode old = s.Script.Node(3);
-        ClusterFeature[] older = [.. ClusterFeatureName.All.Where(feature => feature < ClusterFeature.Snapshots)];
-        old.Reads = older;
-        RestartAll(s);
-        s.Until(() => s.Cluster.InService.All(node => !node.Broker!.Supports(ClusterFeature.Snapshots)));
-        s.Cluster.Settings = s.Cluster.Settings with { MetadataSnapshotBytes = 1 };
-        RestartAll(s);
-        s.Script.Run(5_000);
-        Assert.DoesNotContain(ClusterFeature.Snapshots, Controller(s).State.FeaturesInUse);
-
-        old.Reads = ClusterFeatureName.All;
-        RestartAll(s);
-        s.Until(() => MetadataOf(old).Replica.Log.Bounds.LogStart > Offset.Zero);
-        old.Kill(LossMode.KeepAll);
-        old.Reads = older;
-        old.MayDie = true;
-        old.Start();
-        s.Until(() => old.Refusal is not null);
-        Assert.Contains("the feature snapshots", old.Refusal!.Message, StringComparison.Ordinal);
-    }
-
     /// <summary>KAFKA-14616, automq#1357. A node that crashes after its reset starts without metadata, and hosts nothing.</summary>
     [Theory]
     [InlineData(false)]

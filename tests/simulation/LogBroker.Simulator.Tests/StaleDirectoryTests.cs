@@ -325,29 +325,6 @@ public sealed class StaleDirectoryTests
         }
     }
 
-    /// <summary>
-    /// During a rolling upgrade, an older node reports no directory generations, so it cannot confirm those of its peers.
-    /// </summary>
-    [Fact]
-    public void NodesOfAnOlderVersionAreNotWaitedFor()
-    {
-        Script script = Started();
-        script.Cluster.Network.OfOldVersion.Add(new NodeId(1));
-        foreach (SimNode node in script.Cluster.Nodes)
-        {
-            node.Kill(LossMode.KeepAll);
-        }
-
-        long began = script.Cluster.Scheduler.NowTicks;
-        script.Node(1).Start();
-        script.Node(3).Start();
-        Work(script, 100);
-        Assert.InRange(script.Cluster.Scheduler.NowTicks - began, 0, SimScheduler.Ms(6_000));
-        script.Node(2).Start();
-        script.Converge();
-        Assert.DoesNotContain(Replicas(script), r => r.WaitsForVote);
-    }
-
     private static Script Started()
     {
         Script script = Script.Start(3);

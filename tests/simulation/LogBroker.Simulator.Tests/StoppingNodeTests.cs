@@ -51,15 +51,6 @@ public sealed class StoppingNodeTests
     }
 
     [Fact]
-    public void APeerOfAnOlderVersionDoesNotWait()
-    {
-        _script.Cluster.Network.OfOldVersion.Add(_third.Id);
-        _third.Broker!.SetWaitingToStop(true);
-        AwaitHeartbeats();
-        Assert.False(Leader.AreAllPeersWaitingToStop);
-    }
-
-    [Fact]
     public void AWaitingPeerIsReportedAsInSyncAndAStoppingOneIsNot()
     {
         _third.Call(broker => broker.TransferLeadershipsAsync(CancellationToken.None));

@@ -86,7 +86,7 @@ internal sealed partial class Simulation
         _clients = new Clients(_cluster, swarm, _cluster.Random.Fork());
         _changes = new TopicChanges(_clients);
         _values = _cluster.Random.Fork();
-        _upgrade = swarm.OldVersions > 0 ? new SimUpgrade(_cluster, _cluster.Random.Fork(), swarm.OldVersions, swarm.OldFeatures) : null;
+        _upgrade = swarm.OldVersions > 0 ? new SimUpgrade(_cluster, _cluster.Random.Fork(), swarm.OldVersions) : null;
         _membership = swarm.Membership is { } mix ? new MembershipChanges(_clients, mix, _faults, _cluster.Random.Fork()) : null;
         _archive = swarm.Archive is null ? null : new ArchiveWorkload(_clients, _changes);
         _index = swarm.IsIndexed ? new IndexWorkload(_clients, () => [.. _changes.Partitions, .. _changes.Tables]) : null;

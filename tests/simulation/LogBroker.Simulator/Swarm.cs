@@ -157,9 +157,6 @@ internal sealed record Swarm
     /// <summary>True when a topic in use is deleted and created again (<see cref="RecreatedTopic"/>).</summary>
     public bool RecreatesTopic { get; init; }
 
-    /// <summary>The features that the older version supports.</summary>
-    public IReadOnlyList<ClusterFeature> OldFeatures { get; init; } = [];
-
     /// <summary>The fraction of starts at which a node runs an older version; 0 when there is no upgrade.</summary>
     public double OldVersions { get; init; }
 

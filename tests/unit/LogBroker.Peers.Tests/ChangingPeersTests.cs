@@ -86,13 +86,17 @@ public sealed class ChangingPeersTests
 
     [Theory]
     [InlineData("another secret", "another peer secret")]
-    [InlineData("an older version", "upgrade the cluster first")]
+    [InlineData("an older version", "node 1 runs a version before 0.6.0")]
     [InlineData("the id of a living node", "node id 2 is used twice")]
     public async Task A_failed_probe_reveals_no_handshake_data_and_logs_the_reason(string what, string expected)
     {
         await using var one = await TestNode.StartAsync(_nodes, 1, s => what == "an older version" ? s with { Features = [] } : s);
         await using var living = new RawPeer(one, node: 2);
-        await living.ProveAsync();
+        if (what == "the id of a living node")
+        {
+            await living.ProveAsync();
+        }
+
         await using var prober = await TestNode.StartAsync(_nodes, 2, s => s with
         {
             Nodes = [],
@@ -108,18 +112,6 @@ public sealed class ChangingPeersTests
         prober.Transport.Probe(one.Address);
         Assert.Contains(expected, await prober.Log.WaitAsync(1066), StringComparison.Ordinal);
         Assert.False(hasMet);
-    }
-
-    [Fact]
-    public async Task An_old_node_gets_no_handshake_data_and_is_refused_once_membership_changes_are_in_use()
-    {
-        await using var one = await TestNode.StartAsync(_nodes, 1);
-        one.Receiver.Handshake = new HandshakeData("", PeerSamples.MemberList);
-        await using var old = new RawPeer(one, node: 2) { Reads = [] };
-        await old.ProveAsync();
-        one.Transport.Require(ClusterFeature.Membership);
-        Status end = await old.EndAsync();
-        Assert.Equal(PeerRefusals.Unsupported(new NodeId(2), "membership").Status, end);
     }
 
     [Fact]

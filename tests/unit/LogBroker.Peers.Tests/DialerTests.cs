@@ -45,6 +45,24 @@ public sealed class DialerTests
     }
 
     [Fact]
+    public async Task A_peer_that_lacks_a_feature_of_the_baseline_is_outdated_until_it_is_upgraded()
+    {
+        var nodes = TestNode.Nodes(2);
+        await using var one = await TestNode.StartAsync(nodes, 1);
+        ClusterFeature[] features = [.. ClusterFeature.All.Where(feature => feature.Name != "repair")];
+        await using (await TestNode.StartAsync(nodes, 2, change: settings => settings with { Features = features }))
+        {
+            Assert.Contains("node 2 runs a version before 0.6.0", await one.Log.WaitAsync(1056), StringComparison.Ordinal);
+            Assert.True(one.Transport.IsOutdated(new NodeId(2)));
+            Assert.Empty(one.Receiver.All);
+        }
+
+        await using var upgraded = await TestNode.StartAsync(nodes, 2);
+        await one.Log.WaitAsync(1051);
+        Assert.False(one.Transport.IsOutdated(new NodeId(2)));
+    }
+
+    [Fact]
     public async Task More_than_4_KiB_before_authentication_is_a_protocol_violation()
     {
         var nodes = TestNode.Nodes(2);
@@ -161,6 +179,7 @@ public sealed class DialerTests
             DirectoryId = PeerTranslation.ToWire(Two.Directory.Value),
             BootId = PeerTranslation.ToWire(Two.Boot.Value),
             Nonce = ByteString.CopyFrom(facts.Nonce.Span),
+            Reads = { hello.Reads },
             Mac = what switch
             {
                 "no proof" => ByteString.Empty,

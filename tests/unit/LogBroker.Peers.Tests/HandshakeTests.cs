@@ -4,6 +4,7 @@ using LogBroker.Replication;
 using LogBroker.Rpc;
 using LogBroker.Server.Peers;
 using LogBroker.Server.Security;
+using LogBroker.TestKit;
 using Microsoft.Extensions.Time.Testing;
 using Wire = LogBroker.Protocol.Peer.V1;
 
@@ -25,7 +26,8 @@ public sealed class HandshakeTests : IAsyncLifetime
         { "a higher version", h => h.FormatVersion = 2, ["version 2", "version 1"] },
         { "another cluster", h => h.ClusterId = PeerTranslation.ToWire(Theirs.Value), [Ours.ToString(), Theirs.ToString()] },
         { "another node was meant", h => h.DialedNodeId = 3, ["node 1", "node 3"] },
-        { "an unknown node", h => h.NodeId = 7, ["node 7", "1, 2, 3"] },
+        { "a version without repair", h => h.Reads.Remove("repair"), ["node 2 runs a version before 0.6.0", "upgrade all nodes"] },
+        { "a version without features", h => h.Reads.Clear(), ["node 2 runs a version before 0.6.0"] },
         { "the id of the dialed node", h => h.NodeId = 1, ["node id 1"] },
     };
 
@@ -87,19 +89,28 @@ public sealed class HandshakeTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_unknown_node_is_refused_with_the_known_ones()
+    {
+        await using var unknown = new RawPeer(Node, node: 7);
+        var refused = await Assert.ThrowsAsync<RpcException>(() => unknown.ProveAsync());
+        Assert.Equal("node 7 is not in the list of node 1, which has 1, 2, 3", refused.Status.Detail);
+        Assert.Empty(Node.Receiver.All);
+    }
+
+    [Fact]
     public async Task A_peer_without_a_required_feature_is_disconnected_and_refused_by_name()
     {
-        await using var old = new RawPeer(Node, node: 2) { Reads = [] };
+        await using var old = new RawPeer(Node, node: 2);
         await old.ProveAsync();
-        await using var current = new RawPeer(Node, node: 3);
+        await using var current = new RawPeer(Node, node: 3) { Reads = NextVersion.Features };
         await current.ProveAsync();
         await Node.Receiver.WaitAsync<LinkUpEvent>(2);
-        Node.Transport.Require(ClusterFeature.Codecs);
-        var due = PeerRefusals.Unsupported(new NodeId(2), "codecs").Status;
+        Node.Transport.Require(NextVersion.Feature);
+        var due = PeerRefusals.Unsupported(new NodeId(2), NextVersion.Feature.Name).Status;
         Assert.Equal(due, await old.EndAsync());
         await Node.Receiver.WaitAsync<LinkDownEvent>();
 
-        await using var again = new RawPeer(Node, node: 2) { Reads = [ClusterFeature.ClassicGroups] };
+        await using var again = new RawPeer(Node, node: 2);
         var refused = await Assert.ThrowsAsync<RpcException>(() => again.ProveAsync());
         Assert.Equal(due, refused.Status);
         Assert.Equal(3, Node.Receiver.All.Count());

@@ -28,13 +28,10 @@ public sealed class LargeFrameTests
         Assert.InRange(overtaking, 1, 20);
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_follower_without_memory_holds_large_entries_back_and_small_ones_pass_if_it_supports_that(bool isSupported)
+    [Fact]
+    public async Task A_follower_without_memory_holds_large_entries_back_and_small_ones_pass()
     {
-        var features = ClusterFeatureName.All.Where(feature => isSupported || feature != ClusterFeature.FetchesOnBothLinks).ToList();
-        var pair = await TestNode.PairAsync(s => s.Self.Value == 1 ? s : s with { Received = new(bytesMax: 1), Features = features });
+        var pair = await TestNode.PairAsync(s => s.Self.Value == 1 ? s : s with { Received = new(bytesMax: 1) });
         await using var leader = pair.One;
         await using var follower = pair.Two;
         leader.Send(2, PeerSamples.FetchResponse(FakeSlice.Random(Large)));
@@ -43,21 +40,18 @@ public sealed class LargeFrameTests
         leader.Send(2, PeerSamples.FetchResponse(FakeSlice.Random(100)));
         leader.Send(2, PeerSamples.Vote);
 
-        await follower.Receiver.WaitAsync<MessageEvent>(isSupported ? 3 : 2);
-        Assert.Equal(isSupported ? [Large, 100] : [Large], ReceivedBytes(follower));
+        await follower.Receiver.WaitAsync<MessageEvent>(3);
+        Assert.Equal([Large, 100], ReceivedBytes(follower));
 
         first.Received!.Value.Return();
         await follower.Receiver.WaitAsync<MessageEvent>(1, e => e.Message is PartitionMessage { Received.Length: 32 * Large });
         Assert.Empty(follower.Receiver.All.OfType<LinkDownEvent>());
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_fetch_reaches_new_and_old_peers_also_while_large_entries_are_held_back(bool isSupported)
+    [Fact]
+    public async Task A_fetch_reaches_the_peer_also_while_large_entries_are_held_back()
     {
-        var features = ClusterFeatureName.All.Where(feature => isSupported || feature != ClusterFeature.FetchesOnBothLinks).ToList();
-        var pair = await TestNode.PairAsync(s => s.Self.Value == 1 ? s : s with { Received = new(bytesMax: 1), Features = features });
+        var pair = await TestNode.PairAsync(s => s.Self.Value == 1 ? s : s with { Received = new(bytesMax: 1) });
         await using var sender = pair.One;
         await using var receiver = pair.Two;
         sender.Send(2, PeerSamples.Fetch);
@@ -73,29 +67,16 @@ public sealed class LargeFrameTests
     }
 
     /// <summary>A node that was catching up over a slow link got its votes too late, and campaigned again and again.</summary>
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_vote_passes_large_entries_that_are_held_back_if_the_candidate_supports_that(bool isSupported)
+    [Fact]
+    public async Task A_vote_passes_large_entries_that_are_held_back()
     {
-        var features = ClusterFeatureName.All.Where(feature => isSupported || feature != ClusterFeature.VotesOnBothLinks).ToList();
-        var pair = await TestNode.PairAsync(s => s.Self.Value == 1 ? s : s with { Received = new(bytesMax: 1), Features = features });
+        var pair = await TestNode.PairAsync(s => s.Self.Value == 1 ? s : s with { Received = new(bytesMax: 1) });
         await using var voter = pair.One;
         await using var candidate = pair.Two;
         voter.Send(2, PeerSamples.FetchResponse(FakeSlice.Random(Large)));
-        var first = (PartitionMessage)(await candidate.Receiver.WaitAsync<MessageEvent>()).Message;
+        await candidate.Receiver.WaitAsync<MessageEvent>();
         voter.Send(2, PeerSamples.FetchResponse(FakeSlice.Random(32 * Large)));
         voter.Send(2, PeerSamples.VoteResult);
-        if (!isSupported)
-        {
-            first.Received!.Value.Return();
-
-            // The vote is behind these entries if their write had begun.
-            var second = await candidate.Receiver.WaitAsync<MessageEvent>(
-                1, e => e.Message is PartitionMessage { Received.Length: 32 * Large });
-            ((PartitionMessage)second.Message).Received!.Value.Return();
-        }
-
         await candidate.Receiver.WaitAsync<MessageEvent>(1, e => e.Message is PartitionMessage { Message: Raft.VoteResult });
         Assert.Empty(candidate.Receiver.All.OfType<LinkDownEvent>());
     }

@@ -87,22 +87,20 @@ public sealed class MutualTlsTests : IDisposable
 
     /// <summary>Node 1 requires TLS and has a secret. Both certificates are good.</summary>
     [Theory]
-    [InlineData("ours", false, false, null)]
-    [InlineData("theirs", false, true, "has another peer secret")]
-    [InlineData(null, false, true, "uses no peer secret")]
-    [InlineData("ours", true, true, null)]
-    [InlineData(null, true, false, "is too old to prove the peer secret")]
-    public async Task The_secret_is_checked_over_TLS(string? secret, bool isOld, bool hasOldMember, string? refusal)
+    [InlineData("ours", false, null)]
+    [InlineData("theirs", false, "has another peer secret")]
+    [InlineData(null, false, "uses no peer secret")]
+    [InlineData(null, true, "runs a version before 0.6.0")]
+    public async Task The_secret_is_checked_over_TLS(string? secret, bool claimsToBeOld, string? refusal)
     {
         await using TestNode two = await StartAsync(2, _authority.Issue("two", Here, node: 2), change: settings => settings with
         {
             Secret = secret is null ? null : PeerSecret.Of(Encoding.UTF8.GetBytes(secret)),
-            Features = [.. settings.Features.Where(feature => !isOld || feature != ClusterFeature.PeerSecretOverTls)],
+            Features = [.. settings.Features.Where(feature => !claimsToBeOld || feature.Name != "peer-secret-tls")],
         });
         await using TestNode one = await StartAsync(1, _authority.Issue("one", Here, node: 1), change: settings => settings with
         {
             Secret = PeerSecret.Of("ours"u8),
-            Tls = hasOldMember ? settings.Tls! with { HasMemberWithoutSecretOverTls = () => true } : settings.Tls,
         });
         if (refusal is null)
         {

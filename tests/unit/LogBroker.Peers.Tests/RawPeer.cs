@@ -34,7 +34,7 @@ internal sealed class RawPeer : IAsyncDisposable
     public PeerIdentity Self { get; set; }
 
     /// <summary>The features that it claims to support.</summary>
-    public IReadOnlyList<ClusterFeature> Reads { get; init; } = ClusterFeatureName.All;
+    public IReadOnlyList<ClusterFeature> Reads { get; init; } = ClusterFeature.All;
 
     /// <summary>A valid first frame for the dialed node.</summary>
     public Wire.Hello Hello() => new()
@@ -45,6 +45,7 @@ internal sealed class RawPeer : IAsyncDisposable
         BootId = PeerTranslation.ToWire(Self.Boot.Value),
         Nonce = ByteString.CopyFrom(Enumerable.Range(0, 32).Select(i => (byte)i).ToArray()),
         DialedNodeId = _target.Self.Node.Value,
+        Reads = { Reads.Select(feature => feature.Name) },
     };
 
     /// <summary>Performs a valid handshake.</summary>

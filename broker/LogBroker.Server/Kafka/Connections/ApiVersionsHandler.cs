@@ -13,11 +13,11 @@ internal sealed class ApiVersionsHandler(IReadOnlyList<IKafkaHandler> others) : 
     private const short FirstVersionWithSoftware = 3;
 
     /// <summary>
-    /// The advertised features: the group and transaction protocols, and Kafka 4.3's metadata.version, from which tools derive the broker's
-    /// version.
+    /// The advertised features: the protocols of groups, transactions and share groups, and Kafka 4.3's metadata.version, from which tools
+    /// derive the broker's version.
     /// </summary>
     private static readonly (string Name, short Level)[] Features =
-        [("group.version", 1), ("metadata.version", 30), ("transaction.version", 2)];
+        [("group.version", 1), ("metadata.version", 30), ("transaction.version", 2), ("share.version", 1)];
 
     private readonly ApiVersionsResponse.ApiVersion[] _advertised =
     [
@@ -25,12 +25,6 @@ internal sealed class ApiVersionsHandler(IReadOnlyList<IKafkaHandler> others) : 
             .Append(new ApiVersionsResponse.ApiVersion { ApiKey = (short)KafkaApi.ApiVersions, MaxVersion = VersionNewest })
             .OrderBy(shown => shown.ApiKey),
     ];
-
-    /// <summary>
-    /// True to advertise share.version. As in Kafka, the APIs of share groups are listed regardless: clients cache the list, and a node
-    /// that is starting does not know the versions of the others yet.
-    /// </summary>
-    public Func<bool> HasShareGroups { get; init; } = static () => false;
 
     public KafkaApi Api => KafkaApi.ApiVersions;
 
@@ -69,14 +63,13 @@ internal sealed class ApiVersionsHandler(IReadOnlyList<IKafkaHandler> others) : 
             call.Client.SoftwareVersion = request.ClientSoftwareVersion;
         }
 
-        (string Name, short Level)[] features = HasShareGroups() ? [.. Features, ("share.version", 1)] : Features;
         return new ApiVersionsResponse
         {
             ApiKeys = _advertised,
-            SupportedFeatures = Array.ConvertAll(features, f =>
+            SupportedFeatures = Array.ConvertAll(Features, f =>
                 new ApiVersionsResponse.SupportedFeatureKey { Name = f.Name, MinVersion = f.Level, MaxVersion = f.Level }),
             FinalizedFeaturesEpoch = 1,
-            FinalizedFeatures = Array.ConvertAll(features, f =>
+            FinalizedFeatures = Array.ConvertAll(Features, f =>
                 new ApiVersionsResponse.FinalizedFeatureKey { Name = f.Name, MinVersionLevel = f.Level, MaxVersionLevel = f.Level }),
         };
     }

@@ -115,7 +115,7 @@ internal sealed class ProduceHandler(KafkaCluster cluster, InvalidRecordLog inva
         ProduceRequest request, TransactionalSender? sender, ProduceOutcomes outcomes, int requestNumber, KafkaCall call)
     {
         // In version 2 of the transaction protocol, each transaction has a new epoch, and Kafka too requires it to start at sequence 0.
-        bool mayStartAtAnySequence = sender is not { AddsPartitions: true } && _broker.Supports(ClusterFeature.AnyFirstSequence);
+        bool mayStartAtAnySequence = sender is not { AddsPartitions: true };
         int at = 0;
         foreach (ProduceRequest.TopicProduceData topic in request.TopicData)
         {

@@ -56,8 +56,8 @@ internal sealed class FindCoordinatorHandler(KafkaCluster cluster) : KafkaHandle
         }
         else if (cluster.Broker.Transactions.IsUnused)
         {
-            // Finding the real coordinator would enable transactions, which prevents downgrades. So until the first InitProducerId,
-            // this node returns itself as the coordinator.
+            // Finding the real coordinator would create its topic, with all its partitions. So until the first InitProducerId, this
+            // node returns itself as the coordinator.
             location = new CoordinatorLocation(cluster.Broker.NodeId, "", 0, Epoch.None);
         }
         else

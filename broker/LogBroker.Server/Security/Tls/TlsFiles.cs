@@ -21,7 +21,7 @@ internal sealed record TlsFiles(string Certificate, string Key, string CaFile)
 
     /// <summary>
     /// True when peers have separate TLS files. Only then is a root CA in an implicit CA file ignored because the system trusts it. Without
-    /// separate files the root stays trusted, as in version 0.1.0: it may be a company's root that all peers and clients depend on.
+    /// separate files the root stays trusted: it may be a company's root that all peers and clients depend on.
     /// </summary>
     public bool IsForClientsOnly { get; init; }
 

@@ -24,6 +24,7 @@ public sealed class DataDirectoryV2Tests
     {
         Platform.RequireLinux("it controls a broker process with signals");
         using var directory = GoldenDirectory.Copy(Name);
+        Assert.Matches("\"formatVersion\": *2", await File.ReadAllTextAsync(directory.File("data/meta.json")));
         await CheckAsync(directory.File("data"));
     }
 
@@ -43,16 +44,6 @@ public sealed class DataDirectoryV2Tests
         using var directory = GoldenDirectory.Copy(DataDirectoryV1Tests.Name);
         await ReplaceAsync(directory.File("data"), directory.File("new"));
         await CheckAsync(directory.File("new"));
-    }
-
-    /// <summary>Writes the directory; run it by name only when a new format version gets a directory of its own.</summary>
-    [Fact(Explicit = true)]
-    public async Task Write_the_directory()
-    {
-        Platform.RequireLinux("it controls a broker process with signals");
-        using var directory = GoldenDirectory.Copy(DataDirectoryV1Tests.Name);
-        await ReplaceAsync(directory.File("data"), directory.File("new"));
-        GoldenDirectory.Keep(directory.File("new"), Name);
     }
 
     /// <summary>Starts node 1 as a single-node cluster, replaces it with node 2, and shuts node 2 down cleanly.</summary>
@@ -96,11 +87,6 @@ public sealed class DataDirectoryV2Tests
 
     private static async Task CheckAsync(string data)
     {
-        using (var meta = JsonDocument.Parse(await File.ReadAllBytesAsync(Path.Combine(data, "meta.json"))))
-        {
-            Assert.Equal(2, meta.RootElement.GetProperty("formatVersion").GetInt32());
-        }
-
         Assert.EndsWith("no damage\n", (await CliRun.Of("storage", "verify", data)).MustSucceed().Error);
         Assert.Equal(["[] []", "[1] [2]", "[2] []"], (await VoterSetsAsync(data, "long")).Distinct());
         Assert.Equal(["[2] []"], await VoterSetsAsync(data, "rolled"));

@@ -16,6 +16,7 @@ public sealed class DataDirectoryV3Tests
     {
         Platform.RequireLinux("it controls a broker process with signals");
         using var directory = GoldenDirectory.Copy(Name);
+        Assert.Matches("\"formatVersion\": *3", await File.ReadAllTextAsync(directory.File("data/meta.json")));
         await CheckAsync(directory.File("data"));
     }
 
@@ -26,16 +27,6 @@ public sealed class DataDirectoryV3Tests
         using var directory = GoldenDirectory.Copy(DataDirectoryV2Tests.Name);
         await RecoverAsync(directory.File("data"), directory.File("lost"));
         await CheckAsync(directory.File("data"));
-    }
-
-    /// <summary>Writes the directory; run it by name only when a new format version gets a directory of its own.</summary>
-    [Fact(Explicit = true)]
-    public async Task Write_the_directory()
-    {
-        Platform.RequireLinux("it controls a broker process with signals");
-        using var directory = GoldenDirectory.Copy(DataDirectoryV2Tests.Name);
-        await RecoverAsync(directory.File("data"), directory.File("lost"));
-        GoldenDirectory.Keep(directory.File("data"), Name);
     }
 
     /// <summary>Gives node 3 one of two replicas of a partition, loses that node, and recovers node 2.</summary>
@@ -54,7 +45,6 @@ public sealed class DataDirectoryV3Tests
         }
 
         (await CliRun.Of("storage", "recover", data, "--lost", "3", "--apply")).MustSucceed();
-        Assert.Equal(3, NumberIn(data, "meta.json", "formatVersion")); // before the start, so that no older program ignores the request
 
         await using var recovered = await StartAsync(data, peers[0]);
         await RunAsync(recovered, "cluster", "reassign", "-t", "plain", "--to", "2", "--apply", "--wait");
@@ -65,7 +55,6 @@ public sealed class DataDirectoryV3Tests
 
     private static async Task CheckAsync(string data)
     {
-        Assert.Equal(3, NumberIn(data, "meta.json", "formatVersion"));
         Assert.EndsWith("no damage\n", (await CliRun.Of("storage", "verify", data)).MustSucceed().Error);
         int recoveryEpoch = NumberIn(data, "nodes.json", "recoveryEpoch");
         Assert.InRange(recoveryEpoch, 10_000, 11_000);

@@ -2,27 +2,25 @@ using System.Net;
 using LogBroker.HttpApi;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
-using LogBroker.Replication;
 using LogBroker.Server.Http;
 using LogBroker.Server.Security;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>The credentials that a node forwards for an HTTP caller, also during a rolling upgrade.</summary>
+/// <summary>The credentials that a node forwards for an HTTP caller.</summary>
 public sealed class CallerTicketTests : IDisposable
 {
     private static readonly IPAddress CallerAddress = IPAddress.Parse("127.0.0.2");
 
     private readonly TestDirectory _directory = new();
-    private readonly Members _members = new();
     private readonly Authenticator _auth;
 
     public CallerTicketTests()
     {
         var options = new SecurityOptions { Methods = [Identity.ByCertificate], DataDirectory = _directory.Path };
         _auth = new Authenticator(options, TimeProvider.System, NullLoggerFactory.Instance);
-        _auth.Open(_members);
+        _auth.Open(new NoRules());
     }
 
     public void Dispose()
@@ -47,32 +45,14 @@ public sealed class CallerTicketTests : IDisposable
         Assert.Null((await _auth.Tickets.CheckAsync(expired.Authorization, default)).Identity);
     }
 
-    [Theory]
-    [InlineData("shop", Identity.ByToken, "Bearer own")]
-    [InlineData("shop", Identity.ByCertificate, "Ticket ")]
-    [InlineData("roamer", Identity.ByToken, "Ticket ")]
-    public void Older_nodes_get_the_callers_own_header_only_if_it_authenticates_the_same_way(string user, string method, string sent)
-    {
-        using IForwardedCaller forwarded = Forward(new Identity(user, method));
-        _members.HasOlder = true;
-        Assert.StartsWith(sent, forwarded.Authorization);
-        _members.HasOlder = false;
-        Assert.StartsWith("Ticket ", forwarded.Authorization);
-    }
-
     private IForwardedCaller Forward(Identity identity) =>
         new HttpUser(new Caller(new ClientConnection(_auth, ListenerKind.Http, CallerAddress), identity), "Bearer own").Forward()!;
 
-    private sealed class Members : IAccess
+    private sealed class NoRules : IAccess
     {
-        public bool HasOlder { get; set; }
-
         public bool IsKnown => true;
 
-        public AccessState State { get; } = AccessState.Empty.With(
-            [new AccessChange.OfRule(new("User:roamer", AccessOperation.Read, AccessResource.Topic, "t") { Host = "127.0.0.2" }, true)]);
-
-        public bool HasMemberWithout(ClusterFeature feature) => HasOlder && feature == ClusterFeature.CallerTickets;
+        public AccessState State => AccessState.Empty;
 
         public Task<Result<AccessChange[]>> Change(Func<AccessState, IEnumerable<AccessChange>> plan, CancellationToken cancellation) =>
             throw new NotSupportedException();

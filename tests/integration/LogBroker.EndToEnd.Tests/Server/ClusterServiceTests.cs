@@ -149,6 +149,16 @@ public sealed class ClusterServiceTests : IAsyncLifetime
             Assert.Single(ClusterProblems.Of(status, cluster with { Cluster = null, Nodes = nodes }, 10)).Sentence);
     }
 
+    [Fact]
+    public void A_node_that_is_too_old_to_connect_is_named_with_the_way_to_upgrade()
+    {
+        ClusterDescription cluster = _cluster.Nodes[1].Broker.Cluster;
+        NodeDescription[] nodes = [.. cluster.Nodes.Select(n => n.Node.Value == 3 ? n with { IsReachable = false, IsOutdated = true } : n)];
+        Assert.Equal(
+            "node 3 runs a version before 0.6.0: upgrade all nodes to 0.6.0 first, or stop them all and upgrade them together",
+            ClusterProblems.Of(_cluster.Nodes[1].Broker.Status, cluster with { Nodes = nodes }, 10)[0].Sentence);
+    }
+
     private async Task<TResponse> Call<TRequest, TResponse>(Method<TRequest, TResponse> method, TRequest request) =>
         await _channel.Unary(method, request, new CallOptions(timeout: TestClient.CallTime, cancellationToken: _ct));
 

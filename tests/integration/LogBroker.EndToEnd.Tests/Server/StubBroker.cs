@@ -104,8 +104,6 @@ internal sealed class StubBroker(int nodeId) : IBroker
 
     public NodeId Controller => Cluster.Controller;
 
-    public bool Supports(ClusterFeature feature) => true;
-
     public ValueTask<Result<NodeId>> TransferLeader(TopicPartition partition, NodeId to, CancellationToken cancellation) =>
         ValueTask.FromResult(Transfer(partition, to));
 

@@ -140,8 +140,8 @@ internal sealed class AccidentScript(Script script) : IDisposable
         }
     }
 
-    /// <summary>From its next start on, the node serves no copies for repairs, as 0.5.0 does not.</summary>
-    public void WithholdCopies(int node) => Node(node).Reads = [.. ClusterFeatureName.All.Except([ClusterFeature.Repair])];
+    /// <summary>From now on, the node supplies no copies for repairs.</summary>
+    public void WithholdCopies(int node) => Cluster.Network.WithoutCopies.Add(new NodeId(node));
 
     public PartitionRecoveryPlan Recover(TopicPartition partition, bool validateOnly = false, params int[] lost) =>
         script.Request<PartitionRecoveryPlan>(

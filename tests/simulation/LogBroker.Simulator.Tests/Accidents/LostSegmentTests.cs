@@ -13,13 +13,11 @@ namespace LogBroker.Simulator.Tests;
 public sealed class LostSegmentTests
 {
     [Theory]
-    [InlineData(1, false)]
-    [InlineData(3, false)]
-    [InlineData(3, true)]
-    public void AFirstSegmentThatOneNodeLosesIsFetchedAgain(int node, bool othersAreOlder)
+    [InlineData(1)]
+    [InlineData(3)]
+    public void AFirstSegmentThatOneNodeLosesIsFetchedAgain(int node)
     {
         using var script = Start(3, [1, 2, 3]);
-        script.Cluster.Network.OfOldVersion.UnionWith(othersAreOlder ? [new NodeId(1), new NodeId(2)] : []);
         script.LoseSegment([node], 0);
         script.UntilInSync(1, 2, 3);
         script.AssertServes(0, 12);
@@ -27,12 +25,10 @@ public sealed class LostSegmentTests
     }
 
     [Fact]
-    public void ADamagedLogWithoutACopyStaysUntilALeaderIsConfirmed()
+    public void ADamagedLogStaysUntilAReplicaSuppliesACopy()
     {
         using var script = Start(3, [1, 2, 3]);
         script.WithholdCopies(1);
-        script.WithholdCopies(2);
-        script.Restart([1], _ => { });
         script.Node(2).Kill(LossMode.KeepAll);
         string[] rest = script.Segments(3)[1..];
         script.LoseSegment([3], 0);

@@ -37,7 +37,7 @@ public sealed class PartitionRecoveryTests
         Assert.Equal((4, false), (plan.End.Value, plan.IsComplete));
         script.Script.Run(5_000);
         Assert.Equal(files, SimFiles.Of(script.Node(3), T.Topic));
-        Assert.DoesNotContain(ClusterFeature.PartitionRecovery, script.Node(1).Broker!.Features.InUse);
+        Assert.DoesNotContain(ClusterFeature.Membership, script.Node(1).Broker!.Features.InUse);
 
         script.Recover(T);
         script.Write(10);
@@ -170,7 +170,6 @@ public sealed class PartitionRecoveryTests
     {
         using var script = Start(3, [1, 2, 3]);
         script.WithholdCopies(3);
-        script.Restart([3], _ => { });
         script.UntilInSync(1, 2, 3);
         script.Damage(3, record: 2);
         script.LoseSegment([1, 2], ^1);

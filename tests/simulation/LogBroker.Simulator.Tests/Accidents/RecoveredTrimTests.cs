@@ -96,7 +96,6 @@ public sealed class RecoveredTrimTests
     {
         using AccidentScript script = Start(3, [1, 2, 3]);
         script.WithholdCopies(3);
-        script.Restart([3], _ => { });
         script.LoseSegment([1, 2], 0);
         PartitionRecoveryPlan plan = script.Recover(T);
         Assert.Equal([4, 4, 0], plan.Replicas.Select(replica => replica.Start.Value));

@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using LogBroker.Protocol;
 using LogBroker.Storage;
 using LogBroker.TestKit;
@@ -198,8 +197,7 @@ public sealed class RepairTests
         if (restartsInDoubt)
         {
             script.Stop(2);
-            Assert.True(NeedsFormat6(script.Node(2)));
-            script.Node(2).Start();
+                script.Node(2).Start();
             script.Script.Run(10_000);
         }
 
@@ -207,8 +205,6 @@ public sealed class RepairTests
         script.Node(1).Start();
         script.AssertServes(0, 13);
         script.Script.RunUntil(() => script.Replica(2, T) is { HasFullVote: true });
-        script.Stop(2);
-        Assert.False(NeedsFormat6(script.Node(2)));
     }
 
     [Theory]
@@ -237,10 +233,6 @@ public sealed class RepairTests
             AssertIsRepaired(script, [1, 2]);
         }
     }
-
-    /// <summary>Reads the field by which 0.5.0 refuses a data directory.</summary>
-    private static bool NeedsFormat6(SimNode node) =>
-        JsonNode.Parse(node.Disk.ReadAll("/data/" + MetaFile.FileName))!["formatVersion"]!.GetValue<int>() == 6;
 
     private static void AssertIsRepaired(AccidentScript script, int[]? nodes = null)
     {

@@ -58,15 +58,12 @@ public sealed class WrongClockTests
         script.Script.RunUntil(() => script.Replica(1, T)!.Log.Bounds.LogStart.Value == 12);
     }
 
-    [Theory]
-    [InlineData("retention.bytes=65536", true)]
-    [InlineData("retention.ms=10000", false)]
-    public void RetentionContinuesWhileClocksDifferAndWithNodesOfAnOlderVersion(string retention, bool clocksDiffer)
+    [Fact]
+    public void RetentionBySizeContinuesWhileClocksDiffer()
     {
-        using var script = Start(3, [1], retention);
+        using var script = Start(3, [1], "retention.bytes=65536");
         script.Node(3).Kill(LossMode.KeepAll);
-        script.Cluster.Network.OfOldVersion.UnionWith(clocksDiffer ? [] : [new NodeId(2)]);
-        script.Restart([1, 2], node => node.WallOffsetTicks = clocksDiffer ? node.Id.Value * TimeSpan.TicksPerDay : 0);
+        script.Restart([1, 2], node => node.WallOffsetTicks = node.Id.Value * TimeSpan.TicksPerDay);
         script.Write(12);
         script.Script.RunUntil(() => script.Replica(1, T)!.Log.Bounds.LogStart.Value >= 12);
     }

@@ -242,7 +242,6 @@ internal sealed class DefaultMix
         ];
         TopicChange[] changes = [.. kinds.Where(kind => Has(kind.Factor)).Select(kind => kind.Change)];
         bool needsHealing = Has(Factor.OfflinePartition) || Has(Factor.SickNode) || Has(Factor.Damage);
-        bool mayLackAllFeatures = swarm is { Queues: null, Membership: null } && (!swarm.ArchivesTopics || swarm.Archive!.IsSwitchedOnLate);
         swarm = swarm with
         {
             Changes = changes,
@@ -250,7 +249,6 @@ internal sealed class DefaultMix
             RecreatesTopic = Has(Factor.RecreatedTopics),
             OldVersions = Has(Factor.Upgrades) ? 0.2 + _random.UpTo(0.5) : 0,
             StopsPerSecond = Math.Max(swarm.StopsPerSecond, RateOf(Factor.Upgrades, 0, 0.5)),
-            OldFeatures = mayLackAllFeatures && _random.Chance(0.5) ? [] : SimUpgrade.FeaturesOfOlderRelease,
             SicknessAfterHealing = Has(Factor.SickNode) ? _random.Pick(Enum.GetValues<Sickness>()) : null,
             HasOfflinePartition = Has(Factor.OfflinePartition),
             FillsDisksWithBacklog = Has(Factor.FullDisks),

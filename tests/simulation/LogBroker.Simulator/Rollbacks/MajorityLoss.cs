@@ -149,7 +149,7 @@ internal sealed class MajorityLoss : IProduceCallback
     /// <summary>Runs the recovery command, and repeats it if power is lost at any step.</summary>
     private void Request(SimNode node)
     {
-        var recovery = new OfflineRecovery(node.Disk, _cluster.Settings.DataDirectory);
+        var recovery = new OfflineRecovery(node.Disk, _cluster.Settings.DataDirectory) { SupportedFeatures = NextVersion.Features };
         NodeId[] lost = [.. _cluster.Nodes.Except(_survivors).Select(n => n.Id)];
         RecoveryPreview preview = recovery.Preview(lost, [.. _survivors.Select(n => n.Id)], CancellationToken.None).Value;
         node.Machine.CrashAt = node.Machine.Operations + Random.Next(12);

@@ -115,8 +115,8 @@ internal sealed class SimNode
     /// <summary>How often its process has ended in a way that can lose unflushed writes.</summary>
     public int PowerCuts { get; private set; }
 
-    /// <summary>The features that the next process supports. A subset simulates an older version.</summary>
-    public IReadOnlyList<ClusterFeature> Reads { get; set; } = ClusterFeatureName.All;
+    /// <summary>The features that the next process supports; see <see cref="NextVersion"/>.</summary>
+    public IReadOnlyList<ClusterFeature> Reads { get; set; } = ClusterFeature.All;
 
     /// <summary>False for a machine that is switched off: a spare, or one that is dead or was removed.</summary>
     public bool IsInService { get; set; } = true;

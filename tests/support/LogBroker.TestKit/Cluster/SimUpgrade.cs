@@ -3,18 +3,14 @@ using LogBroker.Protocol;
 namespace LogBroker.TestKit;
 
 /// <summary>
-/// An upgrade in which each node start picks an older version or this one. A client uses a feature as soon as the cluster allows it, which
-/// must be only after every node has run this version. A used feature stays in use. Not thread-safe.
+/// An upgrade in which each node start picks this version or the <see cref="NextVersion"/>. A client uses the new feature as soon as the
+/// cluster allows it, which must be only after every node has run that version. A used feature stays in use. Not thread-safe.
 /// </summary>
-internal sealed class SimUpgrade(SimCluster cluster, SimRandom random, double oldVersions, IReadOnlyList<ClusterFeature> oldFeatures)
+internal sealed class SimUpgrade(SimCluster cluster, SimRandom random, double oldVersions)
 {
-    private readonly ClusterFeature _feature = ClusterFeatureName.All.Except(oldFeatures).First();
+    private readonly ClusterFeature _feature = NextVersion.Feature;
     private readonly HashSet<NodeId> _upgraded = [];
     private bool _isOver;
-
-    /// <summary>An older version that can run queues, moves and the archive. It lacks mirror topics, and all later features.</summary>
-    public static IReadOnlyList<ClusterFeature> FeaturesOfOlderRelease { get; } =
-        [.. ClusterFeatureName.All.Where(feature => feature != ClusterFeature.Mirror && feature <= ClusterFeature.Archive)];
 
     /// <summary>True once a node was given the older version.</summary>
     public bool HasChosenOld { get; private set; }
@@ -28,7 +24,7 @@ internal sealed class SimUpgrade(SimCluster cluster, SimRandom random, double ol
     public void Choose(SimNode node)
     {
         bool isOld = !_isOver && random.Chance(oldVersions);
-        node.Reads = isOld ? oldFeatures : ClusterFeatureName.All;
+        node.Reads = isOld ? ClusterFeature.All : NextVersion.Features;
         HasChosenOld |= isOld && node.IsInService;
         if (!isOld)
         {
@@ -36,7 +32,7 @@ internal sealed class SimUpgrade(SimCluster cluster, SimRandom random, double ol
         }
     }
 
-    /// <summary>All nodes run this version from now on.</summary>
+    /// <summary>All nodes run the next version from now on.</summary>
     public void End()
     {
         _isOver = true;
@@ -58,14 +54,14 @@ internal sealed class SimUpgrade(SimCluster cluster, SimRandom random, double ol
     {
         foreach (SimNode node in cluster.InService)
         {
-            if (node.Broker?.Supports(_feature) != true)
+            if (node.Broker?.Features.Supports(_feature) != true)
             {
                 return $"node {node.Id} does not know that all nodes read {_feature}";
             }
 
             if (Uses > 0 && !node.Broker.Features.InUse.Contains(_feature))
             {
-                return $"node {node.Id} does not know that {_feature} are in use";
+                return $"node {node.Id} does not know that {_feature} is in use";
             }
         }
 
@@ -93,7 +89,7 @@ internal sealed class SimUpgrade(SimCluster cluster, SimRandom random, double ol
                 IEnumerable<NodeId> founders = cluster.Founders.Intersect(cluster.Members).Where(n => cluster.Node(n).Joinings == 0);
                 foreach (NodeId old in founders.Except(_upgraded))
                 {
-                    throw new SimViolation("OnlyWhatAllRead", $"{_feature} may be written, and node {old} has never read them");
+                    throw new SimViolation("OnlyWhatAllRead", $"{_feature} may be written, and node {old} has never read it");
                 }
             }
         });

@@ -6,7 +6,7 @@ namespace LogBroker.TestKit;
 
 /// <summary>
 /// Checks one node's membership in a partition's voter set: the configuration it uses, how it gains its vote, and when its replica is
-/// deleted (R31, R37, R39, R44). Not thread-safe.
+/// deleted (R31, R37, R39). Not thread-safe.
 /// </summary>
 internal sealed class SimVoterChecks(SimNode node, SimPartition partition)
 {
@@ -15,7 +15,6 @@ internal sealed class SimVoterChecks(SimNode node, SimPartition partition)
     private HardState _hardState;
     private bool _hasVote;
     private bool _wasDeleted;
-    private bool _isFormatSeen;
 
     /// <summary>
     /// True when the replica that was opened last is deleted, or its deletion has begun: its directory is gone, or the state store has
@@ -34,7 +33,6 @@ internal sealed class SimVoterChecks(SimNode node, SimPartition partition)
         _path = replica.Log.Directory;
         _directory = StoredIdentity()?.Directory ?? Guid.Empty;
         _hasVote = replica.Core.HasVotingRights;
-        _isFormatSeen = false;
         if (_wasDeleted && _hasVote && !isExempt)
         {
             throw new SimViolation("RemadeHasNoVote", $"{partition.Name}: node {node.Id} made its deleted replica anew, with a vote");
@@ -98,15 +96,6 @@ internal sealed class SimVoterChecks(SimNode node, SimPartition partition)
         if (replica.Core.Role == RaftRole.Leader && replica.Core.Epoch == lastMarker && !voterSets.Contains(node.Id))
         {
             throw new SimViolation("LeaderIsVoter", $"{partition.Name}: node {node.Id} leads {lastMarker} with {voterSets}");
-        }
-
-        if (!_isFormatSeen && partition.Voters.IsListed(lastMarker))
-        {
-            _isFormatSeen = true;
-            if (node.FormatVersion < 2)
-            {
-                throw new SimViolation("FormatIsRaised", $"{partition.Name}: node {node.Id} has a row with lists, and is of format 1");
-            }
         }
     }
 

@@ -49,8 +49,8 @@ internal sealed class SimNetwork
 
     internal SimRandom Random => _random;
 
-    /// <summary>Nodes of version 0.1.0, which neither send nor read the newer heartbeat fields.</summary>
-    public HashSet<NodeId> OfOldVersion { get; } = [];
+    /// <summary>Nodes that respond to requests for copies as if their replicas were not open yet.</summary>
+    public HashSet<NodeId> WithoutCopies { get; } = [];
 
     /// <summary>Called for every sent message, with its sender and receiver.</summary>
     public Action<PeerIdentity, NodeId, PeerMessage>? Sending { get; set; }
@@ -236,10 +236,8 @@ internal sealed class SimNetwork
             int to = receiver.Node.Id.Value;
             _cluster.Trace.Note(
                 "got", to, from.Node.Value, items?.Length ?? 0, text: NameOf(message), details: DetailsOf(message));
-            bool isOld = OfOldVersion.Contains(from.Node) || OfOldVersion.Contains(receiver.Node.Id);
-            PeerMessage read = isOld && message is Heartbeat beat
-                ? beat with { Disk = default, EchoDisk = default, LaggingDigest = 0, Clocks = default, IsWaitingToStop = false }
-                : isOld && message is LedPartitions led ? new LedPartitions([.. led.Partitions.Select(p => p with { Lagging = [] })])
+            PeerMessage read = message is CopiesResponseMessage copies && WithoutCopies.Contains(from.Node)
+                ? new CopiesResponseMessage(new() { RequestId = copies.Frame.RequestId })
                 : With(message, items);
             receiver.Receiver!.Received(from, read);
         });

@@ -103,8 +103,7 @@ internal sealed class SimTransport(SimNetwork network, SimNode node) : IPeerTran
     /// <summary>Presents a peer's handshake to this process, which may exit as a result.</summary>
     private bool LetsIn(SimTransport other)
     {
-        bool hasCards = _reads.Contains(ClusterFeature.Membership) && other._reads.Contains(ClusterFeature.Membership);
-        HandshakeData card = hasCards ? other.Receiver!.Handshake : HandshakeData.Blank;
+        HandshakeData card = other.Receiver!.Handshake;
         string? refusal = "its process ended";
         node.Enter(() => refusal = Receiver!.OnHandshake(other.Self, card));
         if (refusal is not null)

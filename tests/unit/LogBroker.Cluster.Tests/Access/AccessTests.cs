@@ -41,7 +41,7 @@ public sealed class AccessTests
     }
 
     [Fact]
-    public async Task AnInvalidChangeIsRefusedAndStillAllowsADowngrade()
+    public async Task AnInvalidChangeIsRefusedAndChangesNothing()
     {
         await using TestBroker node = await TestBroker.Open();
         (AccessChange Change, string Expected)[] bad =
@@ -66,7 +66,6 @@ public sealed class AccessTests
         }
 
         Assert.Same(AccessState.Empty, node.Broker.Access.State);
-        Assert.Empty(node.Broker.Features.InUse);
     }
 
     [Fact]
@@ -97,16 +96,6 @@ public sealed class AccessTests
         await cluster.Kill(2);
         await cluster.Open(2);
         Assert.False(cluster.Brokers[2]!.Access.IsKnown);
-    }
-
-    [Fact]
-    public async Task NothingIsWrittenWhileANodeCannotReadIt()
-    {
-        await using var cluster = new ThreeNodes();
-        cluster.Reads[2] = [];
-        await cluster.OpenAll();
-        BrokerError? refusal = await cluster.AtController(async broker => (await broker.Access.Change(_ => [Allow], default)).Error);
-        Assert.Equal(ErrorCode.UnsupportedVersion, refusal!.Code);
     }
 
     [Fact]

@@ -99,17 +99,16 @@ public sealed class MovedReplicaTests
     }
 
     [Fact]
-    public void ALearnerWaitsForFreeSpaceToRaiseTheFormat()
+    public void ALearnerWaitsForFreeSpaceForItsFiles()
     {
         using ScriptedHost host = Prepared();
         Move(host, to: 2);
         host.Disk.Fault = (_, path) =>
-            path.Contains(MetaFile.FileName, StringComparison.Ordinal) ? new DiskFullException("write", path, errno: 28) : null;
+            path.Contains($"/{Name.Topic}~", StringComparison.Ordinal) ? new DiskFullException("write", path, errno: 28) : null;
         SetTarget(host, 1);
-        Assert.Equal((false, VoterLists.NoChange), (HasFiles(host), IdentityOf(host)!.Value.ReassignmentId));
+        Assert.False(HasFiles(host));
         host.Disk.Fault = null;
         host.Until(() => ReplicaOf(host) is not null);
-        Assert.Equal(2, FormatOf(host));
     }
 
     [Fact]
@@ -221,7 +220,7 @@ public sealed class MovedReplicaTests
         }
         else if (partition.Includes(new NodeId(1)))
         {
-            Assert.Equal((false, 2), (ReplicaOf(host)!.Core.HasVotingRights, FormatOf(host)));
+            Assert.False(ReplicaOf(host)!.Core.HasVotingRights);
             Assert.Equal(HostingRule.RequiredMoveId(partition, new NodeId(1)), IdentityOf(host)!.Value.ReassignmentId);
         }
         else
@@ -261,7 +260,4 @@ public sealed class MovedReplicaTests
     private static bool HasFiles(ScriptedHost host) => host.Disk.AllFiles
         .Concat(DataDirectory.ListPartitions(host.Disk, "/data").Select(p => p.Path))
         .Any(path => path.Contains($"/{Name.Topic}~", StringComparison.Ordinal));
-
-    private static int FormatOf(ScriptedHost host) =>
-        MetaFile.Decode(host.Disk.ReadAll("/data/" + MetaFile.FileName), MetaFile.FileName).Value.FormatVersion;
 }

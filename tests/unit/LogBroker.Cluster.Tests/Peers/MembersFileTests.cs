@@ -41,19 +41,6 @@ public sealed class MembersFileTests : IDisposable
         Assert.Equal(812, read.Version);
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void A_recovery_or_a_fence_makes_older_programs_refuse_the_directory(bool isFenced)
-    {
-        Assert.Equal(1, _directory.Meta.FormatVersion);
-        var epoch = new Epoch(10_004);
-        ClusterMembers memberList = isFenced
-            ? _members with { FencedAt = epoch } : _members with { Recovery = new RecoveryMark(epoch, Guid.NewGuid()) };
-        MembersFile.Write(_disk, _directory, memberList);
-        Assert.Equal(3, MetaFile.TryRead(_disk, "/data")!.Value.Value.FormatVersion);
-    }
-
     [Fact]
     public void A_file_with_any_byte_changed_loads_the_stored_members_or_the_bootstrap_members()
     {

@@ -8,26 +8,35 @@ namespace LogBroker.Cluster.Tests;
 public sealed class TopicValueTests
 {
     [Theory]
-    [InlineData("cleanup.policy", "", true)]
-    [InlineData("cleanup.policy", "delete,compact", false)]
-    [InlineData("index.interval.bytes", "0", true)]
-    [InlineData("max.message.bytes", "104857600", true)]
-    [InlineData("max.message.bytes", "10485760", false)]
-    [InlineData("min.cleanable.dirty.ratio", "1.0E-4", true)]
-    [InlineData("min.cleanable.dirty.ratio", "0.00001", false)]
-    [InlineData("min.insync.replicas", "2", true)]
-    [InlineData("retention.bytes", "-9223372036854775808", true)]
-    [InlineData("segment.ms", "500", true)]
-    [InlineData("unclean.leader.election.enable", "true", false)]
-    public async Task AValueIsShownAsItWasSetAndTheTopicWorks(string key, string value, bool usesFeature)
+    [InlineData("cleanup.policy", "")]
+    [InlineData("cleanup.policy", "delete,compact")]
+    [InlineData("index.interval.bytes", "0")]
+    [InlineData("max.message.bytes", "104857600")]
+    [InlineData("max.message.bytes", "10485760")]
+    [InlineData("min.cleanable.dirty.ratio", "1.0E-4")]
+    [InlineData("min.cleanable.dirty.ratio", "0.00001")]
+    [InlineData("min.insync.replicas", "2")]
+    [InlineData("retention.bytes", "-9223372036854775808")]
+    [InlineData("segment.ms", "500")]
+    [InlineData("unclean.leader.election.enable", "true")]
+    public async Task AValueIsShownAsItWasSetAndTheTopicWorks(string key, string value)
     {
         await using TestBroker broker = await TestBroker.Open();
         await broker.Create("a", 1, (key, value));
         await broker.ProduceOk("a", 0, TestBatches.Keyed([("k", "v")]));
         await broker.Restart();
         Assert.Equal(value, TopicConfigKeys.Find(key)!.Show(broker.Broker.Topics.Find("a")!.Config));
-        Assert.Equal(usesFeature, broker.Broker.Features.InUse.Contains(ClusterFeature.TopicSettings));
         Assert.Equal(new Offset(1), (await broker.DeleteRecords("a", 1)).Value);
+    }
+
+    [Fact]
+    public void ACompressionTypeThatWasStoredWithoutEffectGetsItWhenItIsSetAgain()
+    {
+        var codec = new Dictionary<string, string> { ["compression.type"] = "zstd" };
+        TopicConfig config = TopicConfigKeys.Resolve(new TopicConfig(), codec).Value;
+        var stored = new TopicInfo("a", new TopicId(Guid.NewGuid()), 1, 1, codec, config, "");
+        Assert.True(TopicSettingEffects.Apply(stored, new Dictionary<string, string>(), hasArchive: false).Value.IgnoresCompressionType);
+        Assert.False(TopicSettingEffects.Apply(stored, codec, hasArchive: false).Value.IgnoresCompressionType);
     }
 
     [Fact]
@@ -53,24 +62,5 @@ public sealed class TopicValueTests
         string replicas = string.Join(',', Enumerable.Range(0, 9_000).Select(partition => $"{partition}:1"));
         BrokerError? error = (await broker.TryCreate("a", 1, ("leader.replication.throttled.replicas", replicas))).Error;
         Assert.Contains("longer than 32767 bytes", error?.Message, StringComparison.Ordinal);
-    }
-
-    /// <summary>An old node would use the default for an empty cleanup.policy, and delete records that were to be kept.</summary>
-    [Fact]
-    public async Task SettingsThatAnOldNodeWouldIgnoreWaitForItsUpgrade()
-    {
-        await using var cluster = new ThreeNodes();
-        cluster.Reads[2] = [.. ClusterFeatureName.All.Where(f => f != ClusterFeature.TopicSettings)];
-        await cluster.OpenAll();
-        Assert.True((await cluster.Create("a", 1, ("compression.type", "zstd"), ("min.insync.replicas", "2"))).IgnoresCompressionType);
-        Assert.Contains("node 3", (await cluster.Alter("a", "cleanup.policy", ""))?.Message, StringComparison.Ordinal);
-        Assert.Equal(ErrorCode.InvalidConfig, (await cluster.Alter("a", "min.insync.replicas", "3"))?.Code);
-
-        await cluster.Replace(2, ClusterFeatureName.All);
-        await cluster.Until(() => cluster.Brokers.All(b => b!.Supports(ClusterFeature.TopicSettings)));
-        Assert.Null(await cluster.Alter("a", "cleanup.policy", ""));
-        Assert.All(cluster.Brokers, b => Assert.True(b!.Topics.Find("a")!.IgnoresCompressionType));
-        Assert.Null(await cluster.Alter("a", "compression.type", "zstd"));
-        await cluster.Until(() => cluster.Brokers.All(b => b!.Topics.Find("a")!.IsRecompressionEnabled));
     }
 }

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Reflection;
 using Google.Protobuf;
 using LogBroker.Protocol;
+using LogBroker.TestKit;
 using LogBroker.Protocol.Peer.V1;
 using LogBroker.Storage;
 using static LogBroker.Metadata.MetadataRecord;
@@ -60,7 +61,7 @@ public sealed class MetadataSnapshotTests
 
         byte[] stored = Convert.FromHexString(string.Concat(File.ReadLines(file)));
         var part = (SnapshotPart)Read(stored).Value;
-        MetadataState state = NewState().LoadSnapshot(part.Bytes.Span, ClusterFeatureName.All).Value;
+        MetadataState state = NewState().LoadSnapshot(part.Bytes.Span, ClusterFeature.All).Value;
         Assert.Equal(stored, new SnapshotPart(new Offset(Records), 0, 1, ByteString.CopyFrom(state.WriteSnapshot())).Write());
         Assert.Equal([1, 24, 0, 0, 0, 0, 0, 0, 1, 2], new DeletionsForgotten(258).Write());
     }
@@ -68,7 +69,7 @@ public sealed class MetadataSnapshotTests
     [Fact]
     public void R52_AfterAGapNothingIsAppliedUntilASnapshotIsWhole()
     {
-        var replay = new MetadataReplay(NewState(), ClusterFeatureName.All);
+        var replay = new MetadataReplay(NewState(), ClusterFeature.All);
         Feed(replay, 0, Created);
         MetadataState later = RandomState(1);
         Feed(replay, 8, new TopicDeleted(Orders));
@@ -87,7 +88,7 @@ public sealed class MetadataSnapshotTests
         ScramMechanism scram = ScramMechanism.All[0];
         ScramCredential[] credentials = [.. "abc".Select(password => scram.CredentialOf($"{password}"))];
         MetadataRecord Set(ScramCredential? credential) => new AccessChanged([new AccessChange.OfUser("shop", scram, credential)]);
-        var replay = new MetadataReplay(NewState(), ClusterFeatureName.All);
+        var replay = new MetadataReplay(NewState(), ClusterFeature.All);
         Feed(replay, 0, Set(credentials[0]), Set(credentials[1]), Set(credentials[1]));
         Assert.True(credentials[0].IsSameAs(replay.PreviousCredentials.Find("shop", scram)));
 
@@ -113,7 +114,7 @@ public sealed class MetadataSnapshotTests
         ];
         foreach (MetadataRecord[] log in logs)
         {
-            var replay = new MetadataReplay(NewState(), ClusterFeatureName.All);
+            var replay = new MetadataReplay(NewState(), ClusterFeature.All);
             Feed(replay, 5, log);
             Assert.Null(replay.Snapshot);
             Assert.Equal(Offset.Zero, replay.Applied);
@@ -124,9 +125,9 @@ public sealed class MetadataSnapshotTests
     public void ASnapshotWithAFeatureThatThisVersionLacksIsRefused()
     {
         MetadataState state = NewState();
-        state.Apply(new FeatureUsed(ClusterFeature.Queues), 0, 0);
-        BrokerError? error = NewState().LoadSnapshot(state.WriteSnapshot(), [ClusterFeature.Snapshots]).Error;
-        Assert.Contains("the feature queues", error?.Message, StringComparison.Ordinal);
+        state.Apply(new FeatureUsed(NextVersion.Feature), 0, 0);
+        BrokerError? error = NewState().LoadSnapshot(state.WriteSnapshot(), ClusterFeature.All).Error;
+        Assert.Contains($"the feature {NextVersion.Feature}", error?.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -137,7 +138,7 @@ public sealed class MetadataSnapshotTests
         FormedVoter[] renewed = [new(new NodeId(1), new DirectoryId(Orders.Value))];
         var after = new MetadataState(
             new TopicConfig { Cleanup = TopicCleanup.Compact }, MetadataPartition.TopicWith(Limits.SegmentBytesMin, renewed));
-        TopicInfo loaded = after.LoadSnapshot(before.WriteSnapshot(), ClusterFeatureName.All).Value.Topic(Orders)!;
+        TopicInfo loaded = after.LoadSnapshot(before.WriteSnapshot(), ClusterFeature.All).Value.Topic(Orders)!;
         after.Apply(Created, 0, 0);
         Assert.Equal(Describe(after.Topic(Orders)), Describe(loaded));
     }
@@ -214,7 +215,7 @@ public sealed class MetadataSnapshotTests
     }
 
     private static MetadataState Reloaded(MetadataState state) =>
-        NewState().LoadSnapshot(state.WriteSnapshot(), ClusterFeatureName.All).Value;
+        NewState().LoadSnapshot(state.WriteSnapshot(), ClusterFeature.All).Value;
 
     /// <summary>A snapshot in three parts.</summary>
     private static MetadataRecord[] PartsOf(MetadataState state, long start)

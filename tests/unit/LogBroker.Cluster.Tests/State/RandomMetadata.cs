@@ -32,7 +32,7 @@ internal sealed class RandomMetadata(ulong seed)
             10 => new PartitionsPlaced(
                 topic.Id, topic.PartitionCount - 1, [new PartitionPlacement([.. Nodes().Select(n => new FormedVoter(n, new(Id())))])]),
             11 => new NodeDraining(Node(), _random.Chance(0.7)),
-            12 => new FeatureUsed(_random.Pick(ClusterFeatureName.All)),
+            12 => new FeatureUsed(_random.Pick(ClusterFeature.All)),
             13 or 14 => new AccessChanged(Access()),
             15 => new NodeAdmitted(Node(), Name()),
             16 => new NodeLeaving(Node(), _random.Chance(0.7)),

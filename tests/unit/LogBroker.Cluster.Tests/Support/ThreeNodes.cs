@@ -28,8 +28,8 @@ internal sealed class ThreeNodes : IAsyncDisposable
 
     public Broker?[] Brokers { get; } = new Broker?[3];
 
-    /// <summary>The features that each node supports at its next start. A subset simulates an older version.</summary>
-    public IReadOnlyList<ClusterFeature>[] Reads { get; } = [ClusterFeatureName.All, ClusterFeatureName.All, ClusterFeatureName.All];
+    /// <summary>The features that each node supports at its next start; see <see cref="NextVersion"/>.</summary>
+    public IReadOnlyList<ClusterFeature>[] Reads { get; } = [ClusterFeature.All, ClusterFeature.All, ClusterFeature.All];
 
     /// <summary>The address that each node advertises to Kafka clients.</summary>
     public string[] KafkaAddresses { get; } = ["127.0.0.1:9001", "127.0.0.1:9002", "127.0.0.1:9003"];

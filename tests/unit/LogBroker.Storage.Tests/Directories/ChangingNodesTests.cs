@@ -4,7 +4,7 @@ using LogBroker.TestKit;
 namespace LogBroker.Storage.Tests;
 
 /// <summary>
-/// The data directory when cluster membership changes: which node may open it, its format (R44), and deleted replicas (R39).
+/// The data directory when cluster membership changes: which node may open it, its format, and deleted replicas (R39).
 /// </summary>
 public sealed class ChangingNodesTests
 {
@@ -17,18 +17,18 @@ public sealed class ChangingNodesTests
     private static readonly PartitionId Moved = new(Topic, 1);
 
     [Fact]
-    public void R44_the_format_version_rises_once_and_only_on_request()
+    public void The_format_version_rises_once_and_only_on_request()
     {
         var node = new Node();
         Assert.Equal(1, node.Start(SingleNode).Meta.FormatVersion);
         DataDirectory directory = node.Start(SingleNode);
         MetaFile before = directory.Meta;
         Assert.Equal(1, before.FormatVersion);
-        Parallel.For(0, 4, _ => directory.RaiseFormat());
+        Parallel.For(0, 4, _ => directory.RaiseFormatTo(MetaFile.TransactionsFormatVersion));
         long operations = node.Machine.Operations;
-        directory.RaiseFormat();
+        directory.RaiseFormatTo(MetaFile.TransactionsFormatVersion);
         Assert.Equal(operations, node.Machine.Operations);
-        Assert.Equal(before with { FormatVersion = 2 }, node.Start(SingleNode).Meta);
+        Assert.Equal(before with { FormatVersion = 4 }, node.Start(SingleNode).Meta);
     }
 
     [Fact]
@@ -70,7 +70,7 @@ public sealed class ChangingNodesTests
             MetaFile singleNode = node.Start(SingleNode).Meta;
             isDone = node.Survives(++crashes, mode, () => node.Start(OfOne));
             MetaFile meta = node.Start(OfOne).Meta;
-            Assert.Equal((singleNode.ClusterId, false, 2), (meta.ClusterId, meta.IsSingleNode, meta.FormatVersion));
+            Assert.Equal((singleNode.ClusterId, false, 1), (meta.ClusterId, meta.IsSingleNode, meta.FormatVersion));
             Assert.Equal([new FormedVoter(Self, singleNode.DirectoryId)], meta.FormedWith);
             Assert.Equal(singleNode.DirectoryId, meta.DirectoryId);
             Assert.Contains("start with --cluster 1@HOST:PORT", node.Refusal(SingleNode), StringComparison.Ordinal);

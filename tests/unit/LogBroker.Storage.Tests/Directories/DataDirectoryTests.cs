@@ -86,8 +86,9 @@ public sealed class DataDirectoryTests
         Open(Node1).Value.Dispose();
         SmallFile.Replace(_disk, "/data", MetaFile.FileName, Encoding.UTF8.GetBytes(text));
         MetaFile meta = MetaFile.TryRead(_disk, "/data")!.Value.Value;
-        Assert.True(meta is { FormatVersion: 4, HasDoubt: true, Journal: null });
-        Assert.Contains("f3a7b6d0", Encoding.UTF8.GetString(meta.Encode()), StringComparison.Ordinal);
+        Assert.True(meta is { FormatVersion: 4, Journal: null });
+        Assert.Equal(meta, MetaFile.Decode(meta.Encode(), MetaFile.FileName).Value);
+        Assert.DoesNotContain("inDoubt", Encoding.UTF8.GetString(meta.Encode()), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -289,48 +289,6 @@ public sealed class JournalTests
         Assert.Equal(durable, node.Logs[0].Bounds.End.Value);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void J7_a_clean_stop_returns_to_the_older_format_only_once_no_replica_is_in_doubt(bool hasStoredDoubt)
-    {
-        JournalNode node = Start(logs: 1, isInCluster: true);
-        node.Crash(LossMode.LoseUnsynced);
-        node.Disk.CorruptLength(FirstFile, 0);
-        node.Open();
-        var batch = new StateBatch();
-        byte[] doubt = StateKey.Of(node.Logs[0].Id, StateKind.EpochInDoubt);
-        if (hasStoredDoubt)
-        {
-            StoredTailLoss.Delete(batch, node.Logs[0].Id);
-            node.State.Write(batch.Put(doubt, [1]), sync: true);
-        }
-
-        node.Directory.ForgetEndedDoubt(node.State);
-        node.Stop();
-        Assert.Contains("\"formatVersion\": 6", MetaText(node), StringComparison.Ordinal);
-
-        node.Open();
-        Assert.True(node.Directory.Meta.HasDoubt);
-        StoredTailLoss.Delete(batch, node.Logs[0].Id);
-        node.State.Write(batch.Delete(doubt), sync: true);
-        node.Directory.ForgetEndedDoubt(node.State);
-        node.Stop();
-        Assert.Contains("\"formatVersion\": 1", MetaText(node), StringComparison.Ordinal);
-        Assert.DoesNotContain("Doubt", MetaText(node), StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public void J7_a_recorded_doubt_outlasts_a_power_cut_and_the_journal()
-    {
-        JournalNode node = Start(isInCluster: true);
-        node.Directory.RecordDoubt();
-        RestartAndCheck(node);
-        Assert.Null(node.Directory.Meta.Journal);
-        Assert.True(node.Directory.Meta.HasDoubt);
-        Assert.Contains("\"formatVersion\": 6", MetaText(node), StringComparison.Ordinal);
-    }
-
     /// <summary>rabbitmq-server#4251, bookkeeper#3949: a node with a damaged journal did not start until its disk was wiped.</summary>
     [Theory]
     [InlineData("a commit before the last", true)]
@@ -523,11 +481,8 @@ public sealed class JournalTests
     private static JournalNode Start(int logs = 3, bool isInCluster = false) =>
         new JournalNode(logs) { Settings = LargeJournal, Config = OneSegment, IsInCluster = isInCluster }.Start().StoreVotes();
 
-    private static void RequireDoubt(JournalNode node, bool isInDoubt)
-    {
-        Assert.Equal(isInDoubt, node.Directory.Meta.HasDoubt);
+    private static void RequireDoubt(JournalNode node, bool isInDoubt) =>
         Assert.All(Enumerable.Range(0, node.Logs.Length), log => Assert.Equal(isInDoubt, node.TailLossOf(log) >= TailLoss.Damaged));
-    }
 
     private static void RestartAndCheck(JournalNode node)
     {

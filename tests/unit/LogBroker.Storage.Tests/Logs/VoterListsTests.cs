@@ -3,7 +3,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Storage.Tests;
 
-/// <summary>R31 and R44 in the files: after any operation on a log, each epoch marker has the voter sets of its epoch.</summary>
+/// <summary>R31 in the files: after any operation on a log, each epoch marker has the voter sets of its epoch.</summary>
 public sealed class VoterListsTests
 {
     private const int Epochs = 9;
@@ -190,27 +190,6 @@ public sealed class VoterListsTests
         Assert.Contains(Findings(world), f => f.Severity == VerifySeverity.Damage && f.Reason.Contains("other voter sets"));
         world.Restart(LossMode.KeepAll);
         Assert.Contains("other voter sets", world.Opening.Damage?.Reason, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public void R44_no_voter_sets_are_written_while_the_format_cannot_be_raised()
-    {
-        bool isFull = true;
-        var world = new LogWorld();
-        world.RaiseFormat = () =>
-        {
-            if (isFull)
-            {
-                throw new DiskFullException("write", "meta.json", errno: 0);
-            }
-        };
-        world.Restart(LossMode.KeepAll);
-        world.BeginEpoch(2);
-        Assert.Equal(ErrorCode.DiskFull, world.Log.AppendMarker(new Epoch(3), world.NowMs, TestLists.Of(3))?.Code);
-        Assert.Equal(EpochRow.Bytes, world.Log.SizeBytes);
-        isFull = false;
-        world.BeginEpoch(3, TestLists.Of(3));
-        Assert.Null(world.Failure.Cause);
     }
 
     /// <summary>A log of several segments whose voters changed several times.</summary>

@@ -82,7 +82,6 @@ internal sealed class CrashScript : IFlushListener
         var guard = new DiskSpaceGuard(_disk, "/data", 0);
         var env = new LogEnvironment(_disk, _state, Failure, guard, new StorageMetrics(), TimeProvider.System, _openFilesMax)
         {
-            RaiseFormat = _directory.RaiseFormat,
         };
         _flushes = new FlushQueue(env, withThread: false);
         string path = _directory.CreatePartition("main", MainId, 0);
@@ -164,7 +163,6 @@ internal sealed class CrashScript : IFlushListener
         Model.Check(Log!, ReadAll(), when);
         TestLists.Check(Log!);
         Assert.True(TestRepair.Scrub(Log!) is null, $"{when}: a scrub reports damage");
-        Assert.True(Log!.Epochs.LastVoters is null || _directory!.Meta.FormatVersion == 2, $"{when}: lists in a directory of version 1");
         bool exists = _directory!.ListPartitions().Any(p => p.TopicDirectory.StartsWith("other~", StringComparison.Ordinal));
         if (Model.Topics.TryGetValue("other", out bool? due) && due is not null)
         {

@@ -11,22 +11,6 @@ public sealed class RocksDatabaseTests : IDisposable
 {
     private readonly string _root = Directory.CreateTempSubdirectory("logbroker-rocks-").FullName;
 
-    /// <summary>An earlier release of the broker, with RocksDB 7.8, can take a data directory over.</summary>
-    [Fact]
-    public void Table_files_have_a_format_that_RocksDB_7_8_reads()
-    {
-        using (RocksDatabase database = Open())
-        {
-            Put(database, [1], Encoding.ASCII.GetBytes(new string('x', 10_000)));
-        }
-
-        Open().Dispose(); // writes what the log holds to a table file
-        byte[] table = File.ReadAllBytes(Assert.Single(Directory.GetFiles(_root + "/db", "*.sst")));
-        Assert.Equal(0x88e241b785f4cff7, BinaryPrimitives.ReadUInt64LittleEndian(table.AsSpan(^8)));
-        Assert.Equal(5u, BinaryPrimitives.ReadUInt32LittleEndian(table.AsSpan(^12)));
-        Assert.Contains("Snappy", Encoding.Latin1.GetString(table), StringComparison.Ordinal);
-    }
-
     [Fact]
     public void The_database_closes_when_its_last_iterator_is_disposed()
     {

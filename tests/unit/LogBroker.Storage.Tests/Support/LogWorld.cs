@@ -40,9 +40,6 @@ internal sealed class LogWorld : IFlushListener
     /// <summary>Takes effect at the next start.</summary>
     public TimeProvider Time { get; set; } = TimeProvider.System;
 
-    /// <summary>Replaces the data directory's format upgrade; takes effect at the next start.</summary>
-    public Action? RaiseFormat { get; set; }
-
     /// <summary>Takes effect at the next start.</summary>
     public DeletionSettings? Deletions { get; set; }
 
@@ -67,7 +64,6 @@ internal sealed class LogWorld : IFlushListener
         var space = new DiskSpaceGuard(Disk, Directory, HeadroomBytes);
         Env = new LogEnvironment(Disk, State, Failure, space, new StorageMetrics(), Time, OpenFilesMax, journal: null, Deletions)
         {
-            RaiseFormat = RaiseFormat,
         };
         Flushes = new FlushQueue(Env, withThread: false);
         Opening = PartitionLog.Open(Env, Id, Directory, Config, new LogOpenOptions(NowMs) { RequiresStart = RequiresStart });
