@@ -14,7 +14,7 @@ internal sealed class ProduceCommand
         delimiter of the input may be missing. A delimiter may have the escapes \n \r \t \0 \\ \xHH.
         With -i jsonl each line is an object as consume -o jsonl writes it: key, value (or keyBase64, valueBase64), headers,
         timestampMs; topic and offset are ignored, and so is partition without --keep-partitions.
-        With -i csv each row below the header becomes a JSON object of strings. The separator, title rows and UTF-16 are detected.
+        With -i csv each row below the header becomes a JSON object of strings. The separator and title rows are detected.
         Lost connections and broker restarts are retried for 2 minutes, or for --timeout, without losing, duplicating or
         reordering records. The number of acknowledged records goes to stderr; -o jsonl writes a receipt per record.
         """;
@@ -292,23 +292,25 @@ internal sealed class ProduceCommand
 
         // With --key-field, the inner source must keep the value: KeyFieldSource extracts the key, and only then drops the value.
         RecordTemplate withValue = keyField is null ? template : template with { IsTombstone = false };
+        string name = context.Arguments.GetValue(_file) is { } path and not "-" ? path : "the input";
         Func<Stream, IRecordSource> read = context.Arguments.GetValue(_input) == "csv"
-            ? _csv.CreateSourceFactory(context, withValue)
-            : input => Lines(context, withValue, input);
+            ? _csv.CreateSourceFactory(context, withValue, name)
+            : input => Lines(context, withValue, input, name);
         return keyField is null ? read : input => new KeyFieldSource(read(input), keyField, template.IsTombstone);
     }
 
-    private IRecordSource Lines(CommandContext context, RecordTemplate template, Stream input)
+    private IRecordSource Lines(CommandContext context, RecordTemplate template, Stream input, string name)
     {
         ParseResult arguments = context.Arguments;
         string inputFormat = arguments.GetValue(_input) ?? "lines";
         byte[] delimiter = Escapes.ParseDelimiter(arguments.GetValue(_delimiter) ?? "\\n", "-D");
-        var text = new TextFileInput(input, isJson: inputFormat == "jsonl", keepsCr: delimiter.Contains((byte)'\r'));
+        var text = new TextFileInput(input, name);
         if (inputFormat == "jsonl")
         {
             return new JsonlRecordSource(
                 new ChunkReader(text, delimiter, JsonlRecordSource.LineBytesMax), template, arguments.GetValue(_keepPartitions))
             {
+                InputName = name,
                 OnWarning = context.Info,
                 EncodesKeys = arguments.GetValue(_schemas.Keys) is not null,
                 EncodesValues = arguments.GetValue(_schemas.Values) is not null,

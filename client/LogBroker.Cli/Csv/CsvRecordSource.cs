@@ -55,7 +55,7 @@ internal sealed class CsvRecordSource(
     {
         while (await NextRowAsync(parser).ConfigureAwait(false) is { } cells)
         {
-            if (!Array.TrueForAll(cells, string.IsNullOrWhiteSpace) && cells is not [[CsvDecoder.CtrlZ]] && !IsRepeatedHeader(cells))
+            if (!Array.TrueForAll(cells, string.IsNullOrWhiteSpace) && cells is not [[CsvTextReader.CtrlZ]] && !IsRepeatedHeader(cells))
             {
                 CheckWidth(cells, parser);
                 WarnOfReportRow(cells);
@@ -110,12 +110,21 @@ internal sealed class CsvRecordSource(
             throw CliException.Usage("the input is a workbook or a zip file, not CSV", "save it as CSV UTF-8");
         }
 
-        if (row.StartsWith($"\u001f{CsvDecoder.Undecodable}", StringComparison.Ordinal))
+        if (row.StartsWith($"\u001f{CsvTextReader.Undecodable}", StringComparison.Ordinal))
         {
             throw CliException.Usage("the input is compressed with gzip", GzipInput.PipeHint);
         }
 
         (row, string[] below) = await SkipTitleAsync(row, new CsvTitleDetector(dialect with { Separator = chosen })).ConfigureAwait(false);
+        if (row.Contains('\0'))
+        {
+            long line = _linesAbove + 1;
+            _linesAbove += LinesOf(row);
+            throw InputError(
+                $"line {line} has NUL bytes, as UTF-16 without a byte-order mark does",
+                $"add --encoding utf-16 or utf-16be, or save {text.InputName} as CSV UTF-8");
+        }
+
         if (inherited?.IsSimilarHeader(row) == false)
         {
             return await StartParserAsync(inherited, row).ConfigureAwait(false);
@@ -200,11 +209,6 @@ internal sealed class CsvRecordSource(
                 $"the header in line {_line} has the column {ShownValue.Of(duplicate)} twice", "the first row must name each column once");
         }
 
-        if (Array.Exists(names, name => name.Contains('\0')))
-        {
-            throw CliException.Usage($"the header in line {_line} has zero bytes", "name its encoding, such as --encoding utf-32");
-        }
-
         if (dialect.HeaderLine is null && _activeHeader is null && Array.Find(names, CsvTitleDetector.IsNumeric) is { } number)
         {
             note($"warning: line {_line} is the header, although it has {ShownValue.Of(number)}; --header-line {_line} confirms it");
@@ -224,11 +228,11 @@ internal sealed class CsvRecordSource(
         }
 
         string[] cells = parser.Record ?? [];
-        if (Array.Exists(cells, static c => c.Contains(CsvDecoder.Undecodable)))
+        if (Array.Exists(cells, static c => c.Contains(CsvTextReader.Undecodable)))
         {
             throw InputError(
                 $"line {_line} has bytes that are not valid in this encoding",
-                "Excel's plain CSV is not UTF-8: add --encoding windows-1252, or save it as CSV UTF-8");
+                $"Excel's plain CSV is not UTF-8: add --encoding windows-1252, or save {text.InputName} as CSV UTF-8");
         }
 
         if (_hasBadQuote)

@@ -5,10 +5,18 @@ namespace LogBroker.Cli;
 
 /// <summary>
 /// Feeds CSV characters to the parser. It passes on what has arrived without waiting for more, so rows of a pipe or of a followed
-/// file are not held back. The first lines can be peeked before the parser reads them. Not thread-safe.
+/// file are not held back. The first lines can be peeked before the parser reads them. A byte-order mark overrides
+/// <c>--encoding</c>, and a final Ctrl-Z is dropped. Not thread-safe.
 /// </summary>
-internal sealed class CsvTextReader(Stream input, CsvDecoder decoder, int rowCharsMax = Limits.BatchBytesMax) : TextReader
+internal sealed class CsvTextReader(TextFileInput input, Encoding? configured, Action<string> note, int rowCharsMax = Limits.BatchBytesMax)
+    : TextReader
 {
+    /// <summary>Replaces bytes that are invalid in the encoding. It is a Unicode noncharacter, so no text contains it.</summary>
+    public const char Undecodable = '\uffff';
+
+    /// <summary>Ctrl-Z, with which DOS programs and <c>copy</c> on Windows end a text file.</summary>
+    public const char CtrlZ = '\u001a';
+
     private const int PeekedCharsMax = 1024 * 1024;
 
     private readonly byte[] _bytes = new byte[32 * 1024];
@@ -20,6 +28,12 @@ internal sealed class CsvTextReader(Stream input, CsvDecoder decoder, int rowCha
     private bool _isInLongRow;
     private bool _isAtEnd;
     private bool _isAfterCr;
+    private bool _holdsCtrlZ;
+    private bool _isLineStart = true;
+    private Decoder? _decoder;
+
+    /// <summary>Names the input in messages.</summary>
+    public string InputName => input.Name;
 
     /// <summary>Bytes of input so far.</summary>
     public long BytesRead { get; private set; }
@@ -166,6 +180,44 @@ internal sealed class CsvTextReader(Stream input, CsvDecoder decoder, int rowCha
         int read = await input.ReadAsync(_bytes, Cancellation).AsTask().WaitAsync(Cancellation).ConfigureAwait(false);
         BytesRead += read;
         _isAtEnd = read == 0;
-        return _chars.AsMemory(0, decoder.Decode(_bytes.AsSpan(0, read), _chars));
+        _decoder ??= CreateDecoder();
+
+        // A Ctrl-Z is passed on only when something follows it.
+        int count = _holdsCtrlZ ? 1 : 0;
+        _chars[0] = CtrlZ;
+        count += _decoder.GetChars(_bytes.AsSpan(0, read), _chars.AsSpan(count), flush: _isAtEnd);
+        count = RemoveMarks(count);
+        _holdsCtrlZ = count > 0 && _chars[count - 1] == CtrlZ;
+        return _chars.AsMemory(0, _holdsCtrlZ ? count - 1 : count);
+    }
+
+    /// <summary>Removes the byte-order marks that joined files have at line starts. Returns the new character count.</summary>
+    private int RemoveMarks(int count)
+    {
+        int kept = 0;
+        foreach (char c in _chars.AsSpan(0, count))
+        {
+            if (c != '\ufeff' || !_isLineStart)
+            {
+                _chars[kept++] = c;
+                _isLineStart = c is '\r' or '\n';
+            }
+        }
+
+        return kept;
+    }
+
+    private Decoder CreateDecoder()
+    {
+        Encoding? marked = input.MarkedEncoding;
+        if (marked is not null && configured is not null && marked.CodePage != configured.CodePage)
+        {
+            note($"the input is read as {marked.WebName}, as its byte-order mark says, and not as {configured.WebName}");
+        }
+
+        // Marked input arrives as UTF-8.
+        Encoding used = marked is null && configured is not null ? configured : Encoding.UTF8;
+        return Encoding.GetEncoding(used.CodePage, EncoderFallback.ExceptionFallback, new DecoderReplacementFallback($"{Undecodable}"))
+            .GetDecoder();
     }
 }

@@ -4,7 +4,7 @@ namespace LogBroker.Cli;
 
 /// <summary>
 /// Splits a stream at a delimiter, with memory bounded by the longest piece. A trailing delimiter ends the last piece and does not
-/// start another. Not thread-safe.
+/// start another. In text with a byte-order mark, \r\n counts as \n, and the marks of joined files are dropped. Not thread-safe.
 /// </summary>
 internal sealed class ChunkReader(Stream input, byte[] delimiter, int pieceBytesMax = Limits.BatchBytesMax)
 {
@@ -14,6 +14,7 @@ internal sealed class ChunkReader(Stream input, byte[] delimiter, int pieceBytes
     private int _end;
     private bool _isAtEnd;
     private bool _isSkippingOversized;
+    private bool _isText;
 
     /// <summary>Bytes of input consumed so far.</summary>
     public long BytesRead { get; private set; }
@@ -30,6 +31,12 @@ internal sealed class ChunkReader(Stream input, byte[] delimiter, int pieceBytes
     {
         while (true)
         {
+            while (_isText && _buffer.AsSpan(_start, _end - _start).StartsWith(SavedText.Utf8Mark))
+            {
+                _start += SavedText.Utf8Mark.Length;
+                _searched = Math.Max(_searched, _start);
+            }
+
             int found = _buffer.AsSpan(_searched, _end - _searched).IndexOf(delimiter);
             if (_isSkippingOversized)
             {
@@ -101,5 +108,27 @@ internal sealed class ChunkReader(Stream input, byte[] delimiter, int pieceBytes
         int read = reading.IsCompleted ? await reading.ConfigureAwait(false) : await reading.WaitAsync(ct).ConfigureAwait(false);
         _isAtEnd = read == 0;
         _end += read;
+        _isText = input is TextFileInput { MarkedEncoding: not null };
+        if (_isText && !delimiter.Contains((byte)'\r'))
+        {
+            // The previous read may have ended between \r and \n.
+            RemoveCrBeforeLf(Math.Max(_start, _end - read - 1));
+            _searched = Math.Max(_start, _searched - 1);
+        }
+    }
+
+    private void RemoveCrBeforeLf(int from)
+    {
+        int kept = from;
+        for (int at = from; at < _end; at++)
+        {
+            bool isCrLf = _buffer[at] == '\r' && at + 1 < _end && _buffer[at + 1] == '\n';
+            if (!isCrLf)
+            {
+                _buffer[kept++] = _buffer[at];
+            }
+        }
+
+        _end = kept;
     }
 }

@@ -21,7 +21,7 @@ internal sealed class InputWarnings(CommandContext context, TextFileInput input,
     /// <summary>Returns true, and notifies the user, if the last record is text that ends in Ctrl-Z, the end-of-file mark of DOS.</summary>
     public bool DropsCtrlZ(ReadOnlySpan<byte> rest)
     {
-        bool drops = _isLines && !_hasWarnedOfBinary && rest is [.., (byte)CsvDecoder.CtrlZ]
+        bool drops = _isLines && !_hasWarnedOfBinary && rest is [.., (byte)CsvTextReader.CtrlZ]
             && OutputText.IsText(rest) && !rest.ContainsAnyInRange((byte)1, (byte)8);
         if (drops)
         {
@@ -34,9 +34,10 @@ internal sealed class InputWarnings(CommandContext context, TextFileInput input,
     /// <summary>Checks a record as split from the input. <paramref name="number"/> counts from 1.</summary>
     public void Check(long number, ReadOnlySpan<byte> record)
     {
-        if (number == 1 && input.DetectedEncoding is { } form)
+        if (number == 1 && input.MarkedEncoding is { } encoding)
         {
-            context.Info($"the input is {form}: it is read as text, without marks and with plain line ends; -i bytes takes it as it is");
+            context.Info($"the input is {encoding.WebName.ToUpperInvariant()} with a byte-order mark: "
+                + "it is read as text, without marks and with plain line ends; -i bytes takes it as it is");
         }
 
         if (_isLines && !_hasWarnedOfBinary)

@@ -16,6 +16,9 @@ internal sealed class JsonlRecordSource(ChunkReader chunks, RecordTemplate templ
     private bool _isInDocument;
     private bool _hasWarnedOfSeconds;
 
+    /// <summary>Names the input in messages.</summary>
+    public string InputName { get; init; } = "the input";
+
     /// <summary>Receives warnings.</summary>
     public Action<string>? OnWarning { get; init; }
 
@@ -43,7 +46,7 @@ internal sealed class JsonlRecordSource(ChunkReader chunks, RecordTemplate templ
     {
         while (await chunks.ReadAsync(ct).ConfigureAwait(false) is { } read)
         {
-            // Drop a byte-order mark. One may precede the first line, or any line where files were concatenated.
+            // A file with a byte-order mark may have been appended to one without.
             ReadOnlyMemory<byte> line = read.Span.StartsWith(SavedText.Utf8Mark) ? read[SavedText.Utf8Mark.Length..] : read;
             line = line.TrimEnd(" \t\r\u001a"u8);
             if (line.Span.SequenceEqual(_isInDocument ? "]}"u8 : "{\"records\":["u8))
@@ -69,13 +72,19 @@ internal sealed class JsonlRecordSource(ChunkReader chunks, RecordTemplate templ
         }
         catch (Exception e) when (e is JsonException or FormatException or InvalidOperationException)
         {
-            string hint = line.Span.StartsWith("{\"records\":["u8) ? "for the document of consume -o json: jq -c '.records[]'"
-                : line.Span[0] == '[' ? "for a JSON array: jq -c '.[]'"
-                : line.Span.StartsWith(GzipInput.Magic) ? GzipInput.PipeHint
-                : "expected one object per line, in the form of consume -o jsonl";
-            throw CliException.BadRecord($"line {chunks.Count} is not a record: {RecordJsonParser.Cause(line.Span, e)}", hint);
+            string cause = RecordJsonParser.Cause(line.Span, e);
+            throw CliException.BadRecord($"line {chunks.Count} is not a record: {cause}", HintFor(line.Span));
         }
     }
+
+    private string HintFor(ReadOnlySpan<byte> line) => line switch
+    {
+        _ when line.StartsWith(GzipInput.Magic) => GzipInput.PipeHint,
+        _ when !OutputText.IsText(line) => $"save {InputName} as UTF-8",
+        _ when line.StartsWith("{\"records\":["u8) => "for the document of consume -o json: jq -c '.records[]'",
+        [(byte)'[', ..] => "for a JSON array: jq -c '.[]'",
+        _ => "expected one object per line, in the form of consume -o jsonl",
+    };
 
     private void WarnOfSeconds(long? timestampMs)
     {

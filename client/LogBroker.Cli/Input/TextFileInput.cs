@@ -1,144 +1,74 @@
-using System.Globalization;
+using System.Buffers;
+using System.IO.Pipelines;
 using System.Text;
-using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
 /// <summary>
-/// The input of <c>produce</c>, which may be a text file from Windows. Input with a byte-order mark is text: UTF-16 becomes UTF-8, and
-/// <see cref="TextCleaner"/> removes BOMs and CRs. Other input passes byte for byte. It waits for no more bytes than it needs
-/// to decide. Not thread-safe.
+/// The input of <c>produce</c>. After a byte-order mark it is text, and is returned as UTF-8 without the mark. Other input passes byte for
+/// byte. Not thread-safe.
 /// </summary>
+/// <remarks>
+/// A <see cref="StreamReader"/> does not fit a pipe or a followed file: it misses a mark that arrives in pieces, waits for more input
+/// while it holds complete lines, and replaces invalid UTF-16 without an error.
+/// </remarks>
 /// <param name="input">The bytes.</param>
-/// <param name="isJson">True for JSON or CSV: UTF-16 is detected even without a byte-order mark, and the parser drops BOMs.</param>
-/// <param name="keepsCr">True when the records' delimiter contains a carriage return.</param>
-internal sealed class TextFileInput(Stream input, bool isJson, bool keepsCr) : InputStream
+/// <param name="name">Names the input in messages.</param>
+internal sealed class TextFileInput(Stream input, string name) : InputStream
 {
-    private static readonly Encoding StrictUtf8 = new UTF8Encoding(false, throwOnInvalidBytes: true);
+    private const int MarkBytesMax = 4;
 
-    private readonly byte[] _raw = new byte[32 * 1024];
-    private ReadOnlyMemory<byte> _pending;
-    private Decoder? _decoder;
-    private TextCleaner? _cleaner;
-    private bool _isDetected;
+    /// <summary>The mark of UTF-32 starts with that of UTF-16, so UTF-32 comes first.</summary>
+    private static readonly Encoding[] Encodings =
+    [
+        Encoding.UTF8,
+        new UTF32Encoding(bigEndian: false, byteOrderMark: true, throwOnInvalidCharacters: true),
+        new UnicodeEncoding(bigEndian: false, byteOrderMark: true, throwOnInvalidBytes: true),
+        new UnicodeEncoding(bigEndian: true, byteOrderMark: true, throwOnInvalidBytes: true),
+    ];
 
-    /// <summary>The detected text encoding, worded for the user; null for bytes.</summary>
-    public string? DetectedEncoding { get; private set; }
+    private Stream? _content;
 
-    /// <exception cref="CliException">The input stops being valid UTF-16.</exception>
+    /// <summary>The file's path, or "the input".</summary>
+    public string Name => name;
+
+    /// <summary>The encoding that the byte-order mark names; null without a mark, and before the first read.</summary>
+    public Encoding? MarkedEncoding { get; private set; }
+
+    /// <exception cref="CliException">The input is not valid in the UTF-16 or UTF-32 that its mark names.</exception>
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        if (!_isDetected)
-        {
-            await DetectAsync(cancellationToken).ConfigureAwait(false);
-        }
-
-        while (_pending.IsEmpty && (_decoder is not null || _cleaner is not null))
-        {
-            int read = await input.ReadAsync(_raw, cancellationToken).ConfigureAwait(false);
-            _pending = Converted(_raw.AsSpan(0, read));
-            if (read == 0 && _pending.IsEmpty)
-            {
-                return 0;
-            }
-        }
-
-        if (_pending.IsEmpty)
-        {
-            return await input.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
-        }
-
-        int count = Math.Min(buffer.Length, _pending.Length);
-        _pending[..count].CopyTo(buffer);
-        _pending = _pending[count..];
-        return count;
-    }
-
-    private async ValueTask DetectAsync(CancellationToken ct)
-    {
-        int count = 0;
-        int read;
-        do
-        {
-            read = await input.ReadAsync(_raw.AsMemory(count), ct).ConfigureAwait(false);
-            count += read;
-        }
-        while (read > 0 && (isJson ? count < 2 : NeedsMore(_raw.AsSpan(0, count))));
-
-        _isDetected = true;
-        byte[] start = _raw[..count];
-        Encoding? utf16 = isJson ? SavedText.Utf16OfAscii(start) : SavedText.Utf16ByMark(start);
-        if (utf16 is not null && (isJson || IsText(utf16, start)))
-        {
-            DetectedEncoding = "UTF-16";
-            _decoder = utf16.GetDecoder();
-        }
-        else if (!isJson && start.AsSpan().StartsWith(SavedText.Utf8Mark) && IsText(StrictUtf8, start))
-        {
-            DetectedEncoding = "UTF-8 with a byte-order mark";
-        }
-
-        _cleaner = DetectedEncoding is null || isJson ? null : new TextCleaner(keepsCr);
-        _pending = DetectedEncoding is null ? start : Converted(start);
-    }
-
-    private byte[] Converted(ReadOnlySpan<byte> bytes)
-    {
-        byte[] utf8 = bytes.ToArray();
-        if (_decoder is not null)
-        {
-            try
-            {
-                char[] chars = new char[(bytes.Length / 2) + 2];
-                utf8 = Encoding.UTF8.GetBytes(chars, 0, _decoder.GetChars(bytes, chars, flush: bytes.IsEmpty));
-            }
-            catch (DecoderFallbackException)
-            {
-                throw CliException.Usage(
-                    "the input begins in UTF-16 but does not continue in it",
-                    "files in two encodings were joined, or it is truncated; save it as UTF-8");
-            }
-        }
-
-        return _cleaner is null ? utf8 : _cleaner.Clean(utf8, isAtEnd: bytes.IsEmpty);
-    }
-
-    /// <summary>
-    /// True if detection needs more bytes. A byte-order mark alone is weak evidence: a full line or 1 KiB must confirm it.
-    /// </summary>
-    private static bool NeedsMore(ReadOnlySpan<byte> start)
-    {
-        bool isUtf16 = SavedText.Utf16ByMark(start) is not null;
-        return start is [0xef] or [0xef, 0xbb] or [0xff] or [0xfe]
-            || ((isUtf16 || start.StartsWith(SavedText.Utf8Mark)) && start.Length < 1024
-                && start[..^(isUtf16 ? 1 : 0)].IndexOf((byte)'\n') < 0);
-    }
-
-    /// <summary>
-    /// Rejects binary data that happens to start like a byte-order mark: it fails to decode, or has unprintable characters.
-    /// </summary>
-    private static bool IsText(Encoding strict, ReadOnlySpan<byte> start)
-    {
-        char[] chars = new char[start.Length];
+        _content ??= await SkipMarkAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            Span<char> text = chars.AsSpan(0, strict.GetDecoder().GetChars(start, chars, flush: false));
-            foreach (char c in text)
-            {
-                bool isPrintable = char.GetUnicodeCategory(c) is not (UnicodeCategory.OtherNotAssigned or UnicodeCategory.PrivateUse)
-                    && (!char.IsControl(c) || c is '\t' or '\n' or '\r' or '\f' or '\e' or CsvDecoder.CtrlZ);
-                if (!isPrintable)
-                {
-                    return false;
-                }
-            }
-
-            // Half of all byte pairs decode to some CJK character, but few decode to a line end.
-            return strict == StrictUtf8 || text.Contains('\n') || !text[1..].ContainsAnyExceptInRange('\0', '\u024f');
+            return await _content.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
         }
         catch (DecoderFallbackException)
         {
-            return false;
+            throw CliException.Usage(
+                $"{name} begins with the byte-order mark of {MarkedEncoding!.WebName}, but is not valid in that encoding",
+                "files in two encodings were joined, or it is truncated; save it as UTF-8, or add -i bytes if it is not text");
+        }
+    }
+
+    private async ValueTask<Stream> SkipMarkAsync(CancellationToken ct)
+    {
+        var pipe = PipeReader.Create(input, new StreamPipeReaderOptions(bufferSize: 64 * 1024, leaveOpen: true));
+        while (true)
+        {
+            ReadResult read = await pipe.ReadAsync(ct).ConfigureAwait(false);
+            byte[] start = read.Buffer.Slice(0, Math.Min(read.Buffer.Length, MarkBytesMax)).ToArray();
+            if (!read.IsCompleted && Array.Exists(Encodings, e => e.Preamble.Length > start.Length && e.Preamble.StartsWith(start)))
+            {
+                pipe.AdvanceTo(read.Buffer.Start, read.Buffer.End);
+                continue;
+            }
+
+            MarkedEncoding = Array.Find(Encodings, e => start.AsSpan().StartsWith(e.Preamble));
+            pipe.AdvanceTo(read.Buffer.GetPosition(MarkedEncoding?.Preamble.Length ?? 0));
+            return MarkedEncoding is null or UTF8Encoding
+                ? pipe.AsStream()
+                : Encoding.CreateTranscodingStream(pipe.AsStream(), MarkedEncoding, Encoding.UTF8);
         }
     }
 }

@@ -19,7 +19,11 @@ public sealed class CliCsvTests(CliBroker broker)
             (Encoding.UTF8.GetBytes(Plain), []),
             (Encoding.UTF8.GetBytes($"\ufeff\"id\";name\r\n{Rows}\r\n;\r\n\r\n"), []),
             (Encoding.Unicode.GetBytes("\ufeffid\tname\r\n007\t\"Zoë \"\"Z\"\", 5;\"\r\n2\t\"a\nb\"\r\n"), []),
-            (Encoding.BigEndianUnicode.GetBytes($"id;name\r\n{Rows}"), []),
+            (Encoding.BigEndianUnicode.GetBytes($"id;name\r\n{Rows}"), ["--encoding", "utf16be"]),
+            (Encoding.Unicode.GetBytes(Plain), ["--encoding", "utf-16"]),
+            (Encoding.UTF32.GetBytes($"\ufeff{Plain}"), []),
+            (Encoding.UTF8.GetBytes($"\ufeffid;name\r\n\ufeff{Rows}"), []),
+            (Encoding.Latin1.GetBytes(Plain), ["--encoding", "cp1250"]),
             (Encoding.UTF8.GetBytes($"sep=;\r\n# exported\r\nid;name;;\r\n{Rows};;\r\n\ufeffid;name;;\r\n"), []),
             (Encoding.UTF8.GetBytes("id, name\r007, \"Zoë \"\"Z\"\", 5;\"\r2, \"a\nb\"\r"), []),
             (Encoding.Latin1.GetBytes($"Orders, all\r\n\r\nid;name\r\n{Rows}"), ["--encoding", "windows-1252", "--header-line", "3"]),
@@ -58,6 +62,9 @@ public sealed class CliCsvTests(CliBroker broker)
         (string File, string Message)[] wrong =
         [
             ("id,name\n\n1,Zoë\n", "line 3 has bytes that are not valid"),
+            ("\u00ef\u00bb\u00bfid,name\n1,Zoë\n", "line 2 has bytes that are not valid"),
+            ("a\0;\0b\0\n\01\0;\02\0\n\0", "add --encoding utf-16"),
+            ("\u00ff\u00fea\0\n\0\0\u00d8b\0\n\0", "mark of utf-16, but is not valid"),
             ("\r\nid,name\r\n1,a,b\r\n", "line 3 has 3 cells, the header has 2"),
             ("id,name\n1\n", "line 2 has 1 cell, the header has 2"),
             ("id,name\n1,\"a\n2,b\n", "line 2 has a cell whose quotes do not match"),
@@ -137,7 +144,7 @@ public sealed class CliCsvTests(CliBroker broker)
     {
         byte[] file = Encoding.UTF8.GetBytes($"id,n\r\n1,{new string('x', 300_000)}\r\n2,b\r\nbroken\r\n");
         CancellationToken ct = TestContext.Current.CancellationToken;
-        var text = new CsvTextReader(new MemoryStream(file), new CsvDecoder(Encoding.UTF8, Assert.Fail), rowCharsMax: 1000);
+        var text = new CsvTextReader(new TextFileInput(new MemoryStream(file), "a.csv"), null, Assert.Fail, rowCharsMax: 1000);
         var rows = new CsvRecordSource(text, new(), new(), Assert.Fail);
         var lines = new ChunkReader(new MemoryStream(file), "\r\n"u8.ToArray(), pieceBytesMax: 1000);
         static async Task LeftOut(string message, Task reading)
@@ -166,7 +173,7 @@ public sealed class CliCsvTests(CliBroker broker)
     [InlineData("a\tb\r\n1\t\"x\r\n2\ty\"\r\n", "--quoting=off", """{"a":"1","b":"\"x"} {"a":"2","b":"y\""}""", "acknowledged")]
     [InlineData("a\tb\n1\t\"x\n2\ty\"\n", "--quoting=on", """{"a":"1","b":"x\n2\ty"}""", "acknowledged")]
     [InlineData("From,2026-01-01\nBy,shop\n\na,b,c\nx,y,z\n", "", """{"a":"x","b":"y","c":"z"}""", "the header is in line 4")]
-    [InlineData("a\né\n", "--encoding=ansi", """{"a":"Ã©"}""", "warning: the input looks like UTF-8")]
+    [InlineData("\ufeffa\né\n", "--encoding=ansi", """{"a":"é"}""", "the input is read as utf-8")]
     [InlineData("1,x\n2,y\n", "", """{"1":"2","x":"y"}""", "warning: line 1 is the header")]
     [InlineData("a,b,c\nTotal,,5\n", "", """{"a":"Total","b":"","c":"5"}""", "warning: line 2 looks like a row of totals")]
     public async Task Ambiguous_files_are_read_correctly_or_with_a_note(string file, string option, string records, string note)

@@ -1,3 +1,4 @@
+using System.IO.Pipelines;
 using System.Text;
 using LogBroker.Cli;
 
@@ -13,7 +14,8 @@ public sealed class TextFileInputTests
         Encoding.UTF8.GetBytes('\ufeff' + Lines.Replace("\n", "\r\n")),
         Encoding.Unicode.GetBytes('\ufeff' + Lines.Replace("\n", "\r\n")),
         Encoding.BigEndianUnicode.GetBytes('\ufeff' + Lines),
-        Encoding.UTF8.GetBytes('\ufeff' + Lines.Replace("\nk", "\n\ufeffk")));
+        Encoding.UTF32.GetBytes('\ufeff' + Lines),
+        Encoding.UTF8.GetBytes('\ufeff' + Lines.Replace("\nk", "\n\ufeffk") + '\ufeff'));
 
     /// <summary>Regression: the first key began with an invisible byte-order mark, so lookups did not find it.</summary>
     [Theory]
@@ -23,13 +25,44 @@ public sealed class TextFileInputTests
         // Reads in pieces of several lengths, because a pipe returns whatever is available.
         foreach (int piece in (int[])[1, 2, 3, 1000])
         {
-            Assert.Equal(Lines, Encoding.UTF8.GetString(await ReadAsync(saved, piece, isJson: false)));
+            Assert.Equal(Lines.Split('\n')[..^1], await SplitAsync(saved, piece, "\n"));
         }
     }
 
+    [Theory]
+    [InlineData("a\r\nb\r\n\r\nc\r\n\r\n", "\n\n", "a\nb|c")]
+    [InlineData("a\r\nb;c\r;d\r", ";", "a\nb|c\r|d\r")]
+    [InlineData("a\nb\r\nc\r\n", "\r\n", "a\nb|c")]
+    [InlineData("a\rb\r\r\n\u0001\n", "\n", "a\rb\r|\u0001")]
+    public async Task MarkedTextIsSplitOnlyAtTheDelimiter(string text, string delimiter, string records)
+    {
+        foreach (int piece in (int[])[1, 2, 3, 1000])
+        {
+            Assert.Equal(records.Split('|'), await SplitAsync(Encoding.UTF8.GetBytes('\ufeff' + text), piece, delimiter));
+            Assert.Equal(records.Split('|'), await SplitAsync(Encoding.Unicode.GetBytes('\ufeff' + text), piece, delimiter));
+        }
+    }
+
+    /// <summary>A reader that fills its buffer first would hold these lines back until the writer sends more.</summary>
+    [Theory]
+    [InlineData("utf-8")]
+    [InlineData("utf-16")]
+    public async Task LinesOfAnOpenPipeAreNotHeldBack(string name)
+    {
+        var pipe = new Pipe();
+        var lines = new ChunkReader(new TextFileInput(pipe.Reader.AsStream(), "a.txt"), "\n"u8.ToArray());
+        string line = new('a', 4092);
+        await pipe.Writer.WriteAsync(Encoding.GetEncoding(name).GetBytes($"\ufeff{line}\n"));
+        Assert.Equal(line.Length, (await lines.ReadAsync(TestContext.Current.CancellationToken))?.Length);
+    }
+
+    [Fact]
+    public async Task InvalidBytesAfterAUtf8MarkAreNotReplaced() =>
+        Assert.Equal([0xe4, 0x0a], await ReadAsync([0xef, 0xbb, 0xbf, 0xe4, 0x0a], 1000));
+
     public static TheoryData<byte[]> Binaries => new(
-        [0xff, 0xfe, 0, 1, 2, (byte)'\n', 0xff, (byte)'\n', 0xef, 0xbb],
-        [0xef, 0xbb, 0xbf, 0xff, (byte)'\r', (byte)'\n', 0xef, 0xbb, 0xbf],
+        [0xff, 0xfd, 0, 1, 2, (byte)'\n', 0xff, (byte)'\n', 0xef, 0xbb],
+        Encoding.Unicode.GetBytes("a\r\n"),
         [0xef, 0xbb],
         [0xfe],
         Encoding.UTF8.GetBytes("a\r\nb\r\n"),
@@ -42,27 +75,14 @@ public sealed class TextFileInputTests
     {
         foreach (int piece in (int[])[1, 3, 1000])
         {
-            Assert.Equal(saved, await ReadAsync(saved, piece, isJson: false));
-        }
-    }
-
-    [Fact]
-    public async Task BinaryInputIsUnchanged()
-    {
-        var random = new Random(7);
-        for (int i = 0; i < 2_000; i++)
-        {
-            byte[] saved = new byte[random.Next(20, 200)];
-            random.NextBytes(saved);
-            (saved[0], saved[1]) = i % 2 == 0 ? ((byte)0xff, (byte)0xfe) : ((byte)0xfe, (byte)0xff);
-            Assert.Equal(saved, await ReadAsync(saved, 1000, isJson: false));
+            Assert.Equal(saved, await ReadAsync(saved, piece));
         }
     }
 
     public static TheoryData<byte[]> Records => new(
         Encoding.UTF8.GetBytes("\ufeff{\"value\":\"ä\"}\r\n\r\n\ufeff{\"value\":\"b\"}"),
         Encoding.Unicode.GetBytes("\ufeff{\"value\":\"ä\"}\r\n\ufeff{\"value\":\"b\"}\r\n  \r\n"),
-        Encoding.Unicode.GetBytes("{\"value\":\"ä\"}\n{\"value\":\"b\"}\n"),
+        Encoding.UTF8.GetBytes("{\"value\":\"ä\"}\n\ufeff{\"value\":\"b\"}\n"),
         Encoding.BigEndianUnicode.GetBytes("\ufeff{\"value\":\"ä\"}\n{\"value\":\"b\"}\n"));
 
     [Theory]
@@ -80,6 +100,8 @@ public sealed class TextFileInputTests
     [InlineData("{\u201cvalue\u201d:1}", "quotation mark")]
     [InlineData("{\"value\":1}\ufeff{\"value\":2}", "byte-order mark")]
     [InlineData("{\"value\":1}\r{\"value\":2}\r", "not in \\r alone")]
+    [InlineData("{\0}\0\r\0\n\0", "UTF-16 without a byte-order mark")]
+    [InlineData("{\0}\0", "save a.jsonl as UTF-8")]
     [InlineData("{\"records\":[", "the document of consume -o json")]
     public async Task UnreadableInputIsReported(string line, string expectedError)
     {
@@ -93,7 +115,19 @@ public sealed class TextFileInputTests
         byte[] joined = [.. Encoding.Unicode.GetBytes("\ufeff{\"value\":1}\n"), .. "{\"value\":2}"u8, .. "\n\n"u8];
         JsonlRecordSource source = Json(joined);
         await source.ReadAsync(default);
-        await Assert.ThrowsAsync<CliException>(async () => await source.ReadAsync(default));
+        var e = await Assert.ThrowsAsync<CliException>(async () => await source.ReadAsync(default));
+        Assert.StartsWith("a.jsonl begins with the byte-order mark of utf-16", e.Message, StringComparison.Ordinal);
+        Assert.Contains("save it as UTF-8", e.Hint, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task ALineThatIsNotUtf8CostsOnlyThatLine()
+    {
+        JsonlRecordSource source = Json(Encoding.Latin1.GetBytes("{\"value\":\"ä\"}\n{\"value\":\"b\"}\n"));
+        var e = await Assert.ThrowsAsync<CliException>(async () => await source.ReadAsync(default));
+        Assert.True(e.IsRecordError);
+        Assert.Equal("save a.jsonl as UTF-8", e.Hint);
+        Assert.Equal("b", Encoding.UTF8.GetString((await source.ReadAsync(default))!.Value.Value!.Value.Span));
     }
 
     /// <summary>The carriage return is kept as part of the value, but the user may not know that it is there.</summary>
@@ -111,11 +145,26 @@ public sealed class TextFileInputTests
     }
 
     private static JsonlRecordSource Json(byte[] saved) =>
-        new(new ChunkReader(new TextFileInput(new MemoryStream(saved), isJson: true, keepsCr: false), "\n"u8.ToArray()), new(), false);
+        new(new ChunkReader(new TextFileInput(new MemoryStream(saved), "a.jsonl"), "\n"u8.ToArray()), new(), false)
+        {
+            InputName = "a.jsonl",
+        };
 
-    private static async Task<byte[]> ReadAsync(byte[] saved, int pieceBytes, bool isJson)
+    private static async Task<string[]> SplitAsync(byte[] saved, int pieceBytes, string delimiter)
     {
-        var input = new TextFileInput(new Trickle(saved, pieceBytes), isJson, keepsCr: false);
+        var chunks = new ChunkReader(new TextFileInput(new Trickle(saved, pieceBytes), "a.txt"), Encoding.UTF8.GetBytes(delimiter));
+        var records = new List<string>();
+        while (await chunks.ReadAsync(default) is { } record)
+        {
+            records.Add(Encoding.UTF8.GetString(record.Span));
+        }
+
+        return [.. records];
+    }
+
+    private static async Task<byte[]> ReadAsync(byte[] saved, int pieceBytes)
+    {
+        var input = new TextFileInput(new Trickle(saved, pieceBytes), "a.txt");
         var read = new MemoryStream();
         byte[] buffer = new byte[5];
         while (await input.ReadAsync(buffer) is var count and > 0)
