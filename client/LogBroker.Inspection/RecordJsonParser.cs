@@ -40,7 +40,7 @@ internal sealed class RecordJsonParser
     /// <summary>Explains a parse error. Invisible causes come first, because the parser's own message is cryptic.</summary>
     public static string Cause(ReadOnlySpan<byte> line, Exception e)
     {
-        if (SavedText.Utf16ByMark(line) is not null)
+        if (SavedText.HasUtf16Mark(line))
         {
             return "it begins in UTF-16: files in two encodings were joined";
         }
@@ -48,6 +48,11 @@ internal sealed class RecordJsonParser
         if (!RecordJson.IsText(line))
         {
             return "it is not UTF-8: the input is compressed, or in another encoding";
+        }
+
+        if (line.Contains((byte)0))
+        {
+            return "it has NUL bytes: the input is UTF-16 without a byte-order mark, or not text";
         }
 
         if (line.StartsWith("```"u8) || line.StartsWith("//"u8) || line[0] == '#')

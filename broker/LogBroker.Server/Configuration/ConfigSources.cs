@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Text;
 using System.Text.Json;
 using LogBroker.Protocol;
 
@@ -20,6 +21,9 @@ internal static class ConfigSources
     public const string EnvironmentPlace = "environment variable";
 
     public const long FileBytesMax = 1024 * 1024;
+
+    /// <summary>Replaces bytes that are not UTF-8. JSON allows this control character in a comment, and nowhere else.</summary>
+    private const char Undecodable = '\u0001';
 
     /// <summary>Every <c>LOGBROKER__Section__Key</c> variable, by name. Its source is <paramref name="place"/> and its name.</summary>
     public static IEnumerable<RawConfigValue> FromEnvironment(IDictionary variables, string place = EnvironmentPlace) =>
@@ -51,7 +55,7 @@ internal static class ConfigSources
                 throw new IOException($"the file is larger than {FileBytesMax} bytes");
             }
 
-            text = SavedText.ToUtf8(File.ReadAllBytes(path));
+            text = Encoding.UTF8.GetBytes(SavedText.DecodeLeniently(File.ReadAllBytes(path), $"{Undecodable}"));
             var options = new JsonDocumentOptions
             {
                 AllowDuplicateProperties = false,
@@ -70,13 +74,17 @@ internal static class ConfigSources
             Walk(root, "", path, values, errors);
             return values;
         }
+        catch (JsonException e) when (e.LineNumber is { } line && HasUndecodable(text, line))
+        {
+            errors.Add(new ConfigError(path, "", null, $"line {line + 1} has bytes that are not UTF-8 text", "save the file as UTF-8"));
+        }
         catch (JsonException e)
         {
             errors.Add(new ConfigError(path, "", null, ProblemOf(text, e), "correct it, or start without --config"));
         }
         catch (FormatException e)
         {
-            errors.Add(new ConfigError(path, "", null, e.Message, "save it as UTF-8"));
+            errors.Add(new ConfigError(path, "", null, e.Message, "or start without --config"));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -85,6 +93,9 @@ internal static class ConfigSources
 
         return [];
     }
+
+    private static bool HasUndecodable(byte[] text, long line) =>
+        Encoding.UTF8.GetString(text).Split('\n').ElementAtOrDefault((int)line)?.Contains(Undecodable) == true;
 
     private static string ProblemOf(byte[] text, JsonException e)
     {

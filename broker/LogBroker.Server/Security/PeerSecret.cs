@@ -28,7 +28,7 @@ internal sealed class PeerSecret
     public bool IsReadableByOthers { get; }
 
     /// <summary>True when the file starts with a byte-order mark. It counts as part of the secret, so that all versions agree.</summary>
-    public bool HasByteOrderMark => _bytes.AsSpan().StartsWith(SavedText.Utf8Mark) || SavedText.Utf16ByMark(_bytes) is not null;
+    public bool HasByteOrderMark => _bytes.AsSpan().StartsWith(SavedText.Utf8Mark) || SavedText.HasUtf16Mark(_bytes);
 
     /// <summary>Reads a secret; white space around it does not count.</summary>
     /// <returns>The secret, or null and what is wrong with the file.</returns>

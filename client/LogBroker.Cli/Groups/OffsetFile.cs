@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text;
 using System.Text.Json;
 using LogBroker.Protocol;
 
@@ -21,7 +20,7 @@ internal static class OffsetFile
                 await input.CopyToAsync(content, ct);
             }
 
-            text = Encoding.UTF8.GetString(SavedText.ToUtf8(content.ToArray()));
+            text = SavedText.Decode(content.ToArray());
         }
         catch (FormatException e)
         {

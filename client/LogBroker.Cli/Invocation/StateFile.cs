@@ -26,7 +26,7 @@ internal static class StateFile
         T? state;
         try
         {
-            state = length > BytesMax ? null : JsonSerializer.Deserialize(SavedText.ToUtf8(File.ReadAllBytes(path)), type);
+            state = length > BytesMax ? null : JsonSerializer.Deserialize(SavedText.Decode(File.ReadAllBytes(path)), type);
         }
         catch (Exception e) when (e is JsonException or FormatException)
         {

@@ -73,9 +73,13 @@ internal sealed class RegistryApiReader : IDisposable
         var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
         try
         {
-            policy.CustomTrustStore.ImportFromPem(Encoding.UTF8.GetString(SavedText.ToUtf8(File.ReadAllBytes(authorityFile))));
+            policy.CustomTrustStore.ImportFromPem(SavedText.DecodeLeniently(File.ReadAllBytes(authorityFile)));
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException or FormatException)
+        catch (FormatException e)
+        {
+            throw CliException.Usage($"--source-ca: {authorityFile} {e.Message}");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException)
         {
             throw CliException.Usage($"--source-ca: {e.Message}");
         }

@@ -1,7 +1,5 @@
 using System.CommandLine;
 using System.Globalization;
-using System.Text;
-using System.Text.Unicode;
 using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
@@ -64,8 +62,8 @@ internal sealed class SchemaFile
                 : Directory.Exists(path) || path.Length == 0 ? throw CliException.Usage($"{ShownValue.Of(path)} is not a file")
                 : File.OpenRead(path);
             int length = await input.ReadAtLeastAsync(content, content.Length, throwOnEndOfStream: false, ct).AsTask().WaitAsync(ct);
-            content = length <= BytesMax
-                ? SavedText.ToUtf8(content[..length])
+            return length <= BytesMax
+                ? SavedText.Decode(content[..length])
                 : throw CliException.Usage($"{path} has more than {BytesMax} bytes", "split the schema, and use --reference");
         }
         catch (FormatException e)
@@ -76,9 +74,5 @@ internal sealed class SchemaFile
         {
             throw new CliException(ExitCode.NotFound, e.Message);
         }
-
-        return Utf8.IsValid(content)
-            ? Encoding.UTF8.GetString(content)
-            : throw CliException.Usage($"{path} is not UTF-8 or UTF-16 text", "save it as UTF-8");
     }
 }

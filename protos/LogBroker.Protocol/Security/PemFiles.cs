@@ -2,7 +2,6 @@ using System.Formats.Asn1;
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using System.Text;
 
 namespace LogBroker.Protocol;
 
@@ -134,7 +133,7 @@ public static class PemFiles
             stream.ReadExactly(content);
 
             // Files that were joined may lack the line end between them.
-            return Encoding.UTF8.GetString(SavedText.ToUtf8(content)).Replace('\ufeff', '\n')
+            return SavedText.DecodeLeniently(content).Replace('\ufeff', '\n')
                 .Replace("----------BEGIN", "-----\n-----BEGIN", StringComparison.Ordinal);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or FormatException)
@@ -142,6 +141,7 @@ public static class PemFiles
             string problem = e switch
             {
                 FileNotFoundException or DirectoryNotFoundException => "does not exist",
+                FormatException => e.Message,
                 _ when Directory.Exists(file) => "is a directory",
                 _ => $"cannot be read: {e.Message}",
             };

@@ -13,46 +13,42 @@ public static class SavedText
     /// <summary>The UTF-8 byte-order mark.</summary>
     public static ReadOnlySpan<byte> Utf8Mark => [0xef, 0xbb, 0xbf];
 
-    private const char MarkChar = '\ufeff';
+    /// <summary>A reader stays strict after a UTF-8 mark only if its encoding has that mark as its preamble.</summary>
+    private static readonly Encoding StrictUtf8 = new UTF8Encoding(encoderShouldEmitUTF8Identifier: true, throwOnInvalidBytes: true);
 
-    private static readonly Encoding Utf16Little = new UnicodeEncoding(false, false, throwOnInvalidBytes: true);
-    private static readonly Encoding Utf16Big = new UnicodeEncoding(true, false, throwOnInvalidBytes: true);
+    /// <summary>True if the bytes start with a byte-order mark of UTF-16.</summary>
+    public static bool HasUtf16Mark(ReadOnlySpan<byte> start) => start is [0xff, 0xfe, ..] or [0xfe, 0xff, ..];
 
-    /// <summary>Returns the UTF-16 encoding that the text's byte-order mark indicates, or null.</summary>
-    public static Encoding? Utf16ByMark(ReadOnlySpan<byte> start) => start switch
+    /// <summary>Decodes a file as UTF-8, or as its byte-order mark says.</summary>
+    /// <exception cref="FormatException">It is not such text. The message follows the file's name, and says what to do.</exception>
+    public static string Decode(byte[] content)
     {
-        [0xff, 0xfe, ..] => Utf16Little,
-        [0xfe, 0xff, ..] => Utf16Big,
-        _ => null,
-    };
-
-    /// <summary>Detects UTF-16 with or without a byte-order mark, in a text that begins with an ASCII character, as JSON does.</summary>
-    public static Encoding? Utf16OfAscii(ReadOnlySpan<byte> start) => Utf16ByMark(start) ?? start switch
-    {
-        [> 0 and < 0x80, 0, ..] => Utf16Little,
-        [0, > 0 and < 0x80, ..] => Utf16Big,
-        _ => null,
-    };
-
-    /// <summary>Converts a file that begins with an ASCII character to UTF-8, and removes byte-order marks at line starts.</summary>
-    /// <exception cref="FormatException">It begins in UTF-16 and continues in another encoding.</exception>
-    public static byte[] ToUtf8(byte[] content)
-    {
-        if (Utf16OfAscii(content) is { } utf16)
+        string text;
+        try
         {
-            try
-            {
-                content = Encoding.UTF8.GetBytes(utf16.GetString(content));
-            }
-            catch (DecoderFallbackException e)
-            {
-                throw new FormatException(
-                    $"begins in UTF-16, which ends at byte {e.Index}: files in two encodings were joined, or it is truncated");
-            }
+            text = Read(content, StrictUtf8);
+        }
+        catch (DecoderFallbackException e)
+        {
+            throw new FormatException("is not UTF-8 text; save it as UTF-8", e);
         }
 
-        return content.AsSpan().IndexOf(Utf8Mark) < 0 ? content : WithoutMarks(content);
+        return text.Contains('\0')
+            ? throw new FormatException("has NUL bytes: it is UTF-16 without a byte-order mark, or not a text file; save it as UTF-8")
+            : text;
     }
+
+    /// <summary>
+    /// Decodes a PEM or JSON file that a node needs to start. Its comments may be in any code page, so bytes that are not UTF-8 become
+    /// <paramref name="replacement"/>. UTF-16 needs no mark: in these formats the first character is ASCII, and never NUL.
+    /// </summary>
+    /// <exception cref="FormatException">It is malformed UTF-16. The message follows the file's name, and says what to do.</exception>
+    public static string DecodeLeniently(byte[] content, string replacement = "\ufffd") => Read(content, content switch
+    {
+        [not 0, 0, ..] => Encoding.Unicode,
+        [0, not 0, ..] => Encoding.BigEndianUnicode,
+        _ => Encoding.GetEncoding("utf-8", EncoderFallback.ExceptionFallback, new DecoderReplacementFallback(replacement)),
+    });
 
     /// <summary>
     /// Describes the character at the position of a parse error, if it is invisible or easily mistaken for another; else returns null.
@@ -81,7 +77,7 @@ public static class SavedText
         string? name = rune.Value switch
         {
             0 => "a NUL byte: part of the file is in UTF-16, or it is not text",
-            MarkChar => "a byte-order mark: files were joined there",
+            0xfeff => "a byte-order mark: files were joined there",
             0x00a0 or 0x202f or 0x2007 => "a non-breaking space in place of a space",
             0x200b or 0x200c or 0x200d or 0x2060 => "an invisible zero-width space",
             0x201c or 0x201d or 0x201e or 0x00ab or 0x00bb or 0x2033 => "a typographic quotation mark in place of \"",
@@ -93,25 +89,20 @@ public static class SavedText
         return name is null ? null : $"{name} (U+{rune.Value.ToString("X4", CultureInfo.InvariantCulture)})";
     }
 
-    /// <summary>Removes byte-order marks at line starts, where concatenated files have them. Within a line they are content.</summary>
-    private static byte[] WithoutMarks(ReadOnlySpan<byte> utf8)
+    private static string Read(byte[] content, Encoding unmarked)
     {
-        byte[] clean = new byte[utf8.Length];
-        int length = 0;
-        while (!utf8.IsEmpty)
-        {
-            if (utf8.StartsWith(Utf8Mark))
-            {
-                utf8 = utf8[Utf8Mark.Length..];
-            }
+        using var reader = new StreamReader(new MemoryStream(content), unmarked, detectEncodingFromByteOrderMarks: true);
+        string text = reader.ReadToEnd();
 
-            int lineEnd = utf8.IndexOf((byte)'\n');
-            ReadOnlySpan<byte> line = lineEnd < 0 ? utf8 : utf8[..(lineEnd + 1)];
-            line.CopyTo(clean.AsSpan(length));
-            length += line.Length;
-            utf8 = utf8[line.Length..];
+        // The reader replaces invalid UTF-16 and UTF-32 without an error. Such text no longer encodes to the file's bytes.
+        Encoding used = reader.CurrentEncoding;
+        if (used is not UTF8Encoding && !content.AsSpan().EndsWith(used.GetBytes(text)))
+        {
+            throw new FormatException(
+                $"is not valid {used.WebName}: files in two encodings were joined, or it is truncated; save it as UTF-8");
         }
 
-        return clean[..length];
+        // Files that were joined have a mark each.
+        return text.Replace("\n\ufeff", "\n", StringComparison.Ordinal);
     }
 }

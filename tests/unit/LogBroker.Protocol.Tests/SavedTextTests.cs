@@ -12,20 +12,46 @@ public sealed class SavedTextTests
         Encoding.UTF8.GetBytes('\ufeff' + Clean),
         Encoding.Unicode.GetBytes('\ufeff' + Clean),
         Encoding.BigEndianUnicode.GetBytes('\ufeff' + Clean),
-        Encoding.Unicode.GetBytes(Clean),
-        Encoding.BigEndianUnicode.GetBytes(Clean),
+        Encoding.UTF32.GetBytes('\ufeff' + Clean),
         Encoding.UTF8.GetBytes(Clean.Replace("\n{", "\n\ufeff{")));
 
     [Theory]
     [MemberData(nameof(Saved))]
-    public void EveryEncodingDecodesToTheSameText(byte[] content) =>
-        Assert.Equal(Clean, Encoding.UTF8.GetString(SavedText.ToUtf8(content)));
+    public void EveryEncodingDecodesToTheSameText(byte[] content)
+    {
+        Assert.Equal(Clean, SavedText.Decode(content));
+        Assert.Equal(Clean, SavedText.DecodeLeniently(content));
+    }
+
+    /// <summary>After a mark, a <see cref="StreamReader"/> may replace invalid bytes although its encoding is strict.</summary>
+    [Theory]
+    [InlineData("61 e4 61", "is not UTF-8")]
+    [InlineData("61 c3", "is not UTF-8")]
+    [InlineData("efbbbf e4 61", "is not UTF-8")]
+    [InlineData("6100 6200", "UTF-16 without a byte-order mark")]
+    [InlineData("fffe 7b00 7d00 7b7d0a", "two encodings")]
+    [InlineData("fffe 00d8 6100", "is not valid utf-16")]
+    [InlineData("feff d800 0061", "is not valid utf-16BE")]
+    [InlineData("fffe0000 00002000", "is not valid utf-32")]
+    public void InvalidTextIsRefusedWithItsCause(string hex, string cause)
+    {
+        byte[] content = Convert.FromHexString(hex.Replace(" ", ""));
+        string message = Assert.Throws<FormatException>(() => SavedText.Decode(content)).Message;
+        Assert.Contains(cause, message, StringComparison.Ordinal);
+        Assert.EndsWith("save it as UTF-8", message, StringComparison.Ordinal);
+    }
 
     [Fact]
-    public void TwoEncodingsInOneFileAreReported()
+    public void AReplacementCharacterInTheFileIsValid() =>
+        Assert.Equal("a\ufffd", SavedText.Decode(Encoding.Unicode.GetBytes("\ufeffa\ufffd")));
+
+    [Fact]
+    public void ANodesFileMayHaveCommentsInACodePageOrBeUtf16WithoutAMark()
     {
-        byte[] joined = [.. Encoding.Unicode.GetBytes("\ufeff{}\n"), .. "{}\n"u8];
-        Assert.Contains("two encodings", Assert.Throws<FormatException>(() => SavedText.ToUtf8(joined)).Message, StringComparison.Ordinal);
+        Assert.Equal("# f?r", SavedText.DecodeLeniently(Encoding.Latin1.GetBytes("# für"), "?"));
+        Assert.Equal("# f?r", SavedText.DecodeLeniently([.. SavedText.Utf8Mark, .. Encoding.Latin1.GetBytes("# für")], "?"));
+        Assert.Equal(Clean, SavedText.DecodeLeniently(Encoding.Unicode.GetBytes(Clean)));
+        Assert.Equal(Clean, SavedText.DecodeLeniently(Encoding.BigEndianUnicode.GetBytes(Clean)));
     }
 
     [Theory]

@@ -1,7 +1,6 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using System.Text;
 using System.Text.RegularExpressions;
 using LogBroker.Protocol;
 
@@ -74,7 +73,7 @@ internal static partial class CertificateStores
                 // The default limits reject stores with hundreds of CAs, and the file is the operator's own.
                 [0x30, >= 0x80, ..] => X509CertificateLoader.LoadPkcs12Collection(
                     content, properties[store + ".password"], loaderLimits: Pkcs12LoaderLimits.DangerousNoLimits),
-                _ => parsePem(key, Encoding.UTF8.GetString(SavedText.ToUtf8(content))),
+                _ => parsePem(key, SavedText.DecodeLeniently(content)),
             };
         }
         catch (CryptographicException)

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
-using System.Text.Unicode;
 using LogBroker.Protocol;
 
 namespace LogBroker.Mirror.Source.Configuration;
@@ -76,16 +75,12 @@ internal sealed partial class JavaProperties
     {
         try
         {
-            content = SavedText.ToUtf8(content);
+            return SavedText.Decode(content);
         }
         catch (FormatException e)
         {
             throw Invalid(" " + e.Message);
         }
-
-        return content.Contains((byte)0)
-            ? throw Invalid(" is not a text file; name a file with lines such as security.protocol=SSL")
-            : (Utf8.IsValid(content) ? Encoding.UTF8 : Encoding.Latin1).GetString(content);
     }
 
     private string Unescape(string text, int line) => Escape().Replace(text, escape => escape.Value[1..] switch

@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using LogBroker.Protocol;
 using LogBroker.Server.Configuration;
 using LogBroker.Server.Security;
 using LogBroker.Server.Settings;
@@ -105,6 +106,20 @@ public sealed class SecurityFilesTests : IDisposable
         }
 
         Assert.NotNull(From($"--tls-dir ./good {Cluster}", out _));
+    }
+
+    /// <summary>The PEM parser silently skips a certificate that follows a byte-order mark.</summary>
+    [Theory]
+    [InlineData("utf-8", "\ufeff{0}\r\n\ufeff{0}")]
+    [InlineData("utf-8", "\ufeff{0}\ufeff{0}")]
+    [InlineData("utf-16", "\ufeff{0}\r\n\ufeff{0}")]
+    [InlineData("utf-16", "{0}{0}")]
+    [InlineData("latin1", "# Köln\n{0}\nfriendlyName: Zürich\n{0}")]
+    public void Every_certificate_of_joined_files_is_read(string encoding, string layout)
+    {
+        string text = layout.Replace("{0}", _authority.Certificate.ExportCertificatePem(), StringComparison.Ordinal);
+        File.WriteAllBytes(_directory.File("joined.crt"), Encoding.GetEncoding(encoding).GetBytes(text));
+        Assert.Equal(2, PemFiles.ReadCertificates(_directory.File("joined.crt")).Count);
     }
 
     /// <summary>Kubernetes swaps a link, which other brokers have missed until the certificate expired (redpanda #9976).</summary>

@@ -14,7 +14,10 @@ public sealed class SavedConfigurationTests
         Encoding.UTF8.GetBytes('\ufeff' + Content),
         Encoding.Unicode.GetBytes('\ufeff' + Content),
         Encoding.BigEndianUnicode.GetBytes('\ufeff' + Content),
-        Encoding.Unicode.GetBytes(Content));
+        Encoding.Unicode.GetBytes(Content),
+        Encoding.Latin1.GetBytes("// für Köln\r\n/* größer */" + Content),
+        [.. Encoding.UTF8.Preamble, .. Encoding.Latin1.GetBytes("// für Köln\r\n" + Content)],
+        Encoding.UTF8.GetBytes("\ufeff// a header from another file\r\n\ufeff" + Content));
 
     /// <summary>Notepad's byte-order mark was "not valid JSON at line 1, byte 1".</summary>
     [Theory]
@@ -35,6 +38,16 @@ public sealed class SavedConfigurationTests
     {
         Load(Encoding.UTF8.GetBytes(content), out var faults);
         Assert.Contains(expected, Assert.Single(faults).ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void AValueThatIsNotUtf8IsRefused()
+    {
+        Load(Encoding.Latin1.GetBytes("{\n\"Node\": { \"Rack\": \"Köln\" }\n}"), out var faults);
+        Assert.EndsWith(
+            "broker.json: line 2 has bytes that are not UTF-8 text; save the file as UTF-8",
+            Assert.Single(faults).ToString(),
+            StringComparison.Ordinal);
     }
 
     [Fact]

@@ -28,12 +28,15 @@ public sealed class PropertiesTests
     [InlineData("utf-8")]
     [InlineData("utf-16")]
     [InlineData("utf-16BE")]
-    [InlineData("latin1")]
-    public void Detects_the_encoding(string name)
+    public void Obeys_a_byte_order_mark(string name)
     {
         var encoding = Encoding.GetEncoding(name);
         Assert.Equal("wäs", new JavaProperties("f", [.. encoding.Preamble, .. encoding.GetBytes("a=wäs\r\n")])["a"]);
     }
+
+    [Fact]
+    public void Refuses_ISO_8859_1() => SourceAssert.IsRefused(
+        "a.properties is not UTF-8 text; save it as UTF-8", () => new JavaProperties("a.properties", Encoding.Latin1.GetBytes("a=wäs")));
 
     [Theory]
     [InlineData("\\\n username=\"u\" \\\n password=\"a;b=c //d\";", "a;b=c //d")]
