@@ -72,7 +72,7 @@ public class BatchBenchmarks : IDisposable
     private static long Read(byte[] batch)
     {
         long bytes = 0;
-        RecordReader.TryOpen(batch, Limits.InflatedBytesMax, out RecordReader reader);
+        RecordReader.TryOpen(batch, InflationBounds.BytesMax, out RecordReader reader);
         while (reader.MoveNext())
         {
             bytes += reader.Current.Value!.Value.Length;

@@ -183,7 +183,6 @@ internal sealed class ReplicaAppends(
         RequiresKeys: topic.Config.IsCompacted)
     {
         IsFromKafka = command.IsFromKafka,
-        IsForFirstRelease = command.IsForFirstRelease,
         RecordCheck = command.RecordCheck,
     };
 

@@ -70,9 +70,6 @@ public readonly record struct ProduceCommand(
     /// <summary>True if a producer without state in the partition need not start at sequence 0, as in Kafka.</summary>
     public bool MayStartAtAnySequence { get; init; }
 
-    /// <summary>True while nodes of version 0.1.0 must be able to decompress the batch.</summary>
-    internal bool IsForFirstRelease { get; init; }
-
     /// <summary>True if the node has caught up with the controller's metadata since the batch arrived.</summary>
     internal bool IsAfterCatchUp { get; init; }
 

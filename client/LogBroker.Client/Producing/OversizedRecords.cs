@@ -5,7 +5,7 @@ namespace LogBroker.Client;
 /// <summary>Finds a codec with which a record fits its topic, although it is larger than max.message.bytes.</summary>
 internal static class OversizedRecords
 {
-    /// <summary>Every release reads gzip. Zstandard compresses best. LZ4 never exceeds the readers' decompression ratio limit.</summary>
+    /// <summary>Most Kafka clients read gzip. Zstandard compresses best. LZ4 never exceeds the readers' limit on the ratio.</summary>
     private static readonly Compression[] Fallbacks = [Compression.Gzip, Compression.Zstd, Compression.Lz4];
 
     /// <summary>True if the record fits in a batch of its own, compressed if need be.</summary>
@@ -43,16 +43,25 @@ internal static class OversizedRecords
         return null;
     }
 
-    private static bool Fits(ProducerOptions options, in ProducerRecord record, ReadOnlySpan<RecordHeader> headers, int bytesMax)
+    /// <summary>
+    /// True if LZ4 makes a record fit that the producer's codec may have left uncompressed, because it shrinks more than
+    /// <see cref="InflationBounds"/> allows. Tries only the codecs and sizes to which that can happen.
+    /// </summary>
+    public static bool NeedsLz4(ProducerOptions options, in ProducerRecord record, int bytesMax)
     {
-        using var trial = new BatchBuilder(Limits.BatchBytesMax, (CompressionCodec)options.Compression, options.CompressionLevel);
-        if (!trial.TryAppend(0, record.Key, record.Value, headers))
+        if (options.Compression is not (Compression.Gzip or Compression.Zstd))
         {
             return false;
         }
 
-        long bytes = trial.Finish().Length;
-        long readableBytes = Math.Max(InflationBounds.BytesAlways, (bytes - BatchHeader.Bytes) * InflationBounds.RatioMax);
-        return bytes <= bytesMax && trial.Bytes <= readableBytes;
+        RecordHeader[] headers = [.. record.Headers ?? []];
+        return BatchBuilder.BytesOfSingle(record.Key, record.Value, headers) > InflationBounds.BytesAlways
+            && Fits(options with { Compression = Compression.Lz4, CompressionLevel = null }, record, headers, bytesMax);
+    }
+
+    private static bool Fits(ProducerOptions options, in ProducerRecord record, ReadOnlySpan<RecordHeader> headers, int bytesMax)
+    {
+        using var trial = new BatchBuilder(Limits.BatchBytesMax, (CompressionCodec)options.Compression, options.CompressionLevel);
+        return trial.TryAppend(0, record.Key, record.Value, headers) && trial.Finish().Length <= bytesMax;
     }
 }

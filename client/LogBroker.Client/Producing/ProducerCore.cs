@@ -303,7 +303,7 @@ internal sealed class ProducerCore
         BatchAppendOutcome outcome = partition.Append(record, TimestampMs(record), delivery, long.MaxValue, 0, out long bytes);
         if (outcome == BatchAppendOutcome.TooLarge)
         {
-            failure = RecordChecks.TooLarge(partition, bytes, topic.MessageBytesMax);
+            failure = RecordChecks.TooLarge(Options, partition, record, bytes, topic.MessageBytesMax);
             return _waiting.IsLimitFresh(topic);
         }
 

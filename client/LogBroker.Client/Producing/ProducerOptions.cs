@@ -52,8 +52,8 @@ public sealed record ProducerOptions
     public TimeSpan AckTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// The compression codec. Default none. Brokers and consumers of the first release support only gzip: while the cluster has such a
-    /// node, other codecs fail with <see cref="ErrorCode.UnsupportedCompression"/>.
+    /// The compression codec. A batch is sent uncompressed if it does not shrink, or if it is above 4 MiB and shrinks more than 500-fold,
+    /// which readers refuse. Default none.
     /// </summary>
     public Compression Compression { get; init; }
 

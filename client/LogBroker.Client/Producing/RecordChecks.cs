@@ -23,13 +23,18 @@ internal static class RecordChecks
     }
 
     /// <summary>The failure of a record that exceeds its topic's size limit.</summary>
-    public static LogBrokerException TooLarge(PartitionQueue partition, long bytes, int bytesMax) => new(
-        ErrorCode.RecordTooLarge,
-        $"record has {bytes} bytes with its batch header > {bytesMax}, max.message.bytes of topic {partition.Topic}")
+    public static LogBrokerException TooLarge(
+        ProducerOptions options, PartitionQueue partition, in ProducerRecord record, long bytes, int bytesMax)
     {
-        Topic = partition.Topic,
-        Partition = partition.Partition,
-    };
+        string message = $"record has {bytes} bytes with its batch header > {bytesMax}, max.message.bytes of topic {partition.Topic}";
+        if (OversizedRecords.NeedsLz4(options, record, bytesMax))
+        {
+            message += "; it fits with lz4, so choose that codec or set ProducerOptions.CompressOversizedRecords (readers refuse a batch "
+                + $"above {InflationBounds.BytesAlways} bytes that has shrunk more than {InflationBounds.RatioMax}-fold)";
+        }
+
+        return new LogBrokerException(ErrorCode.RecordTooLarge, message) { Topic = partition.Topic, Partition = partition.Partition };
+    }
 
     private static void CheckHeaders(IReadOnlyList<RecordHeader> headers)
     {

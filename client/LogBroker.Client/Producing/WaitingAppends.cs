@@ -48,7 +48,7 @@ internal sealed class WaitingAppends(ProducerCore core)
         {
             if (!await HasNewLimitAsync(topic, cancellation).ConfigureAwait(false))
             {
-                throw RecordChecks.TooLarge(partition, record.Bytes + BatchHeader.Bytes, topic.MessageBytesMax);
+                throw RecordChecks.TooLarge(core.Options, partition, record, record.Bytes + BatchHeader.Bytes, topic.MessageBytesMax);
             }
         }
 
@@ -85,7 +85,7 @@ internal sealed class WaitingAppends(ProducerCore core)
                     case BatchAppendOutcome.TooLarge when await HasNewLimitAsync(topic, cancellation).ConfigureAwait(false):
                         break;
                     case BatchAppendOutcome.TooLarge:
-                        throw RecordChecks.TooLarge(partition, bytes, topic.MessageBytesMax);
+                        throw RecordChecks.TooLarge(core.Options, partition, record, bytes, topic.MessageBytesMax);
                     case BatchAppendOutcome.NoMemory:
                         await ReserveMemoryAsync(topic, bytes, submittedAt, cancellation).ConfigureAwait(false);
                         grantedBytes = bytes;

@@ -255,11 +255,6 @@ public sealed partial class BatchBuilder : IDisposable
         _compressed.Reserve(BatchHeader.Bytes);
         _compressed.Advance(BatchHeader.Bytes);
         codec.Compress(records, _level, _compressed);
-        if (_codec == CompressionCodec.Gzip)
-        {
-            GzipCodec.PadForFirstRelease(_compressed, BatchHeader.Bytes, records.Length);
-        }
-
         if (_compressed.Length < _length && records.Length <= InflationBounds.Of(_compressed.Length - BatchHeader.Bytes))
         {
             return true;

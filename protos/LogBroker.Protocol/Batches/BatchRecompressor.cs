@@ -33,11 +33,6 @@ public static class BatchRecompressor
             memory.Write(records);
         }
 
-        if (codec == CompressionCodec.Gzip)
-        {
-            GzipCodec.PadForFirstRelease(memory, BatchHeader.Bytes, records.Length);
-        }
-
         Span<byte> result = memory.Written.Span;
         int attributes = (batch.Attributes & ~BatchHeader.CodecMask) | (int)codec;
         BinaryPrimitives.WriteUInt16BigEndian(result[BatchHeader.AttributesAt..], (ushort)attributes);

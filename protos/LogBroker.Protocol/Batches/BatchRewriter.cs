@@ -143,8 +143,7 @@ public sealed class BatchRewriter
         }
 
         _result.Advance(at);
-        bool isForFirstRelease = records.Length <= InflationBounds.OfFirstRelease(batch.Records.Length);
-        CompressionCodec codec = TryCompress(batch.Codec, isForFirstRelease) ? batch.Codec : CompressionCodec.None;
+        CompressionCodec codec = TryCompress(batch.Codec) ? batch.Codec : CompressionCodec.None;
         Span<byte> result = _result.Written.Span;
         batch.Bytes[..BatchHeader.Bytes].CopyTo(result);
         int attributes = (batch.Attributes & ~BatchHeader.CodecMask) | (int)codec;
@@ -185,7 +184,7 @@ public sealed class BatchRewriter
     }
 
     /// <summary>Compresses the records of the result unless there is no codec, or they grow, or shrink more than readers accept.</summary>
-    private bool TryCompress(CompressionCodec codecId, bool isForFirstRelease)
+    private bool TryCompress(CompressionCodec codecId)
     {
         if (RecordCodecs.Find(codecId) is not { } codec)
         {
@@ -196,11 +195,6 @@ public sealed class BatchRewriter
         _compressed.Reserve(BatchHeader.Bytes);
         _compressed.Advance(BatchHeader.Bytes);
         codec.Compress(records, level: null, _compressed);
-        if (codecId == CompressionCodec.Gzip && isForFirstRelease)
-        {
-            GzipCodec.PadForFirstRelease(_compressed, BatchHeader.Bytes, records.Length);
-        }
-
         bool isSmaller = _compressed.Length < _result.Length
             && records.Length <= InflationBounds.Of(_compressed.Length - BatchHeader.Bytes);
         if (isSmaller)

@@ -16,9 +16,6 @@ public readonly record struct BatchRules(
     /// </summary>
     public bool IsFromKafka { get; init; }
 
-    /// <summary>True when nodes or clients of the first release (0.1.0) must be able to decompress the batch too.</summary>
-    public bool IsForFirstRelease { get; init; }
-
     /// <summary>Checks every record's key and value; null for a topic that takes any bytes.</summary>
     public IRecordCheck? RecordCheck { get; init; }
 
@@ -270,10 +267,7 @@ public static class BatchValidator
     private static BrokerError? WalkCompressed(RecordBatch batch, in BatchRules rules, out long maxTimestampMs)
     {
         maxTimestampMs = long.MinValue;
-        int compressedBytes = batch.Records.Length;
-        int bytesMax = rules.IsForFirstRelease
-            ? InflationBounds.OfFirstRelease(compressedBytes)
-            : InflationBounds.Of(compressedBytes, InflationBounds.BytesMax);
+        int bytesMax = InflationBounds.Of(batch.Records.Length);
         using var memory = new RecordMemory();
         return RecordCodecs.Open(batch, bytesMax, memory, out ReadOnlySpan<byte> records)
             ?? WalkRecords(records, batch, rules, out maxTimestampMs);

@@ -8,8 +8,6 @@ internal sealed class GzipCodec : IRecordCodec
 {
     private const int HeaderBytes = 10;
     private const int TrailerBytes = 8;
-    private const int FlagsAt = 3;
-    private const byte CommentFlag = 0x10;
 
     /// <summary>Initial buffer size per compressed byte, because the length in the trailer is untrusted.</summary>
     private const int InitialRatio = 32;
@@ -67,33 +65,6 @@ internal sealed class GzipCodec : IRecordCodec
             ? new GZipStream(stream, new ZLibCompressionOptions { CompressionLevel = chosen })
             : new GZipStream(stream, CompressionLevel.Optimal);
         gzip.Write(records);
-    }
-
-    /// <summary>
-    /// Pads a member with a header comment, because readers of version 0.1.0 reject anything that expands more than tenfold as a
-    /// decompression bomb.
-    /// </summary>
-    /// <param name="output">Ends with the member.</param>
-    /// <param name="start">Where it begins.</param>
-    /// <param name="recordsBytes">Its decompressed size.</param>
-    public static void PadForFirstRelease(RecordMemory output, int start, int recordsBytes)
-    {
-        int bytesMin = (recordsBytes + Limits.InflationRatioMax - 1) / Limits.InflationRatioMax;
-        int missing = bytesMin - (output.Length - start);
-        if (missing <= 0)
-        {
-            return;
-        }
-
-        output.Reserve(missing);
-        output.Advance(missing);
-        Span<byte> member = output.Written.Span[start..];
-        Invariant.Require(member[FlagsAt] == 0);
-        member[FlagsAt] = CommentFlag;
-        member[HeaderBytes..^missing].CopyTo(member[(HeaderBytes + missing)..]);
-        Span<byte> comment = member.Slice(HeaderBytes, missing);
-        comment.Fill((byte)' ');
-        comment[^1] = 0;
     }
 
     /// <summary>Adapts the memory to a stream, which GZipStream requires.</summary>

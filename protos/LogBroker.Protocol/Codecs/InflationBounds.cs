@@ -19,8 +19,4 @@ public static class InflationBounds
     /// <summary>The limit for this compressed size, capped at an absolute maximum.</summary>
     internal static int Of(int compressedBytes, int bytesMax = BytesMax) =>
         (int)Math.Min(bytesMax, Math.Max(BytesAlways, (long)compressedBytes * RatioMax));
-
-    /// <summary>The bound up to which nodes and clients of the first release (0.1.0) read a batch.</summary>
-    internal static int OfFirstRelease(int compressedBytes) =>
-        (int)Math.Min(Limits.InflatedBytesMax, (long)compressedBytes * Limits.InflationRatioMax);
 }

@@ -106,14 +106,6 @@ public static class Limits
     /// <summary>Batches per producer id and partition of which the sequence numbers are remembered.</summary>
     public const int ProducerWindowBatches = 5;
 
-    /// <summary>
-    /// The gzip ratio that the first release (0.1.0) accepts, and the SDK never exceeds. Readers use <see cref="InflationBounds"/>.
-    /// </summary>
-    public const int InflationRatioMax = 10;
-
-    /// <summary>The largest decompressed size that nodes of the first release (0.1.0) accept.</summary>
-    public const int InflatedBytesMax = BatchBytesMax;
-
     /// <summary>How far a client's timestamp may lie ahead of the broker's clock, in milliseconds.</summary>
     public const long TimestampAheadMsMax = 3_600_000;
 

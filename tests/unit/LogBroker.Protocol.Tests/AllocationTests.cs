@@ -25,7 +25,7 @@ public sealed class AllocationTests
             }
 
             ReadOnlyMemory<byte> bytes = builder.Finish();
-            RecordReader.TryOpen(bytes, Limits.InflatedBytesMax, out RecordReader reader);
+            RecordReader.TryOpen(bytes, InflationBounds.BytesMax, out RecordReader reader);
             long sum = 0;
             while (reader.MoveNext())
             {

@@ -126,14 +126,14 @@ public sealed class BatchBuilderTests
     [InlineData(1_000)]
     [InlineData(100_000)]
     [InlineData(1_000_000)]
-    public void Gzip_that_shrinks_more_than_tenfold_stays_readable_for_the_first_release(int valueBytes)
+    public void Gzip_of_repetitive_records_has_no_padding(int valueBytes)
     {
         using var builder = new BatchBuilder(Limits.BatchBytesDefault, CompressionCodec.Gzip);
         Assert.True(builder.TryAppend(1, "k"u8, new byte[valueBytes]));
         byte[] bytes = builder.Finish().ToArray();
         var batch = new RecordBatch(bytes);
         Assert.Equal(CompressionCodec.Gzip, batch.Codec);
-        Assert.InRange(batch.Records.Length, valueBytes / 10, (valueBytes / 10) + 40);
+        Assert.InRange(batch.Records.Length, 1, (valueBytes / 500) + 60);
         var records = new List<LogRecord>();
         Assert.Null(Batches.ReadAll(bytes, records));
         Assert.Equal(valueBytes, Assert.Single(records).Value!.Value.Length);

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Text;
 
 namespace LogBroker.Protocol.Tests;
@@ -87,6 +88,37 @@ public sealed class CompactedBatchTests
         Assert.Equal(Records(bytes).Where(r => r.Offset != 102), Records(rewriter.Result.ToArray()));
     }
 
+    /// <summary>Stored batches may have such padding.</summary>
+    [Fact]
+    public void A_gzip_batch_with_a_comment_of_spaces_is_read_and_compaction_drops_the_comment()
+    {
+        byte[] plain = Batch(CompressionCodec.Gzip, 200);
+        byte[] padded = WithGzipComment(plain, spaces: 5_000);
+        Assert.Equal(Records(plain), Records(padded));
+
+        var rewriter = new BatchRewriter();
+        Assert.Equal(RewriteOutcome.Changed, rewriter.Rewrite(padded, new Keep(o => o != 100), 99));
+        Assert.Equal(Records(plain).Skip(1), Records(rewriter.Result.ToArray()));
+        Assert.Equal(CompressionCodec.Gzip, new RecordBatch(rewriter.Result).Codec);
+        Assert.InRange(rewriter.Result.Length, 1, plain.Length + 100);
+    }
+
+    [Fact]
+    public void A_gzip_batch_that_would_shrink_more_than_readers_accept_is_rewritten_uncompressed()
+    {
+        var noise = new byte[20_000];
+        new Random(1).NextBytes(noise);
+        using var builder = new BatchBuilder(Limits.BatchBytesMax, CompressionCodec.Gzip);
+        Assert.True(builder.TryAppend(1, "noise"u8, noise));
+        Assert.True(builder.TryAppend(1, "zeros"u8, new byte[InflationBounds.BytesAlways]));
+        Assert.Equal(CompressionCodec.Gzip, new RecordBatch(builder.Finish().Span).Codec);
+
+        var rewriter = new BatchRewriter();
+        Assert.Equal(RewriteOutcome.Changed, rewriter.Rewrite(builder.Finish(), new Keep(o => o == 1), 99));
+        Assert.Equal(CompressionCodec.None, new RecordBatch(rewriter.Result).Codec);
+        Assert.Equal(InflationBounds.BytesAlways, Assert.Single(Records(rewriter.Result.ToArray())).Value!.Length);
+    }
+
     [Fact]
     public void Unparsable_records_are_kept_and_records_without_a_key_are_never_looked_up()
     {
@@ -97,6 +129,18 @@ public sealed class CompactedBatchTests
         using var builder = new BatchBuilder(1_000);
         Assert.True(builder.TryAppend(1, OptionalBytes.Null, new byte[3]));
         Assert.Equal(RewriteOutcome.Unchanged, new BatchRewriter().Rewrite(builder.Finish(), new Keep(_ => false), 1));
+    }
+
+    // Source: RFC 1952, section 2.3.
+    private static byte[] WithGzipComment(byte[] batch, int spaces)
+    {
+        const int flagsAt = BatchHeader.Bytes + 3;
+        const int commentAt = BatchHeader.Bytes + 10;
+        byte[] padded = [.. batch[..commentAt], .. Enumerable.Repeat((byte)' ', spaces), 0, .. batch[commentAt..]];
+        padded[flagsAt] = 0x10;
+        BinaryPrimitives.WriteInt32BigEndian(padded.AsSpan(BatchHeader.BatchLengthAt), padded.Length - BatchHeader.LengthPrefixBytes);
+        BatchHeader.StampCrc(padded);
+        return padded;
     }
 
     private static byte[] Empty(int epoch, long from, long next)
@@ -124,7 +168,7 @@ public sealed class CompactedBatchTests
     private static List<(long Offset, long TimeMs, string Key, string? Value, int Headers)> Records(byte[] bytes)
     {
         var found = new List<(long, long, string, string?, int)>();
-        Assert.Null(RecordReader.TryOpen(bytes, Limits.InflatedBytesMax, out RecordReader reader));
+        Assert.Null(RecordReader.TryOpen(bytes, InflationBounds.BytesMax, out RecordReader reader));
         while (reader.MoveNext())
         {
             LogRecord record = reader.Current;

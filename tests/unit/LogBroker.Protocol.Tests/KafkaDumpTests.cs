@@ -4,7 +4,7 @@ using LogBroker.TestTools;
 namespace LogBroker.Protocol.Tests;
 
 /// <summary>
-/// Kafka's own segment dumper reads what we build: every codec, padded gzip, epoch markers, LogAppendTime. Needs a Kafka
+/// Kafka's own segment dumper reads what we build: every codec, epoch markers, LogAppendTime. Needs a Kafka
 /// distribution and Java.
 /// </summary>
 public sealed class KafkaDumpTests
@@ -48,9 +48,9 @@ public sealed class KafkaDumpTests
         byte[] gzip = Batches.OfValues(
             CompressionCodec.Gzip, [.. Enumerable.Range(0, 40).Select(i => $"value {i} of a batch that shrinks")]);
 
-        using var padder = new BatchBuilder(Limits.BatchBytesDefault, CompressionCodec.Gzip);
-        Assert.True(padder.TryAppend(Batches.Now, "z"u8, new byte[50_000]));
-        byte[] padded = padder.Finish().ToArray();
+        using var zerosBuilder = new BatchBuilder(Limits.BatchBytesDefault, CompressionCodec.Gzip);
+        Assert.True(zerosBuilder.TryAppend(Batches.Now, "z"u8, new byte[50_000]));
+        byte[] zeros = zerosBuilder.Finish().ToArray();
 
         byte[] appendTime = Batches.OfValues("v0", "v1");
         BatchHeader.StampAppendTime(appendTime, 1700000009999);
@@ -60,7 +60,7 @@ public sealed class KafkaDumpTests
 
         var next = Offset.Zero;
         var segment = new List<byte>();
-        foreach (byte[] batch in (byte[][])[tombstone, row, gzip, padded, appendTime])
+        foreach (byte[] batch in (byte[][])[tombstone, row, gzip, zeros, appendTime])
         {
             BatchHeader.StampBaseOffset(batch, next);
             BatchHeader.StampLeaderEpoch(batch, new Epoch(3));

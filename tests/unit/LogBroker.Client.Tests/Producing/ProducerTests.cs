@@ -109,6 +109,40 @@ public sealed class ProducerTests
         Assert.Equal(0, producer.BufferedBytes);
     }
 
+    [Theory]
+    [InlineData(Compression.Gzip)]
+    [InlineData(Compression.Zstd)]
+    public async Task ARecordThatShrinksMoreThanReadersAcceptFailsWithTwoWaysOutThatWork(Compression compression)
+    {
+        await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
+        await using LogBrokerClient client = Clients.Of(broker);
+        var options = new ProducerOptions { Compression = compression };
+        var zeros = new ProducerRecord(new byte[5_000_000]);
+        await using Producer refusing = client.CreateProducer(options);
+        await refusing.ProduceAsync("t", new ProducerRecord(new byte[4_000_000]));
+        var e = await Assert.ThrowsAsync<LogBrokerException>(async () => await refusing.ProduceAsync("t", zeros));
+        Assert.Equal(ErrorCode.RecordTooLarge, e.Reason);
+        Assert.Contains("lz4, so choose that codec or set ProducerOptions.CompressOversizedRecords", e.Message, StringComparison.Ordinal);
+
+        await using Producer lz4 = client.CreateProducer(options with { Compression = Compression.Lz4 });
+        await lz4.ProduceAsync("t", zeros);
+        await using Producer trying = client.CreateProducer(options with { CompressOversizedRecords = true });
+        await trying.ProduceAsync("t", zeros);
+        Assert.Equal([4_000_000, 5_000_000, 5_000_000], broker.Partition("t").Values().Select(v => v.Length));
+    }
+
+    [Fact]
+    public async Task ARecordThatNoCodecShrinksFailsWithoutAdviceOnCodecs()
+    {
+        await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
+        await using LogBrokerClient client = Clients.Of(broker);
+        await using Producer producer = client.CreateProducer(new ProducerOptions { Compression = Compression.Gzip });
+        var noise = new byte[5_000_000];
+        new Random(1).NextBytes(noise);
+        var e = await Assert.ThrowsAsync<LogBrokerException>(async () => await producer.ProduceAsync("t", new ProducerRecord(noise)));
+        Assert.EndsWith("max.message.bytes of topic t", e.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task UnknownTopicsAndPartitionsAreRefusedByName()
     {

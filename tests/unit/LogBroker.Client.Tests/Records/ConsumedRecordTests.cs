@@ -28,7 +28,7 @@ public sealed class ConsumedRecordTests
         Assert.True(builder.TryAppend(1, OptionalBytes.Null, Array.Empty<byte>(), headers));
         Assert.True(builder.TryAppend(2, "key"u8, OptionalBytes.Null));
         byte[] bytes = builder.Finish().ToArray();
-        Assert.Null(RecordReader.TryOpen(bytes, Limits.InflatedBytesMax, out RecordReader reader));
+        Assert.Null(RecordReader.TryOpen(bytes, InflationBounds.BytesMax, out RecordReader reader));
         Assert.True(reader.MoveNext());
         ConsumedRecord first = new ConsumedRecord("t", 0, reader.Current).Copy();
         Assert.True(reader.MoveNext());

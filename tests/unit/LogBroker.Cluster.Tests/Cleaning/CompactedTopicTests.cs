@@ -35,6 +35,40 @@ public sealed class CompactedTopicTests
         Assert.Equal(due, FoldOf(LogOf(broker.Broker)));
     }
 
+    [Theory]
+    [InlineData(CompressionCodec.Gzip, "producer")]
+    [InlineData(CompressionCodec.None, "gzip")]
+    public async Task GzipOfRepetitiveRecordsIsStoredWithoutPaddingBeforeAndAfterCompaction(CompressionCodec sent, string compressionType)
+    {
+        await using TestBroker broker = await TestBroker.Open();
+        await broker.Create(
+            "table", 1, ("cleanup.policy", "compact"), ("max.compaction.lag.ms", "60000"), ("segment.bytes", "1MiB"),
+            ("compression.type", compressionType));
+        string value = new('v', 100_000);
+        await broker.ProduceOk("table", 0, TestBatches.Keyed([("a", value), ("b", value), ("a", value)], codec: sent));
+        AssertStoredBatch(records: 3);
+
+        PartitionLog log = LogOf(broker.Broker);
+        Clean(broker, log);
+        AssertStoredBatch(records: 2);
+        Assert.Equal(new Dictionary<string, string> { ["a"] = value, ["b"] = value }, FoldOf(log));
+
+        void AssertStoredBatch(int records)
+        {
+            ReadOnlySpan<byte> segment = broker.Disk.ReadAll(broker.LogFile("table"));
+            RecordBatch batch;
+            do
+            {
+                Assert.Equal(BatchFault.None, RecordBatch.TryParse(segment, Limits.BatchBytesMax, out batch));
+                segment = segment[batch.TotalBytes..];
+            }
+            while (batch.RecordsCount == 0); // the epoch marker comes first
+
+            Assert.Equal((CompressionCodec.Gzip, records), (batch.Codec, batch.RecordsCount));
+            Assert.InRange(batch.Records.Length, 1, records * value.Length / 200);
+        }
+    }
+
     /// <summary>Regression: with an interval of at most one tick, each tick only checked the log and never compacted it.</summary>
     [Fact]
     public async Task ACleanerThatChecksAtEveryTickStillCompacts()

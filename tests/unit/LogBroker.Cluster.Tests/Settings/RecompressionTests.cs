@@ -39,6 +39,7 @@ public sealed class RecompressionTests
 
     [Theory]
     [InlineData("uncompressed", "500", CompressionCodec.Zstd, 900)]
+    [InlineData("gzip", "8MiB", CompressionCodec.None, InflationBounds.BytesAlways)]
     [InlineData("zstd", "8MiB", CompressionCodec.None, InflationBounds.BytesAlways)]
     public async Task ABatchThatWouldExceedALimitIsStoredAsSent(string type, string bytesMax, CompressionCodec sent, int valueBytes)
     {
