@@ -75,7 +75,7 @@ internal abstract class ClientCall : IDisposable
     /// <summary>Ends the call, unless it has ended: everything that waits for it wakes with the status.</summary>
     public void End(Status status, Metadata? trailers = null, Exception? cause = null, bool byServer = false)
     {
-        var end = new CallEnd(status, trailers ?? Metadata.None, cause);
+        var end = new CallEnd(Method, status, trailers ?? Metadata.None, cause);
         if (Interlocked.CompareExchange(ref _end, end, null) is not null)
         {
             return;
@@ -291,7 +291,7 @@ internal abstract class ClientCall : IDisposable
 }
 
 /// <summary>The final status and trailers of a call. Immutable.</summary>
-internal sealed record CallEnd(Status Status, Metadata Trailers, Exception? Cause)
+internal sealed record CallEnd(Method Method, Status Status, Metadata Trailers, Exception? Cause)
 {
-    public RpcException ToException() => new(Status, Trailers, Cause);
+    public RpcException ToException() => new(Status, Trailers, Cause) { Method = Method };
 }

@@ -45,6 +45,9 @@ public sealed class RpcException : Exception
     /// <summary>The trailers that came with the status (client) or that go with it (server).</summary>
     public Metadata Trailers { get; }
 
+    /// <summary>The method that a client has called; null in an exception that a handler or a caller made.</summary>
+    public Method? Method { get; internal init; }
+
     /// <summary>The details sent as <c>grpc-status-details-bin</c>; null if there are none or they do not parse.</summary>
     public Google.Rpc.Status? RpcStatus => _rpcStatus ?? StatusDetails.Read(Trailers);
 

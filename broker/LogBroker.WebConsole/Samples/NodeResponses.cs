@@ -10,9 +10,8 @@ namespace LogBroker.WebConsole;
 internal sealed record NodeResponses<T>((int NodeId, T Response)[] Responses, (int NodeId, LogBrokerException Failure)[] Failures)
 {
     /// <summary>A sentence for each node whose share is missing.</summary>
-    public IEnumerable<string> Gaps => Failures.Select(failed => failed.Failure.Reason == ErrorCode.UnsupportedVersion
-        ? $"Node {failed.NodeId} runs an older version, so its rates, lag and connections are missing."
-        : $"Node {failed.NodeId} does not respond, so its rates, lag and connections are missing.");
+    public IEnumerable<string> Gaps =>
+        Failures.Select(failed => $"Node {failed.NodeId} does not respond, so its rates, lag and connections are missing.");
 }
 
 /// <summary>Sends a request to all nodes in parallel, with a short timeout.</summary>

@@ -9,7 +9,6 @@ internal enum NodeScrubState
     Running,
     Done,
     Unreachable,
-    Unsupported,
     Restarted,
     Failed,
 }
@@ -104,19 +103,8 @@ internal sealed class NodeScrub(CommandContext context, LogBrokerClient client, 
     private void GiveUp(LogBrokerException failure)
     {
         Failure = failure;
-        switch (failure.Reason)
-        {
-            case ErrorCode.UnsupportedVersion:
-                string version = node.Description.Version.Split('+')[0];
-                GiveUp(NodeScrubState.Unsupported, $"its version {version} cannot scrub; upgrade it, or use logbroker storage verify");
-                break;
-            case ErrorCode.None or ErrorCode.Timeout:
-                GiveUp(NodeScrubState.Unreachable, ErrorText.Of(failure, context));
-                break;
-            default:
-                GiveUp(NodeScrubState.Failed, ErrorText.Of(failure, context));
-                break;
-        }
+        bool isUnreachable = failure.Reason is ErrorCode.None or ErrorCode.Timeout;
+        GiveUp(isUnreachable ? NodeScrubState.Unreachable : NodeScrubState.Failed, ErrorText.Of(failure, context));
     }
 
     private void GiveUp(NodeScrubState state, string problem)

@@ -89,15 +89,7 @@ internal static class SafeToStopCommand
     private static async Task<IReadOnlyList<PartitionMove>> ListMovesAsync(CommandContext context, SurveyView view, CancellationToken ct)
     {
         await using LogBrokerClient client = context.CreateClient();
-        try
-        {
-            return view.ControllerNodeId == 0 || view.Nodes.Count == 1 ? [] : (await client.Cluster.ListMovesAsync(ct)).Moves;
-        }
-        catch (LogBrokerException e) when (e.Reason == ErrorCode.UnsupportedVersion)
-        {
-            // A node is too old to list moves, and no partition can move while the cluster has such a node.
-            return [];
-        }
+        return view.ControllerNodeId == 0 || view.Nodes.Count == 1 ? [] : (await client.Cluster.ListMovesAsync(ct)).Moves;
     }
 
     private static void Show(CommandContext context, int node, Verdict verdict)

@@ -34,7 +34,7 @@ internal sealed class ScrubCommand(CommandContext context, string? topic, NodeSc
             ],
             Details = "Clients keep working. A node that still runs such a pass continues it; any other starts a new one.\n"
                 + "Exit codes: 0 no damage remains, or without --wait: started on every node; 9 damage remains;\n"
-                + "8 a node is unreachable, too old, or has restarted; 6 that holds for all nodes; 7 --timeout has passed.",
+                + "8 a node is unreachable, has restarted or has failed; 6 that holds for all nodes; 7 --timeout has passed.",
             Run = (context, ct) => RunAsync(context, context.Arguments.GetValue(topic), context.Arguments.GetValue(wait), ct),
         };
     }

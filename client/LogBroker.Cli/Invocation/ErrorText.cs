@@ -30,16 +30,6 @@ internal static class ErrorText
             return $"{server} is the peer port of a broker, where only the nodes of its cluster talk to each other";
         }
 
-        if (failure.Message.StartsWith("Unknown service 'logbroker.v1.Queues'", StringComparison.Ordinal))
-        {
-            return $"the node at {server} runs a version without queues; upgrade all nodes first";
-        }
-
-        if (failure.Message.StartsWith($"Unknown service '{ServiceNames.Schemas}'", StringComparison.Ordinal))
-        {
-            return $"the node at {server} runs a version without a schema registry; upgrade all nodes first";
-        }
-
         if (IsOtherProtocol(failure))
         {
             return $"{server} does not speak gRPC";
@@ -91,8 +81,8 @@ internal static class ErrorText
 
     /// <summary>The peer port serves none of the client services, so it reports them as unknown.</summary>
     private static bool IsPeerPort(LogBrokerException failure) =>
-        failure.Message.StartsWith("Unknown service 'logbroker.v1.Cluster'", StringComparison.Ordinal)
-        || failure.Message.StartsWith("Unknown service 'logbroker.v1.Topics'", StringComparison.Ordinal);
+        failure.Message.Contains("Unknown service 'logbroker.v1.Cluster'", StringComparison.Ordinal)
+        || failure.Message.Contains("Unknown service 'logbroker.v1.Topics'", StringComparison.Ordinal);
 
     /// <summary>An HTTP/1.1 server responds to HTTP/2 with HTTP_1_1_REQUIRED.</summary>
     private static bool IsHttpPort(Exception failure) => IsProtocolError(failure, Http2Http11Required);

@@ -1,5 +1,4 @@
 using LogBroker.Client;
-using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
@@ -43,10 +42,6 @@ internal static class TopicQueues
         try
         {
             return await client.Queues.ListAsync(ct).ToArrayAsync(ct);
-        }
-        catch (LogBrokerException e) when (e.Reason == ErrorCode.UnsupportedVersion)
-        {
-            return [];
         }
         catch (LogBrokerException e)
         {

@@ -5,7 +5,7 @@ namespace LogBroker.Client;
 /// <summary>Measures the lag of groups.</summary>
 public sealed partial class GroupsAdmin
 {
-    private const int ReadsAtATimeMax = 8;
+    private const int DescriptionsAtATimeMax = 8;
 
     /// <summary>As <see cref="ListAsync"/>, with the lag of each group. It takes a few calls per node, and none per group.</summary>
     /// <param name="withTime">See <see cref="GetLagAsync"/>.</param>
@@ -14,7 +14,7 @@ public sealed partial class GroupsAdmin
     {
         ListedGroup[] groups = await _listing.ListAsync(withDescriptions: true, cancellationToken).ConfigureAwait(false);
         var partitions = new GroupPartition[]?[groups.Length];
-        var parallelism = new ParallelOptions { MaxDegreeOfParallelism = ReadsAtATimeMax, CancellationToken = cancellationToken };
+        var parallelism = new ParallelOptions { MaxDegreeOfParallelism = DescriptionsAtATimeMax, CancellationToken = cancellationToken };
         await Parallel.ForAsync(
             0, groups.Length, parallelism, async (i, ct) => partitions[i] = await PartitionsOfAsync(groups[i], ct).ConfigureAwait(false))
             .ConfigureAwait(false);
@@ -56,7 +56,7 @@ public sealed partial class GroupsAdmin
     }
 
     /// <summary>
-    /// Returns a group's partitions; older brokers need a call for that. Null if the group is gone or its coordinator is moving.
+    /// Returns a group's partitions, with a call if the listing could not describe it. Null if it is gone or its coordinator is moving.
     /// </summary>
     private async Task<GroupPartition[]?> PartitionsOfAsync(ListedGroup group, CancellationToken cancellation)
     {
@@ -72,21 +72,17 @@ public sealed partial class GroupsAdmin
 
     private async Task<PartitionLag[]> LagsOfAsync(IReadOnlyList<GroupPartition> measured, bool withTime, CancellationToken cancellation)
     {
-        using var slots = new SemaphoreSlim(ReadsAtATimeMax);
         using var deadline = new CancellationTokenSource(_calls.Options.RequestTimeout, _calls.Options.TimeProvider);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation);
         Dictionary<(TopicPartition, Position), ListedOffset> ages =
             withTime ? await AgesOfAsync(measured, either.Token).ConfigureAwait(false) : [];
-        PartitionLag[] partitions = await Task.WhenAll(measured.Select(async p =>
+        PartitionLag[] partitions = [.. measured.Select(p =>
         {
             ListedOffset? listed = p.Lag > 0 ? ages.GetValueOrDefault((p.Id, LagStartOf(p))) : null;
             long? lag = listed is { OnlyMarkersFollow: true } ? 0 : p.Lag;
-            TimeSpan? time = lag == 0 ? TimeSpan.Zero
-                : listed?.Age is { } age ? age
-                : withTime && p.Lag > 0 ? await AgeOfAsync(p, slots, either.Token).ConfigureAwait(false)
-                : null;
+            TimeSpan? time = lag == 0 ? TimeSpan.Zero : listed?.Age;
             return new PartitionLag(p.Topic, p.Partition, p.Committed, p.HighWatermark, lag, time, p.MemberId);
-        })).ConfigureAwait(false);
+        })];
         cancellation.ThrowIfCancellationRequested();
         return partitions;
     }
@@ -115,56 +111,4 @@ public sealed partial class GroupsAdmin
     /// </summary>
     private static Position LagStartOf(GroupPartition partition) =>
         partition.LagFrom == partition.LogStart ? Position.Start : Position.At(partition.LagFrom);
-
-    /// <summary>
-    /// The age of the oldest unread record by its own timestamp, for leaders that do not know how long they have had it. Null when it
-    /// cannot be read now, or in time.
-    /// </summary>
-    private async Task<TimeSpan?> AgeOfAsync(GroupPartition partition, SemaphoreSlim slots, CancellationToken cancellation)
-    {
-        try
-        {
-            await slots.WaitAsync(cancellation).ConfigureAwait(false);
-            try
-            {
-                return await AgeOfAsync(partition.Id, LagStartOf(partition), cancellation).ConfigureAwait(false);
-            }
-            finally
-            {
-                slots.Release();
-            }
-        }
-        catch (OperationCanceledException)
-        {
-            return null;
-        }
-    }
-
-    private async Task<TimeSpan?> AgeOfAsync(TopicPartition partition, Position from, CancellationToken cancellation)
-    {
-        var options = new ReadOptions
-        {
-            FetchMaxBytes = 64 * 1024,
-            PartitionMaxBytes = 1024,
-            PrefetchBytes = 64 * 1024,
-            FetchMaxWait = TimeSpan.Zero,
-            UnreachableTimeout = _calls.Options.RequestTimeout,
-        };
-        var plan = new ReadPlan([partition.Topic], [partition.Partition], from, Position.End, options);
-        try
-        {
-            await foreach (ConsumedRecord record in new RecordSequence(_calls, _metadata, plan, cancellation).ConfigureAwait(false))
-            {
-                TimeSpan age = _calls.Options.TimeProvider.GetUtcNow() - record.Timestamp;
-                return age > TimeSpan.Zero ? age : TimeSpan.Zero;
-            }
-
-            return TimeSpan.Zero;
-        }
-        catch (LogBrokerException e)
-        {
-            LogEvents.MetadataNotRefreshed(_calls.Log, partition.Topic, e.Message);
-            return null;
-        }
-    }
 }

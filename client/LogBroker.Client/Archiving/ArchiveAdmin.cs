@@ -238,13 +238,6 @@ public sealed class ArchiveAdmin
         return await call.ResponseAsync.ConfigureAwait(false);
     }
 
-    private static LogBrokerException FailureOf(RpcException e, CallInfo call) => CallErrors.IsMethodUnavailable(e)
-        ? new LogBrokerException(ErrorCode.UnsupportedVersion, $"the node at {call.Endpoint} runs a version without an archive", e)
-        {
-            Endpoint = call.Endpoint,
-        }
-        : CallErrors.ToException(e, call);
-
     private async Task<(GetArchiveStatusResponse, LogBrokerException?)> StatusOfAsync(int node, CancellationToken cancellation)
     {
         var none = new GetArchiveStatusResponse { NodeId = node };
@@ -261,7 +254,7 @@ public sealed class ArchiveAdmin
         catch (RpcException e)
         {
             cancellation.ThrowIfCancellationRequested();
-            return (none, FailureOf(e, new CallInfo(server)));
+            return (none, CallErrors.ToException(e, new CallInfo(server)));
         }
     }
 
@@ -282,7 +275,7 @@ public sealed class ArchiveAdmin
             catch (RpcException e)
             {
                 cancellation.ThrowIfCancellationRequested();
-                failure = FailureOf(e, info with { Endpoint = server, Attempts = attempt });
+                failure = CallErrors.ToException(e, info with { Endpoint = server, Attempts = attempt });
             }
             catch (LogBrokerException e) when (e is not ServerUnreachableException)
             {

@@ -10,7 +10,7 @@ public sealed record ArchiveStatus(IReadOnlyList<ArchiveNode> Nodes, IReadOnlyLi
 
 /// <summary>One node's store.</summary>
 /// <param name="NodeId">The node.</param>
-/// <param name="HasResponded">False if the node is unreachable or too old. The partitions that it leads are then missing.</param>
+/// <param name="HasResponded">False if the call to the node has failed. The partitions that it leads are then missing.</param>
 /// <param name="Url">Its <c>Archive:Url</c>; empty if it has no store.</param>
 /// <param name="StoresBackups">True if it stores backups of metadata, committed offsets and compacted topics.</param>
 /// <param name="Problem">Why it cannot use the store, or did not respond; otherwise empty.</param>

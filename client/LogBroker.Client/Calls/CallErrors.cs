@@ -63,7 +63,18 @@ internal static class CallErrors
         };
     }
 
-    public static LogBrokerException ToException(RpcException e, CallInfo callInfo) => ToException(StatusOf(e), callInfo, e);
+    public static LogBrokerException ToException(RpcException e, CallInfo callInfo)
+    {
+        Google.Rpc.Status status = StatusOf(e);
+        if (e is { StatusCode: StatusCode.Unimplemented, RpcStatus: null, Method: { } method })
+        {
+            // The response stays in the message, because it may come from a proxy or from a port that is not for clients.
+            status.Message = $"the broker at {callInfo.Endpoint} lacks the call {method.ServiceName}/{method.Name} "
+                + $"({status.Message.TrimEnd('.')}); upgrade it";
+        }
+
+        return ToException(status, callInfo, e);
+    }
 
     /// <summary>The status of a failed call, with the details if there are any.</summary>
     public static Google.Rpc.Status StatusOf(RpcException e)
@@ -85,16 +96,6 @@ internal static class CallErrors
     /// <summary>True when the server's certificate is not trusted, or the server requires TLS and the client has none.</summary>
     public static bool IsTlsFailure(Exception? e) =>
         e is not null && (e is UntrustedServerException or TlsRequiredException || IsTlsFailure(e.InnerException));
-
-    /// <summary>True when the broker is too old for a method, or a proxy does not let that method through.</summary>
-    public static bool IsMethodUnavailable(RpcException e) =>
-        e.StatusCode is StatusCode.Unimplemented or StatusCode.PermissionDenied && e.RpcStatus is null;
-
-    public static LogBrokerException FiltersUnsupported(string server) =>
-        new(ErrorCode.UnsupportedVersion, $"the broker at {server} is too old for filters; upgrade it, or read without a filter")
-        {
-            Endpoint = server,
-        };
 
     /// <summary>True when the request cannot have reached a server: no connection was made.</summary>
     public static bool WasNeverSent(RpcException e)

@@ -206,7 +206,7 @@ internal sealed class GroupSession
         }
         catch (RpcException e)
         {
-            return (CallErrors.ToException(e, default), wasReachable);
+            return (CallErrors.ToException(e, new CallInfo(server)), wasReachable);
         }
         catch (OperationCanceledException) when (open.IsCancellationRequested && !stop.IsCancellationRequested)
         {
@@ -235,11 +235,6 @@ internal sealed class GroupSession
     {
         if (message.Assignment is { } assignment)
         {
-            if (_core.Fetcher.Options.HasFilter && !assignment.HasFilter)
-            {
-                throw CallErrors.FiltersUnsupported(stream.Server);
-            }
-
             Volatile.Write(ref _epoch, assignment.MemberEpoch);
             _core.HasJoined = true;
             _interval = TimeSpan.FromMilliseconds(assignment.HeartbeatIntervalMs > 0 ? assignment.HeartbeatIntervalMs : 3_000);

@@ -46,7 +46,7 @@ internal sealed class BatchSplit
         {
             CarryOverFailures();
             bool hasListener = _deliveryIndex < _rejected.Deliveries.Length && _rejected.Deliveries[_deliveryIndex].Index == i;
-            if (!_rejection.Rejects(i, record))
+            if (!_rejection.Rejects(i))
             {
                 Append(record);
                 if (hasListener)

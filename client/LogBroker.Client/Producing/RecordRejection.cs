@@ -5,7 +5,7 @@ namespace LogBroker.Client;
 
 /// <summary>
 /// A broker error that concerns some records of a batch, or their number. It identifies the records that cannot be written and limits the
-/// batches of the others. If the broker does not name the records, the batch is split until each bad record is alone.
+/// batches of the others. The broker names no records when a batch is too large, so that batch is split until its parts fit.
 /// </summary>
 internal sealed class RecordRejection
 {
@@ -13,15 +13,13 @@ internal sealed class RecordRejection
     private const int BatchBytesMin = 256;
 
     private readonly IReadOnlyList<(int First, int Last)>? _rejectedRanges;
-    private readonly bool _isForMissingKeys;
     private int _rangeIndex;
     private string? _reason;
 
-    private RecordRejection(LogBrokerException error, IReadOnlyList<(int First, int Last)>? named, bool isForMissingKeys)
+    private RecordRejection(LogBrokerException error, IReadOnlyList<(int First, int Last)>? named)
     {
         Error = error;
         _rejectedRanges = named;
-        _isForMissingKeys = isForMissingKeys;
     }
 
     public LogBrokerException Error { get; }
@@ -38,26 +36,17 @@ internal sealed class RecordRejection
         // A broker that names records has already checked whether an earlier attempt was written.
         if (RefusedRecords.TryRead(error.Details, batch.Records, out IReadOnlyList<(int First, int Last)>? named))
         {
-            return new RecordRejection(error, named, isForMissingKeys: false);
+            return new RecordRejection(error, named);
         }
 
-        if (batch.Records == 1 || batch.MayBeWritten)
+        if (error.Reason != ErrorCode.RecordTooLarge || batch.Records == 1 || batch.MayBeWritten)
         {
             return null;
         }
 
-        int half = (batch.Records + 1) / 2;
-        switch (error.Reason)
-        {
-            case ErrorCode.RecordWithoutKey when HasRecordWithoutKey(batch):
-                return new RecordRejection(error, null, isForMissingKeys: true);
-            case ErrorCode.RecordTooLarge when BatchBytesMaxOf(error) is { } bytesMax && bytesMax < batch.Builder.Bytes:
-                return new RecordRejection(error, null, isForMissingKeys: false) { BytesMax = bytesMax };
-            case ErrorCode.RecordTooLarge or ErrorCode.InvalidTimestamp:
-                return new RecordRejection(error, null, isForMissingKeys: false) { RecordsMax = half };
-            default:
-                return null;
-        }
+        return BatchBytesMaxOf(error) is { } bytesMax && bytesMax < batch.Builder.Bytes
+            ? new RecordRejection(error, null) { BytesMax = bytesMax }
+            : new RecordRejection(error, null) { RecordsMax = (batch.Records + 1) / 2 };
     }
 
     /// <summary>The topic's batch size limit that an error reports, or null.</summary>
@@ -71,13 +60,8 @@ internal sealed class RecordRejection
             : null;
 
     /// <summary>Whether a record cannot be written. Called for all records of the batch, in order.</summary>
-    public bool Rejects(int index, in BuiltRecordCursor record)
+    public bool Rejects(int index)
     {
-        if (_isForMissingKeys)
-        {
-            return !record.HasKey;
-        }
-
         if (_rejectedRanges is null)
         {
             return false;
@@ -109,18 +93,4 @@ internal sealed class RecordRejection
             + "which the topic's message.timestamp.before.max.ms and message.timestamp.after.max.ms allow",
         _ => _reason ?? Error.Message,
     };
-
-    private static bool HasRecordWithoutKey(OutgoingBatch batch)
-    {
-        BuiltRecordCursor record = batch.Builder.Records();
-        while (record.MoveNext())
-        {
-            if (!record.HasKey)
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
 }

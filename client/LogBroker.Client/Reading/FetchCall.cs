@@ -24,19 +24,11 @@ internal sealed class FetchCall(Fetcher fetcher, FetchedPartHandler handler, str
     private bool _isUpdateDue = true;
     private volatile bool _isHanging;
 
-    /// <summary>
-    /// Runs until no partition is left, one belongs elsewhere, or the server fails, which moves all partitions away. Returns false
-    /// when the server has no fetch streams.
-    /// </summary>
-    public async Task<bool> TryRunAsync()
+    /// <summary>Runs until no partition is left, one belongs elsewhere, or the server fails, which moves all partitions away.</summary>
+    public async Task RunAsync()
     {
         RpcException? failure = await CallAsync().ConfigureAwait(false);
         fetcher.Stopping.ThrowIfCancellationRequested();
-        if (failure is not null && CallErrors.IsMethodUnavailable(failure))
-        {
-            return false;
-        }
-
         if ((failure is not null || _isHanging) && fetcher.CursorsOf(assigned) is [var first, ..] cursors)
         {
             LogBrokerException why = failure is null
@@ -44,8 +36,6 @@ internal sealed class FetchCall(Fetcher fetcher, FetchedPartHandler handler, str
                 : CallErrors.ToException(failure, new CallInfo(server, first.Topic));
             fetcher.RerouteAfterError(assigned, cursors, why);
         }
-
-        return true;
     }
 
     /// <summary>Runs both loops to their end. Returns why the call has ended, or null when this side has ended it.</summary>

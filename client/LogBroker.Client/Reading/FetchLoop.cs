@@ -2,9 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client;
 
-/// <summary>
-/// Fetches from one server until it has no partitions left: over a stream, or with long polls if there is a filter or it has no streams.
-/// </summary>
+/// <summary>Fetches from one server until it has no partitions left: over a stream, or with long polls if there is a filter.</summary>
 internal sealed class FetchLoop(Fetcher fetcher, FetchedPartHandler handler, string server, ServerCursors assigned)
 {
     /// <summary>Completes when the server has no partitions any more, or the reader was disposed of. Never fails.</summary>
@@ -26,9 +24,9 @@ internal sealed class FetchLoop(Fetcher fetcher, FetchedPartHandler handler, str
                 {
                     await polls.FetchOnceAsync(cursors).ConfigureAwait(false);
                 }
-                else if (!await new FetchCall(fetcher, handler, server, assigned).TryRunAsync().ConfigureAwait(false))
+                else
                 {
-                    polls = new LongPoll(fetcher, handler, server, assigned);
+                    await new FetchCall(fetcher, handler, server, assigned).RunAsync().ConfigureAwait(false);
                 }
             }
         }

@@ -77,13 +77,11 @@ internal sealed class FetchedPart : IDisposable
 /// <summary>The fetch calls, with a codec that leaves the batches in the buffer in which they arrived.</summary>
 internal static class FetchMethod
 {
-    public static readonly Method<FetchRequest, List<FetchedPart>> Fetch = ConsumerMethods.Fetch.WithResponses(new PartsMarshaller());
-
     public static readonly Method<StreamFetchRequest, List<FetchedPart>> StreamFetch =
-        ConsumerMethods.StreamFetch.WithResponses(Fetch.ResponseMarshaller);
+        ConsumerMethods.StreamFetch.WithResponses(new PartsMarshaller());
 
     public static Method<FilteredFetchRequest, List<FetchedPart>> FilteredFetch =>
-        field ??= ConsumerMethods.FilteredFetch.WithResponses(Fetch.ResponseMarshaller);
+        field ??= ConsumerMethods.FilteredFetch.WithResponses(StreamFetch.ResponseMarshaller);
 
     private sealed class PartsMarshaller : PooledResponseMarshaller<List<FetchedPart>>
     {

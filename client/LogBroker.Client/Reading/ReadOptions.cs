@@ -55,7 +55,7 @@ public sealed record ReadOptions
 
     /// <summary>
     /// A query such as <c>header.type = refund and value.total &gt; 100</c>. The broker sends only the records that match it, at their
-    /// offsets. A broker that is too old for filters fails the read with <see cref="ErrorCode.UnsupportedVersion"/>. Default null: all.
+    /// offsets. Default null: all.
     /// </summary>
     public string? Filter { get; init; }
 

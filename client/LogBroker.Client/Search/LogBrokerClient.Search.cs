@@ -16,7 +16,7 @@ public sealed partial class LogBrokerClient
     /// <exception cref="SearchSyntaxException">Immediately, if the query or a condition cannot be parsed.</exception>
     /// <exception cref="ArgumentException">Immediately, if the query exceeds a limit.</exception>
     /// <exception cref="LogBrokerException">
-    /// While enumerating, when a partition cannot be searched; with <see cref="ErrorCode.UnsupportedVersion"/> for an outdated broker.
+    /// While enumerating, when a partition cannot be searched.
     /// </exception>
     /// <example><code>
     /// var query = new SearchQuery { Text = "refund", Where = ["value.total &gt; 100"], Limit = 20 };

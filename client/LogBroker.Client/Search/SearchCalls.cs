@@ -31,12 +31,8 @@ internal sealed class SearchCalls
         _template.Partitions.Clear();
     }
 
-    /// <summary>True if the request has a field that an older broker would ignore in a Search call.</summary>
+    /// <summary>True if the request has a field that the Search call rejects.</summary>
     private bool IsQuery => _template.Query.Length > 0 || _template.Decode || _template.NewestFirst || _template.CountByMs > 0;
-
-    /// <summary>Parses the query, so it is evaluated only for an older broker.</summary>
-    private bool NeedsInAndBetween => (SearchExpression.Parse(_template.Query)?.Conditions ?? [])
-        .Any(static condition => condition.Operator is SearchOperator.In or SearchOperator.Between);
 
     /// <summary>The responses for all partitions of the request. The calls end when the enumeration does.</summary>
     public static async IAsyncEnumerable<SearchResponse> RunAsync(
@@ -114,11 +110,6 @@ internal sealed class SearchCalls
                 IsQuery ? ConsumerMethods.Query : ConsumerMethods.Search, request, new CallOptions(cancellationToken: cancellation));
             while (await call.ResponseStream.MoveNext(cancellation).ConfigureAwait(false))
             {
-                if (!call.ResponseStream.Current.SupportsInAndBetween && NeedsInAndBetween)
-                {
-                    return OnFailure(TooOld(server, "for 'in' and 'between'; upgrade it, or write the query with 'or', >= and <=", null));
-                }
-
                 failure = await HandleResponseAsync(call.ResponseStream.Current, callInfo, cancellation).ConfigureAwait(false) ?? failure;
             }
 
@@ -127,10 +118,7 @@ internal sealed class SearchCalls
         catch (RpcException e)
         {
             cancellation.ThrowIfCancellationRequested();
-            string lack = IsQuery
-                ? "for queries, decoding, newest first and counts; upgrade it, or search by text and conditions"
-                : "to search; upgrade it, or read the topic and filter it";
-            failure = e.StatusCode == StatusCode.Unimplemented ? TooOld(server, lack, e) : CallErrors.ToException(e, callInfo);
+            failure = CallErrors.ToException(e, callInfo);
             if (failure is ServerUnreachableException)
             {
                 _calls.Servers.MarkUnreachable(server);
@@ -182,11 +170,4 @@ internal sealed class SearchCalls
 
         return failure;
     }
-
-    private LogBrokerException TooOld(string server, string lack, RpcException? cause) => new(
-        ErrorCode.UnsupportedVersion, $"the broker at {server} is too old {lack}", cause)
-    {
-        Topic = _template.Topic,
-        Endpoint = server,
-    };
 }

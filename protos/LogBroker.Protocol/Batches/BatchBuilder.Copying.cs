@@ -44,9 +44,6 @@ public ref struct BuiltRecordCursor
     /// <summary>Milliseconds since 1970-01-01.</summary>
     public long TimestampMs { get; private set; }
 
-    /// <summary>False when the key is null.</summary>
-    public bool HasKey { get; private set; }
-
     /// <summary>Size of a batch with only this record, including the header.</summary>
     public readonly int BytesAlone => BatchHeader.Bytes + Varint.SizeOf(3 + Body.Length) + 3 + Body.Length;
 
@@ -64,7 +61,6 @@ public ref struct BuiltRecordCursor
         RecordFault fault = RecordLayout.TryRead(_records, _at, int.MaxValue, out RecordLayout record, out _);
         Invariant.Require(fault == RecordFault.None);
         TimestampMs = unchecked(_baseTimestampMs + record.TimestampDeltaMs);
-        HasKey = !record.Key.IsNull;
         Body = _records[(record.Key.Start - Varint.SizeOf(record.Key.Length))..record.End];
         _at = record.End;
         return true;

@@ -131,7 +131,7 @@ public static class ErrorCatalogue
             "The batch names a codec that this broker does not accept, or that another node of its cluster cannot read yet.",
             "Upgrade the node that the message names, or use none or gzip."),
         new(ErrorCode.UnsupportedVersion, "UNSUPPORTED_VERSION", CanonicalStatus.Unimplemented, false, ExitCode.Usage,
-            "The batch or request is of a format version that this broker does not support.",
+            "The broker lacks the call, or does not support the format version of the batch or request.",
             "Upgrade the older side."),
         new(ErrorCode.InternalTopic, "INTERNAL_TOPIC", CanonicalStatus.PermissionDenied, false, ExitCode.Auth,
             "A client tried to write to or change a topic that belongs to the broker.",

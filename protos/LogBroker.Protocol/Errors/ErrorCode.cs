@@ -42,7 +42,7 @@ public enum ErrorCode
     /// <summary>The batch names a codec that this broker does not accept, or that another node of its cluster cannot read yet.</summary>
     UnsupportedCompression = 11,
 
-    /// <summary>The batch or request is of a format version that this broker does not support.</summary>
+    /// <summary>The broker lacks the call, or does not support the format version of the batch or request.</summary>
     UnsupportedVersion = 12,
 
     /// <summary>A client tried to write to or change a topic that belongs to the broker.</summary>

@@ -32,17 +32,11 @@ public sealed class CliScrubTests : IAsyncLifetime
 
     [Theory]
     [InlineData("restarted", "it has restarted")]
-    [InlineData("unsupported", "its version ")]
     [InlineData("failed", "it is starting")]
     public async Task A_node_without_a_result_is_named_and_is_no_success(string state, string problem)
     {
         Scrubber(2).Pass = null;
-        Scrubber(2).Refusal = state switch
-        {
-            "unsupported" => new BrokerError(ErrorCode.UnsupportedVersion, "unknown method"),
-            "failed" => new BrokerError(ErrorCode.NotLeader, "it is starting"),
-            _ => null,
-        };
+        Scrubber(2).Refusal = state == "failed" ? new BrokerError(ErrorCode.NotLeader, "it is starting") : null;
         CliRun run = await Run("scrub", "--wait");
         Assert.Equal(8, run.ExitCode);
         Assert.StartsWith($"1\tdone\t2\t2048\t2048\t0\t0\n2\t{state}\t", run.Output);

@@ -88,9 +88,19 @@ public sealed class GroupsAdminTests
         }
 
         await (await client.Groups.PlanResetAsync("g", Position.Start, ["t"])).ApplyAsync();
-        broker.FetchFault = static _ => ErrorCode.Busy;
+        var agesRequested = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        broker.ListFault = p =>
+        {
+            if (!p.WithAge)
+            {
+                return ErrorCode.None;
+            }
+
+            agesRequested.TrySetResult();
+            return ErrorCode.Busy;
+        };
         Task<GroupLag> lagRequest = client.Groups.GetLagAsync("g");
-        await Wait.UntilAsync(() => broker.FetchesSeen > 0);
+        await agesRequested.Task.WaitAsync(TimeSpan.FromSeconds(30));
         clock.Advance(client.Options.RequestTimeout);
         GroupLag lag = await lagRequest.WaitAsync(TimeSpan.FromSeconds(30));
         Assert.Equal(20, lag.Records);

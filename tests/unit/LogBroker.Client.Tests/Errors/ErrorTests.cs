@@ -44,6 +44,30 @@ public sealed class ErrorTests
         Assert.Equal(code == ErrorCode.None, e is ServerUnreachableException);
     }
 
+    /// <summary>The fake broker serves none of these calls.</summary>
+    [Theory]
+    [InlineData("Consumer/Search")]
+    [InlineData("Consumer/FilteredFetch")]
+    [InlineData("Queues/ListQueues")]
+    public async Task ACallThatTheBrokerLacksFailsWithTheBrokerAndTheCall(string call)
+    {
+        await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
+        await using LogBrokerClient client = Clients.Of(broker);
+        await ConsumerRun.ProduceAsync(client, 0, 1);
+        Task calling = call switch
+        {
+            "Consumer/Search" => client.SearchAsync("t", new SearchQuery { Text = "refund" }).ToListAsync().AsTask(),
+            "Consumer/FilteredFetch" =>
+                client.ReadAsync("t", Position.Start, Position.End, null, new() { Filter = "refund" }).ToListAsync().AsTask(),
+            _ => client.Queues.ListAsync().ToListAsync().AsTask(),
+        };
+
+        var e = await Assert.ThrowsAsync<LogBrokerException>(() => calling);
+        Assert.Equal((ErrorCode.UnsupportedVersion, broker.Address), (e.Reason, e.Endpoint));
+        Assert.StartsWith($"the broker at {broker.Address} lacks the call logbroker.v1.{call} (", e.Message, StringComparison.Ordinal);
+        Assert.EndsWith("; upgrade it", e.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void AnUnknownReasonFromANewerBrokerIsClassifiedByItsStatus()
     {

@@ -3,8 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Client.Tests;
 
 /// <summary>
-/// Records that a topic refuses, combined with other faults or with first-release brokers, which do not identify the bad records. The
-/// current broker's behaviour is tested with the in-process broker.
+/// Records that a topic refuses, combined with other faults. The broker's own behaviour is tested with the in-process broker.
 /// </summary>
 [Guarantee("A refused record fails alone")]
 public sealed class BadRecordTests
@@ -13,34 +12,20 @@ public sealed class BadRecordTests
 
     private static readonly DateTimeOffset Late = DateTimeOffset.UtcNow.AddHours(2);
 
-    [Theory]
-    [InlineData(ErrorCode.InvalidTimestamp, false)]
-    [InlineData(ErrorCode.RecordWithoutKey, false)]
-    [InlineData(ErrorCode.InvalidTimestamp, true)]
-    public async Task OnlyTheBadRecordsFailWhenTheBrokerDoesNotIdentifyThem(ErrorCode fault, bool isIdempotent)
-    {
-        await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
-        broker.RecordCheck = batch => Check(batch, requiresKeys: fault == ErrorCode.RecordWithoutKey, isNaming: false);
-        await using LogBrokerClient client = Clients.Of(broker);
-        await using Producer producer = client.CreateProducer(Clients.SmallBatches with { EnableIdempotence = isIdempotent });
-        int[] bad = [0, 100, 101, 555, 999];
-        await CheckAsync(broker, producer, 1000, bad, fault);
-    }
-
     [Fact]
     public async Task OnlyTheBadRecordsFailEvenWhenStreamsBreak()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
-        broker.RecordCheck = batch => Check(batch, requiresKeys: false, isNaming: true);
+        broker.RecordCheck = Check;
         broker.OnBatch = (n, _) => n % 7 == 3 ? BatchAction.Disconnect : BatchAction.Serve;
         await using LogBrokerClient client = Clients.Of(broker);
         await using Producer producer = client.CreateProducer(Clients.SmallBatches);
         int[] bad = [.. Enumerable.Range(0, 20).Select(i => i * 50)];
-        await CheckAsync(broker, producer, 1000, bad, ErrorCode.InvalidTimestamp);
+        await CheckAsync(broker, producer, 1000, bad);
     }
 
     [Fact]
-    public async Task BatchesAreSplitForAnOldBrokerWithALowerLimit()
+    public async Task BatchesAreSplitAfterTheLimitWasLowered()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
         await using LogBrokerClient client = Clients.Of(broker);
@@ -54,7 +39,7 @@ public sealed class BadRecordTests
         Assert.Equal(Enumerable.Range(1, 500).Select(i => (long)i), calls.Select(c => c.Result.Offset));
     }
 
-    private static async Task CheckAsync(FakeBroker broker, Producer producer, int records, int[] bad, ErrorCode fault)
+    private static async Task CheckAsync(FakeBroker broker, Producer producer, int records, int[] bad)
     {
         var reported = new List<(int Number, ErrorCode? Error)>();
         for (int i = 0; i < records; i++)
@@ -62,23 +47,23 @@ public sealed class BadRecordTests
             ProducerRecord record = ProducerFaultTests.Record(i, 0) with { Key = "k"u8.ToArray() };
             if (bad.Contains(i))
             {
-                record = fault == ErrorCode.RecordWithoutKey ? record with { Key = null } : record with { Timestamp = Late };
+                record = record with { Timestamp = Late };
             }
 
             await producer.EnqueueAsync("t", record, (state, in _, error) => reported.Add(((int)state!, error?.Reason)), i);
         }
 
         await producer.FlushAsync().WaitAsync(WaitLimit);
-        Assert.Equal(Enumerable.Range(0, records).Select(i => (i, bad.Contains(i) ? fault : default(ErrorCode?))), reported);
+        Assert.Equal(
+            Enumerable.Range(0, records).Select(i => (i, bad.Contains(i) ? ErrorCode.InvalidTimestamp : default(ErrorCode?))), reported);
         Assert.Equal(Enumerable.Range(0, records).Except(bad).Select(ProducerFaultTests.Text), broker.Partition("t").Values());
         Assert.Equal(0, producer.BufferedBytes);
     }
 
-    private static BrokerError? Check(Protocol.V1.ProduceBatch batch, bool requiresKeys, bool isNaming)
+    private static BrokerError? Check(Protocol.V1.ProduceBatch batch)
     {
         long latest = DateTimeOffset.UtcNow.AddHours(1).ToUnixTimeMilliseconds();
-        var rules = new BatchRules(Limits.BatchBytesMax, TimestampType.CreateTime, 0, latest, requiresKeys);
-        BrokerError? error = BatchValidator.Check(batch.Records.Span, rules, out _);
-        return error is null || isNaming ? error : new BrokerError(error.Code, error.Message);
+        var rules = new BatchRules(Limits.BatchBytesMax, TimestampType.CreateTime, 0, latest);
+        return BatchValidator.Check(batch.Records.Span, rules, out _);
     }
 }

@@ -52,9 +52,6 @@ internal sealed partial class FakeBroker
     /// <summary>The error to return for fetches of a partition.</summary>
     public Func<FetchPartition, ErrorCode> FetchFault { get; set; } = _ => ErrorCode.None;
 
-    /// <summary>The status with which it refuses StreamFetch, as an older broker or a service mesh does; null serves it.</summary>
-    public Rpc.StatusCode? StreamRefusal { get; set; }
-
     /// <summary>The damage to report for its replicas, or null.</summary>
     public BrokerError? Damage { get; set; }
 
@@ -76,8 +73,8 @@ internal sealed partial class FakeBroker
     /// <summary>The in-flight limit that it reports to producers.</summary>
     public int BatchesInFlightMax { get; init; } = 1024;
 
-    /// <summary>The age that it reports for every record; null imitates brokers that do not report ages.</summary>
-    public long? AgeMs { get; set; }
+    /// <summary>The age that it reports for every record.</summary>
+    public long AgeMs { get; set; } = 1_000;
 
     public int MetadataRequests => _metadataRequests;
 
@@ -92,7 +89,7 @@ internal sealed partial class FakeBroker
     /// <summary>Requests wait for the task that this returns, and fail if it does.</summary>
     public Func<ServerCallContext, Task> RequestGate { get; set; } = _ => Task.CompletedTask;
 
-    /// <summary>True to serve StreamGet; false imitates an older broker.</summary>
+    /// <summary>True to serve StreamGet; false ends each such stream at once, so that look-ups are unary calls.</summary>
     public bool HasLookupStreams { get; set; }
 
     /// <summary>The node that receipts announce as the next leader.</summary>

@@ -82,12 +82,6 @@ internal sealed partial class FakeBroker : IAsyncDisposable
 
     public int EpochsBumped => _epochsBumped;
 
-    /// <summary>True to serve Search, without matches, as a broker that does not know Query.</summary>
-    public bool HasSearch { get; set; }
-
-    /// <summary>True to serve Query, without matches, as a broker that takes "in" and "between" for words.</summary>
-    public bool HasQuery { get; set; }
-
     public string Address => $"127.0.0.1:{_port.Numbers[0]}";
 
     public static async Task<FakeBroker> StartAsync(params (string Topic, int Partitions)[] topics)
@@ -144,31 +138,12 @@ internal sealed partial class FakeBroker : IAsyncDisposable
             await AwakeAsync(context);
             return ListOffsets(request);
         });
-        services.Unary(
-            ConsumerMethods.Fetch,
-            async (request, context) =>
-            {
-                await AwakeAsync(context);
-                return await FetchAsync(request, context);
-            });
         services.Duplex(
             ConsumerMethods.StreamFetch,
-            (requests, responses, context) => StreamRefusal is { } code
-                ? throw new RpcException(new Status(code, "no streams"))
-                : new FakeFetchStream(this, context).RunAsync(requests, responses));
+            (requests, responses, context) => new FakeFetchStream(this, context).RunAsync(requests, responses));
         services.Duplex(
             ProducerMethods.Produce,
             ProduceAsync);
-        services.ServerStreaming(
-            ConsumerMethods.Search,
-            (_, responses, _) => HasSearch
-                ? responses.WriteAsync(new SearchResponse { Done = true })
-                : throw new RpcException(new Status(StatusCode.Unimplemented, "no search")));
-        services.ServerStreaming(
-            ConsumerMethods.Query,
-            (_, responses, _) => HasQuery
-                ? responses.WriteAsync(new SearchResponse { Done = true })
-                : throw new RpcException(new Status(StatusCode.Unimplemented, "no query")));
         Access.AddTo(services, this);
         FakeAdmin.Add(services, this);
         FakeGroups.Add(services, this);
@@ -491,9 +466,9 @@ internal sealed partial class FakeBroker : IAsyncDisposable
                 TimestampMs = -1,
                 LeaderEpoch = 1,
             };
-            if (p.WithAge && AgeMs is { } ageMs)
+            if (p.WithAge)
             {
-                listed.AgeMs = ageMs;
+                listed.AgeMs = AgeMs;
             }
 
             response.Partitions.Add(listed);
