@@ -14,9 +14,6 @@ internal static class ConfigSources
     /// <summary>The prefix of every environment variable that is a configuration key.</summary>
     public const string EnvironmentPrefix = "LOGBROKER__";
 
-    /// <summary>The name of the object that a configuration file may wrap its sections in.</summary>
-    public const string RootSection = "LogBroker";
-
     /// <summary>Precedes a variable's name in messages, unless the variable was read from a file.</summary>
     public const string EnvironmentPlace = "environment variable";
 
@@ -41,8 +38,8 @@ internal static class ConfigSources
         .OrderBy(entry => entry.Name, StringComparer.Ordinal);
 
     /// <summary>
-    /// Reads every leaf of a JSON file: sections are objects, keys are their members, and comments are allowed. A root object "LogBroker"
-    /// is optional. Adds errors to <paramref name="errors"/>.
+    /// Reads every leaf of a JSON file: sections are objects, keys are their members, and comments are allowed. Adds errors to
+    /// <paramref name="errors"/>.
     /// </summary>
     public static IReadOnlyList<RawConfigValue> FromFile(string path, List<ConfigError> errors)
     {
@@ -64,14 +61,7 @@ internal static class ConfigSources
             };
             using var document = JsonDocument.Parse(text, options);
             var values = new List<RawConfigValue>();
-            var root = document.RootElement;
-            if (root.ValueKind == JsonValueKind.Object && root.EnumerateObject().Count() == 1
-                && root.EnumerateObject().First() is { } only && only.NameEquals(RootSection))
-            {
-                root = only.Value;
-            }
-
-            Walk(root, "", path, values, errors);
+            Walk(document.RootElement, "", path, values, errors);
             return values;
         }
         catch (JsonException e) when (e.LineNumber is { } line && HasUndecodable(text, line))

@@ -26,7 +26,7 @@ internal sealed class RecordRows
         _call = call;
         _keyType = TypedKeys.TypeOf(call);
         _columns = RecordColumn.AllOf(call.Text("columns"), query);
-        _term = call.Text("q") ?? QueryParts.FirstTermOf(query);
+        _term = QueryParts.FirstTermOf(query);
     }
 
     /// <summary>Why the call has stopped decoding, or null.</summary>

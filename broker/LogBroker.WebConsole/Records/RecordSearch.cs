@@ -9,12 +9,10 @@ internal static class RecordSearch
 {
     private const int MatchesPerPage = 100;
 
-    /// <summary>Builds the query from a call's parameters. Without a query, a text or a condition, it matches every record.</summary>
+    /// <summary>Builds the query from a call's parameters. Without a query, it matches every record.</summary>
     public static SearchQuery QueryOf(ApiCall call) => new()
     {
         Query = QueryParts.WithKeysAs(call.Text("query") ?? "", TypedKeys.TypeOf(call)),
-        Text = call.Text("q") ?? "",
-        Where = call.Text("where") is { } where ? [where] : [],
         IgnoreCase = call.Text("case") is null,
         From = call.PositionOf("from") ?? Position.Start,
         Until = call.PositionOf("until") ?? Position.End,

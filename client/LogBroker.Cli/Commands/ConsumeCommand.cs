@@ -159,7 +159,7 @@ internal static class ConsumeCommand
         public Argument<string[]> Topics { get; } =
             new("topic") { HelpName = "TOPIC", Description = "One or more topics.", Arity = ArgumentArity.OneOrMore };
 
-        public RangeOptions Range { get; } = new("the current end; with --follow never") { From = { Aliases = { "--offset" } } };
+        public RangeOptions Range { get; } = new("the current end; with --follow never");
 
         public Option<long?> Count { get; } = Options.Number("--count", "-n", "N", "Stop after this many records.", 1);
 

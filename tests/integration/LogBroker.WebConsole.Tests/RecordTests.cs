@@ -91,17 +91,13 @@ public sealed class RecordTests(Chromium browser, Shop shop)
     }
 
     [HeavyFact]
-    public async Task A_bar_narrows_a_search_and_links_of_an_earlier_version_keep_their_meaning()
+    public async Task A_bar_narrows_a_search()
     {
         await using Tab tab = await browser.OpenAsync(await shop.SiteAsync(), "/console/topics/orders/records?query=refunded");
         await tab.SeesAsync("6 matches in all, up to 1 per minute");
         await tab.Page.Locator(".bars > div").First.ClickAsync();
         await Expect(tab.Rows).ToHaveCountAsync(1);
         Assert.Equal(4707, Assert.Single(await OrdersAsync(tab)));
-
-        await tab.Page.GotoAsync(await shop.SiteAsync() + "/console/topics/orders/records?q=efund&where=value.id+%3D+A-4747");
-        await tab.SeesAsync("This link searches for the text efund where value.id = A-4747.");
-        await Expect(tab.Rows).ToHaveCountAsync(1);
     }
 
     [HeavyFact]

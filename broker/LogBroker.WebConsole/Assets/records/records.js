@@ -14,10 +14,6 @@ const examples = [
     'header.NAME exists', 'value.FIELD = ', 'value.FIELD > 100', 'value.FIELD missing',
 ];
 
-/** Links of earlier versions have a literal text and conditions instead of a query. They apply until the next search. */
-const linkedFilter = ({ q, where }) => (q || where) && h('p.faint', 'This link searches for ',
-    q && ['the text ', h('code', q)], q && where && ' where ', where && h('code', where), '.');
-
 function controls(topic, asked, summary, isSearch) {
     const { partition, from, live, columns, keyType } = asked;
     const partitions = select({ name: 'partition', 'aria-label': 'Partition', onchange: () => form.requestSubmit() },
@@ -51,7 +47,6 @@ function controls(topic, asked, summary, isSearch) {
             }),
             h('datalist', { id: 'examples' }, examples.map(value => h('option', { value }))),
             h('button.primary', live ? 'Filter' : 'Search')),
-        linkedFilter(asked),
         h('div.toolbar',
             links('segments', 'Order', [
                 mode('Newest', filter, !from && !live), mode('Oldest', { from: 'start' }, !isSearch && from === 'start'),
@@ -104,7 +99,7 @@ function browse({ topic, asked, signal }) {
 export function recordsView({ topic, query, signal, summary, describe }) {
     const asked = Object.fromEntries(
         [...query, ...Object.entries(choicesOf(topic))].filter(([name, value]) => value && name !== 'open'));
-    const isSearch = Boolean(asked.query || asked.q || asked.where);
-    const results = asked.live && !asked.q && !asked.where ? follow : isSearch ? search : browse;
+    const isSearch = Boolean(asked.query);
+    const results = asked.live ? follow : isSearch ? search : browse;
     return [controls(topic, asked, summary, isSearch), h('div.stack.results', results({ topic, asked, signal, describe }))];
 }

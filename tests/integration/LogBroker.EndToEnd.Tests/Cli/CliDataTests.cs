@@ -124,7 +124,7 @@ public sealed class CliDataTests(CliBroker broker)
     [InlineData("1 2 3 4 5 6 7 8 9 10")]
     [InlineData("3 4 5 6 7 8 9 10", "--from", "+2")]
     [InlineData("9 10", "--from", "-2")]
-    [InlineData("8 9 10", "--offset", "7")]
+    [InlineData("8 9 10", "--from", "7")]
     [InlineData("3 4", "--from", "2:4")]
     [InlineData("1 2", "--until", "2")]
     [InlineData("1 2 3", "-n", "3")]

@@ -35,7 +35,7 @@ public sealed class ConfigurationTests
         string file = directory.File("broker.json");
         File.WriteAllText(file, """
             { // comments are allowed
-              "LogBroker": { "Limits": { "MaxCalls": 11, "MaxConnections": 12, "MaxHttpConnections": 13 } } }
+              "Limits": { "MaxCalls": 11, "MaxConnections": 12, "MaxHttpConnections": 13 } }
             """);
         var variables = new Hashtable { ["LOGBROKER__LIMITS__MAXCONNECTIONS"] = "22", ["LOGBROKER__Limits__MaxHttpConnections"] = "23" };
         RawConfigValue[] flags = [new("limits:maxhttpconnections", "33", ConfigOrigin.Flag, "flag --limits:maxhttpconnections")];
