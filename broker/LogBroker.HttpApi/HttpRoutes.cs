@@ -41,7 +41,7 @@ internal sealed record HttpRoute(string Method, string Path, Func<HttpCall, Task
     }
 }
 
-/// <summary>The routes under /v1. They are released names, and openapi.json describes them.</summary>
+/// <summary>The routes under /v1. Their names do not change, and openapi.json describes them.</summary>
 internal static class HttpRoutes
 {
     private const string Document = "openapi.json";

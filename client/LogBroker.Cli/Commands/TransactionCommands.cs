@@ -38,7 +38,7 @@ internal static class TransactionCommands
         }
         catch (Exception e) when (e is LogBrokerException || (e is OperationCanceledException && !ct.IsCancellationRequested))
         {
-            // An older broker has no transactions, and the group's description is complete without them.
+            // The group's description is complete without this hint.
         }
     }
 

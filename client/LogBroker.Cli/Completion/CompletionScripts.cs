@@ -85,7 +85,7 @@ internal static class CompletionScripts
         Register-ArgumentCompleter -Native -CommandName logbroker -ScriptBlock {
             param($word, $command, $cursor)
             $length = $cursor - $command.Extent.StartOffset
-            # In a variable, because older versions lose the quotes in an argument.
+            # In a variable, because older versions of PowerShell lose the quotes in an argument.
             $env:LOGBROKER_COMPLETE_LINE = $command.Extent.Text.PadRight($length).Substring(0, $length)
             try {
                 $kind, $candidates = & $command.GetCommandName() __complete powershell 2>$null

@@ -37,7 +37,7 @@ internal sealed record DevState(IReadOnlyList<string> ServerCommand, IReadOnlyLi
     /// <summary>The bootstrap.servers for Kafka clients.</summary>
     public string KafkaServers => string.Join(',', Nodes.Select(n => $"127.0.0.1:{n.KafkaPort}"));
 
-    /// <summary>True if the nodes serve the schema registry's REST API. It is optional, because older servers refuse its flag.</summary>
+    /// <summary>True if the nodes serve the schema registry's REST API.</summary>
     public bool ServesRegistry { get; init; }
 
     /// <summary>The schema.registry.url for Confluent's serializers, or null.</summary>

@@ -123,7 +123,7 @@ public sealed record ClusterStatus
     /// <summary>The settings that must be the same on every node and are not, each in a sentence.</summary>
     public IReadOnlyList<string> DifferingSettings { get; init; } = [];
 
-    /// <summary>The node's damaged replicas and the age of its scrub cycle; null if its version does not scrub.</summary>
+    /// <summary>The node's damaged replicas and the age of its scrub cycle.</summary>
     public ScrubState? Scrub { get; init; }
 }
 

@@ -40,7 +40,7 @@ public enum GroupMemberState
 /// <summary>The kind of group, which decides where partitions are assigned. The numeric values are those of the gRPC API.</summary>
 public enum GroupKind
 {
-    /// <summary>The group only has committed offsets, or the broker does not report the kind.</summary>
+    /// <summary>The group only has committed offsets.</summary>
     Unspecified = 0,
 
     /// <summary>One of the members assigns partitions, in Kafka's classic protocol.</summary>
@@ -53,7 +53,7 @@ public enum GroupKind
 /// <summary>The group protocol that a member uses. The numeric values are those of the gRPC API.</summary>
 public enum GroupMemberProtocol
 {
-    /// <summary>The broker does not report it.</summary>
+    /// <summary>A value that this version of the client does not know.</summary>
     Unspecified = 0,
 
     /// <summary>LogBroker's own API, which this SDK uses.</summary>

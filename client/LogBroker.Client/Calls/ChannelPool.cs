@@ -22,8 +22,8 @@ internal enum ChannelUse
 internal sealed class ChannelPool : IDisposable
 {
     /// <summary>
-    /// The HTTP/2 window fits a whole response of the default size. Brokers of the first release may lose the response that follows one
-    /// which exhausted the window (dotnet/aspnetcore#53736). This costs no throughput.
+    /// The HTTP/2 window fits a whole response of the default size. Kestrel may lose the response that follows one which exhausted the
+    /// window (dotnet/aspnetcore#53736). This costs no throughput.
     /// </summary>
     private const int FetchWindowBytes = Limits.FetchBytesDefault + (64 * 1024);
 

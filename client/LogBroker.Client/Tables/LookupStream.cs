@@ -11,7 +11,7 @@ namespace LogBroker.Client;
 /// </summary>
 internal sealed class LookupStream
 {
-    /// <summary>The minimum time between two streams to one server, which may be too old to support them.</summary>
+    /// <summary>The minimum time between two streams to one server, so that a stream that keeps failing costs little.</summary>
     private static readonly TimeSpan ReopenInterval = TimeSpan.FromSeconds(10);
 
     private readonly Channel<Pending> _unsent = Channel.CreateUnbounded<Pending>();

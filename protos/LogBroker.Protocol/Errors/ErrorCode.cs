@@ -39,7 +39,7 @@ public enum ErrorCode
     /// <summary>A batch does not parse or its checksum is wrong; nothing was written.</summary>
     CorruptBatch = 10,
 
-    /// <summary>The batch names a codec that this broker does not accept, or that another node of its cluster cannot read yet.</summary>
+    /// <summary>The batch names a codec that this broker does not accept.</summary>
     UnsupportedCompression = 11,
 
     /// <summary>The broker lacks the call, or does not support the format version of the batch or request.</summary>

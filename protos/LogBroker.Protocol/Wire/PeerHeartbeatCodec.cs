@@ -29,7 +29,7 @@ public readonly record struct PeerHeartbeat(
     /// <summary>The sender's write health: 0 healthy, 1 recovering, 2 slow, 3 sick.</summary>
     public int Condition { get; init; }
 
-    /// <summary>The clock of the sender's machine, in milliseconds since 1970-01-01; 0 from older versions.</summary>
+    /// <summary>The clock of the sender's machine, in milliseconds since 1970-01-01.</summary>
     public long ClockMs { get; init; }
 
     /// <summary>The time that the sender has from a majority of the nodes, or 0.</summary>

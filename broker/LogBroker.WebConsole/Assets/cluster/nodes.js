@@ -26,7 +26,7 @@ import { badge, meter, stateBadge } from '../shared/widgets.js';
  * @property {number} diskTotalBytes
  * @property {number} uptime
  * @property {number} partitionsQuarantined
- * @property {Scrub | null} [scrub] Missing on a node whose version does not scrub.
+ * @property {Scrub | null} [scrub]
  */
 
 /**

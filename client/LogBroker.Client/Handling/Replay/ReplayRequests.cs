@@ -4,9 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client;
 
-/// <summary>
-/// Requests for a replay. They are records in the checkpoint topic, which a replay may already read. Older versions ignore their key.
-/// </summary>
+/// <summary>Requests for a replay. They are records in the checkpoint topic, which a replay may already read.</summary>
 internal sealed class ReplayRequests(LogBrokerClient client, string deadLetterTopic, string replayGroup)
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(2);

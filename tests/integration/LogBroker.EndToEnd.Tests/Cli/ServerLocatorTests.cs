@@ -48,7 +48,7 @@ public sealed class ServerLocatorTests : IDisposable
     {
         string beside = Program("tools");
         string path = Path.GetDirectoryName(Program("bin"))!;
-        string own = _directory.File("tools/.store/logbroker/0.1.0/logbroker/0.1.0/tools/net10.0/any");
+        string own = _directory.File("tools/.store/logbroker/1.2.3/logbroker/1.2.3/tools/net10.0/any");
         Assert.Equal([beside], ServerLocator.Find(null, name => name == "PATH" ? path : null, own, "/nowhere"));
     }
 

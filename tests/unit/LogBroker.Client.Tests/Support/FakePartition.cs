@@ -143,7 +143,7 @@ internal sealed class FakePartition(string topic, int partition, string topicId)
         }
     }
 
-    /// <summary>Gives the last batch a valid checksum but invalid gzip, as older brokers could store it.</summary>
+    /// <summary>Gives the last batch a valid checksum but invalid gzip, as stored data may have.</summary>
     public void MakeUnreadable()
     {
         lock (_lock)
