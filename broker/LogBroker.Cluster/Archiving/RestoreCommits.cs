@@ -97,15 +97,10 @@ internal sealed class RestoreCommits(
 
     private static MetadataRecord.ArchiveChanged RecordOf(RestoreProgress progress) => new(new ArchiveChange { Restore = progress });
 
-    private BrokerError? Refusal()
-    {
-        string? problem = WhyNotEmpty();
-        return problem is null
-            ? null
-            : new BrokerError(
-                ErrorCode.InvalidArgument,
-                $"only an empty cluster can be restored, but {problem}; start nodes with empty data directories");
-    }
+    private BrokerError? Refusal() => WhyNotEmpty() is { } problem
+        ? new BrokerError(
+            ErrorCode.InvalidArgument, $"only an empty cluster can be restored, but {problem}; start nodes with empty data directories")
+        : null;
 
     private string? WhyNotEmpty()
     {

@@ -1,6 +1,5 @@
 using System.Text;
 using LogBroker.Protocol;
-using LogBroker.Raft;
 using LogBroker.Storage;
 using static LogBroker.Metadata.TopicKeyTypes;
 

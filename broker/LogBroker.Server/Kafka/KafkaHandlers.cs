@@ -1,5 +1,3 @@
-using LogBroker.Replication;
-
 namespace LogBroker.Server.Kafka;
 
 /// <summary>All Kafka request handlers. An API without one is not advertised to clients.</summary>

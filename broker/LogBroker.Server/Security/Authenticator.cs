@@ -1,6 +1,5 @@
 using System.Net;
 using LogBroker.Metadata;
-using LogBroker.Replication;
 using LogBroker.Server.Process;
 using LogBroker.Server.Traffic;
 using Microsoft.AspNetCore.Connections;

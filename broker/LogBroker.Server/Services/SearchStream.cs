@@ -113,7 +113,7 @@ internal sealed class SearchStream : IDisposable
         };
         if (!isQuery && queryOnly is not null)
         {
-            return ErrorMap.Invalid(queryOnly, "(set)", "needs the call Query; an older broker would ignore it in Search");
+            return ErrorMap.Invalid(queryOnly, "(set)", "needs the call Query");
         }
 
         return (request.NewestFirst || request.CountByMs != 0) && request.Limit != 0

@@ -41,7 +41,6 @@ public sealed class QuietPartitionTests
         AssertBecomesQuiet(script);
     }
 
-    /// <summary>An older leader ignores the number of a repetition, so it confirms none.</summary>
     [Fact]
     public void AFollowerRepeatsItsFetchUntilItIsConfirmed()
     {

@@ -21,8 +21,8 @@ internal sealed class DiskDamage(SimCluster cluster, Swarm swarm, SimNode victim
     private IEnumerable<SimPartition> Partitions => cluster.Checks.Partitions.Where(
         partition => !partition.IsDeleted && cluster.Newest?.Topics.Find(partition.Id.Topic) is not null);
 
-    /// <summary>True if the victim may lose its disk or its vote. A node of an older version gives up its vote after damage.</summary>
-    private bool IsVictimAtRisk => swarm.DamagesAtRest || swarm.Membership?.Deaths > 0 || swarm.OldVersions > 0;
+    /// <summary>True if the victim may lose its disk or its vote.</summary>
+    private bool IsVictimAtRisk => swarm.DamagesAtRest || swarm.Membership?.Deaths > 0;
 
     /// <summary>The journal's replay fails the start at an unreadable segment (J6). The error tells the operator to move it away.</summary>
     public static void RemoveSegmentThatRefusedStart(SimNode node)
@@ -110,7 +110,7 @@ internal sealed class DiskDamage(SimCluster cluster, Swarm swarm, SimNode victim
     private void Damage(SimNode node)
     {
         SimReplica[] replicas = ReplicasOn(node);
-        if (replicas.Length == 0 || (swarm.OldVersions > 0 && node != victim))
+        if (replicas.Length == 0)
         {
             return;
         }

@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Sockets;
 using LogBroker.Protocol;
 using LogBroker.Replication;
-using LogBroker.Rpc;
 using LogBroker.Server.Peers;
 using LogBroker.Server.Security;
 

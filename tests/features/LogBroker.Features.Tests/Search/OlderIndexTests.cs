@@ -6,7 +6,7 @@ using LogBroker.Client;
 
 namespace LogBroker.Features.Tests;
 
-/// <summary>A broker on the index files of a released version, <c>tests/golden/search-words-v1</c>.</summary>
+/// <summary>A broker on the index files of an earlier version, <c>tests/golden/search-words-v1</c>.</summary>
 public sealed class OlderIndexTests : IDisposable
 {
     private readonly DirectoryInfo _files = Directory.CreateTempSubdirectory("logbroker-words-");

@@ -59,7 +59,7 @@ public sealed partial class SharedSettingTests : IDisposable
             Registration(1, member),
             Registration(2, OptionsOf($"--node-id 2 --join 127.0.0.1:17071 {printed}")),
             Registration(3, OptionsOf($"--node-id 3 --join 127.0.0.1:17071 {common}")),
-            Registration(4, member) with { About = "0.2.0" },
+            Registration(4, member) with { About = "1.0.0" },
         ];
         Assert.Equal(
             $"{key} must be the same on every node, but has one value on nodes 1, 2, another on node 3",
@@ -104,7 +104,7 @@ public sealed partial class SharedSettingTests : IDisposable
     }
 
     private static NodeRecord Registration(int node, BrokerOptions options) =>
-        new NodeRecord(new NodeId(node), default, "", "", "", "0.3.0").WithSettingDigests(SharedSettings.DigestsOf(options));
+        new NodeRecord(new NodeId(node), default, "", "", "", "1.0.0").WithSettingDigests(SharedSettings.DigestsOf(options));
 
     [GeneratedRegex(@"same (\w+ )?on (every node|all nodes)")]
     private static partial Regex SameEverywhere();

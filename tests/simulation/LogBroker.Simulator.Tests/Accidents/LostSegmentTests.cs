@@ -71,7 +71,7 @@ public sealed class LostSegmentTests
         script.AssertServes(0, 12);
     }
 
-    /// <summary>Released versions wrote no <c>log-start</c> at a segment boundary.</summary>
+    /// <summary>Earlier versions wrote no <c>log-start</c> at a segment boundary.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -102,7 +102,6 @@ public sealed class LostSegmentTests
         script.AssertServes(0, 12);
     }
 
-    /// <summary>A node of 0.3.0 still reports the start of its first file.</summary>
     [Fact]
     public void TheMetadataLogAdoptsNoStartWithoutASnapshot()
     {

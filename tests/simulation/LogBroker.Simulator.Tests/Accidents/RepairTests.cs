@@ -197,7 +197,7 @@ public sealed class RepairTests
         if (restartsInDoubt)
         {
             script.Stop(2);
-                script.Node(2).Start();
+            script.Node(2).Start();
             script.Script.Run(10_000);
         }
 

@@ -134,8 +134,7 @@ public sealed class MovedReplicaTests
     }
 
     [Fact]
-    [Guarantee("Rolling upgrades lose nothing")]
-    public void ARequestThatChangesNothingStillAllowsADowngrade()
+    public void ARequestThatChangesNothingMarksNoFeature()
     {
         using var host = new ScriptedHost();
         host.Start();

@@ -1,5 +1,3 @@
-using System.Buffers.Binary;
-using System.Text;
 using RocksDbSharp;
 
 namespace LogBroker.Storage.Tests;
