@@ -44,6 +44,7 @@ internal sealed class Rollback
             old.Kill(_swarm.LosesMajority ? _cluster.Random.Pick(Losses) : LossMode.KeepAll);
             node.Restore(old.Copy(), isSnapshot: _cluster.Random.Chance(0.5));
             node.Joinings = old.Joinings;
+            node.Reads = _swarm.OldVersions > 0 ? NextVersion.Features : node.Reads;
             node.IsInService = old.IsInService;
             node.WallOffsetTicks = old.WallOffsetTicks;
         }
